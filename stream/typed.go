@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"unsafe"
 
 	"example.com/ledger/schema"
@@ -18,7 +19,9 @@ type Typed[T any] struct {
 // Bind checks once that T's memory is the stream's record: a struct whose
 // fields are an unsigned 64-bit sequence number, a signed 64-bit time, then the
 // schema's fields in order, each of its kind and at its offset. Names may
-// differ. Fields named _ are padding, and must be written out where the record
+// differ, but a field must not have the name of a different schema field, ignoring case and
+// underscores. Struct tags are not read, and nested structs are refused.
+// Fields named _ are padding, and must be written out where the record
 // has some at its end. The error is ErrSchemaMismatch, naming every difference. Readers
 // have no stream to bind to: see Records.
 func Bind[T any](s *Stream) (Typed[T], error) {
@@ -34,19 +37,37 @@ var kindOf = map[reflect.Kind]schema.Kind{
 	reflect.Uint64: schema.U64,
 }
 
+// A recordField is a field of a record, including seq and ts.
+type recordField struct {
+	name   string
+	kind   schema.Kind
+	offset int
+}
+
+// misplaced returns the schema field that a struct field is named after, if that is not own.
+// Case is ignored. Underscores count only where they tell two fields apart.
+func misplaced(field string, own recordField, all []recordField) (recordField, bool) {
+	fold := func(name string) string { return strings.ReplaceAll(name, "_", "") }
+	field = strings.ToLower(field)
+	if field == own.name || field == fold(own.name) {
+		return recordField{}, false
+	}
+	for _, c := range all {
+		if field == c.name || fold(field) == fold(c.name) && fold(field) != fold(own.name) {
+			return c, true
+		}
+	}
+	return recordField{}, false
+}
+
 // bindable reports all differences between a struct's memory and a record.
 func bindable(t reflect.Type, s *schema.Schema) error {
 	if t.Kind() != reflect.Struct {
 		return fmt.Errorf("%v is no struct", t)
 	}
-	type want struct {
-		name   string
-		kind   schema.Kind
-		offset int
-	}
-	wants := []want{{"seq", schema.U64, 0}, {"ts", schema.I64, 8}}
+	wants := []recordField{{"seq", schema.U64, 0}, {"ts", schema.I64, 8}}
 	for i := range s.NumFields() {
-		wants = append(wants, want{s.Field(i).Name, s.Field(i).Kind, s.Offset(i)})
+		wants = append(wants, recordField{s.Field(i).Name, s.Field(i).Kind, s.Offset(i)})
 	}
 	var errs []error
 	k := 0
@@ -61,6 +82,10 @@ func bindable(t reflect.Type, s *schema.Schema) error {
 		}
 		w := wants[k]
 		k++
+		if c, ok := misplaced(f.Name, w, wants); ok {
+			errs = append(errs, fmt.Errorf("%v.%s is in the position of %s, but %s is at offset %d: reorder or rename the field",
+				t, f.Name, w.name, c.name, c.offset))
+		}
 		if kindOf[f.Type.Kind()] != w.kind || int(f.Offset) != w.offset {
 			errs = append(errs, fmt.Errorf("%v.%s is %v at %d, but %s is %v at %d", t, f.Name,
 				f.Type, f.Offset, w.name, w.kind, w.offset))
