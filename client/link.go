@@ -36,7 +36,8 @@ type link struct {
 }
 
 // A receiver gets the answers to a request. It must not wait for anything: the link
-// reads nothing else meanwhile. done reports whether it was the last one.
+// reads nothing else meanwhile. done reports whether it was the last one. The receiver owns
+// the body: the link allocates one per frame and never reuses it.
 type receiver interface {
 	receive(l *link, h wire.Header, body []byte) (done bool, err error)
 	lost(l *link) // the link broke before the last answer
@@ -234,34 +235,36 @@ func (l *link) take(h wire.Header, body []byte) error {
 }
 
 // A reply is the one answer to a request.
-type reply struct {
-	into wire.Message
-	done chan error // has room for an answer and a broken link
+// The caller decodes it: after a cancellation the link must not write to the caller's message.
+type reply chan answer // has room for an answer and a broken link
+
+func (r reply) receive(_ *link, h wire.Header, body []byte) (bool, error) {
+	r <- answer{h: h, body: body}
+	return true, nil
 }
 
-func (r *reply) receive(_ *link, h wire.Header, body []byte) (bool, error) {
-	if h.Type == wire.TypeError {
-		r.done <- refusal(h, body)
-		return true, nil
-	}
-	err := wire.Decode(h, body, r.into)
-	r.done <- err
-	return true, err
-}
-
-func (r *reply) lost(*link) { r.done <- errLost }
+func (r reply) lost(*link) { r <- answer{err: errLost} }
 
 // call sends a request with one answer and waits for that. When ctx ends first the
 // request is cancelled.
 func (l *link) call(ctx context.Context, m, answer wire.Message) error {
-	r := &reply{into: answer, done: make(chan error, 2)}
+	r := make(reply, 2)
 	id, err := l.ask(m, r)
 	if err != nil {
 		return err
 	}
 	l.out.Flush()
 	select {
-	case err := <-r.done:
+	case a := <-r:
+		if a.err != nil {
+			return a.err
+		}
+		if a.h.Type == wire.TypeError {
+			return refusal(a.h, a.body)
+		}
+		if err = wire.Decode(a.h, a.body, answer); err != nil {
+			l.fail(err)
+		}
 		return err
 	case <-ctx.Done():
 		l.out.Put(id, wire.Bare(wire.TypeCancel))

@@ -62,7 +62,7 @@ func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch,
 
 func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		said := 0
+		m, said := m, 0 // each loop over the sequence advances its own copy
 		for try := 0; ; try++ {
 			l, err := s.client.live(ctx)
 			if err == nil {

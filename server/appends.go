@@ -19,7 +19,7 @@ const (
 // A request is an append that waits for its turn.
 type request struct {
 	id   uint64
-	body []byte // of the frame: freed when the records are with the engine
+	body *buffer // of the frame: freed when the records are with the engine
 	m    wire.AppendRecords
 	came time.Time
 	err  error // it is refused in its turn, so that answers are in order
@@ -27,11 +27,12 @@ type request struct {
 
 // append takes an append from the socket. It returns an error where the client has
 // broken the protocol; all else is answered. The body is freed in any case.
-func (c *conn) append(h wire.Header, body []byte) error {
+func (c *conn) append(h wire.Header, body *buffer) error {
 	r := &request{id: h.Request, body: body}
 	credit := wire.CreditDefault + c.granted.Load() - c.taken
-	c.taken += int64(len(body))
-	err := wire.Decode(h, body, &r.m)
+	size := len(body.bytes)
+	c.taken += int64(size)
+	err := wire.Decode(h, body.bytes, &r.m)
 	if err == nil {
 		err = c.begin(h)
 	}
@@ -39,13 +40,13 @@ func (c *conn) append(h wire.Header, body []byte) error {
 		err = fmt.Errorf("%w: an append without credit", wire.ErrProtocol)
 	}
 	if err != nil {
-		c.free(body)
+		body.release()
 		return err
 	}
 	o, err := c.find(r.m.Handle)
 	if err != nil {
-		c.free(body)
-		c.restore(len(body))
+		body.release()
+		c.restore(size)
 		c.answer(h.Request, wire.NewError(err))
 		c.out.Kick()
 		return nil
@@ -90,9 +91,9 @@ func (o *opened) run() {
 		case <-o.conn.ctx.Done():
 			return
 		}
-		for size := len(group[0].body); len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes; {
+		for size := len(group[0].body.bytes); len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes; {
 			r := <-o.queue
-			size += len(r.body)
+			size += len(r.body.bytes)
 			group = append(group, r)
 		}
 		o.process(group)
@@ -198,10 +199,10 @@ func (o *opened) refusal(r *request) error {
 
 // letGo gives back the memory of a request's body.
 func (o *opened) letGo(r *request) {
-	size := len(r.body)
-	o.conn.free(r.body)
+	size := len(r.body.bytes)
+	r.body.release()
 	o.conn.restore(size)
-	r.body = nil
+	r.body, r.m.Rows = nil, nil
 }
 
 // submit appends the request's batch under its conditions. The engine answers a number

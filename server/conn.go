@@ -199,24 +199,11 @@ func (c *conn) read() error {
 			}
 			return err
 		}
-		size := int(h.Length)
-		if err := c.server.frames.Acquire(c.ctx, int64(size)); err != nil {
-			return err
-		}
-		body := takeBuffer(size)
-		if !c.in.Has(size) {
-			c.out.Flush()
-		}
-		if err = c.in.Body(body); err == nil {
-			if h.Type == wire.TypeAppend {
-				err = c.append(h, body) // which frees the body later
-				body = nil
-			} else {
-				err = c.request(h, body)
-			}
-		}
-		if body != nil {
-			c.free(body)
+		body, err := c.readBody(h)
+		if err == nil && h.Type == wire.TypeAppend {
+			err = c.append(h, body)
+		} else if err == nil {
+			err = c.request(h, body)
 		}
 		if err != nil {
 			c.refuse(err) // the last thing that the client hears
@@ -226,24 +213,27 @@ func (c *conn) read() error {
 	}
 }
 
-// free gives back the memory of a frame's body.
-func (c *conn) free(body []byte) {
-	c.server.frames.Release(int64(len(body)))
-	freeBuffer(body)
-}
+// unpooledMax is the largest body that gets memory of its own, appends apart. A tail owns its body
+// for as long as it runs, and must not hold a large pooled buffer or part of the budget meanwhile.
+const unpooledMax = 128
 
-// buffers are bodies of frames, to be used again.
-var buffers = sync.Pool{New: func() any { return new([]byte) }}
-
-func takeBuffer(size int) []byte {
-	b := *buffers.Get().(*[]byte)
-	if cap(b) < size {
-		b = make([]byte, size, max(size, 512))
+// readBody reads the body that follows a header. The caller owns the buffer.
+func (c *conn) readBody(h wire.Header) (body *buffer, err error) {
+	size := int(h.Length)
+	if h.Type != wire.TypeAppend && size <= unpooledMax {
+		body = &buffer{bytes: make([]byte, size)}
+	} else if body, err = acquireBuffer(c.ctx, c.server.frames, size); err != nil {
+		return nil, err
 	}
-	return b[:size]
+	if !c.in.Has(size) {
+		c.out.Flush()
+	}
+	if err := c.in.Body(body.bytes); err != nil {
+		body.release()
+		return nil, err
+	}
+	return body, nil
 }
-
-func freeBuffer(b []byte) { buffers.Put(&b) }
 
 // begin counts a request. Its number must be above all before it.
 func (c *conn) begin(h wire.Header) error {

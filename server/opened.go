@@ -76,6 +76,9 @@ func (o *opened) with(ctx context.Context, f func(*Handle) error) error {
 }
 
 func (o *opened) close() {
+	for len(o.queue) > 0 { // appends that were still queued when the connection ended
+		(<-o.queue).body.release()
+	}
 	if o.seat != nil {
 		o.seat.leave(o)
 	}

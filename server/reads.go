@@ -128,16 +128,16 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 		return next, wire.End{}, context.Cause(ctx)
 	}
 	width := h.Schema().Width()
-	atMost := max(1, recordsBytes/width)
-	memory := int64(wire.HeaderSize + wire.RecordsFields + atMost*width)
-	if err := c.server.frames.Acquire(ctx, memory); err != nil {
-		return next, wire.End{}, context.Cause(ctx)
+	// Sized before the snapshot is taken, so that none is held while the budget is exhausted.
+	available := max(next, min(stream.Seq(asked.To), h.Cursors().Published)) - next
+	atMost := max(1, int(min(available, stream.Seq(recordsBytes/width))))
+	const fields = wire.HeaderSize + wire.RecordsFields
+	memory, err := acquireBuffer(ctx, c.server.frames, fields+atMost*width)
+	if err != nil {
+		return next, wire.End{}, err
 	}
-	defer c.server.frames.Release(memory)
-	frame, m, err := gather(h, next, asked, atMost)
-	if frame != nil {
-		defer freeBuffer(frame)
-	}
+	defer memory.release()
+	frame, m, err := gather(memory.bytes[:fields], h, next, asked, atMost)
 	now := wire.End{Published: m.Published, Durable: m.Durable, Lineage: m.Lineage}
 	if err != nil || m.Count == 0 {
 		return next, now, err
@@ -152,7 +152,7 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 // gather copies the records from next on, but at most so many, after the room for a
 // frame's fields. The engine checks them on the way. Records that are gone are an error
 // once they are next; so is a lineage under which numbers below next were given again.
-func gather(h *Handle, next stream.Seq, asked *wire.Read, atMost int) (frame []byte,
+func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost int) (_ []byte,
 	m wire.Records, err error) {
 	n, err := h.Snapshot()
 	if err != nil {
@@ -173,8 +173,6 @@ func gather(h *Handle, next stream.Seq, asked *wire.Read, atMost int) (frame []b
 		return nil, m, nil
 	}
 	to = min(to, next+stream.Seq(atMost))
-	const begin = wire.HeaderSize + wire.RecordsFields
-	frame = takeBuffer(begin + int(to-next)*h.Schema().Width())[:begin]
 	for b, err := range n.Range(next, to) {
 		if err == nil {
 			frame, err = b.Rows(frame)

@@ -15,60 +15,25 @@ import (
 
 // request takes a frame that isn't an append. It returns an error where the client
 // has broken the protocol; all else is answered, by a goroutine of the request.
-func (c *conn) request(h wire.Header, body []byte) error {
-	var m wire.Message
-	switch h.Type {
-	case wire.TypePing:
-		c.out.Put(0, wire.Bare(wire.TypePong))
-		c.out.Kick()
-		return nil
-	case wire.TypePong:
-		return nil
-	case wire.TypeGrant:
-		var g wire.Grant
-		if err := wire.Decode(h, body, &g); err != nil {
-			return err
-		}
-		if r := c.reading(h.Request); r != nil {
-			r.grant(g.Bytes)
-		}
-		return nil
-	case wire.TypeCancel: // the read answers, if it is still there
-		if r := c.reading(h.Request); r != nil {
-			r.cancel(errCanceled)
-		}
-		return nil
-	case wire.TypeOpen:
-		m = &wire.Open{}
-	case wire.TypeRead, wire.TypeTail:
-		m = &wire.Read{Follow: h.Type == wire.TypeTail}
-	case wire.TypeWait:
-		m = &wire.Wait{}
-	case wire.TypeCommit:
-		m = &wire.Commit{}
-	case wire.TypeStats:
-		m = &wire.Stats{}
-	case wire.TypeManage:
-		m = &wire.Manage{}
-	case wire.TypeSpan:
-		m = &wire.Span{}
-	case wire.TypeLearn:
-		m = &wire.Learn{}
-	default:
-		if h.Type >= wire.OptionalTypes {
-			return nil
-		}
-		return fmt.Errorf("%w: a client doesn't send %v", wire.ErrProtocol, h.Type)
+// That goroutine owns the body until the request has been carried out.
+func (c *conn) request(h wire.Header, body *buffer) error {
+	m := emptyRequest(h.Type)
+	if m == nil {
+		defer body.release()
+		return c.control(h, body.bytes)
 	}
-	if err := wire.Decode(h, body, m); err != nil {
-		return err
+	err := wire.Decode(h, body.bytes, m)
+	if err == nil {
+		err = c.begin(h)
 	}
-	if err := c.begin(h); err != nil {
+	if err != nil {
+		body.release()
 		return err
 	}
 	ctx, r := c.newReading(h.Request, h.Type == wire.TypeRead || h.Type == wire.TypeTail)
 	c.work.Go(func() {
 		answer, err := c.carryOut(ctx, h.Request, r, m)
+		body.release()
 		if err != nil {
 			if errors.Is(err, context.Canceled) {
 				err = context.Cause(ctx) // why, rather than that
@@ -82,6 +47,56 @@ func (c *conn) request(h wire.Header, body []byte) error {
 		c.answer(h.Request, answer)
 		c.out.Flush()
 	})
+	return nil
+}
+
+// emptyRequest returns the message to decode a request into, or nil for a frame that is no request.
+func emptyRequest(t wire.Type) wire.Message {
+	switch t {
+	case wire.TypeOpen:
+		return &wire.Open{}
+	case wire.TypeRead, wire.TypeTail:
+		return &wire.Read{Follow: t == wire.TypeTail}
+	case wire.TypeWait:
+		return &wire.Wait{}
+	case wire.TypeCommit:
+		return &wire.Commit{}
+	case wire.TypeStats:
+		return &wire.Stats{}
+	case wire.TypeManage:
+		return &wire.Manage{}
+	case wire.TypeSpan:
+		return &wire.Span{}
+	case wire.TypeLearn:
+		return &wire.Learn{}
+	}
+	return nil
+}
+
+// control handles keep-alive and flow control frames. It keeps no reference to the body.
+func (c *conn) control(h wire.Header, body []byte) error {
+	switch h.Type {
+	case wire.TypePing:
+		c.out.Put(0, wire.Bare(wire.TypePong))
+		c.out.Kick()
+	case wire.TypePong:
+	case wire.TypeGrant:
+		var g wire.Grant
+		if err := wire.Decode(h, body, &g); err != nil {
+			return err
+		}
+		if r := c.reading(h.Request); r != nil {
+			r.grant(g.Bytes)
+		}
+	case wire.TypeCancel: // the read answers, if it is still there
+		if r := c.reading(h.Request); r != nil {
+			r.cancel(errCanceled)
+		}
+	default:
+		if h.Type < wire.OptionalTypes {
+			return fmt.Errorf("%w: a client doesn't send %v", wire.ErrProtocol, h.Type)
+		}
+	}
 	return nil
 }
 

@@ -55,7 +55,7 @@ func (r *Reader) Body(body []byte) error {
 }
 
 // Frame returns the next frame. Memory for its body is taken when its length is known to
-// be allowed.
+// be allowed. The caller owns the body, which is never reused.
 func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 	h, err := r.Header(limit)
 	if err != nil {

@@ -7,6 +7,9 @@
 //
 // A connection begins with who speaks to whom: a node of another cluster, one that was removed,
 // or one that meant somebody else is refused.
+//
+// No buffer is pooled or shared. Send encodes into memory that the queue owns, so the caller may
+// reuse its message at once. Receive and Serve own what they are given and may keep it.
 package transport
 
 import (
