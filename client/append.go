@@ -53,6 +53,7 @@ type Pending struct {
 
 	request uint64
 	unknown bool // it may have been appended
+	shifted bool // an earlier attempt had a different batch number, and may have been appended under it
 
 	done       chan struct{} // closed when what follows is set
 	first, end stream.Seq
@@ -173,7 +174,7 @@ func (s *Stream) awaken() {
 // appends.mu must be held; the link's Flush or Kick follows.
 func (s *Stream) send() {
 	a := &s.appends
-	for a.link != nil && !a.broken && !a.pause && a.sent < len(a.queue) {
+	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
 		p := a.queue[a.sent]
 		if p.given {
 			p.frame = slices.Clone(p.frame)
@@ -247,7 +248,9 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	var appended wire.Appended
 	var failure error
 	if h.Type == wire.TypeError {
-		failure = refusal(h, body)
+		if failure = refusal(h, body); !errors.As(failure, new(*wire.Error)) {
+			return true, failure // an unreadable response says nothing about the outcome
+		}
 	} else if err := wire.Decode(h, body, &appended); err != nil {
 		return true, err
 	}
@@ -274,7 +277,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	if a.kept == a.sent { // all of the chain are answered
 		a.broken, a.sent, a.kept, a.next = false, 0, 0, a.base
 		a.chain++
-		if a.pause {
+		if a.pause || a.fail != nil {
 			s.awaken()
 		}
 		s.send()
@@ -288,6 +291,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 func (s *Stream) failed(i int, err error) {
 	a := &s.appends
 	p := a.queue[i]
+	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
 	elsewhere := errors.Is(err, wire.ErrNotLeader) && len(s.client.endpoints) > 1
 	if elsewhere {
 		a.moved = err
@@ -301,7 +305,6 @@ func (s *Stream) failed(i int, err error) {
 		a.pause = a.pause || !errors.Is(err, wire.ErrAborted)
 		a.kept++
 	case errors.Is(err, ErrFateUnknown) || p.unknown && later:
-		p.unknown = true
 		a.pause = true
 		a.kept++
 	case errors.Is(err, stream.ErrProducerWindow): // it is there, but where is forgotten
@@ -310,7 +313,12 @@ func (s *Stream) failed(i int, err error) {
 		s.finish(i, 0, err)
 	case errors.Is(err, stream.ErrSeqMismatch), errors.Is(err, stream.ErrProducer):
 		// It was decided after the batch's number was looked up.
-		p.unknown = false
+		p.unknown = p.unknown && p.shifted
+		if errors.Is(err, stream.ErrProducer) { // the number is in use, so the next one was valid
+			for _, next := range a.queue[i+1:] {
+				next.shifted = next.given
+			}
+		}
 		s.finish(i, 0, err)
 	default:
 		if p.unknown { // its number may be used or not: nothing more can follow it
@@ -335,11 +343,16 @@ func (s *Stream) lost(l *link) {
 	if a.link != l {
 		return
 	}
+	a.detach()
+	s.awaken()
+}
+
+// detach gives up on the link. Appends that it left unanswered may have been appended. mu must be held.
+func (a *appends) detach() {
 	for _, p := range a.queue[a.kept:a.sent] {
 		p.unknown = true
 	}
 	a.link, a.sent, a.kept, a.broken = nil, 0, 0, false
-	s.awaken()
 }
 
 // electionTries bounds the delay before the next node of a cluster is asked: it grows to about
@@ -406,7 +419,7 @@ func (s *Stream) restore(ctx context.Context) error {
 			return nil
 		}
 		var refused *wire.Error
-		if errors.As(err, &refused) && !refused.Retry {
+		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) {
 			return err
 		}
 		return nil // the next turn tries again
@@ -426,6 +439,7 @@ func (s *Stream) restore(ctx context.Context) error {
 		if broken {
 			return nil
 		}
+		a.detach() // the old link may not have reported its loss yet
 		a.link, a.handle, a.next = l, handle, a.base
 		a.chain++
 	}
@@ -442,10 +456,7 @@ func (s *Stream) abandon(err error) {
 	if a.fail == nil {
 		a.fail = err
 	}
-	for i, p := range a.queue {
-		p.unknown = p.unknown || i >= a.kept && i < a.sent
-	}
-	a.sent, a.kept, a.link = 0, 0, nil
+	a.detach()
 	for len(a.queue) > 0 {
 		s.finish(0, 0, err)
 	}

@@ -40,6 +40,9 @@ type Options struct {
 	// goes on when a machine is lost.
 	DeadTimeout time.Duration
 	Logger      *slog.Logger // nil discards
+	// Cluster, if not empty, is the ID of the cluster to connect to. Without it the first server
+	// that responds decides. The Client never sends requests to any other: see ErrOtherCluster.
+	Cluster string
 }
 
 // Errors of this package alone; those of package stream and package wire come from
@@ -65,6 +68,7 @@ type Client struct {
 	work      sync.WaitGroup // goroutines of links and streams
 
 	dialing chan struct{} // taken by who makes a link
+	pinned  bool          // o.Cluster is final; always true once Dial has returned
 
 	mu   sync.Mutex
 	link *link
@@ -77,9 +81,9 @@ type Client struct {
 // is the addresses of its nodes with commas between them: appends find the one that leads, also
 // one that has joined since, as long as one of these is a member.
 // Dial tries each once; later the Client connects again by itself. Errors:
-// wire.ErrUnauthorized, the context's, the network's.
+// wire.ErrUnauthorized, ErrOtherCluster, the context's, the network's.
 func Dial(ctx context.Context, address string, o Options) (_ *Client, failure error) {
-	c := &Client{o: o, log: o.Logger, dialing: make(chan struct{}, 1)}
+	c := &Client{o: o, log: o.Logger, dialing: make(chan struct{}, 1), pinned: o.Cluster != ""}
 	if err := c.locate(address); err != nil {
 		return nil, err
 	}
@@ -148,7 +152,7 @@ func pause(ctx context.Context, try int) error {
 }
 
 // live returns the link, which is made again if it broke, as often as it takes. Errors:
-// the context's, ErrClosed, wire.ErrUnauthorized.
+// the context's, ErrClosed, wire.ErrUnauthorized, ErrOtherCluster.
 func (c *Client) live(ctx context.Context) (*link, error) {
 	select {
 	case c.dialing <- struct{}{}:
@@ -177,6 +181,8 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 			}
 			continue
 		case errors.Is(err, wire.ErrUnauthorized), ctx.Err() != nil:
+			return nil, err
+		case errors.Is(err, ErrOtherCluster) && try >= 2*len(c.endpoints): // no member responded, twice
 			return nil, err
 		}
 		c.log.Warn("not connected", "err", err)

@@ -86,6 +86,10 @@ func (c *Client) connect(ctx context.Context) (*link, error) {
 	}
 	c.work.Go(func() { l.out.Run(l.ctx, c.o.PingInterval) })
 	c.work.Go(l.read)
+	if err := c.checkCluster(ctx, l); err != nil {
+		l.fail(err)
+		return nil, err
+	}
 	return l, nil
 }
 

@@ -35,6 +35,11 @@ type Stream struct {
 	room    *semaphore.Weighted // bytes of appends that may be unanswered
 	wake    chan struct{}       // for run
 
+	// Guarded by opening.
+	id      [16]byte // that the stream must have; zero until it is known
+	address string   // of the server that opened it last
+	lineage uint64   // that it had there
+
 	unfit int // nodes in a row that could not open the stream; of OpenWith, then of run
 
 	appends appends
@@ -59,6 +64,12 @@ type StreamOptions struct {
 	// wire.ErrStale if all do. With 0 each read sees all that was acknowledged before, which costs the
 	// node a question to a majority. A Tail is bounded at its begin. Without it nodes read what they have.
 	MaxStaleness *time.Duration
+	// Schema, if not nil, is the schema that the program was written for. Any difference in time unit,
+	// field names, kinds or scales is stream.ErrSchemaMismatch. Set it unless records are built from
+	// Stream.Schema: bytes alone do not show which schema they were made for.
+	Schema *schema.Schema
+	// ID, if not zero, is the ID that the stream must have. Otherwise the error is stream.ErrStreamChanged.
+	ID [16]byte
 }
 
 // Open opens a stream of the server. Errors: those of stream.Open, and wire.ErrAccess.
@@ -68,14 +79,26 @@ func (c *Client) Open(ctx context.Context, name string) (*Stream, error) {
 
 // OpenWith is Open with options.
 func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*Stream, error) {
+	if o.Producer == (stream.ProducerID{}) {
+		_, _ = rand.Read(o.Producer[:]) // never fails
+		return c.open(ctx, name, o, true)
+	}
+	if o.Schema != nil { // a program with the wrong schema must not fence the producer's current owner
+		probe, err := c.open(ctx, name, StreamOptions{Schema: o.Schema, ID: o.ID, MaxStaleness: o.MaxStaleness}, false)
+		if err != nil {
+			return nil, err
+		}
+		o.ID = probe.ID()
+	}
+	return c.open(ctx, name, o, false)
+}
+
+// open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used.
+func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh bool) (*Stream, error) {
 	s := &Stream{
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
-		stale: o.MaxStaleness,
-	}
-	if s.producer, s.takeover = o.Producer, o.Takeover; s.producer == (stream.ProducerID{}) {
-		_, _ = rand.Read(s.producer[:]) // never fails
-		s.fresh = true
+		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 	}
 	_, _ = rand.Read(s.instance[:])
 	said := 0
@@ -83,6 +106,9 @@ func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*S
 		l, err := c.live(ctx)
 		if err == nil {
 			_, err = s.handle(ctx, l)
+		}
+		if err == nil && o.Schema != nil && !o.Schema.Equal(s.schema) {
+			return nil, fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, name, s.schema, o.Schema)
 		}
 		if err == nil {
 			return s, nil
@@ -141,10 +167,18 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}
+	if l.welcome.StreamIDs {
+		open.Stream = s.id
+	}
 	err := l.call(asked, open, &opened)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
 		l.fail(errLost)
 		return 0, errLost
+	}
+	if errors.Is(err, stream.ErrStreamChanged) {
+		err = fmt.Errorf("%w: %s", errReplaced, s.name)
+	} else if err == nil {
+		err = s.checkStream(l, &opened)
 	}
 	if err != nil {
 		return 0, err
@@ -162,8 +196,6 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		if s.appends.base = opened.Newest + 1; s.repeat && opened.Newest > 0 {
 			s.appends.base--
 		}
-	} else if opened.ID != s.opened.ID {
-		return 0, fmt.Errorf("%w: %s is another stream now", stream.ErrNotFound, s.name)
 	}
 	l.mu.Lock()
 	l.handles[s] = opened.Handle
@@ -177,7 +209,7 @@ func (s *Stream) Name() string { return s.name }
 // Schema returns the stream's schema.
 func (s *Stream) Schema() *schema.Schema { return s.schema }
 
-// ID returns the stream's own id, which a copy or a successor doesn't have.
+// ID returns the stream's own id, which a backup keeps and a successor of the same name doesn't have.
 func (s *Stream) ID() [16]byte { return s.opened.ID }
 
 // Durability returns what is on disk when an append is answered.

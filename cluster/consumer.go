@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,7 +24,8 @@ type Consumer struct {
 	stream, name string
 
 	mu    sync.Mutex
-	moves uint64 // how often its position had been set when it was heard of; or unheard
+	id    [16]byte // of the stream, from the first call that finds it
+	moves uint64   // how often its position had been set when it was heard of; or unheard
 }
 
 // unheard is a Consumer's moves before the cluster has answered, and where it has none.
@@ -37,7 +39,7 @@ func (n *Node) Consumer(stream, name string) *Consumer {
 // ConsumerHeard is Consumer for a program that has heard of it before, through another node
 // perhaps, when Moves was as given.
 func (n *Node) ConsumerHeard(stream, name string, moves uint64) *Consumer {
-	return &Consumer{n: n, stream: stream, name: name, moves: moves}
+	return n.Pin(stream, [16]byte{}).Consumer(name, moves)
 }
 
 // Moves returns how often the consumer's position had been set, not committed, when the cluster
@@ -46,6 +48,14 @@ func (c *Consumer) Moves() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.moves
+}
+
+// pin ties the consumer to the first stream that it finds. Any other is stream.ErrStreamChanged.
+func (c *Consumer) pin(id [16]byte) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.id = cmp.Or(c.id, id)
+	return c.n.Pin(c.stream, c.id).check(id)
 }
 
 func (c *Consumer) heard(moves uint64) {
@@ -61,10 +71,9 @@ func (c *Consumer) Position(ctx context.Context) (p stream.Position, err error) 
 	if err := c.n.Barrier(ctx); err != nil {
 		return p, err
 	}
-	err = c.n.look(ctx, func(s *state.State) error {
-		st := s.Stream(c.stream)
-		if st == nil {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, c.stream)
+	err = c.n.Pin(c.stream, [16]byte{}).look(ctx, func(st *state.Stream) error {
+		if err := c.pin(st.StreamID()); err != nil {
+			return err
 		}
 		x, found := st.FindConsumer(c.name)
 		if c.heard(unheard); found {
@@ -103,6 +112,9 @@ func (c *Consumer) change(ctx context.Context, do string, value uint64) error {
 		return fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
 	}
 	e, l, err := c.n.find(ctx, c.stream)
+	if err == nil {
+		err = c.pin(l.id)
+	}
 	if err != nil {
 		return err
 	}

@@ -61,6 +61,13 @@ func Address(root string) (string, error) {
 	return id.Address, err
 }
 
+// ID returns the ID of the cluster that the node in the directory root belongs to, or "" while the
+// node is joining. Errors: ErrNoCluster, stream.ErrCorrupt.
+func ID(root string) (string, error) {
+	id, err := readIdentity(disk.OS(), root)
+	return id.Cluster, err
+}
+
 func (id identity) write(fsys disk.FS, root string) error {
 	b, err := metafile.EncodeSidecar(id)
 	if err != nil {

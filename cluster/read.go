@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,16 +58,26 @@ func (n *Node) open(ctx context.Context, name string) (*engine, *stream.Stream, 
 
 // Tail yields a stream's records from number from on, those that this node has and then new ones
 // as they arrive, until ctx ends or the loop is left: see stream.Tail. It goes on over a change
-// of the leader, and while the node takes over files of another one.
+// of the leader, and while the node takes over files of another one. If the stream is removed,
+// the tail ends with stream.ErrNotFound or stream.ErrStreamChanged.
 func (n *Node) Tail(ctx context.Context, name string, from stream.Seq) iter.Seq2[stream.Batch, error] {
+	return n.Pin(name, [16]byte{}).Tail(ctx, from)
+}
+
+// Tail is Node.Tail for this stream only.
+func (p Pinned) Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Batch, error] {
 	return func(yield func(stream.Batch, error) bool) {
 		for goOn := true; goOn; {
-			_, st, err := n.open(ctx, name)
+			_, st, err := p.n.open(ctx, p.name)
+			if err == nil {
+				p.id = cmp.Or(p.id, st.Info().ID)
+				err = p.check(st.Info().ID)
+			}
 			if err != nil {
 				yield(stream.Batch{}, err)
 				return
 			}
-			from, goOn = n.tail(ctx, name, st, from, yield)
+			from, goOn = p.n.tail(ctx, p.name, st, from, yield)
 		}
 	}
 }

@@ -19,13 +19,13 @@ var decodeTexts = friend.Take[func(path string, b []byte,
 // Dictionary returns what numbers in a stream's records stand for, by what this node has applied of
 // the log: a copy, which doesn't grow with the stream's. Errors: stream.ErrNotFound, ctx's.
 func (n *Node) Dictionary(ctx context.Context, name string) (*dictionary.Dictionary, error) {
+	return n.Pin(name, [16]byte{}).dictionary(ctx)
+}
+
+func (p Pinned) dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
 	var content []byte
 	var id [16]byte
-	err := n.look(ctx, func(s *state.State) error {
-		st := s.Stream(name)
-		if st == nil {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, name)
-		}
+	err := p.look(ctx, func(st *state.Stream) error {
 		content, id = st.Dictionary(), st.StreamID()
 		return nil
 	})
@@ -44,7 +44,13 @@ func (n *Node) Dictionary(ctx context.Context, name string) (*dictionary.Diction
 // dictionary.ErrClosed; ErrLevel in a cluster of an older release; stream.ErrOption for what can't be a text of
 // the field, and for a dictionary of more than 16 MiB.
 func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (numbers []uint64, err error) {
-	d, err := n.Dictionary(ctx, name)
+	return n.Pin(name, [16]byte{}).Learn(ctx, field, texts...)
+}
+
+// Learn is Node.Learn for this stream only.
+func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbers []uint64, err error) {
+	n, name := p.n, p.name
+	d, err := p.dictionary(ctx)
 	if err != nil && !errors.Is(err, stream.ErrNotFound) { // a leader may have yet to apply its creation
 		return nil, err
 	}
@@ -66,7 +72,7 @@ func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (
 	}
 	e, l, err := n.find(ctx, name)
 	if err == nil {
-		err = n.room()
+		err = errors.Join(p.check(l.id), n.room())
 	}
 	if err == nil && n.level.Load() < state.LevelTexts {
 		err = fmt.Errorf("%w: new texts need level %d: "+

@@ -1,8 +1,6 @@
 package server
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -19,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/internal/textio"
 	"example.com/ledger/wire"
 )
 
@@ -42,6 +41,9 @@ type Principal struct {
 	rules  atomic.Pointer[[]rule]
 	ctx    context.Context // ends when the credential is no longer valid
 	revoke context.CancelFunc
+
+	mu      sync.Mutex
+	permits map[*permit]struct{}
 }
 
 type rule struct {
@@ -50,7 +52,7 @@ type rule struct {
 }
 
 func newPrincipal(name string, rules ...rule) *Principal {
-	p := &Principal{name: name}
+	p := &Principal{name: name, permits: make(map[*permit]struct{})}
 	p.ctx, p.revoke = context.WithCancel(context.Background())
 	p.rules.Store(&rules)
 	return p
@@ -95,8 +97,8 @@ func (p *Principal) AfterRevoked(f func()) (stop func() bool) { return context.A
 //
 // HEX is the SHA-256 of a token's text; cert is a client certificate whose one URI
 // name is ledger:PRINCIPAL. ROLES are read, append and admin, with commas between
-// them, and hold for the streams whose names match a GLOB. Lines that begin with #
-// are comments. A principal may have several lines; its rules add up.
+// them, and hold for the streams whose names match a GLOB. A # at the start of a line
+// or after white space starts a comment. A principal may have several lines; its rules add up.
 type Access struct {
 	path string // "" if there is no file
 
@@ -159,79 +161,19 @@ func (a *Access) Reload() error {
 	for credential, p := range a.known {
 		if names[credential] != p.name {
 			p.revoke()
+			p.setRules(nil)
 			delete(a.known, credential)
 		}
 	}
 	for credential, name := range names {
 		own := rules[name]
 		if p := a.known[credential]; p != nil {
-			p.rules.Store(&own)
+			p.setRules(own)
 		} else {
 			a.known[credential] = newPrincipal(name, own...)
 		}
 	}
 	return nil
-}
-
-// parseAccess returns each credential's principal, and each principal's rules.
-func parseAccess(b []byte) (names map[string]string, rules map[string][]rule, err error) {
-	names, rules = make(map[string]string), make(map[string][]rule)
-	lines := bufio.NewScanner(bytes.NewReader(b))
-	for n := 1; lines.Scan(); n++ {
-		f := strings.Fields(lines.Text())
-		if len(f) == 0 || f[0][0] == '#' {
-			continue
-		}
-		if len(f) < 4 {
-			return nil, nil, fmt.Errorf("line %d: want PRINCIPAL cert|sha256:HEX ROLES GLOB…", n)
-		}
-		credential, err := parseCredential(f[0], f[1])
-		if err == nil && names[credential] != "" && names[credential] != f[0] {
-			err = fmt.Errorf("the credential is that of %s", names[credential])
-		}
-		r := rule{globs: f[3:]}
-		if err == nil {
-			r.roles, err = parseRoles(f[2])
-		}
-		for _, g := range r.globs {
-			if _, gerr := path.Match(g, ""); err == nil && gerr != nil {
-				err = fmt.Errorf("%q: %w", g, gerr)
-			}
-		}
-		if err != nil {
-			return nil, nil, fmt.Errorf("line %d: %w", n, err)
-		}
-		names[credential] = f[0]
-		rules[f[0]] = append(rules[f[0]], r)
-	}
-	return names, rules, lines.Err()
-}
-
-func parseCredential(name, text string) (string, error) {
-	if text == "cert" {
-		return "cert:" + name, nil
-	}
-	digits, ok := strings.CutPrefix(text, "sha256:")
-	if sum, err := hex.DecodeString(digits); !ok || err != nil || len(sum) != sha256.Size {
-		return "", errors.New("a credential is cert, or sha256: with 64 hex digits")
-	}
-	return strings.ToLower(text), nil
-}
-
-func parseRoles(text string) (roles Role, err error) {
-	for name := range strings.SplitSeq(text, ",") {
-		switch name {
-		case "read":
-			roles |= RoleRead
-		case "append":
-			roles |= RoleAppend
-		case "admin":
-			roles |= RoleAdmin
-		default:
-			return 0, fmt.Errorf("%q is no role: read, append or admin", name)
-		}
-	}
-	return roles, nil
 }
 
 // secretMax is the largest file of credentials that is read, in bytes.
@@ -269,7 +211,11 @@ func ReadToken(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	token := string(bytes.TrimSpace(b))
+	text, err := textio.Decode(b)
+	if err != nil {
+		return "", fmt.Errorf("ledger: %s: %w", path, err)
+	}
+	token := strings.TrimSpace(text)
 	if token == "" {
 		return "", fmt.Errorf("ledger: %s has no token", path)
 	}

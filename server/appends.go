@@ -43,7 +43,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		body.release()
 		return err
 	}
-	o, err := c.find(r.m.Handle)
+	o, err := c.lookup(r.m.Handle)
 	if err != nil {
 		body.release()
 		c.restore(size)
@@ -54,8 +54,8 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	switch {
 	case c.isDraining():
 		r.err = wire.ErrShutdown
-	case !c.who.May(RoleAppend, o.name):
-		r.err = fmt.Errorf("%w: %s may not append to %s", wire.ErrAccess, c.who.Name(), o.name)
+	case r.m.Number > 0 && o.unseated != nil:
+		r.err = o.unseated
 	case r.m.Number > 0 && o.seat == nil:
 		r.err = fmt.Errorf("%w: a number without a producer", stream.ErrOption)
 	}
@@ -186,6 +186,9 @@ func (o *opened) appendOne(r *request, wait bool) (w *stream.Stream, first strea
 
 // refusal returns why an append isn't even tried, or nil.
 func (o *opened) refusal(r *request) error {
+	if err := o.conn.who.Check(RoleAppend, o.name); err != nil {
+		return err
+	}
 	switch {
 	case r.err != nil:
 		return r.err

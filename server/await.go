@@ -49,8 +49,8 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		close(news) // one of the others is the first now, if it has to wait again
 	}()
 	tail := h.Tail(ctx, published)
-	if node := h.registry.o.Node; node != nil {
-		tail = node.Tail(ctx, h.Name(), published) // is woken by the append
+	if h.registry.o.Node != nil {
+		tail = h.pinned().Tail(ctx, published) // is woken by the append
 	}
 	for _, err := range tail {
 		if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrRewound) {

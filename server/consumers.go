@@ -46,6 +46,9 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (
 
 // consumerOfDir is Consumer for a stream in a directory.
 func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position, moves uint64, err error) {
+	if err := h.registry.checkIdentity(h.entry); err != nil {
+		return p, 0, err
+	}
 	c, err := consumerHeard(h.Dir(), m.Name, heard)
 	if err != nil {
 		return p, 0, err
@@ -71,7 +74,7 @@ func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	heard uint64) (p stream.Position, moves uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	c := h.registry.o.Node.ConsumerHeard(h.Name(), m.Name, heard)
+	c := h.pinned().Consumer(m.Name, heard)
 	switch m.Action {
 	case wire.ActionPosition:
 	case wire.ActionCommit:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -122,6 +123,9 @@ type entry struct {
 	watch watch
 	syncs syncTimes
 
+	id        [16]byte    // of the stream
+	directory os.FileInfo // that it was opened in; nil if unknown
+
 	users   int
 	idle    *time.Timer   // runs while there are no users
 	closing bool          // nobody gets it any more
@@ -143,6 +147,10 @@ func (r *Registry) open(e *entry) {
 	r.slots <- struct{}{}
 	view, err := r.openView(e)
 	<-r.slots
+	if err == nil {
+		e.id = view.Info().ID
+		e.directory, _ = os.Stat(r.dir(e.name))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e.view, e.err = view, err
@@ -171,20 +179,16 @@ func (r *Registry) forget(e *entry) {
 	close(e.gone)
 }
 
-// outdated reports whether a stream that is open for reading is gone, or another one is in its place:
-// a cluster removes streams, and so do programs that a server reads alongside of. Who has the old one
-// goes on with it, and nobody else gets it.
+// outdated reports whether an open stream was removed or replaced: by a cluster, by another program,
+// or by moving directories. If so, no new user gets it. A writer is closed, so that it acknowledges
+// no more records that no client can read.
 func (r *Registry) outdated(e *entry) bool {
-	v, ok := e.view.(*stream.Reader)
-	if !ok {
+	if r.checkIdentity(e) == nil {
 		return false
 	}
-	n, err := v.Snapshot()
-	if err == nil {
-		_ = n.Close()
-	}
-	if !errors.Is(err, stream.ErrStreamChanged) && !errors.Is(err, stream.ErrNotFound) {
-		return false
+	if _, writes := e.view.(*stream.Stream); writes {
+		r.retire(e, true)
+		return true
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 
 // learn answers a Learn.
 func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
-	o, err := c.find(m.Handle)
+	o, err := c.find(m.Handle, RoleAppend)
 	if err != nil {
 		return nil, err
 	}
@@ -36,16 +36,16 @@ func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
 // to those that have none: all of them or, with an error, none. They are on disk then, in a cluster at
 // a majority. Errors: ErrAccess, ErrReadOnly, stream.ErrOption for what can't be a text of the field.
 func (h *Handle) Learn(ctx context.Context, who *Principal, field string, texts ...string) ([]uint64, error) {
-	if !who.May(RoleAppend, h.Name()) {
-		return nil, fmt.Errorf("%w: %s may not append to %s", wire.ErrAccess, who.Name(), h.Name())
+	if err := who.Check(RoleAppend, h.Name()); err != nil {
+		return nil, err
 	}
 	if h.registry.ReadOnly() {
 		return nil, ErrReadOnly
 	}
-	if node := h.registry.o.Node; node != nil {
+	if h.registry.o.Node != nil {
 		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 		defer cancel()
-		numbers, err := node.Learn(ctx, h.Name(), field, texts...)
+		numbers, err := h.pinned().Learn(ctx, field, texts...)
 		return numbers, fromCluster(err)
 	}
 	if _, err := h.Writer(); err != nil { // whoever owns the stream changes its dictionary
@@ -53,6 +53,9 @@ func (h *Handle) Learn(ctx context.Context, who *Principal, field string, texts 
 	}
 	h.registry.texts.Lock()
 	defer h.registry.texts.Unlock()
+	if err := h.registry.checkIdentity(h.entry); err != nil {
+		return nil, err
+	}
 	d, err := dictionary.Load(h.Dir(), h.Info().ID)
 	if err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ func (r *Registry) Cluster() *wire.Cluster {
 
 // manage answers a Manage.
 func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error) {
-	if !c.who.May(RoleAdmin, "*") {
+	if !c.who.administersAll() {
 		return nil, fmt.Errorf("%w: %s on the cluster", wire.ErrAccess, c.who.Name())
 	}
 	node := c.server.registry.o.Node

@@ -24,6 +24,8 @@ type opened struct {
 	id   [16]byte // of the stream that the client was told of
 	seat *seat    // of the producer that numbers appends; nil if nobody does
 
+	unseated error // why the handle named a producer and got no seat
+
 	bounded bool // its reads lack nothing that was acknowledged longer ago than stale
 	stale   time.Duration
 
@@ -55,7 +57,7 @@ func (o *opened) handle(ctx context.Context, old *Handle) (*Handle, error) {
 		o.use.Release()
 		o.use = nil
 	}
-	h, err := o.conn.server.registry.Acquire(ctx, o.name)
+	h, err := o.conn.server.registry.AcquireID(ctx, o.name, o.id)
 	o.use = h
 	return h, err
 }
@@ -92,15 +94,20 @@ func (o *opened) close() {
 
 // open answers an Open.
 func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
-	if !c.who.May(RoleRead, m.Name) && !c.who.May(RoleAppend, m.Name) {
-		return nil, fmt.Errorf("%w: %s on %s", wire.ErrAccess, c.who.Name(), m.Name)
+	needs := RoleRead | RoleAppend
+	if m.Takeover {
+		needs = RoleAppend
 	}
-	o := &opened{conn: c, name: m.Name, bounded: m.Bounded, stale: m.Stale,
+	if err := c.who.Check(needs, m.Name); err != nil {
+		return nil, err
+	}
+	o := &opened{conn: c, name: m.Name, id: m.Stream, bounded: m.Bounded, stale: m.Stale,
 		queue: make(chan *request, c.server.o.Limits.Pending)}
 	h, err := o.handle(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
+	o.id = h.entry.id
 	if err := o.fresh(ctx); err != nil {
 		o.close()
 		return nil, err
@@ -113,9 +120,8 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 		o.close()
 		return nil, err
 	}
-	o.id = answer.ID
 	o.quick = answer.Durability == stream.Sealed || answer.Durability == stream.Os
-	answer.ReadOnly = answer.ReadOnly || !c.who.May(RoleAppend, m.Name)
+	answer.ReadOnly = answer.ReadOnly || !o.mayAppend()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.handles) == handlesMax || c.ctx.Err() != nil {
@@ -129,8 +135,13 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 
 // takeSeat gives the handle a producer's seat, and returns the producer's newest number.
 // Its batch is then as durable as if it had been answered: the producer goes on after it.
+//
+// Clients name a producer even if they only read. Without the append role they get no seat, and
+// nothing about the producer changes.
 func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest uint64, err error) {
-	if o.seat, err = o.conn.server.registry.producers.take(o, m); err != nil {
+	if !o.mayAppend() {
+		o.unseated = fmt.Errorf("%w: %s was opened without the append role: open it again", ErrAccess, o.name)
+	} else if o.seat, err = o.conn.server.registry.producers.take(o, m); err != nil {
 		return 0, err
 	}
 	if h.registry.o.Node != nil {
@@ -143,7 +154,7 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 	p, err := w.Producer(m.Producer)
 	switch {
 	case errors.Is(err, stream.ErrProducerUnknown):
-		if m.Fresh {
+		if m.Fresh && o.seat != nil {
 			w.BeginProducer(m.Producer)
 		}
 		return 0, nil
@@ -175,8 +186,19 @@ func describe(h *Handle) (*wire.Opened, error) {
 	}, nil
 }
 
-// find returns the stream that a request names by its handle.
-func (c *conn) find(handle uint32) (*opened, error) {
+func (o *opened) mayAppend() bool { return o.conn.who.May(RoleAppend, o.name) }
+
+// find is lookup for a request that needs one of the given roles.
+func (c *conn) find(handle uint32, needs Role) (*opened, error) {
+	o, err := c.lookup(handle)
+	if err != nil {
+		return nil, err
+	}
+	return o, c.who.Check(needs, o.name)
+}
+
+// lookup returns the stream that a request names by its handle.
+func (c *conn) lookup(handle uint32) (*opened, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if handle == 0 || uint64(handle) > uint64(len(c.handles)) {

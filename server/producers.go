@@ -23,8 +23,9 @@ type guests struct {
 }
 
 type producerKey struct {
-	stream string
-	id     stream.ProducerID
+	stream   string
+	streamID [16]byte // a new stream with the same name has its own producers
+	id       stream.ProducerID
 }
 
 // A seat is a producer's place at a stream: one handle at a time has it, and
@@ -43,12 +44,12 @@ type seat struct {
 
 // take gives the seat to a handle. A live one of the same instance is an older
 // connection of the same program and gives way; one of another instance does so
-// only for a takeover.
+// only for a takeover, or if its principal has lost the append role.
 func (p *producers) take(o *opened, m *wire.Open) (*seat, error) {
-	key := producerKey{m.Name, m.Producer}
+	key := producerKey{o.name, o.id, m.Producer}
 	p.mu.Lock()
 	old := p.by[key]
-	if old != nil && old.instance != m.Instance && !m.Takeover {
+	if old != nil && old.instance != m.Instance && !m.Takeover && old.owner.mayAppend() {
 		p.mu.Unlock()
 		return nil, fmt.Errorf("%w: %x on %s", wire.ErrProducerBusy, m.Producer, m.Name)
 	}
@@ -77,6 +78,10 @@ func (p *producers) take(o *opened, m *wire.Open) (*seat, error) {
 func (p *producers) visit(key producerKey) (leave func(), err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if old := p.by[key]; old != nil && !old.owner.mayAppend() {
+		old.owner, old.final = nil, true
+		delete(p.by, key)
+	}
 	if p.by[key] != nil {
 		return nil, fmt.Errorf("%w: %x on %s", wire.ErrProducerBusy, key.id, key.stream)
 	}
@@ -107,7 +112,7 @@ func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions
 		return 0, 0, err
 	}
 	if o.Number > 0 {
-		leave, err := h.registry.producers.visit(producerKey{h.Name(), o.Producer})
+		leave, err := h.registry.producers.visit(producerKey{h.Name(), h.entry.id, o.Producer})
 		if err != nil {
 			return 0, 0, err
 		}

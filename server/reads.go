@@ -77,13 +77,12 @@ var errCanceled = fmt.Errorf("ledger: the read was cancelled: %w", context.Cance
 
 // sendRange sends the records that a Read or Tail asks for, and returns its last answer.
 func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Read) (wire.Message, error) {
-	o, err := c.find(m.Handle)
+	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err
 	}
-	if !c.who.May(RoleRead, o.name) {
-		return nil, fmt.Errorf("%w: %s may not read %s", wire.ErrAccess, c.who.Name(), o.name)
-	}
+	ctx, stop := c.who.While(ctx, RoleRead, o.name)
+	defer stop()
 	if m.From > m.To {
 		return nil, fmt.Errorf("%w: from %d to %d", stream.ErrRange, m.From, m.To)
 	}
@@ -140,6 +139,9 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 	frame, m, err := gather(memory.bytes[:fields], h, next, asked, atMost)
 	now := wire.End{Published: m.Published, Durable: m.Durable, Lineage: m.Lineage}
 	if err != nil || m.Count == 0 {
+		return next, now, err
+	}
+	if err := context.Cause(ctx); err != nil { // the role may have ended before the snapshot was taken
 		return next, now, err
 	}
 	m.PutFields(frame[wire.HeaderSize:])

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,9 +142,10 @@ func (o *opened) appendReplicated(group []*request, answers []wire.Message) {
 func (o *opened) appendChain(node *cluster.Node, group []*request, answers []wire.Message) {
 	batches := make([]cluster.Batch, 0, len(group))
 	taken := 0
+	var refused error // of the first batch that is not taken
 	for ; taken < len(group); taken++ {
 		r := group[taken]
-		if err := o.refusal(r); err != nil {
+		if refused = o.refusal(r); refused != nil {
 			break
 		}
 		b := cluster.Batch{Records: r.m.Rows, Count: r.m.Count}
@@ -171,7 +173,7 @@ func (o *opened) appendChain(node *cluster.Node, group []*request, answers []wir
 		}
 	}
 	for i := taken; i < len(group); i++ {
-		o.refuse(group[i], o.refusal(group[i]), answers, i)
+		o.refuse(group[i], cmp.Or(o.refusal(group[i]), refused), answers, i)
 	}
 }
 
@@ -205,7 +207,7 @@ func (o *opened) refuse(r *request, err error, answers []wire.Message, i int) {
 func (h *Handle) appendByNode(ctx context.Context, recs []byte,
 	o stream.AppendOptions) (first, end stream.Seq, err error) {
 	first, end, err = h.registry.o.Node.AppendWith(ctx, h.Name(), recs,
-		cluster.AppendOptions{Producer: o.Producer, Number: o.Number, At: o.At})
+		cluster.AppendOptions{Producer: o.Producer, Number: o.Number, At: o.At, Stream: h.entry.id})
 	return first, end, fromCluster(err)
 }
 

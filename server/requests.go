@@ -2,13 +2,10 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
-	"example.com/ledger/dictionary"
-	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -137,10 +134,12 @@ const waitMax = time.Minute
 
 // await answers a Wait when the records are on disk.
 func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
-	o, err := c.find(m.Handle)
+	o, err := c.find(m.Handle, RoleRead|RoleAppend)
 	if err != nil {
 		return nil, err
 	}
+	ctx, stop := c.who.While(ctx, RoleRead|RoleAppend, o.name)
+	defer stop()
 	timeout := time.Duration(m.TimeoutMillis) * time.Millisecond
 	if timeout == 0 || timeout > waitMax {
 		timeout = waitMax
@@ -149,7 +148,10 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 	defer cancel()
 	now := &wire.End{Next: m.End}
 	err = o.with(ctx, func(h *Handle) error {
-		var err error
+		err := h.registry.checkIdentity(h.entry)
+		if err != nil {
+			return err
+		}
 		if h.registry.o.Node != nil {
 			err = h.awaitCommitted(ctx, stream.Seq(m.End))
 		} else if w, werr := h.Writer(); werr != nil {
@@ -161,6 +163,9 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 		now.Published, now.Durable = uint64(at.Published), uint64(at.Durable)
 		return err
 	})
+	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +174,7 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 
 // consumer answers a Commit.
 func (c *conn) consumer(ctx context.Context, m *wire.Commit) (wire.Message, error) {
-	o, err := c.find(m.Handle)
+	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err
 	}
@@ -182,95 +187,4 @@ func (c *conn) consumer(ctx context.Context, m *wire.Commit) (wire.Message, erro
 		return nil, err
 	}
 	return now, nil
-}
-
-// figures are what a Stats answers for a stream.
-type figures struct {
-	Name       string           `json:"name"`
-	Capacity   int              `json:"capacity"`
-	Durability string           `json:"durability"`
-	Layout     string           `json:"layout"`
-	SyncEvery  time.Duration    `json:"sync_every_ns"`
-	Retention  retention.Policy `json:"retention"`
-	AppendTime bool             `json:"append_time"`
-	CreatedAt  time.Time        `json:"created_at"`
-	Stats      stream.Stats     `json:"stats"`
-	Consumers  string           `json:"consumers_error,omitempty"`
-	Staleness  *time.Duration   `json:"staleness_ns,omitempty"`
-
-	Texts map[string][]dictionary.Entry `json:"texts,omitempty"` // what fields' numbers stand for, from 1
-}
-
-// stats answers a Stats.
-func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
-	var what any
-	if m.Handle == 0 {
-		names, err := c.server.registry.Names()
-		if err != nil {
-			return nil, err
-		}
-		mine := make([]string, 0, len(names))
-		for _, name := range names {
-			if c.who.May(RoleRead, name) {
-				mine = append(mine, name)
-			}
-		}
-		figures := map[string]any{"streams": mine}
-		if now := c.server.registry.Cluster(); now != nil {
-			figures["cluster"] = now
-		}
-		what = figures
-	} else {
-		o, err := c.find(m.Handle)
-		if err != nil {
-			return nil, err
-		}
-		if !c.who.May(RoleRead, o.name) {
-			return nil, fmt.Errorf("%w: %s may not read %s", wire.ErrAccess, c.who.Name(), o.name)
-		}
-		if err := o.fresh(ctx); err != nil {
-			return nil, err
-		}
-		err = o.with(ctx, func(h *Handle) error {
-			s, err := h.Stats()
-			info := h.Info()
-			f := figures{Name: o.name, SyncEvery: info.SyncEvery, Retention: info.Retention,
-				Capacity: info.Capacity, Durability: info.Durability.String(),
-				Layout: info.Layout.String(), AppendTime: info.AppendTime, CreatedAt: info.CreatedAt}
-			if s.ConsumersErr != nil {
-				f.Consumers, s.ConsumersErr = s.ConsumersErr.Error(), nil
-			}
-			if age, ok := h.Staleness(); ok {
-				f.Staleness = &age
-			}
-			if f.Stats = s; err == nil {
-				f.Texts, err = textsOf(h)
-			}
-			what = f
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	text, err := json.Marshal(what)
-	if err != nil {
-		return nil, err
-	}
-	return &wire.Stats{Handle: m.Handle, JSON: text}, nil
-}
-
-// textsOf returns the texts that the stream's dictionary has for fields.
-func textsOf(h *Handle) (map[string][]dictionary.Entry, error) {
-	d, err := dictionary.Load(h.Dir(), h.Info().ID)
-	if err != nil {
-		return nil, err
-	}
-	texts := make(map[string][]dictionary.Entry)
-	for field, list := range d.Texts() {
-		for i := range list {
-			texts[field] = append(texts[field], d.Entry(field, uint64(i+1)))
-		}
-	}
-	return texts, nil
 }

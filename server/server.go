@@ -65,6 +65,7 @@ type Server struct {
 	o        Options
 	log      *slog.Logger
 	id       [16]byte
+	cluster  string              // ID of the node's cluster, if the server is a node
 	frames   *semaphore.Weighted // bytes of Limits.FrameBytes
 
 	mu         sync.Mutex
@@ -95,6 +96,9 @@ func New(r *Registry, o Options) *Server {
 		listeners: make(map[net.Listener]bool), conns: make(map[*conn]bool), principals: make(map[string]int),
 	}
 	_, _ = rand.Read(s.id[:]) // never fails
+	if c := r.Cluster(); c != nil {
+		s.cluster = c.ID
+	}
 	return s
 }
 

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 
 	"example.com/ledger/query"
@@ -13,12 +12,9 @@ import (
 
 // span answers a Span.
 func (c *conn) span(ctx context.Context, m *wire.Span) (wire.Message, error) {
-	o, err := c.find(m.Handle)
+	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err
-	}
-	if !c.who.May(RoleRead, o.name) {
-		return nil, fmt.Errorf("%w: %s may not read %s", wire.ErrAccess, c.who.Name(), o.name)
 	}
 	if err := o.fresh(ctx); err != nil {
 		return nil, err

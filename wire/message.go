@@ -61,6 +61,7 @@ func (m *Hello) decode(b []byte) error {
 //	     0    2 version   that both speak from here on
 //	     2    2 flags     1: the server only reads
 //	                      2: a Commit may have moves
+//	                      4: an Open may have a stream ID
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -72,6 +73,8 @@ type Welcome struct {
 	BodyMax  uint32
 	Pending  uint32
 	Server   [16]byte
+
+	StreamIDs bool
 }
 
 // Type returns TypeWelcome.
@@ -79,7 +82,7 @@ func (*Welcome) Type() Type { return TypeWelcome }
 
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
-	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)))
+	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -91,7 +94,7 @@ func (m *Welcome) decode(b []byte) error {
 		return err
 	}
 	*m = Welcome{Version: le.Uint16(b), ReadOnly: b[2]&1 != 0, Moves: b[2]&2 != 0, BodyMax: le.Uint32(b[4:]),
-		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:])}
+		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0}
 	return nil
 }
 
@@ -111,7 +114,9 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      2: nobody has used the producer's id before
 //	                      4: reads may lack only what was acknowledged of late:
 //	                      within bits 8 to 31, in milliseconds
-//	    36      name      of the stream, 1 to 64 bytes
+//	                      8: it has a stream ID; only if the Welcome allows it
+//	    36   16 stream    with flag 8: the ID that the stream must have
+//	            name      of the stream, 1 to 64 bytes
 type Open struct {
 	Producer stream.ProducerID
 	Instance [16]byte
@@ -120,6 +125,7 @@ type Open struct {
 	Bounded  bool          // by Stale
 	Stale    time.Duration // in whole milliseconds, at most StaleMax
 	Name     string
+	Stream   [16]byte // zero: any
 }
 
 // StaleMax is the largest Stale of an Open.
@@ -131,8 +137,12 @@ func (*Open) Type() Type { return TypeOpen }
 func (m *Open) appendBody(b []byte) []byte {
 	b = append(b, m.Producer[:]...)
 	b = append(b, m.Instance[:]...)
-	flags := bitIf(m.Takeover, 1) | bitIf(m.Fresh, 2) | bitIf(m.Bounded, 4)
+	pinned := m.Stream != [16]byte{}
+	flags := bitIf(m.Takeover, 1) | bitIf(m.Fresh, 2) | bitIf(m.Bounded, 4) | bitIf(pinned, 8)
 	b = le.AppendUint32(b, flags|uint32(max(0, min(m.Stale, StaleMax))/time.Millisecond)<<8)
+	if pinned {
+		b = append(b, m.Stream[:]...)
+	}
 	return append(b, m.Name...)
 }
 
@@ -140,12 +150,19 @@ func (m *Open) decode(b []byte) error {
 	if err := fixed(TypeOpen, b, 36, true); err != nil {
 		return err
 	}
-	if len(b) > 36+64 {
-		return malformed(TypeOpen, "a name of %d bytes", len(b)-36)
+	name, id := b[36:], [16]byte{}
+	if b[32]&8 != 0 {
+		if err := fixed(TypeOpen, b, 52, true); err != nil {
+			return err
+		}
+		name, id = b[52:], [16]byte(b[36:])
+	}
+	if len(name) > 64 {
+		return malformed(TypeOpen, "a name of %d bytes", len(name))
 	}
 	*m = Open{Producer: stream.ProducerID(b[:16]), Instance: [16]byte(b[16:]),
 		Takeover: b[32]&1 != 0, Fresh: b[32]&2 != 0, Bounded: b[32]&4 != 0,
-		Stale: time.Duration(le.Uint32(b[32:])>>8) * time.Millisecond, Name: string(b[36:])}
+		Stale: time.Duration(le.Uint32(b[32:])>>8) * time.Millisecond, Name: string(name), Stream: id}
 	return nil
 }
 

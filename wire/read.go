@@ -305,11 +305,15 @@ func (m *Commit) decode(b []byte) error {
 //
 //	offset size field
 //	     0    4 handle  0: the server's own figures
-//	     4      figures an object in JSON; the question has none
+//	     4      figures an object in JSON; a request has none, or IdentityOnly
 type Stats struct {
 	Handle uint32
 	JSON   []byte
 }
+
+// IdentityOnly is the JSON of a Stats request for handle 0 that needs only the cluster's ID. The
+// server may then omit everything else, and respond without touching its disk.
+const IdentityOnly = `{"only":"identity"}`
 
 // Type returns TypeStats.
 func (*Stats) Type() Type { return TypeStats }

@@ -42,12 +42,18 @@ func (c *call) append() error {
 	if err := c.stream.Writable(); err != nil {
 		return err
 	}
+	if err := c.checkSchema(); err != nil {
+		return err
+	}
 	rows, err := c.readRows(c.stream.Schema())
 	if err != nil {
 		return err
 	}
 	if len(rows) == 0 {
 		return &statusError{http.StatusUnprocessableEntity, "empty", errors.New("the body has no records")}
+	}
+	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
+		return err
 	}
 	first, end, err := c.appendRows(rows)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"sync"
@@ -21,7 +22,15 @@ type caller struct {
 
 // may reports whether the caller has a role on a stream.
 func (c caller) may(role server.Role, stream string) bool {
-	return c.Principal != nil && !(c.session && role == server.RoleAppend) && c.May(role, stream)
+	return c.Principal != nil && c.check(role, stream) == nil
+}
+
+// check is may with the reason for a refusal.
+func (c caller) check(role server.Role, stream string) error {
+	if c.session && role == server.RoleAppend {
+		return fmt.Errorf("%w: a session token may not append to %s", server.ErrAccess, shorten(stream))
+	}
+	return c.Check(role, stream)
 }
 
 var errNoToken = &statusError{

@@ -52,16 +52,20 @@ func (c *call) run() error {
 	if strings.ContainsAny(c.name, `/\`) {
 		return fmt.Errorf("%w: %q", stream.ErrName, shorten(c.name))
 	}
-	if c.name != "" && !c.who.may(c.route.role, c.name) {
-		return fmt.Errorf("%w: %s may not %s %s", server.ErrAccess, c.who.Name(), c.route.verb(),
-			shorten(c.name))
+	if c.name != "" {
+		if err := c.who.check(c.route.role, c.name); err != nil {
+			return err
+		}
 	}
 	if err := c.parseParams(); err != nil {
 		return err
 	}
 	if c.route.opens {
-		var err error
-		if c.stream, err = c.h.registry.Acquire(c.r.Context(), c.name); err != nil {
+		id, err := c.expectedStream()
+		if err != nil {
+			return err
+		}
+		if c.stream, err = c.h.registry.AcquireID(c.r.Context(), c.name, id); err != nil {
 			return err
 		}
 		defer c.stream.Release()
@@ -178,6 +182,18 @@ func (c *call) send() error {
 	if c.buf.Len() == 0 {
 		return nil
 	}
+	// A read ends with its role. The response to a change is always sent: the change has been made.
+	if c.name != "" && c.route.method == http.MethodGet {
+		if err := c.who.check(c.route.role, c.name); err != nil {
+			c.buf.Reset()
+			return err
+		}
+	}
+	return c.transmit()
+}
+
+// transmit is send without the access check.
+func (c *call) transmit() error {
 	_ = c.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // a test's recorder has none
 	// The connection may have more requests, whose answers others write.
 	defer func() { _ = c.rc.SetWriteDeadline(time.Time{}) }()

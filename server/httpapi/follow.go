@@ -12,16 +12,15 @@ import (
 const tailsMax = 1024
 
 // endless returns a context for an answer that has no end: the request's, which also ends with
-// its credential and the server. Call done when the answer has ended.
+// its role and the server. Call done when the answer has ended.
 func (c *call) endless() (ctx context.Context, done func(), err error) {
 	if c.h.tails.Add(1) > tailsMax {
 		c.h.tails.Add(-1)
 		return nil, nil, &statusError{http.StatusTooManyRequests, "too_many_tails", errors.New("too many live tails")}
 	}
-	ctx, cancel := context.WithCancel(c.r.Context())
-	revoked, closed := c.who.AfterRevoked(cancel), context.AfterFunc(c.h.ctx, cancel)
+	ctx, cancel := c.who.While(c.r.Context(), c.route.role, c.name)
+	closed := context.AfterFunc(c.h.ctx, cancel)
 	return ctx, func() {
-		revoked()
 		closed()
 		cancel()
 		c.h.tails.Add(-1)

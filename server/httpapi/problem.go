@@ -44,6 +44,7 @@ var classes = []struct {
 	status int
 	code   string
 }{
+	{wire.ErrUnauthorized, http.StatusUnauthorized, "unauthenticated"},
 	{server.ErrAccess, http.StatusForbidden, "access"},
 	{server.ErrReadOnly, http.StatusForbidden, "read_only"},
 	{wire.ErrNotLeader, http.StatusMisdirectedRequest, "not_leader"},
@@ -60,6 +61,7 @@ var classes = []struct {
 	{stream.ErrRewound, http.StatusConflict, "rewound"},
 	{stream.ErrStreamChanged, http.StatusConflict, "stream_changed"},
 	{stream.ErrSeqMismatch, http.StatusPreconditionFailed, "seq_mismatch"},
+	{stream.ErrSchemaMismatch, http.StatusPreconditionFailed, "schema_mismatch"},
 	{stream.ErrProducerWindow, http.StatusConflict, "producer_window"},
 	{stream.ErrProducerGap, http.StatusConflict, "producer_gap"},
 	{stream.ErrProducerUnknown, http.StatusConflict, "producer_unknown"},

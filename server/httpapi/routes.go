@@ -56,17 +56,6 @@ func (r route) names() []string {
 	return names
 }
 
-// verb is what the route does with a stream, for the error of who may not.
-func (r route) verb() string {
-	switch r.role {
-	case server.RoleAppend:
-		return "append to"
-	case server.RoleAdmin:
-		return "administer"
-	}
-	return "read"
-}
-
 // Parameters that several routes have.
 var (
 	paramFrom  = param{"from", "integer", "from this sequence number on"}
@@ -132,6 +121,7 @@ func ofStream(list ...route) []route {
 	for i := range list {
 		r := &list[i]
 		r.path, r.opens = pathStream+r.path, true
+		r.headers = append(r.headers, headerStream)
 		if r.method == "" {
 			r.method, r.role = http.MethodGet, server.RoleRead
 			r.params = append(r.params, paramStaleness)
@@ -162,6 +152,7 @@ func recordRoutes() []route {
 		headers: []param{
 			{"Ledger-Producer", "string", "UUID/NUMBER: the batch is appended once, however often it is sent"},
 			{"Ledger-First", "string", "append only if the first record gets this sequence number"},
+			headerSchema,
 		},
 		produces: []string{typeJSON}, answer: "Appended", serve: (*call).append,
 	}, route{

@@ -56,7 +56,12 @@ func (c *call) tail() error {
 	} else {
 		c.buf.WriteString(":\n\n") // the client sees at once that it is connected again
 	}
-	if err = t.run(); err == nil || t.sent != nil || !c.begun {
+	err = t.run()
+	if denied := c.who.check(c.route.role, c.name); denied != nil {
+		c.buf.Reset()
+		err, t.sent = denied, nil
+	}
+	if err == nil || t.sent != nil || !c.begun {
 		return err
 	}
 	// The client can't get a status any more: it gets the reason as an event.
@@ -154,7 +159,7 @@ func (t *tail) run() error {
 func (t *tail) await() error {
 	ctx, cancel := context.WithTimeout(t.ctx, tailHeartbeat)
 	defer cancel()
-	s, err := t.c.h.registry.Acquire(ctx, t.c.name)
+	s, err := t.c.h.registry.AcquireID(ctx, t.c.name, t.scan.at.Stream)
 	if err != nil {
 		return err
 	}
@@ -170,7 +175,7 @@ func (t *tail) flush() error {
 // event adds what is new to the answer, if anything is. The stream is opened again
 // where the server had to close it meanwhile.
 func (t *tail) event() error {
-	s, err := t.c.h.registry.Acquire(t.c.r.Context(), t.c.name)
+	s, err := t.c.h.registry.AcquireID(t.c.r.Context(), t.c.name, t.scan.at.Stream)
 	if err != nil {
 		return err
 	}

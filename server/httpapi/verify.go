@@ -76,5 +76,5 @@ func (c *call) verify() error {
 // event sends a server-sent event whose data is one line.
 func (c *call) event(name string, data []byte) error {
 	fmt.Fprintf(&c.buf, "event: %s\ndata: %s\n\n", name, data)
-	return c.send()
+	return c.transmit()
 }

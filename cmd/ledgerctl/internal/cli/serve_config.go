@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"example.com/ledger/internal/textio"
 )
 
 // configure sets the flags that weren't given from the environment, and those that it
@@ -42,8 +44,7 @@ func configure(flags *pflag.FlagSet, path string) error {
 	return err
 }
 
-// readSettings reads lines of the form NAME = VALUE. Empty ones and those that begin
-// with # are passed over.
+// readSettings reads lines of the form NAME = VALUE. Empty lines and comments are skipped.
 func readSettings(path string) (map[string]string, error) {
 	if path == "" {
 		return nil, nil
@@ -53,17 +54,18 @@ func readSettings(path string) (map[string]string, error) {
 		return nil, err
 	}
 	settings := make(map[string]string)
-	n := 0
-	for line := range strings.Lines(string(b)) {
-		n++
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
+	lines, err := textio.ConfigLines(b)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	for i, line := range lines {
+		if line == "" {
 			continue
 		}
 		name, value, ok := strings.Cut(line, "=")
 		name = strings.TrimSpace(name)
 		if _, twice := settings[name]; !ok || twice {
-			return nil, fmt.Errorf("%s:%d: want NAME = VALUE, each name once", path, n)
+			return nil, fmt.Errorf("%s:%d: want NAME = VALUE, each name once", path, i+1)
 		}
 		settings[name] = strings.TrimSpace(value)
 	}

@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/stream"
+)
+
+// Pinned identifies a stream by name and ID. If the stream is removed and its name is used again,
+// operations fail with stream.ErrStreamChanged and leave the new stream untouched. For appends, see
+// AppendOptions.Stream. A Pinned is safe for concurrent use.
+type Pinned struct {
+	n    *Node
+	name string
+	id   [16]byte
+}
+
+// Pin returns the stream with that name and ID. The zero ID stands for whichever stream has the name
+// when an operation starts.
+func (n *Node) Pin(name string, id [16]byte) Pinned { return Pinned{n, name, id} }
+
+// Consumer is Node.ConsumerHeard for this stream only.
+func (p Pinned) Consumer(name string, moves uint64) *Consumer {
+	return &Consumer{n: p.n, stream: p.name, id: p.id, name: name, moves: moves}
+}
+
+// check compares the ID of the stream that has the name now.
+func (p Pinned) check(id [16]byte) error {
+	if p.id != [16]byte{} && p.id != id {
+		return fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, p.name, id, p.id)
+	}
+	return nil
+}
+
+// look calls f with the stream's replicated state, as far as this node has applied the log.
+func (p Pinned) look(ctx context.Context, f func(*state.Stream) error) error {
+	return p.n.look(ctx, func(s *state.State) error {
+		st := s.Stream(p.name)
+		if st == nil {
+			return fmt.Errorf("%w: %s", stream.ErrNotFound, p.name)
+		}
+		if err := p.check(st.StreamID()); err != nil {
+			return err
+		}
+		return f(st)
+	})
+}

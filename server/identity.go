@@ -1,0 +1,66 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/stream"
+)
+
+// AcquireID is Acquire for a caller that knows the stream's ID. If the name now belongs to a
+// different stream, the error is stream.ErrStreamChanged. The zero ID accepts any stream.
+func (r *Registry) AcquireID(ctx context.Context, name string, id [16]byte) (*Handle, error) {
+	for caughtUp := false; ; caughtUp = true {
+		h, err := r.Acquire(ctx, name)
+		if err != nil || id == [16]byte{} || h.entry.id == id {
+			return h, err
+		}
+		h.Release()
+		// A follower may still have the predecessor of the caller's stream.
+		if caughtUp || r.o.Node == nil || !r.catchUp() {
+			return nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, h.entry.id, id)
+		}
+	}
+}
+
+// checkIdentity returns stream.ErrNotFound or stream.ErrStreamChanged if the entry's stream is no
+// longer the one in its directory. Operations that reach files by path call it first.
+func (r *Registry) checkIdentity(e *entry) error {
+	var err error
+	if v, ok := e.view.(*stream.Reader); ok {
+		var n *stream.Snapshot
+		if n, err = v.Snapshot(); err == nil {
+			_ = n.Close()
+		}
+	} else if e.directory != nil {
+		now, statErr := os.Stat(r.dir(e.name))
+		if errors.Is(statErr, os.ErrNotExist) {
+			err = fmt.Errorf("%w: no stream %s", stream.ErrNotFound, e.name)
+		} else if statErr == nil && !os.SameFile(now, e.directory) {
+			err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, e.name)
+		}
+	}
+	if errors.Is(err, stream.ErrStreamChanged) || errors.Is(err, stream.ErrNotFound) {
+		return err
+	}
+	return nil // the operation itself reports any other failure
+}
+
+// pinned returns the handle's stream in the registry's cluster.
+func (h *Handle) pinned() cluster.Pinned { return h.registry.o.Node.Pin(h.Name(), h.entry.id) }
+
+// identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves
+// that cluster's records, so it reports that cluster's ID.
+func (s *Server) identity() map[string]any {
+	id := s.cluster
+	if id == "" && s.registry.ReadOnly() {
+		id, _ = cluster.ID(s.registry.root) // most directories are not a node's
+	}
+	if id == "" {
+		return map[string]any{}
+	}
+	return map[string]any{"cluster": map[string]string{"id": id}}
+}

@@ -1,0 +1,263 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+
+	"golang.org/x/sync/semaphore"
+
+	"example.com/ledger/client"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// A user is a line of the access file and what it must allow: the first letters of read, write,
+// admin (of the streams "a" and "b") and manage (the cluster).
+type user struct{ name, grant, can string }
+
+var users = []user{
+	{"reader", "read *", "r"},
+	{"feed", "append *", "w"},
+	{"gateway", "read,append a b", "rw"},
+	{"owner", "admin a b", "rwa"},
+	{"short", "admin ?", "rwa"},
+	{"most", "admin [^p]*", "rwa"},
+	{"root", "admin *", "rwam"},
+	{"stranger", "admin other", ""},
+}
+
+// The model of the pipeline test. Stream "a" never changes; appends and new symbols go to "b".
+type model struct {
+	clustered bool
+
+	mu      sync.Mutex
+	records map[uint64]int64  // time by sequence number
+	symbols map[uint64]string // by code
+}
+
+// A probe is a request, the rights of which it needs one, and a check of the successful response.
+type probe struct {
+	needs    string // "": anybody
+	request  wire.Message
+	response wire.Message
+	right    func() bool
+	refusal  error // expected even with the rights
+}
+
+const handleA, handleB = 1, 2
+
+// probes returns one request of every kind. The tag makes their arguments unique.
+func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
+	sch, at := shapes.FillSchema(), random.Uint64N(3)
+	symbol := fmt.Sprintf("S%02d", random.IntN(20))
+	own, foreign := fmt.Sprintf("%s.%d", u.name, tag), fmt.Sprintf("other.%d", tag)
+	open := func(needs string, o *wire.Open) probe {
+		var r wire.Opened
+		return probe{needs, o, &r, func() bool { return r.Published == 3 && r.ReadOnly != u.may("w") }, nil}
+	}
+	read := func(follow bool) probe {
+		var r wire.Records
+		return probe{"r", &wire.Read{Follow: follow, Handle: handleA, From: at, To: wire.AnySeq, Lineage: wire.AnyLineage}, &r,
+			func() bool { return r.First == at && uint64(r.Count) == 3-at && schema.Time(r.Rows) == int64(at) }, nil}
+	}
+	end := func(needs string, request wire.Message, next uint64) probe {
+		var r wire.End
+		return probe{needs, request, &r, func() bool { return r.Next == next && r.Published == 3 }, nil}
+	}
+	commit := func(needs, name string, a wire.Action, next uint64) probe {
+		return end(needs, &wire.Commit{Handle: handleA, Name: fmt.Sprint(name, "-", a), Action: a, Value: at}, next)
+	}
+	stats := func(needs string, request wire.Message, want string) probe {
+		var r wire.Stats
+		return probe{needs, request, &r, func() bool { return bytes.Contains(r.JSON, []byte(want)) }, nil}
+	}
+	manage := func(change string, refusal error) probe {
+		p := stats("m", &wire.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
+		if p.refusal = refusal; !m.clustered {
+			p.refusal = stream.ErrOption
+		}
+		return p
+	}
+	listed, dropped := `"streams":[]`, `{"drop":"a"}`
+	if u.may("r") {
+		listed = `"streams":["a","b"]`
+	}
+	if u.may("m") {
+		dropped = `{"drop":"z"}`
+	}
+	var appended wire.Appended
+	var learned wire.Learn
+	var span wire.Span
+	return []probe{
+		open("rw", &wire.Open{Name: "a"}),
+		open("w", &wire.Open{Name: "a", Producer: gatewayID, Takeover: true}),
+		read(false), read(true),
+		end("rw", &wire.Wait{Handle: handleA, End: at}, at),
+		commit("r", own, wire.ActionPosition, 0), commit("a", foreign, wire.ActionPosition, 0),
+		commit("r", own, wire.ActionCommit, at), commit("a", foreign, wire.ActionCommit, at),
+		commit("r", own, wire.ActionReset, at), commit("a", foreign, wire.ActionReset, at),
+		commit("r", own, wire.ActionRemove, 0), commit("a", foreign, wire.ActionRemove, 0),
+		commit("a", own, wire.ActionHold, 0),
+		stats("r", &wire.Stats{Handle: handleB}, `"name":"b"`), stats("", &wire.Stats{}, listed),
+		manage(`{"seal":"b"}`, nil), manage(dropped, stream.ErrNotFound),
+		{"r", &wire.Span{Handle: handleA, Since: int64(at), Until: int64(at + 1), To: 3}, &span,
+			func() bool { return span.From == at && span.To == at+1 }, nil},
+		{"w", &wire.AppendRecords{Handle: handleB, Want: wire.AnySeq, Count: 1, Rows: rows(sch, tag, 1)}, &appended,
+			func() bool { return agrees(m, m.records, appended.First, int64(tag)) }, nil},
+		{"w", &wire.Learn{Handle: handleB, // padded, so that both pooled and unpooled bodies occur
+			JSON: fmt.Appendf(nil, `{"field":"sym",%*s"texts":[%q]}`, random.IntN(2*unpooledMax), "", symbol)}, &learned,
+			func() bool {
+				var x wire.TextNumbers
+				return json.Unmarshal(learned.JSON, &x) == nil && agrees(m, m.symbols, x.Numbers[0], symbol)
+			}, nil},
+	}
+}
+
+func (u user) may(needs string) bool { return needs == "" || bytes.ContainsAny([]byte(u.can), needs) }
+
+// agrees records a value and reports whether the key had no other.
+func agrees[V comparable](m *model, known map[uint64]V, key uint64, value V) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old, found := known[key]
+	known[key] = value
+	return !found || old == value
+}
+
+// pipeline sends all requests in one write and checks the first response to each.
+func pipeline(c *raw, u user, probes []probe) error {
+	var frames []byte
+	waiting := map[uint64]probe{}
+	for _, p := range probes {
+		c.last++
+		frames, waiting[c.last] = wire.Append(frames, c.last, p.request), p
+		frames = wire.Append(frames, c.last, &wire.Grant{Bytes: 1})
+		frames = wire.Append(frames, 0, wire.Bare(wire.TypePing))
+	}
+	if _, err := c.Write(frames); err != nil {
+		return err
+	}
+	for len(waiting) > 0 {
+		h, body, err := c.next()
+		if err != nil {
+			return err
+		}
+		p, first := waiting[h.Request]
+		if !first {
+			continue // a pong, or the end of a read
+		}
+		delete(waiting, h.Request)
+		want, refused := p.refusal, new(wire.Error)
+		if !u.may(p.needs) {
+			want = ErrAccess
+		}
+		if err = refused; wire.Decode(h, body, refused) != nil {
+			err = wire.Decode(h, body, p.response)
+		}
+		if !errors.Is(err, want) || err == nil && !p.right() {
+			return fmt.Errorf("%v %+v: got %+v and error %v, want error %v", p.request.Type(), p.request, p.response, err, want)
+		}
+		if _, err := c.Write(wire.Append(nil, h.Request, wire.Bare(wire.TypeCancel))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// TestPipelinedRequests sends every request type under every role, shuffled and pipelined on many
+// connections. The handles are opened with full rights, so each request must check the role itself.
+func TestPipelinedRequests(t *testing.T) {
+	const seed, connections, rounds = 28, 16, 4
+	atEachSite(t, func(t *testing.T, s *site) {
+		m := &model{clustered: s.node != nil, records: map[uint64]int64{}, symbols: map[uint64]string{}}
+		var full, actual []string
+		for _, u := range users {
+			full, actual = append(full, u.name+" admin *"), append(actual, u.name+" "+u.grant)
+		}
+		s.grant(full...)
+		conns := make([]*raw, connections)
+		for i := range conns {
+			conns[i] = s.raw(users[i%len(users)].name)
+			conns[i].open(&wire.Open{Name: "a"})
+			conns[i].open(&wire.Open{Name: "b"})
+		}
+		s.grant(actual...)
+		var all sync.WaitGroup
+		for i, c := range conns {
+			u, random := users[i%len(users)], rand.New(rand.NewPCG(seed, uint64(i)))
+			var probes []probe
+			for round := range rounds {
+				probes = append(probes, m.probes(u, i*rounds+round, random)...)
+			}
+			random.Shuffle(len(probes), func(i, j int) { probes[i], probes[j] = probes[j], probes[i] })
+			all.Go(func() {
+				if err := pipeline(c, u, probes); err != nil {
+					t.Errorf("%s: %v", u.name, err)
+				}
+			})
+		}
+		all.Wait()
+		m.compare(t, s.open("ops", "b", client.StreamOptions{}))
+	})
+}
+
+// compare checks that the stream holds exactly what the responses promised.
+func (m *model) compare(t *testing.T, s *client.Stream) {
+	f, err := s.Stats(bounded(t))
+	check(t, err)
+	if len(m.records) == 0 || int(f.Stats.NextSeq) != 3+len(m.records) || len(f.Texts["sym"]) != len(m.symbols) {
+		t.Fatalf("%d records and %d symbols, want %d and %d", f.Stats.NextSeq, len(f.Texts["sym"]), 3+len(m.records), len(m.symbols))
+	}
+	for i, text := range f.Texts["sym"] {
+		if want := m.symbols[uint64(i+1)]; text.Text != want {
+			t.Errorf("code %d is %s, but was given for %s", i+1, text.Text, want)
+		}
+	}
+	for b, err := range s.Range(bounded(t), 3, f.Stats.NextSeq) {
+		check(t, err)
+		for rec := range slices.Chunk(b.Rows, s.Schema().Width()) {
+			if want := m.records[schema.Seq(rec)]; schema.Time(rec) != want {
+				t.Errorf("record %d has time %d, want %d", schema.Seq(rec), schema.Time(rec), want)
+			}
+		}
+	}
+}
+
+func TestEveryRequestHasAProbe(t *testing.T) {
+	probes := new(model).probes(users[0], 0, rand.New(rand.NewPCG(1, 1)))
+	for kind := range wire.OptionalTypes {
+		if emptyRequest(kind) != nil && !slices.ContainsFunc(probes, func(p probe) bool { return p.request.Type() == kind }) {
+			t.Errorf("no probe for %v", kind)
+		}
+	}
+}
+
+func TestReleasedBuffersAreOverwritten(t *testing.T) {
+	b := &buffer{bytes: []byte("seven b")}
+	b.release()
+	if !bytes.Equal(b.bytes, bytes.Repeat([]byte{releasedByte}, 7)) {
+		t.Errorf("a released buffer holds %q", b.bytes)
+	}
+}
+
+// TestQueuedAppendsAreReleased: a connection that ends with appends in its queue returns their memory.
+func TestQueuedAppendsAreReleased(t *testing.T) {
+	budget := semaphore.NewWeighted(100)
+	body, err := acquireBuffer(context.Background(), budget, 100)
+	check(t, err)
+	o := &opened{queue: make(chan *request, 1)}
+	o.queue <- &request{body: body}
+	o.close()
+	if !budget.TryAcquire(100) {
+		t.Error("the frame budget is still in use")
+	}
+}
