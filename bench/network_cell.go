@@ -219,7 +219,7 @@ func (h host) dial(ctx context.Context) (*client.Client, *client.Stream, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := c.Open(ctx, "fills")
+	s, err := c.OpenWith(ctx, "fills", client.StreamOptions{Schema: shapes.FillSchema()})
 	return c, s, err
 }
 

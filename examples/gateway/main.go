@@ -34,6 +34,15 @@ func Orders() *schema.Schema {
 	return s
 }
 
+// An order is one record of the stream.
+type order struct {
+	Seq     uint64
+	TS      int64
+	Gateway uint32
+	_       [4]byte
+	Order   uint64
+}
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -60,9 +69,6 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer c.Close()
-	if !s.Schema().Equal(Orders()) {
-		return fmt.Errorf("%s has records of another kind", args[1])
-	}
 	return send(ctx, s, uint32(id), count)
 }
 
@@ -76,7 +82,7 @@ func connect(ctx context.Context, address, name string, id uint32) (*client.Stre
 	for {
 		c, err := client.Dial(ctx, address, client.Options{Token: os.Getenv("LEDGER_TOKEN")})
 		if err == nil {
-			s, err := c.OpenWith(ctx, name, client.StreamOptions{Producer: producer, Takeover: true})
+			s, err := c.OpenWith(ctx, name, client.StreamOptions{Schema: Orders(), Producer: producer, Takeover: true})
 			if err != nil {
 				_ = c.Close()
 			}
@@ -95,15 +101,14 @@ func connect(ctx context.Context, address, name string, id uint32) (*client.Stre
 // send appends the orders from the one after the newest to count, and returns when all
 // are as durable as the stream promises.
 func send(ctx context.Context, s *client.Stream, id uint32, count uint64) error {
-	sch := s.Schema()
-	order := make([]byte, sch.Width())
+	orders, err := client.Bind[order](s)
+	if err != nil {
+		return err
+	}
 	var sent []*client.Pending
 	for n := s.Newest() + 1; n <= count; n++ {
-		schema.PutTime(order, time.Now().UnixNano())
-		if err := errors.Join(sch.PutUint(order, 0, uint64(id)), sch.PutUint(order, 1, n)); err != nil {
-			return err
-		}
-		p, err := s.AppendAsync(ctx, order) // sent again, if need be, with this very time
+		batch := []order{{TS: time.Now().UnixNano(), Gateway: id, Order: n}}
+		p, err := orders.AppendAsync(ctx, batch) // sent again, if need be, with this very time
 		if err != nil {
 			return err
 		}

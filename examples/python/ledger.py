@@ -6,13 +6,14 @@ standard library.
     LEDGER_TOKEN=... ledger.py HOST:PORT STREAM dump [FROM [TO]]
     LEDGER_TOKEN=... ledger.py HOST:PORT STREAM tail [FROM]
 
-    with ledger.Stream("127.0.0.1", 7481, token, "fills") as s:
+    with ledger.Stream("127.0.0.1", 7481, token, "fills", schema="ns px:i32:2 qty:i32") as s:
         s.append([(ts, px, qty)])
         for seq, ts, px, qty in s.read(0):
             ...
 
 A Stream has a connection of its own, and makes it again when it breaks: batches are
 numbered, so that one that is sent again is appended once, and reads go on where they were.
+It never continues on a different stream or cluster: that is Refused with code 15.
 It is for one thread. Fields with a scale are whole numbers, as they are stored.
 """
 
@@ -28,6 +29,7 @@ import zlib
 
 HELLO, WELCOME, OPEN, OPENED, APPEND, APPENDED = 1, 2, 3, 4, 5, 6
 READ, TAIL, RECORDS, END, CANCEL, GRANT, PING, PONG, GOAWAY, ERROR = 8, 9, 10, 11, 12, 13, 14, 15, 16, 17
+STATS = 19
 HEADER = struct.Struct("<IBBHQ")
 ANY = 2**64 - 1
 CREDIT = 1 << 20
@@ -35,15 +37,19 @@ UNANSWERED = 256  # appends: the server remembers where the newest ones are
 KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 DEAD = 15  # seconds without a byte
 SHUTDOWN, ABORTED, REWOUND, DROPPED, CLOSED = 7, 8, 14, 32, 49
+CHANGED, WINDOW = 15, 46
 
 
 class Refused(Exception):
-    """The server's answer to a request that failed."""
+    """The server's answer to a request that failed. If unknown is true, a batch may have been appended."""
 
     def __init__(self, body):
         self.code, fate, retry, self.a, self.b = struct.unpack_from("<HBB4xQQ", body)
         self.unknown, self.retry = fate & 1 == 1, retry & 1 == 1  # it may be appended; try later
         super().__init__(f"error {self.code}: {body[24:].decode()}")
+
+    def __str__(self) -> str:
+        return super().__str__() + ("; unacknowledged batches may have been appended" if self.unknown else "")
 
 
 class Lost(Exception):
@@ -51,9 +57,14 @@ class Lost(Exception):
 
 
 class Stream:
-    def __init__(self, host, port, token, name, producer=None):
+    def __init__(self, host, port, token, name, producer=None, schema: "str | None" = None):
         """producer is 16 bytes that a program keeps over its restarts: newest then tells
-        the number of the last batch that it appended."""
+        the number of the last batch that it appended. schema is the time unit and the fields
+        that the program was written for; a stream with any others is a ValueError."""
+        self.schema = schema
+        self.identity: dict[str, object] = {}  # of the first connection's cluster and stream
+        self.doubtful = 0  # the first so many batches of the queue may have been appended
+        self.fatal = None  # the refusal that left the next batch number unknown
         self.where, self.token, self.name = (host, port), token, name
         self.producer, self.instance = producer or os.urandom(16), os.urandom(16)
         self.socket = self.newest = None
@@ -75,6 +86,20 @@ class Stream:
     # Connection
 
     def connect(self):
+        self.doubtful = max(self.doubtful, self.sent)
+        self.sent = self.kept = 0
+        try:
+            self.handshake()
+        except BaseException:
+            self.close()  # nothing may be sent to a server that failed the checks
+            raise
+
+    def pin(self, what: str, value: object) -> None:
+        if self.identity.setdefault(what, value) != value:
+            text = f"{self.name}: the server has a different {what} than the one that was opened"
+            raise Refused(struct.pack("<H22x", CHANGED) + text.encode())
+
+    def handshake(self) -> None:
         self.close()
         try:
             self.socket = socket.create_connection(self.where, DEAD)
@@ -85,19 +110,26 @@ class Stream:
         token = self.token.encode()
         self.send(HELLO, 0, b"OXLW" + struct.pack("<HHH", 1, 1, len(token)) + token)
         self.expect(WELCOME)
+        self.send(STATS, self.next_request(), bytes(4) + b'{"only":"identity"}')
+        self.pin("cluster", json.loads(self.expect(STATS)[4:]).get("cluster", {}).get("id"))
         body = self.producer + self.instance + struct.pack("<I", 0) + self.name.encode()
         self.send(OPEN, self.next_request(), body)
         body = self.expect(OPENED)
+        self.pin("stream", body[8:24])
         self.handle, self.durability = struct.unpack_from("<IB", body)
         newest, self.batch, width = struct.unpack_from("<QII", body, 56)
         if self.newest is None:
             self.newest = newest
             self.learn(json.loads(body[72:]), width)
-        self.sent = self.kept = 0
         self.chain += 1
 
     def learn(self, schema, width):
         """The layout of a record: fields at multiples of their sizes, the record of 8."""
+        found = [schema["unit"]] + [
+            f"{f['name']}:{f['kind']}" + (f":{f['scale']}" if f.get("scale") else "") for f in schema["fields"]
+        ]
+        if self.schema is not None and self.schema.split() != found:
+            raise ValueError(f"{self.name} has schema {' '.join(found)!r}, expected {self.schema!r}")
         self.names = ["seq", "ts"] + [f["name"] for f in schema["fields"]]
         layout, end = "<Qq", 16
         for f in schema["fields"]:
@@ -184,6 +216,8 @@ class Stream:
     def submit(self, records):
         """append without the wait. flush waits; then the list that this returned has the
         first record's number."""
+        if self.fatal:
+            raise self.fatal
         rows = b"".join(self.record.pack(0, *r) for r in records)
         box = []
         self.queue.append([len(records), rows, box, 0])
@@ -203,14 +237,21 @@ class Stream:
     def step(self):
         """Sends what the server takes, and deals with one answer."""
         try:
+            self.exchange()
+        except Refused as e:  # an earlier attempt, or a later flush, may append the queued batches
+            e.unknown = True
+            raise
+
+    def exchange(self) -> None:
+        try:
             while self.sent < len(self.queue) and not self.kept and self.credit > 0:
                 count, rows, _, _ = batch = self.queue[self.sent]
                 number = self.newest + self.sent + 1
                 body = struct.pack("<IIQQIIII", 0, self.handle, number, ANY, count, self.chain, 0, 0) + rows
                 self.credit -= len(body)
                 batch[3] = self.next_request()
-                self.send(APPEND, batch[3], body)
                 self.sent += 1
+                self.send(APPEND, batch[3], body)
             kind, of, body = self.receive()
             if not self.sent or of != self.queue[self.kept][3]:
                 return  # a grant, or of a read that was left
@@ -218,6 +259,7 @@ class Stream:
                 self.queue.popleft()[2].append(struct.unpack_from("<Q", body)[0])
                 self.newest += 1
                 self.sent -= 1
+                self.doubtful = max(0, self.doubtful - 1)
             elif kind == ERROR:
                 self.refused(Refused(body))
         except Lost:
@@ -226,8 +268,17 @@ class Stream:
     def refused(self, e):
         """After a failure the rest of the chain is refused, too, and sent again when all of
         it is answered."""
+        if e.unknown:
+            self.doubtful = max(self.doubtful, self.kept + 1)
+        doubtful = self.kept < self.doubtful
         if e.code in (ABORTED, SHUTDOWN, CLOSED) or e.unknown:
             self.kept += 1
+        elif doubtful or e.code == WINDOW:  # the refusal of a retry says nothing about the first attempt
+            self.close()  # a later flush connects again and retries under the same batch numbers
+            if not e.retry:
+                self.fatal = e
+                self.queue.clear()
+            raise e
         else:
             del self.queue[self.kept]
             self.sent -= 1

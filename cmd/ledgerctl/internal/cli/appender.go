@@ -31,8 +31,9 @@ type appender struct {
 	saved time.Duration // how long the texts took to be written last
 
 	first    stream.Seq // the number of the first record; where none came, of the next one
-	next     stream.Seq
-	lastLine int // of the last record appended
+	count    int        // records acknowledged; on a server, other clients append in between
+	lastLine int        // of the last record appended
+	doubtful [2]int     // first and last line of a failed batch that may have been appended
 }
 
 // savedMax is how long a record waits at most for others that learn texts, too.
@@ -47,9 +48,8 @@ type sink interface {
 }
 
 func newAppender(a *app, st sink, f *appendFlags, texts *learner) *appender {
-	next := st.Cursors().Appended
 	return &appender{
-		a: a, st: st, f: f, texts: texts, first: next, next: next,
+		a: a, st: st, f: f, texts: texts, first: st.Cursors().Appended,
 		w: a.listing(&f.listFlags, []listing.Column{{Name: "first_seq", Kind: listing.Exact},
 			{Name: "count", Kind: listing.Number}}),
 	}
@@ -137,20 +137,20 @@ func (p *appender) flush(n int) error {
 	}()
 	for done < n {
 		k := min(n-done, p.f.batch)
-		if err := p.append(p.rows[done*width:(done+k)*width], k); err != nil {
+		if err := p.append(p.rows[done*width:(done+k)*width], p.lines[done:done+k]); err != nil {
 			return err
 		}
 		done += k
-		p.lastLine = p.lines[done-1]
 	}
 	return nil
 }
 
-// append appends a batch of n records.
-func (p *appender) append(batch []byte, n int) (err error) {
+// append appends a batch whose records came from the given lines.
+func (p *appender) append(batch []byte, lines []int) (err error) {
+	n := len(lines)
 	var first stream.Seq
 	if p.f.at.set() {
-		first, _, err = p.st.AppendAt(stream.Seq(p.f.at.v)+p.next-p.first, batch)
+		first, _, err = p.st.AppendAt(stream.Seq(p.f.at.v)+stream.Seq(p.count), batch)
 		if errors.Is(err, stream.ErrSeqMismatch) {
 			next := p.st.Cursors().Appended
 			err = &hintedError{err, fmt.Sprintf("the stream goes on at %d: give the records from there on, with --at %d", next, next)}
@@ -158,10 +158,16 @@ func (p *appender) append(batch []byte, n int) (err error) {
 	} else {
 		first, _, err = p.st.Append(batch)
 	}
+	if mayBeAppended(err) {
+		p.doubtful = [2]int{lines[0], lines[n-1]}
+	}
 	if err != nil {
 		return err
 	}
-	p.next = first + stream.Seq(n)
+	if p.count == 0 {
+		p.first = first
+	}
+	p.count, p.lastLine = p.count+n, lines[n-1]
 	if !p.f.acks {
 		return nil
 	}
@@ -184,7 +190,7 @@ func (p *appender) ack(first stream.Seq, n int) error {
 
 // finish prints what was appended in all. To an error it adds how far it came.
 func (p *appender) finish(err error) error {
-	count := int(p.next - p.first)
+	count := p.count
 	if p.texts != nil && p.texts.composed {
 		p.a.note("%s", composedNote)
 	}
@@ -194,6 +200,9 @@ func (p *appender) finish(err error) error {
 	}
 	if err == nil {
 		return perr
+	}
+	if p.doubtful != [2]int{} {
+		return p.inDoubt(err)
 	}
 	text := "nothing was appended"
 	if count > 0 {
@@ -222,6 +231,16 @@ func (p *appender) finish(err error) error {
 		text += "; " + hint
 	}
 	return &hintedError{err, text}
+}
+
+// inDoubt describes a failure that may have left the last batch in the stream.
+func (p *appender) inDoubt(err error) error {
+	if errors.Is(err, context.Canceled) {
+		err = errInterrupted
+	}
+	return &hintedError{err, fmt.Sprintf("outcome unknown: %ss %d to %d may have been appended, "+
+		"after %s acknowledged; check the stream before you retry them",
+		p.place(), p.doubtful[0], p.doubtful[1], plural(uint64(p.count), "record"))}
 }
 
 // place is what input is counted in.

@@ -17,6 +17,7 @@ import (
 type remote struct {
 	*client.Stream
 	figures client.Figures
+	cluster string // its ID; "" on a standalone server
 }
 
 // withRemote calls f with the stream of a server that an argument names.
@@ -38,7 +39,7 @@ func (a *app) withRemote(ctx context.Context, dir string, f func(*remote) error)
 	if err != nil {
 		return err
 	}
-	r := &remote{Stream: s}
+	r := &remote{Stream: s, cluster: c.ClusterID()}
 	if r.figures, err = s.Stats(ctx); err != nil {
 		return err
 	}

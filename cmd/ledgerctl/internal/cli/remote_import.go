@@ -109,7 +109,7 @@ type sender struct {
 	waiting []*client.Pending
 }
 
-func (s *sender) file(ctx context.Context, at string, snap *stream.Snapshot, f importer.File, again bool) error {
+func (s *sender) file(ctx context.Context, at string, snap *stream.Snapshot, f importer.File, again bool) (err error) {
 	address, err := parseRemote(at)
 	if err != nil {
 		return err
@@ -118,8 +118,14 @@ func (s *sender) file(ctx context.Context, at string, snap *stream.Snapshot, f i
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	as := client.StreamOptions{Producer: producerOf(f, again), Repeat: true}
+	defer func() {
+		_ = c.Close()
+		err = s.settle(err)
+	}()
+	if c.ClusterID() != s.remote.cluster {
+		return client.ErrOtherCluster
+	}
+	as := client.StreamOptions{Producer: producerOf(f, again), Repeat: true, ID: s.remote.ID()}
 	patience := time.After(busyMax)
 	for s.s, err = c.OpenWith(ctx, address.stream, as); errors.Is(err, wire.ErrProducerBusy); {
 		select {
@@ -208,11 +214,30 @@ func (s *sender) wait(ctx context.Context, most int) error {
 		if err != nil {
 			return err
 		}
-		if s.report.Appended == 0 {
-			s.report.First = first
-		}
-		s.report.Appended += uint64(end - first)
+		s.count(first, end)
 		s.waiting = s.waiting[1:]
 	}
 	return nil
+}
+
+// count adds an acknowledged batch to the report.
+func (s *sender) count(first, end stream.Seq) {
+	if s.report.Appended == 0 {
+		s.report.First = first
+	}
+	s.report.Appended += uint64(end - first)
+}
+
+// settle accounts for the batches that were in flight when the import failed. The client is closed,
+// so each has its final result.
+func (s *sender) settle(failure error) error {
+	for _, p := range s.waiting {
+		first, end, err := p.Wait(context.Background())
+		if err == nil {
+			s.count(first, end)
+		} else if mayBeAppended(err) && !mayBeAppended(failure) {
+			failure = errors.Join(failure, client.ErrFateUnknown)
+		}
+	}
+	return failure
 }

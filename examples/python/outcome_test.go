@@ -1,0 +1,55 @@
+package python
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"example.com/ledger/internal/wiretest"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// appendTwice prints the outcome of two appends in turn.
+const appendTwice = `
+import sys, ledger
+host, port = sys.argv[1].split(":")
+try:
+    s = ledger.Stream(host, int(port), "", "a", schema=sys.argv[2])
+except ValueError:
+    print("schema")
+    sys.exit()
+for n in 1, 2:
+    try:
+        s.append([(n, n)])
+        print("ok")
+    except ledger.Refused as e:
+        print(("unknown:" if e.unknown else "refused:") + str(e.code))
+`
+
+func TestPythonOutcomes(t *testing.T) {
+	python, err := exec.LookPath("python3")
+	if err != nil {
+		t.Skip("python3 is not installed")
+	}
+	type steps = []wiretest.Step
+	for _, c := range []struct {
+		schema string
+		steps  steps
+		want   string
+	}{
+		{"ns id:u64:2", nil, "schema"},
+		{"ns id:u64", steps{{Err: wire.ErrAccess}}, "refused:4 ok"},
+		{"ns id:u64", steps{{Disconnect: true}, {}, {Err: wire.ErrAccess}}, "ok refused:4"},
+		{"ns id:u64", steps{{Disconnect: true}, {Err: wire.ErrAccess}}, "unknown:4 unknown:4"},
+		{"ns id:u64", steps{{Err: wire.ErrFateUnknown}, {Err: wire.ErrNotLeader}}, "unknown:16 ok"},
+		{"ns id:u64", steps{{Err: stream.ErrProducerWindow}}, "unknown:46 unknown:46"},
+		{"ns id:u64", steps{{Disconnect: true, NewStream: true}}, "unknown:15 unknown:15"},
+		{"ns id:u64", steps{{Disconnect: true, NewCluster: true}}, "unknown:15 unknown:15"},
+	} {
+		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", appendTwice, wiretest.Serve(t, c.steps...), c.schema).CombinedOutput()
+		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
+			t.Errorf("%+v: got %q, %v; want %q", c.steps, got, err, c.want)
+		}
+	}
+}
