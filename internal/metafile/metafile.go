@@ -139,11 +139,16 @@ func open(path string, b []byte, v any) error { return openUpTo(version, path, b
 
 // openUpTo is open for a file of version 1 to newest.
 func openUpTo(newest int, path string, b []byte, v any) error {
-	corrupt := func(err error) error {
+	if err := check(b); err != nil {
 		return &disk.CorruptError{Path: path, Offset: -1, Err: err}
 	}
-	if err := check(b); err != nil {
-		return corrupt(err)
+	return decodeChecked(newest, path, b, v)
+}
+
+// decodeChecked decodes a file of version 1 to newest whose checksum has been verified.
+func decodeChecked(newest int, path string, b []byte, v any) error {
+	corrupt := func(err error) error {
+		return &disk.CorruptError{Path: path, Offset: -1, Err: err}
 	}
 	var head struct {
 		Version int `json:"version"`

@@ -1,8 +1,10 @@
 package metafile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 )
 
 // Names of the sidecars: files of JSON next to a stream that programs around the
@@ -28,7 +30,20 @@ func EncodeSidecar(v any) ([]byte, error) { return seal(v) }
 
 // DecodeSidecar reads what EncodeSidecar wrote into v. Errors: disk.ErrCorrupt,
 // disk.ErrVersion. path is for them only.
-func DecodeSidecar(path string, b []byte, v any) error { return open(path, b, v) }
+func DecodeSidecar(path string, b []byte, v any) error {
+	if hasPrefixChecksum(b) {
+		return decodeChecked(version, path, b, v)
+	}
+	return open(path, b, v)
+}
+
+// hasPrefixChecksum reports whether b satisfies the other checksum rule of version 1, which is
+// read but not written: the checksum covers only the bytes before the "crc" member.
+func hasPrefixChecksum(b []byte) bool {
+	const member = ",\n  " + crcKey
+	at := bytes.LastIndex(b, []byte(member))
+	return at >= 0 && string(b[at:]) == fmt.Sprintf("%s%08x\"\n}\n", member, crc32.ChecksumIEEE(b[:at]))
+}
 
 // ErrForeign: a sidecar is another stream's.
 var ErrForeign = errors.New("of another stream")
@@ -39,7 +54,7 @@ func CheckSidecar(path string, b []byte, id string) error {
 	var head struct {
 		Stream string `json:"stream"`
 	}
-	if err := open(path, b, &head); err != nil {
+	if err := DecodeSidecar(path, b, &head); err != nil {
 		return err
 	}
 	if id != "" && head.Stream != id {
