@@ -240,7 +240,7 @@ func (m *migration) settle() error {
 	case found && !m.same(was):
 		return fmt.Errorf("%w: %s was made from another stream, or with other options", ErrOther, m.dest)
 	case found:
-		m.meta.ID, m.meta.Origin = was.ID, was.Origin
+		m.meta.ID, m.meta.Origin, m.meta.Version = was.ID, was.Origin, was.Version
 		id, _ = metafile.ParseID(was.ID) // it was decoded
 	default:
 		_, _ = rand.Read(id[:]) // never fails

@@ -100,7 +100,7 @@ func (s *Stream) alterLightly(info Info) error {
 // while it writes.
 func (s *Stream) storeInfoLocked(info Info) error {
 	s.mu.Unlock()
-	err := writeMeta(s.fsys, info)
+	err := replaceSettings(s.fsys, info)
 	s.mu.Lock()
 	if _, final := errors.AsType[*disk.SyncDirError](err); final {
 		s.poison(err)

@@ -46,8 +46,8 @@ const (
 	versionTiered = 2
 	// versionJournals: one that reads four journals would miss what is in the others.
 	versionJournals = 3
-	// versionPacked: one that doesn't know the layout can't read the segments.
-	versionPacked = 4
+	// VersionPacked: one that doesn't know the layout can't read the segments.
+	VersionPacked = 4
 )
 
 // A Stream is the content of stream.json.
@@ -67,6 +67,7 @@ type Stream struct {
 	CreatedAt  time.Time        `json:"created_at"`
 	Tier       json.RawMessage  `json:"tier,omitempty"` // settings of package tier
 	Origin     *Origin          `json:"origin,omitempty"`
+	MinVersion int              `json:"min_version,omitempty"` // set by Encode where earlier settings needed more
 }
 
 // A Backlog is how far named consumers may be behind before appends wait, and how long.
@@ -168,9 +169,12 @@ func decodeChecked(newest int, path string, b []byte, v any) error {
 	return nil
 }
 
-// Encode returns the bytes of stream.json.
+// Encode returns the bytes of stream.json. It raises Version to what the settings need.
 func (s Stream) Encode() ([]byte, error) {
-	s.Version = s.needs()
+	if s.MinVersion = 0; s.Version > s.needs() {
+		s.MinVersion = s.Version
+	}
+	s.Version = max(s.MinVersion, s.needs())
 	return seal(s)
 }
 
@@ -178,7 +182,7 @@ func (s Stream) Encode() ([]byte, error) {
 func (s Stream) needs() int {
 	switch {
 	case s.Layout == "packed":
-		return versionPacked
+		return VersionPacked
 	case s.Journals > 0:
 		return versionJournals
 	case len(s.Tier) > 0:
@@ -190,11 +194,11 @@ func (s Stream) needs() int {
 // DecodeStream reads stream.json. path is for errors only.
 func DecodeStream(path string, b []byte) (Stream, error) {
 	var s Stream
-	if err := openUpTo(versionPacked, path, b, &s); err != nil {
+	if err := openUpTo(VersionPacked, path, b, &s); err != nil {
 		return Stream{}, err
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schema == nil || s.Capacity < 1 ||
-		s.Version != s.needs() {
+		s.Version != max(s.MinVersion, s.needs()) {
 		return Stream{}, &disk.CorruptError{Path: path, Offset: -1,
 			Detail: "a field is missing or out of range", Err: err}
 	}

@@ -1,0 +1,31 @@
+package stream
+
+import (
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// encodeSettings returns a stream.json for i whose version is at least that of the streams in dirs.
+func encodeSettings(fsys disk.FS, i Info, dirs ...string) ([]byte, error) {
+	m := i.meta()
+	for _, dir := range dirs {
+		version, err := streamdir.MinVersion(fsys, dir)
+		if err != nil {
+			return nil, err
+		}
+		m.Version = max(m.Version, version)
+	}
+	return m.Encode()
+}
+
+// replaceSettings replaces the stream.json of an existing stream and never lowers its version.
+func replaceSettings(fsys disk.FS, i Info) error {
+	b, err := encodeSettings(fsys, i, i.Dir)
+	if err != nil {
+		return err
+	}
+	return disk.Replace(fsys, filepath.Join(i.Dir, metafile.StreamFile), disk.Content(b))
+}
