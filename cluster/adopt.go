@@ -37,6 +37,9 @@ func adopt(fsys disk.FS, root string, to *state.State) error {
 		if err == nil && (info.Tier != "" || info.AppendTime) {
 			err = fmt.Errorf("%w: a replicated stream has no bucket, and no times of appending", stream.ErrOption)
 		}
+		if err == nil {
+			err = checkDictionary(fsys, info)
+		}
 		if err != nil {
 			return fmt.Errorf("stream %s: %w", name, err)
 		}
@@ -94,4 +97,17 @@ func adoptStream(fsys disk.FS, dir string, to *state.State) error {
 		a.Sidecars = append(a.Sidecars, state.Sidecar{Name: name, Content: b})
 	}
 	return to.Adopt(a)
+}
+
+// checkDictionary refuses a corrupt dictionary: once it is in the cluster's state, no repair reaches it.
+func checkDictionary(fsys disk.FS, info stream.Info) error {
+	path := filepath.Join(info.Dir, metafile.DictionaryFile)
+	b, err := streamdir.Read(fsys, path, metafile.SidecarMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		_, err = decodeTexts(path, b, info.ID)
+	}
+	return err
 }

@@ -39,6 +39,7 @@ type Node struct {
 	done   sync.WaitGroup
 
 	level      atomic.Uint32 // of the format
+	reserving  sync.Mutex    // see learnUnused
 	healed     healed
 	cuts       cuts // takeOvers' own
 	offers     chan offered

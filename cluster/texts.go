@@ -57,7 +57,7 @@ func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (
 			numbers[i], ok = d.Number(field, text)
 		}
 		if x.Texts[i], _ = dictionary.Composed(text); ok {
-			x.Texts[i], _ = d.Text(field, numbers[i]) // as it is kept
+			x.Texts[i] = d.Entry(field, numbers[i]).Text // as it is kept
 		}
 		known = known && ok
 	}
@@ -76,6 +76,14 @@ func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (
 	if err != nil {
 		return nil, err
 	}
+	return n.learnUnused(ctx, name, x, func(x state.NewTexts) ([]uint64, error) {
+		return n.proposeTexts(ctx, e, l, name, x)
+	})
+}
+
+// proposeTexts puts one Learn command through the log.
+func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name string,
+	x state.NewTexts) (numbers []uint64, err error) {
 	c := command.Command{Kind: command.Learn, Stream: l.number}
 	if c.Body, err = json.Marshal(x); err != nil {
 		return nil, err

@@ -23,6 +23,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/codes"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -50,6 +51,9 @@ type Dictionary struct {
 	numbers map[string]map[string]uint64
 	closed  map[string]bool // fields whose texts are all there are
 	dirty   bool
+
+	dir  string               // of the stream; "" if it is unknown
+	held map[string]codes.Set // by field: codes beyond the list that records hold
 }
 
 // ErrClosed: a field's texts are closed, and the text is none of them.
@@ -74,10 +78,14 @@ func New(id [16]byte) *Dictionary {
 func Load(dir string, id [16]byte) (*Dictionary, error) {
 	var f file
 	ok, err := jsonfile.Read(dir, File, &f)
-	if err != nil || !ok {
-		return New(id), err
+	d := New(id)
+	if ok {
+		if d, err = f.open(filepath.Join(dir, File), id); err != nil {
+			return nil, err
+		}
 	}
-	return f.open(filepath.Join(dir, File), id)
+	d.dir = dir
+	return d, err
 }
 
 // decode is Load for a file's content; it is empty for nil.
@@ -191,7 +199,7 @@ func (d *Dictionary) write(dir, id string, upTo map[string]uint64) (left bool, e
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {
 	c := &Dictionary{id: d.id, lists: map[string][]Entry{}, numbers: map[string]map[string]uint64{},
-		closed: maps.Clone(d.closed), dirty: d.dirty}
+		closed: maps.Clone(d.closed), dirty: d.dirty, dir: d.dir, held: maps.Clone(d.held)}
 	for field, list := range d.lists {
 		c.lists[field] = slices.Clone(list)
 		c.numbers[field] = maps.Clone(d.numbers[field])
@@ -219,7 +227,7 @@ func (d *Dictionary) Texts() map[string][]string {
 // Text returns the text of a field's number, and whether there is one.
 func (d *Dictionary) Text(field string, n uint64) (string, bool) {
 	list := d.lists[field]
-	if n == 0 || n > uint64(len(list)) {
+	if n == 0 || n > uint64(len(list)) || metafile.IsPlaceholder(n, list[n-1].Text) {
 		return "", false
 	}
 	return list[n-1].Text, true
@@ -240,6 +248,9 @@ func (d *Dictionary) Number(field, text string) (uint64, bool) {
 // Learn is Assign, but that the number is on disk when it returns: a record may hold it.
 // dir is the stream's.
 func (d *Dictionary) Learn(dir, field, text string) (uint64, error) {
+	if d.dir == "" {
+		d.dir = dir
+	}
 	n, err := d.Assign(field, text)
 	if err != nil {
 		return 0, err
@@ -257,6 +268,10 @@ func (d *Dictionary) Close(field string) {
 // Assign returns the number of a field's text, and gives it the next one if it
 // has none; in a field that is closed that is ErrClosed. The text is UTF-8 without
 // control characters, of 1 to 256 bytes, and is kept as Composed.
+//
+// A dictionary from Load, Of or Open skips the codes that stored records already hold, which
+// happens after its file was lost or replaced by an older copy. If those records cannot be
+// read, the error is ErrUnverified. Text reports no text for a skipped code.
 func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	if n, ok := d.Number(field, text); ok {
 		return n, nil
@@ -268,12 +283,22 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	if d.closed[field] {
 		return 0, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
 	}
-	text = strings.Clone(text) // it outlives the line it was cut from
-	d.lists[field] = append(d.lists[field], Entry{Text: text})
+	if err := d.reserveHeld(field); err != nil {
+		return 0, err
+	}
+	if n, ok := d.numbers[field][text]; ok { // another partition had it
+		return n, nil
+	}
+	return d.add(field, Entry{Text: strings.Clone(text)}), nil // it outlives the line it was cut from
+}
+
+// add gives an entry the field's next code.
+func (d *Dictionary) add(field string, e Entry) uint64 {
+	d.lists[field] = append(d.lists[field], e)
 	n := uint64(len(d.lists[field]))
-	d.index(field, text, n)
+	d.index(field, e.Text, n)
 	d.dirty = true
-	return n, nil
+	return n
 }
 
 func (d *Dictionary) index(field, text string, n uint64) {

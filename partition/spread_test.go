@@ -71,7 +71,7 @@ func TestSpread(t *testing.T) {
 	defer s.Close()
 	fill(t, s, &ts, 100)
 	for i := range s.Len() { // the newest text is in one only
-		d := must[*dictionary.Dictionary](t)(dictionary.Of(s.Partition(i)))
+		d := dictionary.New(s.Partition(i).Info().ID)
 		for text := range 9 {
 			if text < 8 || i == 2 {
 				must[uint64](t)(d.Assign("sym", fmt.Sprint("S", text)))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"example.com/ledger/internal/codes"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"golang.org/x/sync/errgroup"
@@ -19,6 +20,9 @@ func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]reten
 	}
 	defer end()
 	sure, err := t.confirm(ctx, chosen)
+	if len(sure) > 0 {
+		_ = codes.Summarize(t.dir, sure) // it only saves requests, and retention must work on a full disk
+	}
 	return sure, t.failed("confirm", err)
 }
 

@@ -95,6 +95,7 @@ type importer struct {
 	width  int
 	dict   *dictionary.Dictionary
 	texts  map[string]int // how many the dictionary on disk had of each field
+	end    stream.Seq     // of the stream when the dictionary was read
 	known  *known         // the stream's keys; nil if there are none, or no key
 	report Report
 	stats  stats
@@ -183,7 +184,7 @@ func (im *importer) resolve(inputs []input) error {
 	case err != nil:
 		return err
 	default:
-		im.schema = r.Schema()
+		im.schema, im.end = r.Schema(), r.Cursors().Published
 		if im.o.SameSchema && im.o.Schema != nil && !im.schema.Equal(im.o.Schema) {
 			return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
 		}

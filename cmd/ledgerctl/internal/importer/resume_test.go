@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -57,6 +58,13 @@ func TestResume(t *testing.T) {
 			}
 			sch := want[0].s
 			s, err := stream.Create(dir, stream.Options{Schema: sch, Durability: stream.Os, Capacity: 32})
+			if err != nil {
+				t.Fatal(err)
+			}
+			d, err := dictionary.Open(full.Dir)
+			if err == nil && c.there < rows { // the other cases have lost their dictionary
+				err = d.CopyTo(dir, s.Info().ID, nil)
+			}
 			if err != nil {
 				t.Fatal(err)
 			}

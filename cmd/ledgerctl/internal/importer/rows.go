@@ -135,8 +135,8 @@ func (r *rowReader) next(rec []byte) error {
 		}
 		wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.table.row(),
 			r.place(), shorten(wrong.Text)
-		if r.rejects == nil || errors.Is(wrong.Err, walltime.ErrOrder) { // which is about all rows
-
+		if r.rejects == nil || errors.Is(wrong.Err, walltime.ErrOrder) || // which is about all rows
+			errors.Is(wrong.Err, dictionary.ErrUnverified) {
 			r.src.Close()
 			return wrong
 		}

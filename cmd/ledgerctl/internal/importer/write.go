@@ -38,7 +38,7 @@ func (im *importer) write(ctx context.Context, inputs []input) (err error) {
 			err = cerr
 		}
 	}()
-	if err := im.lockedDictionary(s.Info().ID); err != nil {
+	if err := im.lockedDictionary(s.Info().ID, s.Cursors().Published); err != nil {
 		return err
 	}
 	p, err := loadPositions(im.o.Dir, s.Info().ID)
@@ -65,12 +65,12 @@ func (im *importer) write(ctx context.Context, inputs []input) (err error) {
 
 // lockedDictionary reads the dictionary again, now that nobody else changes it. Records
 // that the checks have made keep their numbers of texts if no text has come in between.
-func (im *importer) lockedDictionary(id [16]byte) error {
+func (im *importer) lockedDictionary(id [16]byte, end stream.Seq) error {
 	d, err := dictionary.Load(im.o.Dir, id)
 	if err != nil {
 		return err
 	}
-	if maps.Equal(im.texts, d.Lens()) {
+	if maps.Equal(im.texts, d.Lens()) && end == im.end { // newer records may hold the codes that were chosen
 		im.dict.SetStream(id)
 		return nil
 	}
@@ -324,9 +324,25 @@ func (w *writer) same(rows []byte, seq stream.Seq) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
+		w.im.replaceLostCodes(w.have, rows[n*width:(n+1)*width])
 		if !bytes.Equal(w.have[8:], rows[n*width+8:(n+1)*width]) {
 			break
 		}
 	}
 	return n, nil
+}
+
+// replaceLostCodes gives a copy of a stored record the codes of row where its own have lost their
+// values. An import that resumes after the loss of the dictionary then still recognizes its records.
+func (im *importer) replaceLostCodes(stored, row []byte) {
+	if bytes.Equal(stored[8:], row[8:]) {
+		return
+	}
+	for i, f := range im.schema.Fields() {
+		old, code := im.schema.Uint(stored, i), im.schema.Uint(row, i)
+		_, known := im.dict.Text(f.Name, old)
+		if _, coded := im.dict.Text(f.Name, code); coded && !known && old != 0 {
+			_ = im.schema.PutUint(stored, i, code) // it came from the same field
+		}
+	}
 }

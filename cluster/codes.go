@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codes"
+	"example.com/ledger/internal/metafile"
+)
+
+// learnUnused proposes new dictionary values so that none gets a code that records hold, as they do
+// in a stream that lost its dictionary before the cluster adopted it. The leader puts placeholders
+// into the command, so nodes of every release apply it alike.
+func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
+	propose func(state.NewTexts) ([]uint64, error)) ([]uint64, error) {
+	d, err := n.Dictionary(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	held, err := n.heldCodes(ctx, name, x.Field, uint64(d.Len(x.Field))+1)
+	if err != nil {
+		return nil, err
+	}
+	if len(held.Held) == 0 {
+		return propose(x)
+	}
+	// Placeholders are positional: no other command may extend the dictionary in between.
+	// The empty command waits for earlier ones whose outcome was unknown.
+	n.reserving.Lock()
+	defer n.reserving.Unlock()
+	if _, err := propose(state.NewTexts{Field: x.Field}); err != nil {
+		return nil, err
+	}
+	padded, places, err := n.withPlaceholders(ctx, name, x)
+	if err != nil {
+		return nil, err
+	}
+	all, err := propose(state.NewTexts{Field: x.Field, Texts: padded})
+	if err != nil {
+		return nil, err
+	}
+	numbers := make([]uint64, len(places))
+	for i, at := range places {
+		numbers[i] = all[at]
+	}
+	return numbers, nil
+}
+
+// withPlaceholders returns the texts of x with a placeholder for each code to skip, and the
+// position of each text among them.
+func (n *Node) withPlaceholders(ctx context.Context, name string, x state.NewTexts) ([]string, []int, error) {
+	d, err := n.Dictionary(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	taken := map[string]bool{}
+	for _, text := range d.Texts()[x.Field] {
+		taken[text] = true
+	}
+	var (
+		held   codes.Set
+		padded []string
+		places []int
+	)
+	for _, text := range x.Texts {
+		for !taken[text] {
+			next, entry := uint64(len(taken))+1, text
+			if !held.Covers(next) {
+				if held, err = n.heldCodes(ctx, name, x.Field, next); err != nil {
+					return nil, nil, err
+				}
+			}
+			if held.Held[next] {
+				entry = metafile.Placeholder(next, func(text string) bool { return taken[text] })
+				padded = append(padded, entry)
+			}
+			taken[entry] = true
+		}
+		places, padded = append(places, len(padded)), append(padded, text)
+	}
+	return padded, places, nil
+}
+
+func (n *Node) heldCodes(ctx context.Context, name, field string, from uint64) (codes.Set, error) {
+	_, st, err := n.open(ctx, name)
+	if err != nil {
+		return codes.Set{}, err
+	}
+	snap, err := st.Snapshot()
+	if err != nil {
+		return codes.Set{}, err
+	}
+	held, err := codes.InSnapshot(st.Info(), snap, field, from)
+	if err = errors.Join(err, snap.Close()); err != nil {
+		return held, fmt.Errorf("%w: field %s of %s: %w", dictionary.ErrUnverified, field, name, err)
+	}
+	return held, nil
+}

@@ -1,0 +1,103 @@
+package dictionary
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/codes"
+	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/internal/metafile"
+)
+
+// ErrUnverified means that a new value got no code because stored records, which might hold that
+// code, could not be read. The error also wraps the cause.
+var ErrUnverified = errors.New("cannot verify that the next dictionary code is unused")
+
+// reserveHeld extends a field with placeholders until no stored record holds its next code.
+func (d *Dictionary) reserveHeld(field string) error {
+	for d.dir != "" {
+		next := uint64(d.Len(field)) + 1
+		held := d.held[field]
+		switch {
+		case !held.Covers(next):
+			if err := d.search(field); err != nil {
+				return fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
+			}
+		case held.Held[next]:
+			taken := func(text string) bool { return d.numbers[field][text] != 0 }
+			d.add(field, Entry{Text: metafile.Placeholder(next, taken)})
+		default:
+			return nil
+		}
+	}
+	return nil
+}
+
+// search finds the codes beyond the dictionary that records hold. Partitions share their codes.
+func (d *Dictionary) search(field string) error {
+	others, err := otherPartitions(d.dir)
+	if err != nil {
+		return err
+	}
+	for _, dir := range others {
+		if other, err := Open(dir); err == nil { // otherwise its records still protect its codes
+			d.catchUp(field, other.lists[field])
+		}
+	}
+	next := uint64(d.Len(field)) + 1
+	held, err := codes.InDir(d.dir, field, next)
+	if err != nil {
+		return err
+	}
+	for _, dir := range others {
+		more, err := codes.InDir(dir, field, next)
+		if err != nil {
+			return err
+		}
+		held.Merge(more)
+	}
+	if d.held == nil {
+		d.held = map[string]codes.Set{}
+	}
+	d.held[field] = held
+	return nil
+}
+
+// catchUp takes the additional entries of a list that begins with the field's own.
+func (d *Dictionary) catchUp(field string, list []Entry) {
+	own := d.lists[field]
+	if len(list) > len(own) && slices.EqualFunc(own, list[:len(own)], func(a, b Entry) bool { return a.Text == b.Text }) {
+		for _, e := range list[len(own):] {
+			d.add(field, e)
+		}
+	}
+}
+
+// otherPartitions returns the directories of the other partitions if dir is a partition.
+func otherPartitions(dir string) ([]string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	parent := filepath.Dir(dir)
+	var set struct{ Partitions int }
+	if _, err := jsonfile.Read(parent, metafile.PartitionsFile, &set); err != nil {
+		return nil, err
+	}
+	var others []string
+	member := false
+	for i := range set.Partitions {
+		other := filepath.Join(parent, fmt.Sprintf("%03d", i))
+		if other == dir {
+			member = true
+		} else {
+			others = append(others, other)
+		}
+	}
+	if !member {
+		return nil, nil
+	}
+	return others, nil
+}
