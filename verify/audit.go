@@ -24,6 +24,8 @@ type audit struct {
 	plan    *journal.Plan
 
 	returned bool // files have records that drops.json names as lost
+
+	recovered map[string]rewrite // sidecars that other copies can complete, by name
 }
 
 // A claim is a file's, right or damaged, to hold the records of a range.
@@ -40,6 +42,7 @@ func auditDir(d *dirState) *audit {
 	a.auditMetadata()
 	a.auditUnread()
 	a.auditSidecars()
+	a.auditQuarantined()
 	a.auditConsumers()
 	a.auditProducers()
 	a.auditNames()

@@ -41,6 +41,8 @@ type dirState struct {
 	consumers  []*consumerFile
 	producers  []byte           // the file of producers, if there is one
 	unread     map[string]error // small files that are there and can't be read, by name
+
+	quarantined map[string][]byte // intact sidecars in quarantine, by path
 }
 
 // A segmentFile is one sealed file, walked through.
@@ -124,6 +126,7 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 
 // readSidecars reads the files next to the engine's.
 func (d *dirState) readSidecars(fsys disk.FS) error {
+	d.readQuarantined(fsys)
 	d.sidecars = map[string][]byte{}
 	for _, e := range d.entries {
 		if !metafile.Sidecar(e.Name) || !e.Regular {

@@ -86,6 +86,9 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	if slices.ContainsFunc(a.report.Problems, func(p Problem) bool { return p.File == metafile.CursorFile }) {
 		r.aside(metafile.CursorFile, 0, 0, "not a cursors page of this stream; the next writer makes one")
 	}
+	if err := r.restoreSidecars(); err != nil {
+		return nil, err
+	}
 	r.sidecars()
 	r.consumerFiles()
 	r.otherTypes()
@@ -170,7 +173,7 @@ func (r *planner) aside(name string, from, to uint64, detail string) {
 // streamFile plans to write stream.json again.
 func (r *planner) streamFile() error {
 	if from := r.do.backup; from != nil {
-		return r.writeStream(from.stream, "from the backup")
+		return r.writeStream(r.settingsFrom(from))
 	}
 	if !r.known {
 		return nil
@@ -196,6 +199,7 @@ func (r *planner) streamFile() error {
 }
 
 func (r *planner) writeStream(m metafile.Stream, detail string) error {
+	m.Version = max(m.Version, r.minVersion())
 	b, err := m.Encode()
 	if err != nil {
 		return err

@@ -120,7 +120,7 @@ func repair(ctx context.Context, fsys disk.FS, dir string, o RepairOptions) (r *
 		if o.Apply {
 			r.After = d.report
 		}
-		if d.report.OK && !d.leftovers() && !d.returned && from == nil {
+		if d.report.OK && !d.leftovers() && !d.returned && len(d.recovered) == 0 && from == nil {
 			return r, nil
 		}
 		p, err := d.planRepair(ctx, fsys, from)

@@ -56,6 +56,9 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	case r.Before.OK && len(r.Actions) == 0:
 		a.note("nothing to repair: %s is valid", dir)
 		return nil
+	case !f.apply && r.Before.OK:
+		a.note("ledgerctl: %s can be repaired; --apply carries out the above", dir)
+		return errDamage
 	case !f.apply:
 		a.note("ledgerctl: %s is damaged: %s found; --apply carries out the above", dir,
 			plural(uint64(len(r.Before.Problems)), "problem"))

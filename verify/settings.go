@@ -1,0 +1,38 @@
+package verify
+
+import (
+	"encoding/json"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
+	"example.com/ledger/segment"
+)
+
+// settingsFrom returns the settings to take from a backup, and a description of them. If the stream
+// got its tier after the backup, the backup's retention would delete records without an upload.
+func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
+	m := from.stream
+	tiered := slices.ContainsFunc(r.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Tier })
+	if tiered && len(m.Tier) == 0 && !m.Retention.IsZero() {
+		m.Retention = retention.Policy{}
+		return m, "from the backup, without retention because the backup has no tier: set both again"
+	}
+	return m, "from the backup"
+}
+
+// minVersion returns the lowest version for a rebuilt stream.json: the one that packed segments
+// require, or else that of the corrupt file if it is still legible.
+func (r *planner) minVersion() int {
+	for _, f := range r.segments {
+		if f.err == nil && f.walk.headOK && f.walk.header.Layout() == segment.Packed {
+			return metafile.VersionPacked
+		}
+	}
+	var old struct{ Version int }
+	if json.Unmarshal(r.streamBytes, &old) != nil || old.Version > metafile.VersionPacked {
+		return 0
+	}
+	return old.Version
+}

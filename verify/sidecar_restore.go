@@ -1,0 +1,94 @@
+package verify
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// readQuarantined reads the intact sidecars of this stream that are in quarantine.
+func (d *dirState) readQuarantined(fsys disk.FS) {
+	d.quarantined = map[string][]byte{}
+	if !slices.ContainsFunc(d.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Quarantine }) {
+		return
+	}
+	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream does not depend on it
+	for _, e := range entries {
+		if e.Regular && metafile.Sidecar(originalName(e.Name)) {
+			name := filepath.Join(metafile.Quarantine, e.Name)
+			b, err := streamdir.Read(fsys, filepath.Join(d.dir, name), metafile.SidecarMax)
+			if err == nil && d.intact(b) {
+				d.quarantined[name] = b
+			}
+		}
+	}
+}
+
+// originalName removes the directory, and the suffix that makes a name unique in quarantine.
+func originalName(path string) string { return strings.TrimRight(filepath.Base(path), ".0123456789") }
+
+func (d *dirState) intact(sidecar []byte) bool {
+	return d.known && metafile.CheckSidecar("", sidecar, metafile.FormatID(d.id)) == nil
+}
+
+// auditQuarantined notes the quarantined sidecars that hold what the stream lacks.
+func (a *audit) auditQuarantined() {
+	for _, path := range slices.Sorted(maps.Keys(a.quarantined)) {
+		added, conflicts := a.recoverSidecar(path, a.quarantined[path])
+		if added {
+			a.note(path, "intact, and has entries that the stream lacks; repair restores them")
+		}
+		for _, field := range conflicts {
+			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
+		}
+	}
+}
+
+// recoverSidecar adds what an intact copy of a sidecar contributes to a.recovered.
+func (a *audit) recoverSidecar(path string, other []byte) (added bool, conflicts []string) {
+	name := originalName(path)
+	if a.unread[name] != nil || slices.ContainsFunc(a.entries, func(e disk.Entry) bool { return e.Name == name && !e.Regular }) {
+		return false, nil
+	}
+	current := a.recovered[name].data
+	if current == nil && a.intact(a.sidecars[name]) {
+		current = a.sidecars[name]
+	}
+	var merged []byte
+	if name == metafile.DictionaryFile {
+		merged, conflicts, _ = metafile.MergeDictionaries(current, other) // a malformed copy adds nothing
+	} else if current == nil {
+		merged = other
+	}
+	if merged != nil {
+		if a.recovered == nil {
+			a.recovered = map[string]rewrite{}
+		}
+		a.recovered[name] = rewrite{at: -1, data: merged, Action: Action{Op: OpRebuild, File: name, Detail: "from " + path}}
+	}
+	return merged != nil, conflicts
+}
+
+// restoreSidecars plans to restore sidecars from quarantine, and the dictionary from the backup.
+func (r *planner) restoreSidecars() error {
+	if from := r.do.backup; from != nil {
+		path := filepath.Join(from.dir, metafile.DictionaryFile)
+		b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)
+		if err != nil && !notExist(err) {
+			return err
+		}
+		if r.intact(b) {
+			r.recoverSidecar(path, b)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.recovered)) {
+		r.made[name] = true
+		r.do.metadata = append(r.do.metadata, r.recovered[name])
+	}
+	return nil
+}
