@@ -26,6 +26,11 @@ type target struct {
 
 func newTarget(x *spreading, dir, origin string) (*target, error) {
 	old := x.readers[0].Info()
+	for _, r := range x.readers { // retention must not delete records that were to be archived
+		if old.Tier == "" {
+			old.Tier = r.Info().Tier
+		}
+	}
 	m := &migration{ctx: x.ctx, fsys: x.fsys, dir: old.Dir, dest: filepath.Clean(dir), o: x.o, old: old, origin: origin}
 	if err := makeDir(x.fsys, m.dest); err != nil {
 		return nil, err

@@ -8,7 +8,8 @@ import (
 )
 
 // Grow adds partitions to those in dir, which nobody has open for writing, so that there
-// are n. They are as the first one is.
+// are n. They get the settings, the dictionary and the consumer holds of the first one, and
+// the tier of the first one that has a tier.
 //
 // Records stay where they are. Of all keys a share of (n − old) / n goes on in a new
 // partition; all others stay. The older records of a key that moves are in its old
@@ -37,19 +38,12 @@ func grow(dir string, n int) error {
 		return fmt.Errorf("%w: there are %d partitions, and %d are not more, up to %d", stream.ErrOption,
 			set.Partitions, n, Max)
 	}
-	r, err := stream.OpenReader(Dir(dir, 0))
+	t, err := readTemplate(dir, set.Partitions)
 	if err != nil {
 		return err
 	}
-	i := r.Info()
-	if err := r.Close(); err != nil {
-		return err
-	}
-	o := stream.Options{Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout,
-		SyncEvery: i.SyncEvery, Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals,
-		AppendTime: i.AppendTime}
 	for p := set.Partitions; p < n; p++ {
-		if err := createOne(Dir(dir, p), o); err != nil {
+		if err := t.create(Dir(dir, p)); err != nil {
 			return fmt.Errorf("partition %d: %w", p, err)
 		}
 	}

@@ -123,7 +123,7 @@ func Create(dir string, o Options) (*Stream, error) {
 	}
 	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{
 		WriteStallTimeout: o.WriteStallTimeout, Backlog: o.Backlog, Logger: o.Logger,
-		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control}})
+		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier}})
 }
 
 // create makes the partitions, and then the file that says that they are there.

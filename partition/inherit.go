@@ -1,0 +1,82 @@
+package partition
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/stream"
+)
+
+// A template is what a new partition inherits from the existing ones.
+type template struct {
+	info       stream.Info
+	consumers  []stream.ConsumerInfo
+	dictionary []byte // nil if there is none
+}
+
+// readTemplate reads the first of n partitions. If it has no tier, that of another one is used:
+// with retention and without a tier, the new partition would delete records instead of archiving them.
+func readTemplate(dir string, n int) (t template, err error) {
+	for p := 0; p < n && t.info.Tier == ""; p++ {
+		r, err := stream.OpenReader(Dir(dir, p))
+		if err != nil {
+			return t, err
+		}
+		if p == 0 {
+			t.info = r.Info()
+			t.consumers, err = r.Consumers()
+		}
+		t.info.Tier = r.Info().Tier
+		if err := errors.Join(err, r.Close()); err != nil {
+			return t, err
+		}
+	}
+	path := filepath.Join(t.info.Dir, metafile.DictionaryFile)
+	t.dictionary, err = streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return t, nil
+	}
+	if err != nil {
+		return t, err
+	}
+	return t, metafile.CheckSidecar(path, t.dictionary, metafile.FormatID(t.info.ID))
+}
+
+// create creates an empty partition in dir.
+func (t template) create(dir string) error {
+	i := t.info
+	err := createOne(dir, stream.Options{Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability,
+		Layout: i.Layout, SyncEvery: i.SyncEvery, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime})
+	if err != nil {
+		return err
+	}
+	created, err := stream.Alter(dir, stream.Change{Retention: &i.Retention, Tier: &i.Tier}, stream.OpenOptions{})
+	if err != nil {
+		return err
+	}
+	for _, old := range t.consumers {
+		if old.Hold == 0 {
+			continue
+		}
+		c, err := stream.OpenConsumer(dir, old.Name)
+		if err == nil {
+			err = c.Hold(old.Hold)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if t.dictionary == nil {
+		return nil
+	}
+	path := filepath.Join(dir, metafile.DictionaryFile)
+	b, err := metafile.CopyDictionary(path, t.dictionary, metafile.FormatID(created.ID))
+	if err != nil {
+		return err
+	}
+	return disk.Replace(disk.OS(), path, disk.Content(b))
+}
