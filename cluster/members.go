@@ -137,6 +137,9 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	if err := o.withDefaults().validate(); err != nil {
 		return nil, err
 	}
+	if j.Learner && j.Replaces != 0 {
+		return nil, fmt.Errorf("%w: a learner does not vote, so it cannot replace node %d", ErrOption, j.Replaces)
+	}
 	if len(j.Members) == 0 {
 		return nil, fmt.Errorf("%w: no member to join", ErrOption)
 	}

@@ -69,6 +69,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 		m.Drops = b
 	}
 	for p, err := range snap.Parts(snap.First(), snap.End()) {
+		if errors.Is(err, stream.ErrDropped) { // Drops lists the range
+			continue
+		}
 		if err != nil {
 			return Manifest{}, err
 		}
