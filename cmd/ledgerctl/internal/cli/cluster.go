@@ -277,6 +277,9 @@ func (a *app) createRemote(ctx context.Context, dir string, f *createFlags) erro
 	if f.durability.set() || f.syncEvery.set() || f.appendTime || f.journals != stream.JournalsMin {
 		return usagef("a cluster's stream takes no --durability, --sync-every, --append-time and --journals")
 	}
+	if f.capacity < 1 {
+		return usagef("--capacity must be at least 1")
+	}
 	n := &wire.NewStream{Name: at.stream, Schema: s, Capacity: f.capacity, Layout: f.layout.v.String(),
 		FirstSeq: f.firstSeq}
 	if f.policy.given() {

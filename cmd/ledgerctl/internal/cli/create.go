@@ -63,8 +63,8 @@ the one of its key's value. Verbs take DIR for all of them, DIR/000 for one.
 The rules from --before on are the stream's standing retention policy: it is
 applied by every writer, to whole segments, and never to the one being filled.
 
-DIR may be ledger://HOST:PORT/NAME, for a stream of the cluster there: it takes
-no --durability, --sync-every, --append-time and --journals.`,
+DIR may be ledger://HOST:PORT/NAME, for a cluster. That refuses --durability,
+--sync-every, --append-time, --journals, --partitions, --max-{lag,write-age}.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl create data/quotes --unit us \
     --field bid:i64:4 --field ask:i64:4 --field sym:u16

@@ -102,6 +102,9 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags, p 
 	switch {
 	case isRemote(o.Dir):
 		into = a.importRemote
+		if len(o.Ticks) > 0 {
+			a.note("--tick checks these files only: a server does not store it for later appends")
+		}
 	case isPartitions(o.Dir):
 		into = a.importPartitions
 	}

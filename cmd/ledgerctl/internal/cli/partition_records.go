@@ -216,6 +216,9 @@ func (a *app) dumpPartitions(ctx context.Context, dir string, f *dumpFlags) erro
 			return err
 		}
 		q := query.From(v.all...).Where(s.holds).Limit(int(min(f.limit, math.MaxInt32))).OnMissing(a.noteGone)
+		if f.from.set() || f.to.set() { // accepted only for a set of one partition
+			q.Seqs(s.from, s.to)
+		}
 		if f.reverse {
 			q.Reverse()
 		}

@@ -20,7 +20,7 @@ import (
 
 // forEach are the verbs that do their work in each partition. The others take a directory of
 // partitions as one: they merge the partitions by time, or have nothing to do with streams.
-var forEach = []string{"stat", "segments", "retain", "seal", "alter", "export", "repair"}
+var forEach = []string{"stat", "segments", "retain", "seal", "alter", "export", "repair", "tier verify"}
 
 func isPartitions(dir string) bool {
 	is, err := partition.Is(dir)
@@ -31,7 +31,7 @@ func isPartitions(dir string) bool {
 // and the verb isn't one that takes them as one.
 func (a *app) partitioned(cmd *cobra.Command, args []string,
 	run func(ctx context.Context, args []string) error) error {
-	name, ctx := cmd.Name(), cmd.Context()
+	name, ctx := commandName(cmd), cmd.Context()
 	named := cmd.Flags().Changed("name") // of a consumer
 	if name == "verify" || name == "consumers" && !named {
 		all, err := expandPartitions(args)

@@ -79,6 +79,7 @@ Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 damage found.`,
 	root.SetHelpCommand(newHelp())
 	root.SetHelpCommandGroupID(groupHelp)
 	root.CompletionOptions.DisableDefaultCmd = true
+	guardPathFlags(root)
 	return root
 }
 
@@ -104,6 +105,9 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.began = true
 		if err := a.checkRemote(cmd); err != nil {
+			return err
+		}
+		if err := checkLocations(cmd, args); err != nil {
 			return err
 		}
 		return a.withCopies(cmd, args, func(args []string) error { return a.partitioned(cmd, args, run) })

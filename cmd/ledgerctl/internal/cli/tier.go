@@ -64,7 +64,10 @@ without that nothing is safe in it. --off ends it; what was dropped here stays
 in the bucket.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier set data/fills file:///mnt/archive --keep-days 2555`,
-		Args: func(_ *cobra.Command, args []string) error {
+		Args: func(cmd *cobra.Command, args []string) error {
+			if off && !onlyFlag(cmd, "off") {
+				return usagef("--off cannot be combined with other flags")
+			}
 			if off && len(args) == 1 || !off && len(args) == 2 {
 				a.stream = args[0]
 				return nil

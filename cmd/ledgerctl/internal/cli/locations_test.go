@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const (
+	listingFlagNames = " format raw-values"
+	rangeFlagNames   = " from# to# since until where max-staleness" + listingFlagNames
+	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
+	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age! consumed"
+	nodeFlagNames    = " node node-ca/ node-cert/ node-key/"
+)
+
+// flagClasses classifies every flag. A plain name is carried out wherever its command works.
+// The marks are: / a path, ! refused on a server, # refused on partitions.
+var flagClasses = map[string]string{
+	"create": "shape field like/ unit capacity journals! durability! layout sync-every! first-seq append-time! " +
+		"partitions! key! max-lag! max-lag-wait!" + policyFlagNames,
+	"alter": "durability! capacity layout! journals! sync-every! keep-all partitions! max-lag! max-lag-wait!" +
+		policyFlagNames,
+	"append": "batch linger acks at# defaults learn raw" + listingFlagNames,
+	"import": "preset list-presets dry-run tick rejects/ again dedupe!# key shape unit px-scale qty-scale " +
+		"durability!# map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
+		"columns delimiter skip-lines decimal thousands currency" + listingFlagNames,
+	"dump":      "columns null limit reverse!" + rangeFlagNames,
+	"get":       "columns null max-staleness" + listingFlagNames,
+	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
+	"query":     "select top" + groupFlagNames,
+	"candles":   "price quantity order empty plot follow!" + groupFlagNames,
+	"levels":    "price quantity tick sides by" + rangeFlagNames,
+	"positions": "method taker maker opening/ save/ partial" + rangeFlagNames,
+	"book":      "levels quotes records partial" + rangeFlagNames,
+	"lifecycle": "partial max-staleness" + listingFlagNames,
+	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
+	"consumers": "name position hold remove yes" + listingFlagNames,
+	"migrate":   "add drop rename change unit capacity layout quick partitions key",
+	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
+	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off",
+	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
+		"election-timeout drain-delay drain-timeout log config/ check" + nodeFlagNames,
+
+	"ls": listingFlagNames, "stat": "max-staleness" + listingFlagNames, "segments": listingFlagNames,
+	"inspect": "format", "verify": "format", "repair": "apply from/ format", "backup": "quick", "rm": "yes",
+	"tier status": "format", "tier restore": "endpoint region path-style stream", "tier verify": "deep orphans",
+	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run", "tier adopt": "yes", "tier tables": "records",
+	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
+	"cluster status": "format", "cluster recover": "yes", "bench": "duration format", "man": "dir/",
+}
+
+func eachFlag(parent *cobra.Command, f func(command string, flag *pflag.Flag)) {
+	for _, cmd := range parent.Commands() {
+		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) { f(commandName(cmd), flag) })
+		eachFlag(cmd, f)
+	}
+}
+
+// refuses requires a usage error that contains reason.
+func (w workspace) refuses(line, reason string) {
+	w.Helper()
+	code, _, errs := command(w.T, strings.Fields(line)...)
+	if code != 2 || !strings.Contains(errs, reason) || strings.Contains(errs, "invalid argument") && reason == "" {
+		w.Errorf("%s: exit code %d, want 2 and %q: %s", line, code, reason, errs)
+	}
+}
+
+func TestEveryFlagIsClassified(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create p --shape fill --capacity 8 --partitions 2 --key sym")
+	required := map[string]string{"create": "--shape fill", "alter": "--capacity 8", "candles": "--every 1m",
+		"positions": "--taker taker --maker maker",
+		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts"}
+	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}
+	eachFlag(newRoot(&app{}), func(name string, flag *pflag.Flag) {
+		classes := strings.Fields(flagClasses[name])
+		i := slices.IndexFunc(classes, func(c string) bool { return strings.TrimRight(c, "/!#") == flag.Name })
+		if i < 0 {
+			t.Errorf("%s --%s: carry it out or refuse it on servers and partitions, then add it to flagClasses",
+				name, flag.Name)
+			return
+		}
+		rest := " " + required[name] + " --" + flag.Name + "=" + cmp.Or(values[flag.Value.Type()], "5")
+		if strings.Contains(classes[i], "/") {
+			w.refuses(name+" --"+flag.Name+"=s3://bucket/x", "URL")
+		}
+		if strings.Contains(classes[i], "!") { // no server listens, so an attempt to connect would exit with 1
+			w.refuses(name+" ledger+unix://"+t.TempDir()+"/socket/s"+rest, "")
+		}
+		if strings.Contains(classes[i], "#") {
+			w.refuses(name+" p"+rest, "--"+flag.Name)
+		}
+	})
+}
+
+func TestLocalPathsRefuseURLs(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --shape fill --capacity 8")
+	for _, url := range []string{"ledger://127.0.0.1:0/x", "https://127.0.0.1:0/x", "s3://bucket/x", "file:///x", "LEDGER://x"} {
+		lines := []string{"backup s @", "backup @ copy", "migrate s @", "migrate @ new", "verify s @", "inspect @",
+			"repair @", "segments @", "import s @ --preset csv", "export s --format csv -o @", "tier upload @",
+			"tier restore file:///missing @", "serve @ --check", "cluster create @", "cluster join @",
+			"cluster recover @", "cluster backup s @", "bench @"}
+		if !isRemote(url) {
+			lines = append(lines, "create @ --shape fill", "import @ in.csv --preset csv", "dump @", "ls @")
+		}
+		for _, line := range lines {
+			w.refuses(strings.Replace(line, "@", url, 1), url)
+		}
+	}
+	t.Setenv("LEDGER_TOKEN_FILE", "s3://bucket/token")
+	w.refuses("serve . --check", "URL")
+	if entries, err := os.ReadDir("."); err != nil || len(entries) != 1 {
+		t.Errorf("the directory holds %v, %v", entries, err)
+	}
+}
+
+func TestConflictingFlagsAreRefused(t *testing.T) {
+	w := newWorkspace(t)
+	w.refuses("tier set s --off --keep-days 3", "--off")
+	w.refuses("create ledger+unix://"+t.TempDir()+"/socket/s --shape fill --capacity 0", "--capacity")
+}
+
+func TestDumpRangeOfSinglePartition(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --field sym:u16 --capacity 8 --partitions 1 --key sym")
+	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,C")
+	if got := w.run("dump s --from 1 --to 2 --columns sym"); got != "sym B" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTierVerifyChecksEveryPartition(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --field sym:u16 --capacity 1 --partitions 2 --key sym")
+	w.setTier("s/000")
+	w.feed("append s/000", "1Z,1")
+	w.run("tier upload s/000")
+	if code, _, errs := command(t, "tier", "verify", "s"); code == 0 || !strings.Contains(errs, "001") {
+		t.Errorf("partition 1 has no bucket: exit code %d: %s", code, errs)
+	}
+}
