@@ -56,10 +56,8 @@ func TestAdopt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		texts, err := dictionary.Of(s)
-		if err == nil {
-			_, err = texts.Assign("n", "one")
-		}
+		texts := dictionary.New(s.Info().ID)
+		_, err = texts.Assign("n", "one")
 		c, cerr := stream.OpenConsumer(dir, "desk")
 		if cerr == nil {
 			cerr = c.Commit(150)

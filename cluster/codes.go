@@ -16,6 +16,17 @@ import (
 // into the command, so nodes of every release apply it alike.
 func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	propose func(state.NewTexts) ([]uint64, error)) ([]uint64, error) {
+	native := false
+	err := n.look(ctx, func(s *state.State) error {
+		native = s.Stream(name) != nil && s.Stream(name).Native
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if native {
+		return propose(x)
+	}
 	d, err := n.Dictionary(ctx, name)
 	if err != nil {
 		return nil, err

@@ -52,6 +52,9 @@ type Stream struct {
 	Consumers []Consumer       `json:"consumers,omitempty"` // by name
 	Sidecars  []Sidecar        `json:"sidecars,omitempty"`  // its dictionary, and what it had before the cluster
 	Dropped   []Dropped        `json:"dropped,omitempty"`   // ascending, and apart
+	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
+	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
+	Native bool `json:"native,omitempty"`
 	sums
 
 	producers producer.Table
@@ -239,7 +242,7 @@ func (s *State) create(c command.Command) Outcome {
 		return Outcome{Kind: c.Kind, Stream: old, Again: old.ID == d.ID, Err: existsUnless(old.ID == d.ID)}
 	}
 	st := &Stream{Definition: d, Number: uint32(len(s.streams)) + 1, Next: d.First,
-		CreatedAt: time.Unix(0, s.Clock).UTC()}
+		CreatedAt: time.Unix(0, s.Clock).UTC(), Native: true}
 	s.add(st)
 	return Outcome{Kind: c.Kind, Stream: st, First: d.First, End: d.First}
 }
