@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"encoding/json"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -62,8 +63,8 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool, conflicts
 	var merged []byte
 	if name == metafile.DictionaryFile {
 		merged, conflicts, _ = metafile.MergeDictionaries(current, other) // a malformed copy adds nothing
-	} else if current == nil {
-		merged = other
+	} else {
+		merged = mergeImports(current, other)
 	}
 	if merged != nil {
 		if a.recovered == nil {
@@ -91,4 +92,33 @@ func (r *planner) restoreSidecars() error {
 		r.do.metadata = append(r.do.metadata, r.recovered[name])
 	}
 	return nil
+}
+
+// mergeImports adds to current, which may be nil, the files that only the other copy lists. It
+// returns nil if there are none.
+func mergeImports(current, other []byte) []byte {
+	if current == nil {
+		return other
+	}
+	var to, from struct {
+		Version int                          `json:"version"`
+		Stream  string                       `json:"stream"`
+		Imports []map[string]json.RawMessage `json:"imports"`
+	}
+	if metafile.DecodeSidecar("", current, &to) != nil || metafile.DecodeSidecar("", other, &from) != nil {
+		return nil
+	}
+	listed := map[string]bool{}
+	for _, file := range to.Imports {
+		listed[string(file["sha256"])] = true
+	}
+	missing := slices.DeleteFunc(from.Imports, func(file map[string]json.RawMessage) bool {
+		return listed[string(file["sha256"])]
+	})
+	if len(missing) == 0 {
+		return nil
+	}
+	to.Imports = append(missing, to.Imports...)
+	merged, _ := metafile.EncodeSidecar(to) // decoded JSON always encodes
+	return merged
 }

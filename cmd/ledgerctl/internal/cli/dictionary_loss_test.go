@@ -161,7 +161,7 @@ func TestRepairRestoresDictionary(t *testing.T) {
 				w.write("s/quarantine/dictionary.json.1", []byte("{"))
 			}
 			if learned != "" {
-				w.feed(byAppend, "3Z,"+learned)
+				w.feed(byImport, "3Z,"+learned)
 			}
 			w.run(repair)
 			w.feed(byImport, "1Z,A", "2Z,B") // already imported
