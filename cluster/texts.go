@@ -63,7 +63,7 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 			numbers[i], ok = d.Number(field, text)
 		}
 		if x.Texts[i], _ = dictionary.Composed(text); ok {
-			x.Texts[i], _ = d.Text(field, numbers[i]) // as it is kept
+			x.Texts[i] = d.Entry(field, numbers[i]).Text // as it is kept
 		}
 		known = known && ok
 	}
@@ -82,6 +82,14 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 	if err != nil {
 		return nil, err
 	}
+	return n.learnUnused(ctx, name, x, func(x state.NewTexts) ([]uint64, error) {
+		return n.proposeTexts(ctx, e, l, name, x)
+	})
+}
+
+// proposeTexts puts one Learn command through the log.
+func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name string,
+	x state.NewTexts) (numbers []uint64, err error) {
 	c := command.Command{Kind: command.Learn, Stream: l.number}
 	if c.Body, err = json.Marshal(x); err != nil {
 		return nil, err
