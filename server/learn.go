@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"example.com/ledger/dictionary"
@@ -67,6 +68,9 @@ func (h *Handle) Learn(ctx context.Context, who *Principal, field string, texts 
 	numbers, rec := make([]uint64, 0, len(texts)), make([]byte, h.Schema().Width())
 	for _, text := range texts {
 		n, err := d.Assign(field, text)
+		if errors.Is(err, dictionary.ErrUnverified) { // not the caller's mistake
+			return nil, err
+		}
 		if err == nil {
 			err = h.Schema().PutUint(rec, i, n)
 		}

@@ -455,14 +455,14 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	now, err := info.meta().Encode()
+	now, err := encodeSettings(b.fsys, info, b.dir, b.dest)
 	if err != nil {
 		return err
 	}
 	if bytes.Equal(old, now) {
 		return nil
 	}
-	return writeMeta(b.fsys, info)
+	return disk.Replace(b.fsys, filepath.Join(b.dest, metafile.StreamFile), disk.Content(now))
 }
 
 // reason says why the copy doesn't have a range: the stream's own words, or

@@ -169,7 +169,7 @@ func (s *Stream) restoreMeta() (restored bool, err error) {
 		return false, err
 	}
 	if _, rerr := readInfo(s.fsys, s.dir); errors.Is(rerr, ErrCorrupt) || errors.Is(rerr, ErrNotFound) {
-		restored, err = true, writeMeta(s.fsys, info)
+		restored, err = true, replaceSettings(s.fsys, info)
 	}
 	found, rerr := readDrops(s.fsys, s.dir, s.id)
 	if err == nil && (errors.Is(rerr, ErrCorrupt) || rerr == nil && len(found.Ranges) < len(drops.Ranges)) {

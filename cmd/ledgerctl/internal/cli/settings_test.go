@@ -43,6 +43,8 @@ func TestFormatVersionNeverDecreases(t *testing.T) {
 	w.run("alter s --layout columns")
 	w.wantVersion("s", 4)
 	w.run("verify s")
+	w.run("backup s copy")
+	w.wantVersion("copy", 4)
 
 	w.write("s/stream.json", w.read("early/stream.json")) // version 1, with a packed segment
 	w.run("alter s --keep-all")
