@@ -27,6 +27,9 @@ func checkPolicy(p retention.Policy) error {
 	return nil
 }
 
+// CheckRetention returns stream.ErrOption for a policy that SetRetention would refuse.
+func CheckRetention(p retention.Policy) error { return checkPolicy(p) }
+
 // SetRetention sets a stream's standing policy on all nodes. The leader applies it now and then.
 // MaxWriteAge is refused. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
 // stream.ErrOption, stream.ErrNotFound.

@@ -52,7 +52,21 @@ func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error)
 	return c.stats(ctx, &wire.Stats{})
 }
 
+// checkRetention validates a change's policy first, so that a refusal leaves nothing half done.
+func checkRetention(do wire.Change) error {
+	switch {
+	case do.Create != nil && do.Create.Retention != nil:
+		return cluster.CheckRetention(*do.Create.Retention)
+	case do.Alter != nil && do.Alter.Retention != nil:
+		return cluster.CheckRetention(*do.Alter.Retention)
+	}
+	return nil
+}
+
 func change(ctx context.Context, node *cluster.Node, do wire.Change) error {
+	if err := checkRetention(do); err != nil {
+		return err
+	}
 	switch {
 	case do.Create != nil:
 		o := cluster.StreamOptions{Schema: do.Create.Schema, Capacity: do.Create.Capacity,

@@ -160,6 +160,9 @@ func (a *app) importFailed(err error, r importer.Report) error {
 	if r.Appended > 0 {
 		text = "appended before it: " + plural(r.Appended, "record")
 	}
+	if mayBeAppended(err) {
+		text = "outcome unknown: " + plural(r.Appended, "record") + " acknowledged, and more may have been appended"
+	}
 	if errors.Is(err, context.Canceled) {
 		err = errInterrupted
 		if text += "; run it again to go on"; r.Once {

@@ -66,7 +66,7 @@ func (p *partitionSink) Append(recs []byte) (first, end stream.Seq, err error) {
 	ranges, err := p.Stream.Append(recs)
 	if err != nil {
 		if len(ranges) > 0 {
-			err = &hintedError{err, "other partitions have their records of this batch: compare before you append the rest"}
+			err = errors.Join(err, errPartlyAppended)
 		}
 		return 0, 0, err
 	}

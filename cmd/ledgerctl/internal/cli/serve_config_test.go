@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+func TestSettingsFileForms(t *testing.T) {
+	w := newWorkspace(t)
+	w.write("config", []byte("\ufeff# production\rread-only = true # for now\r\naccess = a#1\r"))
+	if got, err := readSettings("config"); !maps.Equal(got, map[string]string{"read-only": "true", "access": "a#1"}) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestNodeFlagsNeedANode(t *testing.T) {
+	for _, flag := range []string{"--advertise=127.0.0.1:1", "--election-timeout=1s", "--node-ca=ca.pem"} {
+		if code, _, errs := command(t, "serve", t.TempDir(), "--check", flag); code != exitUsage || !strings.Contains(errs, "not a cluster node") {
+			t.Errorf("%s: exit code %d, %s", flag, code, errs)
+		}
+	}
+}
