@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -64,10 +65,12 @@ func tapeFrom(ctx context.Context, from []stream.Seq, snapshots []*stream.Snapsh
 		heap.Init(&h)
 		for len(h) > 0 {
 			r := h[0]
+			record := lease.Lend(r.record)
 			if !yield(Entry{Stream: r.index, Seq: stream.Seq(schema.Seq(r.record)), Time: r.time,
-				Record: r.record}, nil) {
+				Record: record}, nil) {
 				return
 			}
+			lease.Reclaim(record)
 			more, err := r.advance()
 			if err != nil {
 				yield(Entry{Stream: r.index}, err)

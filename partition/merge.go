@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -223,11 +224,12 @@ func (m *merge) yield(first, second int, upTo int64, yield func(Entry, error) bo
 	w := m.schema.Width()
 	for {
 		e := Entry{ID: ID{first, stream.Seq(schema.Seq(h.rows))}, Time: h.time,
-			Record: h.rows[:w:w], Late: h.time < m.newest, Next: h.next}
+			Record: lease.Lend(h.rows[:w:w]), Late: h.time < m.newest, Next: h.next}
 		m.newest = max(m.newest, h.time)
 		if !yield(e, nil) {
 			return false
 		}
+		lease.Reclaim(e.Record)
 		h.next.Seq++
 		if h.rows = h.rows[w:]; len(h.rows) == 0 {
 			h.more = h.lag > 0

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"unsafe"
 
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
 
@@ -14,6 +16,7 @@ type Column[T Int] struct {
 	base   unsafe.Pointer // of value 0
 	stride int            // from a value to the next, bytes
 	n      int
+	lease  *lease.Lease
 }
 
 // column makes a column of n values in b.
@@ -23,7 +26,7 @@ func column[T Int](b []byte, stride, n int) Column[T] {
 	}
 	var v T
 	_ = b[(n-1)*stride+int(unsafe.Sizeof(v))-1] // all that At touches
-	return Column[T]{unsafe.Pointer(&b[0]), stride, n}
+	return Column[T]{unsafe.Pointer(&b[0]), stride, n, nil}
 }
 
 // Len returns the number of values.
@@ -34,7 +37,12 @@ var errIndex = errors.New("segment: column index out of range")
 // At returns value i, 0 ≤ i < Len. It panics outside. Where the column is in
 // a mapped file that others cut short, it faults: package query's loops, and the
 // copying reads, turn that into an error; a loop of the caller's can't.
+//
+// In race builds it panics with ErrStale once the Segment is no longer valid.
 func (c Column[T]) At(i int) T {
+	if eager {
+		c.lease.Must()
+	}
 	if uint(i) >= uint(c.n) {
 		panic(errIndex)
 	}
@@ -44,7 +52,9 @@ func (c Column[T]) At(i int) T {
 // Slice returns the values without copying them. It is false where they don't
 // stand close together (rows in memory, row files). The slice lives as long as the
 // Segment, must not be written to, and faults as At does.
+// Slice panics with ErrStale once the Segment is no longer valid.
 func (c Column[T]) Slice() ([]T, bool) {
+	c.lease.Must()
 	var v T
 	if c.n == 0 {
 		return nil, true
@@ -98,18 +108,18 @@ func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
 	if err != nil {
 		return Column[T]{}, err
 	}
-	if v.packed != nil {
-		return unpacked[T](&v), nil
+	if v.packed != nil && v.n > 0 {
+		b := alignedBytes(v.n * v.kind.Size())
+		err := disk.Guard(func() error {
+			v.Copy(b, 0)
+			return nil
+		})
+		if err != nil {
+			return Column[T]{}, in(g.v.f.path, 0, 0, err)
+		}
+		v.base, v.stride = b, v.kind.Size()
 	}
-	return column[T](v.base, v.stride, v.n), nil
-}
-
-// unpacked returns a copy of packed values.
-func unpacked[T Int](v *Values) Column[T] {
-	if v.n == 0 {
-		return Column[T]{}
-	}
-	b := alignedBytes(v.n * v.kind.Size())
-	v.Copy(b, 0)
-	return column[T](b, v.kind.Size(), v.n)
+	c := column[T](v.base, v.stride, v.n)
+	c.lease = g.lease
+	return c, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 )
 
 var (
@@ -25,6 +26,11 @@ var (
 	// ErrRecords: what Encode was given is not a run of whole records with
 	// dense numbers.
 	ErrRecords = errors.New("segment: not a run of records")
+	// ErrStale: a Segment, Column or Values was read after its memory was released.
+	// Methods without an error result panic with it.
+	ErrStale = lease.ErrStale
+
+	errUnmapped = fmt.Errorf("%w: the segment file was released and unmapped; acquire it while reading", ErrStale)
 )
 
 // A CorruptError says where damage is: path, offset and field, and the sequence
@@ -47,6 +53,10 @@ func short(got, want int64) *CorruptError {
 func in(path string, from, to uint64, err error) error {
 	if e, ok := err.(*CorruptError); ok {
 		e.Path, e.From, e.To = path, from, to
+		return e
+	}
+	if e, ok := err.(*disk.FaultError); ok {
+		e.Path = path // the mapped file may be a cached copy
 		return e
 	}
 	return fmt.Errorf("%s: %w", path, err)

@@ -55,7 +55,7 @@ const gapShare = 20
 // Ahead asks for fields, or TimeField, of the run ahead, like WillNeed. Columns that are neighbours
 // come with one request where the bytes are elsewhere.
 func (seg Segment) Ahead(fields []int) {
-	if seg.v == nil || seg.n == 0 {
+	if seg.v == nil || seg.n == 0 || seg.lease.Err() != nil {
 		return
 	}
 	if _, ok := seg.v.m.(disk.Fetcher); !ok || seg.v.geo.Layout == Rows {

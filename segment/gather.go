@@ -15,6 +15,9 @@ func (seg Segment) Record(dst []byte, i int) ([]byte, error) {
 	if uint(i) >= uint(seg.n) {
 		panic(errIndex)
 	}
+	if err := seg.lease.Err(); err != nil {
+		return dst, err
+	}
 	width := seg.s.Width()
 	if seg.v == nil {
 		return append(dst, seg.rows[(seg.lo+i)*width:][:width]...), nil
@@ -27,7 +30,11 @@ func (seg Segment) Record(dst []byte, i int) ([]byte, error) {
 
 // Record is Segment.Record for all records of the file, which must be acquired.
 func (f *File) Record(dst []byte, i int) ([]byte, error) {
-	return f.view.Load().all.Record(dst, i)
+	v := f.view.Load()
+	if v == nil {
+		return dst, in(f.path, 0, 0, errUnmapped)
+	}
+	return v.all.Record(dst, i)
 }
 
 // Rows appends records [lo, hi) to dst in row form, padding zeroed. Every column
@@ -35,6 +42,9 @@ func (f *File) Record(dst []byte, i int) ([]byte, error) {
 // dst comes back as it was. It panics unless 0 ≤ lo ≤ hi ≤ Len.
 func (seg Segment) Rows(dst []byte, lo, hi int) ([]byte, error) {
 	seg = seg.Slice(lo, hi)
+	if err := seg.lease.Err(); err != nil {
+		return dst, err
+	}
 	if seg.v == nil {
 		width := seg.s.Width()
 		return append(dst, seg.rows[seg.lo*width:][:seg.n*width]...), nil

@@ -8,7 +8,11 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 )
+
+// eager makes the last Release unmap, and At check its lease, so that stale use shows at once.
+const eager = lease.Strict
 
 // A view is a mapped file and the offsets of its columns.
 type view struct {
@@ -18,7 +22,8 @@ type view struct {
 	*offsets
 	// packed has the columns of a packed file whose directory was read.
 	packed []atomic.Pointer[packedColumn]
-	all    Segment // all records of the file
+	all    Segment     // all records of the file
+	lease  lease.Lease // ends when the file is unmapped
 }
 
 // newView returns the view of a file that was just mapped. An error is that of a packed
@@ -39,7 +44,7 @@ func newView(f *File, m disk.Mapping) (*view, error) {
 	} else {
 		v.offsets = offsetsOf(f.s, f.h.Layout(), f.h.Count)
 	}
-	v.all = Segment{s: f.s, v: v, first: f.h.First, n: int(v.geo.Count)}
+	v.all = Segment{s: f.s, v: v, first: f.h.First, n: int(v.geo.Count), lease: &v.lease}
 	if v.geo.Layout == Rows {
 		v.all.rows = v.data[HeaderSize:v.geo.Footer]
 	}
@@ -225,6 +230,7 @@ func (f *File) unmap() {
 		return // another got here first
 	}
 	maps.remove(f)
+	v.lease.End(&errUnmapped)
 	_ = v.m.Unmap() // it can only fail if the arguments are wrong
 	f.view.Store(nil)
 }

@@ -17,22 +17,26 @@ func (f *File) Unchecked() *File {
 // CheckCut returns an error if a file that is acquired has lost its end to others since
 // it was mapped. Beyond its last page a shorter file faults, but within that page it
 // reads as zeros, which a column that was checked before would pass on as values.
-// reader is any number but 0 for who asks: in a row it asks once. The error is a
+// reader is a number for who asks: in a row it asks once, but 0 always asks. The error is a
 // *CorruptError or ErrFault.
 func (f *File) CheckCut(reader uint64) error {
-	if f.checkedBy.Load() == reader {
+	if reader != 0 && f.checkedBy.Load() == reader {
 		return nil
 	}
 	var err error
 	if f.h.Layout() == Rows {
 		err = f.checkPathSize()
+	} else if v := f.view.Load(); v != nil {
+		err = disk.Guard(v.checkLastEntry)
 	} else {
-		err = disk.Guard(f.view.Load().checkLastEntry)
+		err = errUnmapped
 	}
 	if err != nil {
 		return in(f.path, f.h.First, f.h.End(), err)
 	}
-	f.checkedBy.Store(reader)
+	if reader != 0 {
+		f.checkedBy.Store(reader)
+	}
 	return nil
 }
 

@@ -7,13 +7,15 @@
 // that was read unchecked leaves the package: a column's CRC is checked when the
 // column is first touched, and that of the footer, which has it, before.
 //
-// Bytes of a mapped file live until its File is released. Columns, slices and
-// Segments used later read other bytes or fault.
+// Bytes of a mapped file live until its File is released. Once the memory is gone, reading
+// a Segment returns ErrStale, and Slice of a Column or Values panics with it. At is checked
+// only in builds with -race or -tags invariants. A slice that was kept cannot be checked.
 package segment
 
 import (
 	"fmt"
 
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
 
@@ -29,6 +31,15 @@ type Segment struct {
 	rows  []byte // of a row file or in memory, from record 0 of the file
 	first uint64 // number of the first record of the run
 	lo, n int    // the run, in records of the file
+
+	lease *lease.Lease
+}
+
+// Leased returns the records, readable until l ends. It is for package stream, which
+// keeps their memory valid for that long.
+func (seg Segment) Leased(l *lease.Lease) Segment {
+	seg.lease = l
+	return seg
 }
 
 // FromRows returns rows in memory, whole records in row form, as a Segment. The
@@ -75,10 +86,10 @@ func (seg Segment) Slice(lo, hi int) Segment {
 
 // Check checks a field, or TimeField, against its CRC unless that was done
 // before; in a row file, all fields. An error is a *CorruptError, or ErrFault
-// where the file can't be read. Rows in memory are always right.
+// where the file can't be read. Rows in memory are always right. Released records are ErrStale.
 func (seg Segment) Check(field int) error {
-	if seg.v == nil {
-		return nil
+	if err := seg.lease.Err(); err != nil || seg.v == nil {
+		return err
 	}
 	return seg.v.f.checkColumn(seg.v, field)
 }
@@ -86,7 +97,7 @@ func (seg Segment) Check(field int) error {
 // WillNeed asks the system to read a field, or TimeField, of the run ahead. It
 // is a hint: rows in memory, and what can't be read, are passed over.
 func (seg Segment) WillNeed(field int) {
-	if seg.v == nil || seg.n == 0 {
+	if seg.v == nil || seg.n == 0 || seg.lease.Err() != nil {
 		return
 	}
 	if seg.v.geo.Layout == Rows {

@@ -3,6 +3,7 @@ package segment
 import (
 	"unsafe"
 
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/schema"
 )
@@ -17,12 +18,13 @@ type Values struct {
 	kind   schema.Kind
 	packed *packedColumn
 	lo     int // value 0 in the packed column
+	lease  *lease.Lease
 }
 
 // Values returns a field, or TimeField. The first use of a file's column checks its
 // CRC, in time proportional to the file. It panics if there is no such field.
 func (seg Segment) Values(field int) (Values, error) {
-	v := Values{kind: kindOf(seg.s, field), n: seg.n}
+	v := Values{kind: kindOf(seg.s, field), n: seg.n, lease: seg.lease}
 	if err := seg.Check(field); err != nil {
 		return Values{kind: v.kind}, err
 	}
@@ -49,6 +51,9 @@ func (v *Values) Kind() schema.Kind { return v.kind }
 // At returns value i, 0 ≤ i < Len: sign-extended to 64 bits if its kind is signed, and
 // of a U64 its bit pattern. It panics outside.
 func (v *Values) At(i int) int64 {
+	if eager {
+		v.lease.Must()
+	}
 	if v.packed != nil {
 		return v.unpack(i)
 	}
@@ -66,6 +71,7 @@ func (v *Values) unpack(i int) int64 {
 // where they are packed, don't stand close together, or not where the machine loads them from: Copy
 // does for all. The bytes must not be written to.
 func (v *Values) Slice() ([]byte, bool) {
+	v.lease.Must()
 	if v.packed != nil {
 		return nil, false
 	}
@@ -80,6 +86,7 @@ func (v *Values) Slice() ([]byte, bool) {
 // room for a whole number of them and begins where they may be stored: at a multiple of
 // their size. It panics if there are fewer.
 func (v *Values) Copy(dst []byte, lo int) {
+	v.lease.Must()
 	if len(dst) == 0 {
 		return
 	}
@@ -104,6 +111,7 @@ func (v *Values) BlockEnd(i int) int {
 
 // Block returns the block of packed values that has value i. It is for package query.
 func (v *Values) Block(i int) packed.View {
+	v.lease.Must()
 	if uint(i) >= uint(v.n) {
 		panic(errIndex)
 	}

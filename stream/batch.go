@@ -6,11 +6,13 @@ import (
 	"sort"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/segment"
 )
 
 // A Batch is a run of records of one segment. It is valid until the loop's next
-// turn: the memory behind it may be unmapped then. Copy what is to be kept.
+// turn: the memory behind it may be unmapped then. Copy what is to be kept: reading
+// the records later is ErrStale. First, End, Len, Lag and Next stay valid.
 type Batch struct {
 	g segment.Segment
 	n *Snapshot
@@ -95,13 +97,29 @@ func (snap *Snapshot) Backward(from, to Seq) iter.Seq2[Batch, error] {
 	}
 }
 
+// lend acquires the part's records for a loop body. They are readable until reclaim, or until
+// the snapshot is closed.
+func (p Part) lend() (segment.Segment, *lease.Lease, error) {
+	g, err := p.Acquire()
+	if err != nil {
+		return g, nil, err
+	}
+	l := &lease.Lease{Parent: &p.n.lease}
+	return g.Leased(l), l, nil
+}
+
+func (p Part) reclaim(l *lease.Lease) {
+	l.End(&errBatchEnded)
+	p.Release()
+}
+
 // each yields the part as one batch. It reports whether the loop goes on.
 func (p Part) each(yield func(Batch, error) bool) bool {
-	g, err := p.Acquire()
+	g, l, err := p.lend()
 	if err != nil {
 		return yield(Batch{}, err) && errors.Is(err, ErrDropped)
 	}
-	defer p.Release()
+	defer p.reclaim(l)
 	return yield(Batch{g, p.n}, nil)
 }
 
@@ -134,11 +152,11 @@ func (snap *Snapshot) TimeRange(from, to int64) iter.Seq2[Batch, error] {
 
 // times yields the runs of records whose time is in [from, to).
 func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
-	g, err := p.Acquire()
+	g, l, err := p.lend()
 	if err != nil {
 		return yield(Batch{}, err) && errors.Is(err, ErrDropped)
 	}
-	defer p.Release()
+	defer p.reclaim(l)
 	ts, err := segment.ColumnOf[int64](g, "ts")
 	if err != nil {
 		yield(Batch{}, err)
@@ -160,6 +178,7 @@ func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
 	for i := 0; i < ts.Len(); {
 		var lo, hi int
 		err := disk.Guard(func() error {
+			l.Must() // the loop body may have closed the snapshot
 			lo, hi = run(ts, i, from, to)
 			return nil
 		})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 )
@@ -33,6 +34,9 @@ var (
 	ErrPoisoned = errors.New("ledger: stream is poisoned by a failed write or sync; open it again")
 	// ErrClosed: the stream, reader or snapshot has been closed.
 	ErrClosed = errors.New("ledger: closed")
+	// ErrStale: a batch, or a segment or column of it, was read after its loop iteration ended
+	// or its snapshot was closed. It is segment.ErrStale.
+	ErrStale = lease.ErrStale
 	// ErrSeqMismatch: AppendAt was given another number than the next one.
 	ErrSeqMismatch = errors.New("ledger: not the next sequence number")
 	// ErrBatchSize: a batch is not a whole number of records.
@@ -78,6 +82,12 @@ var (
 	// ErrDurabilityMismatch: the stream's durability is another one than that which was
 	// asked for. It is ErrOption, too.
 	ErrDurabilityMismatch = disk.Sentinel("ledger: the stream has another durability", ErrOption)
+)
+
+// Why borrowed records are no longer readable.
+var (
+	errBatchEnded     = fmt.Errorf("%w: batch read after its loop iteration; copy it with Rows or Records inside the loop", ErrStale)
+	errSnapshotClosed = fmt.Errorf("%w: read after Close of their snapshot: %w", ErrStale, ErrClosed)
 )
 
 // A CorruptError is the place of damage: file, offset, field, sequence numbers.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
 
@@ -36,7 +37,7 @@ func fits[T any](s *schema.Schema) error {
 // whose memory is the record, as Bind wants it. It is for readers, whose batches
 // come from a snapshot, a tail or a consumer; the values are the caller's own and
 // outlive the batch. It may be called from any number of goroutines. Errors:
-// ErrSchemaMismatch if T's memory isn't the record, ErrCorrupt; dst comes back as it was.
+// ErrSchemaMismatch if T's memory isn't the record, ErrCorrupt, ErrStale; dst comes back as it was.
 func Records[T any](dst []T, b Batch) ([]T, error) {
 	if b.Len() == 0 {
 		return dst, nil
@@ -53,7 +54,8 @@ func Records[T any](dst []T, b Batch) ([]T, error) {
 }
 
 // RecordOf returns a record in the form of docs/format.md, as a tail of partitions yields
-// it, as a value of the Go struct T: see Records. Errors: ErrSchemaMismatch, ErrBatchSize.
+// it, as a value of the Go struct T: see Records. Errors: ErrSchemaMismatch, ErrBatchSize,
+// and in race builds ErrStale for a record that was kept past its loop iteration.
 func RecordOf[T any](s *schema.Schema, record []byte) (T, error) {
 	var one [1]T
 	if err := fits[T](s); err != nil {
@@ -61,6 +63,9 @@ func RecordOf[T any](s *schema.Schema, record []byte) (T, error) {
 	}
 	if len(record) != s.Width() {
 		return one[0], fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(record), s.Width())
+	}
+	if err := lease.CheckRecord(record); err != nil {
+		return one[0], err
 	}
 	copy(bytesOf(one[:]), record)
 	return one[0], nil

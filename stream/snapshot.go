@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -34,6 +35,7 @@ type Snapshot struct {
 	end    uint64
 	stats  scanCounters
 	closed atomic.Bool
+	lease  lease.Lease // ends at Close
 
 	gone   *gapLookup
 	remote remoteHalf
@@ -132,11 +134,12 @@ func (snap *Snapshot) collect() {
 }
 
 // Close releases what the snapshot holds. Batches, segments and columns that
-// came from it must not be used any more. A second time it returns ErrClosed.
+// came from it must not be used any more: see ErrStale. A second time it returns ErrClosed.
 func (snap *Snapshot) Close() error {
 	if snap.closed.Swap(true) {
 		return ErrClosed
 	}
+	snap.lease.End(&errSnapshotClosed)
 	runtime.SetFinalizer(snap, nil)
 	snap.remote.close()
 	if snap.base != nil {
@@ -268,11 +271,17 @@ func (p Part) Acquire() (segment.Segment, error) {
 		lo := p.First - Seq(p.mem.first)
 		hi := p.End - Seq(p.mem.first)
 		w := Seq(p.n.s.Width())
-		return segment.FromRows(p.n.s, uint64(p.First), p.mem.rows[lo*w:hi*w]), nil
+		return segment.FromRows(p.n.s, uint64(p.First), p.mem.rows[lo*w:hi*w]).Leased(&p.n.lease), nil
 	}
 	g, err := p.n.acquire(p.file)
 	if err != nil {
 		return segment.Segment{}, err
+	}
+	if p.file.Layout() != segment.Rows { // costs no system call, so repeat it for every part
+		if err := p.file.CheckCut(0); err != nil {
+			p.file.Release()
+			return segment.Segment{}, err
+		}
 	}
 	base := Seq(p.file.Header().First)
 	return g.Slice(int(p.First-base), int(p.End-base)), nil

@@ -1,15 +1,18 @@
 package disk
 
 import (
-	"fmt"
+	"errors"
 	"runtime"
 	"runtime/debug"
+
+	"example.com/ledger/internal/lease"
 )
 
 // Guard runs f and turns a memory fault in it, such as the touching of a mapped
 // page that its file no longer has or that the disk can't read, into an error
-// that is ErrFault and names the address. It holds for f's own goroutine, not
-// for goroutines that f starts. Any other panic goes on its way.
+// that is ErrFault and names the file. It holds for f's own goroutine, not
+// for goroutines that f starts. A panic with lease.ErrStale is returned as an error, too.
+// Any other panic goes on its way.
 //
 // After a fault whatever f was doing is half done: f must hold no lock that
 // isn't released by a defer.
@@ -27,7 +30,12 @@ func Guard(f func() error) (err error) {
 			runtime.Error
 			Addr() uintptr
 		}:
-			err = fmt.Errorf("%w: at address %#x", ErrFault, r.Addr())
+			err = faultAt(r.Addr())
+		case error:
+			if !errors.Is(r, lease.ErrStale) {
+				panic(r)
+			}
+			err = r
 		default:
 			panic(r)
 		}

@@ -39,6 +39,7 @@ func (f *osFile) Map(n int, writable bool) (Mapping, error) {
 		return nil, f.mapError(sayLimit(err))
 	}
 	m.tie.enter(m)
+	mappedPaths.Store(addressesOf(m.m), f.f.Name())
 	return m, nil
 }
 
@@ -67,6 +68,7 @@ func (m *osMapping) WillNeed(off, n int) {
 func (m *osMapping) Populate() { populate(m.m) }
 
 func (m *osMapping) Unmap() error {
+	mappedPaths.Delete(addressesOf(m.m))
 	m.tie.leave(m)
 	err := m.m.Unmap()
 	m.tie.release()

@@ -81,7 +81,7 @@ func (j *Journal) rewritePage(off int64) error {
 		return err
 	}
 	if size < j.size {
-		return disk.ErrFault // cut short by others
+		return &disk.FaultError{Path: Name(j.N), Offset: size} // cut short by others
 	}
 	var b [1]byte
 	if _, err := j.file.ReadAt(b[:], off); err != nil && err != io.EOF {

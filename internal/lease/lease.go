@@ -1,0 +1,39 @@
+// Package lease detects reads of borrowed memory after its owner has taken it back.
+// It reports misuse; it does not synchronize a read with a concurrent End.
+package lease
+
+import (
+	"errors"
+	"sync/atomic"
+)
+
+// ErrStale is wrapped by the error of every lease that has ended.
+var ErrStale = errors.New("ledger: stale records")
+
+// A Lease is the right to read borrowed memory. The zero value is valid until End,
+// and a nil Lease is always valid.
+type Lease struct {
+	// Parent, if not nil, ends this lease when it ends.
+	Parent *Lease
+	cause  atomic.Pointer[error]
+}
+
+// End makes Err return *cause, which must wrap ErrStale.
+func (l *Lease) End(cause *error) { l.cause.Store(cause) }
+
+// Err returns why the lease ended, or nil while it is valid.
+func (l *Lease) Err() error {
+	for ; l != nil; l = l.Parent {
+		if cause := l.cause.Load(); cause != nil {
+			return *cause
+		}
+	}
+	return nil
+}
+
+// Must panics with Err if the lease has ended. It is for methods without an error result.
+func (l *Lease) Must() {
+	if err := l.Err(); err != nil {
+		panic(err)
+	}
+}
