@@ -114,7 +114,7 @@ func (d *dirState) byFooter(fsys disk.FS, path string) (segment.Layout, uint64) 
 // durable is not there, or a file's damage is not what a crash leaves.
 func (d *dirState) refusal() error {
 	if len(d.plan.Missing) > 0 {
-		m := d.plan.Missing[0]
+		m := d.plan.Absent()[0]
 		e := &CorruptError{Offset: -1, From: m.From, To: m.To,
 			Detail: "acknowledged records are not there; see verify and repair"}
 		for _, b := range d.bad {

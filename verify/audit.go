@@ -286,11 +286,15 @@ func (a *audit) auditRecovery() {
 		a.report.Records += p.To - p.From
 		found = append(found, journal.Range{From: p.From, To: p.To})
 	}
+	stranded := a.plan.Stranded()
+	for _, r := range stranded {
+		a.report.Records += r.To - r.From
+	}
 	for _, j := range a.journals {
 		if j.data == nil || j.header.Generation != 0 && j.err == nil && !j.ok {
 			continue // not read, or of another stream
 		}
-		f := facts{watermark: a.plan.Watermark, covered: journal.Union(found), scan: j.scan}
+		f := facts{watermark: a.plan.Watermark, covered: journal.Union(found), scan: j.scan, stranded: stranded}
 		if j.ok {
 			f.superseded = superseded(j.header, j.scan.End, headers, journal.Union(covered))
 		}
@@ -321,10 +325,10 @@ func (a *audit) auditGaps() {
 			}
 		}
 	}
-	report(a.plan.Missing, KindLost, "records that were durable are nowhere")
+	report(a.plan.Absent(), KindLost, "records that were durable are nowhere")
 	report(a.plan.Lost, KindGap, "records that are neither in a file nor in drops.json")
 	if !a.commit() && a.plan.Next > a.plan.Stop {
-		report([]journal.Range{{From: a.plan.Stop, To: a.plan.Next}}, KindHole,
+		report(a.plan.Stranded().Gaps(a.plan.Stop, a.plan.Next), KindHole,
 			"records can't be read, and good frames follow them")
 	}
 }

@@ -27,6 +27,7 @@ const modeCommit, modeReplicated = 0, 3
 
 // facts are what the files around a journal say about it.
 type facts struct {
+	stranded   journal.Ranges // readable beyond a loss
 	superseded bool           // nothing in it is read again: a newer one replaced it, or its records are sealed
 	watermark  uint64         // all below was durable once
 	covered    journal.Ranges // numbers in sealed files, in drops.json, or in another journal's replay

@@ -18,6 +18,9 @@ func (w *journalWalk) trailing() {
 	if s.Durable > s.End {
 		to = max(to, s.Durable)
 	}
+	if next, ok := w.facts.stranded.Next(from); ok && next > from {
+		to = min(to, next)
+	}
 	unread := func(next int64) {
 		r := Range{Length: next - w.end(), Meaning: "unreadable", Class: Data, Check: Bad,
 			kind: kind, Detail: why, from: from, to: to}

@@ -258,6 +258,36 @@ func (w *walk) missing() {
 	}
 }
 
+// Stranded returns the records that good frames hold beyond missing ones. Replay does not
+// reach them, but readers serve them and a repair keeps them.
+func (p *Plan) Stranded() Ranges {
+	if len(p.Missing) == 0 {
+		return nil
+	}
+	end := max(p.Next, p.Missing[len(p.Missing)-1].To)
+	var rs []Range
+	for _, o := range p.Orphans {
+		if r := (Range{max(o.Frame.First, p.Stop), min(o.Frame.End(), end)}); r.From < r.To {
+			rs = append(rs, r)
+		}
+	}
+	return Union(rs)
+}
+
+// Absent returns Missing without the stranded records. If every missing record is stranded,
+// it returns Missing, because replay fails all the same.
+func (p *Plan) Absent() []Range {
+	stranded := p.Stranded()
+	var rs []Range
+	for _, m := range p.Missing {
+		rs = append(rs, stranded.Gaps(m.From, m.To)...)
+	}
+	if len(rs) == 0 {
+		return p.Missing
+	}
+	return rs
+}
+
 // segments lists what only the replayed journals hold below the stop, each
 // number once, and drops the pieces that were cut. A journal that is all covered
 // is left out, unless it is the last.
