@@ -220,7 +220,7 @@ func (b *backup) sidecar(name string, content []byte) error {
 	if content == nil || err != nil || bytes.Equal(old, content) {
 		return err
 	}
-	return disk.Replace(b.fsys, filepath.Join(b.dest, name), disk.Content(content))
+	return streamdir.Replace(b.fsys, b.dest, name, disk.Content(content))
 }
 
 // producers brings what the stream remembers of producers, as of the copy's end. It is
@@ -237,7 +237,7 @@ func (b *backup) producers(end uint64) error {
 	if err != nil || content == nil {
 		return err
 	}
-	return disk.Replace(b.fsys, filepath.Join(b.dest, metafile.ProducersFile), disk.Content(content))
+	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
 // list reads what the destination holds.
@@ -397,7 +397,7 @@ func (b *backup) bring(p Part) (has bool, err error) {
 		return true, nil
 	}
 	path := filepath.Join(b.dest, segment.Name(uint64(p.First)))
-	err = disk.Replace(b.fsys, path, func(f disk.File) error {
+	err = streamdir.Replace(b.fsys, b.dest, filepath.Base(path), func(f disk.File) error {
 		if err := disk.Content(image)(f); err != nil {
 			return err
 		}

@@ -70,7 +70,8 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 			bytes.Equal(now, content) {
 			continue
 		}
-		if err := disk.Replace(b.fsys, path, disk.Content(content)); err != nil {
+		if err := streamdir.Replace(b.fsys, b.dest, filepath.Join(metafile.Consumers, filepath.Base(path)),
+			disk.Content(content)); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 )
 
@@ -90,11 +89,20 @@ func (r reading) Resume(ctx context.Context, p Position) iter.Seq2[Batch, error]
 type follower interface {
 	Snapshot() (*Snapshot, error)
 	Resume(ctx context.Context, p Position) iter.Seq2[Batch, error]
-	place() (fsys disk.FS, dir string)
+	place() *gapLookup
 }
 
-func (s *Stream) place() (disk.FS, string) { return s.fsys, s.dir }
-func (r *Reader) place() (disk.FS, string) { return r.fsys, r.dir }
+func (s *Stream) place() *gapLookup { return &s.gone }
+func (r *Reader) place() *gapLookup { return &r.gone }
+
+// consumer opens a consumer, unless the directory holds a different stream by now.
+func (g *gapLookup) consumer(name string) (*Consumer, error) {
+	c, err := openConsumerOn(g.fsys, g.dir, name)
+	if err == nil && c.id != metafile.FormatID(g.id) {
+		return nil, fmt.Errorf("%w: %s", ErrStreamChanged, g.dir)
+	}
+	return c, err
+}
 
 // Consume yields the records of the stream in dir that the named consumer has not dealt
 // with, those that are there and then new ones as they come, from where it was until ctx
@@ -135,13 +143,13 @@ func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) ite
 }
 
 func consume(ctx context.Context, from follower, name string, o ConsumeOptions, yield func(Batch, error) bool) {
-	fsys, dir := from.place()
-	c, err := openConsumerOn(fsys, dir, name)
+	place := from.place()
+	c, err := place.consumer(name)
 	if err == nil && !o.Shared {
 		var lock io.Closer
 		if lock, err = c.lock(); err == nil {
 			defer lock.Close()
-			c, err = openConsumerOn(fsys, dir, name) // who had the lock has moved it
+			c, err = place.consumer(name) // who had the lock has moved it
 		}
 	}
 	if err == nil && (o.Restart || !c.known) {
@@ -154,7 +162,7 @@ func consume(ctx context.Context, from follower, name string, o ConsumeOptions, 
 	for {
 		err := c.each(ctx, from, o.Shared, yield)
 		if errors.Is(err, ErrConsumerMoved) { // by an operator: it goes on there
-			if c, err = openConsumerOn(fsys, dir, name); err == nil {
+			if c, err = place.consumer(name); err == nil {
 				continue
 			}
 		}

@@ -218,6 +218,8 @@ func (c *Consumer) change(again bool, f edit) error {
 	m, now := c.c, c.c
 	if read, err := readConsumer(c.fsys, c.path(m.Name)); err == nil && read.ID == c.id {
 		now = read
+	} else if _, changed := c.lineages(); changed != nil { // while it waited for the lock
+		return fmt.Errorf("ledger: consumer %s: %w", m.Name, changed)
 	} else if errors.Is(err, fs.ErrNotExist) {
 		now = metafile.Consumer{} // removed, and what it held with it
 	}
@@ -235,7 +237,8 @@ func (c *Consumer) change(again bool, f edit) error {
 	if err != nil {
 		return err
 	}
-	if err := disk.Replace(c.fsys, c.path(m.Name), disk.Content(b)); err != nil {
+	name := filepath.Join(metafile.Consumers, m.Name+consumerSuffix)
+	if err := streamdir.Replace(c.fsys, c.dir, name, disk.Content(b)); err != nil {
 		return fmt.Errorf("ledger: consumer %s: %w", m.Name, err)
 	}
 	c.c, c.known = m, true
@@ -281,6 +284,9 @@ func (c *Consumer) lineages() ([]metafile.Lineage, error) {
 func (c *Consumer) Remove() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if _, err := c.lineages(); errors.Is(err, ErrStreamChanged) {
+		return fmt.Errorf("ledger: consumer %s: %w", c.c.Name, err)
+	}
 	err := removeConsumer(c.fsys, c.dir, c.c.Name)
 	if errors.Is(err, ErrNotFound) {
 		err = nil

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/segment"
 )
 
@@ -18,7 +19,7 @@ func writeMeta(fsys disk.FS, i Info) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(fsys, filepath.Join(i.Dir, metafile.StreamFile), disk.Content(b))
+	return streamdir.Replace(fsys, i.Dir, metafile.StreamFile, disk.Content(b))
 }
 
 // writeDrops replaces drops.json. Its errors are those of disk.Replace.
@@ -27,7 +28,7 @@ func writeDrops(fsys disk.FS, dir string, d metafile.Drops) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(fsys, filepath.Join(dir, metafile.DropsFile), disk.Content(b))
+	return streamdir.Replace(fsys, dir, metafile.DropsFile, disk.Content(b))
 }
 
 // makeCursors puts an empty cursors page in place. It is a hint between
@@ -41,6 +42,9 @@ func makeCursors(fsys disk.FS, dir string) error {
 // links has it, too. moves reports whether stores into it may need room on disk.
 func openCursors(fsys disk.FS, dir string) (m disk.Mapping, moves bool, err error) {
 	path := filepath.Join(dir, metafile.CursorFile)
+	if _, err := streamdir.Vacate(fsys, dir, metafile.CursorFile, streamdir.Regular); err != nil {
+		return nil, false, err
+	}
 	f, err := fsys.OpenRW(path)
 	if err == nil {
 		n, serr := f.Size()

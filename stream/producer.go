@@ -217,7 +217,7 @@ func (s *Stream) noteNumbered() error {
 		b, err = m.Encode()
 	}
 	if err == nil {
-		err = disk.Replace(s.fsys, path, disk.Content(b))
+		err = streamdir.Replace(s.fsys, s.dir, metafile.StreamFile, disk.Content(b))
 	}
 	if err == nil {
 		s.info.Numbered = true
@@ -328,8 +328,8 @@ func (s *Stream) saveProducers(upto uint64) error {
 	if !s.savedProducers.Changed() {
 		return nil
 	}
-	path := filepath.Join(s.dir, metafile.ProducersFile)
-	if err := disk.Replace(s.fsys, path, disk.Content(s.savedProducers.Encode(s.id, upto))); err != nil {
+	b := s.savedProducers.Encode(s.id, upto)
+	if err := streamdir.Replace(s.fsys, s.dir, metafile.ProducersFile, disk.Content(b)); err != nil {
 		return fmt.Errorf("%s: %w", metafile.ProducersFile, err)
 	}
 	s.savedProducers.Saved()

@@ -225,7 +225,7 @@ const rejournalFrame = 64 << 10
 func (s *Stream) rejournal(v *dirState, rest journal.Live) (n int, err error) {
 	n = v.freeJournal(rest.Scan)
 	if v.sizes[n] != journal.Size(s.info.Capacity, s.width) {
-		if err := journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width); err != nil {
+		if err := s.createJournal(n); err != nil {
 			return n, err
 		}
 		v.sizes[n] = journal.Size(s.info.Capacity, s.width)

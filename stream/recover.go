@@ -54,6 +54,9 @@ func (s *Stream) recover(v *dirState) error {
 	if err := s.setBadAside(v); err != nil {
 		return err
 	}
+	if err := s.vacateJournals(v); err != nil {
+		return err
+	}
 	for _, x := range p.Pieces {
 		s.report.Replayed += x.To - x.From
 	}

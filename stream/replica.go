@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -134,6 +135,9 @@ func (s *Stream) replaceFile(tmp string) error {
 		return fmt.Errorf("%w: no file with the records [%d, %d)", ErrRange, h.First, h.End())
 	}
 	path := filepath.Join(s.dir, segment.Name(h.First))
+	if err := s.vacate(filepath.Base(path), streamdir.Regular); err != nil {
+		return err
+	}
 	if err := s.fsys.Rename(tmp, path); err != nil {
 		return err
 	}

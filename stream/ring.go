@@ -262,7 +262,7 @@ func (s *Stream) newJournal(n int) (*journal.Journal, error) {
 	if s.ring.spare[n] {
 		return s.openJournal(n)
 	}
-	if err := journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width); err != nil {
+	if err := s.createJournal(n); err != nil {
 		return nil, err
 	}
 	return s.openJournal(n)

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/segment"
 )
 
@@ -127,7 +128,7 @@ func (s *Stream) writeSegment(rows, next []byte, flags uint32, sync bool,
 		err = serr
 	}
 	if err == nil {
-		err = s.fsys.Rename(tmp, path)
+		err = s.nameSegment(tmp, path)
 	}
 	if err != nil {
 		if tmp != "" {
@@ -153,6 +154,9 @@ func (s *Stream) makeSegment(rows, next []byte, flags uint32, sync bool) (tmp, p
 	s.stampFile(e, flags)
 	path = filepath.Join(s.dir, segment.Name(e.header.First))
 	tmp = path + disk.TempSuffix
+	if err := s.vacate(filepath.Base(tmp), streamdir.Regular); err != nil {
+		return "", "", err
+	}
 	if err := disk.Make(s.fsys, tmp, sync, disk.Content(e.image)); err != nil {
 		return "", "", err
 	}

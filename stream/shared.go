@@ -19,7 +19,7 @@ func (s *Stream) unshareJournals(v *dirState) error {
 		}
 		b, err := streamdir.Read(s.fsys, path, streamdir.JournalMax())
 		if err == nil {
-			err = disk.Replace(s.fsys, path, disk.Pages(b))
+			err = streamdir.Replace(s.fsys, s.dir, journal.Name(n), disk.Pages(b))
 		}
 		if err != nil {
 			return fmt.Errorf("copy %s, which is another stream's, too: %w", journal.Name(n), err)

@@ -1,0 +1,58 @@
+package streamdir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+)
+
+// Vacate prepares name, relative to the stream directory dir, for writing. It quarantines
+// what has that name unless replaceable accepts it, and returns the name in quarantine,
+// or "" if nothing was moved. The move is durable.
+func Vacate(fsys disk.FS, dir, name string, replaceable func(disk.Entry) bool) (string, error) {
+	path := filepath.Join(dir, name)
+	e, err := fsys.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil || replaceable(e) {
+		return "", err
+	}
+	to, err := SetAside(fsys, dir, name)
+	if err != nil {
+		return "", fmt.Errorf("quarantine %s: %w", path, err)
+	}
+	if err := disk.SyncNames(fsys, filepath.Join(dir, metafile.Quarantine)); err != nil {
+		return to, err
+	}
+	return to, disk.SyncNames(fsys, filepath.Dir(path))
+}
+
+// Regular is the rule for Vacate that accepts every regular file.
+func Regular(e disk.Entry) bool { return e.Regular }
+
+// Replace is disk.Replace for a file of the stream in dir. It first quarantines anything but a
+// regular file at the name and at its temporary name. A link to a readable file is replaced
+// atomically instead: the stream may depend on its content, and the target is not changed.
+func Replace(fsys disk.FS, dir, name string, fill func(disk.File) error) error {
+	path := filepath.Join(dir, name)
+	_, err := Vacate(fsys, dir, name+disk.TempSuffix, Regular)
+	if err != nil {
+		return err
+	}
+	_, err = Vacate(fsys, dir, name, func(e disk.Entry) bool {
+		if !e.Link {
+			return e.Regular
+		}
+		f, err := fsys.Open(path)
+		return err == nil && f.Close() == nil
+	})
+	if err != nil {
+		return err
+	}
+	return disk.Replace(fsys, path, fill)
+}

@@ -1,0 +1,89 @@
+package stream
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/streamdir"
+)
+
+// EventQuarantined reports that a foreign file had the name of a segment or journal that the
+// stream was about to write, and was moved to quarantine. Err names the file.
+const EventQuarantined EventKind = "quarantined"
+
+// vacate is streamdir.Vacate with an event.
+func (s *Stream) vacate(name string, replaceable func(disk.Entry) bool) error {
+	to, err := streamdir.Vacate(s.fsys, s.dir, name, replaceable)
+	if to != "" {
+		s.emit(Event{Kind: EventQuarantined,
+			Err: fmt.Errorf("%s was not written by this stream; it is in quarantine as %s", name, to)})
+	}
+	return err
+}
+
+// nameSegment renames the sealed file tmp to path. It replaces only a file with the same
+// records, which a failed attempt can leave there.
+func (s *Stream) nameSegment(tmp, path string) error {
+	err := s.vacate(filepath.Base(path), func(e disk.Entry) bool {
+		if !e.Regular {
+			return false
+		}
+		old, err := openSegment(s.fsys, path, s.schema, s.tag)
+		if err != nil {
+			return false
+		}
+		f, err := openSegment(s.fsys, tmp, s.schema, s.tag)
+		return err == nil && f.Header().Count == old.Header().Count && f.Header().CRC == old.Header().CRC
+	})
+	if err != nil {
+		return err
+	}
+	return s.fsys.Rename(tmp, path)
+}
+
+// createJournal creates journal n. It replaces only a journal of this stream.
+func (s *Stream) createJournal(n int) error {
+	name := journal.Name(n)
+	if err := s.vacate(name+disk.TempSuffix, streamdir.Regular); err != nil {
+		return err
+	}
+	err := s.vacate(name, func(e disk.Entry) bool {
+		if !e.Regular {
+			return false
+		}
+		head, size, err := streamdir.ReadHead(s.fsys, filepath.Join(s.dir, name), journal.FramesAt)
+		return err == nil && !s.foreignJournal(newJournalFile(head), size)
+	})
+	if err != nil {
+		return err
+	}
+	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width)
+}
+
+// foreignJournal reports whether a file has content that is not a journal of this stream.
+// An unused journal has no header, so only its size identifies it.
+func (s *Stream) foreignJournal(f journalFile, size int64) bool {
+	if f.valid || f.err != nil {
+		return f.err != nil || f.header.ID != s.id
+	}
+	_, fits := journal.Capacity(size, s.width)
+	return size > 0 && !fits
+}
+
+// vacateJournals quarantines foreign journals before recovery clears or reuses them.
+func (s *Stream) vacateJournals(v *dirState) error {
+	for n, f := range v.journals {
+		if !s.foreignJournal(f, v.sizes[n]) {
+			continue
+		}
+		to, err := streamdir.Vacate(s.fsys, s.dir, journal.Name(n), func(disk.Entry) bool { return false })
+		if err != nil {
+			return err
+		}
+		s.report.SetAside = append(s.report.SetAside, to)
+		v.journals[n], v.sizes[n] = journalFile{}, -1
+	}
+	return nil
+}
