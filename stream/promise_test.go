@@ -125,12 +125,23 @@ func TestSealWaitsForSync(t *testing.T) {
 // TestRecoverySyncsFirst: recovery writes what it replayed again and syncs it, before it
 // changes anything else: the system may have thought that a failed sync's pages are clean.
 func TestRecoverySyncsFirst(t *testing.T) {
+	t.Run("in place", func(t *testing.T) { recoverySyncsFirst(t, false) })
+	t.Run("rebuilt", func(t *testing.T) { recoverySyncsFirst(t, true) })
+}
+
+func recoverySyncsFirst(t *testing.T, rebuilt bool) {
 	for _, mode := range modes {
 		d, s := onSim(t, mode, 100)
 		put(t, s, 3, 2)
 		died := d.Kill()
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
+		}
+		if rebuilt { // a torn header rules out recovery in place
+			rewriteFile(t, died, journal.Name(0), func(b []byte) []byte {
+				b[journal.HeaderCopy] ^= 1
+				return b
+			})
 		}
 		var written, synced bool
 		died.SetHook(func(op sim.Op) error {
@@ -152,6 +163,9 @@ func TestRecoverySyncsFirst(t *testing.T) {
 		})
 		s = must[*Stream](t)(OpenOn(died.FS(), "/s", OpenOptions{}))
 		died.SetHook(nil)
+		if moved := s.live[0].j.N != 0; moved != rebuilt || !synced {
+			t.Errorf("%v: moved to another journal: %v, want %v; synced: %v", mode, moved, rebuilt, synced)
+		}
 		if !written || s.Cursors().Durable != 5 {
 			t.Errorf("%v: rewritten: %v, durable below %d", mode, written, s.Cursors().Durable)
 		}

@@ -139,14 +139,20 @@ func randomLife(r *rand.Rand, capacity int) *life {
 					count = 1
 				}
 				durable := l.h.First + r.Uint64N(uint64(capacity)+1)
-				if recs := rowsOf(seq, count, l.width); r.IntN(3) == 0 && len(packSlowly(recs, l.width)) <= len(recs) {
-					l.packed(recs, r.IntN(8) == 0, durable)
-				} else {
-					l.records(seq, count, r.IntN(8) == 0, durable)
-				}
+				l.records(seq, count, r.IntN(8) == 0, durable)
 				seq += uint64(count)
 				if r.IntN(12) == 0 {
 					seq += r.Uint64N(3)
+				}
+			case 4: // constant values, so that a few records pack and can cross the capacity
+				count := 1 + r.IntN(5)
+				recs := make([]byte, count*l.width)
+				for i := range count {
+					binary.LittleEndian.PutUint64(recs[i*l.width:], seq+uint64(i))
+				}
+				if int(l.pos)+16+len(packSlowly(recs, l.width)) <= len(l.data) {
+					l.packed(recs, r.IntN(8) == 0, l.h.First+r.Uint64N(uint64(capacity)+1))
+					seq += uint64(count)
 				}
 			case 0:
 				l.extension(make([]byte, 8*r.IntN(3)), l.h.First)
@@ -172,11 +178,17 @@ func randomLife(r *rand.Rand, capacity int) *life {
 }
 
 func TestScanAgreesWithNaive(t *testing.T) {
-	stopped, trailing, full := 0, 0, 0
+	stopped, trailing, full, packed := 0, 0, 0, 0
 	for seed := range uint64(3000) {
 		l := randomLife(rand.New(rand.NewPCG(seed, 1)), 12)
 		want, _ := naive{l.data, l.h, 12}.read()
-		got := seenOf(readBytes(t, l.data, 12))
+		scan := readBytes(t, l.data, 12)
+		for _, f := range scan.Frames {
+			if f.Packed {
+				packed++
+			}
+		}
+		got := seenOf(scan)
 		if got != want {
 			t.Fatalf("seed %d: %+v, want %+v", seed, got, want)
 		}
@@ -190,8 +202,8 @@ func TestScanAgreesWithNaive(t *testing.T) {
 			full++
 		}
 	}
-	if stopped < 100 || trailing < 100 || full < 100 {
-		t.Errorf("%d journals stopped early, %d had frames trailing, %d were full: too few",
-			stopped, trailing, full)
+	if stopped < 100 || trailing < 100 || full < 100 || packed < 100 {
+		t.Errorf("%d journals stopped early, %d had frames trailing, %d were full, %d frames were packed: too few",
+			stopped, trailing, full, packed)
 	}
 }

@@ -99,7 +99,6 @@ func TestListApplies(t *testing.T) {
 	if len(all) < 59 {
 		t.Errorf("only %d faults", len(all))
 	}
-	tests := map[string]string{} // of directories
 	for _, m := range all {
 		b, err := os.ReadFile(filepath.Join(root, m.file))
 		if err != nil {
@@ -109,32 +108,34 @@ func TestListApplies(t *testing.T) {
 		if _, why := m.apply(string(b)); why != "" {
 			t.Errorf("%s, for %s: %s", m.file, m.test, why)
 		}
-		if tests[m.dir] == "" {
-			files, _ := filepath.Glob(filepath.Join(root, m.dir, "*_test.go"))
-			for _, f := range files {
-				b, err := os.ReadFile(f)
-				if err != nil {
-					t.Fatal(err)
-				}
-				tests[m.dir] += string(b)
-			}
-		}
-		if !strings.Contains(tests[m.dir], "func "+m.test+"(t *testing.T)") {
+		if m.testFile(t) == "" {
 			t.Errorf("%s has no %s", m.dir, m.test)
 		}
 	}
 }
 
-// TestPlanted plants the faults, one at a time, by an overlay of the build. Each test has to
+// TestPlanted plants the faults, each in its own build, by an overlay. Each test has to
 // fail, and not by hanging.
 func TestPlanted(t *testing.T) {
-	if *plant == "" {
+	if *plant == "" && *plantChanged == "" {
 		t.Skip("make mutants runs it")
 	}
 	chosen := regexp.MustCompile(*plant)
-	for _, m := range list(t) {
+	all := list(t)
+	if *plantChanged != "" {
+		changed, err := changedFiles(root, *plantChanged)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = affected(t, all, changed)
+		t.Logf("%d faults are in, or tested by, files changed since %s", len(all), *plantChanged)
+	}
+	for _, m := range all {
 		if chosen.MatchString(m.file + " " + m.test) {
-			t.Run(m.test, func(t *testing.T) { m.run(t) })
+			t.Run(m.test, func(t *testing.T) {
+				t.Parallel()
+				m.run(t)
+			})
 		}
 	}
 }
@@ -163,7 +164,8 @@ func (m mutant) run(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("go", "test", "-overlay", overlay, "-vet=off", "-ldflags=-w",
+	cmd := exec.Command("go", "test", "-overlay", overlay, "-vet=off", "-ldflags=-s -w", "-failfast",
+		"-gcflags=./"+m.dir+"=-l -dwarf=false", // compiling the tests takes longer than running one
 		"-count=1", "-timeout=3m", "-run", "^"+m.test+"$", "./"+m.dir)
 	cmd.Dir = root
 	out, err := cmd.CombinedOutput()
