@@ -2,6 +2,7 @@ package stream
 
 import (
 	"encoding/binary"
+	"fmt"
 	"math"
 	"path/filepath"
 	"slices"
@@ -114,9 +115,13 @@ func (d *dirState) byFooter(fsys disk.FS, path string) (segment.Layout, uint64) 
 // durable is not there, or a file's damage is not what a crash leaves.
 func (d *dirState) refusal() error {
 	if len(d.plan.Missing) > 0 {
-		m := d.plan.Absent()[0]
+		m := d.plan.Missing[0]
 		e := &CorruptError{Offset: -1, From: m.From, To: m.To,
 			Detail: "acknowledged records are not there; see verify and repair"}
+		if a := d.plan.Absent()[0]; a != m {
+			e.Detail = fmt.Sprintf("recovery stops because acknowledged records [%d, %d) are not there; "+
+				"the journals still hold later records; see verify and repair", a.From, a.To)
+		}
 		for _, b := range d.bad {
 			if b.first >= m.From && b.first < m.To {
 				e.Path, e.Err = filepath.Join(d.info.Dir, b.name), b.err

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/journal"
@@ -74,6 +75,9 @@ func TestLossEndsAtNextGoodFrame(t *testing.T) {
 		b := must(os.ReadFile(path))
 		b[journal.FramesAt+journal.FrameSize+8] ^= 1 // the first frame holds only record 0
 		write(path, b)
+		if _, err := stream.Open(dir, stream.OpenOptions{}); err == nil || !strings.Contains(err.Error(), "[0, 1) are not there") {
+			t.Errorf("%v: Open: got %v, want an error that names only record 0 as absent", mode, err)
+		}
 		readable, _ := served(dir, 6)
 		r := report(t, dir)
 		if len(readable) != 5 || r.Records != 5 || len(r.Problems) != 1 || r.Problems[0].ToSeq != 1 {

@@ -85,6 +85,11 @@ func across(t *testing.T, dir string) { seizure(t, dir, 5, 7, 1) }
 func again(t *testing.T, dir string) {
 	first := filepath.Join(scratch(t), "first")
 	seizure(t, first, 2, 3, 1)
+	path := filepath.Join(first, journal.Name(0))
+	b, err := os.ReadFile(path)
+	check(t, err)
+	b[journal.HeaderCopy] ^= 1 // a torn header rules out recovery in place
+	check(t, os.WriteFile(path, b, 0o640))
 	s, err := stream.Open(first, stream.OpenOptions{})
 	check(t, err)
 	fill(t, s, 1)
