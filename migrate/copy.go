@@ -73,7 +73,7 @@ func (m *migration) replace(name string, encode func() ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(m.fsys, filepath.Join(m.dest, name), disk.Content(b))
+	return streamdir.Replace(m.fsys, m.dest, name, disk.Content(b))
 }
 
 // A run is a range of numbers without a gap, and where its records are.

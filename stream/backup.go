@@ -462,7 +462,7 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	if bytes.Equal(old, now) {
 		return nil
 	}
-	return disk.Replace(b.fsys, filepath.Join(b.dest, metafile.StreamFile), disk.Content(now))
+	return streamdir.Replace(b.fsys, b.dest, metafile.StreamFile, disk.Content(now))
 }
 
 // reason says why the copy doesn't have a range: the stream's own words, or

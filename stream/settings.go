@@ -1,8 +1,6 @@
 package stream
 
 import (
-	"path/filepath"
-
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -27,5 +25,5 @@ func replaceSettings(fsys disk.FS, i Info) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(fsys, filepath.Join(i.Dir, metafile.StreamFile), disk.Content(b))
+	return streamdir.Replace(fsys, i.Dir, metafile.StreamFile, disk.Content(b))
 }

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 )
 
 // Encode returns v, which must be a struct with members, as a file's content.
@@ -57,5 +58,5 @@ func Write(dir, name string, v any) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(disk.OS(), filepath.Join(dir, name), disk.Content(b))
+	return streamdir.Replace(disk.OS(), dir, name, disk.Content(b))
 }
