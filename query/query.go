@@ -213,6 +213,10 @@ type Stats struct {
 	// Missing are the ranges of the query, after the snapshot's first record, that
 	// are no longer there, and why.
 	Missing []stream.DroppedError
+	// Gone is the same slice as Missing.
+	//
+	// Deprecated: Use Missing.
+	Gone []stream.DroppedError `json:"-"`
 }
 
 func (q *Query) workersFor(parts []part) int {

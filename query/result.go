@@ -22,6 +22,7 @@ type Result struct {
 }
 
 func (q *Query) result(p *plan, g *groups, extra [][]Value, stats Stats) (*Result, error) {
+	stats.Gone = stats.Missing
 	r := &Result{Stats: stats, p: p, g: g, extra: extra}
 	r.Columns = make([]Column, 0, g.width+len(p.aggs))
 	if p.cut != nil {

@@ -46,7 +46,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	return open(fsys, dir, lock, true, OpenOptions{WriteStallTimeout: o.WriteStallTimeout,
-		Logger:  o.Logger,
+		RoomWait: o.RoomWait, Logger: o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		replica: o.replica != nil})
 }
@@ -283,7 +283,8 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 		log = slog.New(slog.DiscardHandler)
 	}
 	s := &Stream{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
-		writeStallTimeout: o.WriteStallTimeout, backlog: cmp.Or(o.Backlog, info.Backlog), onSync: o.OnSync,
+		writeStallTimeout: cmp.Or(o.RoomWait, o.WriteStallTimeout),
+		backlog:           cmp.Or(o.Backlog, info.Backlog), onSync: o.OnSync,
 		schema: info.Schema, width: info.Schema.Width(), tag: info.Schema.Tag(info.ID), id: info.ID,
 		commit: info.Durability == Commit, replica: info.Durability == Replicated, info: info}
 	s.padding, s.scattered = paddingOf(info.Schema)

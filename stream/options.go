@@ -109,6 +109,11 @@ type Options struct {
 	Control func(*Stream) (io.Closer, error) // as in OpenOptions; not stored
 	Tier    func(*Stream) (Tier, error)      // as in OpenOptions; not stored
 
+	// RoomWait overrides WriteStallTimeout unless it is 0.
+	//
+	// Deprecated: Use WriteStallTimeout.
+	RoomWait time.Duration
+
 	replica *[16]byte // the id of a replicated stream: see replica.go
 }
 
@@ -148,6 +153,11 @@ type OpenOptions struct {
 	// nothing of a tiered stream. Where it fails the stream is open all the same, and there
 	// is an EventNoTier.
 	Tier func(*Stream) (Tier, error)
+
+	// RoomWait overrides WriteStallTimeout unless it is 0.
+	//
+	// Deprecated: Use WriteStallTimeout.
+	RoomWait time.Duration
 
 	replica bool // the caller is package cluster
 }

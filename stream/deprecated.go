@@ -1,0 +1,6 @@
+package stream
+
+// EventSealLag is another name for EventWriteStall.
+//
+// Deprecated: Use EventWriteStall.
+const EventSealLag = EventWriteStall

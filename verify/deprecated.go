@@ -1,0 +1,6 @@
+package verify
+
+// Layout is another name for FileMap.
+//
+// Deprecated: Use FileMap.
+type Layout = FileMap
