@@ -1,0 +1,150 @@
+//go:build unix
+
+package compat
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+const stores = "testdata/stores/"
+
+// walk visits the entries of an archive. It omits the zeros at the end of large files.
+func walk(t *testing.T, archive string, visit func(h *tar.Header, content []byte)) {
+	f, err := os.Open(archive)
+	check(t, err)
+	defer f.Close()
+	z, err := gzip.NewReader(f)
+	check(t, err)
+	for r := tar.NewReader(z); ; {
+		h, err := r.Next()
+		if err == io.EOF {
+			return
+		}
+		check(t, err)
+		// Only Raft logs are longer than this, and their entries take less than 64 KiB.
+		content, err := io.ReadAll(io.LimitReader(r, 1<<20))
+		check(t, err)
+		visit(h, content)
+	}
+}
+
+// unpack returns the working tree's ledgerctl in a fresh copy of a frozen store.
+func unpack(t *testing.T, name string) program {
+	p := newProgram(t, "ledgerctl")
+	walk(t, stores+name+".tar.gz", func(h *tar.Header, content []byte) {
+		if h.Typeflag == tar.TypeDir {
+			check(t, os.Mkdir(filepath.Join(p.dir, h.Name), 0o700))
+			return
+		}
+		p.write(h.Name, string(content))
+		check(t, os.Truncate(filepath.Join(p.dir, h.Name), h.Size))
+	})
+	return p
+}
+
+func archives(t *testing.T) []string {
+	all, err := filepath.Glob(stores + "*.tar.gz")
+	check(t, err)
+	return all
+}
+
+func TestFrozenArchivesAreUnchanged(t *testing.T) {
+	var got strings.Builder
+	for _, archive := range archives(t) {
+		b, err := os.ReadFile(archive)
+		check(t, err)
+		fmt.Fprintf(&got, "%x  %s\n", sha256.Sum256(b), filepath.Base(archive))
+	}
+	want, err := os.ReadFile(stores + "SHA256SUMS")
+	check(t, err)
+	if got.String() != string(want) {
+		t.Errorf("the archives differ from SHA256SUMS; add new ones, but never replace one:\n%s", &got)
+	}
+}
+
+func TestFrozenCoverEveryFormat(t *testing.T) {
+	have := map[string]bool{}
+	for _, archive := range archives(t) {
+		commit, _, _ := strings.Cut(filepath.Base(archive), "-")
+		walk(t, archive, func(h *tar.Header, content []byte) {
+			for _, format := range formats(t, h.Name, content) {
+				have[commit+" "+format] = true
+			}
+		})
+	}
+	for commit, want := range map[string][]string{
+		"4a7f566": {"segment 1", "segment 2", "journal 1", "producer frame", "cursors 1", "stream.json 1",
+			"drops.json 1", "consumers 1", "dictionary.json 1, first checksum", "imports.json 1, first checksum"},
+		"a7945b9": {"segment 3", "packed frame", "producers 1", "stream.json 2", "stream.json 3", "stream.json 4",
+			"dictionary.json 1", "imports.json 1", "partitions.json 1", "migration.json 1", "positions.json 1",
+			"root 1", "tail 1", "state.json 1", "Raft log 1", "node.json 1", "checkpoint.json 1", "level 3"},
+		"e76a145": {"level 1", "Raft log 1"},
+		"55d127a": {"level 2", "Raft log 1"},
+	} {
+		for _, format := range want {
+			if !have[commit+" "+format] {
+				t.Errorf("no store of %s has %s", commit, format)
+			}
+		}
+	}
+}
+
+var magics = map[string]string{"OXLS": "segment", "OXLJ": "journal", "OXLC": "cursors",
+	"OXLP": "producers", "OXLR": "Raft log"}
+
+// formats names the formats of a file by docs/format.md, without the engine's decoders.
+func formats(t *testing.T, name string, b []byte) []string {
+	if len(b) < 8 {
+		return nil
+	}
+	if kind, ok := magics[string(b[:4])]; ok {
+		found := []string{fmt.Sprint(kind, " ", binary.LittleEndian.Uint16(b[4:]))}
+		if kind == "journal" {
+			first := b[4096+7] >> 4 & 7 // the kind of the first frame
+			found = append(found, map[byte]string{3: "producer frame", 4: "packed frame"}[first])
+		}
+		return found
+	}
+	kind := path.Base(path.Dir(name))
+	switch {
+	case kind == "tail":
+		z, err := zstd.NewReader(nil)
+		check(t, err)
+		defer z.Close()
+		b, err = z.DecodeAll(b, nil)
+		check(t, err)
+	case path.Ext(name) != ".json":
+		return nil
+	case kind != "root" && kind != "consumers":
+		kind = path.Base(name)
+	}
+	var head struct {
+		Version, Level int
+		CRC            string
+	}
+	check(t, json.NewDecoder(bytes.NewReader(b)).Decode(&head))
+	format := fmt.Sprint(kind, " ", head.Version)
+	covered := bytes.Replace(b, []byte(`"crc": "`+head.CRC), []byte(`"crc": "`), 1)
+	if head.CRC != "" && head.CRC != fmt.Sprintf("%08x", crc32.ChecksumIEEE(covered)) {
+		format += ", first checksum"
+	}
+	if kind == "checkpoint.json" {
+		return []string{format, fmt.Sprint("level ", max(1, head.Level))}
+	}
+	return []string{format}
+}

@@ -1,0 +1,218 @@
+//go:build unix
+
+package compat
+
+import (
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/stream"
+)
+
+// extended is a stream's length after a test has appended enough to seal another segment.
+const extended = 1000
+
+// exercise compares and verifies a stream, appends to it, and does both again.
+func (p program) exercise(dir string, first int) {
+	p.t.Helper()
+	p.expectRecords(dir, first, stored)
+	p.run("verify " + dir)
+	p.appendRecords(dir, stored, extended)
+	p.expectRecords(dir, first, extended)
+	p.run("verify " + dir)
+}
+
+func (p program) expectSymbols(location string, end int) {
+	p.t.Helper()
+	p.expect("dump --columns seq,sym "+location,
+		lines("seq,sym", 0, end, func(i int) string { return fmt.Sprintf("%d,SYM%d", i, fillAt(i).Sym) }))
+}
+
+func encode(t *testing.T, from, to int) (b []byte) {
+	for i := from; i < to; i++ {
+		var err error
+		b, err = binary.Append(b, binary.LittleEndian, fillAt(i))
+		check(t, err)
+	}
+	return b
+}
+
+func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {
+	for _, release := range []string{"4a7f566", "a7945b9"} {
+		t.Run(release, func(t *testing.T) { test(t, unpack(t, release+"-streams"), release) })
+	}
+}
+
+func TestFrozenStreams(t *testing.T) {
+	eachRelease(t, func(t *testing.T, p program, _ string) {
+		for dir, first := range map[string]int{"columns": 0, "rows": 0, "killed": 0, "imported": 0, "retained": 256} {
+			p.exercise(dir, first)
+			p.expect("dump --columns seq "+dir, lines("seq", first, extended, strconv.Itoa))
+		}
+		c, err := stream.OpenConsumer(filepath.Join(p.dir, "retained"), "risk")
+		check(t, err)
+		if c.Position().Seq != 300 || c.Held() != 1000 {
+			t.Errorf("consumer at %v holds %d records, want 300 and 1000", c.Position(), c.Held())
+		}
+		check(t, c.Commit(extended))
+	})
+}
+
+// A new symbol gets a new code, and stored ones keep theirs.
+func TestFrozenDictionary(t *testing.T) {
+	eachRelease(t, func(_ *testing.T, p program, _ string) {
+		p.pipe("ts,sym\n1,NEW\n2,SYM2\n", "append imported --defaults --learn sym", 0)
+		p.expectSymbols("imported --to 700", stored)
+		p.expect("dump imported --from 700 --columns sym --raw-values", "sym\n5\n2\n")
+		p.run("verify imported")
+	})
+}
+
+// Repeating an old release's import appends nothing.
+func TestFrozenImports(t *testing.T) {
+	eachRelease(t, func(_ *testing.T, p program, _ string) {
+		p.run(`import imported input.csv --preset csv --time-column ts --time-unit ns
+			--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side`)
+		p.expectRecords("imported", 0, stored)
+	})
+}
+
+// A killed writer's batches are still idempotent, even where their numbers have gaps.
+func TestFrozenProducers(t *testing.T) {
+	eachRelease(t, func(t *testing.T, p program, release string) {
+		numbers := map[string][]uint64{"4a7f566": {10, 20, 30, 31}, "a7945b9": {1, 2, 3, 4}}[release]
+		ends := []int{0, 250, 500, stored, extended}
+		for _, clean := range []bool{false, true} {
+			s, err := stream.Open(filepath.Join(p.dir, "killed"), stream.OpenOptions{})
+			check(t, err)
+			if s.Report().Clean != clean {
+				t.Errorf("recovery reports %+v, want Clean = %v", s.Report(), clean)
+			}
+			for i, number := range numbers {
+				first, end, err := s.AppendOnce(stream.ProducerID{7}, number, encode(t, ends[i], ends[i+1]))
+				if err != nil || int(first) != ends[i] || int(end) != ends[i+1] {
+					t.Errorf("batch %d: [%d, %d), %v; want %v", number, first, end, err, ends[i:i+2])
+				}
+			}
+			check(t, s.Close())
+		}
+		p.expectRecords("killed", 0, extended)
+		p.run("verify killed")
+	})
+}
+
+func TestFrozenLayouts(t *testing.T) {
+	p := unpack(t, "a7945b9-layouts")
+	p.exercise("journals", 0)
+	p.exercise("packed", 0)
+}
+
+func TestFrozenPartitions(t *testing.T) {
+	p := unpack(t, "a7945b9-layouts")
+	p.exercise("partitions", 0)
+	// Keys repeat every four records. New records must follow the stored ones of their key.
+	rows := strings.Fields(p.run("dump partitions"))[1:]
+	for i, row := range rows {
+		if row[0] != rows[i%4][0] {
+			t.Fatalf("%s is not in the partition of %s", row, rows[i%4])
+		}
+	}
+}
+
+func TestFrozenMigration(t *testing.T) {
+	p := unpack(t, "a7945b9-progress")
+	p.run("migrate source target --capacity 128")
+	p.exercise("target", 0)
+}
+
+func TestFrozenPositions(t *testing.T) {
+	p := unpack(t, "a7945b9-progress")
+	p.run("retain source --before-seq 256 --yes") // only the saved positions account for these
+	p.exercise("source", 256)
+	got := p.run("positions source --opening positions.json --raw-values")
+	// Account and symbol repeat every 12 records, always on the same side.
+	for pair := range 12 {
+		var quantity, cost int32
+		for i := pair; i < extended; i += 12 {
+			f := fillAt(i)
+			signed := f.Qty * (1 - 2*int32(f.Side))
+			quantity, cost = quantity+signed, cost+signed*f.Px
+		}
+		want := fmt.Sprintf("\n%d,%d,%d,%d,0,", fillAt(pair).Account, fillAt(pair).Sym, quantity, cost)
+		if !strings.Contains(got, want) {
+			t.Errorf("no position %q in\n%s", want, got)
+		}
+	}
+}
+
+func TestFrozenBucket(t *testing.T) {
+	for _, dir := range []string{"tiered", "restored"} {
+		t.Run(dir, func(t *testing.T) {
+			p := unpack(t, "a7945b9-bucket")
+			if dir == "restored" {
+				p.run("tier restore file://$PWD/bucket restored --stream tiered")
+			}
+			p.run("tier set " + dir + " file://$PWD/bucket") // the stored URL is an absolute path
+			if dir == "restored" {
+				p.run("tier adopt --yes restored")
+			}
+			p.exercise(dir, 0)
+			p.run("seal " + dir)
+			p.run("tier upload " + dir)
+			p.run("tier verify --deep " + dir)
+			p.run("tier restore file://$PWD/bucket again --stream " + dir)
+			p.expectRecords("again", 0, extended)
+		})
+	}
+}
+
+func TestFrozenNodes(t *testing.T) {
+	for i, commit := range []string{"e76a145", "55d127a", "a7945b9"} {
+		t.Run(commit, func(t *testing.T) {
+			p, level := unpack(t, commit+"-node"), uint32(i+1)
+			p.run("verify node/fills node/late")
+			// This stream is newer than the checkpoint, so the Raft log alone must restore it.
+			check(t, os.RemoveAll(filepath.Join(p.dir, "node", "late")))
+			retryOnNode(t, filepath.Join(p.dir, "node"), level)
+
+			s := p.serve("node --node " + freeAddress(t))
+			url := "ledger://" + s.wire
+			for _, name := range []string{"/fills", "/late"} {
+				p.appendRecords(url+name, stored, extended)
+				p.expectRecords(url+name, 0, extended)
+				// The second append is at the newest level. A node announces that level after it starts.
+				until(t, "cluster upgrade", func() bool { return p.command("cluster upgrade "+url).Run() == nil })
+			}
+			if level >= 2 {
+				p.expectSymbols(url+"/late", extended)
+			}
+			s.stop()
+			p.run("verify node/fills node/late")
+		})
+	}
+}
+
+// retryOnNode checks that a node keeps its level and the batches in its checkpoint and log.
+func retryOnNode(t *testing.T, root string, level uint32) {
+	n, err := cluster.Open(root, cluster.Options{Listen: "127.0.0.1:0"})
+	check(t, err)
+	defer func() { check(t, n.Close()) }()
+	_, err = n.Lead(t.Context())
+	check(t, err)
+	for _, name := range []string{"fills", "late"} {
+		first, end, err := n.AppendWith(t.Context(), name, encode(t, 0, 250),
+			cluster.AppendOptions{Producer: stream.ProducerID{7}, Number: 1})
+		if err != nil || first != 0 || end != 250 {
+			t.Errorf("%s: retry of batch 1: [%d, %d), %v; want [0, 250)", name, first, end, err)
+		}
+	}
+	if got := n.Status().Level; got != level {
+		t.Errorf("level %d, want %d", got, level)
+	}
+}

@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# Writes the archives that ../stores does not have yet, each with the code of the commit in its
+# name. An existing archive is never replaced. Needs Linux, GNU tar, Go and the git history.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+repository=$(git -C "$here" rev-parse --show-toplevel)
+work=/tmp/ledger-freeze # appears in the stored bucket URL
+mkdir "$work"
+trap 'rm -rf "$work"' EXIT
+fields=(px:i32:2 qty:i32 taker_acct:u32 sym:u16 side:u8)
+
+records() { # [SYMBOL-PREFIX]
+	echo ts,px,qty,taker_acct,sym,side
+	for ((i = 0; i < 700; i++)); do
+		px=$((10000 + i * 37 % 500))
+		echo "$((1700000000 + i))000000000,${px:0:3}.${px:3},$((1 + i % 9)),$((1 + i % 3)),${1:-}$((1 + i % 4)),$((i % 2))"
+	done
+}
+ctl() {
+	[ -x "$source/ctl" ] || go -C "$source" build -o ctl ./cmd/ledgerctl
+	"$source/ctl" --quiet "$@" >/dev/null
+}
+program() { # NAME ARGUMENT...
+	go -C "$source/freeze" build -o "$1" common.go "$1.go" && "$source/freeze/$1" "${@:2}"
+}
+killed() {
+	local status=0
+	program "$@" || status=$?
+	[ $status = 137 ]
+}
+create() { ctl create "$@" --capacity 256 "${fields[@]/#/--field=}"; }
+fill() {
+	create "$@"
+	records | ctl append "$1" --batch 250
+}
+
+streams() {
+	fill columns
+	fill rows --layout rows --durability sealed
+	fill retained --durability os
+	ctl retain retained --before-seq 256 --yes
+	ctl consumers retained --name risk --position 300 --hold 1000
+	create imported
+	records SYM >input.csv
+	numbers=(1 2 3)
+	[ "$commit" != 4a7f566 ] || numbers=(10 20 30)
+	ctl import imported input.csv --preset csv --time-column ts --time-unit ns \
+		--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side
+	create killed
+	killed producer killed "${numbers[@]}"
+}
+layouts() {
+	fill journals --journals 6
+	fill packed --layout packed
+	fill partitions --partitions 3 --key sym
+}
+progress() {
+	fill source
+	ctl positions source --to 400 --save positions.json
+	killed migration source target
+}
+bucket() {
+	fill tiered
+	mkdir bucket
+	ctl tier set tiered "file://$PWD/bucket"
+	program tail tiered
+	ctl retain tiered --before-seq 256 --yes
+}
+node() { killed node node "$1" "${fields[@]}"; }
+
+freeze() { # COMMIT FUNCTION ARGUMENT...
+	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
+	[ ! -e "$archive" ] || return 0
+	if [ ! -d "$source" ]; then
+		mkdir "$source"
+		git -C "$repository" archive "$commit" | tar -x -C "$source"
+		cp -r "$here" "$source/freeze"
+	fi
+	mkdir "$work/$1-$2"
+	cd "$work/$1-$2"
+	"${@:2}"
+	find . -type f -size +1M -exec fallocate --dig-holes {} \; # Raft logs are mostly zeros
+	tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -czf "$archive" -- *
+}
+
+freeze 4a7f566 streams
+freeze a7945b9 streams
+freeze a7945b9 layouts
+freeze a7945b9 progress
+freeze a7945b9 bucket
+freeze e76a145 node columns
+freeze 55d127a node packed
+freeze a7945b9 node packed
