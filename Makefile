@@ -4,6 +4,16 @@ GO ?= go
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 
+# The last release, which `make compat` compares with.
+RELEASE ?= a7945b9
+# `make lint` checks the files added after this commit. It stays when RELEASE moves.
+LINT_BASE ?= a7945b9
+# `make mutants-changed` plants the faults of the files changed since this commit.
+MUTANTS_BASE ?= $(RELEASE)
+# The absolute path of golangci-lint. The default is built on first use.
+LINT_VERSION = 2.12.2
+GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
+
 # The demo's data: a generated day, or INPUT=file PRESET=lobster DATE=2012-06-21.
 INPUT  ?=
 PRESET ?=
@@ -13,10 +23,10 @@ DEMO   ?= data/demo
 KILL   ?= $(if $(INPUT),40000,200000)
 FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
-.PHONY: help demo demo-cluster demo-tier test race vet cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
+.PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
 
 help: ## list the targets
-	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
+	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@mkdir -p data bin && rm -rf $(DEMO)
@@ -64,7 +74,17 @@ race: ## all tests under the race detector, whose processes sleep for a second a
 vet: ## vet and gofmt
 	$(GO) vet ./...
 	$(GO) vet -tags faultfs ./internal/faults/...
+	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
+
+lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git
+	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
+
+$(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
+	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
+
+compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api or programs; needs git
+	.ci/compat $(RELEASE) $(ONLY)
 
 cross: ## vet, tests included, for other systems and machines
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
@@ -89,6 +109,9 @@ cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
 	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
+
+mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
+	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk
