@@ -7,6 +7,7 @@ package metafile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -67,8 +68,16 @@ type Stream struct {
 	CreatedAt  time.Time        `json:"created_at"`
 	Tier       json.RawMessage  `json:"tier,omitempty"` // settings of package tier
 	Origin     *Origin          `json:"origin,omitempty"`
-	MinVersion int              `json:"min_version,omitempty"` // set by Encode where earlier settings needed more
 }
+
+// A storedStream is a Stream as it is in the file, where the version must follow from the settings:
+// release a7945b9 reports any other file as corrupt, and its repair discards the tier and retention.
+type storedStream struct {
+	Stream
+	SealLayout string `json:"seal_layout,omitempty"` // overrides Layout, which stays "packed"
+}
+
+const defaultJournals = 4
 
 // A Backlog is how far named consumers may be behind before appends wait, and how long.
 type Backlog struct {
@@ -169,13 +178,18 @@ func decodeChecked(newest int, path string, b []byte, v any) error {
 	return nil
 }
 
-// Encode returns the bytes of stream.json. It raises Version to what the settings need.
+// Encode returns the bytes of stream.json. Its version is at least s.Version.
 func (s Stream) Encode() ([]byte, error) {
-	if s.MinVersion = 0; s.Version > s.needs() {
-		s.MinVersion = s.Version
+	f := storedStream{Stream: s}
+	switch {
+	case s.Version <= s.needs():
+	case s.Version >= VersionPacked:
+		f.Layout, f.SealLayout = "packed", s.Layout
+	default:
+		f.Journals = defaultJournals
 	}
-	s.Version = max(s.MinVersion, s.needs())
-	return seal(s)
+	f.Version = f.needs()
+	return seal(f)
 }
 
 // needs returns the version that the settings need.
@@ -193,14 +207,18 @@ func (s Stream) needs() int {
 
 // DecodeStream reads stream.json. path is for errors only.
 func DecodeStream(path string, b []byte) (Stream, error) {
-	var s Stream
+	var s storedStream
 	if err := openUpTo(VersionPacked, path, b, &s); err != nil {
 		return Stream{}, err
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schema == nil || s.Capacity < 1 ||
-		s.Version != max(s.MinVersion, s.needs()) {
+		s.Version != s.needs() {
 		return Stream{}, &disk.CorruptError{Path: path, Offset: -1,
 			Detail: "a field is missing or out of range", Err: err}
 	}
-	return s, nil
+	s.Layout = cmp.Or(s.SealLayout, s.Layout)
+	if s.Journals == defaultJournals {
+		s.Journals = 0
+	}
+	return s.Stream, nil
 }

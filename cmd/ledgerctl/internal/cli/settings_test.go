@@ -31,7 +31,7 @@ func TestFormatVersionNeverDecreases(t *testing.T) {
 	w.wantVersion("s", 1)
 	w.setTier("s")
 	w.run("tier set s --off")
-	w.wantVersion("s", 2)
+	w.wantVersion("s", 3)
 	w.run("alter s --journals 6")
 	w.run("alter s --journals 4")
 	w.wantVersion("s", 3)
