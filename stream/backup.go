@@ -220,6 +220,11 @@ func (b *backup) sidecar(name string, content []byte) error {
 	if content == nil || err != nil || bytes.Equal(old, content) {
 		return err
 	}
+	if name == metafile.DictionaryFile {
+		if content, err = b.keepValues(content, old); err != nil {
+			return err
+		}
+	}
 	return streamdir.Replace(b.fsys, b.dest, name, disk.Content(content))
 }
 

@@ -2,6 +2,7 @@ package codes
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 
@@ -73,12 +74,15 @@ func (s *summary) add(p stream.Part) error {
 
 // searchTiered adds the codes of the records from start on that are only in the bucket.
 func (s *Set) searchTiered(info stream.Info, field int, start stream.Seq, tiered []stream.DroppedError) (err error) {
-	if info.Tier == "" || len(tiered) == 0 {
+	if len(tiered) == 0 {
 		return nil
 	}
 	var ruledOut journal.Ranges
 	if known := readSummary(info); known.Highest[field] < s.From {
 		ruledOut = known.Records
+	} else if info.Tier == "" {
+		return fmt.Errorf("records in the former bucket hold codes up to %d: set the tier again, or delete %s "+
+			"if they will never be read", known.Highest[field], filepath.Join(info.Dir, summaryFile))
 	}
 	var unknown []journal.Range
 	for _, d := range tiered {
@@ -86,7 +90,7 @@ func (s *Set) searchTiered(info stream.Info, field int, start stream.Seq, tiered
 			unknown = append(unknown, ruledOut.Gaps(uint64(max(d.From, start)), uint64(d.To))...)
 		}
 	}
-	if len(unknown) == 0 {
+	if len(unknown) == 0 || info.Tier == "" {
 		return nil
 	}
 	if OpenBucket == nil {

@@ -79,6 +79,24 @@ func MergeDictionaries(current, other []byte) (merged []byte, conflicts []string
 	return merged, conflicts, err
 }
 
+// DictionaryCovers reports whether dictionary b has every value of other, with the same code.
+func DictionaryCovers(b, other []byte) bool {
+	var all, some dictionaryFile
+	if DecodeSidecar(DictionaryFile, b, &all) != nil || DecodeSidecar(DictionaryFile, other, &some) != nil {
+		return false
+	}
+	for field, entries := range some.Fields {
+		list := all.Fields[field]
+		for i, e := range entries {
+			text := entryText(e)
+			if !IsPlaceholder(uint64(i+1), text) && (i >= len(list) || entryText(list[i]) != text) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // mergeEntries merges one field. A value that has a newer code keeps it; its old code stays reserved.
 func mergeEntries(current, other []json.RawMessage) (list []json.RawMessage, added, ok bool) {
 	list = slices.Clone(current)

@@ -170,3 +170,41 @@ func TestRepairRestoresDictionary(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupKeepsLostValues(t *testing.T) {
+	for learned, want := range map[string]string{"C": "A B C", "A": "1 B A"} {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --capacity 8")
+		w.feed(byAppend, "1Z,A", "2Z,B")
+		w.run("backup s copy")
+		original := w.read("s/dictionary.json")
+		w.check(os.Remove("s/dictionary.json"))
+		w.feed(byAppend, "3Z,"+learned)
+		w.run("backup s copy")
+		w.run("backup s copy")
+		w.run("verify copy")
+		w.run("repair s --apply --from copy")
+		w.wantSymbols(want)
+		if learned == "A" && !bytes.Equal(w.read("copy/quarantine/dictionary.json"), original) {
+			t.Error("the backup lost the first code of A")
+		}
+	}
+}
+
+func TestCodesInFormerBucketAreNotReused(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --field sym:u16 --capacity 2")
+	w.setTier("s")
+	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,0", "4Z,0")
+	w.run("tier upload s")
+	w.run("retain s --keep-records 1 --yes")
+	w.run("tier set s --off")
+	w.feed(byAppend, "5Z,C")
+	w.check(os.Remove("s/dictionary.json"))
+	if failure := w.tryFeed(byAppend, "6Z,D"); !strings.Contains(failure, "former bucket") {
+		t.Errorf("learning without the tier: %q", failure)
+	}
+	w.setTier("s")
+	w.feed(byAppend, "6Z,D")
+	w.wantSymbols("1 2 0 0 3 D")
+}

@@ -1,0 +1,23 @@
+package stream
+
+import (
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// keepValues returns the dictionary that replaces old in the backup. If the stream has lost values,
+// old may be their only copy, so it is merged in, and quarantined if some values do not fit.
+func (b *backup) keepValues(content, old []byte) ([]byte, error) {
+	id := metafile.FormatID(b.info.ID)
+	if metafile.CheckSidecar(metafile.DictionaryFile, old, id) != nil || metafile.DictionaryCovers(content, old) {
+		return content, nil
+	}
+	if merged, _, _ := metafile.MergeDictionaries(content, old); merged != nil { // on failure, old is quarantined
+		content = merged
+	}
+	_, err := streamdir.Vacate(b.fsys, b.dest, metafile.DictionaryFile, func(disk.Entry) bool {
+		return metafile.DictionaryCovers(content, old)
+	})
+	return content, err
+}
