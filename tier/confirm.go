@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/internal/codes"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"golang.org/x/sync/errgroup"
@@ -21,7 +20,7 @@ func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]reten
 	defer end()
 	sure, err := t.confirm(ctx, chosen)
 	if len(sure) > 0 {
-		_ = codes.Summarize(t.dir, sure) // it only saves requests, and retention must work on a full disk
+		t.summarize(ctx, sure)
 	}
 	return sure, t.failed("confirm", err)
 }

@@ -40,21 +40,17 @@ func (d *dirState) intact(sidecar []byte) bool {
 // auditQuarantined notes the quarantined sidecars that hold what the stream lacks.
 func (a *audit) auditQuarantined() {
 	for _, path := range slices.Sorted(maps.Keys(a.quarantined)) {
-		added, conflicts := a.recoverSidecar(path, a.quarantined[path])
-		if added {
+		if a.recoverSidecar(path, a.quarantined[path]) {
 			a.note(path, "intact, and has entries that the stream lacks; repair restores them")
-		}
-		for _, field := range conflicts {
-			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
 		}
 	}
 }
 
-// recoverSidecar adds what an intact copy of a sidecar contributes to a.recovered.
-func (a *audit) recoverSidecar(path string, other []byte) (added bool, conflicts []string) {
+// recoverSidecar adds what an intact copy of a sidecar contributes to a.recovered, and notes conflicts.
+func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 	name := originalName(path)
 	if a.unread[name] != nil || slices.ContainsFunc(a.entries, func(e disk.Entry) bool { return e.Name == name && !e.Regular }) {
-		return false, nil
+		return false
 	}
 	current := a.recovered[name].data
 	if current == nil && a.intact(a.sidecars[name]) {
@@ -62,7 +58,11 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool, conflicts
 	}
 	var merged []byte
 	if name == metafile.DictionaryFile {
+		var conflicts []string
 		merged, conflicts, _ = metafile.MergeDictionaries(current, other) // a malformed copy adds nothing
+		for _, field := range conflicts {
+			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
+		}
 	} else {
 		merged = mergeImports(current, other)
 	}
@@ -72,7 +72,7 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool, conflicts
 		}
 		a.recovered[name] = rewrite{at: -1, data: merged, Action: Action{Op: OpRebuild, File: name, Detail: "from " + path}}
 	}
-	return merged != nil, conflicts
+	return merged != nil
 }
 
 // restoreSidecars plans to restore sidecars from quarantine, and the dictionary from the backup.

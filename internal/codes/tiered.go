@@ -40,9 +40,10 @@ func readSummary(info stream.Info) summary {
 	return s
 }
 
-// Summarize records the highest values of segments that are about to leave the local disk. The
-// caller holds the lock of the stream's tier folder.
-func Summarize(dir string, segments []retention.Dropped) error {
+// Summarize records the highest values of segments that are about to leave the local disk, and of
+// those that left without a summary. It reads no records from the bucket. The caller holds the lock
+// of the stream's tier folder.
+func Summarize(dir string, segments []retention.Dropped, bucket stream.Remote) error {
 	return withSnapshot(dir, nil, func(info stream.Info, snap *stream.Snapshot) error {
 		s := readSummary(info)
 		for _, d := range segments {
@@ -55,7 +56,41 @@ func Summarize(dir string, segments []retention.Dropped) error {
 				}
 			}
 		}
-		return jsonfile.Write(dir, summaryFile, s)
+		var unknown []journal.Range
+		for _, d := range snap.Dropped() {
+			if isTiered(d) {
+				unknown = append(unknown, s.Records.Gaps(uint64(d.From), uint64(d.To))...)
+			}
+		}
+		err := s.addTiered(dir, bucket, unknown)
+		return errors.Join(err, jsonfile.Write(dir, summaryFile, s))
+	})
+}
+
+// addTiered adds ranges from the bounds in the bucket's manifest. It stops at a segment without bounds.
+func (s *summary) addTiered(dir string, bucket stream.Remote, ranges []journal.Range) error {
+	if len(ranges) == 0 || len(s.Highest) == 0 {
+		return nil
+	}
+	return withSnapshot(dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
+		for _, r := range ranges {
+			for p, err := range snap.Parts(stream.Seq(r.From), stream.Seq(r.To)) {
+				if errors.Is(err, stream.ErrDropped) { // expired
+					continue
+				}
+				if err != nil {
+					return err
+				}
+				if _, _, ok := p.Bounds(0); !ok {
+					return nil
+				}
+				if err := s.add(p); err != nil {
+					return err
+				}
+			}
+			s.Records = s.Records.Add(r.From, r.To)
+		}
+		return nil
 	})
 }
 

@@ -306,7 +306,7 @@ type savedStream struct {
 
 const version = 1
 
-// Encode returns the state as a checkpoint's bytes, the same on every node.
+// Encode returns the state as a checkpoint's bytes, the same on every node except for Stream.Native.
 func (s *State) Encode() ([]byte, error) {
 	out := saved{Version: version, Index: s.Index, Term: s.Term, Clock: s.Clock, Level: s.Level, Members: s.Members,
 		Streams: make([]savedStream, len(s.streams))}

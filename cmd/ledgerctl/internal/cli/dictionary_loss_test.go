@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -207,4 +208,37 @@ func TestCodesInFormerBucketAreNotReused(t *testing.T) {
 	w.setTier("s")
 	w.feed(byAppend, "6Z,D")
 	w.wantSymbols("1 2 0 0 3 D")
+}
+
+func TestRetentionSummarizesOlderSegments(t *testing.T) {
+	for _, layout := range []string{"columns", "packed", "rows"} {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --capacity 1024 --layout " + layout)
+		w.setTier("s")
+		for _, row := range []string{"1Z,A", "2Z,0", "3Z,0"} {
+			w.check(os.RemoveAll("s/tier/codes.json")) // release a7945b9 writes none
+			w.feed(byAppend, slices.Repeat([]string{row}, 1024)...)
+			w.run("tier upload s")
+			w.run("retain s --keep-records 1 --yes")
+		}
+		w.check(os.Rename("bucket", "offline"))
+		if failure := w.tryFeed(byAppend, "4Z,B"); (failure != "") != (layout == "rows") {
+			t.Errorf("%s, intact dictionary: %q", layout, failure)
+		}
+		w.check(os.Remove("s/dictionary.json"))
+		if failure := w.tryFeed(byAppend, "5Z,C"); !strings.Contains(failure, "cannot verify") {
+			t.Errorf("%s, lost dictionary: %q", layout, failure)
+		}
+	}
+}
+
+func TestRepairReportsConflictWithBackup(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --field sym:u16 --capacity 8")
+	w.run("backup s copy")
+	w.feed(byAppend, "1Z,A")
+	w.feed("append copy --learn sym", "1Z,B")
+	if _, _, errs := command(t, "repair", "s", "--from", "copy"); !strings.Contains(errs, "mislabeled") {
+		t.Errorf("no warning: %q", errs)
+	}
 }

@@ -2,9 +2,12 @@ package cli
 
 import (
 	"context"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/verify"
 )
@@ -51,6 +54,11 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	}
 	if err := a.listActions(r.Actions, f); err != nil {
 		return err
+	}
+	for _, n := range r.Before.Notes {
+		if strings.HasPrefix(filepath.Base(n.File), dictionary.File) {
+			a.note("%s: %s", n.File, n.Detail)
+		}
 	}
 	switch {
 	case r.Before.OK && len(r.Actions) == 0:
