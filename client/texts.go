@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
+	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -17,6 +19,11 @@ import (
 // Errors: wire.ErrAccess without the role append, stream.ErrOption for what can't be a text of
 // the field.
 func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]uint64, error) {
+	for _, text := range texts {
+		if !utf8.ValidString(text) { // JSON would merge different strings into one
+			return nil, fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
+		}
+	}
 	b, err := json.Marshal(wire.NewTexts{Field: field, Texts: texts})
 	if err != nil {
 		return nil, err

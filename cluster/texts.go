@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -58,6 +59,9 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 	numbers = make([]uint64, len(texts))
 	known := d != nil
 	for i, text := range texts {
+		if !utf8.ValidString(text) { // JSON would merge different strings into one
+			return nil, fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
+		}
 		ok := false
 		if d != nil {
 			numbers[i], ok = d.Number(field, text)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/stream"
@@ -16,6 +17,9 @@ func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
 	o, err := c.find(m.Handle, RoleAppend)
 	if err != nil {
 		return nil, err
+	}
+	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
+		return nil, fmt.Errorf("%w: a dictionary string is not valid UTF-8", stream.ErrOption)
 	}
 	var x wire.NewTexts
 	if err := json.Unmarshal(m.JSON, &x); err != nil {

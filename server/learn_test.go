@@ -9,6 +9,8 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 func TestLearnAfterDictionaryLoss(t *testing.T) {
@@ -23,5 +25,21 @@ func TestLearnAfterDictionaryLoss(t *testing.T) {
 		if codes, err := st.Learn(ctx, "sym", "TSLA"); !slices.Equal(codes, []uint64{2}) {
 			t.Errorf("got codes %v, %v; want 2", codes, err)
 		}
+	})
+}
+
+// TestLearnInvalidUTF8: JSON would turn both Latin-1 strings into the same one, with one code.
+func TestLearnInvalidUTF8(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		st, ctx := s.open("ops", "a", client.StreamOptions{}), bounded(t)
+		wantError(t, "client", errorOf(st.Learn(ctx, "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
+		if s.node != nil {
+			wantError(t, "node", errorOf(s.node.Learn(ctx, "a", "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
+		}
+		c := s.raw("ops")
+		opened := c.open(&wire.Open{Name: "a"})
+		request := &wire.Learn{Handle: opened.Handle, JSON: []byte(`{"field":"sym","texts":["` + "M\xdcV" + `"]}`)}
+		wantError(t, "wire", c.want(c.ask(request), &wire.Learn{}), stream.ErrOption)
+		wantUntouched(t, st)
 	})
 }
