@@ -18,7 +18,7 @@ var (
 // expectedStream returns the stream ID that the request requires, or zero for any.
 func (c *call) expectedStream() (id [16]byte, err error) {
 	text := c.r.Header.Get(headerStream.name)
-	if text == "" {
+	if len(c.r.Header.Values(headerStream.name)) == 0 {
 		return id, nil
 	}
 	b, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
@@ -31,6 +31,9 @@ func (c *call) expectedStream() (id [16]byte, err error) {
 // checkSchema compares the stream's schema with the one that the request requires, if any.
 func (c *call) checkSchema() error {
 	want := strings.Join(strings.Fields(c.r.Header.Get(headerSchema.name)), " ")
+	if want == "" && len(c.r.Header.Values(headerSchema.name)) > 0 {
+		return badRequest("%s is empty", headerSchema.name)
+	}
 	if want != "" && want != c.stream.Schema().String() {
 		return fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, c.name,
 			c.stream.Schema(), shorten(want))

@@ -92,6 +92,9 @@ func TestExpectedStreamAndSchema(t *testing.T) {
 	a.refused(http.StatusConflict, "stream_changed", http.MethodGet, url, "", "Ledger-Stream", other)
 	a.refused(http.StatusConflict, "stream_changed", http.MethodPost, url, body, "Content-Type", typeRows, "Ledger-Stream", other)
 	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, url, "", "Ledger-Stream", "trades")
+	for _, empty := range []string{"Ledger-Stream", "Ledger-Schema"} {
+		a.refused(http.StatusBadRequest, "invalid", http.MethodPost, url, body, "Content-Type", typeRows, empty, "")
+	}
 	a.refused(http.StatusPreconditionFailed, "schema_mismatch", http.MethodPost, url, body, "Content-Type", typeRows,
 		"Ledger-Schema", "ns px:i64:4 qty:i32 id:u64 sym:u16")
 	res := a.do(http.MethodPost, url, body, "Content-Type", typeRows, "Ledger-Stream", a.rows(url).ID,
