@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/stream"
@@ -47,6 +48,20 @@ func (r *Registry) checkIdentity(e *entry) error {
 		return err
 	}
 	return nil // the operation itself reports any other failure
+}
+
+// identityPeriod limits how often a wire handle checks its directory: the system call costs more
+// than a small append.
+const identityPeriod = time.Millisecond
+
+// moved reports whether the directory of the stream in use was removed or replaced, and if so closes
+// the stream. Only a writer needs this: a reader checks with each snapshot. The caller holds o.mu.
+func (o *opened) moved() bool {
+	if _, writes := o.use.View.(*stream.Stream); !writes || time.Since(o.checked) < identityPeriod {
+		return false
+	}
+	o.checked = time.Now()
+	return o.use.registry.outdated(o.use.entry)
 }
 
 // pinned returns the handle's stream in the registry's cluster.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+	"time"
 
 	"example.com/ledger/client"
 	"example.com/ledger/stream"
@@ -106,5 +107,26 @@ func TestNoFailoverToCopy(t *testing.T) {
 				wantError(t, "dial by cluster ID", err, client.ErrOtherCluster)
 			}
 		})
+	}
+}
+
+// TestMovedDirectory: a handle notices the replacement although nobody has opened the new stream.
+func TestMovedDirectory(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot replace a directory that is in use")
+	}
+	for name, operation := range map[string]func(context.Context, *client.Stream) error{
+		"append": appendRecord,
+		"range":  func(ctx context.Context, s *client.Stream) error { return firstError(s.Range(ctx, 0, 3)) },
+	} {
+		s, ctx := startSite(t, newRoot(t, "a"), false), bounded(t)
+		old, h := s.open("ops", "a", client.StreamOptions{}), acquire(t, s.server.registry, "a")
+		check(t, operation(ctx, old))
+		s.recreate("a")
+		_, _, err := h.Append(ctx, rows(h.Schema(), 0, 1), stream.AppendOptions{})
+		wantError(t, "Handle.Append", err, stream.ErrStreamChanged)
+		time.Sleep(identityPeriod) // any longer delay gives the same result
+		wantError(t, name, operation(ctx, old), stream.ErrStreamChanged)
+		wantUntouched(t, s.open("ops", "a", client.StreamOptions{}))
 	}
 }

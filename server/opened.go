@@ -26,6 +26,8 @@ type opened struct {
 
 	unseated error // why the handle named a producer and got no seat
 
+	checked time.Time // when moved last looked at the directory; guarded by mu
+
 	bounded bool // its reads lack nothing that was acknowledged longer ago than stale
 	stale   time.Duration
 
@@ -50,7 +52,7 @@ type opened struct {
 func (o *opened) handle(ctx context.Context, old *Handle) (*Handle, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.use != nil && o.use != old && !o.use.gone() {
+	if o.use != nil && o.use != old && !o.use.gone() && !o.moved() {
 		return o.use, nil
 	}
 	if o.use != nil {

@@ -122,6 +122,9 @@ func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions
 		return h.appendByNode(ctx, recs, o)
 	}
 	w, err := h.Writer()
+	if err == nil {
+		err = h.registry.checkIdentity(h.entry)
+	}
 	if err != nil {
 		return 0, 0, err
 	}
