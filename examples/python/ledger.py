@@ -210,7 +210,11 @@ class Stream:
         """Appends records, tuples of ts and the fields, all or nothing, and returns the
         first one's number when they are as durable as the stream promises."""
         box = self.submit(records)
-        self.flush()
+        try:
+            self.flush()
+        except Refused as e:  # it may concern an earlier submit, while this batch was appended
+            e.unknown = e.unknown or bool(box)
+            raise
         return box[0]
 
     def submit(self, records):
@@ -228,6 +232,8 @@ class Stream:
     def flush(self):
         """Returns when all that was submitted is appended. If a batch was refused it raises
         Refused for the first one; the others are appended."""
+        if self.fatal:
+            raise self.fatal
         while self.queue:
             self.step()
         failure, self.failure = self.failure, None
@@ -302,7 +308,8 @@ class Stream:
         return self.records(TAIL, start, ANY)
 
     def records(self, how, start, end):
-        self.flush()  # one thing at a time on a connection
+        if not self.fatal:
+            self.flush()  # one thing at a time on a connection
         lineage = ANY
         while True:
             request = None

@@ -53,3 +53,37 @@ func TestPythonOutcomes(t *testing.T) {
 		}
 	}
 }
+
+// runCalls prints the outcome of each method named on the command line.
+const runCalls = `
+import sys, ledger
+host, port = sys.argv[1].split(":")
+s = ledger.Stream(host, int(port), "", "a")
+calls = {"submit": lambda: s.submit([(1, 1)]), "append": lambda: s.append([(1, 1)]),
+         "flush": s.flush, "read": lambda: list(s.read())}
+for name in sys.argv[2].split():
+    try:
+        calls[name]()
+        print("ok")
+    except ledger.Refused as e:
+        print("unknown" if e.unknown else "refused")
+`
+
+func TestPythonPipelinedOutcomes(t *testing.T) {
+	python, err := exec.LookPath("python3")
+	if err != nil {
+		t.Skip("python3 is not installed")
+	}
+	for _, c := range []struct {
+		steps       []wiretest.Step
+		calls, want string
+	}{
+		{[]wiretest.Step{{Disconnect: true}, {Err: wire.ErrAccess}}, "submit flush flush read", "ok unknown unknown ok"},
+		{[]wiretest.Step{{Err: stream.ErrBusy}, {Err: wire.ErrAborted}}, "submit append flush", "ok unknown ok"},
+	} {
+		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", runCalls, wiretest.Serve(t, c.steps...), c.calls).CombinedOutput()
+		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
+			t.Errorf("%s: got %q, %v; want %q", c.calls, got, err, c.want)
+		}
+	}
+}
