@@ -46,10 +46,11 @@ func (a *app) importRemote(ctx context.Context, o importer.Options) (r importer.
 		}
 		o.Dir, o.Stream = filepath.Join(root, "import"), stream.Options{Durability: stream.Os}
 		o.Note = withoutCreated(o.Note)
-		if r, err = importer.Import(ctx, o); err != nil || o.DryRun {
+		r, err = importer.Import(ctx, o)
+		r.Appended, r.There = 0, 0 // only the temporary stream has them so far
+		if err != nil || o.DryRun {
 			return err
 		}
-		r.Appended, r.There = 0, 0
 		return a.send(ctx, x, at, o, &r)
 	})
 }
