@@ -160,6 +160,9 @@ func Open(dir string) (*Dictionary, error) {
 	return Load(dir, id)
 }
 
+// SameStream reports whether both dictionaries belong to one stream.
+func (d *Dictionary) SameStream(other *Dictionary) bool { return d.id == other.id }
+
 // Save writes the dictionary to dir, if anything is new in it.
 func (d *Dictionary) Save(dir string) error { return d.SaveSome(dir, nil) }
 

@@ -41,6 +41,7 @@ type Principal struct {
 	rules  atomic.Pointer[[]rule]
 	ctx    context.Context // ends when the credential is no longer valid
 	revoke context.CancelFunc
+	access *Access // that defines the principal; nil without an access file
 
 	mu      sync.Mutex
 	permits map[*permit]struct{}
@@ -104,6 +105,7 @@ type Access struct {
 
 	mu    sync.Mutex
 	known map[string]*Principal // by credential: cert:NAME or sha256:HEX
+	rules map[string][]rule     // by principal
 }
 
 // OpenAccess reads an access file. On Unix others than its owner must not have
@@ -158,6 +160,7 @@ func (a *Access) Reload() error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.rules = rules
 	for credential, p := range a.known {
 		if names[credential] != p.name {
 			p.revoke()
@@ -171,6 +174,7 @@ func (a *Access) Reload() error {
 			p.setRules(own)
 		} else {
 			a.known[credential] = newPrincipal(name, own...)
+			a.known[credential].access = a
 		}
 	}
 	return nil

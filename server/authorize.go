@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"example.com/ledger/wire"
 )
@@ -39,6 +40,23 @@ func (p *Principal) administersAll() bool {
 	return slices.ContainsFunc(*p.rules.Load(), func(r rule) bool {
 		return r.roles&RoleAdmin != 0 && slices.ContainsFunc(r.globs, matchesAll.MatchString)
 	})
+}
+
+// ownsConsumer reports whether a consumer is named after the principal. The longest name wins: if
+// there is a principal "desk.eu", the consumer "desk.eu.risk" does not belong to "desk".
+func (p *Principal) ownsConsumer(consumer string) bool {
+	named := strings.HasPrefix(consumer, p.name+".")
+	if !named || p.access == nil {
+		return named
+	}
+	p.access.mu.Lock()
+	defer p.access.mu.Unlock()
+	for i := len(p.name) + 1; i < len(consumer); i++ {
+		if consumer[i] == '.' && p.access.rules[consumer[:i]] != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // A permit is a running request that depends on a role.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"example.com/ledger/internal/friend"
 	"example.com/ledger/stream"
@@ -21,7 +20,7 @@ var (
 // consumers whose names begin with his own and a point. Errors: ErrAccess, ErrReadOnly, those of
 // package stream.
 func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (now wire.End, err error) {
-	own := who.May(RoleRead, h.Name()) && strings.HasPrefix(m.Name, who.Name()+".")
+	own := who.May(RoleRead, h.Name()) && who.ownsConsumer(m.Name)
 	if !who.May(RoleAdmin, h.Name()) && (!own || m.Action == wire.ActionHold) {
 		return now, fmt.Errorf("%w: %s on consumer %s of %s", ErrAccess, who.Name(), m.Name, h.Name())
 	}

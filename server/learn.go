@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"unicode/utf8"
 
 	"example.com/ledger/dictionary"
@@ -56,8 +57,9 @@ func (h *Handle) Learn(ctx context.Context, who *Principal, field string, texts 
 	if _, err := h.Writer(); err != nil { // whoever owns the stream changes its dictionary
 		return nil, err
 	}
-	h.registry.texts.Lock()
-	defer h.registry.texts.Unlock()
+	lock, _ := h.registry.texts.LoadOrStore(h.Name(), new(sync.Mutex))
+	lock.(*sync.Mutex).Lock()
+	defer lock.(*sync.Mutex).Unlock()
 	if err := h.registry.checkIdentity(h.entry); err != nil {
 		return nil, err
 	}

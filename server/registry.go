@@ -72,7 +72,7 @@ type Registry struct {
 	own func(dir string, o stream.OpenOptions) (*stream.Stream, error)
 
 	producers producers
-	texts     sync.Mutex // while a dictionary changes
+	texts     sync.Map // a *sync.Mutex per stream name, held while its dictionary changes
 
 	mu       sync.Mutex
 	entries  map[string]*entry

@@ -34,7 +34,7 @@ func (t *Texts) reload() error {
 		return nil
 	}
 	d, err := dictionary.Open(t.dir)
-	if err == nil {
+	if err == nil && d.SameStream(t.d) {
 		t.d = d
 	}
 	return err
@@ -58,7 +58,7 @@ func (t *Texts) append(b []byte, c Column, v int64) []byte {
 	text, ok := t.d.Text(c.Field.Name, uint64(v))
 	if !ok && uint64(v) > t.tried {
 		t.tried = uint64(v)
-		if d, err := dictionary.Open(t.dir); err == nil {
+		if d, err := dictionary.Open(t.dir); err == nil && d.SameStream(t.d) {
 			t.d = d
 			text, ok = d.Text(c.Field.Name, uint64(v))
 		}

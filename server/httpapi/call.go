@@ -182,8 +182,8 @@ func (c *call) send() error {
 	if c.buf.Len() == 0 {
 		return nil
 	}
-	// A read ends with its role. The response to a change is always sent: the change has been made.
-	if c.name != "" && c.route.method == http.MethodGet {
+	// A read or verification ends with its role. The response to a change that was made is always sent.
+	if c.name != "" && c.route.method == http.MethodGet || c.route.role == server.RoleAdmin {
 		if err := c.who.check(c.route.role, c.name); err != nil {
 			c.buf.Reset()
 			return err

@@ -76,5 +76,8 @@ func (c *call) verify() error {
 // event sends a server-sent event whose data is one line.
 func (c *call) event(name string, data []byte) error {
 	fmt.Fprintf(&c.buf, "event: %s\ndata: %s\n\n", name, data)
-	return c.transmit()
+	if name == "error" { // it may report that access has ended
+		return c.transmit()
+	}
+	return c.send()
 }

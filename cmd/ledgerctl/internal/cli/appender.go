@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/records"
 	"example.com/ledger/schema"
@@ -209,7 +210,7 @@ func (p *appender) finish(err error) error {
 		text = fmt.Sprintf("appended before it: %s, the last from %s %d",
 			plural(uint64(count), "record"), p.place(), p.lastLine)
 	}
-	if errors.As(err, new(*records.LineError)) {
+	if errors.As(err, new(*records.LineError)) && !errors.Is(err, dictionary.ErrUnverified) {
 		text += ": correct the input and append the rest"
 	}
 	if r, ok := errors.AsType[*schema.RangeError](err); ok && r.TooFine {

@@ -9,7 +9,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var urlPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+://`)
+// urlPattern needs only one slash, because path cleaning removes the second. A drive letter does not match.
+var urlPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 
 // An argKind says which URLs an argument accepts.
 type argKind int

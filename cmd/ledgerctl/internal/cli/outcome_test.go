@@ -68,18 +68,21 @@ func TestOutcomeAfterSignalOrDiskFailure(t *testing.T) {
 	}
 }
 
-// TestRemoteImportOfBadRow: rows that reached only the temporary stream are not reported as appended.
-func TestRemoteImportOfBadRow(t *testing.T) {
+// TestStagedImportOfBadRow: rows that reached only the temporary stream are not reported as appended.
+func TestStagedImportOfBadRow(t *testing.T) {
 	w := newWorkspace(t)
-	in, pipe, err := os.Pipe()
-	w.check(err)
-	defer func() { w.check(in.Close()) }()
-	_, err = pipe.WriteString("ts,id\n2026-01-01T00:00:00Z,7\nx,y\n")
-	w.check(errors.Join(err, pipe.Close()))
-	var out bytes.Buffer
-	line := "import ledger://" + wiretest.Serve(t) + "/a - --preset csv --time-column ts --map id=id"
-	code := (&app{in: in, out: newOutput(&out), errs: &out}).run(t.Context(), strings.Fields(line))
-	if code == 0 || !strings.Contains(out.String(), "nothing was appended") {
-		t.Errorf("exit code %d, %q", code, &out)
+	w.run("create parts --field id:u64 --capacity 1024 --partitions 2 --key id")
+	for _, target := range []string{"ledger://" + wiretest.Serve(t) + "/a", "parts"} {
+		in, pipe, err := os.Pipe()
+		w.check(err)
+		_, err = pipe.WriteString("ts,id\n2026-01-01T00:00:00Z,7\nx,y\n")
+		w.check(errors.Join(err, pipe.Close()))
+		var out bytes.Buffer
+		line := "import " + target + " - --preset csv --time-column ts --map id=id"
+		code := (&app{in: in, out: newOutput(&out), errs: &out}).run(t.Context(), strings.Fields(line))
+		w.check(in.Close())
+		if code == 0 || !strings.Contains(out.String(), "nothing was appended") {
+			t.Errorf("%s: exit code %d, %q", target, code, &out)
+		}
 	}
 }

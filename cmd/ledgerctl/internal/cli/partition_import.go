@@ -47,10 +47,12 @@ func (a *app) importPartitions(ctx context.Context, o importer.Options) (r impor
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
 	o.Note = withoutCreated(o.Note)
-	if r, err = importer.Import(ctx, o); err != nil || o.DryRun {
+	r, err = importer.Import(ctx, o)
+	r.Appended, r.There = 0, 0 // only the temporary stream has them so far
+	if err != nil || o.DryRun {
 		return r, err
 	}
-	r.Appended, r.There, r.Spread = 0, 0, true
+	r.Spread = true
 	return r, a.spread(ctx, s, o, &r)
 }
 

@@ -14,9 +14,9 @@ func TestSettingsFileForms(t *testing.T) {
 	}
 }
 
-func TestNodeFlagsNeedANode(t *testing.T) {
+func TestNodeFlagsWithoutNodeWarn(t *testing.T) {
 	for _, flag := range []string{"--advertise=127.0.0.1:1", "--election-timeout=1s", "--node-ca=ca.pem"} {
-		if code, _, errs := command(t, "serve", t.TempDir(), "--check", flag); code != exitUsage || !strings.Contains(errs, "not a cluster node") {
+		if code, _, errs := command(t, "serve", t.TempDir(), "--check", flag); code != exitOK || !strings.Contains(errs, "not a cluster node") {
 			t.Errorf("%s: exit code %d, %s", flag, code, errs)
 		}
 	}

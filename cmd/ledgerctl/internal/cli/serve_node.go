@@ -87,11 +87,8 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 	if errors.Is(err, cluster.ErrNoCluster) && s.f.node.listen == "" || s.f.readOnly && err == nil {
 		f := s.f.node
 		if f.listen+f.ca+f.cert+f.key+f.service != "" || f.election != nil && f.election.set() {
-			const flags = "--node, --node-ca, --node-cert, --node-key, --advertise and --election-timeout"
-			if err != nil {
-				return nil, usagef("%s is not a cluster node: remove %s, or run ledgerctl cluster create", root, flags)
-			}
-			s.log.Warn("a read-only server does not join the cluster: " + flags + " do not apply")
+			s.log.Warn("this server is not a cluster node: --node, --node-ca, --node-cert, --node-key, " +
+				"--advertise and --election-timeout do not apply")
 		}
 		return nil, nil
 	}
