@@ -40,11 +40,6 @@ type Stats struct {
 	Snapshots int   // open ones
 	Leaked    int64 // snapshots of the process that were collected without Close
 	Poisoned  bool
-
-	// These are copies of the counters in SinceOpen, set by Stream.Stats and UnmarshalJSON.
-	//
-	// Deprecated: Use the fields of SinceOpen.
-	Appends, Appended, Syncs, Waits, Rolls, Seals, SealErrors uint64 `json:"-"`
 }
 
 // SinceOpen counts what happened since a stream was opened.
@@ -99,7 +94,6 @@ func (s *Stream) Stats() (Stats, error) {
 	}
 	oldest, newest, waits := s.unsyncedTimes()
 	s.mu.Unlock()
-	st.copyCounters()
 	st.FileSyncs, st.DirSyncs = disk.Syncs(s.fsys)
 	st.Snapshots, st.Leaked = int(s.versions.snapshots()), leaked.Load()
 	if t := s.tier.Load(); t != nil {
