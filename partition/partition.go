@@ -122,7 +122,7 @@ func Create(dir string, o Options) (*Stream, error) {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{
-		WriteStallTimeout: o.WriteStallTimeout, Backlog: o.Backlog, Logger: o.Logger,
+		WriteStallTimeout: o.WriteStallTimeout, RoomWait: o.RoomWait, Backlog: o.Backlog, Logger: o.Logger,
 		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier}})
 }
 

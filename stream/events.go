@@ -40,7 +40,7 @@ func (k EventKind) level() slog.Level {
 	case EventPoisoned, EventLost:
 		return slog.LevelError
 	case EventWriteStall, EventLowDisk, EventLeaked, EventRewound, EventUnread,
-		EventNoControl, EventNoTier:
+		EventNoControl, EventNoTier, EventQuarantined:
 		return slog.LevelWarn
 	}
 	return slog.LevelInfo
