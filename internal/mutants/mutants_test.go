@@ -168,6 +168,7 @@ func (m mutant) run(t *testing.T) {
 		"-gcflags=./"+m.dir+"=-l -dwarf=false", // compiling the tests takes longer than running one
 		"-count=1", "-timeout=3m", "-run", "^"+m.test+"$", "./"+m.dir)
 	cmd.Dir = root
+	cmd.Env = append(cmd.Environ(), "RAPID_NOFAILFILE=true") // expected failures leave no files in the tree
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err == nil:
