@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"path/filepath"
+
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -16,8 +18,12 @@ func (b *backup) keepValues(content, old []byte) ([]byte, error) {
 	if merged, _, _ := metafile.MergeDictionaries(content, old); merged != nil { // on failure, old is quarantined
 		content = merged
 	}
-	_, err := streamdir.Vacate(b.fsys, b.dest, metafile.DictionaryFile, func(disk.Entry) bool {
-		return metafile.DictionaryCovers(content, old)
-	})
-	return content, err
+	if metafile.DictionaryCovers(content, old) {
+		return content, nil
+	}
+	// Copied, not moved: a crash before the replacement must not leave the backup without a dictionary.
+	if _, err := streamdir.CopyAside(b.fsys, b.dest, metafile.DictionaryFile, old); err != nil {
+		return nil, err
+	}
+	return content, disk.SyncNames(b.fsys, filepath.Join(b.dest, metafile.Quarantine))
 }
