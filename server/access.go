@@ -137,6 +137,13 @@ func (a *Access) Token(token string) (*Principal, bool) { return a.find(tokenKey
 // name is ledger:NAME, or false.
 func (a *Access) Certificate(name string) (*Principal, bool) { return a.find("cert:" + name) }
 
+// Len returns the number of credentials. With none, no client can connect.
+func (a *Access) Len() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.known)
+}
+
 func (a *Access) find(credential string) (*Principal, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

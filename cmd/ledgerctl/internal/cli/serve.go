@@ -164,7 +164,9 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	}
 	switch {
 	case f.access != "":
-		s.access, err = server.OpenAccess(f.access)
+		if s.access, err = server.OpenAccess(f.access); err == nil && s.access.Len() == 0 {
+			s.log.Warn("the access file has no credentials, so no client can connect", "file", f.access)
+		}
 	case f.tokenFile != "":
 		var token string
 		if token, err = server.ReadToken(f.tokenFile); err == nil {

@@ -16,8 +16,17 @@ func TestSettingsFileForms(t *testing.T) {
 
 func TestNodeFlagsWithoutNodeWarn(t *testing.T) {
 	for _, flag := range []string{"--advertise=127.0.0.1:1", "--election-timeout=1s", "--node-ca=ca.pem"} {
-		if code, _, errs := command(t, "serve", t.TempDir(), "--check", flag); code != exitOK || !strings.Contains(errs, "not a cluster node") {
+		code, _, errs := command(t, "serve", t.TempDir(), "--check", flag)
+		if code != exitOK || !strings.Contains(errs, "not a cluster node") {
 			t.Errorf("%s: exit code %d, %s", flag, code, errs)
 		}
+	}
+}
+
+func TestEmptyAccessFileWarns(t *testing.T) {
+	newWorkspace(t).write("access", []byte("# desk cert read *\n"))
+	code, _, errs := command(t, "serve", ".", "--check", "--access", "access")
+	if code != exitOK || !strings.Contains(errs, "no credentials") {
+		t.Errorf("exit code %d, %s", code, errs)
 	}
 }
