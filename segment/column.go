@@ -104,22 +104,25 @@ func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
 		var v T
 		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, columnField(g.s, field+1).Name, want, v)
 	}
-	v, err := g.Values(field)
+	v, err := g.unpacked(field)
 	if err != nil {
 		return Column[T]{}, err
-	}
-	if v.packed != nil && v.n > 0 {
-		b := alignedBytes(v.n * v.kind.Size())
-		err := disk.Guard(func() error {
-			v.Copy(b, 0)
-			return nil
-		})
-		if err != nil {
-			return Column[T]{}, in(g.v.f.path, 0, 0, err)
-		}
-		v.base, v.stride = b, v.kind.Size()
 	}
 	c := column[T](v.base, v.stride, v.n)
 	c.lease = g.lease
 	return c, nil
+}
+
+// unpacked is Values with base and stride set in every layout: a packed column is copied.
+func (seg Segment) unpacked(field int) (Values, error) {
+	v, err := seg.Values(field)
+	if err != nil || v.packed == nil || v.n == 0 {
+		return v, err
+	}
+	b := alignedBytes(v.n * v.kind.Size())
+	if err := disk.Guard(func() error { v.Copy(b, 0); return nil }); err != nil {
+		return Values{kind: v.kind}, in(seg.v.f.path, 0, 0, err)
+	}
+	v.base, v.stride = b, v.kind.Size()
+	return v, nil
 }

@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 )
 
@@ -12,14 +11,6 @@ import (
 //
 // Deprecated: Use Values, which reads packed columns without copying them.
 func (seg Segment) Raw(field int) (base []byte, stride int, kind schema.Kind, err error) {
-	v, err := seg.Values(field)
-	if err != nil || !v.Packed() {
-		return v.base, v.stride, v.kind, err
-	}
-	stride = v.kind.Size()
-	base = alignedBytes(v.n * stride)
-	if err := disk.Guard(func() error { v.Copy(base, 0); return nil }); err != nil {
-		return nil, 0, v.kind, err
-	}
-	return base, stride, v.kind, nil
+	v, err := seg.unpacked(field)
+	return v.base, v.stride, v.kind, err
 }
