@@ -27,7 +27,8 @@ func TestAccessFileForms(t *testing.T) {
 	}
 	for _, streams := range []string{"fills# not orders", "fills // not orders", "fills ; not orders",
 		"fills -- not orders", "fills (not orders)", "* !orders", "* -orders", "fills,orders", `"fills"`, "# fills"} {
-		if _, _, err := parseAccess([]byte("\rdesk cert read " + streams)); err == nil || !strings.Contains(err.Error(), "line 2") {
+		_, _, err := parseAccess([]byte("\rdesk cert read " + streams))
+		if err == nil || !strings.Contains(err.Error(), "line 2") {
 			t.Errorf("%q: got %v, want an error in line 2", streams, err)
 		}
 	}

@@ -66,7 +66,8 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	}
 	read := func(follow bool) probe {
 		var r wire.Records
-		return probe{"r", &wire.Read{Follow: follow, Handle: handleA, From: at, To: wire.AnySeq, Lineage: wire.AnyLineage}, &r,
+		request := &wire.Read{Follow: follow, Handle: handleA, From: at, To: wire.AnySeq, Lineage: wire.AnyLineage}
+		return probe{"r", request, &r,
 			func() bool { return r.First == at && uint64(r.Count) == 3-at && schema.Time(r.Rows) == int64(at) }, nil}
 	}
 	end := func(needs string, request wire.Message, next uint64) probe {
@@ -215,7 +216,8 @@ func (m *model) compare(t *testing.T, s *client.Stream) {
 	f, err := s.Stats(bounded(t))
 	check(t, err)
 	if len(m.records) == 0 || int(f.Stats.NextSeq) != 3+len(m.records) || len(f.Texts["sym"]) != len(m.symbols) {
-		t.Fatalf("%d records and %d symbols, want %d and %d", f.Stats.NextSeq, len(f.Texts["sym"]), 3+len(m.records), len(m.symbols))
+		t.Fatalf("%d records and %d symbols, want %d and %d",
+			f.Stats.NextSeq, len(f.Texts["sym"]), 3+len(m.records), len(m.symbols))
 	}
 	for i, text := range f.Texts["sym"] {
 		if want := m.symbols[uint64(i+1)]; text.Text != want {

@@ -86,7 +86,8 @@ var (
 
 // Why borrowed records are no longer readable.
 var (
-	errBatchEnded     = fmt.Errorf("%w: batch read after its loop iteration; copy it with Rows or Records inside the loop", ErrStale)
+	errBatchEnded = fmt.Errorf(
+		"%w: batch read after its loop iteration; copy it with Rows or Records inside the loop", ErrStale)
 	errSnapshotClosed = fmt.Errorf("%w: read after Close of their snapshot: %w", ErrStale, ErrClosed)
 )
 

@@ -49,7 +49,8 @@ func (a *audit) auditQuarantined() {
 // recoverSidecar adds what an intact copy of a sidecar contributes to a.recovered, and notes conflicts.
 func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 	name := originalName(path)
-	if a.unread[name] != nil || slices.ContainsFunc(a.entries, func(e disk.Entry) bool { return e.Name == name && !e.Regular }) {
+	if a.unread[name] != nil ||
+		slices.ContainsFunc(a.entries, func(e disk.Entry) bool { return e.Name == name && !e.Regular }) {
 		return false
 	}
 	current := a.recovered[name].data

@@ -47,7 +47,8 @@ func TestPythonOutcomes(t *testing.T) {
 		{"ns id:u64", steps{{Disconnect: true, NewStream: true}}, "unknown:15 unknown:15"},
 		{"ns id:u64", steps{{Disconnect: true, NewCluster: true}}, "unknown:15 unknown:15"},
 	} {
-		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", appendTwice, wiretest.Serve(t, c.steps...), c.schema).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", appendTwice,
+			wiretest.Serve(t, c.steps...), c.schema).CombinedOutput()
 		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
 			t.Errorf("%+v: got %q, %v; want %q", c.steps, got, err, c.want)
 		}
@@ -81,7 +82,8 @@ func TestPythonPipelinedOutcomes(t *testing.T) {
 		{[]wiretest.Step{{Disconnect: true}, {Err: wire.ErrAccess}}, "submit flush flush read", "ok unknown unknown ok"},
 		{[]wiretest.Step{{Err: stream.ErrBusy}, {Err: wire.ErrAborted}}, "submit append flush", "ok unknown ok"},
 	} {
-		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", runCalls, wiretest.Serve(t, c.steps...), c.calls).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), python, "-B", "-c", runCalls,
+			wiretest.Serve(t, c.steps...), c.calls).CombinedOutput()
 		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
 			t.Errorf("%s: got %q, %v; want %q", c.calls, got, err, c.want)
 		}

@@ -12,7 +12,7 @@ import (
 // page that its file no longer has or that the disk can't read, into an error
 // that is ErrFault and names the file. It holds for f's own goroutine, not
 // for goroutines that f starts. A panic with lease.ErrStale is returned as an error, too.
-// Any other panic goes on its way.
+// Any other panic propagates.
 //
 // After a fault whatever f was doing is half done: f must hold no lock that
 // isn't released by a defer.

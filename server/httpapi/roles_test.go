@@ -39,7 +39,8 @@ func TestEveryRoleOnEveryRoute(t *testing.T) {
 		"POST /records": "append", "POST /verify": "admin", "POST /consumers/desk.x": "read",
 		"POST /consumers/desk.x?commit=1": "read", "POST /consumers/desk.x?reset=1": "read",
 		"POST /consumers/desk.x?remove=1": "read", "POST /consumers/desk.x?hold=1": "admin",
-		"GET /consumers/ops.x": "admin", "POST /consumers/ops.x?reset=1": "admin", "POST /consumers/desk2.x?remove=1": "admin",
+		"GET /consumers/ops.x": "admin", "POST /consumers/ops.x?reset=1": "admin",
+		"POST /consumers/desk2.x?remove=1": "admin",
 	}
 	for _, r := range routes() {
 		path, ofStream := strings.CutPrefix(r.path, pathStream)
@@ -75,10 +76,12 @@ func TestNarrowedRoleEndsResponses(t *testing.T) {
 	events := a.do(http.MethodGet, tradesURL+"/tail", "")
 	lines := a.do(http.MethodGet, tradesURL+"/records?follow=1&format=jsonl", "")
 	grant("append *")
-	if res := a.do(http.MethodPost, tradesURL+"/records", "ts,px,qty,id,sym\n1,1,777777,1,1\n", "Content-Type", typeCSV); res.StatusCode != http.StatusOK {
+	res := a.do(http.MethodPost, tradesURL+"/records", "ts,px,qty,id,sym\n1,1,777777,1,1\n", "Content-Type", typeCSV)
+	if res.StatusCode != http.StatusOK {
 		t.Fatal(res.Status)
 	}
-	if b, _ := io.ReadAll(events.Body); strings.Contains(string(b), "event: records") || !strings.Contains(string(b), `"code":"access"`) {
+	b, _ := io.ReadAll(events.Body)
+	if strings.Contains(string(b), "event: records") || !strings.Contains(string(b), `"code":"access"`) {
 		t.Errorf("the tail sent %s", b)
 	}
 	if b, err := io.ReadAll(lines.Body); strings.Contains(string(b), "777777") || err == nil {
@@ -90,7 +93,8 @@ func TestExpectedStreamAndSchema(t *testing.T) {
 	a, url := newAPI(t, 3), tradesURL+"/records"
 	body, other := string(trades(t, tradeSchema(t), 3, 1)), strings.Repeat("ab", 16)
 	a.refused(http.StatusConflict, "stream_changed", http.MethodGet, url, "", "Ledger-Stream", other)
-	a.refused(http.StatusConflict, "stream_changed", http.MethodPost, url, body, "Content-Type", typeRows, "Ledger-Stream", other)
+	a.refused(http.StatusConflict, "stream_changed", http.MethodPost, url, body, "Content-Type", typeRows,
+		"Ledger-Stream", other)
 	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, url, "", "Ledger-Stream", "trades")
 	for _, empty := range []string{"Ledger-Stream", "Ledger-Schema"} {
 		a.refused(http.StatusBadRequest, "invalid", http.MethodPost, url, body, "Content-Type", typeRows, empty, "")

@@ -102,7 +102,8 @@ func TestEveryFlagIsClassified(t *testing.T) {
 func TestLocalPathsRefuseURLs(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create s --shape fill --capacity 8")
-	for _, url := range []string{"ledger://127.0.0.1:0/x", "https://127.0.0.1:0/x", "s3://bucket/x", "file:///x", "LEDGER://x", "ledger:/x"} {
+	for _, url := range []string{"ledger://127.0.0.1:0/x", "https://127.0.0.1:0/x", "s3://bucket/x", "file:///x",
+		"LEDGER://x", "ledger:/x"} {
 		lines := []string{"backup s @", "backup @ copy", "migrate s @", "migrate @ new", "verify s @", "inspect @",
 			"repair @", "segments @", "import s @ --preset csv", "export s --format csv -o @", "tier upload @",
 			"tier restore file:///missing @", "serve @ --check", "cluster create @", "cluster join @",

@@ -62,7 +62,8 @@ func TestOutcomeAfterSignalOrDiskFailure(t *testing.T) {
 		a := &app{out: newOutput(&out), errs: &out, began: true}
 		p := newAppender(a, failingSink{err: failure}, &appendFlags{}, nil)
 		a.exit(nil, p.finish(p.append(nil, []int{2, 3})))
-		if got := out.String(); !strings.Contains(got, "lines 2 to 3 may have been appended") || strings.Contains(got, "run it again") {
+		got := out.String()
+		if !strings.Contains(got, "lines 2 to 3 may have been appended") || strings.Contains(got, "run it again") {
 			t.Errorf("%v: %s", failure, got)
 		}
 	}
