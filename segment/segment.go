@@ -32,7 +32,8 @@ type Segment struct {
 	first uint64 // number of the first record of the run
 	lo, n int    // the run, in records of the file
 
-	lease *lease.Lease
+	lease  *lease.Lease
+	sparse bool // see FromRecords
 }
 
 // Leased returns the records, readable until l ends. It is for package stream, which
@@ -59,7 +60,12 @@ func (seg Segment) First() uint64 { return seg.first }
 func (seg Segment) Len() int { return seg.n }
 
 // SeqAt returns the sequence number of record i, 0 ≤ i < Len.
-func (seg Segment) SeqAt(i int) uint64 { return seg.first + uint64(i) }
+func (seg Segment) SeqAt(i int) uint64 {
+	if seg.sparse {
+		return schema.Seq(seg.rows[(seg.lo+i)*seg.s.Width():])
+	}
+	return seg.first + uint64(i)
+}
 
 // RowOf returns the first record whose sequence number is at least seq; Len if there is
 // none.

@@ -205,6 +205,13 @@ func (r *Results) Cell(v query.Value) {
 	r.Row.End()
 }
 
+// Cells adds values as the next cells of the row.
+func (r *Results) Cells(values ...query.Value) {
+	for _, v := range values {
+		r.Cell(v)
+	}
+}
+
 // AppendValue appends a value of the row at hand in a column.
 func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
 	c := r.columns[column]

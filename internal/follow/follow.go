@@ -1,0 +1,42 @@
+// Package follow waits for new records in any partition of a stream.
+package follow
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"example.com/ledger/stream"
+)
+
+// recheck bounds a wait, so that a follower notices added partitions and a restored stream.
+const recheck = time.Second
+
+// A WaitFunc returns when a partition may have a record at or after next.
+type WaitFunc func(ctx context.Context, partition int, next stream.Seq) error
+
+// Any returns when wait returns for one partition, and after a second at the latest.
+func Any(ctx context.Context, wait WaitFunc, next []stream.Seq) error {
+	inner, cancel := context.WithTimeout(ctx, recheck)
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	defer cancel()
+	results := make(chan error, len(next))
+	for i, seq := range next {
+		waiting.Go(func() { results <- wait(inner, i, seq) })
+	}
+	if err := <-results; inner.Err() == nil {
+		return err
+	}
+	return context.Cause(ctx)
+}
+
+// Sleep waits for d, or returns the cause of ctx.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,205 @@
+// Package localstore implements store.Backend for a directory. Its exported functions are the
+// operations on local files that a server shares with it.
+package localstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"example.com/ledger/control"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// Options configure a Backend.
+type Options struct {
+	// Stream configures writers. Control defaults to control.Serve, and Tier to tier.Serve.
+	Stream stream.OpenOptions
+	// OnRecovery, if not nil, is called whenever a partition has been opened for writing.
+	OnRecovery func(stream.OpenReport)
+}
+
+// A Backend has the streams in one directory. All users of a name share one writer.
+type Backend struct {
+	store.Extension
+	root string
+	o    Options
+
+	mu   sync.Mutex
+	open map[string]*driver // nil after Close
+}
+
+// New returns the backend of a directory, which need not exist yet.
+func New(root string, o Options) *Backend {
+	if o.Stream.Control == nil {
+		o.Stream.Control = control.Serve
+	}
+	if o.Stream.Tier == nil {
+		o.Stream.Tier = tier.Serve(tier.Options{Logger: o.Stream.Logger})
+	}
+	if o.OnRecovery == nil {
+		o.OnRecovery = func(stream.OpenReport) {}
+	}
+	return &Backend{root: root, o: o, open: map[string]*driver{}}
+}
+
+// dir returns a stream's directory. With an empty root, a name is any path.
+func (b *Backend) dir(name string) (string, error) {
+	switch {
+	case b.open == nil:
+		return "", stream.ErrClosed
+	case b.root == "" && name != "":
+		return name, nil
+	}
+	if err := metafile.CheckName(name); err != nil {
+		return "", fmt.Errorf("%w: %w", stream.ErrName, err)
+	}
+	return filepath.Join(b.root, name), nil
+}
+
+func exists(path ...string) bool {
+	_, err := os.Lstat(filepath.Join(path...))
+	return err == nil
+}
+
+// Split implements store.Backend.
+func (b *Backend) Split(name string) (string, int, bool) {
+	if exists(b.root, name) {
+		return name, 0, false
+	}
+	return partition.SplitName(name)
+}
+
+// List implements store.Backend.
+func (b *Backend) List(context.Context) ([]string, error) {
+	entries, err := os.ReadDir(cmp.Or(b.root, "."))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("ledger: %w", err)
+	}
+	names := []string{}
+	for _, e := range entries {
+		if name := e.Name(); metafile.CheckName(name) == nil &&
+			(exists(b.root, name, metafile.StreamFile) || exists(b.root, name, partition.SettingsFile)) {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
+// Create implements store.Backend.
+func (b *Backend) Create(_ context.Context, name string, c store.Config) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	dir, err := b.dir(name)
+	if err != nil {
+		return err
+	}
+	return Create(dir, c)
+}
+
+// Create makes a stream or a set in dir, and leaves it closed.
+func Create(dir string, c store.Config) (err error) {
+	var created io.Closer
+	switch set, _, _ := partition.SplitName(dir); {
+	case exists(set, partition.SettingsFile):
+		err = fmt.Errorf("%w: %s holds partitions", stream.ErrExists, set)
+	case c.Partitions != 0:
+		o := partition.Options{Options: c.StreamOptions(), Partitions: c.Partitions, Key: c.Key}
+		created, err = partition.Create(dir, o)
+	default:
+		created, err = stream.Create(dir, c.StreamOptions())
+	}
+	if errors.Is(err, stream.ErrLocked) && exists(dir, metafile.StreamFile) {
+		return fmt.Errorf("%w: %w", stream.ErrExists, err)
+	} else if err != nil {
+		return err
+	}
+	return created.Close()
+}
+
+// Open implements store.Backend.
+func (b *Backend) Open(ctx context.Context, name string, o store.OpenOptions) (store.Driver, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	dir, err := b.dir(name)
+	if err != nil {
+		return nil, err
+	}
+	d := b.open[dir]
+	if d == nil {
+		d = newDriver(b, dir)
+		b.open[dir] = d
+	}
+	d.users++
+	if err := d.open(ctx, o); err != nil {
+		return nil, cmp.Or(err, b.release(d))
+	}
+	return d, nil
+}
+
+// release ends one use of a driver. The caller holds mu.
+func (b *Backend) release(d *driver) error {
+	if d.users--; d.users > 0 || b.open[d.dir] != d {
+		return nil
+	}
+	delete(b.open, d.dir)
+	return d.shut(stream.ErrClosed)
+}
+
+// Remove implements store.Backend. Handles that are still open fail with stream.ErrNotFound.
+func (b *Backend) Remove(_ context.Context, name string) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	dir, err := b.dir(name)
+	if err != nil {
+		return err
+	}
+	if d := b.open[dir]; d != nil {
+		delete(b.open, dir)
+		_ = d.shut(fmt.Errorf("%w: %s was removed", stream.ErrNotFound, dir)) // its records go anyway
+	}
+	return Remove(dir)
+}
+
+// Remove deletes the stream or set in dir. If dir is a symbolic link, the link goes with it.
+func Remove(dir string) error {
+	remove := stream.Remove
+	if exists(dir, partition.SettingsFile) {
+		remove = partition.Remove
+	} else if !exists(dir, metafile.StreamFile) && !exists(dir, metafile.Removed) {
+		return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
+	}
+	target, err := filepath.EvalSymlinks(dir)
+	if err == nil {
+		target, err = filepath.Abs(target)
+	}
+	if err == nil {
+		err = remove(target)
+	}
+	if link, lerr := os.Lstat(dir); err == nil && lerr == nil && link.Mode()&fs.ModeSymlink != 0 && !exists(target) {
+		return os.Remove(dir)
+	}
+	return err
+}
+
+// Close implements store.Backend.
+func (b *Backend) Close() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var errs []error
+	for _, d := range b.open {
+		errs = append(errs, d.shut(stream.ErrClosed))
+	}
+	b.open = nil
+	return errors.Join(errs...)
+}

@@ -1,0 +1,68 @@
+package localstore
+
+import (
+	"context"
+	"sync"
+
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+type consumer struct {
+	store.Extension
+	log  *log
+	name string
+
+	mu   sync.Mutex
+	open *stream.Consumer // nil until needed
+}
+
+// Consumer implements store.Log.
+func (l *log) Consumer(name string) store.Consumer { return &consumer{log: l, name: name} }
+
+func (c *consumer) with(reload bool, f func(*stream.Consumer) error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.open == nil || reload {
+		_, err := c.log.current()
+		if err == nil {
+			c.open, err = stream.OpenConsumer(c.log.info.Dir, c.name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return f(c.open)
+}
+
+// Position implements store.Consumer.
+func (c *consumer) Position(context.Context) (p stream.Position, exists bool, err error) {
+	err = c.with(true, func(open *stream.Consumer) error {
+		p, exists = open.Position(), open.Exists()
+		return nil
+	})
+	return p, exists, err
+}
+
+// Commit implements store.Consumer.
+func (c *consumer) Commit(_ context.Context, next stream.Position) error {
+	return c.with(false, func(open *stream.Consumer) error { return open.CommitPosition(next) })
+}
+
+// Reset implements store.Consumer.
+func (c *consumer) Reset(_ context.Context, next stream.Seq) error {
+	return c.with(false, func(open *stream.Consumer) error { return open.Reset(next) })
+}
+
+// Hold implements store.Consumer.
+func (c *consumer) Hold(_ context.Context, records uint64) error {
+	return c.with(false, func(open *stream.Consumer) error { return open.Hold(records) })
+}
+
+// Remove implements store.Consumer. It also removes a consumer whose file is corrupt.
+func (c *consumer) Remove(context.Context) error {
+	if _, err := c.log.current(); err != nil {
+		return err
+	}
+	return stream.RemoveConsumer(c.log.info.Dir, c.name)
+}

@@ -1,0 +1,163 @@
+package localstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A View is a *stream.Stream or a *stream.Reader, with its bucket attached.
+type View interface {
+	Info() stream.Info
+	Stats() (stream.Stats, error)
+	Consumers() ([]stream.ConsumerInfo, error)
+	Snapshot() (*stream.Snapshot, error)
+	Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Batch, error]
+}
+
+// bucketTimeout bounds how long statistics wait for a bucket: they are needed most when it is down.
+const bucketTimeout = 3 * time.Second
+
+// Describe returns the description of a partition, except for Counters and Writer.
+func Describe(ctx context.Context, v View) (store.Description, error) {
+	snap, err := v.Snapshot() // before the statistics, so that no segment is counted twice
+	if err != nil {
+		return store.Description{}, err
+	}
+	stats, err := v.Stats()
+	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats}
+	d.Config.FirstSeq = stats.StartSeq
+	if err == nil && stats.FilesErr == nil {
+		d.Stats.FilesErr = missingPrefix(snap)
+	}
+	ranges := snap.Tiered()
+	if err != nil || len(ranges) == 0 {
+		return d, errors.Join(err, snap.Close())
+	}
+	tiered, err := listBucket(ctx, snap)
+	if err != nil {
+		d.TierError = err.Error()
+		for _, r := range ranges {
+			addTiered(&d, r.From, uint64(r.To-r.From))
+		}
+	}
+	for _, g := range tiered {
+		if s := &d.Stats; s.Records == 0 {
+			s.MinTime, s.MaxTime = g.MinTime, g.MaxTime
+		} else {
+			s.MinTime, s.MaxTime = min(s.MinTime, g.MinTime), max(s.MaxTime, g.MaxTime)
+		}
+		d.Stats.Segments++
+		d.TieredBytes += g.Bytes
+		addTiered(&d, g.First, g.Count)
+	}
+	return d, ctx.Err()
+}
+
+func addTiered(d *store.Description, first stream.Seq, records uint64) {
+	d.TieredRecords += records
+	d.Stats.Records += records
+	d.Stats.Dropped -= min(d.Stats.Dropped, records)
+	d.Stats.FirstSeq = min(d.Stats.FirstSeq, first)
+}
+
+// missingPrefix reports records before the first segment that were never dropped.
+func missingPrefix(snap *stream.Snapshot) error {
+	view := report.View{Snapshots: partition.Snapshot{snap}}
+	for _, err := range snap.Parts(view.Start(0), snap.First()) {
+		if errors.Is(err, stream.ErrCorrupt) {
+			return err
+		}
+	}
+	return nil
+}
+
+// listBucket lists the tiered segments with a time limit, and closes the snapshot.
+func listBucket(ctx context.Context, snap *stream.Snapshot) ([]stream.SegmentInfo, error) {
+	var list []stream.SegmentInfo
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		list, err = snap.TieredSegments()
+		done <- errors.Join(err, snap.Close())
+	}()
+	select {
+	case err := <-done:
+		return list, err
+	case <-time.After(bucketTimeout):
+		return nil, fmt.Errorf("the bucket did not respond within %v", bucketTimeout)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// Segments lists the segments on the disk and in the bucket, oldest first.
+func Segments(v View) ([]stream.SegmentInfo, error) {
+	snap, err := v.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	tiered, tierErr := snap.TieredSegments()
+	list, err := snap.Segments()
+	list = append(tiered, list...)
+	slices.SortStableFunc(list, func(a, b stream.SegmentInfo) int { return cmp.Compare(a.First, b.First) })
+	return list, errors.Join(tierErr, err, snap.Close())
+}
+
+// PlanRetention returns what a policy would drop from the disk, without a lock. For a tiered stream
+// it includes segments that must be uploaded first.
+func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropped, error) {
+	snap, err := v.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	list, listErr := snap.Segments()
+	consumers, err := v.Consumers()
+	if err = errors.Join(listErr, err, snap.Close()); err != nil {
+		return nil, err
+	}
+	var sealed []retention.Segment
+	var total retention.Totals
+	for _, s := range list {
+		total.Records, total.Bytes = total.Records+s.Count, total.Bytes+s.Bytes
+		if s.State == "sealed" {
+			sealed = append(sealed, retention.Segment{First: uint64(s.First), End: uint64(s.First) + s.Count,
+				MinTime: s.MinTime, MaxTime: s.MaxTime, SealedAt: s.SealedAt, Bytes: s.Bytes})
+		}
+	}
+	held := uint64(math.MaxUint64)
+	for i, c := range consumers {
+		if i == 0 || uint64(c.Position.Seq) < total.Consumed {
+			total.Consumed = uint64(c.Position.Seq)
+		}
+		if c.Hold > 0 {
+			held = min(held, uint64(c.HeldFrom()))
+		}
+	}
+	plan := p.Select(sealed, total, now, v.Info().Schema.Unit())
+	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held }), nil
+}
+
+// Imports returns the content of a stream's imports.json, or nil if it has none.
+func Imports(dir string) ([]byte, error) {
+	content, err := os.ReadFile(filepath.Join(dir, metafile.ImportsFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return content, err
+}

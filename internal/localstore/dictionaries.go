@@ -1,0 +1,120 @@
+package localstore
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// Dictionaries caches the dictionary of one stream or set. Every partition stores a copy. A
+// dictionary only grows, so after a crash or a loss the largest copy is the current one.
+// The zero value is ready, and safe for concurrent use.
+type Dictionaries struct {
+	mu            sync.Mutex
+	shared, draft cachedDictionary // for readers, and for Intern
+}
+
+type cachedDictionary struct {
+	d    *dictionary.Dictionary
+	file os.FileInfo // nil if there is none
+}
+
+// largest returns the partition with the current copy, and whether another copy lags behind it.
+func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
+	size := int64(0)
+	for i, part := range parts {
+		n := int64(0)
+		info, err := os.Stat(filepath.Join(part.Dir, dictionary.File))
+		if err == nil {
+			n = info.Size() + 1
+		}
+		if uneven = uneven || i > 0 && n != size; n > size {
+			index, file, size = i, info, n
+		}
+	}
+	return index, file, uneven
+}
+
+func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
+	if c.d == nil || file == nil || c.file == nil || !os.SameFile(c.file, file) ||
+		c.file.Size() != file.Size() || !c.file.ModTime().Equal(file.ModTime()) {
+		c.file = file
+		c.d, err = dictionary.Load(part.Dir, part.ID)
+	}
+	return err
+}
+
+// Load returns the current dictionary, which must not be changed.
+func (c *Dictionaries) Load(parts []stream.Info) (*dictionary.Dictionary, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	index, file, _ := largest(parts)
+	err := c.shared.update(parts[index], file)
+	return c.shared.d, err
+}
+
+// Intern is store.Stream.InternEntries for the writer of all partitions. If an entry is invalid,
+// nothing changes. Otherwise every partition has the codes on disk when it returns.
+func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dictionary.Entry) ([]uint64, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	index, file, uneven := largest(parts)
+	if err := c.draft.update(parts[index], file); err != nil {
+		return nil, err
+	}
+	d := c.draft.d
+	c.draft.d = nil // until it matches the disk again
+	codes, err := assign(d, parts[index].Schema, field, entries)
+	if err != nil {
+		return nil, err
+	}
+	if d.Changed() || uneven {
+		c.shared.d = nil
+		for i, part := range parts {
+			if err == nil && i != index {
+				err = d.CopyTo(part.Dir, part.ID, nil)
+			}
+		}
+	}
+	if err == nil {
+		err = d.Save(parts[index].Dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, c.draft.file, _ = largest(parts[index : index+1])
+	c.draft.d = d
+	return codes, nil
+}
+
+func assign(d *dictionary.Dictionary, s *schema.Schema, field string, entries []dictionary.Entry) ([]uint64, error) {
+	i, ok := s.Index(field)
+	if !ok || s.Field(i).Scale > 0 {
+		return nil, fmt.Errorf("%w: %q is no field of whole numbers", stream.ErrOption, field)
+	}
+	codes, record := make([]uint64, 0, len(entries)), make([]byte, s.Width())
+	for _, e := range entries {
+		code, err := d.Assign(field, e.Text)
+		if errors.Is(err, dictionary.ErrUnverified) { // not the caller's mistake
+			return nil, err
+		}
+		if err == nil {
+			err = s.PutUint(record, i, code)
+		}
+		if err == nil && e.Tick != "" {
+			err = d.SetTick(field, e.Text, e.Tick)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", stream.ErrOption, err)
+		}
+		d.Widen(field, code, e.PxScale, e.QtyScale)
+		codes = append(codes, code)
+	}
+	return codes, nil
+}

@@ -1,0 +1,156 @@
+package localstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// A log is one partition or a plain stream.
+type log struct {
+	store.Extension
+	d      *driver
+	index  int
+	info   stream.Info // when it was opened
+	bucket *tier.Remote
+	writer atomic.Pointer[stream.Stream]
+
+	numbering sync.Mutex // makes Appended.Repeated exact
+
+	mu     sync.Mutex
+	reader *stream.Reader // nil until needed
+}
+
+// view returns the writer if it is open, and otherwise a reader.
+func (l *log) view() (View, error) {
+	if w := l.writer.Load(); w != nil {
+		return w, nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.d.life.Err() != nil || l.reader != nil {
+		return l.reader, context.Cause(l.d.life)
+	}
+	r, err := stream.OpenReaderWith(l.info.Dir, stream.ReadOptions{Remote: l.bucket})
+	if err != nil {
+		return nil, err
+	}
+	if r.Info().ID != l.info.ID {
+		return nil, errors.Join(fmt.Errorf("%w: %s", stream.ErrStreamChanged, l.info.Dir), r.Close())
+	}
+	l.reader = r
+	return r, nil
+}
+
+func (l *log) snapshot() (*stream.Snapshot, error) {
+	v, err := l.view()
+	if err != nil {
+		return nil, err
+	}
+	return v.Snapshot()
+}
+
+// current returns the stored settings, and fails if the directory now holds another stream.
+func (l *log) current() (stream.Info, error) {
+	info, err := stream.ReadInfo(l.info.Dir)
+	if err == nil && info.ID != l.info.ID {
+		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, l.info.Dir)
+	}
+	return info, cmp.Or(context.Cause(l.d.life), err)
+}
+
+func (l *log) close() (err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.reader != nil {
+		err = l.reader.Close()
+	}
+	return errors.Join(err, l.bucket.Close())
+}
+
+// Source implements store.Log.
+func (l *log) Source() report.Source { return source{l.d, l} }
+
+// Append implements store.Log.
+func (l *log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+	err = l.d.withWriter(func() (err error) {
+		w := l.writer.Load()
+		if err := CheckRouting(l.d.Layout(), l.index, w, rows, o); err != nil {
+			return err
+		}
+		if o.Number == 0 {
+			a.First, a.End, err = w.AppendWith(rows, o)
+			return err
+		}
+		wait := !o.Async && w.Info().Durability == stream.Commit
+		o.Async = true
+		l.numbering.Lock()
+		before := w.Cursors().Appended
+		a.First, a.End, err = w.AppendWith(rows, o)
+		l.numbering.Unlock()
+		if a.Repeated = a.First < before; err == nil && wait {
+			err = w.WaitDurable(context.WithoutCancel(ctx), a.End)
+		}
+		return err
+	})
+	return a, err
+}
+
+// CheckRouting returns partition.ErrKey if a record belongs to another partition than w. A batch
+// that its producer has sent before is not checked, so that a retry survives added partitions.
+func CheckRouting(layout partition.Layout, index int, w *stream.Stream, rows []byte, o stream.AppendOptions) error {
+	if layout.Key == "" {
+		return nil
+	}
+	if o.Number > 0 {
+		if p, err := w.Producer(o.Producer); err == nil && o.Number <= p.Newest {
+			return nil
+		}
+	}
+	route, err := layout.Router(w.Schema(), nil)
+	for width := w.Schema().Width(); err == nil && len(rows) >= width; rows = rows[width:] {
+		if want := route(rows); want != index {
+			err = fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
+				partition.ErrKey, layout.Key, want, index)
+		}
+	}
+	return err
+}
+
+// BatchMax implements store.Log.
+func (l *log) BatchMax() int {
+	if w := l.writer.Load(); w != nil {
+		return 2 * w.Info().Capacity
+	}
+	info, _ := l.current() // Append reports the error
+	return 2 * cmp.Or(info.Capacity, l.info.Capacity)
+}
+
+// Sync implements store.Log.
+func (l *log) Sync(context.Context) error {
+	return l.d.withWriter(func() error { return l.writer.Load().Sync() })
+}
+
+// Producer implements store.Log.
+func (l *log) Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
+	err = l.d.withWriter(func() error {
+		w := l.writer.Load()
+		p, err := w.Producer(id)
+		if newest = p.Newest; errors.Is(err, stream.ErrProducerUnknown) {
+			return nil
+		} else if err == nil && w.Info().Durability == stream.Commit {
+			err = w.WaitDurable(ctx, p.End)
+		}
+		return err
+	})
+	return newest, err
+}

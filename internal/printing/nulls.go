@@ -1,0 +1,26 @@
+package printing
+
+import (
+	"fmt"
+	"strings"
+
+	"example.com/ledger/schema"
+)
+
+// ParseNulls reads items such as "px=0", and returns the stored value that means null, by field.
+func ParseNulls(s *schema.Schema, items []string) (map[string]int64, error) {
+	nulls := map[string]int64{}
+	for _, item := range items {
+		name, value, _ := strings.Cut(item, "=")
+		i, ok := s.Index(name)
+		if !ok {
+			return nil, fmt.Errorf("no field %q in this stream; write field=value", name)
+		}
+		stored, err := schema.ParseDecimal(value, s.Field(i).Kind, s.Field(i).Scale)
+		if err != nil {
+			return nil, err
+		}
+		nulls[name] = stored
+	}
+	return nulls, nil
+}

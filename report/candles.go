@@ -1,0 +1,177 @@
+package report
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+)
+
+var emptyNames = []string{query.SkipEmpty: "skip", query.NullEmpty: "null", query.CarryEmpty: "carry"}
+
+var candlesQuery = Definition{
+	Name:    "candles",
+	Usage:   "DIR --every INTERVAL [flags]",
+	Summary: "Print the prices of each interval, or draw them",
+	Help: `Print a candle for each interval of time, and each group of --by: the first
+price, the highest, the lowest and the last, the sum of the quantities, their
+weighted average price and the number of records. The average is rounded once,
+half to even, to four decimals more than the price has; all else is exact.
+
+First and last are those by sequence number. Where that isn't the order of time
+and changes a candle, it is reported; --order time takes them by ts.
+
+--price bid,ask makes candles of the mean of two fields. Without a quantity
+there is no volume. Records without a price are left out: those where it is
+--null, and quotes with an empty side.
+
+Intervals without records are left out. With --empty null they have no prices,
+and with --empty carry the last price before, from a group's first candle on to
+the last of all.
+
+` + intervalHelp + `
+
+With --follow print each candle when a record of a later interval has come,
+until Ctrl-C; records of a time before that are left out.
+
+` + symbolHelp + `
+
+--plot draws candles in place of a listing, a chart for each group: the body
+from open to close, the wick from low to high, the volume below.
+
+` + ConditionHelp + `
+
+` + gapHelp,
+	Example: `  ledgerctl candles data/fills --every 1m --where sym==3
+  ledgerctl candles data/fills --every 1h --by sym --since 2026-10-12
+  ledgerctl candles data/fills --every 5m --where sym==3 --empty carry --plot
+  ledgerctl candles data/trades --every 1d --price price --quantity size
+  ledgerctl candles data/quotes --every 1m --price bid_px,ask_px
+  ledgerctl candles data/fills --every 1w --tz America/New_York -o weeks.csv
+  ledgerctl candles data/fills --every 1h --session 09:30-16:00 --follow`,
+	Params: groupParams(
+		Param{Name: "price", Type: Fields, Default: "px", Help: "the `field` with the price, or two whose mean it is"},
+		Param{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
+		choice("order", "seq or time: `what` makes a price the first or the last (seq)", "seq", "time"),
+		choice("empty", "`how` to print intervals without records: skip, null or carry (skip)", emptyNames...),
+		Param{Name: "follow", Shorthand: "f", Type: Bool, Help: "continue with new candles as they complete"},
+	),
+	check: func(a Args) error {
+		switch {
+		case !a.has("every"):
+			return invalid("how long is a candle? --every is missing, as in --every 1m")
+		case a.flag("follow") && a.has("empty"):
+			return invalid("--follow cannot be combined with --empty")
+		case len(a.list("price")) > 2:
+			return invalid("--price: the mean of two fields, and no more")
+		}
+		return checkIntervals(a)
+	},
+	run: candles,
+}
+
+// filledMax limits the candles when empty intervals are filled. Each takes a few hundred bytes.
+const filledMax = 1 << 20
+
+// A candleRun is an execution with its arguments bound to the schema.
+type candleRun struct {
+	*execution
+	options query.CandleOptions
+	keys    []printing.Column
+	columns []printing.ResultColumn
+}
+
+func bindCandles(x *execution) (*candleRun, error) {
+	prices := x.args.list("price")
+	c := &candleRun{execution: x, options: query.CandleOptions{
+		Price: prices[0], Quantity: x.args["quantity"], ByTime: x.args["order"] == "time",
+		Empty: query.Empty(max(0, slices.Index(emptyNames, x.args["empty"]))),
+	}}
+	if len(prices) == 2 {
+		c.options.Other = prices[1]
+	}
+	if c.options.Quantity == "" && x.hasField("qty") {
+		c.options.Quantity = "qty"
+	}
+	price, err := printing.Columns(x.schema, prices, false)
+	var quantity []printing.Column
+	if err == nil && c.options.Quantity != "" {
+		quantity, err = printing.Columns(x.schema, []string{c.options.Quantity}, false)
+	}
+	if err != nil {
+		return nil, invalid("%v; --price and --quantity name the fields", err)
+	}
+	if c.keys, err = x.keys(); err != nil {
+		return nil, err
+	}
+	c.columns = printing.CandleColumns(c.keys, price, quantity)
+	var names []string
+	for _, column := range c.columns {
+		names = append(names, column.Name)
+	}
+	return c, checkDistinct(names)
+}
+
+func (c *candleRun) compute(ctx context.Context) (*query.Query, []query.Candle, error) {
+	q, err := c.grouped(ctx, c.keys)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case c.o.MaxGroups > 0:
+		q.MaxGroups(max(1, c.o.MaxGroups/2))
+	case c.options.Empty != query.SkipEmpty:
+		q.MaxGroups(filledMax)
+	}
+	list, err := q.Candles(ctx, c.options)
+	return q, list, err
+}
+
+func candles(ctx context.Context, x *execution) error {
+	c, err := bindCandles(x)
+	if err != nil {
+		return err
+	}
+	x.noteMixedKinds()
+	if x.args.flag("follow") {
+		return c.follow(ctx)
+	}
+	q, list, err := c.compute(ctx)
+	if err == nil && !x.args.has("order") && len(x.view.Snapshots) == 1 {
+		err = c.noteOrder(ctx, q, list)
+	}
+	if err != nil {
+		return err
+	}
+	p, err := x.begin(c.columns, c.keys)
+	if err != nil {
+		return err
+	}
+	return p.Candles(list, x.w.Write)
+}
+
+// noteOrder warns of candles that would differ if open and close were chosen by time.
+func (c *candleRun) noteOrder(ctx context.Context, q *query.Query, list []query.Candle) error {
+	// An error here concerns records outside the query, which has already succeeded.
+	if sorted, err := query.TimesSorted(c.view.Snapshots[0]); err == nil && sorted {
+		return nil
+	}
+	options := c.options
+	options.ByTime = true
+	byTime, err := q.OnMissing(nil).Candles(ctx, options)
+	if err != nil || len(byTime) != len(list) {
+		return err
+	}
+	differ := uint64(0)
+	for i, candle := range list {
+		if candle.Open.Cmp(byTime[i].Open) != 0 || candle.Close.Cmp(byTime[i].Close) != 0 {
+			differ++
+		}
+	}
+	if differ > 0 {
+		c.note("records are not in the order of time: %s would open or close at another price with --order time",
+			units.Plural(differ, "candle"))
+	}
+	return nil
+}

@@ -1,0 +1,126 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"strconv"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// ConditionHelp describes the syntax of conditions, for the help of commands.
+const ConditionHelp = `A condition compares fields, seq and ts with values: == != < <= > >=, "in [1,
+2]", "between 1 and 5", joined by && || ! and brackets. A field with a scale
+compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
+&& ts >= 10m'. The fields side and kind compare with names: 'side == "buy"'. A
+dictionary field compares with quoted strings, by == != and in: 'sym in
+["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.`
+
+// A Condition selects records by their values and their time.
+type Condition struct {
+	Where        string
+	Since, Until *int64 // the half-open range of ts, in the stream's unit
+	// AllowUnknown accepts strings that are not in the dictionary yet. No record equals them.
+	AllowUnknown bool
+}
+
+// Bind parses the condition. It loads the dictionary only if a string needs it. unknown reports
+// that AllowUnknown applied, so the condition must be bound again for later records.
+func (c Condition) Bind(ctx context.Context, s *schema.Schema,
+	load func(context.Context) (*dictionary.Dictionary, error)) (_ query.Pred, unknown bool, err error) {
+	holds := query.And()
+	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: c.AllowUnknown}
+	if c.Where != "" {
+		holds, err = query.ParseWhereTexts(s, c.Where, codes)
+		if codes.err != nil {
+			return holds, false, fmt.Errorf("%w: %w", ErrDictionary, codes.err)
+		}
+		if err == nil {
+			_, err = query.NewFilter(s, holds)
+		}
+		if err != nil {
+			return holds, false, inParam("where", err)
+		}
+	}
+	if c.Since != nil {
+		holds = query.And(query.Ge("ts", *c.Since), holds)
+	}
+	if c.Until != nil {
+		holds = query.And(query.Lt("ts", *c.Until), holds)
+	}
+	return holds, codes.unknown, nil
+}
+
+// Condition returns the condition of the arguments where, since and until.
+func (a Args) Condition(unit schema.Unit) (c Condition, err error) {
+	c.Where = a["where"]
+	if c.Since, err = a.time("since", unit); err == nil {
+		c.Until, err = a.time("until", unit)
+	}
+	return c, err
+}
+
+func (a Args) time(name string, unit schema.Unit) (*int64, error) {
+	if !a.has(name) {
+		return nil, nil
+	}
+	ts, err := query.ParseBound(unit, a[name])
+	if err != nil {
+		return nil, inParam(name, err)
+	}
+	return &ts, nil
+}
+
+// absolute writes a time so that query.ParseBound returns it unchanged.
+func absolute(ts int64, unit schema.Unit) string { return strconv.FormatInt(ts, 10) + unit.String() }
+
+// Resolve checks a request and returns a copy whose Time arguments no longer depend on a clock.
+func (r Request) Resolve(unit schema.Unit) (Request, error) {
+	d, err := r.Definition()
+	if err != nil {
+		return r, err
+	}
+	args := Args{}
+	for _, p := range d.Params {
+		if !r.Args.has(p.Name) {
+			continue
+		}
+		if args[p.Name] = r.Args[p.Name]; p.Type == Time {
+			ts, err := r.Args.time(p.Name, unit)
+			if err != nil {
+				return r, err
+			}
+			args[p.Name] = absolute(*ts, unit)
+		}
+	}
+	return Request{r.Name, args}, nil
+}
+
+type lazyDictionary struct {
+	ctx                   context.Context
+	load                  func(context.Context) (*dictionary.Dictionary, error)
+	d                     *dictionary.Dictionary
+	err                   error
+	allowUnknown, unknown bool
+}
+
+// Has implements query.Texts. Package query has its own names for sides and kinds.
+func (l *lazyDictionary) Has(field string) bool {
+	if l.d == nil && l.err == nil {
+		l.d, l.err = l.load(l.ctx)
+	}
+	return l.err == nil && (l.d.Has(field) || l.allowUnknown && field != "side" && field != "kind")
+}
+
+// Number implements query.Texts.
+func (l *lazyDictionary) Number(field, text string) (uint64, bool) {
+	code, ok := l.d.Number(field, text)
+	if _, err := strconv.ParseFloat(text, 64); !ok && l.allowUnknown && err != nil {
+		l.unknown = true
+		return math.MaxUint64, true
+	}
+	return code, ok
+}

@@ -1,0 +1,258 @@
+package report
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// An execution is one run of a query. A query computes its result while it holds a view and a scan
+// slot. Both are released before the writer is called, because a writer may wait for a slow client.
+type execution struct {
+	source  Source
+	args    Args // with defaults
+	w       Writer
+	o       Options
+	request context.Context
+
+	scan    context.Context // of the current or last scan slot
+	workers int             // that the slot allows; 0 means no limit
+	leave   func()          // gives up the slot; nil without one
+	cleanup []func()
+	view    *View
+	schema  *schema.Schema
+
+	holds  query.Pred // the condition, set by selection
+	gaps   []Gap      // all so far
+	events []Event    // not yet written
+}
+
+// admit takes a scan slot.
+func (x *execution) admit() (err error) {
+	x.scan = x.request
+	if x.o.Admit != nil {
+		x.scan, x.workers, x.leave, err = x.o.Admit(x.request)
+	}
+	return err
+}
+
+func (x *execution) yieldSlot() {
+	if x.leave != nil {
+		x.leave()
+		x.leave = nil
+	}
+}
+
+// acquire takes a scan slot and a view, and returns the context to scan under.
+func (x *execution) acquire() (_ context.Context, err error) {
+	if err := x.admit(); err != nil {
+		return nil, err
+	}
+	if x.view, err = x.source.View(x.scan); err != nil {
+		return nil, err
+	}
+	x.cleanup = append(x.cleanup, x.view.Close)
+	x.schema = x.view.Snapshots[0].Schema()
+	return x.scan, nil
+}
+
+func (x *execution) release() {
+	for _, f := range slices.Backward(x.cleanup) {
+		f()
+	}
+	x.cleanup = nil
+	x.yieldSlot()
+}
+
+// failure gives an error the form that Run documents.
+func (x *execution) failure(err error) error {
+	switch {
+	case errors.Is(err, query.ErrInvalid) && !errors.As(err, new(*ArgumentError)):
+		return invalid("%s", bare(err))
+	case x.leave != nil && x.scan.Err() != nil && errors.Is(err, x.scan.Err()):
+		return context.Cause(x.scan)
+	}
+	return err
+}
+
+// bounds returns the range of the arguments from and to.
+func (x *execution) bounds() (from, to stream.Seq) {
+	from, to = stream.Seq(x.args.number("from")), math.MaxUint64
+	if x.args.has("to") {
+		to = max(from, stream.Seq(x.args.number("to")))
+	}
+	return from, to
+}
+
+// selection returns a query over the records that the range arguments select.
+func (x *execution) selection(ctx context.Context) (*query.Query, error) {
+	c, err := x.args.Condition(x.schema.Unit())
+	if err == nil && (x.args.has("from") || x.args.has("to")) {
+		err = x.view.CheckSequenceRange()
+	}
+	if err == nil {
+		x.holds, _, err = c.Bind(ctx, x.schema, x.source.Dictionary)
+	}
+	if err != nil {
+		return nil, err
+	}
+	workers := int(x.args.number("workers"))
+	if x.workers > 0 && (workers == 0 || workers > x.workers) {
+		workers = x.workers
+	}
+	q := query.From(x.view.Snapshots...).Seqs(x.bounds()).Where(x.holds).Workers(workers)
+	if x.o.MaxGroups > 0 {
+		q.MaxGroups(x.o.MaxGroups)
+	}
+	return q, nil
+}
+
+// available is selection for a query that skips gaps and reports them.
+func (x *execution) available(ctx context.Context) (*query.Query, error) {
+	q, err := x.selection(ctx)
+	if err != nil {
+		return nil, err
+	}
+	from, to := x.bounds()
+	for i := range x.view.Snapshots {
+		x.knownGaps(i, from, to, x.args.has("from"))
+	}
+	x.watchProgress()
+	return q.OnMissing(x.missing), nil
+}
+
+// history is selection for a query that depends on every record. A gap is an error unless the
+// argument partial is set.
+func (x *execution) history(ctx context.Context) (*query.Query, error) {
+	q, err := x.selection(ctx)
+	if err == nil && x.args.flag("partial") {
+		q.OnMissing(x.missing)
+	}
+	return q, err
+}
+
+// knownGaps reports a partition's dropped ranges within [from, to).
+func (x *execution) knownGaps(partition int, from, to stream.Seq, requested bool) {
+	start := x.view.Start(partition)
+	for _, d := range x.view.Snapshots[partition].Dropped() {
+		if d.From, d.To = max(d.From, from), min(d.To, to); d.From < d.To {
+			x.gap(Gap{*x.view.Locate(partition, d), !requested && d.To <= start})
+		}
+	}
+}
+
+func (x *execution) missing(d *stream.DroppedError) { x.gap(Gap{DroppedError: *d}) }
+
+// gap reports a range unless an earlier report covers it.
+func (x *execution) gap(g Gap) {
+	covers := func(a, b Gap) bool { return a.Reason == b.Reason && a.From <= b.From && b.To <= a.To }
+	if slices.ContainsFunc(x.gaps, func(old Gap) bool { return covers(old, g) }) {
+		return
+	}
+	x.gaps = append(slices.DeleteFunc(x.gaps, func(old Gap) bool { return covers(g, old) }), g)
+	x.events = append(x.events, Event{Gap: &g})
+}
+
+func (x *execution) note(format string, args ...any) {
+	x.events = append(x.events, Event{Note: fmt.Sprintf(format, args...)})
+}
+
+func (x *execution) writeEvents() error {
+	for _, e := range x.events {
+		if err := x.w.Event(e); err != nil {
+			return err
+		}
+	}
+	x.events = nil
+	return nil
+}
+
+// printer returns a printer of rows that are grouped by keys.
+func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Column) (*printing.Results, error) {
+	var texts *printing.Texts
+	if !x.args.flag("raw") {
+		d, err := x.source.Dictionary(x.request)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
+		}
+		texts = printing.NewTexts(d)
+	}
+	p := printing.NewResults(x.schema.Unit(), columns, texts)
+	p.Symbols(keys, x.holds)
+	return p, nil
+}
+
+// begin ends the scan and starts the output.
+func (x *execution) begin(columns []printing.ResultColumn, keys []printing.Column) (*printing.Results, error) {
+	p, err := x.printer(columns, keys)
+	x.release()
+	if err == nil {
+		err = x.writeEvents()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, x.w.Begin(p.Head())
+}
+
+func (x *execution) hasField(name string) bool {
+	_, ok := x.schema.Index(name)
+	return ok
+}
+
+// columns returns one column per list: its name, then the fields whose product it holds.
+func (x *execution) columns(names ...[]string) ([]printing.ResultColumn, error) {
+	columns, err := printing.FieldColumns(x.schema, names)
+	if err != nil {
+		return nil, invalid("%v", err)
+	}
+	return columns, nil
+}
+
+// symbolColumn returns the column and the key of the field sym, or nothing if there is none.
+func (x *execution) symbolColumn() ([]printing.ResultColumn, []printing.Column) {
+	columns, err := x.columns([]string{"sym", "sym"})
+	if err != nil {
+		return nil, nil
+	}
+	return columns, columns[0].Fields
+}
+
+func countColumn(name string) printing.ResultColumn {
+	return printing.ResultColumn{Column: query.Column{Name: name}, Count: true}
+}
+
+// noteMixedKinds warns that prices of orders and of trades are combined.
+func (x *execution) noteMixedKinds() {
+	if x.hasField("kind") && !strings.Contains(x.args["where"], "kind") {
+		x.note(`these are the prices of all kinds of records; --where 'kind == "execute"' takes a venue's trades`)
+	}
+}
+
+// noteUnusualCodes warns if the dictionary gives sides or kinds other codes than package shapes.
+func (x *execution) noteUnusualCodes(ctx context.Context) {
+	d, err := x.source.Dictionary(ctx)
+	if err != nil {
+		return // reported where the dictionary is required
+	}
+	for _, field := range []string{"side", "kind"} {
+		for _, name := range shapes.NamesOf(field) {
+			usual, _ := shapes.CodeOf(field, name)
+			if code, ok := d.Number(field, name); ok && code != usual {
+				x.note("this is wrong: %s is %d in the field %s there, and not %d; "+
+					"copies get the usual numbers: ledgerctl create NEW --like OLD, "+
+					"then ledgerctl dump OLD | ledgerctl append NEW", name, code, field, usual)
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+)
+
+const intervalHelp = `Intervals begin at multiples of their length since 1970, weeks on Mondays,
+months and years with the calendar's. --tz sets the time zone of days. --offset
+moves the start of the day, and shorter intervals restart with each day.
+--session selects a part of each day, and intervals begin with it.`
+
+const symbolHelp = `If a row belongs to one symbol, through --by sym or a condition such as
+sym == "BTC-USD", px and qty have that symbol's decimals, as in dump. Averages
+and rows that mix symbols have the field's decimals.`
+
+const gapHelp = `It takes no lock and works alongside a writer. Records that were dropped or lost
+are skipped and reported on standard error.`
+
+const partialHelp = `If records that it needs were dropped or lost, it fails and reports them. With
+--partial it skips them, and their effect is missing from the result.`
+
+// groupParams returns the parameters of a query that groups by fields and time, after its own.
+func groupParams(own ...Param) []Param {
+	return slices.Concat(own, []Param{
+		{Name: "every", check: parsedBy(units.ParseInterval),
+			Help:    "a row for each `interval`, as in 1s, 5m, 1h, 1d, 1w, 1mo, 1y",
+			Suggest: []string{"1s", "10s", "1m", "5m", "1h", "1d", "1w", "1mo", "1y"}},
+		{Name: "tz", check: parsedBy(units.ParseZone),
+			Help: "the `zone` of days, weeks and months, as in America/New_York (UTC)"},
+		{Name: "offset", check: parsedBy(units.ParseDuration),
+			Help: "days begin this `duration` after midnight, as in 17h"},
+		{Name: "session", check: parsedBy(parseHours), Help: "only these `hours` of each day, as in 09:30-16:00"},
+		byParam,
+	}, RangeParams(), []Param{
+		{Name: "null", Type: Fields, Help: "a `field=value` that stands for none, as in px=0"},
+		rawParam,
+		{Name: "workers", Type: Integer, check: between(0, 1024),
+			Help: "scan with `n` goroutines (0: as many as there are processors)"},
+	})
+}
+
+func checkIntervals(a Args) error {
+	switch {
+	case a.has("offset") && a.has("session"):
+		return invalid("intervals begin with the --session: leave out --offset")
+	case a.has("offset") && !a.has("every"):
+		return invalid("--offset of no intervals: add --every")
+	}
+	return nil
+}
+
+// keys returns the columns of the argument by.
+func (x *execution) keys() ([]printing.Column, error) {
+	if !x.args.has("by") {
+		return nil, nil
+	}
+	keys, err := printing.Columns(x.schema, x.args.list("by"), false)
+	if err != nil {
+		return nil, invalid("%v", err)
+	}
+	return keys, nil
+}
+
+// grouped returns the query that groupParams describe.
+func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query.Query, error) {
+	q, err := x.available(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range keys {
+		q.By(k.Field.Name)
+	}
+	nulls, err := printing.ParseNulls(x.schema, x.args.list("null"))
+	if err != nil {
+		return nil, inParam("null", err)
+	}
+	for field, value := range nulls {
+		q.Null(field, value)
+	}
+	interval := parsed(x.args["every"], units.ParseInterval)
+	interval.Zone = parsed(x.args["tz"], units.ParseZone)
+	interval.Offset = parsed(x.args["offset"], units.ParseDuration)
+	if x.args.has("session") {
+		session := parsed(x.args["session"], parseHours)
+		q.Session(session.open, session.closing, interval.Zone)
+		interval.Offset = session.open
+	}
+	if x.args.has("every") {
+		q.EveryInterval(interval)
+	} else if x.args.has("tz") && !x.args.has("session") {
+		x.note("--tz has no effect without --every or --session")
+	}
+	return q, nil
+}
+
+// parsed returns the value of an argument that has been checked, or zero for an absent one.
+func parsed[T any](text string, parse func(string) (T, error)) (value T) {
+	if text != "" {
+		value, _ = parse(text)
+	}
+	return value
+}
+
+// checkDistinct refuses two columns with one name, which JSON cannot represent.
+func checkDistinct(names []string) error {
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
+			return invalid("two columns are called %q: leave one out, or give an aggregate another name with as", name)
+		}
+	}
+	return nil
+}
+
+type hours struct{ open, closing time.Duration }
+
+// parseHours reads "09:30-16:00". The end may be 24:00 or fall on the next day.
+func parseHours(s string) (hours, error) {
+	from, to, ok := strings.Cut(s, "-")
+	open, openOK := parseClock(from)
+	closing, closingOK := parseClock(to)
+	if !ok || !openOK || !closingOK || open == closing || open == 24*time.Hour {
+		return hours{}, fmt.Errorf("%.40q is not a part of a day, as in 09:30-16:00", s)
+	}
+	return hours{open, closing}, nil
+}
+
+func parseClock(s string) (time.Duration, bool) {
+	if s == "24:00" {
+		return 24 * time.Hour, true
+	}
+	t, err := time.Parse("15:04", s)
+	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, err == nil && len(s) == 5
+}

@@ -1,0 +1,99 @@
+package report
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+var levelsQuery = Definition{
+	Name:    "levels",
+	Usage:   "DIR [flags]",
+	Summary: "Print the volume traded at each price",
+	Help: `Print how much traded at each price, from the lowest to the highest, for each
+group of --by. --tick joins prices into steps, each named by its lowest price;
+--sides adds what buying and what selling takers traded.
+
+` + symbolHelp + `
+
+` + ConditionHelp,
+	Example: `  ledgerctl levels data/fills --where sym==3
+  ledgerctl levels data/fills --by sym --tick 0.50 --sides --since 2026-10-12`,
+	Params: slices.Concat([]Param{
+		{Name: "price", Type: Field, Default: "px", Help: "the `field` with the price"},
+		{Name: "quantity", Type: Field, Default: "qty", Help: "the `field` with the quantity"},
+		{Name: "tick", Help: "join prices into steps of this `size`, as in 0.50"},
+		{Name: "sides", Type: Bool, Help: "separate buying and selling takers, by the field side"},
+		byParam,
+	}, RangeParams(), []Param{rawParam}),
+	run: levels,
+}
+
+func levels(ctx context.Context, x *execution) error {
+	by := x.args.list("by")
+	o := query.LevelOptions{Price: x.args["price"], Quantity: x.args["quantity"]}
+	if x.args.flag("sides") {
+		o.Side = "side"
+		x.noteUnusualCodes(ctx)
+	}
+	columns, keys, err := levelColumns(x, by, o)
+	if err != nil {
+		return err
+	}
+	if tick, scale := x.args["tick"], columns[len(by)].Scale; tick != "" {
+		if o.Tick, err = schema.ParseDecimal(tick, schema.I64, scale); err != nil || o.Tick < 1 {
+			return invalid("--tick: %.40q is not a number above 0 with at most %s, as %s has",
+				tick, units.Plural(uint64(scale), "decimal"), o.Price)
+		}
+	}
+	x.noteMixedKinds()
+	q, err := x.available(ctx)
+	if err != nil {
+		return err
+	}
+	list, err := q.By(by...).VolumeAtPrice(ctx, o)
+	if err != nil {
+		return err
+	}
+	p, err := x.begin(columns, keys)
+	if err != nil {
+		return err
+	}
+	for _, l := range list {
+		p.Begin(func(key int) query.Value { return l.Keys[key] })
+		p.Cells(l.Keys...)
+		p.Cells(l.Price, l.Volume)
+		if o.Side != "" {
+			p.Cells(l.Buy, l.Sell)
+		}
+		p.Row.Int(l.Count)
+		if err := p.End(x.w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func levelColumns(x *execution, by []string, o query.LevelOptions) ([]printing.ResultColumn, []printing.Column, error) {
+	var names [][]string
+	for _, field := range by {
+		names = append(names, []string{field, field})
+	}
+	names = append(names, []string{"price", o.Price}, []string{"volume", o.Quantity})
+	if o.Side != "" {
+		names = append(names, []string{"buy", o.Quantity}, []string{"sell", o.Quantity})
+	}
+	columns, err := x.columns(names...)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := len(by) + 1; i < len(columns); i++ {
+		columns[i].Kind = 0 // a sum can exceed its field's kind
+	}
+	keys, err := x.keys()
+	return append(columns, countColumn("count")), keys, err
+}

@@ -1,0 +1,98 @@
+package report
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+var lifecycleQuery = Definition{
+	Name:    "lifecycle",
+	Usage:   "ORDERS [FILLS] ORDER [flags]",
+	Summary: "Print what happened to one order",
+	Help: `Print all records about one order, by time: those of the stream ORDERS whose
+field order is the number ORDER, and those of the stream FILLS that name it as
+taker or maker. filled is the quantity of its fills up to there.
+
+` + partialHelp,
+	Example: `  ledgerctl lifecycle data/orders data/fills 4711
+  ledgerctl lifecycle data/aapl 16113575`,
+	Path: "/orders/{order}",
+	Params: []Param{
+		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
+		{Name: "order", Type: Integer, Positional: true, Help: "the order's number"},
+		partialParam, rawParam,
+	},
+	check: func(a Args) error {
+		switch {
+		case !a.has("order"):
+			return invalid("which order? name a stream of orders, one of fills if there is one, and the order's number")
+		case checkSequence(a["order"]) != nil:
+			return invalid("%.40q is no order's number, which is a whole number from 0", a["order"])
+		}
+		return nil
+	},
+	run: lifecycle,
+}
+
+// otherView returns a view of the stream that a Stream parameter names. release closes it.
+func (x *execution) otherView(ctx context.Context, param string) (*View, error) {
+	if x.o.Open == nil {
+		return nil, invalid("%s: no other stream is available here", param)
+	}
+	source, err := x.o.Open(ctx, x.args[param])
+	if err != nil {
+		return nil, err
+	}
+	v, err := source.View(ctx)
+	if err == nil {
+		x.cleanup = append(x.cleanup, v.Close)
+	}
+	return v, err
+}
+
+func lifecycle(ctx context.Context, x *execution) error {
+	columns, err := printing.EventColumns(x.schema)
+	if err != nil {
+		return invalid("%v", err)
+	}
+	x.noteUnusualCodes(ctx)
+	var o query.LifecycleOptions
+	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
+		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
+	}
+	var fills *query.Query
+	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
+	if x.args.has("fills") {
+		v, err := x.otherView(ctx, "fills")
+		if err != nil {
+			return err
+		}
+		fills, fillsSplit = query.From(v.Snapshots...), len(v.Snapshots) > 1
+	}
+	events, err := query.Lifecycle(ctx, query.From(x.view.Snapshots...), fills, x.args.number("order"), o)
+	if err != nil {
+		return err
+	}
+	if ordersSplit || fillsSplit {
+		columns = slices.Insert(columns, 0, countColumn("partition"))
+	}
+	p, err := x.begin(columns, nil)
+	if err != nil {
+		return err
+	}
+	for i, e := range events {
+		if e.Fill && fillsSplit || !e.Fill && ordersSplit {
+			p.Row.Int(int64(e.Stream))
+		} else if ordersSplit || fillsSplit {
+			p.Row.Empty()
+		}
+		if err := p.Events(x.schema, events[i:i+1], x.w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+// Package report declares the named queries: aggregates, candles, volume by price, positions, the
+// order book and an order's lifecycle. The flags of ledgerctl, the HTTP parameters and the OpenAPI
+// description all derive from a query's Definition.
+//
+// Programs run queries through package store, at any location. To add a query, write its
+// Definition and list it in Definitions.
+package report
+
+import (
+	"context"
+	"slices"
+)
+
+// A Definition declares one query.
+type Definition struct {
+	Name    string
+	Usage   string // the command's arguments, such as "DIR [flags]"
+	Summary string
+	Help    string
+	Example string
+	Params  []Param
+	Path    string // below a stream's HTTP resource, if not "/" + Name
+
+	check func(Args) error // of combinations of arguments; may be nil
+	run   func(context.Context, *execution) error
+}
+
+// Definitions returns all queries, in the order of the help.
+func Definitions() []Definition {
+	return []Definition{aggregateQuery, candlesQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery}
+}
+
+// A Request names a query and gives its arguments.
+type Request struct {
+	Name string `json:"name"`
+	Args Args   `json:"args,omitempty"`
+}
+
+// Definition returns the requested query, after checking all that does not depend on the stream.
+// The error is an *ArgumentError.
+func (r Request) Definition() (Definition, error) {
+	all := Definitions()
+	at := slices.IndexFunc(all, func(d Definition) bool { return d.Name == r.Name })
+	if at < 0 {
+		return Definition{}, invalid("there is no query %.40q", r.Name)
+	}
+	d := all[at]
+	for name := range r.Args {
+		if !slices.ContainsFunc(d.Params, func(p Param) bool { return p.Name == name }) {
+			return d, invalid("%s has no parameter %.40q", d.Name, name)
+		}
+	}
+	for _, p := range d.Params {
+		if !r.Args.has(p.Name) {
+			continue
+		}
+		if err := p.Check(r.Args[p.Name]); err != nil {
+			return d, inParam(p.Name, err)
+		}
+	}
+	if d.check != nil {
+		return d, d.check(r.Args)
+	}
+	return d, nil
+}
+
+// Follows reports whether the query continues with new records until its context ends.
+func (r Request) Follows() bool { return r.Args.flag("follow") }
+
+// Run executes a query in this process. Errors: *ArgumentError, query.ErrIncomplete,
+// query.ErrTooMany, ErrDictionary, and those of the source and the writer.
+func Run(ctx context.Context, source Source, r Request, w Writer, o Options) error {
+	d, err := r.Definition()
+	if err != nil {
+		return err
+	}
+	x := &execution{source: source, args: Args{}, w: w, o: o, request: ctx}
+	for _, p := range d.Params {
+		if x.args[p.Name] = r.Args[p.Name]; !r.Args.has(p.Name) {
+			x.args[p.Name] = p.Default
+		}
+	}
+	defer x.release()
+	if ctx, err = x.acquire(); err != nil {
+		return err
+	}
+	return x.failure(d.run(ctx, x))
+}

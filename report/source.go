@@ -1,0 +1,96 @@
+package report
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// A Source gives this process access to the records of a stream or a set of partitions.
+type Source interface {
+	// View returns the records that exist now, including those in a bucket.
+	View(ctx context.Context) (*View, error)
+	// Dictionary returns the current dictionary. The caller does not change it.
+	Dictionary(ctx context.Context) (*dictionary.Dictionary, error)
+	// Wait returns when a partition may have a record at or after next. It may return early.
+	Wait(ctx context.Context, partition int, next stream.Seq) error
+}
+
+// A View holds one snapshot per partition. A plain stream has one.
+type View struct {
+	Snapshots   partition.Snapshot
+	ID          [16]byte // of the stream or the set
+	Partitioned bool
+	OnClose     func() // called after the snapshots are closed; may be nil
+}
+
+// Close releases the view. Call it once.
+func (v *View) Close() {
+	_ = v.Snapshots.Close() // fails only for a snapshot that is already closed
+	if v.OnClose != nil {
+		v.OnClose()
+	}
+}
+
+// Start returns a partition's first sequence number after its dropped prefix. Unlike
+// Snapshot.First, it does not hide records that are missing without a reason or in another tier.
+func (v *View) Start(partition int) stream.Seq {
+	snap := v.Snapshots[partition]
+	start, limit := stream.Seq(0), snap.End()
+	for _, d := range snap.Dropped() {
+		if d.From <= start {
+			start = max(start, d.To)
+		}
+	}
+	if tiered := snap.Tiered(); len(tiered) > 0 {
+		limit = min(limit, tiered[0].From)
+	}
+	return min(start, limit)
+}
+
+// Ends returns the next sequence number of each partition.
+func (v *View) Ends() []stream.Seq {
+	ends := make([]stream.Seq, len(v.Snapshots))
+	for i, snap := range v.Snapshots {
+		ends[i] = snap.End()
+	}
+	return ends
+}
+
+// Locate adds the partition to a gap's reason, in the same form as package query.
+func (v *View) Locate(partition int, gap stream.DroppedError) *stream.DroppedError {
+	if len(v.Snapshots) > 1 {
+		gap.Reason += fmt.Sprintf(", in stream %d", partition)
+	}
+	return &gap
+}
+
+// CheckSequenceRange returns an *ArgumentError if one range of sequence numbers cannot apply.
+func (v *View) CheckSequenceRange() error {
+	if len(v.Snapshots) > 1 {
+		return invalid("--from and --to are numbers of one partition: name it, as in NAME@0, " +
+			"or use --since and --until")
+	}
+	return nil
+}
+
+// An Admit function waits until a scan may use the processors. The scan runs under the returned
+// context with at most that many workers, and calls done before it waits for anything else.
+type Admit func(ctx context.Context) (_ context.Context, workers int, done func(), err error)
+
+// Options are the environment of Run. The zero value has no limits.
+type Options struct {
+	// Open returns the stream that a Stream parameter names.
+	Open func(ctx context.Context, name string) (Source, error)
+	// Admit shares the processors among scans. It may be nil.
+	Admit Admit
+	// MaxGroups limits the rows of a result that is built in memory. Candles get half as many.
+	MaxGroups int
+	// Books lets order book queries continue from earlier ones. It may be nil.
+	Books *BookCache
+	// Progress, if not nil, is called from another goroutine with an estimate in records.
+	Progress func(done, total int64)
+}

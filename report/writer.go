@@ -1,0 +1,103 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"example.com/ledger/internal/listing"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A Column has a Name and a Kind. If Null is set, an empty Text cell means "no value".
+type Column = listing.Column
+
+// A Row holds exact values in their printed form: Len counts the cells and Cell(i) returns one.
+type Row = listing.Row
+
+// The kinds of columns.
+const (
+	TextColumn   = listing.Text
+	NumberColumn = listing.Number // an integer that fits a float64
+	ExactColumn  = listing.Exact  // a 64-bit integer or a decimal
+	TimeColumn   = listing.Time   // RFC 3339
+)
+
+// A Writer receives a query's result. An error from any method ends the query.
+type Writer interface {
+	// Begin is called once, before the first row.
+	Begin(columns []Column) error
+	// Write receives a row, which is valid only during the call.
+	Write(row *Row) error
+	// Event may be called at any time. Gaps that exist when the query starts come before Begin.
+	Event(e Event) error
+}
+
+// An Event is something that a query reports besides rows. One field is set.
+type Event struct {
+	Gap   *Gap   `json:"gap,omitempty"`
+	Note  string `json:"note,omitempty"`  // a warning for the user
+	State []byte `json:"state,omitempty"` // for an Output parameter, to pass to an Input parameter later
+	// Resume is set when a following query has caught up, and output should be flushed. It holds
+	// the arguments of a request that continues after the rows so far.
+	Resume Args `json:"resume,omitempty"`
+}
+
+// A Gap is a range of dropped records that a result lacks.
+type Gap struct {
+	stream.DroppedError
+	// Prefix means that the range precedes the oldest record and the request did not ask for it.
+	// That is the normal state of a stream with retention.
+	Prefix bool
+}
+
+// A Table is a Writer that keeps the result in memory.
+type Table struct {
+	Columns []Column
+	Rows    [][]string // an empty cell has no value
+	Gaps    []Gap
+	Notes   []string
+	State   []byte
+}
+
+// Begin implements Writer.
+func (t *Table) Begin(columns []Column) error {
+	t.Columns = slices.Clone(columns)
+	return nil
+}
+
+// Write implements Writer.
+func (t *Table) Write(row *Row) error {
+	cells := make([]string, row.Len())
+	for i := range cells {
+		cells[i] = string(row.Cell(i))
+	}
+	t.Rows = append(t.Rows, cells)
+	return nil
+}
+
+// Event implements Writer.
+func (t *Table) Event(e Event) error {
+	switch {
+	case e.Gap != nil:
+		t.Gaps = append(t.Gaps, *e.Gap)
+	case e.Note != "":
+		t.Notes = append(t.Notes, e.Note)
+	case e.State != nil:
+		t.State = e.State
+	}
+	return nil
+}
+
+// Value returns a numeric cell as an exact value, which is null for an empty cell. The error is
+// query.ErrInvalid.
+func (t *Table) Value(row int, column string) (query.Value, error) {
+	at := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == column })
+	if at < 0 || row < 0 || row >= len(t.Rows) || t.Columns[at].Kind == TextColumn {
+		return query.Value{}, fmt.Errorf("%w: no number in row %d, column %q", query.ErrInvalid, row, column)
+	}
+	if t.Rows[row][at] == "" {
+		return query.Value{}, nil
+	}
+	return query.ParseValue(t.Rows[row][at])
+}

@@ -1,0 +1,91 @@
+package store
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/retention"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+// Describe returns the settings and statistics of each partition.
+func (s *Stream) Describe(ctx context.Context) ([]Description, error) {
+	return each(ctx, s, func(l Log) (Description, error) {
+		d, err := l.Describe(ctx)
+		d.Config = s.withLayout(d.Config)
+		return d, err
+	})
+}
+
+func (s *Stream) withLayout(c Config) Config {
+	if c.Partitions = s.Partitions(); c.Partitions > 0 {
+		c.Key = s.driver.Layout().Key
+	}
+	return c
+}
+
+// Segments lists each partition's segments, oldest first, including those in the bucket.
+func (s *Stream) Segments(ctx context.Context) ([][]stream.SegmentInfo, error) {
+	return each(ctx, s, func(l Log) ([]stream.SegmentInfo, error) { return l.Segments(ctx) })
+}
+
+// Seal ends the active segment of each partition, and returns the records that it sealed.
+func (s *Stream) Seal(ctx context.Context) ([]partition.Range, error) {
+	sealed, err := each(ctx, s, func(l Log) (r partition.Range, err error) {
+		r.First, r.End, err = l.Seal(ctx)
+		return r, err
+	})
+	for i := range sealed {
+		sealed[i].Partition = i
+	}
+	return sealed, err
+}
+
+// Retain drops the sealed segments that the policy selects in each partition, and returns them.
+// With dryRun it changes nothing. See stream.Stream.Retain.
+func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([][]retention.Dropped, error) {
+	if err := p.Validate(); err != nil {
+		return nil, err
+	}
+	return each(ctx, s, func(l Log) ([]retention.Dropped, error) { return l.Retain(ctx, p, dryRun) })
+}
+
+// Alter changes the settings of one partition after the other, and returns the first one's. If it
+// is interrupted, call it again.
+func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
+	configs, err := each(ctx, s, func(l Log) (Config, error) { return l.Alter(ctx, c) })
+	if err != nil {
+		return Config{}, err
+	}
+	return s.withLayout(configs[0]), nil
+}
+
+// Grow adds partitions to a set until it has that many. See partition.Grow.
+func (s *Stream) Grow(ctx context.Context, partitions int) error {
+	if err := s.usable(ctx); err != nil {
+		return err
+	}
+	if s.Partitions() == 0 {
+		return fmt.Errorf("%w: %s is not a set of partitions", stream.ErrOption, s.Name())
+	}
+	if err := s.driver.Grow(ctx, partitions); err != nil {
+		return err
+	}
+	return s.driver.Refresh(ctx)
+}
+
+// Verify checks each partition's files where they are: in a cluster, on the node that the client
+// is connected to. progress may be nil, and counts the bytes of the current partition.
+func (s *Stream) Verify(ctx context.Context, progress func(done, total int64)) ([]*verify.Report, error) {
+	if progress == nil {
+		progress = func(_, _ int64) {}
+	}
+	return each(ctx, s, func(l Log) (*verify.Report, error) { return l.Verify(ctx, progress) })
+}
+
+// Imports returns each partition's imports.json, or nil where there is none. It is for the importer.
+func (s *Stream) Imports(ctx context.Context) ([][]byte, error) {
+	return each(ctx, s, func(l Log) ([]byte, error) { return l.Imports(ctx) })
+}

@@ -1,0 +1,151 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// Appended describes the records that one partition accepted.
+type Appended struct {
+	partition.Range
+	Repeated bool // the producer's batch was already there
+}
+
+// ErrPartial means that an append failed in some partitions and succeeded in others.
+var ErrPartial = errors.New("some partitions accepted their records of the batch")
+
+// Append adds records in the row format of docs/format.md, each to the partition of its key. It
+// returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
+//
+// Each partition accepts all or none of its records. If only some partitions do, the error wraps
+// ErrPartial and the result lists them.
+func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
+	return s.AppendWith(ctx, rows, stream.AppendOptions{})
+}
+
+// AppendWith is Append with conditions. Number and At need a plain stream or one partition. A
+// partition refuses records of another partition with partition.ErrKey. With Async, call Sync later.
+func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+	if width := s.Schema().Width(); len(rows)%width != 0 {
+		return nil, fmt.Errorf("%w: %d bytes, and a record of %s has %d", stream.ErrBatchSize, len(rows), s.name, width)
+	}
+	if err := s.usable(ctx); err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	if s.Partitions() > 0 && o.Number == 0 && o.At == nil {
+		done, err := s.appendRouted(ctx, rows, o)
+		if err != nil && len(done) > 0 {
+			err = errors.Join(err, ErrPartial)
+		}
+		return done, err
+	}
+	log, err := s.single(ctx, "a batch number or an expected sequence number")
+	if err != nil {
+		return nil, err
+	}
+	done, err := log.Append(ctx, rows, o)
+	if err != nil {
+		return nil, err
+	}
+	return []Appended{done}, nil
+}
+
+// Router returns a function that gives a record's index in Parts.
+func (s *Stream) Router() (func(record []byte) int, error) {
+	if s.Partitions() == 0 {
+		return func([]byte) int { return 0 }, nil
+	}
+	return s.driver.Layout().Router(s.Schema(), s.keyFunc)
+}
+
+// split returns the records of each partition.
+func (s *Stream) split(rows []byte) ([][]byte, error) {
+	layout, width := s.driver.Layout(), s.Schema().Width()
+	route, err := layout.Router(s.Schema(), s.keyFunc)
+	if err != nil {
+		return nil, err
+	}
+	batches := make([][]byte, layout.Partitions)
+	for record := range slices.Chunk(rows, width) {
+		i := route(record)
+		batches[i] = append(batches[i], record...)
+	}
+	for i, batch := range batches {
+		if n := len(batch) / width; n > 0 && n > s.driver.Log(i).BatchMax() {
+			return nil, fmt.Errorf("%w: %d records for partition %d", stream.ErrBatchTooLarge, n, i)
+		}
+	}
+	return batches, nil
+}
+
+// appendRouted appends to all partitions at once, so that their syncs overlap. Records that are
+// refused because the set has grown are routed again.
+func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+	batches, err := s.split(rows)
+	if err != nil {
+		return nil, err
+	}
+	results, errs := make([]Appended, len(batches)), make([]error, len(batches))
+	var appending sync.WaitGroup
+	for i, batch := range batches {
+		if len(batch) > 0 {
+			appending.Go(func() { results[i], errs[i] = s.driver.Log(i).Append(ctx, batch, o) })
+		}
+	}
+	appending.Wait()
+	var done []Appended
+	for i, err := range errs {
+		if errors.Is(err, partition.ErrKey) && s.driver.Refresh(ctx) == nil && s.Partitions() > len(batches) {
+			more, err := s.appendRouted(ctx, batches[i], o)
+			done, errs[i] = append(done, more...), err
+		} else if errs[i] = s.inPartition(i, err); err == nil && len(batches[i]) > 0 {
+			results[i].Partition = i
+			done = append(done, results[i])
+		}
+	}
+	return done, errors.Join(errs...)
+}
+
+// BatchMax returns how many records one append may send to a partition.
+func (s *Stream) BatchMax() int { return s.log().BatchMax() }
+
+// Sync makes all acknowledged records durable, whatever the stream's durability.
+func (s *Stream) Sync(ctx context.Context) error {
+	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
+	return err
+}
+
+// Producer returns the number of a producer's newest batch, or 0 if none is known. That batch is
+// as durable as an acknowledged one. It needs a plain stream or one partition.
+func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
+	log, err := s.single(ctx, "a producer's batch number")
+	if err != nil {
+		return 0, err
+	}
+	return log.Producer(ctx, id)
+}
+
+// Intern returns the codes of strings in a field, and durably assigns codes to new ones. A set has
+// one dictionary. The error is stream.ErrOption for a string or field that cannot have a code.
+func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
+	entries := make([]dictionary.Entry, len(values))
+	for i, value := range values {
+		entries[i].Text = value
+	}
+	return s.InternEntries(ctx, field, entries)
+}
+
+// InternEntries is Intern that also raises each symbol's printed decimals, and sets its tick if given.
+func (s *Stream) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if err := s.usable(ctx); err != nil {
+		return nil, err
+	}
+	return s.driver.Intern(ctx, field, entries)
+}

@@ -1,0 +1,93 @@
+package store
+
+import (
+	"context"
+	"iter"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+// Extension is embedded by implementations of Backend, Driver, Log and Consumer. These interfaces
+// connect the packages of this module, and later releases add methods to them.
+type Extension struct{}
+
+func (Extension) extensible() {}
+
+// A Backend is one kind of location. Store and Stream build everything else on it.
+type Backend interface {
+	extensible()
+	// Split is partition.SplitName, unless a plain stream has exactly that name.
+	Split(name string) (set string, index int, member bool)
+	List(ctx context.Context) ([]string, error)
+	Create(ctx context.Context, name string, c Config) error
+	Open(ctx context.Context, name string, o OpenOptions) (Driver, error)
+	Remove(ctx context.Context, name string) error
+	Close() error
+}
+
+// A Driver is an open stream or set at a Backend.
+type Driver interface {
+	extensible()
+	Schema() *schema.Schema
+	// Layout returns the last known layout. For a plain stream only the ID is set.
+	Layout() partition.Layout
+	// Refresh updates the layout after partitions may have been added.
+	Refresh(ctx context.Context) error
+	// Log returns a partition of the layout, or the plain stream for index 0.
+	Log(index int) Log
+	// Source reads all partitions. It may also be an Executor.
+	Source() report.Source
+	Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error)
+	Grow(ctx context.Context, partitions int) error
+	Close() error
+}
+
+// An Executor is a report.Source whose scans and queries run in another process. Its View, which
+// downloads the records, is used only for a query that combines several locations.
+type Executor interface {
+	// Scan behaves like the function Scan.
+	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
+	Query(ctx context.Context, r report.Request, w report.Writer) error
+}
+
+// A Log is one partition or a plain stream. Stream documents the methods.
+type Log interface {
+	extensible()
+	Source() report.Source
+	Describe(ctx context.Context) (Description, error)
+	Segments(ctx context.Context) ([]stream.SegmentInfo, error)
+	// Append may overwrite seq and ts in rows. It sets no Partition.
+	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (Appended, error)
+	// BatchMax returns the most records that Append accepts.
+	BatchMax() int
+	Sync(ctx context.Context) error
+	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
+	Imports(ctx context.Context) ([]byte, error)
+	Consumer(name string) Consumer
+	Seal(ctx context.Context) (from, to stream.Seq, err error)
+	Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error)
+	Alter(ctx context.Context, c stream.Change) (Config, error)
+	Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error)
+}
+
+// A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
+type Consumer interface {
+	extensible()
+	// Position returns the stored position, and accepts any move or removal by someone else.
+	Position(ctx context.Context) (p stream.Position, exists bool, err error)
+	// Commit moves the position forward. If someone else has moved or removed the consumer since
+	// the previous call, it fails with stream.ErrConsumerMoved or stream.ErrConsumerRemoved.
+	Commit(ctx context.Context, next stream.Position) error
+	// Reset sets the position, and creates the consumer if necessary.
+	Reset(ctx context.Context, next stream.Seq) error
+	// Hold makes retention keep up to that many uncommitted records. 0 ends the hold.
+	Hold(ctx context.Context, records uint64) error
+	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
+	Remove(ctx context.Context) error
+}

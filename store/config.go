@@ -1,0 +1,62 @@
+package store
+
+import (
+	"time"
+
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+)
+
+// Config holds all stored settings of a stream. stream.Options documents them and their defaults.
+type Config struct {
+	Schema     *schema.Schema    `json:"schema"`
+	Capacity   int               `json:"capacity,omitempty"`
+	Durability stream.Durability `json:"durability,omitempty"` // a cluster turns Commit into Replicated
+	Layout     segment.Layout    `json:"layout,omitempty"`
+	SyncEvery  time.Duration     `json:"sync_every_ns,omitempty"`
+	Retention  retention.Policy  `json:"retention"`
+	Backlog    stream.Backlog    `json:"backlog"`
+	Journals   int               `json:"journals,omitempty"`
+	AppendTime bool              `json:"append_time,omitempty"`
+	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
+	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
+
+	Partitions int    `json:"partitions,omitempty"` // 0 for a plain stream
+	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
+}
+
+// ConfigOf returns the settings of one partition or plain stream, except FirstSeq.
+func ConfigOf(i stream.Info) Config {
+	return Config{
+		Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
+		Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime, Tier: i.Tier,
+	}
+}
+
+// StreamOptions returns the options that create one partition or plain stream.
+func (c Config) StreamOptions() stream.Options {
+	return stream.Options{
+		Schema: c.Schema, Capacity: c.Capacity, Durability: c.Durability, Layout: c.Layout, SyncEvery: c.SyncEvery,
+		Retention: c.Retention, Backlog: c.Backlog, Journals: c.Journals, AppendTime: c.AppendTime,
+		FirstSeq: c.FirstSeq,
+	}
+}
+
+// A Description is the state of one partition or plain stream.
+type Description struct {
+	ID     [16]byte `json:"id"`
+	Config Config   `json:"config"` // in force
+	// Stats covers the whole stream, including its bucket, except that Bytes counts the disk only.
+	Stats stream.Stats `json:"stats"`
+
+	TieredRecords uint64 `json:"tiered_records"` // only in the bucket
+	TieredBytes   int64  `json:"tiered_bytes"`
+	// TierError says why the bucket could not be listed. Record counts then assume that it has
+	// expired nothing, and times and segments cover the disk only.
+	TierError string `json:"tier_error,omitempty"`
+
+	Counters bool `json:"counters"` // whether Stats.SinceOpen is known
+	Writer   int  `json:"-"`        // the writer's process ID, if it is known and on this machine
+}

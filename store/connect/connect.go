@@ -1,0 +1,75 @@
+// Package connect opens a store.Store from a location. It is the only code that parses locations:
+//
+//	data                                a directory
+//	ledger://HOST:PORT                  a server
+//	ledger://HOST:PORT,HOST:PORT,...    a cluster
+//	ledger+unix:///PATH                 a server's Unix socket
+//	https://HOST:PORT                   a server's HTTP port
+//
+// Followed by "/NAME", each is the location of a stream.
+package connect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"example.com/ledger/client"
+	"example.com/ledger/internal/localstore"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// Options configure a Store. Each field applies to one kind of location, so that a program can pass
+// the same options wherever it runs.
+type Options struct {
+	// Client configures the connection to a server. Without Token and TLS, credentials are found as
+	// ledgerctl finds them: see docs/permissions.md.
+	Client client.Options
+	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
+	// and upload to their bucket, as a server does.
+	Stream stream.OpenOptions
+	// OnRecovery, if not nil, is called whenever a partition of a directory is opened for writing.
+	OnRecovery func(stream.OpenReport)
+	// OnNote, if not nil, receives warnings, such as that a query had to download its records.
+	OnNote func(string)
+}
+
+// ErrLocation means that a location is malformed or has an unknown scheme.
+var ErrLocation = errors.New("invalid location")
+
+// IsRemote reports whether a location is on a server or cluster.
+func IsRemote(location string) bool {
+	scheme, _, ok := strings.Cut(location, "://")
+	return ok && slices.Contains([]string{"ledger", "ledger+unix", "http", "https"}, scheme)
+}
+
+// Open opens a store. In the store of the empty location, a stream's name is its path.
+func Open(ctx context.Context, location string, o Options) (*store.Store, error) {
+	switch {
+	case IsRemote(location):
+		return openRemote(ctx, location, o)
+	case strings.Contains(location, "://"):
+		return nil, fmt.Errorf("%w: %s: want a directory, ledger://HOST:PORT or https://HOST:PORT",
+			ErrLocation, location)
+	}
+	return store.New(localstore.New(location, localstore.Options{Stream: o.Stream, OnRecovery: o.OnRecovery})), nil
+}
+
+// Split divides the location of a stream into arguments for Open and Store.Open.
+func Split(location string) (parent, name string, err error) {
+	_, rest, isURL := strings.Cut(location, "://")
+	if !isURL {
+		return "", location, nil
+	}
+	at := strings.LastIndexByte(location, '/')
+	name, err = url.PathUnescape(location[at+1:])
+	if err != nil || name == "" || !strings.Contains(rest, "/") || strings.ContainsAny(rest, "?#") {
+		return "", "", fmt.Errorf("%w: %q is no stream on a server: want ledger://HOST:PORT/NAME",
+			ErrLocation, location)
+	}
+	return location[:at], name, nil
+}

@@ -1,0 +1,119 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A head is a partition's next records in a merge.
+type head struct {
+	index  int
+	next   func() (piece, error, bool)
+	buffer []byte
+	rows   []byte // the unused part of buffer
+}
+
+// A merger interleaves partitions by ts. Equal times are ordered by partition.
+type merger struct {
+	*scanner
+	schema     *schema.Schema
+	heads      []*head // that have records, the next to be taken first
+	rows       []byte
+	partitions []int
+}
+
+// merge yields one page of a set.
+func (s *scanner) merge(ctx context.Context, v *report.View) error {
+	m := &merger{scanner: s, schema: v.Snapshots[0].Schema()}
+	width := m.schema.Width()
+	full := s.pageLimit(width)
+	for i := range s.cursor {
+		next, stop := iter.Pull2(s.walk(ctx, v, i))
+		defer stop()
+		if err := m.enqueue(&head{index: i, next: next}); err != nil {
+			return err
+		}
+	}
+	for len(m.heads) > 0 && (s.due == nil || s.pending()) {
+		h := m.heads[0]
+		m.heads = slices.Delete(m.heads, 0, 1)
+		m.rows, m.partitions = append(m.rows, h.rows[:width]...), append(m.partitions, h.index)
+		s.pass(h.index, schema.Seq(h.rows))
+		h.rows = h.rows[width:]
+		if s.left--; s.left == 0 || len(m.partitions) == mergeRecords {
+			if err := m.flush(); err != nil || full() {
+				return err
+			}
+		}
+		if err := m.enqueue(h); err != nil {
+			return err
+		}
+	}
+	return m.flush()
+}
+
+// enqueue refills a head if necessary, and inserts it in order unless its partition is exhausted.
+func (m *merger) enqueue(h *head) error {
+	for len(h.rows) == 0 {
+		p, err, ok := h.next()
+		if err != nil || !ok {
+			return err
+		}
+		if p.records.Len() > 0 {
+			if h.buffer, p.problem = p.records.AppendRows(h.buffer[:0]); p.problem == nil {
+				h.rows = h.buffer
+				break
+			}
+			if !errors.Is(p.problem, stream.ErrCorrupt) && !errors.Is(p.problem, stream.ErrFault) {
+				return p.problem
+			}
+		}
+		if err := m.skip(h.index, p); err != nil {
+			return err
+		}
+	}
+	at, _ := slices.BinarySearchFunc(m.heads, h, m.compare)
+	m.heads = slices.Insert(m.heads, at, h)
+	return nil
+}
+
+// skip advances past a piece that contributes no records, and reports its problem.
+func (m *merger) skip(index int, p piece) error {
+	if p.problem == nil {
+		m.advance(index, p.reached)
+		return nil
+	}
+	if err := m.flush(); err != nil { // the cursor must not pass an unreported gap
+		return err
+	}
+	if r := p.records; r.Len() > 0 {
+		m.pass(index, r.Segment.SeqAt(int(r.At[r.Len()-1])))
+	} else {
+		m.advance(index, p.reached)
+	}
+	return m.emit(Records{}, p.problem)
+}
+
+func (m *merger) compare(a, b *head) int {
+	order := cmp.Or(cmp.Compare(schema.Time(a.rows), schema.Time(b.rows)), a.index-b.index)
+	if m.request.Reverse {
+		return -order
+	}
+	return order
+}
+
+func (m *merger) flush() error {
+	if len(m.rows) == 0 {
+		return nil
+	}
+	r := FromRows(m.schema, m.rows, m.partitions)
+	m.rows, m.partitions = m.rows[:0], m.partitions[:0]
+	return m.emit(r, nil)
+}

@@ -1,0 +1,65 @@
+package store
+
+import (
+	"cmp"
+	"context"
+
+	"example.com/ledger/report"
+)
+
+// QueryOptions are rarely needed settings of QueryWith.
+type QueryOptions struct {
+	// Streams supplies parameters of type report.Stream from any store. If the stores differ, the
+	// query runs in this process and downloads the remote records.
+	Streams map[string]*Stream
+	// Progress is as in report.Options. It is not called for a query on a server.
+	Progress func(done, total int64)
+}
+
+// Query runs one of report.Definitions where the data is, and returns the whole result.
+//
+//	table, err := fills.Query(ctx, "query", report.Args{"select": "vwap(px,qty)", "by": "sym"})
+func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*report.Table, error) {
+	r, table := report.Request{Name: name, Args: args}, new(report.Table)
+	if r.Follows() {
+		return nil, &report.ArgumentError{Message: "--follow has no final result: use QueryWith"}
+	}
+	if err := s.QueryWith(ctx, r, table, QueryOptions{}); err != nil {
+		return nil, err
+	}
+	return table, nil
+}
+
+// QueryWith is Query with the result streamed to w. The errors are those of report.Run.
+func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Writer, o QueryOptions) error {
+	r, err := r.Resolve(s.Schema().Unit())
+	if err = cmp.Or(s.usable(ctx), err); err != nil {
+		return err
+	}
+	executor, remote := s.source().(Executor)
+	given := map[string]*Stream{}
+	for param, other := range o.Streams {
+		r.Args[param], given[other.Name()] = other.Name(), other
+		remote = remote && other.store == s.store
+	}
+	if remote {
+		return executor.Query(ctx, r, w)
+	}
+	var opened []*Stream
+	open := func(ctx context.Context, name string) (report.Source, error) {
+		if other := given[name]; other != nil {
+			return other.source(), other.usable(ctx)
+		}
+		other, err := s.store.Open(ctx, name, OpenOptions{})
+		if err != nil {
+			return nil, err
+		}
+		opened = append(opened, other)
+		return other.source(), nil
+	}
+	err = report.Run(ctx, s.source(), r, w, report.Options{Open: open, Progress: o.Progress})
+	for _, other := range opened {
+		err = cmp.Or(err, other.Close())
+	}
+	return err
+}

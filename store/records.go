@@ -1,0 +1,65 @@
+package store
+
+import (
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+)
+
+// Records is one step of a scan. It is valid until the next iteration.
+type Records struct {
+	// Segment holds the records, and possibly others. For a plain stream in this process it is the
+	// mapped file itself, so a column is read and checked only when it is used.
+	Segment segment.Segment
+	// At lists the positions in Segment that match, in the order of the scan.
+	At []uint32
+	// Partitions has the partition of each element of At. It is nil unless a set is scanned.
+	Partitions []int
+	// Cursor continues the scan after this step. It is nil with an error that ends the scan.
+	Cursor Cursor
+}
+
+// Len returns the number of matching records.
+func (r Records) Len() int { return len(r.At) }
+
+// AppendRows appends the matching records to dst in row format. With an error, dst is unchanged.
+func (r Records) AppendRows(dst []byte) ([]byte, error) {
+	rows := dst
+	for i, end := 0, 0; i < len(r.At); i = end {
+		for end = i + 1; end < len(r.At) && r.At[end] == r.At[end-1]+1; {
+			end++
+		}
+		var err error
+		if rows, err = r.Segment.Rows(rows, int(r.At[i]), int(r.At[end-1])+1); err != nil {
+			return dst, err
+		}
+	}
+	return rows, nil
+}
+
+// FromRows returns all of the given records, which are in row format.
+func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
+	r := Records{Segment: segment.FromRecords(s, rows), Partitions: partitions}
+	r.At = make([]uint32, r.Segment.Len())
+	for i := range r.At {
+		r.At[i] = uint32(i)
+	}
+	return r
+}
+
+// A Cursor is what remains of a scan, by partition. Clone it to keep it; it can be stored as JSON.
+type Cursor []Span
+
+// A Span is the sequence numbers from Next.Seq up to End. A reverse scan lowers End.
+type Span struct {
+	Next stream.Position `json:"next"`
+	End  stream.Seq      `json:"end"`
+}
+
+// Remaining returns how many sequence numbers are left. For a following scan, 0 means caught up.
+func (c Cursor) Remaining() (n uint64) {
+	for _, s := range c {
+		n += uint64(s.End - min(s.End, s.Next.Seq))
+	}
+	return n
+}

@@ -1,0 +1,103 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"strconv"
+
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A ScanRequest selects records. The zero value reads all that exist, including those in a bucket.
+// All limits that are set apply together.
+type ScanRequest struct {
+	// From and To are a half-open range of sequence numbers, for a plain stream or one partition.
+	From *stream.Seq `json:"from,omitempty"`
+	To   *stream.Seq `json:"to,omitempty"`
+	// Since and Until are a half-open range of ts, in the stream's unit.
+	Since *int64 `json:"since,omitempty"`
+	Until *int64 `json:"until,omitempty"`
+	// Where is a condition such as `sym == "AAPL" && qty > 100`.
+	Where string `json:"where,omitempty"`
+	// Resume continues an earlier scan, in place of From and To.
+	Resume Cursor `json:"resume,omitempty"`
+	// Last, if not nil, starts at the last so many matching records.
+	Last *uint64 `json:"last,omitempty"`
+	// Limit, if not 0, ends the scan after so many records.
+	Limit   uint64 `json:"limit,omitempty"`
+	Reverse bool   `json:"reverse,omitempty"`
+	// Follow continues with new records and new partitions until the context ends.
+	Follow bool `json:"follow,omitempty"`
+	// Checkpoints adds steps without records: the first, the last, and one whenever the scan has
+	// caught up or holds no snapshot. They are the place to flush output or save the cursor.
+	Checkpoints bool `json:"checkpoints,omitempty"`
+	// Progress, if not nil, may be called with the number of records examined so far and in all.
+	Progress func(done, total int64) `json:"-"`
+}
+
+// ScanRequestOf returns the request that the arguments of report.RangeParams describe.
+func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
+	c, err := args.Condition(unit)
+	r := ScanRequest{Where: c.Where, Since: c.Since, Until: c.Until}
+	for name, field := range map[string]**stream.Seq{"from": &r.From, "to": &r.To} {
+		if args[name] == "" {
+			continue
+		}
+		seq, err := strconv.ParseUint(args[name], 10, 64)
+		if err != nil {
+			return r, &report.ArgumentError{
+				Message: fmt.Sprintf("--%s: %.40q is not a whole number from 0", name, args[name])}
+		}
+		*field = new(stream.Seq(seq))
+	}
+	return r, err
+}
+
+// Scan yields records by sequence number. Partitions are merged by ts, each in its own order. While
+// following, a record waits partition.DelayDefault for earlier records of other partitions.
+//
+// After three kinds of error the loop may continue, and Records.Cursor is set:
+//   - *stream.DroppedError, for a gap. A dropped prefix is reported only if From or Resume is in it.
+//   - *stream.RewoundError, if sequence numbers that were passed now belong to other records.
+//   - stream.ErrCorrupt or stream.ErrFault, for a segment that cannot be read.
+func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
+	if err := s.usable(ctx); err != nil {
+		return func(yield func(Records, error) bool) { yield(Records{}, err) }
+	}
+	if executor, ok := s.source().(Executor); ok {
+		return executor.Scan(ctx, r)
+	}
+	return Scan(ctx, s.source(), r, nil)
+}
+
+// Get returns one record of a plain stream or partition in row format. Errors: stream.ErrNotFound,
+// *stream.DroppedError.
+func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
+	if _, err := s.single(ctx, "a sequence number"); err != nil {
+		return nil, err
+	}
+	for records, err := range s.Scan(ctx, ScanRequest{From: &seq, To: new(seq + 1)}) {
+		if err != nil {
+			return nil, err
+		}
+		return records.AppendRows(nil)
+	}
+	return nil, fmt.Errorf("%w: record %d of %s", stream.ErrNotFound, seq, s.Name())
+}
+
+// Scan is Stream.Scan in this process, for servers. With admit, it works in pages of about 1 MiB.
+// It holds neither a snapshot nor a scan slot at a checkpoint, so a server sends its output there.
+func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report.Admit) iter.Seq2[Records, error] {
+	return func(yield func(Records, error) bool) {
+		s := &scanner{source: source, request: r, admit: admit, yield: yield, left: cmp.Or(r.Limit, math.MaxUint64)}
+		if err := s.run(ctx); err != nil && !errors.Is(err, errStopped) {
+			yield(Records{}, err)
+		}
+	}
+}

@@ -1,0 +1,243 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// errStopped unwinds a scan whose caller has left the loop.
+var errStopped = errors.New("scan stopped")
+
+const (
+	pageBytes = 1 << 20
+	pageTime  = time.Second
+	// lagTimeout is how long a resumed scan waits for a node that does not have its records yet.
+	lagTimeout = 5 * time.Second
+)
+
+// A scanner decides the range of a scan and runs it as a series of pages, each on a fresh view.
+type scanner struct {
+	source  report.Source
+	request ScanRequest
+	admit   report.Admit
+	yield   func(Records, error) bool
+
+	cursor Cursor
+	left   uint64 // until the limit
+	filter *query.Filter
+	rebind bool // the condition has a string that is not in the dictionary yet
+	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
+	// when it reaches them, so that newer records can still be overtaken.
+	due []stream.Seq
+
+	examined, total int64
+}
+
+func (s *scanner) run(ctx context.Context) error {
+	switch r := s.request; {
+	case r.Follow && (r.Reverse || r.To != nil):
+		return &report.ArgumentError{Message: "--follow cannot be combined with --reverse or --to"}
+	case len(r.Resume) > 0 && (r.From != nil || r.To != nil):
+		return &report.ArgumentError{Message: "a cursor has its own range: leave out --from and --to"}
+	}
+	err := s.step(ctx, s.resolve)
+	for began := time.Now(); errors.Is(err, errLagging) && time.Since(began) < lagTimeout; {
+		if err = follow.Sleep(ctx, partition.DelayDefault); err == nil {
+			err = s.step(ctx, s.resolve)
+		}
+	}
+	for err == nil && s.left > 0 {
+		switch {
+		case s.pending():
+			err = s.step(ctx, s.page)
+		case s.request.Follow:
+			err = s.await(ctx)
+		default:
+			return nil
+		}
+	}
+	return err
+}
+
+// pending reports whether records are ready for a page.
+func (s *scanner) pending() bool {
+	for i, span := range s.cursor {
+		if span.Next.Seq < span.End && (s.due == nil || i < len(s.due) && span.Next.Seq < s.due[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// step calls f with a scan slot and a view, releases both, and yields a checkpoint.
+func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View) error) error {
+	if err := s.withView(ctx, f); err != nil || !s.request.Checkpoints {
+		return err
+	}
+	return s.emit(Records{}, nil)
+}
+
+func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.View) error) error {
+	if s.admit != nil {
+		slot, _, done, err := s.admit(ctx)
+		if err != nil {
+			return err
+		}
+		defer done()
+		ctx = slot
+	}
+	v, err := s.source.View(ctx)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if s.filter == nil || s.rebind { // after the view: a string is stored before its first record
+		if err := s.bind(ctx, v.Snapshots[0].Schema()); err != nil {
+			return err
+		}
+	}
+	if err = f(ctx, v); err != nil && errors.Is(err, ctx.Err()) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+func (s *scanner) bind(ctx context.Context, sch *schema.Schema) error {
+	r := s.request
+	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
+	holds, unknown, err := c.Bind(ctx, sch, s.source.Dictionary)
+	if s.rebind = unknown; err == nil {
+		s.filter, err = query.NewFilter(sch, holds)
+	}
+	return err
+}
+
+func (s *scanner) emit(r Records, err error) error {
+	if r.Cursor = s.cursor; !s.yield(r, err) {
+		return errStopped
+	}
+	return nil
+}
+
+// resolve turns the request into a cursor.
+func (s *scanner) resolve(ctx context.Context, v *report.View) error {
+	r := s.request
+	if s.cursor = slices.Clone(r.Resume); len(s.cursor) == 0 {
+		for i, snap := range v.Snapshots {
+			s.cursor = append(s.cursor, Span{snap.Position(v.Start(i)), snap.End()})
+		}
+	}
+	if r.From != nil || r.To != nil {
+		if err := v.CheckSequenceRange(); err != nil {
+			return err
+		}
+		span := &s.cursor[0]
+		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
+	}
+	if err := s.update(ctx, v); err != nil {
+		return err
+	}
+	if s.total = int64(s.cursor.Remaining()); r.Last != nil {
+		return s.seekLast(ctx, v, *r.Last)
+	}
+	return nil
+}
+
+var errLagging = fmt.Errorf("%w: the cursor is ahead of this copy of the stream", stream.ErrRange)
+
+// update checks the cursor against a new view, and extends it when following.
+func (s *scanner) update(_ context.Context, v *report.View) error {
+	if len(s.cursor) > len(v.Snapshots) {
+		return cmp.Or(v.Snapshots[0].Check(s.cursor[0].Next), errLagging)
+	}
+	for i := len(s.cursor); i < len(v.Snapshots) && s.request.Follow; i++ {
+		s.cursor = append(s.cursor, Span{Next: v.Snapshots[i].Position(origin(v.Snapshots[i]))})
+	}
+	for i := range s.cursor {
+		span, snap := &s.cursor[i], v.Snapshots[i]
+		err := snap.Check(span.Next)
+		rewound, ok := errors.AsType[*stream.RewoundError](err)
+		if err != nil && !ok {
+			return err
+		}
+		now := snap.Position(span.Next.Seq)
+		switch {
+		case s.request.Follow:
+			span.End = snap.End()
+		case span.End > snap.End() && now == span.Next:
+			return errLagging
+		}
+		if span.Next, span.End = now, min(span.End, snap.End()); ok {
+			span.Next.Seq = rewound.To
+			if err := s.emit(Records{}, rewound); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// origin returns the first sequence number that a stream ever had.
+func origin(snap *stream.Snapshot) stream.Seq {
+	if gaps := snap.Dropped(); len(gaps) > 0 && gaps[0].Reason == metafile.ReasonBefore {
+		return gaps[0].To
+	}
+	return 0
+}
+
+// seekLast moves the cursor to the last n matching records. If there are fewer, it stays.
+func (s *scanner) seekLast(ctx context.Context, v *report.View, n uint64) error {
+	back := *s
+	back.cursor, back.left, back.admit, back.request.Reverse = slices.Clone(s.cursor), n, nil, true
+	back.yield = func(Records, error) bool { return true } // the forward scan reports gaps and corruption
+	if err := back.read(ctx, v); err != nil || back.left > 0 {
+		return err
+	}
+	for i, span := range back.cursor {
+		s.cursor[i].Next.Seq = max(span.Next.Seq, span.End)
+	}
+	return nil
+}
+
+func (s *scanner) page(ctx context.Context, v *report.View) error {
+	if err := s.update(ctx, v); err != nil {
+		return err
+	}
+	return s.read(ctx, v)
+}
+
+// await waits for new records. For a plain stream it also reads them.
+func (s *scanner) await(ctx context.Context) error {
+	if s.cursor.Remaining() == 0 {
+		next := make([]stream.Seq, len(s.cursor))
+		for i, span := range s.cursor {
+			next[i] = span.Next.Seq
+		}
+		if err := follow.Any(ctx, s.source.Wait, next); err != nil {
+			return err
+		}
+		if len(s.cursor) == 1 {
+			return s.step(ctx, s.page)
+		}
+		if err := s.step(ctx, s.update); err != nil {
+			return err
+		}
+	}
+	s.due = make([]stream.Seq, len(s.cursor))
+	for i, span := range s.cursor {
+		s.due[i] = span.End
+	}
+	return follow.Sleep(ctx, partition.DelayDefault)
+}

@@ -1,0 +1,90 @@
+// Package store is one API for streams at every location: a directory, a server or a cluster, with
+// or without partitions and a bucket. Package store/connect opens a Store from a location string.
+//
+//	db, err := connect.Open(ctx, "data", connect.Options{}) // or "ledger://host:7481"
+//	fills, err := db.Open(ctx, "fills", store.OpenOptions{})
+//
+// Scans and queries run where the data is. Errors are those of package stream at every location;
+// an operation that a location does not support fails with the reason. docs/locations.md lists them.
+// A Store and its streams are safe for concurrent use.
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A Store is a collection of named streams.
+type Store struct{ backend Backend }
+
+// New returns the Store of a backend. Programs call connect.Open instead.
+func New(b Backend) *Store { return &Store{b} }
+
+// OpenOptions configure an open stream.
+type OpenOptions struct {
+	// Schema, if not nil, must equal the stream's, or Open fails with stream.ErrSchemaMismatch.
+	Schema *schema.Schema
+	// Write makes Open fail if the stream cannot be appended to. In a directory it takes the
+	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
+	Write bool
+	// MaxStaleness, if not nil, bounds the age of what a cluster's follower returns. With 0, a read
+	// sees all that was acknowledged before it, as it always does at other locations.
+	MaxStaleness *time.Duration
+	// KeyFunc routes appends to a set of partitions that was created with one.
+	KeyFunc partition.KeyFunc
+}
+
+// List returns the names of the streams and the sets of partitions, sorted.
+func (s *Store) List(ctx context.Context) ([]string, error) { return s.backend.List(ctx) }
+
+// Create makes a stream, or a set of partitions. Errors: stream.ErrExists, stream.ErrName,
+// partition.ErrKey, and stream.ErrOption for a setting that is invalid or unsupported there.
+func (s *Store) Create(ctx context.Context, name string, c Config) error {
+	switch {
+	case c.Schema == nil:
+		return fmt.Errorf("%w: create %s: no schema", stream.ErrOption, name)
+	case (c.Partitions == 0) != (c.Key == ""):
+		return fmt.Errorf("%w: create %s: partitions and a key go together", stream.ErrOption, name)
+	case c.Tier != "":
+		return fmt.Errorf("%w: create %s: set the tier afterwards", stream.ErrOption, name)
+	}
+	return s.backend.Create(ctx, name, c)
+}
+
+// Open opens a stream, a set of partitions, or one partition such as "fills@3".
+func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, error) {
+	set, index, member := s.backend.Split(name)
+	d, err := s.backend.Open(ctx, set, o)
+	if err != nil {
+		return nil, err
+	}
+	st := &Stream{store: s, name: set, driver: d, keyFunc: o.KeyFunc, member: whole, closed: new(atomic.Bool)}
+	if o.Schema != nil && !o.Schema.Equal(d.Schema()) {
+		err = fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, name, d.Schema(), o.Schema)
+	} else if member {
+		st, err = st.Partition(index)
+	}
+	if err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	st.owner = true
+	return st, nil
+}
+
+// Remove deletes a stream or a whole set. Records in its bucket stay there.
+func (s *Store) Remove(ctx context.Context, name string) error {
+	if set, _, member := s.backend.Split(name); member {
+		return fmt.Errorf("%w: %s is one partition; only the whole set %s can be removed", stream.ErrOption, name, set)
+	}
+	return s.backend.Remove(ctx, name)
+}
+
+// Close closes the store and the streams that are still open.
+func (s *Store) Close() error { return s.backend.Close() }

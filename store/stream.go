@@ -1,0 +1,146 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// whole is the member of a Stream that is not restricted to one partition.
+const whole = -1
+
+// A Stream is an open stream, set of partitions, or single partition. Methods that return one result
+// per partition return exactly one for a plain stream.
+type Stream struct {
+	store   *Store
+	name    string // without a partition
+	driver  Driver
+	keyFunc partition.KeyFunc
+	member  int
+	owner   bool // Close closes the driver
+	closed  *atomic.Bool
+}
+
+// Name returns the stream's name in its store.
+func (s *Stream) Name() string {
+	if s.member != whole {
+		return partition.Name(s.name, s.member)
+	}
+	return s.name
+}
+
+// Schema returns the schema of the records.
+func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
+
+// Partitions returns the number of partitions of a set, and 0 for a plain stream or one partition.
+func (s *Stream) Partitions() int {
+	if s.member != whole {
+		return 0
+	}
+	return s.driver.Layout().Partitions
+}
+
+// Partition returns one partition of a set, which behaves like a plain stream. It is valid until s
+// is closed. The error is stream.ErrNotFound.
+func (s *Stream) Partition(index int) (*Stream, error) {
+	switch n := s.Partitions(); {
+	case n == 0:
+		return nil, fmt.Errorf("%w: %s has no partitions", stream.ErrNotFound, s.Name())
+	case index < 0 || index >= n:
+		return nil, fmt.Errorf("%w: %s has the partitions 0 to %d", stream.ErrNotFound, s.name, n-1)
+	}
+	return s.restrict(index), nil
+}
+
+func (s *Stream) restrict(index int) *Stream {
+	one := *s
+	one.member, one.owner = index, false
+	return &one
+}
+
+// Parts returns the current partitions of a set. Any other stream is its own only part.
+func (s *Stream) Parts(ctx context.Context) ([]*Stream, error) {
+	if err := s.usable(ctx); err != nil {
+		return nil, err
+	}
+	if s.Partitions() == 0 {
+		return []*Stream{s}, nil
+	}
+	if err := s.driver.Refresh(ctx); err != nil {
+		return nil, err
+	}
+	parts := make([]*Stream, s.Partitions())
+	for i := range parts {
+		parts[i] = s.restrict(i)
+	}
+	return parts, nil
+}
+
+func (s *Stream) usable(ctx context.Context) error {
+	if s.closed.Load() {
+		return fmt.Errorf("%w: %s", stream.ErrClosed, s.Name())
+	}
+	return ctx.Err()
+}
+
+func (s *Stream) log() Log { return s.driver.Log(max(0, s.member)) }
+
+// single returns the log for an operation that has no meaning for a whole set.
+func (s *Stream) single(ctx context.Context, what string) (Log, error) {
+	if s.Partitions() > 0 {
+		return nil, fmt.Errorf("%w: %s belongs to one partition: name it, as in %s",
+			stream.ErrOption, what, partition.Name(s.name, 0))
+	}
+	return s.log(), s.usable(ctx)
+}
+
+func (s *Stream) source() report.Source {
+	if s.member != whole {
+		return s.log().Source()
+	}
+	return s.driver.Source()
+}
+
+// each calls f for one part after the other. With an error it returns the results so far.
+func each[T any](ctx context.Context, s *Stream, f func(Log) (T, error)) ([]T, error) {
+	parts, err := s.Parts(ctx)
+	results := make([]T, 0, len(parts))
+	for i, part := range parts {
+		result, err := f(part.log())
+		if err != nil {
+			return results, s.inPartition(i, err)
+		}
+		results = append(results, result)
+	}
+	return results, err
+}
+
+func (s *Stream) inPartition(index int, err error) error {
+	if err == nil || s.Partitions() == 0 {
+		return err
+	}
+	return fmt.Errorf("partition %d: %w", index, err)
+}
+
+// Dictionary returns the strings that codes stand for. The result may be shared: Clone it before
+// changing it. It covers every record that was read before the call.
+func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
+	if err := s.usable(ctx); err != nil {
+		return nil, err
+	}
+	return s.source().Dictionary(ctx)
+}
+
+// Close releases the stream. It does nothing for a result of Partition, or the second time.
+func (s *Stream) Close() error {
+	if !s.owner || s.closed.Swap(true) {
+		return nil
+	}
+	return s.driver.Close()
+}

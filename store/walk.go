@@ -1,0 +1,189 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/stream"
+)
+
+const (
+	blockRecords   = 1 << 16 // the most records in one step
+	mergeRecords   = 2048    // the same for each partition of a set, and on a server
+	windowSegments = 256     // listed at a time, so that a short scan of a long stream is cheap
+)
+
+// A piece is what a walk over one partition finds: records, an error after which the scan can
+// continue, or only progress.
+type piece struct {
+	records Records
+	problem error
+	reached stream.Seq // the span's new bound after the piece, unless it has records
+}
+
+// advance moves a partition's cursor in the direction of the scan.
+func (s *scanner) advance(index int, to stream.Seq) {
+	if span := &s.cursor[index]; s.request.Reverse {
+		span.End = min(span.End, to)
+	} else {
+		span.Next.Seq = max(span.Next.Seq, to)
+	}
+}
+
+// pass advances past one record.
+func (s *scanner) pass(index int, seq uint64) {
+	if !s.request.Reverse {
+		seq++
+	}
+	s.advance(index, stream.Seq(seq))
+}
+
+// window returns the part of a span to list next. In reverse, the disk comes before the bucket.
+func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq) {
+	if reverse {
+		if tiered := snap.Tiered(); len(tiered) > 0 && tiered[len(tiered)-1].To < to {
+			from = max(from, tiered[len(tiered)-1].To)
+		}
+		return from, to
+	}
+	n := 0
+	for part, err := range snap.Parts(from, to) {
+		if n++; err == nil && n >= windowSegments {
+			return from, part.End
+		}
+	}
+	return from, to
+}
+
+// walk yields the pieces of one partition's span. An error ends the scan.
+func (s *scanner) walk(ctx context.Context, v *report.View, index int) iter.Seq2[piece, error] {
+	return func(yield func(piece, error) bool) {
+		w := &walker{scanner: s, view: v, index: index, out: yield}
+		var err error
+		for span := &s.cursor[index]; err == nil && span.Next.Seq < span.End; {
+			from, to := window(v.Snapshots[index], span.Next.Seq, span.End, s.request.Reverse)
+			if err = w.scan(ctx, from, to); err == nil {
+				err = w.send(piece{reached: w.bound(from, to)})
+			}
+		}
+		if err != nil && !errors.Is(err, errStopped) {
+			yield(piece{}, err)
+		}
+	}
+}
+
+type walker struct {
+	*scanner
+	view  *report.View
+	index int
+	out   func(piece, error) bool
+	gap   *stream.DroppedError // not yet sent, because an adjacent one may follow
+	all   []uint32
+}
+
+func (w *walker) bound(from, to stream.Seq) stream.Seq {
+	if w.request.Reverse {
+		return from
+	}
+	return to
+}
+
+func (w *walker) flushGap() error {
+	gap := w.gap
+	if w.gap = nil; gap == nil {
+		return nil
+	}
+	return w.send(piece{problem: w.view.Locate(w.index, *gap), reached: w.bound(gap.From, gap.To)})
+}
+
+func (w *walker) send(p piece) error {
+	if err := w.flushGap(); err != nil {
+		return err
+	}
+	if !w.out(p, nil) {
+		return errStopped
+	}
+	return nil
+}
+
+// missing joins adjacent gaps: retention that overtakes a scan drops one segment after another.
+func (w *walker) missing(d *stream.DroppedError) error {
+	if g := w.gap; g != nil && g.Reason == d.Reason && (g.To == d.From || d.To == g.From) {
+		g.From, g.To = min(g.From, d.From), max(g.To, d.To)
+		return nil
+	}
+	err := w.flushGap()
+	w.gap = new(*d)
+	return err
+}
+
+func (w *walker) scan(ctx context.Context, from, to stream.Seq) error {
+	o := query.Scan{From: from, To: to, Records: blockRecords, Reverse: w.request.Reverse, Missing: w.missing}
+	if w.view.Partitioned || w.admit != nil {
+		o.Records = mergeRecords
+	}
+	o.Damaged = func(err error) error { return w.send(piece{problem: err, reached: w.bound(to, from)}) }
+	if w.request.Progress != nil {
+		o.Passed = func(n int) {
+			w.examined += int64(n)
+			w.request.Progress(w.examined, w.total)
+		}
+	}
+	for found, err := range w.filter.Scan(ctx, w.view.Snapshots[w.index], o) {
+		if err != nil {
+			return err
+		}
+		r := Records{Segment: found.Segment, At: found.At}
+		if r.At == nil {
+			for i := len(w.all); i < found.Len(); i++ {
+				w.all = append(w.all, uint32(i))
+			}
+			r.At = w.all[:found.Len()]
+		}
+		if err := w.send(piece{records: r}); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// pageLimit returns a function that reports whether the current page should end.
+func (s *scanner) pageLimit(width int) func() bool {
+	began, left := time.Now(), s.left
+	return func() bool {
+		return s.left == 0 ||
+			s.admit != nil && (left-s.left >= uint64(pageBytes/width) || time.Since(began) > pageTime)
+	}
+}
+
+// read yields one page of records.
+func (s *scanner) read(ctx context.Context, v *report.View) error {
+	switch {
+	case s.left == 0:
+		return nil
+	case v.Partitioned:
+		return s.merge(ctx, v)
+	}
+	full := s.pageLimit(v.Snapshots[0].Schema().Width())
+	for p, err := range s.walk(ctx, v, 0) {
+		if err != nil {
+			return err
+		}
+		if r := p.records; r.Len() > 0 {
+			r.At = r.At[:min(uint64(r.Len()), s.left)]
+			s.left -= uint64(r.Len())
+			s.pass(0, r.Segment.SeqAt(int(r.At[r.Len()-1])))
+			err = s.emit(r, nil)
+		} else if s.advance(0, p.reached); p.problem != nil {
+			err = s.emit(Records{}, p.problem)
+		}
+		if err != nil || p.problem == nil && full() {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,20 @@
+package stream
+
+import (
+	"fmt"
+
+	"example.com/ledger/internal/disk"
+)
+
+// ReadInfo returns the stored settings of the stream in dir, without opening its records.
+// Errors: ErrNotFound, ErrCorrupt, ErrVersion.
+func ReadInfo(dir string) (Info, error) {
+	info, err := readInfo(disk.OS(), dir)
+	if err != nil {
+		return info, fmt.Errorf("ledger: read %s: %w", dir, err)
+	}
+	return info, nil
+}
+
+// Exists reports whether the consumer has a stored position.
+func (c *Consumer) Exists() bool { return c.moves() != unheard }
