@@ -52,8 +52,11 @@ func Name(set string, index int) string { return set + "@" + strconv.Itoa(index)
 // partition has exactly one name, so "fills@03" is not accepted.
 func SplitName(name string) (set string, index int, ok bool) {
 	at := strings.LastIndexByte(name, '@')
+	if at < 1 {
+		return name, 0, false
+	}
 	index, err := strconv.Atoi(name[at+1:])
-	if at < 1 || err != nil || index < 0 || index >= Max || Name(name[:at], index) != name {
+	if err != nil || index < 0 || index >= Max || Name(name[:at], index) != name {
 		return name, 0, false
 	}
 	return name[:at], index, true

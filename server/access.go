@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/textio"
+	"example.com/ledger/partition"
 	"example.com/ledger/wire"
 )
 
@@ -68,6 +69,7 @@ func (p *Principal) Name() string { return p.name }
 
 // May reports whether the principal has the role on the stream of that name.
 func (p *Principal) May(role Role, stream string) bool {
+	stream, _, _ = partition.SplitName(stream) // the rules for a set apply to its partitions
 	for _, r := range *p.rules.Load() {
 		if r.roles&(role|RoleAdmin) == 0 {
 			continue

@@ -178,7 +178,7 @@ func (o *opened) appendOne(r *request, wait bool) (w *stream.Stream, first strea
 			return fmt.Errorf("%w: %d records in %d bytes, and a record has %d",
 				stream.ErrBatchSize, r.m.Count, len(r.m.Rows), width)
 		}
-		first, repeated, err = o.submit(w, r, wait)
+		first, repeated, err = o.submit(h, w, r, wait)
 		return err
 	})
 	return w, first, repeated, err
@@ -210,7 +210,8 @@ func (o *opened) letGo(r *request) {
 
 // submit appends the request's batch under its conditions. The engine answers a number
 // that it knows before it compares anything else.
-func (o *opened) submit(w *stream.Stream, r *request, wait bool) (first stream.Seq, repeated bool, err error) {
+func (o *opened) submit(h *Handle, w *stream.Stream, r *request,
+	wait bool) (first stream.Seq, repeated bool, err error) {
 	with := stream.AppendOptions{Async: !wait}
 	if r.m.Want != wire.AnySeq {
 		with.At = (*stream.Seq)(&r.m.Want)
@@ -223,6 +224,9 @@ func (o *opened) submit(w *stream.Stream, r *request, wait bool) (first stream.S
 		defer o.seat.appending.Unlock()
 		with.Producer, with.Number = o.seat.key.id, r.m.Number
 		before = w.Cursors().Appended
+	}
+	if err := h.checkRouting(w, r.m.Rows, with); err != nil {
+		return 0, false, err
 	}
 	first, _, err = w.AppendWith(r.m.Rows, with)
 	return first, first < before, err

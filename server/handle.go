@@ -3,12 +3,11 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"os"
-	"path/filepath"
 	"time"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -126,20 +125,27 @@ type entry struct {
 	id        [16]byte    // of the stream
 	directory os.FileInfo // that it was opened in; nil if unknown
 
+	layout     partition.Layout // of the set, for a partition that is open for writing
+	index      int
+	afterClose func() error // releases the bucket or the set's lock; may be nil
+
 	users   int
 	idle    *time.Timer   // runs while there are no users
 	closing bool          // nobody gets it any more
 	gone    chan struct{} // closed when the entry has left the registry
 }
 
-func (e *entry) close() error {
+func (e *entry) close() (err error) {
 	if c, ok := e.view.(interface{ Close() error }); ok {
-		return c.Close()
+		err = c.Close()
 	}
-	return nil
+	if e.afterClose != nil {
+		err = errors.Join(err, e.afterClose())
+	}
+	return err
 }
 
-func (r *Registry) dir(name string) string { return filepath.Join(r.root, name) }
+func (r *Registry) dir(name string) string { return partition.Path(r.root, name) }
 
 // open opens an entry's stream. A failure is everybody's answer for a moment, so
 // that a damaged stream isn't recovered again for each request.
@@ -201,21 +207,18 @@ func (r *Registry) outdated(e *entry) bool {
 
 func (r *Registry) openView(e *entry) (View, error) {
 	there, err := r.listed(e.name)
-	if err == nil && !there && r.o.Node != nil && r.catchUp() { // another node may have made it just now
+	if err == nil && !there && r.o.Node != nil && !errors.Is(r.notListed(e.name), errSet) &&
+		r.catchUp() { // another node may have made it just now
 		there, err = r.listed(e.name)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !there {
-		return nil, fmt.Errorf("%w: no stream %s", stream.ErrNotFound, e.name)
+		return nil, r.notListed(e.name)
 	}
 	if r.o.ReadOnly || r.o.Node != nil {
-		v, err := stream.OpenReader(r.dir(e.name))
-		if err != nil {
-			return nil, err // not v: a nil *Reader is not a nil View
-		}
-		return v, nil
+		return r.openReader(e)
 	}
 	o := r.o.Stream
 	o.OnEvent = func(ev stream.Event) {
@@ -233,7 +236,7 @@ func (r *Registry) openView(e *entry) (View, error) {
 		}
 	}
 	for {
-		s, err := r.own(r.dir(e.name), o)
+		s, err := r.openWriter(e, o)
 		if err == nil {
 			return s, nil
 		}

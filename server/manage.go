@@ -1,13 +1,16 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/retention"
 	"example.com/ledger/segment"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -38,65 +41,50 @@ func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error)
 	if !c.who.administersAll() {
 		return nil, fmt.Errorf("%w: %s on the cluster", wire.ErrAccess, c.who.Name())
 	}
-	node := c.server.registry.o.Node
-	if node == nil {
-		return nil, fmt.Errorf("%w: this server is no node of a cluster", stream.ErrOption)
-	}
 	var do wire.Change
 	if err := json.Unmarshal(m.JSON, &do); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
-	if err := change(ctx, node, do); err != nil {
+	if err := change(ctx, c.server.registry.Store(c.who), c.server.registry.o.Node, do); err != nil {
 		return nil, fromCluster(err)
 	}
 	return c.stats(ctx, &wire.Stats{})
 }
 
-// checkRetention validates a change's policy first, so that a refusal leaves nothing half done.
-func checkRetention(do wire.Change) error {
+// changeStream seals or alters a stream.
+func changeStream(ctx context.Context, db *store.Store, name string, alter *wire.AlteredStream) error {
+	s, err := db.Open(ctx, name, store.OpenOptions{})
 	switch {
-	case do.Create != nil && do.Create.Retention != nil:
-		return cluster.CheckRetention(*do.Create.Retention)
-	case do.Alter != nil && do.Alter.Retention != nil:
-		return cluster.CheckRetention(*do.Alter.Retention)
+	case err != nil:
+	case alter == nil:
+		_, err = s.Seal(ctx)
+	case alter.Capacity == 0:
+		_, err = s.Alter(ctx, stream.Change{Retention: alter.Retention})
+	default:
+		_, err = s.Alter(ctx, stream.Change{Retention: alter.Retention, Capacity: &alter.Capacity})
 	}
-	return nil
+	return err
 }
 
-func change(ctx context.Context, node *cluster.Node, do wire.Change) error {
-	if err := checkRetention(do); err != nil {
-		return err
-	}
-	switch {
-	case do.Create != nil:
-		o := cluster.StreamOptions{Schema: do.Create.Schema, Capacity: do.Create.Capacity,
-			FirstSeq: stream.Seq(do.Create.FirstSeq)}
-		if do.Create.Layout != "" {
-			var err error
-			if o.Layout, err = segment.ParseLayout(do.Create.Layout); err != nil {
-				return fmt.Errorf("%w: %w", stream.ErrOption, err)
-			}
+func change(ctx context.Context, db *store.Store, node *cluster.Node, do wire.Change) error {
+	switch n := do.Create; {
+	case n != nil:
+		layout, err := segment.ParseLayout(cmp.Or(n.Layout, segment.Columns.String()))
+		if err != nil {
+			return fmt.Errorf("%w: %w", stream.ErrOption, err)
 		}
-		err := node.Create(ctx, do.Create.Name, o)
-		if err == nil && do.Create.Retention != nil {
-			err = node.SetRetention(ctx, do.Create.Name, *do.Create.Retention)
-		}
-		return err
+		return db.Create(ctx, n.Name, store.Config{Schema: n.Schema, Capacity: n.Capacity, Layout: layout,
+			FirstSeq: stream.Seq(n.FirstSeq), Retention: valueOr(n.Retention, retention.Policy{})})
 	case do.Seal != "":
-		return node.Seal(ctx, do.Seal)
+		return changeStream(ctx, db, do.Seal, nil)
 	case do.Drop != "":
-		return node.Remove(ctx, do.Drop)
+		return db.Remove(ctx, do.Drop)
+	case do.Alter != nil:
+		return changeStream(ctx, db, do.Alter.Name, do.Alter)
+	case node == nil:
+		return fmt.Errorf("%w: this server is no node of a cluster", stream.ErrOption)
 	case do.Lead != nil:
 		return node.Transfer(ctx, *do.Lead)
-	case do.Alter != nil:
-		var err error
-		if do.Alter.Capacity != 0 {
-			err = node.Alter(ctx, do.Alter.Name, do.Alter.Capacity)
-		}
-		if err == nil && do.Alter.Retention != nil {
-			err = node.SetRetention(ctx, do.Alter.Name, *do.Alter.Retention)
-		}
-		return err
 	case do.Raise:
 		_, err := node.RaiseLevel(ctx)
 		return err

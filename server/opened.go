@@ -147,7 +147,10 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 		return 0, err
 	}
 	if h.registry.o.Node != nil {
-		return o.newestInCluster(ctx, m)
+		if m.Fresh {
+			return 0, nil
+		}
+		return h.newestInCluster(ctx, m.Producer)
 	}
 	w, err := h.Writer()
 	if err != nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -123,7 +124,7 @@ func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions
 	}
 	w, err := h.Writer()
 	if err == nil {
-		err = h.registry.checkIdentity(h.entry)
+		err = cmp.Or(h.registry.checkIdentity(h.entry), h.checkRouting(w, recs, o))
 	}
 	if err != nil {
 		return 0, 0, err

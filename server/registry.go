@@ -13,13 +13,17 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 	"example.com/ledger/wire"
 )
 
@@ -72,12 +76,16 @@ type Registry struct {
 	own func(dir string, o stream.OpenOptions) (*stream.Stream, error)
 
 	producers producers
-	texts     sync.Map // a *sync.Mutex per stream name, held while its dictionary changes
+	families  sync.Map // a *family per stream or set
+	scans     *jobs
+	books     report.BookCache
+	verifying sync.Mutex // held by the one verification that runs
 
 	mu       sync.Mutex
 	entries  map[string]*entry
-	renewed  map[*entry]bool      // whose streams others have taken the place of; in use yet
-	reopened map[string]time.Time // when a poisoned stream was last closed to be opened again
+	renewed  map[*entry]bool          // whose streams others have taken the place of; in use yet
+	reopened map[string]time.Time     // when a poisoned stream was last closed to be opened again
+	gates    map[string]chan struct{} // streams and sets that must stay closed until their channel is
 	closed   bool
 	closing  sync.WaitGroup // entries being opened or closed
 }
@@ -104,9 +112,13 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Stream.Tier == nil {
+		o.Stream.Tier = tier.Attend(tier.Options{Logger: o.Logger})
+	}
 	return &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(),
 		slots: make(chan struct{}, opensTogether), own: stream.Open,
+		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}, nil
 }
@@ -118,7 +130,7 @@ func (r *Registry) ReadOnly() bool { return r.o.ReadOnly }
 func (r *Registry) Root() string { return r.root }
 
 // Names returns the names of the streams that are there now, open or not, sorted.
-// Directories that are no streams are passed over.
+// A set appears as its partitions, such as "fills@3". Other directories are left out.
 func (r *Registry) Names() ([]string, error) {
 	files, err := os.ReadDir(r.root) // sorted
 	if err != nil {
@@ -135,8 +147,11 @@ func (r *Registry) Names() ([]string, error) {
 			names = append(names, f.Name())
 		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission):
 			return nil, fmt.Errorf("ledger: %w", err)
+		default:
+			names = append(names, r.memberNames(f.Name())...)
 		}
 	}
+	slices.Sort(names)
 	return names, nil
 }
 
@@ -156,7 +171,8 @@ func (r *Registry) listed(name string) (bool, error) {
 // stream.ErrClosed after Close, the context's, and those of stream.Open and
 // stream.OpenReader; one damaged stream doesn't keep others from being opened.
 func (r *Registry) Acquire(ctx context.Context, name string) (*Handle, error) {
-	if err := metafile.CheckName(name); err != nil {
+	set, _, _ := partition.SplitName(name)
+	if err := metafile.CheckName(set); err != nil {
 		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
 	for {
@@ -197,6 +213,9 @@ func (r *Registry) use(name string) (e *entry, gone <-chan struct{}, err error) 
 	defer r.mu.Unlock()
 	if r.closed {
 		return nil, nil, stream.ErrClosed
+	}
+	if set, _, _ := partition.SplitName(name); r.gates[set] != nil {
+		return nil, r.gates[set], nil
 	}
 	e = r.entries[name]
 	if e != nil && e.closing {

@@ -41,11 +41,15 @@ func fromCluster(err error) error {
 // Fresh returns nil when the handle's server has all that was acknowledged longer ago than most, which
 // it waits for some time. Only a cluster's node may lack any: the error is wire.ErrStale.
 func (h *Handle) Fresh(ctx context.Context, most time.Duration) error {
-	node := h.registry.o.Node
-	switch {
-	case node == nil && h.replicated():
+	if h.registry.o.Node == nil && h.replicated() {
 		return fmt.Errorf("%w: this server doesn't take part in the cluster", wire.ErrStale)
-	case node == nil:
+	}
+	return h.registry.fresh(ctx, most)
+}
+
+func (r *Registry) fresh(ctx context.Context, most time.Duration) error {
+	node := r.o.Node
+	if node == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
@@ -54,8 +58,11 @@ func (h *Handle) Fresh(ctx context.Context, most time.Duration) error {
 }
 
 // Staleness returns how old at most what is read here is, if the server is a cluster's node and knows.
-func (h *Handle) Staleness() (age time.Duration, ok bool) {
-	if node := h.registry.o.Node; node != nil {
+func (h *Handle) Staleness() (age time.Duration, ok bool) { return h.registry.Staleness() }
+
+// Staleness is Handle.Staleness, which is the same for all streams.
+func (r *Registry) Staleness() (age time.Duration, ok bool) {
+	if node := r.o.Node; node != nil {
 		age = node.Staleness()
 		return age, age < math.MaxInt64
 	}
@@ -212,14 +219,10 @@ func (h *Handle) appendByNode(ctx context.Context, recs []byte,
 }
 
 // newestInCluster returns the number of a producer's newest batch.
-func (o *opened) newestInCluster(ctx context.Context, m *wire.Open) (uint64, error) {
-	if m.Fresh {
-		return 0, nil
-	}
-	node := o.conn.server.registry.o.Node
+func (h *Handle) newestInCluster(ctx context.Context, id stream.ProducerID) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	newest, err := node.Producer(ctx, m.Name, m.Producer)
+	newest, err := h.registry.o.Node.Producer(ctx, h.Name(), id)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return 0, &wire.LeaderError{} // nobody leads: another node may know more
 	}

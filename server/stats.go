@@ -69,8 +69,12 @@ func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
 			if age, ok := h.Staleness(); ok {
 				f.Staleness = &age
 			}
+			if snap, err := h.Snapshot(); err == nil { // clients start reading here, so include the bucket
+				s.FirstSeq = min(s.FirstSeq, snap.First())
+				_ = snap.Close()
+			}
 			if f.Stats = s; err == nil {
-				f.Texts, err = textsOf(h)
+				f.Texts, err = textsOf(ctx, h, c.who)
 			}
 			what = f
 			return err
@@ -87,11 +91,12 @@ func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
 }
 
 // textsOf returns the texts that the stream's dictionary has for fields.
-func textsOf(h *Handle) (map[string][]dictionary.Entry, error) {
-	if err := h.registry.checkIdentity(h.entry); err != nil {
+func textsOf(ctx context.Context, h *Handle, who *Principal) (map[string][]dictionary.Entry, error) {
+	s, err := h.asStore(ctx, who)
+	if err != nil {
 		return nil, err
 	}
-	d, err := dictionary.Load(h.Dir(), h.Info().ID)
+	d, err := s.Dictionary(ctx)
 	if err != nil {
 		return nil, err
 	}

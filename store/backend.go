@@ -48,8 +48,8 @@ type Driver interface {
 	Close() error
 }
 
-// An Executor is a report.Source whose scans and queries run in another process. Its View, which
-// downloads the records, is used only for a query that combines several locations.
+// An Executor is a report.Source that runs scans and queries itself: within a server's limits, or
+// in another process.
 type Executor interface {
 	// Scan behaves like the function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
@@ -59,6 +59,7 @@ type Executor interface {
 // A Log is one partition or a plain stream. Stream documents the methods.
 type Log interface {
 	extensible()
+	ID() [16]byte
 	Source() report.Source
 	Describe(ctx context.Context) (Description, error)
 	Segments(ctx context.Context) ([]stream.SegmentInfo, error)

@@ -3,6 +3,8 @@ package store
 import (
 	"time"
 
+	"encoding/json"
+
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -42,6 +44,13 @@ func (c Config) StreamOptions() stream.Options {
 		Retention: c.Retention, Backlog: c.Backlog, Journals: c.Journals, AppendTime: c.AppendTime,
 		FirstSeq: c.FirstSeq,
 	}
+}
+
+// TierURL returns the URL of the stream's bucket, or "".
+func (c Config) TierURL() string {
+	var settings struct{ URL string }
+	_ = json.Unmarshal([]byte(c.Tier), &settings) // an empty Tier is not JSON
+	return settings.URL
 }
 
 // A Description is the state of one partition or plain stream.

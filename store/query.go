@@ -36,7 +36,7 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 	if err = cmp.Or(s.usable(ctx), err); err != nil {
 		return err
 	}
-	executor, remote := s.source().(Executor)
+	executor, remote := s.Source().(Executor)
 	given := map[string]*Stream{}
 	for param, other := range o.Streams {
 		r.Args[param], given[other.Name()] = other.Name(), other
@@ -48,16 +48,16 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 	var opened []*Stream
 	open := func(ctx context.Context, name string) (report.Source, error) {
 		if other := given[name]; other != nil {
-			return other.source(), other.usable(ctx)
+			return other.Source(), other.usable(ctx)
 		}
 		other, err := s.store.Open(ctx, name, OpenOptions{})
 		if err != nil {
 			return nil, err
 		}
 		opened = append(opened, other)
-		return other.source(), nil
+		return other.Source(), nil
 	}
-	err = report.Run(ctx, s.source(), r, w, report.Options{Open: open, Progress: o.Progress})
+	err = report.Run(ctx, s.Source(), r, w, report.Options{Open: open, Progress: o.Progress})
 	for _, other := range opened {
 		err = cmp.Or(err, other.Close())
 	}

@@ -70,10 +70,10 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 	if err := s.usable(ctx); err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
-	if executor, ok := s.source().(Executor); ok {
+	if executor, ok := s.Source().(Executor); ok {
 		return executor.Scan(ctx, r)
 	}
-	return Scan(ctx, s.source(), r, nil)
+	return Scan(ctx, s.Source(), r, nil)
 }
 
 // Get returns one record of a plain stream or partition in row format. Errors: stream.ErrNotFound,

@@ -89,8 +89,15 @@ func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View
 	return s.emit(Records{}, nil)
 }
 
+// live reports whether the scan follows closely. It then needs no scan slot, so that a long query
+// does not delay it.
+func (s *scanner) live() bool {
+	seeking := s.cursor == nil && s.request.Last != nil && *s.request.Last > 0
+	return s.request.Follow && s.cursor.Remaining() < mergeRecords && !seeking
+}
+
 func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.View) error) error {
-	if s.admit != nil {
+	if s.admit != nil && !s.live() {
 		slot, _, done, err := s.admit(ctx)
 		if err != nil {
 			return err

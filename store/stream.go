@@ -39,12 +39,7 @@ func (s *Stream) Name() string {
 func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
 
 // Partitions returns the number of partitions of a set, and 0 for a plain stream or one partition.
-func (s *Stream) Partitions() int {
-	if s.member != whole {
-		return 0
-	}
-	return s.driver.Layout().Partitions
-}
+func (s *Stream) Partitions() int { return s.Layout().Partitions }
 
 // Partition returns one partition of a set, which behaves like a plain stream. It is valid until s
 // is closed. The error is stream.ErrNotFound.
@@ -100,7 +95,25 @@ func (s *Stream) single(ctx context.Context, what string) (Log, error) {
 	return s.log(), s.usable(ctx)
 }
 
-func (s *Stream) source() report.Source {
+// ID returns the ID of the stream, set or partition. A successor with the same name has another.
+func (s *Stream) ID() [16]byte {
+	if s.member != whole {
+		return s.log().ID()
+	}
+	return s.driver.Layout().ID
+}
+
+// Layout returns the last known layout of a set. For any other stream only the ID is set.
+func (s *Stream) Layout() partition.Layout {
+	if s.member != whole {
+		return partition.Layout{ID: s.ID()}
+	}
+	return s.driver.Layout()
+}
+
+// Source gives access to snapshots, for package query. At a remote location, taking a view
+// downloads the records, so prefer Scan and Query.
+func (s *Stream) Source() report.Source {
 	if s.member != whole {
 		return s.log().Source()
 	}
@@ -134,7 +147,11 @@ func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error)
 	if err := s.usable(ctx); err != nil {
 		return nil, err
 	}
-	return s.source().Dictionary(ctx)
+	d, err := s.Source().Dictionary(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", report.ErrDictionary, err)
+	}
+	return d, nil
 }
 
 // Close releases the stream. It does nothing for a result of Partition, or the second time.

@@ -140,21 +140,10 @@ type Writer interface {
 	Close() error
 }
 
-// Options are for tables.
-type Options struct {
-	Width int  // of the terminal, in cells; 0 if rows may be as long as they like
-	Color bool // escape sequences are welcome
-}
-
-// New returns a Writer of columns to w in the given format, which isn't Auto.
-func New(w io.Writer, f Format, columns []Column, o Options) Writer {
-	switch f {
-	case CSV:
+// New returns a Writer of CSV, JSON or JSON lines. Tables are written by ledgerctl's package terminal.
+func New(w io.Writer, f Format, columns []Column) Writer {
+	if f == CSV {
 		return &csvWriter{w: w, columns: columns}
-	case JSON:
-		return &jsonWriter{w: w, columns: columns, names: quotedNames(columns)}
-	case JSONL:
-		return &jsonWriter{w: w, columns: columns, names: quotedNames(columns), lines: true}
 	}
-	return newTable(w, columns, o)
+	return &jsonWriter{w: w, columns: columns, names: quotedNames(columns), lines: f == JSONL}
 }

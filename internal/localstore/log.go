@@ -77,6 +77,9 @@ func (l *log) close() (err error) {
 	return errors.Join(err, l.bucket.Close())
 }
 
+// ID implements store.Log.
+func (l *log) ID() [16]byte { return l.info.ID }
+
 // Source implements store.Log.
 func (l *log) Source() report.Source { return source{l.d, l} }
 
@@ -142,15 +145,21 @@ func (l *log) Sync(context.Context) error {
 
 // Producer implements store.Log.
 func (l *log) Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
-	err = l.d.withWriter(func() error {
-		w := l.writer.Load()
-		p, err := w.Producer(id)
-		if newest = p.Newest; errors.Is(err, stream.ErrProducerUnknown) {
-			return nil
-		} else if err == nil && w.Info().Durability == stream.Commit {
-			err = w.WaitDurable(ctx, p.End)
-		}
+	err = l.d.withWriter(func() (err error) {
+		newest, err = NewestBatch(ctx, l.writer.Load(), id)
 		return err
 	})
 	return newest, err
+}
+
+// NewestBatch is store.Stream.Producer for a writer.
+func NewestBatch(ctx context.Context, w *stream.Stream, id stream.ProducerID) (uint64, error) {
+	p, err := w.Producer(id)
+	if errors.Is(err, stream.ErrProducerUnknown) {
+		return 0, nil
+	}
+	if err == nil && w.Info().Durability == stream.Commit {
+		err = w.WaitDurable(ctx, p.End)
+	}
+	return p.Newest, err
 }

@@ -7,6 +7,7 @@ package printing
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,8 +20,9 @@ import (
 
 // Numbers of the columns that every record has, next to those of its fields.
 const (
-	ColumnSeq  = -2
-	ColumnTime = segment.TimeField
+	columnPartition = -3
+	ColumnSeq       = -2
+	ColumnTime      = segment.TimeField
 )
 
 // A Column is a column of records.
@@ -66,6 +68,7 @@ func (c Column) head(raw bool) listing.Column {
 	switch {
 	case (c.Number == ColumnTime || c.Field.IsTime()) && !raw:
 		h.Kind = listing.Time
+	case c.Number == columnPartition:
 	case c.Number < 0, c.Field.Scale > 0, c.Field.Kind.Size() == 8:
 		h.Kind = listing.Exact
 	}
@@ -83,53 +86,62 @@ type Records struct {
 	symbol  *segment.Values // the symbols of the block at hand, where they have decimals of their own
 }
 
-// NewRecords returns a printer of these columns, which Columns returned. texts nil
-// prints values as they are stored.
-func NewRecords(s *schema.Schema, columns []Column, texts *Texts) *Records {
-	p := &Records{columns: columns, texts: texts}
-	if texts != nil {
-		p.clock = units.NewClock(s.Unit())
-	}
-	return p
+// RecordOptions select what is printed of records.
+type RecordOptions struct {
+	Columns     []string // nil for all
+	Nulls       []string // for ParseNulls; such cells are empty
+	Raw         bool     // print values as they are stored
+	Partitioned bool     // the column "partition" exists, and comes first
 }
 
-// Nulls names the values that stand for none, by field, as they are stored: their
-// cells are empty. Call it before Head.
-func (r *Records) Nulls(nulls map[string]int64) { r.nulls = nulls }
-
-// Head returns the columns of the listing.
-func (r *Records) Head() []listing.Column {
-	heads := make([]listing.Column, len(r.columns))
-	for i, c := range r.columns {
-		heads[i] = c.head(r.texts == nil)
-		_, heads[i].Null = r.nulls[c.Field.Name]
-		if r.texts.has(c) {
-			heads[i].Kind = listing.Text
+// NewRecords returns a printer. Unless it is raw, call SetDictionary before anything else.
+func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
+	r := &Records{}
+	names := slices.DeleteFunc(slices.Clone(o.Columns),
+		func(name string) bool { return o.Partitioned && name == "partition" })
+	if len(names) > 0 || len(o.Columns) == 0 {
+		if r.columns, err = Columns(s, names, o.Raw); err != nil {
+			return nil, err
 		}
 	}
-	r.heads = heads
-	return heads
+	if o.Partitioned && (len(o.Columns) == 0 || len(names) < len(o.Columns)) {
+		r.columns = slices.Insert(r.columns, 0, Column{columnPartition, schema.Field{Name: "partition"}})
+	}
+	if r.nulls, err = ParseNulls(s, o.Nulls); err != nil {
+		return nil, fmt.Errorf("--null: %w", err)
+	}
+	if !o.Raw {
+		r.clock = units.NewClock(s.Unit())
+	}
+	for _, c := range r.columns {
+		head := c.head(o.Raw)
+		_, head.Null = r.nulls[c.Field.Name]
+		r.heads = append(r.heads, head)
+	}
+	return r, nil
 }
 
-// Refresh is called before records that have come since the last Print: a stream that had
-// no texts may have some now. The columns that Head returned become theirs.
-func (r *Records) Refresh() error {
-	err := r.texts.reload()
+// Head returns the columns of the listing.
+func (r *Records) Head() []listing.Column { return r.heads }
+
+// SetDictionary sets the dictionary for the next records. If a field has gained its first strings,
+// the kind of its column changes in the slice that Head returned.
+func (r *Records) SetDictionary(d *dictionary.Dictionary) {
+	r.texts = NewTexts(d)
 	for i, c := range r.columns {
 		if r.texts.has(c) {
 			r.heads[i].Kind = listing.Text
 		}
 	}
-	return err
 }
 
 // Print calls write with a row for each record of g at the given positions; the
 // row is valid during the call. The columns are checked when they are first
 // touched; a caller that isn't sure of the file guards it.
-func (r *Records) Print(g segment.Segment, at []uint32, write func(*listing.Row) error) error {
+func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, write func(*listing.Row) error) error {
 	cells := make([]segment.Values, len(r.columns))
 	for i, c := range r.columns {
-		if c.Number == ColumnSeq {
+		if c.Number <= ColumnSeq {
 			continue
 		}
 		var err error
@@ -140,9 +152,13 @@ func (r *Records) Print(g segment.Segment, at []uint32, write func(*listing.Row)
 	if err := r.symbols(g); err != nil {
 		return err
 	}
-	for _, k := range at {
+	for n, k := range at {
 		r.row.Reset()
 		for i, c := range r.columns {
+			if c.Number == columnPartition {
+				r.row.Int(int64(partitions[n]))
+				continue
+			}
 			if c.Number == ColumnSeq {
 				r.row.Uint(g.SeqAt(int(k)))
 				continue

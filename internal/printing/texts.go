@@ -12,58 +12,17 @@ import (
 // Texts are what numbers in a stream's records stand for, and the decimals that
 // each symbol's prices and quantities have. A nil *Texts has none: values print as
 // they are stored.
-type Texts struct {
-	dir   string
-	d     *dictionary.Dictionary
-	tried uint64 // the highest number for which the dictionary was read again
-}
+type Texts struct{ d *dictionary.Dictionary }
 
-// OpenTexts reads the texts of the stream in dir.
-func OpenTexts(dir string) (*Texts, error) {
-	d, err := dictionary.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	return &Texts{dir: dir, d: d}, nil
-}
-
-// reload reads the dictionary again if there was none: numbers begin to stand for texts
-// with the first of them. One that was given, and not read, stays.
-func (t *Texts) reload() error {
-	if t == nil || t.dir == "" || len(t.d.Lens()) > 0 {
-		return nil
-	}
-	d, err := dictionary.Open(t.dir)
-	if err == nil && d.SameStream(t.d) {
-		t.d = d
-	}
-	return err
-}
-
-// All returns the texts of each field that has some: number n is entry n−1.
-func (t *Texts) All() map[string][]string { return t.d.Texts() }
-
-// Has reports whether a field's numbers stand for texts. It is for query.Texts.
+// Has reports whether a field's numbers stand for texts.
 func (t *Texts) Has(field string) bool { return t != nil && t.d.Has(field) }
-
-// Number returns the number that stands for a text. It is for query.Texts.
-func (t *Texts) Number(field, text string) (uint64, bool) { return t.d.Number(field, text) }
 
 // has reports whether a column's numbers stand for texts.
 func (t *Texts) has(c Column) bool { return c.Number >= 0 && t.Has(c.Field.Name) }
 
-// append appends the text of a number; one that has none stays a number. A writer
-// may have given it one since the dictionary was read, so that is read again.
+// append appends the text of a number; one that has none stays a number.
 func (t *Texts) append(b []byte, c Column, v int64) []byte {
-	text, ok := t.d.Text(c.Field.Name, uint64(v))
-	if !ok && uint64(v) > t.tried {
-		t.tried = uint64(v)
-		if d, err := dictionary.Open(t.dir); err == nil && d.SameStream(t.d) {
-			t.d = d
-			text, ok = d.Text(c.Field.Name, uint64(v))
-		}
-	}
-	if ok {
+	if text, ok := t.d.Text(c.Field.Name, uint64(v)); ok {
 		return append(b, text...)
 	}
 	return c.Field.AppendValue(b, v)
@@ -132,12 +91,6 @@ func onlySymbol(p query.Pred) (n uint64, ok bool) {
 		}
 	}
 	return 0, false
-}
-
-// Clone returns the same texts for another goroutine.
-func (t *Texts) Clone() *Texts {
-	c := *t
-	return &c
 }
 
 // NewTexts returns the texts of a dictionary that was read already.

@@ -14,6 +14,8 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/records"
 	"example.com/ledger/schema"
+	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -32,16 +34,14 @@ func (e *fateError) Unwrap() error { return e.error }
 
 // appended is the answer to an append.
 type appended struct {
-	First   stream.Seq `json:"first_seq,string"`
-	Count   uint64     `json:"count"`
-	Durable stream.Seq `json:"durable_seq,string"` // the records below are on disk
+	Partition *int       `json:"partition,omitempty"`
+	First     stream.Seq `json:"first_seq,string"`
+	Count     uint64     `json:"count"`
+	Durable   stream.Seq `json:"durable_seq,string"` // the records below are on disk
 }
 
 // append appends the body's records as one batch.
 func (c *call) append() error {
-	if err := c.stream.Writable(); err != nil {
-		return err
-	}
 	if err := c.checkSchema(); err != nil {
 		return err
 	}
@@ -55,17 +55,35 @@ func (c *call) append() error {
 	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
 		return err
 	}
-	first, end, err := c.appendRows(rows)
-	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) {
+	done, err := c.appendRows(rows)
+	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) || errors.Is(err, store.ErrPartial) {
 		return &fateError{err}
 	}
 	if err != nil {
 		return err
 	}
-	a := appended{first, uint64(end - first), c.stream.Cursors().Durable}
-	if c.stream.Info().Durability == stream.Replicated {
-		a.Durable = max(a.Durable, end) // by the log of a majority
+	return c.acknowledge(done)
+}
+
+// acknowledge responds to an append. For a set it lists what each partition accepted.
+func (c *call) acknowledge(done []store.Appended) error {
+	durable := map[int]stream.Seq{}
+	_ = c.eachHandle(func(i int, h *server.Handle) error { // the append has succeeded in any case
+		durable[i] = h.Cursors().Durable
+		return nil
+	})
+	var list []appended
+	count := uint64(0)
+	for _, r := range done {
+		list = append(list, appended{&r.Partition, r.First, uint64(r.End - r.First), durable[r.Partition]})
+		count += uint64(r.End - r.First)
 	}
+	if c.stream.Partitions() > 0 {
+		c.w.Header().Set("Ledger-Count", strconv.FormatUint(count, 10))
+		return c.json(object{"count": count, "partitions": list})
+	}
+	a := list[0]
+	a.Partition = nil
 	c.w.Header().Set("Ledger-First", strconv.FormatUint(uint64(a.First), 10))
 	c.w.Header().Set("Ledger-Count", strconv.FormatUint(a.Count, 10))
 	c.w.Header().Set("Ledger-Durable", strconv.FormatUint(uint64(a.Durable), 10))
@@ -73,21 +91,21 @@ func (c *call) append() error {
 }
 
 // appendRows appends under the conditions that the request's headers have.
-func (c *call) appendRows(rows []byte) (first, end stream.Seq, err error) {
+func (c *call) appendRows(rows []byte) (_ []store.Appended, err error) {
 	var o stream.AppendOptions
 	if text := c.r.Header.Get("Ledger-Producer"); text != "" {
 		if o.Producer, o.Number, err = parseProducer(text); err != nil {
-			return 0, 0, err
+			return nil, err
 		}
 	}
 	if text := c.r.Header.Get("Ledger-First"); text != "" {
 		seq, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
-			return 0, 0, badRequest("Ledger-First: %.40q is not a sequence number", text)
+			return nil, badRequest("Ledger-First: %.40q is not a sequence number", text)
 		}
 		o.At = (*stream.Seq)(&seq)
 	}
-	return c.stream.Append(c.r.Context(), rows, o)
+	return c.stream.AppendWith(c.r.Context(), rows, o)
 }
 
 // parseProducer reads ID/NUMBER: the id is 32 hex digits, with or without the
@@ -172,10 +190,11 @@ func (c *call) bodyTexts(s *schema.Schema) (*bodyTexts, error) {
 	if err != nil || raw {
 		return nil, err
 	}
-	d, err := dictionary.Load(c.stream.Dir(), c.stream.Info().ID)
+	d, err := c.stream.Dictionary(c.r.Context())
 	if err != nil {
 		return nil, err
 	}
+	d = d.Clone() // Steps changes it
 	return &bodyTexts{s, d, dictionary.NewSteps(s, d)}, nil
 }
 

@@ -2,8 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,10 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/printing"
 	"example.com/ledger/internal/units"
-	"example.com/ledger/query"
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -26,8 +23,8 @@ type call struct {
 	rc     *http.ResponseController
 	route  route
 	who    caller
-	name   string         // of the stream; "" where the route has none
-	stream *server.Handle // set if the route opens the stream
+	name   string        // of the stream; "" where the route has none
+	stream *store.Stream // set if the route opens the stream
 	params url.Values
 
 	buf   bytes.Buffer // of the answer, not sent yet
@@ -61,34 +58,32 @@ func (c *call) run() error {
 		return err
 	}
 	if c.route.opens {
-		id, err := c.expectedStream()
-		if err != nil {
-			return err
-		}
-		if c.stream, err = c.h.registry.AcquireID(c.r.Context(), c.name, id); err != nil {
-			return err
-		}
-		defer c.stream.Release()
-		if err := c.fresh(); err != nil {
+		if err := c.open(); err != nil {
 			return err
 		}
 	}
 	return c.route.serve(c)
 }
 
-// fresh waits until the stream has what the parameter max_staleness asks for, and says how old at most
-// the answer is, in seconds: only a cluster's node may lack records.
-func (c *call) fresh() error {
+// open opens the stream once it is as fresh as max_staleness asks for, and reports its age in seconds.
+func (c *call) open() error {
+	id, err := c.expectedStream()
+	if err != nil {
+		return err
+	}
+	var o store.OpenOptions
 	if text := c.params.Get(paramStaleness.name); text != "" {
 		most, err := units.ParseDuration(text)
 		if err != nil {
 			return inParam(paramStaleness.name, err)
 		}
-		if err := c.stream.Fresh(c.r.Context(), most); err != nil {
-			return err
-		}
+		o.MaxStaleness = &most
 	}
-	if age, ok := c.stream.Staleness(); ok && c.r.Method == http.MethodGet {
+	o.Write = c.route.role == server.RoleAppend
+	if c.stream, err = c.h.registry.OpenID(c.r.Context(), c.who.Principal, c.name, id, o); err != nil {
+		return err
+	}
+	if age, ok := c.h.registry.Staleness(); ok && c.r.Method == http.MethodGet {
 		c.w.Header().Set("Ledger-Staleness", strconv.FormatFloat(age.Seconds(), 'f', 3, 64))
 	}
 	return nil
@@ -148,16 +143,6 @@ func (c *call) list(name string) []string {
 	return strings.Split(text, ",")
 }
 
-// openTexts returns what the numbers of the stream's records stand for; nil if raw
-// values are asked for.
-func (c *call) openTexts() (*printing.Texts, error) {
-	raw, err := c.bool("raw")
-	if err != nil || raw {
-		return nil, err
-	}
-	return c.h.texts.open(c.stream.Dir())
-}
-
 // A failure after the answer has begun cuts it, and who reads slower than this
 // doesn't keep the server waiting.
 const (
@@ -204,102 +189,4 @@ func (c *call) transmit() error {
 		err = c.rc.Flush()
 	}
 	return err
-}
-
-// work returns a context for a scan, and how many goroutines it may use. It waits
-// for its turn among other scans; call done when the scan has ended.
-func (c *call) work() (ctx context.Context, workers int, done func(), err error) {
-	workers, release, err := c.h.jobs.acquire(c.r.Context(), c.who.Name())
-	if err != nil {
-		return nil, 0, nil, err
-	}
-	ctx, cancel := context.WithTimeoutCause(c.r.Context(), scanTimeout, errScanTime)
-	return ctx, workers, func() { cancel(); release() }, nil
-}
-
-// scanTimeout bounds the time of a scan.
-const scanTimeout = 30 * time.Second
-
-var errScanTime = fmt.Errorf("the scan took more than %v: ask for a shorter range", scanTimeout)
-
-// scanError is the error of a scan under ctx, with the reason if its time was up.
-func scanError(ctx context.Context, err error) error {
-	if errors.Is(err, context.DeadlineExceeded) && context.Cause(ctx) == errScanTime {
-		return &statusError{http.StatusServiceUnavailable, "scan_time", errScanTime}
-	}
-	return err
-}
-
-// conditionMax bounds a condition, in bytes, and conditionDepth its brackets.
-const (
-	conditionMax   = 4 << 10
-	conditionDepth = 32
-)
-
-// where reads the condition of the parameters where, since and until.
-func (c *call) where() (query.Pred, error) {
-	text := c.params.Get("where")
-	if err := checkCondition(text); err != nil {
-		return query.Pred{}, err
-	}
-	s := c.stream.Schema()
-	holds := []query.Pred{}
-	if text != "" {
-		texts, err := c.h.texts.open(c.stream.Dir())
-		if err != nil {
-			return query.Pred{}, err
-		}
-		p, err := query.ParseWhereTexts(s, text, texts)
-		if err != nil {
-			return query.Pred{}, inParam("where", err)
-		}
-		holds = append(holds, p)
-	}
-	for _, name := range []string{"since", "until"} {
-		at := c.params.Get(name)
-		if at == "" {
-			continue
-		}
-		ts, err := query.ParseBound(s.Unit(), at)
-		if err != nil {
-			return query.Pred{}, inParam(name, err)
-		}
-		if name == "since" {
-			holds = append(holds, query.Ge("ts", ts))
-		} else {
-			holds = append(holds, query.Lt("ts", ts))
-		}
-	}
-	return query.And(holds...), nil
-}
-
-func checkCondition(text string) error {
-	if len(text) > conditionMax {
-		return badRequest("where: the condition has more than %d bytes", conditionMax)
-	}
-	depth, most := 0, 0
-	for _, r := range text {
-		switch r {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		}
-		most = max(most, depth)
-	}
-	if most > conditionDepth || strings.Count(text, "!")+strings.Count(text, "not ") > conditionDepth*4 {
-		return badRequest("where: the condition has brackets deeper than %d", conditionDepth)
-	}
-	return nil
-}
-
-// gaps returns the parts of [from, to) that are gone.
-func gaps(snap *stream.Snapshot, from, to stream.Seq) []stream.DroppedError {
-	var list []stream.DroppedError
-	for _, d := range snap.Dropped() {
-		if d.From, d.To = max(d.From, from), min(d.To, to); d.From < d.To {
-			list = append(list, d)
-		}
-	}
-	return list
 }

@@ -53,7 +53,14 @@ func (c *call) consumer() error {
 			return err
 		}
 	}
-	now, err := c.stream.Consumer(c.r.Context(), c.who.Principal, m)
+	var now wire.End
+	_, err := c.stream.Consumer(c.r.Context(), m.Name) // refuses a set
+	if err == nil {
+		err = c.eachHandle(func(_ int, h *server.Handle) (err error) {
+			now, err = h.Consumer(c.r.Context(), c.who.Principal, m)
+			return err
+		})
+	}
 	if errors.Is(err, errors.ErrUnsupported) {
 		return badRequest("%w", err)
 	}

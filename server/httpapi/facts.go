@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"cmp"
+	"context"
 	"encoding/hex"
 	"errors"
 	"io/fs"
@@ -9,32 +11,43 @@ import (
 	"time"
 
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/localstore"
 	"example.com/ledger/internal/units"
+	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 )
 
 // facts are what a stream is and holds. Their names are those of ledgerctl stat.
 type facts struct {
-	Stream      string     `json:"stream"`
-	Error       string     `json:"error,omitempty"` // why the rest is missing
-	ID          string     `json:"id,omitempty"`
-	Records     uint64     `json:"records"`
-	Segments    int        `json:"segments"`
-	Bytes       int64      `json:"bytes"`
-	FirstSeq    stream.Seq `json:"first_seq,string"`
-	NextSeq     stream.Seq `json:"next_seq,string"`
-	DurableSeq  stream.Seq `json:"durable_seq,string"`
-	MinTS       *string    `json:"min_ts"`
-	MaxTS       *string    `json:"max_ts"`
-	Dropped     uint64     `json:"dropped"`
-	Quarantined int        `json:"quarantined"` // files that recovery or a repair moved aside
-	Durability  string     `json:"durability"`
-	Consumers   int        `json:"consumers"`
-	Lag         uint64     `json:"lag"`
-	LagTime     string     `json:"lag_time"`
+	Stream        string     `json:"stream"`
+	Error         string     `json:"error,omitempty"` // why the rest is missing
+	ID            string     `json:"id,omitempty"`
+	Records       uint64     `json:"records"`
+	Segments      int        `json:"segments"`
+	Bytes         int64      `json:"bytes"`
+	FirstSeq      stream.Seq `json:"first_seq,string"`
+	NextSeq       stream.Seq `json:"next_seq,string"`
+	DurableSeq    stream.Seq `json:"durable_seq,string"`
+	MinTS         *string    `json:"min_ts"`
+	MaxTS         *string    `json:"max_ts"`
+	Dropped       uint64     `json:"dropped"`
+	Quarantined   int        `json:"quarantined"` // files that recovery or a repair moved aside
+	Durability    string     `json:"durability"`
+	Consumers     int        `json:"consumers"`
+	Lag           uint64     `json:"lag"`
+	LagTime       string     `json:"lag_time"`
+	TieredRecords uint64     `json:"tiered_records"`
+	TieredBytes   int64      `json:"tiered_bytes"`
+	Tier          string     `json:"tier,omitempty"`
+
+	// Only for a set, whose counts and sequence numbers are sums.
+	Key        string   `json:"key,omitempty"`
+	Partitions []*facts `json:"partitions,omitempty"`
+
 	// Only for one stream.
 	*settings
 	// Only where the server owns the stream.
@@ -67,16 +80,17 @@ type writerFacts struct {
 	SyncTimes []syncCount `json:"sync_times,omitempty"` // only for one stream
 }
 
-func newFacts(name, dir string, v server.View) (*facts, error) {
-	s, err := v.Stats()
+func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
+	d, err := localstore.Describe(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	i := v.Info()
+	s, i := d.Stats, v.Info()
 	f := &facts{
 		Stream: name, ID: hex.EncodeToString(i.ID[:]), Records: s.Records, Segments: s.Segments, Bytes: s.Bytes,
 		FirstSeq: s.FirstSeq, NextSeq: s.NextSeq, DurableSeq: s.DurableSeq, Dropped: s.Dropped,
-		Quarantined: quarantined(dir), Durability: i.Durability.String(),
+		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
+		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
 		Consumers: len(s.Consumers), Lag: s.Lag(),
 		LagTime: units.FormatDuration(toDuration(s.LagTime(), i.Schema.Unit())),
 	}
@@ -86,7 +100,10 @@ func newFacts(name, dir string, v server.View) (*facts, error) {
 	if err := errors.Join(s.FilesErr, s.ConsumersErr); err != nil {
 		f.Error = plain(err)
 	}
-	if w, ok := v.(*stream.Stream); ok && w != nil {
+	if h, ok := v.(*server.Handle); ok {
+		v = h.View
+	}
+	if _, ok := v.(*stream.Stream); ok {
 		f.Writer = &writerFacts{
 			Appends: s.Appends, Appended: s.Appended, Syncs: s.Syncs, Waits: s.Waits, Seals: s.Seals,
 			SealErrors: s.SealErrors, Sealing: s.Sealing, Snapshots: s.Snapshots, Poisoned: s.Poisoned,
@@ -122,7 +139,7 @@ func (c *call) streams() error {
 	if err != nil {
 		return err
 	}
-	list := []*facts{}
+	list, sets := []*facts{}, []string{}
 	for _, name := range names {
 		if !c.who.may(server.RoleRead, name) {
 			continue
@@ -134,17 +151,21 @@ func (c *call) streams() error {
 		if err != nil {
 			f = &facts{Stream: name, Error: plain(c.h.withoutRoot(err))}
 		}
+		if set, index, member := partition.SplitName(name); member && index == 0 {
+			sets = append(sets, set)
+		}
 		list = append(list, f)
 	}
 	return c.json(struct {
 		Streams  []*facts `json:"streams"`
+		Sets     []string `json:"sets,omitempty"` // whose partitions are among Streams
 		ReadOnly bool     `json:"read_only"`
 		Cluster  bool     `json:"cluster"` // whether the server is a node of one
-	}{list, c.h.registry.ReadOnly(), c.h.registry.Cluster() != nil})
+	}{list, sets, c.h.registry.ReadOnly(), c.h.registry.Cluster() != nil})
 }
 
 func (h *Handler) glimpse(c *call, name string) (*facts, error) {
-	dir := filepath.Join(h.registry.Root(), name)
+	dir := partition.Path(h.registry.Root(), name)
 	for _, open := range h.registry.Open() {
 		if open != name {
 			continue
@@ -154,48 +175,78 @@ func (h *Handler) glimpse(c *call, name string) (*facts, error) {
 			return nil, err
 		}
 		defer s.Release()
-		return newFacts(name, dir, s.View)
+		return newFacts(c.r.Context(), name, s)
 	}
-	r, err := stream.OpenReader(dir)
+	ctx, cancel := context.WithCancel(c.r.Context())
+	bucket := tier.NewRemote(ctx, dir, tier.Options{})
+	defer bucket.Close()
+	defer cancel()
+	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{Remote: bucket})
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return newFacts(name, dir, r)
+	return newFacts(c.r.Context(), name, r)
 }
 
 // facts answers with what one stream is and holds.
 func (c *call) facts() error {
-	f, err := newFacts(c.name, c.stream.Dir(), c.stream.View)
+	var all []*facts
+	err := c.eachHandle(func(_ int, h *server.Handle) error {
+		f, err := newFacts(c.r.Context(), h.Name(), h)
+		if err != nil {
+			return err
+		}
+		if f.Writer != nil {
+			f.Writer.SyncTimes = syncCounts(h.SyncTimes())
+		}
+		i := h.Info()
+		f.settings = &settings{
+			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
+			SyncEvery: units.FormatDuration(i.SyncEvery),
+			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
+		}
+		all = append(all, f)
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	if f.Writer != nil {
-		f.Writer.SyncTimes = syncCounts(c.stream.SyncTimes())
+	if layout := c.stream.Layout(); layout.Partitions > 0 {
+		return c.json(sumFacts(c.name, layout, all))
 	}
-	i := c.stream.Info()
-	f.settings = &settings{
-		Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
-		SyncEvery: units.FormatDuration(i.SyncEvery),
-		Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
+	return c.json(all[0])
+}
+
+// sumFacts returns the facts of a set. Lag is that of the partition that lags most.
+func sumFacts(name string, layout partition.Layout, all []*facts) *facts {
+	sum := *all[0]
+	sum.Stream, sum.ID, sum.Key, sum.Partitions = name, hex.EncodeToString(layout.ID[:]), layout.Key, all
+	sum.Writer = nil
+	for _, f := range all[1:] {
+		sum.Records, sum.Segments, sum.Bytes = sum.Records+f.Records, sum.Segments+f.Segments, sum.Bytes+f.Bytes
+		sum.FirstSeq, sum.NextSeq = sum.FirstSeq+f.FirstSeq, sum.NextSeq+f.NextSeq
+		sum.DurableSeq, sum.Dropped = sum.DurableSeq+f.DurableSeq, sum.Dropped+f.Dropped
+		sum.TieredRecords, sum.TieredBytes = sum.TieredRecords+f.TieredRecords, sum.TieredBytes+f.TieredBytes
+		sum.Quarantined, sum.Consumers = sum.Quarantined+f.Quarantined, max(sum.Consumers, f.Consumers)
+		if sum.Error = cmp.Or(sum.Error, f.Error); f.Lag > sum.Lag {
+			sum.Lag, sum.LagTime = f.Lag, f.LagTime
+		}
+		if f.MinTS != nil { // times have a fixed width, so their texts sort
+			sum.MinTS = new(min(*f.MinTS, *cmp.Or(sum.MinTS, f.MinTS)))
+			sum.MaxTS = new(max(*f.MaxTS, *cmp.Or(sum.MaxTS, f.MaxTS)))
+		}
 	}
-	return c.json(f)
+	return &sum
 }
 
 // segments answers with the stream's segments, and what its standing retention
 // would drop now.
 func (c *call) segments() error {
-	snap, err := c.stream.Snapshot()
+	gone, err := c.knownGaps(nil)
 	if err != nil {
 		return err
 	}
-	list, err := snap.Segments()
-	gone := gaps(snap, 0, snap.End())
-	if err = errors.Join(err, snap.Close()); err != nil {
-		return err
-	}
-	info := c.stream.Info()
-	drops := c.wouldDrop(list, info)
 	head := []listing.Column{
 		{Name: "file"}, {Name: "first_seq", Kind: listing.Exact}, {Name: "count", Kind: listing.Number},
 		{
@@ -204,7 +255,16 @@ func (c *call) segments() error {
 		}, {Name: "max_ts", Kind: listing.Time}, {Name: "sealed_at", Kind: listing.Time},
 		{Name: "bytes", Kind: listing.Number}, {Name: "layout"}, {Name: "state"}, {Name: "drop", Null: true},
 	}
-	return c.table(c.r.Context(), head, gone, func(write func(*listing.Row) error) error {
+	return c.table(head, gone, func(h *server.Handle, write func(*listing.Row) error) error {
+		list, err := localstore.Segments(h)
+		if err != nil {
+			return err
+		}
+		info, drops := h.Info(), map[uint64]string{}
+		plan, _ := localstore.PlanRetention(h, info.Retention, c.h.o.Now()) // if it fails, so does retention
+		for _, d := range plan {
+			drops[d.First] = d.Reason
+		}
 		var row listing.Row
 		for _, s := range list {
 			row.Reset()
@@ -235,44 +295,8 @@ func times(row *listing.Row, known bool, u schema.Unit, list ...int64) {
 	}
 }
 
-// wouldDrop returns the rule by which retention would drop each segment, by its
-// first number. What consumers hold stays.
-func (c *call) wouldDrop(list []stream.SegmentInfo, info stream.Info) map[uint64]string {
-	var sealed []retention.Segment
-	var total retention.Totals
-	for _, s := range list {
-		total.Records += s.Count
-		total.Bytes += s.Bytes
-		if s.State == "sealed" {
-			sealed = append(sealed, retention.Segment{
-				First: uint64(s.First), End: uint64(s.First) + s.Count,
-				MinTime: s.MinTime, MaxTime: s.MaxTime, SealedAt: s.SealedAt, Bytes: s.Bytes,
-			})
-		}
-	}
-	held := uint64(1<<64 - 1)
-	if consumers, err := c.stream.Consumers(); err == nil {
-		for _, k := range consumers {
-			if k.Hold > 0 {
-				held = min(held, uint64(k.HeldFrom()))
-			}
-		}
-	}
-	drops := make(map[uint64]string)
-	for _, d := range info.Retention.Select(sealed, total, c.h.o.Now(), info.Schema.Unit()) {
-		if d.End <= held {
-			drops[d.First] = d.Reason
-		}
-	}
-	return drops
-}
-
 // consumers answers with where the stream's consumers are.
 func (c *call) consumers() error {
-	list, err := c.stream.Consumers()
-	if err != nil {
-		return err
-	}
 	u := c.stream.Schema().Unit()
 	head := []listing.Column{
 		{
@@ -283,7 +307,11 @@ func (c *call) consumers() error {
 			Kind: listing.Exact,
 		}, {Name: "held_from", Kind: listing.Exact}, {Name: "committed_at", Kind: listing.Time},
 	}
-	return c.table(c.r.Context(), head, nil, func(write func(*listing.Row) error) error {
+	return c.table(head, nil, func(h *server.Handle, write func(*listing.Row) error) error {
+		list, err := h.Consumers()
+		if err != nil {
+			return err
+		}
 		var row listing.Row
 		for _, k := range list {
 			row.Reset()

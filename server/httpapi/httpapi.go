@@ -18,10 +18,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -60,12 +58,8 @@ type Handler struct {
 	log      *slog.Logger
 	mux      *http.ServeMux
 	routes   []route
-	jobs     *jobs
 	sessions *sessions
-	texts    textCache
-	books    checkpoints
 	tails    atomic.Int32
-	verify   sync.Mutex // held by the one verification that runs
 
 	ctx   context.Context // ends with Close
 	close context.CancelFunc
@@ -82,7 +76,7 @@ func New(registry *server.Registry, o Options) *Handler {
 	}
 	h := &Handler{
 		registry: registry, o: o, log: o.Logger, mux: http.NewServeMux(), routes: routes(),
-		jobs: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), sessions: newSessions(o.Now),
+		sessions: newSessions(o.Now),
 	}
 	h.ctx, h.close = context.WithCancel(context.Background())
 	for _, rt := range h.routes {

@@ -14,27 +14,27 @@ import (
 
 // journals answers with the files in which appends arrive, and what each is for now.
 func (c *call) journals() error {
-	snap, err := c.stream.Snapshot()
-	if err != nil {
-		return err
-	}
-	segments, err := snap.Segments()
-	if err = errors.Join(err, snap.Close()); err != nil {
-		return err
-	}
-	states := map[uint64]string{} // of segments that are in memory, by their first record
-	for _, s := range segments {
-		if s.State != "sealed" {
-			states[uint64(s.First)] = s.State
-		}
-	}
 	head := []listing.Column{{Name: "file"}, {Name: "state"}, {Name: "first_seq", Kind: listing.Exact},
 		{Name: "bytes", Kind: listing.Number}, {Name: "generation", Kind: listing.Exact}}
-	return c.table(c.r.Context(), head, nil, func(write func(*listing.Row) error) error {
+	return c.table(head, nil, func(s *server.Handle, write func(*listing.Row) error) error {
+		snap, err := s.Snapshot()
+		if err != nil {
+			return err
+		}
+		segments, err := snap.Segments()
+		if err = errors.Join(err, snap.Close()); err != nil {
+			return err
+		}
+		states := map[uint64]string{} // of segments that are in memory, by their first record
+		for _, s := range segments {
+			if s.State != "sealed" {
+				states[uint64(s.First)] = s.State
+			}
+		}
 		var row listing.Row
 		for n := range journal.Ring {
 			name := journal.Name(n)
-			b, size, err := streamdir.ReadHead(disk.OS(), filepath.Join(c.stream.Dir(), name), journal.FramesAt)
+			b, size, err := streamdir.ReadHead(disk.OS(), filepath.Join(s.Dir(), name), journal.FramesAt)
 			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}

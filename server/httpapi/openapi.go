@@ -128,7 +128,8 @@ func schemas() object {
 		"min_ts": null(text), "max_ts": null(text), "durability": text, "lag_time": text,
 		"layout": text, "sync_every": text, "created_at": text, "append_time": yes,
 		"retention": object{"type": "object"}, "schema": object{"type": "object"},
-		"writer": of("poisoned", writer),
+		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
+		"key": text, "partitions": list(ref("Stream")),
 	}
 	for name := range strings.FieldsSeq("records segments bytes dropped quarantined consumers lag capacity width") {
 		facts[name] = whole
@@ -143,7 +144,7 @@ func schemas() object {
 		"Session": of("token expires", object{"token": text, "expires": text}),
 		"Stream":  of("stream records next_seq", facts),
 		"Streams": of("streams read_only cluster",
-			object{"streams": list(ref("Stream")), "read_only": yes, "cluster": yes}),
+			object{"streams": list(ref("Stream")), "sets": list(text), "read_only": yes, "cluster": yes}),
 		"Cluster": clusterSchema(of, list(ref("Member")), text, exact, yes),
 		"Member": of("node role state lag node_address address free_bytes", object{"node": exact, "role": text,
 			"state": text, "lag": null(exact), "node_address": text, "address": text,
@@ -159,8 +160,8 @@ func schemas() object {
 				"complete": yes,
 			},
 		),
-		"Appended": of("first_seq count durable_seq",
-			object{"first_seq": exact, "count": whole, "durable_seq": exact}),
+		"Appended": of("count", object{"first_seq": exact, "count": whole, "durable_seq": exact,
+			"partition": whole, "partitions": list(ref("Appended"))}),
 		"Consumer": of("consumer position moves published_seq durable_seq", object{"consumer": text,
 			"position": exact, "moves": null(exact), "published_seq": exact, "durable_seq": exact}),
 		"Report":  object{"type": "object", "required": []any{"ok", "problems"}},

@@ -10,8 +10,11 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/records"
+	"example.com/ledger/partition"
 	"example.com/ledger/query"
+	"example.com/ledger/report"
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -47,6 +50,12 @@ var classes = []struct {
 	{wire.ErrUnauthorized, http.StatusUnauthorized, "unauthenticated"},
 	{server.ErrAccess, http.StatusForbidden, "access"},
 	{server.ErrReadOnly, http.StatusForbidden, "read_only"},
+	{server.ErrScanTime, http.StatusServiceUnavailable, "scan_time"},
+	{server.ErrScanQueue, http.StatusTooManyRequests, "too_many_scans"},
+	{server.ErrVerifying, http.StatusTooManyRequests, "verifying"},
+	{server.ErrExpression, http.StatusBadRequest, "invalid"},
+	{store.ErrPartial, http.StatusConflict, "partial"},
+	{partition.ErrKey, http.StatusUnprocessableEntity, "partition_key"},
 	{wire.ErrNotLeader, http.StatusMisdirectedRequest, "not_leader"},
 	{wire.ErrDiverged, http.StatusServiceUnavailable, "diverged"},
 	{wire.ErrStale, http.StatusServiceUnavailable, "stale"},
@@ -124,6 +133,9 @@ func toProblem(err error) problem {
 		p.Oldest = strconv.FormatUint(uint64(dropped.To), 10)
 	}
 	p.Title, p.Detail = http.StatusText(p.Status), plain(err)
+	if errors.As(err, new(*report.ArgumentError)) {
+		p.Detail = withoutDashes(p.Detail)
+	}
 	return p
 }
 

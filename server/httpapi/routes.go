@@ -66,16 +66,10 @@ var (
 	paramWhere = param{"where", "string",
 		"only records for which this condition holds, such as: px >= 64000.00"}
 
-	paramBy = param{"by", "string",
-		"a row for each group of records that agree in these fields, as in sym,side"}
-	paramEvery = param{"every", "string", "a row for each interval, such as 1s, 5m, 1h, 1d, 1w, 1mo"}
-
-	paramZone = param{"tz", "string", "the zone of days, weeks and months, as in America/New_York; UTC without it"}
-
 	paramColumns = param{"columns", "string",
 		"these columns, as in ts,px,qty; without it seq, ts and all fields"}
-	paramPartial = param{"partial", "boolean", "1: go on where records are gone, and list them as gaps"}
-	paramFormat  = param{"format", "string",
+	paramGaps   = param{"gaps", "string", "skip: leave out dropped records, and list them in the header Ledger-Gaps"}
+	paramFormat = param{"format", "string",
 		"json, csv, jsonl or arrow, as far as there is one; overrides Accept"}
 	paramRaw       = param{"raw", "boolean", "1: times, decimals and texts as the integers that are stored"}
 	paramStaleness = param{"max_staleness", "string",
@@ -88,7 +82,7 @@ var rowTypes = []string{typeJSON, typeCSV, typeLines}
 
 // routes are all resources of the API.
 func routes() []route {
-	return slices.Concat(serverRoutes(), recordRoutes(), resultRoutes(), stateRoutes())
+	return slices.Concat(serverRoutes(), recordRoutes(), queryRoutes(), stateRoutes())
 }
 
 // serverRoutes are about the server and all streams.
@@ -139,7 +133,7 @@ func recordRoutes() []route {
 			{"limit", "integer", "at most this many records, 0 for all; without it 1000 in JSON, else all"},
 			{"last", "integer", "the last records of the range, this many"},
 			{"next", "string", "go on after an answer that was not complete, with the same condition"},
-			{"gaps", "string", "skip: leave out records that are gone, where the format has no place for gaps"},
+			paramGaps,
 			{"follow", "boolean", "1: go on with new records as they come, in JSON lines"},
 			paramColumns, paramFormat, paramRaw, paramNum,
 		},
@@ -165,45 +159,6 @@ func recordRoutes() []route {
 		headers: []param{{"Last-Event-ID", "string",
 			"the id of the last event that the client has: it goes on there"}},
 		produces: []string{typeEvents}, serve: (*call).tail,
-	})
-}
-
-// resultRoutes answer with what is made of many records.
-func resultRoutes() []route {
-	return ofStream(route{
-		path: "/candles", summary: "First, highest, lowest and last price of each interval",
-		params: []param{
-			paramEvery, paramZone, paramBy,
-			{"price", "string", "the field with the price, or two whose mean it is: bid,ask; px without it"},
-			{"quantity", "string", "the field with the quantity; without it qty, if there is one"},
-			{"empty", "string", "intervals without records: skip, null or carry; skip without it"},
-			paramFrom, paramTo, paramSince, paramUntil, paramWhere, paramFormat, paramRaw, paramNum,
-		},
-		produces: rowTypes, answer: "Rows", serve: (*call).candles,
-	}, route{
-		path: "/query", summary: "Aggregates of records, or of groups of them",
-		params: []param{
-			{"select", "string", "aggregates, such as: count(), sum(qty) as volume, vwap(px,qty); count() without it"},
-			{"top", "integer", "only the rows whose first aggregate is largest, this many"},
-			paramBy, paramEvery, paramZone,
-			paramFrom, paramTo, paramSince, paramUntil, paramWhere, paramFormat, paramRaw, paramNum,
-		},
-		produces: rowTypes, answer: "Rows", serve: (*call).query,
-	}, route{
-		path: "/book", summary: "The order book that a journal of orders makes",
-		params: []param{
-			{"at", "integer", "as it was before this sequence number; without it as it is now"},
-			{"levels", "integer", "this many levels of each side; 10 without it"},
-			paramUntil, paramWhere, paramPartial, paramFormat, paramRaw, paramNum,
-		},
-		produces: rowTypes, answer: "Rows", serve: (*call).book,
-	}, route{
-		path: "/orders/{order}", summary: "What happened to one order",
-		params: []param{
-			{"fills", "string", "the stream with the fills, if it is another one"},
-			paramPartial, paramFormat, paramRaw, paramNum,
-		},
-		produces: rowTypes, answer: "Rows", serve: (*call).order,
 	})
 }
 

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/verify"
 )
 
@@ -21,13 +21,6 @@ func (c *call) verify() error {
 	if err != nil {
 		return err
 	}
-	if !c.h.verify.TryLock() {
-		return &statusError{
-			http.StatusTooManyRequests,
-			"verifying",
-			errors.New("another verification runs: try again when it is done"),
-		}
-	}
 	var done, total atomic.Int64
 	type result struct {
 		report *verify.Report
@@ -35,10 +28,8 @@ func (c *call) verify() error {
 	}
 	ended := make(chan result, 1)
 	go func() {
-		r, err := verify.StreamProgress(c.r.Context(), c.stream.Dir(),
-			func(d, t int64) { done.Store(d); total.Store(t) })
-		c.h.verify.Unlock() // before the client hears of it, who may ask again at once
-		ended <- result{r, err}
+		all, err := c.stream.Verify(c.r.Context(), func(d, t int64) { done.Store(d); total.Store(t) })
+		ended <- result{c.joinReports(all), err}
 	}()
 	tick := time.NewTicker(progressPeriod)
 	defer tick.Stop()
@@ -51,7 +42,6 @@ func (c *call) verify() error {
 			if r.err != nil {
 				return r.err
 			}
-			r.report.Dir = c.name
 			if format == typeJSON {
 				return c.json(r.report)
 			}
@@ -71,6 +61,28 @@ func (c *call) verify() error {
 			}
 		}
 	}
+}
+
+// joinReports adds up the reports of all partitions.
+func (c *call) joinReports(all []*verify.Report) *verify.Report {
+	sum := &verify.Report{Dir: c.name, OK: true, Problems: []verify.Problem{}}
+	for i, r := range all {
+		prefix := ""
+		if c.stream.Partitions() > 0 {
+			prefix = partition.Dir("", i) + "/"
+		}
+		for _, p := range r.Problems {
+			p.File = prefix + p.File
+			sum.Problems = append(sum.Problems, p)
+		}
+		for _, n := range r.Notes {
+			n.File = prefix + n.File
+			sum.Notes = append(sum.Notes, n)
+		}
+		sum.OK, sum.Segments, sum.Journals = sum.OK && r.OK, sum.Segments+r.Segments, sum.Journals+r.Journals
+		sum.Records, sum.Bytes = sum.Records+r.Records, sum.Bytes+r.Bytes
+	}
+	return sum
 }
 
 // event sends a server-sent event whose data is one line.

@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 type alterFlags struct {
@@ -70,71 +70,36 @@ with the newer ones only by ts.
 	return cmd
 }
 
-func (a *app) alter(ctx context.Context, dir string, f *alterFlags) (err error) {
-	if f.partitions != 0 {
-		return usagef("--partitions is for a directory of partitions, and goes with no other flag")
-	}
-	if isRemote(dir) {
-		return a.alterRemote(ctx, dir, f)
-	}
-	unit, err := streamUnit(dir)
-	if err != nil {
-		return err
-	}
-	c, err := f.change(unit)
-	if err != nil {
-		return err
-	}
-	if c == (stream.Change{}) {
-		return usagef("what is to change? give at least one flag")
-	}
-	st, err := a.openControl(ctx, dir)
-	if err != nil {
-		return err
-	}
-	defer func() { err = closeWriter(st, err) }()
-	i, err := st.Alter(c)
-	if errors.Is(err, stream.ErrOption) {
-		return &usageError{err}
-	}
-	if err != nil {
-		return err
-	}
-	a.note("altered %s: %s", dir, settings(i))
-	return nil
+func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
+	return a.withStream(ctx, dir, func(s *store.Stream) error {
+		c, err := f.change(s.Schema().Unit())
+		switch unchanged := c == (stream.Change{}); {
+		case err != nil:
+			return err
+		case f.partitions != 0 && (!unchanged || s.Partitions() == 0):
+			return usagef("--partitions is for a directory of partitions, and goes with no other flag")
+		case f.partitions != 0:
+			return a.grow(ctx, s, dir, f.partitions)
+		case unchanged:
+			return usagef("what is to change? give at least one flag")
+		}
+		now, err := s.Alter(ctx, c)
+		if err == nil {
+			a.note("altered %s: %s", dir, settings(now))
+		}
+		return asUsage(err)
+	})
 }
 
-// alterRemote is alter for a cluster's stream.
-func (a *app) alterRemote(ctx context.Context, dir string, f *alterFlags) error {
-	at, err := parseRemote(dir)
-	if err != nil {
-		return err
-	}
-	if f.durability.set() || f.layout.set() || f.syncEvery.set() || f.backlog.given() {
-		return usagef("of a cluster's stream the capacity and the retention can be changed")
-	}
-	do := wire.AlteredStream{Name: at.stream}
-	err = a.withRemote(ctx, dir, func(r *remote) error {
-		c, err := f.change(r.Schema().Unit())
-		if c.Capacity != nil {
-			do.Capacity = *c.Capacity
-		}
-		do.Retention = c.Retention
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if do.Capacity == 0 && do.Retention == nil {
-		return usagef("what is to change? give at least one flag")
-	}
-	if _, err = a.manage(ctx, dir, wire.Change{Alter: &do}); errors.Is(err, stream.ErrOption) {
-		return &usageError{err}
+func (a *app) grow(ctx context.Context, s *store.Stream, dir string, n int) error {
+	err := s.Grow(ctx, n)
+	if errors.Is(err, stream.ErrOption) && n > 0 && n <= s.Partitions() {
+		return usagef("%w; ledgerctl migrate %s NEW --partitions %d copies the records into that many", err, dir, n)
 	}
 	if err == nil {
-		a.note("altered %s on all nodes", dir)
+		a.note("%s has %d partitions; keys that move to a new one keep their older records where they were", dir, n)
 	}
-	return err
+	return asUsage(err)
 }
 
 func parseCapacity(s string) (int, error) {

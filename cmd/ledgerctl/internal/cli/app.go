@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/store"
 )
 
 // An app is one run of the command.
@@ -31,6 +32,7 @@ type app struct {
 	stream  string                    // the directory it is about, for hints
 	part    *partListing              // where a verb is run for each partition; nil elsewhere
 	texts   *dictionary.Dictionary    // of a stream on a server, which has no directory here
+	stores  map[string]*store.Store   // that the command has opened, by location
 	stale   *flagValue[time.Duration] // --max-staleness
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"example.com/ledger/internal/units"
 )
 
 // errDeclined: the person at the terminal said no.
@@ -24,10 +26,4 @@ func (a *app) ask(format string, args ...any) bool {
 	return false
 }
 
-// plural writes a number of things.
-func plural(n uint64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+var plural = units.Plural

@@ -11,7 +11,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/listing"
-	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -262,68 +261,6 @@ func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire
 	}
 	defer c.Close()
 	return c.Manage(ctx, do)
-}
-
-// createRemote makes a stream of a cluster.
-func (a *app) createRemote(ctx context.Context, dir string, f *createFlags) error {
-	s, err := a.newSchema(ctx, f)
-	if err != nil {
-		return err
-	}
-	at, err := parseRemote(dir)
-	if err != nil {
-		return err
-	}
-	if f.durability.set() || f.syncEvery.set() || f.appendTime || f.journals != stream.JournalsMin {
-		return usagef("a cluster's stream takes no --durability, --sync-every, --append-time and --journals")
-	}
-	if f.capacity < 1 {
-		return usagef("--capacity must be at least 1")
-	}
-	n := &wire.NewStream{Name: at.stream, Schema: s, Capacity: f.capacity, Layout: f.layout.v.String(),
-		FirstSeq: f.firstSeq}
-	if f.policy.given() {
-		p, err := f.policy.policy(s.Unit())
-		if err != nil {
-			return err
-		}
-		n.Retention = &p
-	}
-	_, err = a.manage(ctx, dir, wire.Change{Create: n})
-	if errors.Is(err, stream.ErrOption) {
-		return &usageError{err}
-	}
-	if err == nil {
-		a.note("created %s: %s; %d records a segment, on all nodes", dir, s, f.capacity)
-	}
-	return err
-}
-
-// rmRemote removes a cluster's stream.
-func (a *app) rmRemote(ctx context.Context, dir string, yes bool) error {
-	at, err := parseRemote(dir)
-	if err != nil {
-		return err
-	}
-	if !yes && (!a.inTerminal || !a.ask("remove %s, with all its records, from all nodes?", dir)) {
-		return errDeclined
-	}
-	if _, err = a.manage(ctx, dir, wire.Change{Drop: at.stream}); err == nil {
-		a.note("removed %s from all nodes", dir)
-	}
-	return err
-}
-
-// sealRemote ends the active segment of a cluster's stream.
-func (a *app) sealRemote(ctx context.Context, dir string) error {
-	at, err := parseRemote(dir)
-	if err != nil {
-		return err
-	}
-	if _, err = a.manage(ctx, dir, wire.Change{Seal: at.stream}); err == nil {
-		a.note("sealed %s on all nodes", dir)
-	}
-	return err
 }
 
 func newClusterRecover(a *app) *cobra.Command {

@@ -1,17 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -68,11 +68,10 @@ error. --remove asks first; where nobody can be asked it wants --yes.`,
 		if err := f.check(len(args), cmd.Flags().Changed("name")); err != nil {
 			return err
 		}
-		if f.name != "" && isRemote(args[0]) {
-			return a.changeRemoteConsumer(ctx, args[0], f)
-		}
 		if f.name != "" {
-			return a.changeConsumer(args[0], f)
+			return a.eachPart(ctx, args[0], func(part *store.Stream, location string) error {
+				return asUsage(a.changeConsumer(ctx, part, location, f))
+			})
 		}
 		return a.consumers(ctx, args, l)
 	})
@@ -130,32 +129,22 @@ func (a *app) consumers(ctx context.Context, dirs []string, l *listFlags) error 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		list, unit, err := a.consumersAt(ctx, dir)
-		if err != nil {
-			errs = append(errs, err)
-		}
-		for _, c := range list {
-			row.Reset()
-			row.Text(dir)
-			row.consumer(c, unit)
-			if err := w.Write(&row.Row); err != nil {
-				return err
+		err := a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
+			d, err := describe(ctx, part)
+			if d.Stats.ConsumersErr != nil {
+				errs = append(errs, fmt.Errorf("consumers of %s: %w", location, d.Stats.ConsumersErr))
 			}
-		}
+			for _, c := range d.Stats.Consumers {
+				row.Reset()
+				row.Text(location)
+				row.consumer(c, part.Schema().Unit())
+				err = cmp.Or(err, w.Write(&row.Row))
+			}
+			return err
+		})
+		errs = append(errs, err)
 	}
 	return errors.Join(append(errs, w.Close())...)
-}
-
-// consumersAt is consumersOf, of a stream on a server too.
-func (a *app) consumersAt(ctx context.Context, dir string) (list []stream.ConsumerInfo, u schema.Unit, err error) {
-	if !isRemote(dir) {
-		return consumersOf(dir)
-	}
-	err = a.withRemote(ctx, dir, func(r *remote) error {
-		list, u = r.figures.Stats.Consumers, r.Schema().Unit()
-		return nil
-	})
-	return list, u, err
 }
 
 // consumer adds the cells of a consumer of a stream with the unit u.
@@ -177,180 +166,86 @@ func (r *factRow) consumer(c stream.ConsumerInfo, u schema.Unit) {
 	}
 }
 
-// consumersOf returns the consumers of the stream in dir that can be read, the
-// unit of its times, and why others can't.
-func consumersOf(dir string) ([]stream.ConsumerInfo, schema.Unit, error) {
-	r, err := stream.OpenReader(dir)
+// changeConsumer applies the flags to a consumer of one partition, and creates it if necessary.
+func (a *app) changeConsumer(ctx context.Context, part *store.Stream, dir string, f *consumerFlags) error {
+	c, err := part.Consumer(ctx, f.name)
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
-	defer r.Close()
-	list, err := r.Consumers()
+	d, err := describe(ctx, part)
 	if err != nil {
-		err = fmt.Errorf("consumers of %s: %w", dir, err)
+		return err
 	}
-	return list, r.Schema().Unit(), err
-}
-
-// changeConsumer makes a consumer what the flags ask for. Removing is for one
-// that is there, damaged or not; the others make it.
-func (a *app) changeConsumer(dir string, f *consumerFlags) error {
-	if f.remove {
-		return a.removeConsumer(dir, f)
-	}
-	var position stream.Seq
-	var err error
-	if f.setPosition {
-		if position, err = positionIn(dir, f.position); err != nil {
-			return err
+	hold := f.hold
+	for _, old := range d.Stats.Consumers {
+		if old.Name == f.name && !f.setHold {
+			hold = old.Hold
 		}
 	}
-	c, err := stream.OpenConsumer(dir, f.name)
-	if errors.Is(err, stream.ErrName) {
-		return &usageError{err}
+	if f.remove {
+		return a.removeConsumer(ctx, c, dir, hold, f)
 	}
-	if err != nil {
-		return err
-	}
-	list, _, lerr := consumersOf(dir)
-	known := lerr != nil || slices.ContainsFunc(list,
-		func(i stream.ConsumerInfo) bool { return i.Name == f.name })
-	if f.setPosition {
-		err = c.Reset(position)
+	at, exists, err := c.Position(ctx)
+	if err == nil && f.setPosition {
+		if at.Seq, err = positionIn(ctx, part, f.position); err == nil {
+			err = c.Reset(ctx, at.Seq)
+		}
 	}
 	if err == nil && f.setHold {
-		err = c.Hold(f.hold)
+		err = c.Hold(ctx, hold)
 	}
 	if err != nil {
 		return err
 	}
-	held := "nothing held for it"
-	if h := c.Held(); h > 0 {
-		held = plural(h, "record") + " held for it at most"
+	what, held := "consumer", "nothing held for it"
+	if hold > 0 {
+		held = plural(hold, "record") + " held for it at most"
 	}
-	what := "consumer"
-	if !known { // a name with a slip in it shows
+	if !exists { // a name with a slip in it shows
 		what = "new consumer"
 	}
-	a.note("%s %s of %s reads %d next, %s", what, f.name, dir, c.Position().Seq, held)
+	a.note("%s %s of %s reads %d next, %s", what, f.name, dir, at.Seq, held)
 	return nil
 }
 
-// changeRemoteConsumer is changeConsumer of a stream on a server. It asks before it removes one.
-func (a *app) changeRemoteConsumer(ctx context.Context, dir string, f *consumerFlags) error {
-	if f.remove && !f.yes && (!a.inTerminal || !a.ask("remove consumer %s of %s?", f.name, dir)) {
-		return &hintedError{errDeclined, "--yes removes it without a question"}
-	}
-	return a.withRemote(ctx, dir, func(r *remote) error {
-		c := r.Consumer(f.name)
-		if f.remove {
-			err := c.Remove(ctx)
-			if err == nil {
-				a.note("removed consumer %s of %s", f.name, dir)
-			}
-			return err
-		}
-		if f.setPosition {
-			at, err := positionAt(f.position, r.figures.Stats)
-			if err == nil {
-				err = c.Reset(ctx, at)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		if f.setHold {
-			if err := c.Hold(ctx, f.hold); err != nil {
-				return err
-			}
-		}
-		now, err := c.Position(ctx)
-		if err == nil {
-			a.note("consumer %s of %s reads %d next", f.name, dir, now.Seq)
-		}
-		return err
-	})
-}
-
-// positionAt returns the number that a position's text means in a stream on a server.
-func positionAt(text string, s stream.Stats) (stream.Seq, error) {
-	switch text {
-	case "oldest":
-		return s.FirstSeq, nil
-	case "end":
-		return s.NextSeq, nil
-	}
-	seq, err := strconv.ParseUint(text, 10, 64)
-	if err != nil {
-		return 0, usagef("--position: %q is no seq, not oldest or end; a time works on a directory only", text)
-	}
-	if stream.Seq(seq) > s.NextSeq {
-		return 0, usagef("--position %d: the next record will be %d", seq, s.NextSeq)
-	}
-	return stream.Seq(seq), nil
-}
-
-func (a *app) removeConsumer(dir string, f *consumerFlags) error {
+func (a *app) removeConsumer(ctx context.Context, c store.Consumer, dir string, hold uint64, f *consumerFlags) error {
 	if !f.yes && !a.inTerminal {
 		return usagef("--remove asks, and there is no terminal to ask on: say --yes if you mean it")
 	}
-	if !f.yes {
-		list, _, err := consumersOf(dir)
-		state := ""
-		if i := slices.IndexFunc(list, func(c stream.ConsumerInfo) bool { return c.Name == f.name }); i >= 0 {
-			state = fmt.Sprintf("reads %d next, %s held", list[i].Position.Seq, plural(list[i].Hold, "record"))
-		} else if errors.Is(err, stream.ErrCorrupt) {
-			state = "can't be read"
-		}
-		// One that isn't there is not asked for: removing it says so.
-		if state != "" && !a.ask("remove consumer %s of %s: %s?", f.name, dir, state) {
-			return errDeclined
-		}
+	at, exists, err := c.Position(ctx)
+	state := fmt.Sprintf("reads %d next, %s held", at.Seq, plural(hold, "record"))
+	if err != nil {
+		state, exists = "can't be read", !errors.Is(err, stream.ErrName)
 	}
-	err := stream.RemoveConsumer(dir, f.name)
-	switch {
-	case errors.Is(err, stream.ErrName):
-		return &usageError{err}
-	case errors.Is(err, stream.ErrNotFound):
+	if !f.yes && exists && !a.ask("remove consumer %s of %s: %s?", f.name, dir, state) {
+		return errDeclined
+	}
+	if err = c.Remove(ctx); errors.Is(err, stream.ErrNotFound) {
 		return &hintedError{err, "ledgerctl consumers " + dir + " lists them"}
-	case err == nil:
+	} else if err == nil {
 		a.note("removed consumer %s of %s", f.name, dir)
 	}
 	return err
 }
 
-// positionIn returns the number that a position's text means in the stream in dir. One
-// that the stream has not come to is refused.
-func positionIn(dir, text string) (at stream.Seq, err error) {
-	r, err := stream.OpenReader(dir)
-	if err != nil {
-		return 0, err
+// positionIn returns the sequence number that --position means. One beyond the end is refused.
+func positionIn(ctx context.Context, part *store.Stream, text string) (stream.Seq, error) {
+	if seq, err := parseSeq(text); err == nil {
+		end, err := part.Locate(ctx, store.Start{End: true})
+		if err == nil && stream.Seq(seq) > end {
+			err = usagef("--position %d: the next record will be %d", seq, end)
+		}
+		return stream.Seq(seq), err
 	}
-	defer r.Close()
-	n, err := r.Snapshot()
-	if err != nil {
-		return 0, err
-	}
-	defer n.Close()
-	start := stream.FromOldest()
-	seq, serr := strconv.ParseUint(text, 10, 64)
-	switch {
-	case text == "oldest":
-	case text == "end":
-		start = stream.FromEnd()
-	case serr == nil:
-		start = stream.FromSeq(stream.Seq(seq))
-	default:
-		ts, err := units.ParseBound(text, n.Schema().Unit())
+	start := store.Start{End: text == "end"}
+	if text != "end" && text != "oldest" {
+		ts, err := units.ParseBound(text, part.Schema().Unit())
 		if err != nil {
 			return 0, usagef("--position: %q is no seq, not oldest or end, and no time: %w", text, err)
 		}
-		start = stream.FromTime(ts)
+		start.Since = &ts
 	}
-	if at, err = start.In(n); err == nil && at > n.End() {
-		return 0, usagef("--position %d: the next record will be %d", at, n.End())
-	}
-	return at, err
+	return part.Locate(ctx, start)
 }
 
 // completeConsumers completes with the consumers of the stream that the command
@@ -359,7 +254,12 @@ func completeConsumers(_ *cobra.Command, args []string, _ string) ([]string, cob
 	if len(args) == 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	list, _, err := consumersOf(args[0])
+	r, err := stream.OpenReader(args[0])
+	if err != nil {
+		return nil, cobra.ShellCompDirectiveError
+	}
+	defer r.Close()
+	list, err := r.Consumers()
 	if err != nil && len(list) == 0 {
 		return nil, cobra.ShellCompDirectiveError
 	}

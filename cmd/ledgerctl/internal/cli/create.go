@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/units"
-	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -58,13 +58,13 @@ Durability says what is on disk when an append returns:
   os      as sealed, and full segments aren't synced either
 
 With --partitions and --key DIR holds several streams, and each record goes to
-the one of its key's value. Verbs take DIR for all of them, DIR/000 for one.
+the one of its key's value. DIR names the set, and DIR@0 its first partition.
 
 The rules from --before on are the stream's standing retention policy: it is
 applied by every writer, to whole segments, and never to the one being filled.
 
-DIR may be ledger://HOST:PORT/NAME, for a cluster. That refuses --durability,
---sync-every, --append-time, --journals, --partitions, --max-{lag,write-age}.`,
+DIR may be ledger://HOST:PORT/NAME, on a server or cluster. docs/locations.md
+lists the settings that a cluster refuses.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl create data/quotes --unit us \
     --field bid:i64:4 --field ask:i64:4 --field sym:u16
@@ -75,9 +75,6 @@ DIR may be ledger://HOST:PORT/NAME, for a cluster. That refuses --durability,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		if isRemote(args[0]) {
-			return a.createRemote(ctx, args[0], f)
-		}
 		return a.create(ctx, args[0], f)
 	})
 
@@ -126,29 +123,31 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	if f.capacity < 1 {
 		return usagef("--capacity must be at least 1")
 	}
-	o := stream.Options{
-		Schema: s, Capacity: f.capacity, Durability: f.durability.v, Layout: f.layout.v,
-		SyncEvery: f.syncEvery.v, Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
-		AppendTime: f.appendTime,
+	if (f.partitions != 0 || f.key != "") && (f.partitions < 1 || f.key == "") {
+		return usagef("--partitions and --key go together, as in --partitions 4 --key sym")
 	}
-	if f.partitions != 0 || f.key != "" {
-		return a.createPartitions(dir, f, o)
-	}
-	if isPartitions(dir) {
-		return fmt.Errorf("%w: %s holds partitions", stream.ErrExists, dir)
-	}
-	st, err := stream.Create(dir, o)
-	if errors.Is(err, stream.ErrOption) {
-		return &usageError{err}
-	}
+	db, name, err := a.locate(ctx, dir)
 	if err != nil {
 		return err
 	}
-	i := st.Info()
-	if err := st.Close(); err != nil {
-		return err
+	c := store.Config{
+		Schema: s, Capacity: f.capacity, Durability: f.durability.v, Layout: f.layout.v, SyncEvery: f.syncEvery.v,
+		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
+		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key,
 	}
-	a.note("created %s: %s; %s", dir, i.Schema, settings(i))
+	if err := db.Create(ctx, name, c); err != nil {
+		return asUsage(err)
+	}
+	if created, err := db.Open(ctx, name, store.OpenOptions{}); err == nil {
+		if d, err := describe(ctx, created); err == nil {
+			c = d.Config // as the location applied it
+		}
+	}
+	each := ""
+	if c.Partitions > 0 {
+		each = fmt.Sprintf("%d partitions by %s, each ", c.Partitions, c.Key)
+	}
+	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
 	return nil
 }
 
@@ -157,7 +156,7 @@ var journalsUsage = fmt.Sprintf("`n` segments may be in memory, and wait to be s
 	stream.JournalsMin, stream.JournalsMax)
 
 // settings writes what alter could change of a stream, and its layout.
-func settings(i stream.Info) string {
+func settings(i store.Config) string {
 	text := fmt.Sprintf("%d records a segment, %s, %s", i.Capacity, i.Durability, i.Layout)
 	if i.SyncEvery > 0 {
 		text += ", synced every " + units.FormatDuration(i.SyncEvery)
@@ -185,14 +184,7 @@ func (a *app) newSchema(ctx context.Context, f *createFlags) (s *schema.Schema, 
 		}
 		return s, nil
 	}
-	switch {
-	case isRemote(f.like):
-		err = a.withRemote(ctx, f.like, func(r *remote) error { s = r.Schema(); return nil })
-	case isPartitions(f.like):
-		err = a.withReader(partition.Dir(f.like, 0), func(r *stream.Reader) error { s = r.Schema(); return nil })
-	default:
-		err = a.withReader(f.like, func(r *stream.Reader) error { s = r.Schema(); return nil })
-	}
+	err = a.withStream(ctx, f.like, func(like *store.Stream) error { s = like.Schema(); return nil })
 	if err == nil && f.unit.set() {
 		return s.WithUnit(f.unit.v)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/report"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -65,7 +67,8 @@ func (a *app) exit(cmd *cobra.Command, err error) int {
 		return exitFailed
 	case errors.Is(err, errUsageShown):
 		return exitUsage
-	case errors.As(err, &usage), !a.began && !errors.As(err, &output):
+	case errors.As(err, &usage), errors.As(err, new(*report.ArgumentError)), errors.Is(err, connect.ErrLocation),
+		!a.began && !errors.As(err, &output):
 		a.complain(err, "see "+cmd.CommandPath()+" --help")
 		a.point(err)
 		return exitUsage
@@ -123,6 +126,9 @@ func (a *app) hint(err error) string {
 	switch {
 	case errors.As(err, &hinted):
 		return hinted.hint
+	case errors.Is(err, report.ErrDictionary):
+		return "with --raw-values numbers are printed as they are stored; " +
+			"numbers in place of texts need no dictionary"
 	case errors.Is(err, stream.ErrVersion):
 		return "a newer ledgerctl reads it"
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):

@@ -1,31 +1,32 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
-	"example.com/ledger/schema"
+	"example.com/ledger/report"
 	"example.com/ledger/segment"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 type exportFlags struct {
-	rangeFlags
-	nullFlags
-	out       string
-	format    flagValue[exporter.Format]
-	columns   []string
-	rawValues bool
+	recordFlags
+	ranges report.Args
+	out    string
+	format flagValue[exporter.Format]
 }
 
 func newExport(a *app) *cobra.Command {
@@ -68,12 +69,8 @@ and goes on. The help of dump explains conditions for --where.
 	cmd.Flags().Var(&f.format, "format",
 		"another format than the name's: csv, jsonl, arrow, arrows, parquet or seg")
 	complete(cmd, "format", exporter.Names()...)
-	f.rangeFlags.add(cmd)
-	cmd.Flags().StringSliceVar(&f.columns, "columns", nil,
-		"write this `list` of columns, in this order, as in ts,px,qty (all)")
-	cmd.Flags().BoolVar(&f.rawValues, "raw-values", false, rawRecords)
-	f.nullFlags.add(cmd)
-	completeWith(cmd, "columns", completeColumns)
+	f.ranges = addParams(cmd, report.RangeParams())
+	f.add(cmd)
 	return cmd
 }
 
@@ -95,92 +92,82 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 	if format == exporter.Segment && len(f.columns) > 0 {
 		return usagef("a .seg file has all columns: leave out --columns")
 	}
-	e := &exportRun{app: a, flags: f, format: format}
-	if isRemote(dir) {
-		return e.fromServer(ctx, dir)
-	}
-	return a.withReader(dir, func(r *stream.Reader) error {
-		snap, err := r.Snapshot()
-		if err != nil {
-			return err
+	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
+		e := &exportRun{app: a, flags: f, format: format, source: part}
+		path, extension := f.out, filepath.Ext(f.out)
+		switch {
+		case a.part != nil && path == "-":
+			return usagef("each partition has a file of its own: give -o FILE, or name one, such as %s", location)
+		case a.part != nil:
+			path = fmt.Sprintf("%s-%03d%s", strings.TrimSuffix(path, extension), a.part.partition, extension)
+		case path == "-":
+			return e.write(ctx, struct{ io.Writer }{a.out})
 		}
-		defer snap.Close()
-		if e.scan, err = f.rangeFlags.scan(snap, dir); err != nil {
-			return err
+		err := exporter.File(path, func(w io.Writer) error { return e.write(ctx, w) })
+		if err == nil {
+			a.note("%s: %s", path, plural(e.records, "record"))
 		}
-		e.scan.gone, e.info = a.noteGone, r.Info()
-		return e.toOutput(ctx)
-	})
-}
-
-// fromServer exports a stream of a server.
-func (e *exportRun) fromServer(ctx context.Context, dir string) error {
-	return e.withRemote(ctx, dir, func(r *remote) (err error) {
-		e.remote, e.scan = r, e.remoteScan(r)
-		if err := e.flags.narrow(e.scan, dir); err != nil {
-			return err
-		}
-		if err := e.scan.withinTimes(ctx, r); err != nil {
-			return err
-		}
-		if e.info, err = r.info(); err != nil {
-			return err
-		}
-		return e.toOutput(ctx)
-	})
-}
-
-// toOutput writes the records to the file or to standard output.
-func (e *exportRun) toOutput(ctx context.Context) error {
-	if e.flags.out == "-" {
-		return e.write(ctx, struct{ io.Writer }{e.out})
-	}
-	if err := exporter.File(e.flags.out, func(w io.Writer) error { return e.write(ctx, w) }); err != nil {
 		return err
-	}
-	e.note("%s: %s", e.flags.out, plural(e.records, "record"))
-	return nil
+	})
 }
 
-// An exportRun is one run of export.
+// An exportRun writes one file.
 type exportRun struct {
 	*app
 	flags   *exportFlags
-	info    stream.Info
-	scan    *scan
-	remote  *remote // nil for a directory
+	source  *store.Stream
 	format  exporter.Format
 	records uint64 // that were written
 }
 
 func (e *exportRun) write(ctx context.Context, w io.Writer) error {
-	sink, err := e.sink(w)
+	r, err := store.ScanRequestOf(e.flags.ranges, e.source.Schema().Unit())
 	if err != nil {
 		return err
 	}
-	bar := e.progress("records", int64(e.scan.records()), true)
+	bar := e.progress("records", 1, true)
 	defer bar.end()
-	e.scan.done = func(n uint64) { bar.add(int64(n)) }
-	if err := e.run(ctx, sink); err != nil {
-		_ = sink.Close()
-		return err
+	r.Checkpoints, r.Progress = true, bar.set
+	var sink exporter.Sink
+	for records, err := range e.source.Scan(ctx, r) {
+		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
+			e.noteGone(gap)
+			continue
+		}
+		if sink == nil { // the range is fixed now, so the dictionary covers it
+			if err == nil {
+				sink, err = e.sink(ctx, w)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if e.records += uint64(records.Len()); records.Len() > 0 {
+			if records.Len() == records.Segment.Len() && e.format.Columnar() {
+				records.At = nil // whole columns are copied faster
+			}
+			err = sink.Write(records.Segment, records.At)
+		}
+		if err != nil {
+			return cmp.Or(err, sink.Close())
+		}
 	}
 	return sink.Close()
 }
 
-func (e *exportRun) sink(w io.Writer) (exporter.Sink, error) {
-	s := e.scan.schema
-	nulls, err := e.flags.values(s)
-	if err != nil {
-		return nil, err
+func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, err error) {
+	s := e.source.Schema()
+	o := arrow.Options{Columns: e.flags.columns, Raw: e.flags.rawValues}
+	if o.Nulls, err = printing.ParseNulls(s, e.flags.nulls); err != nil {
+		return nil, usagef("--null: %w", err)
 	}
-	o := arrow.Options{Columns: e.flags.columns, Raw: e.flags.rawValues, Nulls: nulls}
-	if !o.Raw && (e.format == exporter.Arrow || e.format == exporter.Arrows || e.format == exporter.Parquet) {
-		if o.Texts, err = e.allTexts(); err != nil {
-			return nil, &hintedError{err, "with --raw-values numbers are written as they are stored"}
+	if !o.Raw && e.format.Columnar() {
+		d, err := e.source.Dictionary(ctx)
+		if err != nil {
+			return nil, err
 		}
+		o.Texts = d.Texts()
 	}
-	var sink exporter.Sink
 	switch e.format {
 	case exporter.Arrow:
 		sink, err = exporter.NewArrow(w, s, o)
@@ -193,10 +180,11 @@ func (e *exportRun) sink(w io.Writer) (exporter.Sink, error) {
 		if e.flags.out != "-" {
 			dir = filepath.Dir(e.flags.out)
 		}
-		return exporter.NewSegment(w, dir, segment.Meta{ID: e.info.ID, Capacity: uint32(e.info.Capacity),
-			Schema: s}, time.Now().UnixMilli()), nil
+		d, err := describe(ctx, e.source)
+		meta := segment.Meta{ID: d.ID, Capacity: uint32(d.Config.Capacity), Schema: s}
+		return exporter.NewSegment(w, dir, meta, time.Now().UnixMilli()), err
 	default:
-		return e.textSink(w, s)
+		return e.textSink(ctx, w)
 	}
 	if errors.Is(err, segment.ErrField) {
 		return nil, usagef("%w", err)
@@ -204,78 +192,29 @@ func (e *exportRun) sink(w io.Writer) (exporter.Sink, error) {
 	return sink, err
 }
 
-// allTexts returns what the numbers of the stream's fields stand for.
-func (e *exportRun) allTexts() (map[string][]string, error) {
-	if e.remote != nil {
-		return e.texts.Texts(), nil
-	}
-	// After the snapshot: what its records hold has a text on disk by now.
-	texts, err := printing.OpenTexts(e.stream)
-	if err != nil {
-		return nil, err
-	}
-	return texts.All(), nil
-}
-
-// exportRecords is how many records are handed on at a time: a batch of Arrow.
-const exportRecords = 1 << 16
-
-// run passes all records to the sink that are asked for.
-func (e *exportRun) run(ctx context.Context, sink exporter.Sink) error {
-	if e.remote != nil {
-		if e.scan.from >= e.scan.to {
-			return nil
-		}
-		return e.scan.fetch(ctx, e.remote, false, func(g segment.Segment, at []uint32) error {
-			e.records += uint64(len(at))
-			return sink.Write(g, at)
-		})
-	}
-	for found, err := range e.scan.selections(ctx, exportRecords) {
-		if err != nil {
-			return err
-		}
-		e.records += uint64(found.Len())
-		if err := sink.Write(found.Segment, found.At); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // A textSink writes CSV or JSON lines with dump's own printer.
 type textSink struct {
 	p   *recordPrinter
 	out *output
-	all []uint32
 }
 
-func (e *exportRun) textSink(w io.Writer, s *schema.Schema) (exporter.Sink, error) {
-	b := *e.app
-	b.out, b.outTerminal = newOutput(w), false
-	f := &recordFlags{columns: e.flags.columns, nullFlags: e.flags.nullFlags}
-	f.rawValues = e.flags.rawValues
-	f.format.v = listing.CSV
+func (e *exportRun) textSink(ctx context.Context, w io.Writer) (exporter.Sink, error) {
+	b, f := &app{out: newOutput(w)}, e.flags.recordFlags
 	if e.format == exporter.JSONL {
 		f.format.v = listing.JSONL
 	}
-	p, err := b.newPrinter(f, s)
-	return &textSink{p: p, out: b.out}, err
+	p, err := b.newPrinter(&f, e.source)
+	if err != nil {
+		return nil, err
+	}
+	return &textSink{p: p, out: b.out}, p.loadDictionary(ctx)
 }
 
 func (t *textSink) Write(g segment.Segment, at []uint32) error {
-	if at == nil {
-		for i := len(t.all); i < g.Len(); i++ {
-			t.all = append(t.all, uint32(i))
-		}
-		at = t.all[:g.Len()]
-	}
-	return notOutput(disk.Guard(func() error { return t.p.print(g, at) }))
+	return notOutput(t.p.print(store.Records{Segment: g, At: at}))
 }
 
-func (t *textSink) Close() error {
-	return notOutput(errors.Join(t.p.w.Close(), t.out.Flush()))
-}
+func (t *textSink) Close() error { return notOutput(errors.Join(t.p.Close(), t.out.Flush())) }
 
 // notOutput undoes what an output makes of errors: a file isn't standard output.
 func notOutput(err error) error {

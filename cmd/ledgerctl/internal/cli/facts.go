@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -123,12 +124,15 @@ func statColumns(l *listFlags) []listing.Column {
 		{Name: "lag", Kind: listing.Number},
 		{Name: "lag_time", Kind: l.durationKind()},
 		{Name: "writer", Kind: listing.Exact},
+		{Name: "tiered_records", Kind: listing.Number},
+		{Name: "tiered_bytes", Kind: listing.Number},
+		{Name: "tier", Null: true},
 	}
 }
 
-// stat adds the cells of statColumns but the last. known is true where the writer's own
+// stat adds the cells of statColumns before writer. known is true where the writer's own
 // counts are.
-func (r *factRow) stat(s stream.Stats, i stream.Info, known bool) {
+func (r *factRow) stat(s stream.Stats, i store.Config, known bool) {
 	r.Uint(s.Records)
 	r.Int(int64(s.Segments))
 	r.Int(s.Bytes)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 )
@@ -70,7 +71,7 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 		return a.part.begin(a, l, columns)
 	}
 	f := l.format.v.Choose(a.outTerminal)
-	return listing.New(a.out, f, columns, listing.Options{Width: a.width, Color: a.color(a.outTerminal)})
+	return terminal.New(a.out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
 }
 
 // complete makes the shell complete a flag from a list.

@@ -1,14 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/partition"
-	"example.com/ledger/segment"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -30,44 +30,41 @@ record's id is PARTITION:SEQ, such as 3:4096.`,
 		},
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		if isPartitions(args[0]) {
-			id, err := partition.ParseID(args[1])
-			if err != nil {
-				return &usageError{err}
-			}
-			if dirs, err := partition.Dirs(args[0]); err == nil && id.Partition >= len(dirs) {
-				return usagef("%s: %s has the partitions 0 to %d", args[1], args[0], len(dirs)-1)
-			}
-			args = []string{partition.Dir(args[0], id.Partition), strconv.FormatUint(uint64(id.Seq), 10)}
-			a.stream = args[0]
-		}
-		seq, err := parseSeq(args[1])
-		if err != nil {
-			return &usageError{err}
-		}
-		if isRemote(args[0]) {
-			return a.getRemote(ctx, args[0], seq, f)
-		}
-		return a.withSnapshot(args[0], func(snap *stream.Snapshot) error { return a.get(snap, seq, f) })
+		return a.withStream(ctx, args[0], func(s *store.Stream) error { return a.get(ctx, s, args[1], f) })
 	})
+	f.addFormat(cmd)
 	f.add(cmd)
 	return cmd
 }
 
-func (a *app) get(snap *stream.Snapshot, seq uint64, f *recordFlags) error {
-	p, err := a.newPrinter(f, snap.Schema())
+// recordOf returns the partition and the sequence number that an argument names.
+func recordOf(s *store.Stream, text string) (*store.Stream, stream.Seq, error) {
+	if s.Partitions() == 0 {
+		seq, err := parseSeq(text)
+		return s, stream.Seq(seq), err
+	}
+	id, err := partition.ParseID(text)
+	if err == nil {
+		s, err = s.Partition(id.Partition)
+	}
+	return s, id.Seq, err
+}
+
+func (a *app) get(ctx context.Context, s *store.Stream, id string, f *recordFlags) error {
+	s, seq, err := recordOf(s, id)
+	if err != nil {
+		return &usageError{err}
+	}
+	p, err := a.newPrinter(f, s)
 	if err != nil {
 		return err
 	}
-	rec, err := snap.Get(nil, stream.Seq(seq))
+	record, err := s.Get(ctx, seq)
 	if errors.Is(err, stream.ErrNotFound) {
 		return &hintedError{err, "ledgerctl tail " + a.stream + " prints the last ones"}
 	}
-	if err != nil {
+	if err = cmp.Or(err, p.loadDictionary(ctx)); err != nil {
 		return err
 	}
-	if err := p.print(segment.FromRows(snap.Schema(), seq, rec), []uint32{0}); err != nil {
-		return err
-	}
-	return p.w.Close()
+	return cmp.Or(p.print(store.FromRows(s.Schema(), record, nil)), p.Close())
 }

@@ -1,12 +1,16 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"example.com/ledger/store/connect"
 )
 
 // urlPattern needs only one slash, because path cleaning removes the second. A drive letter does not match.
@@ -21,14 +25,13 @@ const (
 	otherArg                 // the argument is not a path, and the command parses it
 )
 
-// argKinds lists the commands with an argument that is not a local path. The last kind applies to
-// all further arguments.
+// argKinds gives the kinds of a command's arguments; the last applies to all further ones. Without
+// an entry, a reading command takes streams, and any other takes local paths.
 var argKinds = map[string][]argKind{
 	"create": {streamArg}, "append": {streamArg}, "import": {streamArg, localArg}, "seal": {streamArg},
-	"dump": {streamArg}, "get": {streamArg, otherArg}, "tail": {streamArg}, "query": {streamArg},
-	"candles": {streamArg}, "levels": {streamArg}, "positions": {streamArg}, "book": {streamArg},
-	"lifecycle": {streamArg}, "export": {streamArg}, "ls": {streamArg}, "stat": {streamArg},
-	"consumers": {streamArg}, "alter": {streamArg}, "rm": {streamArg},
+	"get": {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
+	"retain": {streamArg}, "verify": {streamArg},
+
 	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg},
 	"cluster status": {otherArg}, "cluster lead": {otherArg}, "cluster drain": {otherArg},
 	"cluster remove": {otherArg}, "cluster members set": {otherArg}, "cluster upgrade": {otherArg},
@@ -38,7 +41,7 @@ var argKinds = map[string][]argKind{
 // check returns an error for a URL that would otherwise be taken for a relative path.
 func (k argKind) check(value string) error {
 	switch {
-	case k == otherArg || !urlPattern.MatchString(value) || k == streamArg && isRemote(value):
+	case k == otherArg || !urlPattern.MatchString(value) || k == streamArg && connect.IsRemote(value):
 		return nil
 	case k == streamArg:
 		return fmt.Errorf("%s is an unsupported URL: give a local directory, ledger://HOST:PORT/NAME "+
@@ -76,24 +79,12 @@ func guardPathFlags(cmd *cobra.Command) {
 	}
 }
 
-const (
-	noBacklog    = "a cluster does not delay appends for consumers"
-	noPartitions = "a cluster has no partitions"
-	noWriteAge   = "the nodes of a cluster have no common write time; use --max-age"
-	notCreated   = "it applies to a new stream, and import creates none there"
-)
-
-// refusedOnServers and refusedOnPartitions give the reason why a flag cannot be carried out there.
-var (
-	refusedOnServers = map[string]string{
-		"create --max-lag": noBacklog, "create --max-lag-wait": noBacklog,
-		"create --partitions": noPartitions, "create --key": noPartitions, "create --max-write-age": noWriteAge,
-		"alter --journals":      "the number of journals is fixed in a cluster",
-		"alter --max-write-age": noWriteAge, "alter --partitions": noPartitions,
-		"import --durability": notCreated,
-	}
-	refusedOnPartitions = map[string]string{"import --durability": notCreated}
-)
+// onServerInstead says what to run in place of a command that needs the files.
+var onServerInstead = map[string]string{
+	"backup":  "; for a cluster run ledgerctl cluster backup on a node, or take the records with ledgerctl export",
+	"inspect": "; ledgerctl segments and ledgerctl verify accept a URL",
+	"repair":  " with the server stopped; ledgerctl verify accepts a URL",
+}
 
 // commandName returns a command's path without the program's name.
 func commandName(cmd *cobra.Command) string {
@@ -101,30 +92,28 @@ func commandName(cmd *cobra.Command) string {
 	return name
 }
 
-// checkLocations refuses arguments and flags that do not fit the location, before anything is changed.
-func checkLocations(cmd *cobra.Command, args []string) (err error) {
-	name := commandName(cmd)
-	kind := localArg
+// checkLocations refuses URLs where a command needs files, before anything is changed. For such a
+// command it replaces a partition's name by its directory.
+func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
+	name, kind := commandName(cmd), localArg
+	if cmd.GroupID == groupRead {
+		kind = streamArg
+	}
 	for i, arg := range args {
 		if kinds := argKinds[name]; i < len(kinds) {
 			kind = kinds[i]
 		}
-		if err := kind.check(arg); err != nil {
+		if err := kind.check(arg); err != nil && connect.IsRemote(arg) && i == 0 {
+			return usagef("%s: %w: run it where the files are%s", name, err, onServerInstead[name])
+		} else if err != nil {
 			return usagef("%s: %w", name, err)
 		}
-	}
-	var refused map[string]string
-	switch {
-	case len(args) == 0:
-	case isRemote(args[0]):
-		refused = refusedOnServers
-	case isPartitions(args[0]):
-		refused = refusedOnPartitions
-	}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if reason, ok := refused[name+" --"+f.Name]; ok && err == nil {
-			err = usagef("--%s is not supported for %s: %s", f.Name, args[0], reason)
+		if kind == localArg && i == 0 {
+			args[i] = partitionDir(arg)
 		}
-	})
-	return err
+	}
+	if a.stale.set() && !slices.ContainsFunc(args, connect.IsRemote) {
+		return usagef("--max-staleness is about a cluster's node: %s is on this machine", cmp.Or(a.stream, "this"))
+	}
+	return nil
 }

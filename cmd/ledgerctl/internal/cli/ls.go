@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -12,8 +13,8 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/metafile"
-	"example.com/ledger/schema"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 )
 
 func newLs(a *app) *cobra.Command {
@@ -64,33 +65,36 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 	w := a.listing(l, columns)
 	row := factRow{raw: l.rawValues}
 	var errs []error
-	add := func(dir string, facts func() error) error {
-		if err := ctx.Err(); err != nil {
+	add := func(part *store.Stream, location string) error {
+		d, err := describe(ctx, part)
+		if err != nil {
 			return err
 		}
 		row.Reset()
-		row.Text(dir)
-		text := ""
-		if err := facts(); err != nil {
-			errs = append(errs, err)
-			row.Reset()
-			row.Text(dir)
-			for range len(columns) - 2 {
-				row.Empty()
-			}
-			text = oneLine(err)
-		}
-		row.Text(text)
+		row.Text(location)
+		row.Uint(d.Stats.Records)
+		row.Int(int64(d.Stats.Segments))
+		row.Int(d.Stats.Bytes)
+		row.Uint(uint64(d.Stats.NextSeq))
+		row.times(d.Stats.MinTime, d.Stats.MaxTime, part.Schema().Unit(), d.Stats.Records)
+		row.Text(d.Config.Durability.String())
+		row.Text(d.TierError)
 		return w.Write(&row.Row)
 	}
-	var err error
-	if isRemote(root) {
-		err = lsRemote(ctx, root, &row, add)
-	} else {
-		err = walkStreams(root, func(dir string) error {
-			return add(dir, func() error { return row.open(dir) })
-		})
-	}
+	err := a.eachStream(ctx, root, func(location string) error {
+		err := a.eachPart(ctx, location, add)
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		errs = append(errs, err)
+		row.Reset()
+		row.Text(location)
+		for range len(columns) - 2 {
+			row.Empty()
+		}
+		row.Text(oneLine(err))
+		return w.Write(&row.Row)
+	})
 	if err == nil {
 		err = w.Close()
 	}
@@ -100,63 +104,21 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 	return &hintedError{errors.Join(errs...), "ledgerctl verify tells more of each"}
 }
 
-// lsRemote calls add for each stream of a server, with a function that adds its cells.
-func lsRemote(ctx context.Context, root string, row *factRow, add func(string, func() error) error) error {
-	at, err := parseServer(root, false)
+// eachStream calls f for each stream of a server, or at any depth below a directory.
+func (a *app) eachStream(ctx context.Context, root string, f func(location string) error) error {
+	if !connect.IsRemote(root) {
+		return walkStreams(root, f)
+	}
+	root = strings.TrimSuffix(root, "/")
+	db, err := a.connect(ctx, root)
 	if err != nil {
 		return err
 	}
-	c, err := at.dial(ctx)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	names, err := c.Streams(ctx)
-	if err != nil {
-		return err
-	}
+	names, err := db.List(ctx)
 	for _, name := range names {
-		err := add(strings.TrimSuffix(root, "/")+"/"+name, func() error {
-			s, err := c.Open(ctx, name)
-			if err != nil {
-				return err
-			}
-			f, err := s.Stats(ctx)
-			if err == nil {
-				row.stream(f.Stats, s.Durability(), s.Schema().Unit())
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
+		err = cmp.Or(err, f(root+"/"+name))
 	}
-	return nil
-}
-
-// open adds the cells of the stream in dir, but for the error.
-func (r *factRow) open(dir string) error {
-	rd, err := stream.OpenReader(dir)
-	if err != nil {
-		return err
-	}
-	defer rd.Close()
-	s, err := rd.Stats()
-	if err != nil {
-		return err
-	}
-	r.stream(s, rd.Info().Durability, rd.Schema().Unit())
-	return nil
-}
-
-// stream adds the cells of a stream.
-func (r *factRow) stream(s stream.Stats, d stream.Durability, u schema.Unit) {
-	r.Uint(s.Records)
-	r.Int(int64(s.Segments))
-	r.Int(s.Bytes)
-	r.Uint(uint64(s.NextSeq))
-	r.times(s.MinTime, s.MaxTime, u, s.Records)
-	r.Text(d.String())
+	return err
 }
 
 // walkStreams calls f for root and each directory below it that is a stream, by

@@ -1,14 +1,16 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/ledger/cmd/ledgerctl/internal/chart"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/query"
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/report"
 )
 
 // Of a chart: lines for prices, and cells where the width is not known.
@@ -17,66 +19,74 @@ const (
 	plotWidth  = 80
 )
 
-// plotCandles draws a chart for each group, in the order of the groups' keys.
-func (a *app) plotCandles(p *valuePrinter, f *candlesFlags, list []query.Candle) error {
-	byKeys := func(x, y query.Candle) int { return slices.CompareFunc(x.Keys, y.Keys, query.Value.Cmp) }
-	slices.SortStableFunc(list, byKeys)
-	if len(list) == 0 {
-		a.note("ledgerctl: no records, so there is nothing to draw")
+// A plotter is a listing of candles that draws one chart per group when it is closed.
+type plotter struct {
+	report.Table
+	q *queryCommand
+}
+
+// Flush implements listing.Writer.
+func (p *plotter) Flush() error { return nil }
+
+// Close implements listing.Writer.
+func (p *plotter) Close() error {
+	if len(p.Rows) == 0 {
+		p.q.note("ledgerctl: no records, so there is nothing to draw")
 	}
-	for begin := 0; begin < len(list); {
-		end := begin + 1
-		for end < len(list) && byKeys(list[begin], list[end]) == 0 {
+	open := slices.IndexFunc(p.Columns, func(c report.Column) bool { return c.Name == "open" })
+	byKeys := func(x, y []string) int {
+		return slices.CompareFunc(x[1:open], y[1:open], func(x, y string) int {
+			return cmp.Or(cmp.Compare(plotted(x), plotted(y)), cmp.Compare(x, y))
+		})
+	}
+	slices.SortStableFunc(p.Rows, byKeys)
+	for begin, end := 0, 0; begin < len(p.Rows); begin = end {
+		for end < len(p.Rows) && byKeys(p.Rows[begin], p.Rows[end]) == 0 {
 			end++
 		}
 		if begin > 0 {
-			if _, err := a.out.Write([]byte("\n")); err != nil {
-				return err
-			}
+			fmt.Fprintln(p.q.out)
 		}
-		if err := a.plotGroup(p, f, list[begin:end]); err != nil {
+		if err := p.draw(p.Rows[begin:end], open); err != nil {
 			return err
 		}
-		begin = end
 	}
 	return nil
 }
 
-// plotGroup draws the candles of one group.
-func (a *app) plotGroup(p *valuePrinter, f *candlesFlags, list []query.Candle) error {
-	o := chart.Options{Width: a.width, Height: plotHeight, Color: a.color(a.outTerminal)}
-	if o.Width == 0 {
-		o.Width = plotWidth
+// plotted returns a cell's number, or NaN.
+func plotted(cell string) float64 {
+	if v, err := strconv.ParseFloat(cell, 64); err == nil {
+		return v
 	}
-	p.Begin(func(key int) query.Value { return list[0].Keys[key] })
-	scale := list[0].Close.Scale()
-	unit := 1.0 // of what is drawn, to the field's value
-	if o.Digits = int(p.Decimals(1+len(list[0].Keys), list[0].Close.Digits())); f.rawValues {
-		o.Digits, unit = 0, math.Pow10(int(scale))
+	return math.NaN()
+}
+
+// draw draws one group. The keys are between the time and the column open.
+func (p *plotter) draw(rows [][]string, open int) error {
+	q := p.q
+	o := chart.Options{Width: cmp.Or(q.width, plotWidth), Height: plotHeight, Color: q.color(q.outTerminal),
+		Title: cmp.Or(q.args["price"], "px") + " every " + q.args["every"]}
+	for i := 1; i < open; i++ {
+		o.Title += ", " + p.Columns[i].Name + " " + terminal.Printable(rows[0][i])
 	}
-	candles := make([]chart.Candle, len(list))
-	for i, c := range list {
-		candles[i] = chart.Candle{
-			Time: p.shortTime(c.Start),
-			Open: c.Open.Float64() * unit, High: c.High.Float64() * unit,
-			Low: c.Low.Float64() * unit, Close: c.Close.Float64() * unit,
+	candles := make([]chart.Candle, len(rows))
+	for i, row := range rows {
+		v := row[open:]
+		candles[i] = chart.Candle{Time: shortTime(row[0]),
+			Open: plotted(v[0]), High: plotted(v[1]), Low: plotted(v[2]), Close: plotted(v[3])}
+		if p.Columns[open+4].Name == "volume" && v[4] != "" {
+			candles[i].Volume = plotted(v[4])
 		}
-		if !c.Volume.IsNull() {
-			candles[i].Volume = c.Volume.Float64()
-		}
+		_, decimals, _ := strings.Cut(v[3], ".")
+		o.Digits = max(o.Digits, len(decimals))
 	}
-	title := []string{fmt.Sprintf("%s every %s", strings.Join(f.price, ","), f.every.text)}
-	for i, k := range list[0].Keys {
-		title = append(title, p.Head()[1+i].Name+" "+listing.Printable(string(p.AppendValue(nil, 1+i, k))))
-	}
-	o.Title = strings.Join(title, ", ")
-	return chart.Write(a.out, candles, o)
+	return chart.Write(q.out, candles, o)
 }
 
 // shortTime is a time without zeros after its seconds.
-func (p *valuePrinter) shortTime(ts int64) string {
-	text := string(p.AppendTime(nil, ts))
-	if head, _, ok := strings.Cut(text, "."); ok && strings.Trim(text[len(head)+1:], "0") == "Z" {
+func shortTime(text string) string {
+	if head, fraction, ok := strings.Cut(text, "."); ok && strings.Trim(fraction, "0") == "Z" {
 		return head + "Z"
 	}
 	return text

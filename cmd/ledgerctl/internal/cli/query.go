@@ -3,122 +3,168 @@ package cli
 import (
 	"context"
 	"errors"
-	"strconv"
+	"io"
+	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/cmd/ledgerctl/internal/exporter"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
-type queryFlags struct {
-	groupFlags
-	aggs string
-	top  flagValue[int]
+// A queryCommand runs one report.Definition. Only the destination of the result is decided here.
+type queryCommand struct {
+	*app
+	report.Definition
+	listFlags
+	args   report.Args
+	output string
+	plot   bool
+
+	stateIn, stateOut string // the files of the Input and Output parameters
 }
 
-func newQuery(a *app) *cobra.Command {
-	f := &queryFlags{}
-	cmd := a.verb(&cobra.Command{
-		Use:   "query DIR --select AGGREGATES [flags]",
-		Short: "Count, add up and average records",
-		Long: `Make aggregates of a stream's records: one row of all, or one for each group of
---by and each interval of --every that has records, in order.
-
-  count()                             records
-  sum(qty) min(px) max(px) avg(px)    of a field
-  first(px) last(px)                  of the record with the lowest, highest seq
-  earliest(px) latest(px)             of the record with the lowest, highest ts
-  stddev(px) distinct(sym)            standard deviation, different values
-  vwap(px,qty)                        average price, weighted with the quantity
-  notional(px,qty)                    sum of the products
-
-"as" names a column: 'sum(qty) as volume'. Results are exact; averages are
-rounded once, when they are printed, to four decimals more than their field has.
-What nothing can be said of, such as the smallest of no records, is empty, null
-in JSON.
-
-` + intervalHelp + `
-
-With --null aggregates of a field leave out the records that have that value.
-
-` + symbolHelp + ` first, last, min
-and max of a field that holds texts are texts, min and max by their numbers.
-With --raw-values numbers are printed as they are stored.
-
-` + whereHelp + `
-
-It works alongside a live writer, and takes no lock. Segments that a range or a
-condition rules out are not read. Records that are gone, by retention or as a
-known loss, are left out and named on standard error.`,
-		Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym
-  ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
-  ledgerctl query data/fills -s 'min(px), max(px)' --every 1h --since 2026-10-12
-  ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
-	}, func(ctx context.Context, args []string) error {
-		if f.top.set() && len(f.by) == 0 && !f.every.set() {
-			return usagef("--top of a single row: add --by or --every")
+func newQueries(a *app) (commands []*cobra.Command) {
+	for _, d := range report.Definitions() {
+		q := &queryCommand{app: a, Definition: d}
+		cmd := a.verb(&cobra.Command{
+			Use: d.Name + " " + d.Usage, Short: d.Summary, Long: d.Help, Example: d.Example,
+			Args: q.takeArguments, ValidArgsFunction: directories(len(q.positional()) == 0),
+		}, q.run)
+		q.args = addParams(cmd, d.Params)
+		cmd.Flags().StringVarP(&q.output, "output", "o", "",
+			"write to this `file`, whose name ends in .csv, .json or .jsonl")
+		q.addFormat(cmd)
+		if d.Name == "candles" {
+			cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
 		}
-		return a.withView(args[0], func(v view) error { return a.query(ctx, v, f) })
-	})
-	f.top = flagValue[int]{name: "n", parse: parseTop}
-	cmd.Flags().StringVarP(&f.aggs, "select", "s", "count()", "these `aggregates`, with commas between them")
-	completeWith(cmd, "select", completeWords("count()", "sum(", "min(", "max(", "first(", "last(",
-		"avg(", "vwap(", "notional(", "earliest(", "latest(", "stddev(", "distinct("))
-	cmd.Flags().Var(&f.top, "top", "only the `n` rows whose first aggregate is largest, largest first")
-	completeWith(cmd, "top", cobra.NoFileCompletions)
-	f.groupFlags.add(cmd)
-	return cmd
+		commands = append(commands, cmd)
+	}
+	return commands
 }
 
-func parseTop(s string) (int, error) {
-	n, err := strconv.ParseInt(s, 10, 32)
-	if err != nil || n < 1 {
-		return 0, errors.New("want a whole number from 1")
-	}
-	return int(n), nil
+func (q *queryCommand) positional() []report.Param {
+	return slices.DeleteFunc(slices.Clone(q.Params), func(p report.Param) bool { return !p.Positional })
 }
 
-func (a *app) query(ctx context.Context, snap view, f *queryFlags) error {
-	aggs, err := query.ParseSelect(snap.Schema(), f.aggs)
+// takeArguments assigns the arguments after the stream to the last positional parameters.
+func (q *queryCommand) takeArguments(cmd *cobra.Command, args []string) error {
+	params := q.positional()
+	extra := min(len(params), max(0, len(args)-1))
+	for i := 1; i <= extra; i++ {
+		q.args[params[len(params)-i].Name] = args[len(args)-i]
+	}
+	return q.oneStream(cmd, args[:len(args)-extra])
+}
+
+// request reads the input file, and checks the flags before any stream is opened.
+func (q *queryCommand) request() (report.Request, error) {
+	r := report.Request{Name: q.Name, Args: q.args}
+	for _, p := range q.Params {
+		if p.Type == report.Output && q.args[p.Name] != "" {
+			q.stateOut, q.args[p.Name] = q.args[p.Name], "true"
+		}
+	}
+	switch _, err := r.Definition(); {
+	case err != nil:
+		return r, err
+	case q.plot && q.format.set():
+		return r, usagef("a chart is no listing: leave out --format or --plot")
+	case q.plot && q.output != "", r.Follows() && (q.plot || q.output != ""):
+		return r, usagef("--plot, --follow and --output cannot be combined")
+	}
+	for _, p := range q.Params {
+		if p.Type == report.Input && q.args[p.Name] != "" {
+			q.stateIn = q.args[p.Name]
+			state, err := os.ReadFile(q.stateIn)
+			q.args[p.Name] = string(state) + "\n" // an empty file is not an absent argument
+			return r, err
+		}
+	}
+	return r, nil
+}
+
+func (q *queryCommand) run(ctx context.Context, args []string) error {
+	r, err := q.request()
 	if err != nil {
-		return inFlag("--select", err)
-	}
-	keys, err := f.keys(snap.Snapshot)
-	if err != nil {
 		return err
 	}
-	names := f.names(keys)
-	for _, agg := range aggs {
-		names = append(names, agg.String())
+	o := store.QueryOptions{Streams: map[string]*store.Stream{}}
+	for _, p := range q.Params {
+		if p.Type == report.Stream && q.args[p.Name] != "" {
+			if o.Streams[p.Name], err = q.open(ctx, q.args[p.Name], store.OpenOptions{}); err != nil {
+				return err
+			}
+		}
 	}
-	if err := distinct(names); err != nil {
-		return err
+	return q.explain(q.withStream(ctx, args[0], func(s *store.Stream) error {
+		return q.toFile(q.output, &q.listFlags, func(to *app) error {
+			w := &resultWriter{q: q, to: to, bar: q.progress("records", 1, true)}
+			defer w.bar.end()
+			if w.bar != nil {
+				o.Progress = w.bar.set
+			}
+			err := s.QueryWith(ctx, r, w, o)
+			if interrupted := r.Follows() && ctx.Err() != nil && w.Writer != nil; err != nil && !interrupted {
+				return err
+			}
+			return w.Close()
+		})
+	}))
+}
+
+// explain adds what the user can do about a query's error.
+func (q *queryCommand) explain(err error) error {
+	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
+	case dropped && errors.Is(err, query.ErrIncomplete):
+		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
+	case errors.Is(err, query.ErrTooMany):
+		return &hintedError{errors.New(strings.TrimPrefix(err.Error(), "query: ")),
+			"make intervals longer, ranges shorter, or group by fewer fields"}
+	case errors.Is(err, report.ErrState):
+		return errors.New(strings.Replace(err.Error(), report.ErrState.Error(), q.stateIn, 1))
 	}
-	var res *query.Result
-	holds, err := a.grouped(snap, &f.groupFlags, keys, func(q *query.Query) error {
-		var err error
-		res, err = q.Top(f.top.v, 0).Run(ctx, aggs...)
-		return err
-	})
-	if err != nil {
-		return err
+	return err
+}
+
+// A resultWriter prints a query's rows, and its events on standard error.
+type resultWriter struct {
+	listing.Writer
+	q   *queryCommand
+	to  *app
+	bar *progress
+}
+
+// Begin implements report.Writer.
+func (w *resultWriter) Begin(columns []report.Column) error {
+	if w.bar.end(); w.q.plot {
+		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
+	} else {
+		w.Writer = w.to.listing(&w.q.listFlags, columns)
 	}
-	columns, err := printing.QueryColumns(snap.Schema(), keys, aggs, res)
-	if err != nil {
-		return err
-	}
-	return a.toFile(f.out, &f.listFlags, func(a *app) error {
-		p, err := a.newValuePrinter(&f.listFlags, snap.Schema().Unit(), columns)
-		if err != nil {
+	return nil
+}
+
+// Event implements report.Writer.
+func (w *resultWriter) Event(e report.Event) error {
+	switch w.bar.end(); {
+	case e.Gap != nil && !e.Gap.Prefix:
+		w.q.noteGone(&e.Gap.DroppedError)
+	case e.Note != "":
+		w.q.note("ledgerctl: %s", e.Note)
+	case e.State != nil && w.q.stateOut != "":
+		return exporter.File(w.q.stateOut, func(file io.Writer) error {
+			_, err := file.Write(e.State)
 			return err
-		}
-		p.Symbols(keys, holds)
-		if err := p.Query(res, len(keys), p.w.Write); err != nil {
-			return err
-		}
-		return p.w.Close()
-	})
+		})
+	case e.Resume != nil && w.Writer != nil:
+		return errors.Join(w.Flush(), w.to.out.Flush())
+	}
+	return nil
 }

@@ -1,85 +1,108 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
-	"example.com/ledger/schema"
-	"example.com/ledger/segment"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
 // recordFlags are those of verbs that print records.
 type recordFlags struct {
 	listFlags
-	nullFlags
-	columns []string
+	columns, nulls []string
 }
 
 func (f *recordFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&f.columns, "columns", nil,
 		"print this `list` of columns, in this order, as in ts,px,qty (all)")
-	f.addFormat(cmd)
 	f.addRaw(cmd, rawRecords)
-	f.nullFlags.add(cmd)
+	cmd.Flags().StringSliceVar(&f.nulls, "null", nil, "a `field=value` that stands for none, as in px=0")
+	completeWith(cmd, "null", completeColumns)
 	completeWith(cmd, "columns", completeColumns)
 }
 
-// A recordPrinter writes records of one schema to a listing.
+// A recordPrinter writes a stream's records to a listing.
 type recordPrinter struct {
-	w listing.Writer
-	*printing.Records
+	listing.Writer
+	printer *printing.Records
+	stream  *store.Stream
+	raw     bool
 }
 
-// newPrinter begins a listing of records. A column that isn't there is a usage error.
-func (a *app) newPrinter(f *recordFlags, s *schema.Schema) (*recordPrinter, error) {
-	columns, err := chooseColumns(s, f.columns, f.rawValues)
-	if err != nil {
-		return nil, err
-	}
-	texts, err := a.openTexts(f.rawValues)
-	if err != nil {
-		return nil, err
-	}
-	nulls, err := f.values(s)
-	if err != nil {
-		return nil, err
-	}
-	p := printing.NewRecords(s, columns, texts)
-	p.Nulls(nulls)
-	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p}, nil
-}
-
-// print writes the records of g at the given positions. See printing.Records.
-func (p *recordPrinter) print(g segment.Segment, at []uint32) error {
-	return p.Print(g, at, p.w.Write)
-}
-
-// openTexts reads what the stream's numbers stand for; nil with raw values.
-func (a *app) openTexts(raw bool) (*printing.Texts, error) {
-	if raw {
-		return nil, nil
-	}
-	if a.texts != nil {
-		return printing.NewTexts(a.texts), nil
-	}
-	texts, err := printing.OpenTexts(a.stream)
-	if err != nil {
-		return nil, &hintedError{err, "with --raw-values numbers are printed as they are stored"}
-	}
-	return texts, nil
-}
-
-// chooseColumns is printing.Columns; a name that isn't there is a usage error.
-func chooseColumns(s *schema.Schema, names []string, raw bool) ([]printing.Column, error) {
-	columns, err := printing.Columns(s, names, raw)
+// newPrinter returns a listing of records. Call loadDictionary once the records are known to exist.
+func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error) {
+	p, err := printing.NewRecords(s.Schema(), printing.RecordOptions{
+		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0})
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	return columns, nil
+	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s, f.rawValues}, nil
+}
+
+func (p *recordPrinter) loadDictionary(ctx context.Context) error {
+	if p.raw {
+		return nil
+	}
+	d, err := p.stream.Dictionary(ctx)
+	if err == nil {
+		p.printer.SetDictionary(d)
+	}
+	return err
+}
+
+func (p *recordPrinter) print(r store.Records) error {
+	return disk.Guard(func() error { return p.printer.Print(r.Segment, r.At, r.Partitions, p.Write) })
+}
+
+// printRecords prints a scan. Gaps and corruption are reported, and all other records are printed.
+func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanRequest, f *recordFlags) error {
+	p, err := a.newPrinter(f, s)
+	if err != nil {
+		return err
+	}
+	bar := a.progress("records", 1, !a.outTerminal && !r.Follow)
+	defer bar.end()
+	r.Checkpoints, r.Progress = true, bar.set
+	var damage []error
+	loaded := false
+	for records, err := range s.Scan(ctx, r) {
+		if err == nil && (!loaded || r.Follow && records.Len() > 0) {
+			if loaded, err = true, p.loadDictionary(ctx); err != nil && ctx.Err() == nil {
+				return err
+			}
+		}
+		if err == nil && records.Len() > 0 {
+			err = p.print(records)
+		} else if err == nil && r.Follow && (records.Cursor.Remaining() == 0 || s.Partitions() > 0) {
+			err = errors.Join(p.Flush(), a.out.Flush())
+		}
+		switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
+		case dropped:
+			a.noteGone(gap)
+		case !r.Follow && (errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault)):
+			if !slices.ContainsFunc(damage, func(old error) bool { return old.Error() == err.Error() }) {
+				damage = append(damage, err)
+			}
+		case err != nil && r.Follow && ctx.Err() != nil: // Ctrl-C is the normal end
+			return p.Close()
+		case err != nil:
+			return err
+		}
+	}
+	if !loaded {
+		return errors.Join(damage...)
+	}
+	return errors.Join(append(damage, p.Close())...)
 }
 
 // parseSeq reads a sequence number.

@@ -30,11 +30,6 @@ can be reached. The token is that of a server of the same user, or in the file
 that LEDGER_TOKEN_FILE names. Other machines are reached by TLS. For a cluster
 DIR has its nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT/NAME.`
 
-// onServers are the verbs that take a stream on a server.
-var onServers = map[string]bool{"append": true, "dump": true, "tail": true, "get": true, "export": true,
-	"import": true, "stat": true, "consumers": true, "create": true, "seal": true,
-	"rm": true}
-
 // isRemote reports whether an argument names a server, or a stream on one.
 func isRemote(dir string) bool {
 	scheme, _, ok := strings.Cut(dir, "://")

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/partition"
 	"example.com/ledger/verify"
 )
 
@@ -40,11 +41,33 @@ put back by hand. The exit code is 3 as long as the stream is damaged.`,
   ledgerctl repair data/fills --from /backup/fills --apply`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
-	}, func(ctx context.Context, args []string) error { return a.repair(ctx, args[0], f) })
+	}, func(ctx context.Context, args []string) error { return a.repairAll(ctx, args[0], f) })
 	cmd.Flags().BoolVar(&f.apply, "apply", false, "carry the plan out")
 	cmd.Flags().StringVar(&f.from, "from", "", "take lost records from the backup in `dir`")
 	f.addFormat(cmd)
 	return cmd
+}
+
+// repairAll repairs a stream or each partition. One that is newer than the backup has none.
+func (a *app) repairAll(ctx context.Context, dir string, f *repairFlags) error {
+	if !isPartitions(dir) {
+		return a.repair(ctx, dir, f)
+	}
+	dirs, err := partition.Dirs(dir)
+	var backups []string
+	if f.from != "" && !isPartitions(f.from) {
+		return usagef("--from: %s is no backup of partitions", f.from)
+	} else if f.from != "" && err == nil {
+		backups, err = partition.Dirs(f.from)
+	}
+	if err != nil {
+		return err
+	}
+	backups = append(backups, make([]string, len(dirs))...)
+	return a.eachPartition(len(dirs), func(i int) error {
+		a.stream, f.from = dirs[i], backups[i]
+		return a.repair(ctx, dirs[i], f)
+	})
 }
 
 func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {

@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -54,105 +55,46 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 	if !f.policy.given() {
 		return usagef("which segments? give at least one rule, such as --max-age 30d")
 	}
-	if f.dryRun {
-		return a.withReader(dir, func(r *stream.Reader) error { return a.retainDryRun(r, f) })
-	}
-	unit, err := streamUnit(dir)
-	if err != nil {
-		return err
-	}
-	p, err := f.policy.policy(unit)
-	if err != nil {
-		return err
-	}
-	st, err := a.openControl(ctx, dir)
-	if err != nil {
-		return err
-	}
-	defer func() { err = closeWriter(st, err) }()
-	if a.inTerminal && !f.yes {
-		plan, err := st.Retain(p, true)
+	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
+		p, err := f.policy.policy(part.Schema().Unit())
 		if err != nil {
 			return err
 		}
-		if len(plan) > 0 && !a.ask("drop %s from %s?", droppedText(plan), dir) {
-			return errDeclined
+		if a.inTerminal && !f.yes && !f.dryRun {
+			plan, err := part.Retain(ctx, p, true)
+			if err != nil {
+				return asUsage(err)
+			}
+			if len(plan[0]) > 0 && !a.ask("drop %s from %s?", droppedText(plan[0]), location) {
+				return errDeclined
+			}
 		}
-	}
-	gone, err := st.Retain(p, false)
-	if err != nil {
-		return err
-	}
-	if err := a.listDropped(gone, unit, f); err != nil {
-		return err
-	}
-	a.note("dropped %s", droppedText(gone))
-	return a.withReader(dir, func(r *stream.Reader) error {
-		consumers, err := r.Consumers()
+		gone, err := part.Retain(ctx, p, f.dryRun)
 		if err == nil {
-			a.held(consumers, r.Cursors().Published)
+			err = a.listDropped(gone[0], part.Schema().Unit(), f)
 		}
-		return err
+		if err != nil {
+			return asUsage(err)
+		}
+		if f.dryRun {
+			a.note("would drop %s", droppedText(gone[0]))
+		} else {
+			a.note("dropped %s", droppedText(gone[0]))
+		}
+		return a.noteHold(ctx, part)
 	})
 }
 
-// retainDryRun asks the policy itself, so that it needs no lock.
-func (a *app) retainDryRun(r *stream.Reader, f *retainFlags) error {
-	u := r.Schema().Unit()
-	p, err := f.policy.policy(u)
-	if err != nil {
-		return err
+// noteHold names the consumer that holds the most records.
+func (a *app) noteHold(ctx context.Context, part *store.Stream) error {
+	d, err := describe(ctx, part)
+	holders := slices.DeleteFunc(d.Stats.Consumers, func(c stream.ConsumerInfo) bool { return c.Hold == 0 })
+	if len(holders) > 0 {
+		c := slices.MinFunc(holders,
+			func(x, y stream.ConsumerInfo) int { return cmp.Compare(x.HeldFrom(), y.HeldFrom()) })
+		a.note("consumer %s holds the records from %d on", c.Name, c.HeldFrom())
 	}
-	snap, err := r.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer snap.Close()
-	list, err := snap.Segments()
-	if err != nil {
-		return err
-	}
-	var sealed []retention.Segment
-	var total retention.Totals
-	for _, s := range list {
-		total.Records += s.Count
-		total.Bytes += s.Bytes
-		if s.State == "sealed" {
-			sealed = append(sealed, retention.Segment{First: uint64(s.First), End: uint64(s.First) + s.Count,
-				MinTime: s.MinTime, MaxTime: s.MaxTime, SealedAt: s.SealedAt, Bytes: s.Bytes})
-		}
-	}
-	consumers, err := r.Consumers()
-	if err != nil {
-		return err
-	}
-	plan := p.Select(sealed, total, time.Now(), u)
-	if from, ok := a.held(consumers, snap.End()); ok {
-		plan = slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > uint64(from) })
-	}
-	if err := a.listDropped(plan, u, f); err != nil {
-		return err
-	}
-	a.note("would drop %s", droppedText(plan))
-	return nil
-}
-
-// held returns the number from which on consumers hold the records, as the engine
-// reckons, and tells of the one that holds most. next is the stream's end.
-func (a *app) held(consumers []stream.ConsumerInfo, next stream.Seq) (from stream.Seq, ok bool) {
-	var name string
-	for _, c := range consumers {
-		if c.Hold == 0 {
-			continue
-		}
-		if at := max(c.Position.Seq, next-min(next, stream.Seq(c.Hold))); !ok || at < from {
-			from, name, ok = at, c.Name, true
-		}
-	}
-	if ok {
-		a.note("consumer %s holds the records from %d on", name, from)
-	}
-	return from, ok
+	return cmp.Or(err, d.Stats.ConsumersErr)
 }
 
 func (a *app) listDropped(list []retention.Dropped, u schema.Unit, f *retainFlags) error {

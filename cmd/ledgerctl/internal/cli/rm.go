@@ -1,15 +1,15 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"io/fs"
+	"errors"
 	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -23,74 +23,55 @@ its directory. Files that aren't the stream's are left, and the directory with
 them. It asks first; where nobody can be asked it wants --yes. There is no way
 back.
 
-DIR may be ledger://HOST:PORT/NAME, for a stream of the cluster there.`,
+DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example:           `  ledgerctl rm data/copy`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		if isRemote(args[0]) {
-			return a.rmRemote(ctx, args[0], yes)
-		}
-		return a.rm(args[0], yes)
+		return a.rm(ctx, args[0], yes)
 	})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
 	return cmd
 }
 
-func (a *app) rm(dir string, yes bool) error {
-	if isPartitions(dir) {
-		return a.rmPartitions(dir, yes)
+func (a *app) rm(ctx context.Context, dir string, yes bool) error {
+	if !yes {
+		content, err := a.content(ctx, dir)
+		switch {
+		case errors.Is(err, stream.ErrNotFound) && !a.inTerminal:
+			return err
+		case !a.inTerminal:
+			return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
+		case !a.ask("remove %s: %s?", dir, cmp.Or(content, "a stream that can't be read")):
+			return errDeclined
+		}
 	}
-	ok, err := isStream(dir)
-	if err == nil && !ok { // one whose removal was interrupted is finished
-		_, rerr := os.Lstat(filepath.Join(dir, metafile.Removed))
-		ok = rerr == nil
-	}
-	switch {
-	case err != nil:
-		return err
-	case !ok:
-		return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
-	}
-	if !yes && !a.inTerminal {
-		return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
-	}
-	if !yes && !a.ask("remove %s: %s?", dir, describe(dir)) {
-		return errDeclined
-	}
-	real, err := filepath.EvalSymlinks(dir)
-	if err == nil {
-		real, err = filepath.Abs(real) // "." has a name and a parent, too
-	}
-	if err == nil {
-		err = stream.Remove(real)
-	}
+	db, name, err := a.locate(ctx, dir)
 	if err != nil {
 		return err
 	}
-	if _, err := os.Lstat(real); err == nil {
+	path, _ := filepath.Abs(dir) // "." still exists after its directory is removed
+	if err := db.Remove(ctx, name); err != nil {
+		return asUsage(err)
+	}
+	if _, err := os.Stat(path); err == nil {
 		a.note("removed the stream; %s stays, for it holds other files", dir)
-		return nil
+	} else {
+		a.note("removed %s", dir)
 	}
-	if link, err := os.Lstat(dir); err == nil && link.Mode()&fs.ModeSymlink != 0 {
-		if err := os.Remove(dir); err != nil {
-			return err
-		}
-	}
-	a.note("removed %s", dir)
 	return nil
 }
 
-// describe says what a stream holds, if it can be read.
-func describe(dir string) string {
-	r, err := stream.OpenReader(dir)
-	if err != nil {
-		return "a stream that can't be read"
-	}
-	defer r.Close()
-	s, err := r.Stats()
-	if err != nil {
-		return "a stream that can't be read"
-	}
-	return fmt.Sprintf("%s in %s", plural(s.Records, "record"), plural(uint64(s.Segments), "segment"))
+// content summarizes what a stream holds.
+func (a *app) content(ctx context.Context, dir string) (text string, err error) {
+	err = a.withStream(ctx, dir, func(s *store.Stream) error {
+		d, err := describe(ctx, s)
+		if s.Partitions() > 0 {
+			text = plural(uint64(s.Partitions()), "partition")
+		} else if err == nil {
+			text = plural(d.Stats.Records, "record") + " in " + plural(uint64(d.Stats.Segments), "segment")
+		}
+		return err
+	})
+	return text, err
 }

@@ -1,15 +1,19 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"example.com/ledger/store"
 )
 
 // Groups of verbs in the help.
@@ -69,10 +73,11 @@ Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 damage found.`,
 		}
 	}
 	add(groupWrite, newCreate(a), newAppend(a), newImport(a), newSeal(a))
-	add(groupRead, newDump(a), newGet(a), newTail(a), newQuery(a), newCandles(a), newLevels(a),
-		newPositions(a), newBook(a), newLifecycle(a), newExport(a), newLs(a), newStat(a),
-		newSegments(a), newConsumers(a), newInspect(a))
-	a.addStaleness(root.Commands())
+	a.stale = durationFlag()
+	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
+		[]*cobra.Command{newExport(a), newLs(a), newStat(a), newSegments(a), newConsumers(a)})
+	a.addStaleness(reads...)
+	add(groupRead, append(reads, newInspect(a))...)
 	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), newRetain(a), newAlter(a),
 		newTier(a), newRm(a), newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
@@ -104,13 +109,11 @@ func flagError(err error) error {
 func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.began = true
-		if err := a.checkRemote(cmd); err != nil {
+		if err := a.checkLocations(cmd, args); err != nil {
 			return err
 		}
-		if err := checkLocations(cmd, args); err != nil {
-			return err
-		}
-		return a.withCopies(cmd, args, func(args []string) error { return a.partitioned(cmd, args, run) })
+		a.stores = map[string]*store.Store{}
+		return cmp.Or(run(cmd.Context(), args), a.closeStores())
 	}
 	cmd.DisableFlagsInUseLine = true
 	cmd.Flags().SortFlags = false // related ones stand together

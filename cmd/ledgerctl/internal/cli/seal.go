@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+
+	"example.com/ledger/store"
 )
 
 func newSeal(a *app) *cobra.Command {
@@ -15,28 +17,22 @@ a sealed file. With nothing to seal it does nothing.
 
 ` + controlHelp + `
 
-DIR may be ledger://HOST:PORT/NAME, for a stream of the cluster there.`,
+DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example:           `  ledgerctl seal data/fills`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) (err error) {
-		if isRemote(args[0]) {
-			return a.sealRemote(ctx, args[0])
-		}
-		st, err := a.openControl(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		defer func() { err = closeWriter(st, err) }()
-		from, to, err := st.Seal()
-		if err != nil {
-			return err
-		}
-		if from < to {
-			a.note("sealed records %s of %s", seqRange(uint64(from), uint64(to)), args[0])
-		} else {
-			a.note("nothing to seal in %s", args[0])
-		}
-		return nil
+		return a.eachPart(ctx, args[0], func(part *store.Stream, location string) error {
+			sealed, err := part.Seal(ctx)
+			if err != nil {
+				return err
+			}
+			if r := sealed[0]; r.First < r.End {
+				a.note("sealed records %s of %s", seqRange(uint64(r.First), uint64(r.End)), location)
+			} else {
+				a.note("nothing to seal in %s", location)
+			}
+			return nil
+		})
 	})
 }

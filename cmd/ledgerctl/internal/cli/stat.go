@@ -6,9 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/control"
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -19,8 +18,8 @@ func newStat(a *app) *cobra.Command {
 		Short: "Show a stream's settings and statistics",
 		Long: `Show a stream's settings and statistics.
 
-  records, segments    what is there
-  bytes                of files, and of records in memory
+  records, segments    what is there, on disk and in the bucket
+  bytes                of local files, and of records in memory
   first_seq, next_seq  the first record there, and the number of the next one
   durable_seq          all records below are known to be on disk
   min_ts, max_ts       the smallest and the largest time
@@ -33,6 +32,9 @@ func newStat(a *app) *cobra.Command {
   lag, lag_time        what the one furthest behind has not committed, in
                        records and by ts
   writer               the process that has it open for writing, if known
+  tiered_records       records that are only in the bucket, and their
+  tiered_bytes         size there
+  tier                 the bucket's URL
 
 Records that are missing, and not known to be gone, are reported on standard
 error; the exit code is 3 then.`,
@@ -41,43 +43,31 @@ error; the exit code is 3 then.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		if isRemote(args[0]) {
-			return a.withRemote(ctx, args[0], func(r *remote) error {
-				info, err := r.info()
-				if err != nil {
-					return err
-				}
-				return a.stat(r.figures.Stats, info, true, 0, l)
-			})
-		}
-		return a.withReader(args[0], func(r *stream.Reader) error {
-			s, err := r.Stats()
-			if err != nil {
-				return err
-			}
-			w, pid, err := control.Writer(ctx, args[0])
-			if err == nil {
-				s.SinceOpen = w.SinceOpen
-			} else {
-				pid, _ = disk.Holder(args[0])
-			}
-			return errors.Join(a.stat(s, r.Info(), err == nil, pid, l), a.holes(r))
-		})
+		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return a.stat(ctx, part, l) })
 	})
 	l.addFormat(cmd)
 	l.addRaw(cmd, rawTimes)
 	return cmd
 }
 
-// stat prints a row. known is true where the writer has told its own counts.
-func (a *app) stat(s stream.Stats, info stream.Info, known bool, writer int, l *listFlags) error {
-	w := a.listing(l, statColumns(l))
+func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error {
+	d, err := describe(ctx, part)
+	if err != nil {
+		return err
+	}
+	w, s := a.listing(l, statColumns(l)), d.Stats
 	row := factRow{raw: l.rawValues}
-	row.stat(s, info, known)
-	if writer == 0 {
+	row.stat(s, d.Config, d.Counters)
+	if d.Writer == 0 {
 		row.Empty()
 	} else {
-		row.Int(int64(writer))
+		row.Int(int64(d.Writer))
+	}
+	row.Uint(d.TieredRecords)
+	row.Int(d.TieredBytes)
+	row.Text(d.Config.TierURL())
+	if d.TierError != "" {
+		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}
 	if err := w.Write(&row.Row); err != nil {
 		return err
@@ -86,24 +76,11 @@ func (a *app) stat(s stream.Stats, info stream.Info, known bool, writer int, l *
 		a.note("%s more in the journals, not known to be on disk: the writer syncs them; if it has died, the next one that opens the stream does",
 			plural(s.Unsynced, "record"))
 	}
+	if errors.Is(s.FilesErr, stream.ErrCorrupt) { // the other partitions are still shown
+		a.complain(s.FilesErr, a.hint(s.FilesErr))
+		s.FilesErr = errDamage
+	}
 	return errors.Join(s.FilesErr, s.ConsumersErr, w.Close())
-}
-
-// holes reports the segments that are missing or damaged, which the figures leave out.
-func (a *app) holes(r *stream.Reader) error {
-	snap, err := r.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer snap.Close()
-	var damage error
-	for _, err := range snap.Parts(begin(snap), snap.End()) {
-		if errors.Is(err, stream.ErrCorrupt) {
-			a.complain(err, a.hint(err))
-			damage = errDamage
-		}
-	}
-	return damage
 }
 
 func newSegments(a *app) *cobra.Command {
@@ -115,21 +92,22 @@ func newSegments(a *app) *cobra.Command {
 
   file       its name; empty for one in memory, which the journals hold
   sealed_at  when it was written, which is not the time of its records
-  state      sealed (a file), sealing (on its way), active (being filled)`,
+  state      sealed (a file), sealing (on its way), active (being filled),
+             tiered (only in the bucket)`,
 		Example: `  ledgerctl segments data/fills
   ledgerctl segments data/fills --format csv | tail -n 3`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
-	}, func(_ context.Context, args []string) error {
-		return a.withSnapshot(args[0], func(snap *stream.Snapshot) error { return a.segments(snap, l) })
+	}, func(ctx context.Context, args []string) error {
+		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return a.segments(ctx, part, l) })
 	})
 	l.addFormat(cmd)
 	l.addRaw(cmd, rawTimes)
 	return cmd
 }
 
-func (a *app) segments(snap *stream.Snapshot, l *listFlags) error {
-	list, err := snap.Segments()
+func (a *app) segments(ctx context.Context, part *store.Stream, l *listFlags) error {
+	list, err := part.Segments(ctx)
 	if err != nil {
 		return err
 	}
@@ -145,12 +123,12 @@ func (a *app) segments(snap *stream.Snapshot, l *listFlags) error {
 		{Name: "state"},
 	})
 	row := factRow{raw: l.rawValues}
-	for _, s := range list {
+	for _, s := range list[0] {
 		row.Reset()
 		row.Text(s.File)
 		row.Uint(uint64(s.First))
 		row.Uint(s.Count)
-		row.times(s.MinTime, s.MaxTime, snap.Schema().Unit(), s.Count)
+		row.times(s.MinTime, s.MaxTime, part.Schema().Unit(), s.Count)
 		row.sealedAt(s.SealedAt)
 		row.Int(s.Bytes)
 		row.Text(s.Layout.String())

@@ -2,21 +2,18 @@ package cli
 
 import (
 	"context"
-	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/schema"
-	"example.com/ledger/segment"
-	"example.com/ledger/stream"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
 )
 
 type tailFlags struct {
 	recordFlags
-	rangeFlags
+	ranges report.Args
 	lines  uint64
-	given  bool // lines is the caller's wish
 	follow bool
 }
 
@@ -40,147 +37,22 @@ The help of dump explains conditions.`,
 		ValidArgsFunction: directories(true),
 	}
 	a.verb(cmd, func(ctx context.Context, args []string) error {
-		f.given = cmd.Flags().Changed("lines")
-		if isRemote(args[0]) {
-			return a.tailRemote(ctx, args[0], f)
-		}
-		if isPartitions(args[0]) {
-			return a.tailPartitions(ctx, args[0], f)
-		}
-		return a.withReader(args[0], func(r *stream.Reader) error { return a.tail(ctx, r, f) })
+		return a.withStream(ctx, args[0], func(s *store.Stream) error {
+			r, err := store.ScanRequestOf(f.ranges, s.Schema().Unit())
+			if err != nil {
+				return err
+			}
+			if r.Follow = f.follow; r.Since == nil || cmd.Flags().Changed("lines") {
+				r.Last = &f.lines
+			}
+			return a.printRecords(ctx, s, r, &f.recordFlags)
+		})
 	})
 	cmd.Flags().Uint64VarP(&f.lines, "lines", "n", 10, "begin with the last `n` records")
 	cmd.Flags().BoolVarP(&f.follow, "follow", "f", false, "go on with new records as they arrive")
-	cmd.Flags().StringVar(&f.since, "since", "",
-		"all records from this `time` on, as dump takes it: 10m is ten minutes ago")
-	addWhere(cmd, &f.where)
-	f.recordFlags.add(cmd)
+	f.ranges = addParams(cmd, slices.DeleteFunc(report.RangeParams(),
+		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" }))
+	f.addFormat(cmd)
+	f.add(cmd)
 	return cmd
-}
-
-func (a *app) tail(ctx context.Context, r *stream.Reader, f *tailFlags) error {
-	snap, err := r.Snapshot()
-	if err != nil {
-		return err
-	}
-	s := &scan{snap: snap, schema: snap.Schema(), from: begin(snap), to: snap.End(),
-		gone: a.noteGone, awaits: f.follow}
-	p := &latePrinter{a: a, flags: &f.recordFlags, s: r.Schema()}
-	if err = f.narrow(s, a.stream); err == nil && !s.awaited {
-		err = p.begin()
-	}
-	if err == nil && (f.since == "" || f.given) {
-		err = a.last(ctx, s, f.lines)
-	}
-	if err == nil {
-		err = s.run(ctx, p.print)
-	}
-	_ = snap.Close()
-	if err == nil && f.follow {
-		err = a.follow(ctx, r, p, s, f)
-	}
-	if err == nil {
-		err = p.begin()
-	}
-	if err != nil {
-		return err
-	}
-	return p.w.Close()
-}
-
-// A latePrinter begins its listing with the first record, where a text is awaited: what
-// a field's numbers stand for may come with it.
-type latePrinter struct {
-	*recordPrinter
-	a     *app
-	flags *recordFlags
-	s     *schema.Schema
-}
-
-func (p *latePrinter) begin() (err error) {
-	if p.recordPrinter == nil {
-		p.recordPrinter, err = p.a.newPrinter(p.flags, p.s)
-	}
-	return err
-}
-
-func (p *latePrinter) print(g segment.Segment, at []uint32) error {
-	if err := p.begin(); err != nil {
-		return err
-	}
-	return p.recordPrinter.print(g, at)
-}
-
-// flush shows what has been printed.
-func (p *latePrinter) flush() error {
-	if p.recordPrinter == nil {
-		return nil
-	}
-	return errors.Join(p.w.Flush(), p.a.out.Flush())
-}
-
-// last moves the scan's begin so that it has its last n records.
-func (a *app) last(ctx context.Context, s *scan, n uint64) error {
-	if s.filter.All() || n == 0 {
-		s.from = s.to - min(s.to-s.from, stream.Seq(n))
-		return nil
-	}
-	bar := a.progress("records", int64(s.records()), true)
-	defer bar.end()
-	back := *s
-	back.reverse, back.gone = true, nil
-	back.done = func(n uint64) { bar.add(int64(n)) }
-	return back.run(ctx, func(g segment.Segment, at []uint32) error {
-		if uint64(len(at)) < n {
-			n -= uint64(len(at))
-			return nil
-		}
-		s.from = stream.Seq(g.SeqAt(int(at[n-1])))
-		return errStop
-	})
-}
-
-// follow prints the records after those of a scan for which its condition holds,
-// as they come, until ctx ends.
-func (a *app) follow(ctx context.Context, r *stream.Reader, p *latePrinter, s *scan, f *tailFlags) error {
-	if err := p.flush(); err != nil {
-		return err
-	}
-	for b, err := range r.Tail(ctx, s.to) {
-		var dropped *stream.DroppedError
-		switch {
-		case errors.As(err, &dropped):
-			a.noteGone(dropped)
-			continue
-		case err != nil && ctx.Err() != nil:
-			return nil // Ctrl-C is how it ends
-		case err != nil:
-			return err
-		}
-		if s.awaited { // a text is on disk before the first record that has it
-			if err := s.where(f.where, a.stream); err != nil {
-				return err
-			}
-		}
-		g := b.Segment()
-		err := disk.Guard(func() error {
-			at, err := s.filter.Select(nil, g)
-			if err != nil || len(at) == 0 {
-				return err
-			}
-			if p.recordPrinter != nil {
-				if err := p.Refresh(); err != nil {
-					return err
-				}
-			}
-			return p.print(g, at)
-		})
-		if err == nil {
-			err = p.flush()
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -4,11 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/verify"
 )
 
@@ -43,18 +47,19 @@ func (a *app) verify(ctx context.Context, dirs []string, l *listFlags) error {
 	var list []verified
 	result := error(nil)
 	for _, dir := range dirs {
-		v := a.verifyOne(ctx, dir)
+		list = append(list, a.verifyAll(ctx, dir)...)
+	}
+	for _, v := range list {
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case v.err != nil && len(dirs) == 1:
+		case v.err != nil && len(list) == 1:
 			return v.err
 		case v.err == nil && !v.OK:
 			result = errDamage
 		case v.err != nil && result == nil:
 			result = errShown
 		}
-		list = append(list, v)
 	}
 	var err error
 	switch f := l.format.v.Choose(a.outTerminal); {
@@ -78,19 +83,51 @@ type verified struct {
 	err error
 }
 
-func (a *app) verifyOne(ctx context.Context, dir string) verified {
+// verifyAll checks a stream or each partition. Local files are checked without opening the stream,
+// whose metadata may be corrupt.
+func (a *app) verifyAll(ctx context.Context, location string) (list []verified) {
 	bar := a.progress("bytes", 1, true)
 	defer bar.end()
-	r, err := verify.StreamProgress(ctx, dir, bar.set)
+	var dirs []string
+	var err error
+	switch {
+	case connect.IsRemote(location):
+		err = a.eachPart(ctx, location, func(part *store.Stream, location string) error {
+			reports, err := part.Verify(ctx, bar.set)
+			list = append(list, newVerified(location, append(reports, nil)[0], err))
+			return nil
+		})
+	case isPartitions(location):
+		dirs, err = partition.Dirs(location)
+	default:
+		dirs = []string{partitionDir(location)}
+	}
+	for _, dir := range dirs {
+		r, err := verify.StreamProgress(ctx, dir, bar.set)
+		list = append(list, newVerified(dir, r, err))
+	}
+	if err != nil {
+		list = append(list, newVerified(location, nil, err))
+	}
+	return list
+}
+
+// newVerified names a report's files by the stream's location.
+func newVerified(dir string, r *verify.Report, err error) verified {
+	join := filepath.Join
+	if connect.IsRemote(dir) {
+		join = func(parts ...string) string { return strings.Join(parts, "/") }
+	}
 	if err != nil {
 		return verified{&verify.Report{Dir: dir}, err}
 	}
 	for i, p := range r.Problems {
-		r.Problems[i].File = filepath.Join(dir, p.File)
+		r.Problems[i].File = join(dir, p.File)
 	}
 	for i, n := range r.Notes {
-		r.Notes[i].File = filepath.Join(dir, n.File)
+		r.Notes[i].File = join(dir, n.File)
 	}
+	r.Dir = dir
 	return verified{r, nil}
 }
 

@@ -54,6 +54,9 @@ func Names() []string {
 	return names
 }
 
+// Columnar reports whether the format is Arrow or Parquet.
+func (f Format) Columnar() bool { return f == Arrow || f == Arrows || f == Parquet }
+
 // ParseFormat reads a format as a file's name ends with it.
 func ParseFormat(s string) (Format, error) {
 	if !slices.Contains(formats, Format(s)) {

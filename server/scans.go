@@ -1,9 +1,7 @@
-package httpapi
+package server
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"slices"
 	"sync"
 )
@@ -33,20 +31,14 @@ type waiter struct {
 
 func newJobs(limit int) *jobs { return &jobs{limit: limit, by: make(map[string]int)} }
 
-var errQueue = &statusError{
-	http.StatusTooManyRequests,
-	"too_many_scans",
-	errors.New("too many scans are waiting already"),
-}
-
 // acquire waits until who may scan, and returns with how many workers. Call
 // release when the scan has ended.
-func (j *jobs) acquire(ctx context.Context, who string) (workers int, release func(), err error) {
+func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers int, release func(), err error) {
 	w := &waiter{who: who, ready: make(chan struct{})}
 	j.mu.Lock()
-	if len(j.waiting) >= jobsWaiting {
+	if !running && len(j.waiting) >= jobsWaiting {
 		j.mu.Unlock()
-		return 0, nil, errQueue
+		return 0, nil, ErrScanQueue
 	}
 	j.waiting = append(j.waiting, w)
 	j.grant()

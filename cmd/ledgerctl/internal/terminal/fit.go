@@ -1,9 +1,11 @@
-package listing
+package terminal
 
 import (
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/text"
+
+	"example.com/ledger/internal/listing"
 )
 
 // gap is between columns.
@@ -76,9 +78,9 @@ func (t *tableWriter) shrink(limits []int, sum, timeLeast int) int {
 		for i, c := range t.columns {
 			n := limits[i] - text.StringWidth(c.Name)
 			switch c.Kind {
-			case Text:
+			case listing.Text:
 				n = min(n, limits[i]-textMin, 1)
-			case Time:
+			case listing.Time:
 				n = min(n, limits[i]-timeLeast)
 			default:
 				n = 0

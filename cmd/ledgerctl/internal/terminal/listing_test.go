@@ -1,4 +1,4 @@
-package listing_test
+package terminal_test
 
 import (
 	"encoding/csv"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/listing"
 )
 
@@ -21,10 +22,10 @@ var columns = []listing.Column{
 }
 
 // write returns two rows, the second with all cells empty, in the format.
-func write(t *testing.T, f listing.Format, rows int, o listing.Options) string {
+func write(t *testing.T, f listing.Format, rows int, o terminal.Options) string {
 	t.Helper()
 	var b strings.Builder
-	w := listing.New(&b, f, columns, o)
+	w := terminal.New(&b, f, columns, o)
 	var r listing.Row
 	for i := range rows {
 		r.Reset()
@@ -54,42 +55,42 @@ func TestFormats(t *testing.T) {
 	for _, c := range []struct {
 		format listing.Format
 		rows   int
-		o      listing.Options
+		o      terminal.Options
 		want   string
 	}{
-		{listing.CSV, 0, listing.Options{}, "file,count,seq,ts,ok\n"},
-		{listing.CSV, 2, listing.Options{}, "file,count,seq,ts,ok\n" +
+		{listing.CSV, 0, terminal.Options{}, "file,count,seq,ts,ok\n"},
+		{listing.CSV, 2, terminal.Options{}, "file,count,seq,ts,ok\n" +
 			"\"a \"\"name\"\", with\tallé\",-7,18446744073709551615,2026-10-12T09:30:00.123456789Z,true\n,,,,\n"},
-		{listing.JSON, 0, listing.Options{}, "[]\n"},
-		{listing.JSON, 2, listing.Options{}, "[\n" +
+		{listing.JSON, 0, terminal.Options{}, "[]\n"},
+		{listing.JSON, 2, terminal.Options{}, "[\n" +
 			`{"file":"a \"name\", with\u0009allé","count":-7,"seq":"18446744073709551615","ts":"2026-10-12T09:30:00.123456789Z","ok":true},` + "\n" +
 			`{"file":"","count":null,"seq":null,"ts":null,"ok":null}` + "\n]\n"},
-		{listing.JSONL, 0, listing.Options{}, ""},
-		{listing.JSONL, 1, listing.Options{},
+		{listing.JSONL, 0, terminal.Options{}, ""},
+		{listing.JSONL, 1, terminal.Options{},
 			`{"file":"a \"name\", with\u0009allé","count":-7,"seq":"18446744073709551615","ts":"2026-10-12T09:30:00.123456789Z","ok":true}` + "\n"},
-		{listing.Table, 0, listing.Options{}, "file  count  seq  ts  ok\n"},
-		{listing.Table, 2, listing.Options{}, `
+		{listing.Table, 0, terminal.Options{}, "file  count  seq  ts  ok\n"},
+		{listing.Table, 2, terminal.Options{}, `
 file                 count                   seq  ts                              ok
 a "name", with�allé     -7  18446744073709551615  2026-10-12T09:30:00.123456789Z  true
 
 `[1:]},
-		{listing.Table, 1, listing.Options{Width: 75}, `
+		{listing.Table, 1, terminal.Options{Width: 75}, `
 file                 count                   seq  ts                   ok
 a "name", with�allé     -7  18446744073709551615  2026-10-12T09:30:00  true
                                                   .123456789Z
 `[1:]},
-		{listing.Table, 1, listing.Options{Width: 68}, `
+		{listing.Table, 1, terminal.Options{Width: 68}, `
 file          count                   seq  ts                   ok
 a "name",        -7  18446744073709551615  2026-10-12T09:30:00  true
 with�allé                                  .123456789Z
 `[1:]},
-		{listing.Table, 1, listing.Options{Width: 60}, `
+		{listing.Table, 1, terminal.Options{Width: 60}, `
 file          count                   seq  ts           ok
 a "name",        -7  18446744073709551615  2026-10-12T  true
 with�allé                                  09:30:00
                                            .123456789Z
 `[1:]},
-		{listing.Table, 2, listing.Options{Width: 59}, `
+		{listing.Table, 2, terminal.Options{Width: 59}, `
 file   a "name", with�allé
 count  -7
 seq    18446744073709551615
@@ -102,8 +103,8 @@ seq
 ts
 ok
 `[1:]},
-		{listing.Table, 0, listing.Options{Width: 10}, "file  count  seq  ts  ok\n"},
-		{listing.Table, 0, listing.Options{Color: true},
+		{listing.Table, 0, terminal.Options{Width: 10}, "file  count  seq  ts  ok\n"},
+		{listing.Table, 0, terminal.Options{Color: true},
 			"\x1b[1mfile  \x1b[0m\x1b[1mcount  \x1b[0m\x1b[1mseq  \x1b[0m\x1b[1mts  \x1b[0m\x1b[1mok  \x1b[0m\n"},
 	} {
 		if got := write(t, c.format, c.rows, c.o); got != c.want {
@@ -115,7 +116,7 @@ ok
 // TestPages: a long table comes out in pages that go on where the last one ended.
 func TestPages(t *testing.T) {
 	var b strings.Builder
-	w := listing.New(&b, listing.Table, columns[1:3], listing.Options{})
+	w := terminal.New(&b, listing.Table, columns[1:3], terminal.Options{})
 	var r listing.Row
 	for i := range 2500 {
 		r.Reset()
@@ -147,7 +148,7 @@ func TestFlush(t *testing.T) {
 		listing.Table: {"", "n\n0\n", "n\n0\n1\n2\n"},
 	} {
 		var b strings.Builder
-		w := listing.New(&b, format, []listing.Column{{Name: "n", Kind: listing.Number}}, listing.Options{})
+		w := terminal.New(&b, format, []listing.Column{{Name: "n", Kind: listing.Number}}, terminal.Options{})
 		var r listing.Row
 		write := func(v int64) {
 			r.Reset()
@@ -199,7 +200,7 @@ func TestWrapText(t *testing.T) {
 		{"one two", "text\none two\n"},
 	} {
 		var b strings.Builder
-		w := listing.New(&b, listing.Table, []listing.Column{{Name: "text"}}, listing.Options{Width: 12})
+		w := terminal.New(&b, listing.Table, []listing.Column{{Name: "text"}}, terminal.Options{Width: 12})
 		var r listing.Row
 		r.Text(c.text)
 		if err := errors.Join(w.Write(&r), w.Close()); err != nil {
@@ -220,7 +221,7 @@ func FuzzText(f *testing.F) {
 		out := map[listing.Format]string{}
 		for _, format := range []listing.Format{listing.CSV, listing.JSON, listing.Table} {
 			var b strings.Builder
-			w := listing.New(&b, format, column, listing.Options{Width: 20})
+			w := terminal.New(&b, format, column, terminal.Options{Width: 20})
 			var r listing.Row
 			r.Text(s)
 			r.Text("y")
@@ -251,8 +252,8 @@ func FuzzText(f *testing.F) {
 
 func ExampleWriter() {
 	var b strings.Builder
-	w := listing.New(&b, listing.Table,
-		[]listing.Column{{Name: "sym"}, {Name: "trades", Kind: listing.Number}}, listing.Options{})
+	w := terminal.New(&b, listing.Table,
+		[]listing.Column{{Name: "sym"}, {Name: "trades", Kind: listing.Number}}, terminal.Options{})
 	var r listing.Row
 	for i, sym := range []string{"AAPL", "BTCUSDT"} {
 		r.Reset()

@@ -1,4 +1,4 @@
-package listing
+package terminal
 
 import (
 	"io"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
+
+	"example.com/ledger/internal/listing"
 )
 
 // pageRows is how many rows a table looks at before it sets its widths. Longer
@@ -18,7 +20,7 @@ const pageRows = 1000
 // with one cell a line. No column is left out.
 type tableWriter struct {
 	w       io.Writer
-	columns []Column
+	columns []listing.Column
 	o       Options
 	rows    [][]string // not written yet
 	widths  []int      // of the columns, of what has been written
@@ -26,14 +28,14 @@ type tableWriter struct {
 	blocks  bool
 }
 
-func newTable(w io.Writer, columns []Column, o Options) *tableWriter {
+func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 	if o.Color {
 		text.EnableColors()
 	}
 	return &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns))}
 }
 
-func (t *tableWriter) Write(r *Row) error {
+func (t *tableWriter) Write(r *listing.Row) error {
 	row := make([]string, len(t.columns))
 	for i := range row {
 		row[i] = Printable(string(r.Cell(i)))
@@ -87,10 +89,10 @@ func (t *tableWriter) writePage(limits []int) error {
 	for i, c := range t.columns {
 		header[i] = c.Name
 		align, wrap := text.AlignLeft, wrapText
-		if c.Kind == Time {
+		if c.Kind == listing.Time {
 			wrap = wrapTime
 		}
-		if c.Kind == Number || c.Kind == Exact {
+		if c.Kind == listing.Number || c.Kind == listing.Exact {
 			align = text.AlignRight
 		}
 		configs[i] = table.ColumnConfig{

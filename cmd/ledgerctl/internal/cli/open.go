@@ -1,0 +1,127 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/segment"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// locate returns the store of a stream's location, and the stream's name in it.
+func (a *app) locate(ctx context.Context, location string) (*store.Store, string, error) {
+	parent, name, err := connect.Split(location)
+	if err != nil {
+		return nil, "", err
+	}
+	db, err := a.connect(ctx, parent)
+	return db, name, err
+}
+
+// connect opens a store once per command. The store and its streams close when the command ends.
+func (a *app) connect(ctx context.Context, location string) (*store.Store, error) {
+	if db := a.stores[location]; db != nil {
+		return db, nil
+	}
+	db, err := connect.Open(ctx, location, connect.Options{
+		Stream:     stream.OpenOptions{Tier: tier.Attend(tier.Options{})},
+		OnRecovery: a.noteRecovery,
+		OnNote:     func(text string) { a.note("ledgerctl: %s", text) },
+	})
+	if err == nil {
+		a.stores[location] = db
+	}
+	return db, err
+}
+
+func (a *app) closeStores() (err error) {
+	for _, db := range a.stores {
+		err = errors.Join(err, db.Close())
+	}
+	return err
+}
+
+func (a *app) open(ctx context.Context, location string, o store.OpenOptions) (*store.Stream, error) {
+	db, name, err := a.locate(ctx, location)
+	if err != nil {
+		return nil, err
+	}
+	if a.stale.set() {
+		o.MaxStaleness = &a.stale.v
+	}
+	return db.Open(ctx, name, o)
+}
+
+// withStream calls f with the stream at a location.
+func (a *app) withStream(ctx context.Context, location string, f func(*store.Stream) error) error {
+	s, err := a.open(ctx, location, store.OpenOptions{})
+	if err != nil {
+		return err
+	}
+	// A command reads each segment once, so few need to stay mapped. Buckets and sets read ahead.
+	maps := 64
+	if info, err := stream.ReadInfo(location); err == nil && info.Tier == "" {
+		maps = 2
+	}
+	defer segment.LimitMaps(segment.LimitMaps(maps))
+	return cmp.Or(f(s), s.Close())
+}
+
+// A partFunc handles a plain stream or one partition.
+type partFunc func(part *store.Stream, location string) error
+
+// eachPart calls f with each partition of a set, or once with any other stream. Listings that f
+// starts are joined into one, with a column for the partition.
+func (a *app) eachPart(ctx context.Context, location string, f partFunc) error {
+	return a.withStream(ctx, location, func(s *store.Stream) error {
+		if s.Partitions() == 0 {
+			return f(s, location)
+		}
+		parts, err := s.Parts(ctx)
+		if err != nil {
+			return err
+		}
+		return a.eachPartition(len(parts), func(i int) error {
+			a.stream = partitionLocation(location, i)
+			return f(parts[i], a.stream)
+		})
+	})
+}
+
+func partitionLocation(set string, index int) string {
+	if connect.IsRemote(set) {
+		return partition.Name(set, index)
+	}
+	return partition.Dir(set, index)
+}
+
+// describe returns the description of a plain stream or one partition.
+func describe(ctx context.Context, part *store.Stream) (store.Description, error) {
+	all, err := part.Describe(ctx)
+	if err != nil {
+		return store.Description{}, err
+	}
+	return all[0], nil
+}
+
+// addStaleness adds --max-staleness to commands that read.
+func (a *app) addStaleness(commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		cmd.Flags().Var(a.stale, "max-staleness", "of a cluster: lack nothing acknowledged longer ago; 0: nothing")
+	}
+}
+
+// asUsage makes a usage error of a setting that the stream or its location refuses.
+func asUsage(err error) error {
+	if errors.Is(err, stream.ErrOption) || errors.Is(err, partition.ErrKey) || errors.Is(err, stream.ErrName) {
+		return &usageError{err}
+	}
+	return err
+}

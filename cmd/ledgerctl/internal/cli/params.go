@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"example.com/ledger/report"
+)
+
+// A paramValue is the flag of a report.Param.
+type paramValue struct {
+	report.Param
+	args report.Args
+}
+
+// String implements pflag.Value.
+func (v paramValue) String() string { return cmp.Or(v.args[v.Name], v.Default) }
+
+// Type implements pflag.Value.
+func (v paramValue) Type() string {
+	if v.Param.Type == report.Bool {
+		return "bool"
+	}
+	return "string"
+}
+
+// Set implements pflag.Value. A list may be given in several flags.
+func (v paramValue) Set(text string) error {
+	switch v.Param.Type {
+	case report.Output: // a file's name
+		v.args[v.Name] = text
+		return nil
+	case report.Bool:
+		if on, err := strconv.ParseBool(text); err == nil {
+			text = strconv.FormatBool(on)
+		}
+	case report.Fields:
+		text = strings.Trim(v.args[v.Name]+","+text, ",")
+	}
+	v.args[v.Name] = text
+	return v.Check(text)
+}
+
+// addParams adds a flag for each parameter, and returns the arguments that the flags will set.
+func addParams(cmd *cobra.Command, params []report.Param) report.Args {
+	args := report.Args{}
+	for _, p := range params {
+		if p.Positional {
+			continue
+		}
+		flag := cmd.Flags().VarPF(paramValue{p, args}, cmp.Or(p.Flag, p.Name), p.Shorthand, p.Help)
+		switch p.Type {
+		case report.Bool:
+			flag.NoOptDefVal, flag.DefValue = "true", "false"
+		case report.Field, report.Fields:
+			completeWith(cmd, flag.Name, completeColumns)
+		case report.Expression:
+			completeWith(cmd, flag.Name, completeWords(p.Suggest...))
+		case report.Input, report.Output:
+		default:
+			complete(cmd, flag.Name, p.Suggest...)
+		}
+	}
+	return args
+}

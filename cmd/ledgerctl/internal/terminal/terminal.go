@@ -1,0 +1,22 @@
+// Package terminal writes listings as tables that fit a terminal.
+package terminal
+
+import (
+	"io"
+
+	"example.com/ledger/internal/listing"
+)
+
+// Options are for tables.
+type Options struct {
+	Width int  // of the terminal, in cells; 0 if rows may be as long as they like
+	Color bool // escape sequences are welcome
+}
+
+// New is listing.New with support for listing.Table.
+func New(w io.Writer, f listing.Format, columns []listing.Column, o Options) listing.Writer {
+	if f == listing.Table {
+		return newTable(w, columns, o)
+	}
+	return listing.New(w, f, columns)
+}

@@ -1,0 +1,79 @@
+// Package wireconsumer implements store.Consumer with wire.Commit requests, for servers and clients.
+package wireconsumer
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// A SendFunc carries out one request. It sets the handle, if there is one.
+type SendFunc func(ctx context.Context, m *wire.Commit) (wire.End, error)
+
+type consumer struct {
+	store.Extension
+	stream [16]byte
+	name   string
+	send   SendFunc
+	moves  atomic.Uint64 // from the last response
+}
+
+// New returns a consumer of the stream with the given ID.
+func New(id [16]byte, name string, send SendFunc) store.Consumer {
+	c := &consumer{stream: id, name: name, send: send}
+	c.moves.Store(wire.AnyMoves)
+	return c
+}
+
+func (c *consumer) do(ctx context.Context, action wire.Action, value uint64) (wire.End, error) {
+	m := &wire.Commit{Name: c.name, Action: action, Value: value, HasMoves: true, Moves: c.moves.Load()}
+	now, err := c.send(ctx, m)
+	if err == nil {
+		c.moves.Store(now.Moves)
+	}
+	return now, err
+}
+
+// Position implements store.Consumer.
+func (c *consumer) Position(ctx context.Context) (stream.Position, bool, error) {
+	now, err := c.do(ctx, wire.ActionPosition, 0)
+	p := stream.Position{Stream: c.stream, Lineage: now.Lineage, Seq: stream.Seq(now.Next)}
+	return p, err == nil && now.Moves != wire.AnyMoves, err
+}
+
+// Commit implements store.Consumer.
+func (c *consumer) Commit(ctx context.Context, next stream.Position) error {
+	if next.Stream != c.stream {
+		return fmt.Errorf("%w: the position belongs to stream %x", stream.ErrStreamChanged, next.Stream)
+	}
+	_, err := c.do(ctx, wire.ActionCommit, uint64(next.Seq))
+	return err
+}
+
+// Reset implements store.Consumer.
+func (c *consumer) Reset(ctx context.Context, next stream.Seq) error {
+	_, err := c.do(ctx, wire.ActionReset, uint64(next))
+	return err
+}
+
+// Hold implements store.Consumer.
+func (c *consumer) Hold(ctx context.Context, records uint64) error {
+	_, err := c.do(ctx, wire.ActionHold, records)
+	return err
+}
+
+// Remove implements store.Consumer.
+func (c *consumer) Remove(ctx context.Context) error {
+	_, exists, err := c.Position(ctx)
+	if err == nil && !exists {
+		err = fmt.Errorf("%w: no consumer %s", stream.ErrNotFound, c.name)
+	}
+	if err == nil {
+		_, err = c.do(ctx, wire.ActionRemove, 0)
+	}
+	return err
+}

@@ -1,0 +1,126 @@
+package httpapi
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/internal/listing"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+)
+
+// queryRoutes returns one route for each of report.Definitions.
+func queryRoutes() (routes []route) {
+	for _, d := range report.Definitions() {
+		r := route{path: cmp.Or(d.Path, "/"+d.Name), summary: d.Summary, produces: rowTypes, answer: "Rows",
+			serve: func(c *call) error { return c.query(d) }}
+		for _, p := range d.Params {
+			if p.Type != report.Input && p.Type != report.Output && !slices.Contains(pathParams(r.path), p.Name) {
+				r.params = append(r.params, paramOf(p))
+			}
+		}
+		if d.Name == "book" {
+			r.params = append(r.params, param{"at", "integer", "another name for to"})
+		}
+		r.params = append(r.params, paramGaps, paramFormat, paramNum)
+		routes = append(routes, r)
+	}
+	return ofStream(routes...)
+}
+
+func paramOf(p report.Param) param {
+	help := strings.ReplaceAll(p.Help, "`", "")
+	if p.Default != "" {
+		help += "; the default is " + p.Default
+	}
+	kinds := map[report.Type]string{report.Bool: "boolean", report.Integer: "integer"}
+	return param{p.Name, cmp.Or(kinds[p.Type], "string"), strings.Replace(help, " (0: all)", "", 1)}
+}
+
+// args returns the request's values of the given parameters.
+func (c *call) args(params []report.Param) report.Args {
+	args := report.Args{}
+	for _, p := range params {
+		args[p.Name] = cmp.Or(c.r.PathValue(p.Name), c.params.Get(p.Name))
+	}
+	return args
+}
+
+// applyHTTPRules handles the parameters whose released HTTP meaning differs from the flag's.
+func (c *call) applyHTTPRules(args report.Args) error {
+	for _, name := range []string{"top", "levels"} {
+		if args[name] == "0" {
+			delete(args, name)
+		}
+	}
+	switch at := c.params.Get("at"); {
+	case at != "" && args["to"] != "":
+		return badRequest("at is another name for to: leave one out")
+	case at != "":
+		args["to"] = at
+	case args["tz"] != "" && args["every"]+args["session"] == "":
+		return badRequest("tz: the zone of no intervals: give every")
+	}
+	return nil
+}
+
+func (c *call) query(d report.Definition) error {
+	r := report.Request{Name: d.Name, Args: c.args(d.Params)}
+	if err := c.applyHTTPRules(r.Args); err != nil {
+		return err
+	}
+	out, err := c.newOutput()
+	if err != nil {
+		return err
+	}
+	defer out.done()
+	w := &resultWriter{output: out}
+	if err := c.stream.QueryWith(out.ctx, r, w, store.QueryOptions{}); err != nil {
+		return err
+	}
+	if err := w.rows.Close(); err != nil {
+		return err
+	}
+	return out.finish("")
+}
+
+// A resultWriter writes a query's result into the response.
+type resultWriter struct {
+	*output
+	rows listing.Writer
+}
+
+// Begin implements report.Writer.
+func (w *resultWriter) Begin(columns []report.Column) (err error) {
+	w.rows, err = w.listing(w.format, columns)
+	return err
+}
+
+// Write implements report.Writer.
+func (w *resultWriter) Write(row *report.Row) error {
+	if err := w.rows.Write(row); err != nil || !w.full() {
+		return err
+	}
+	return w.flush()
+}
+
+// Event implements report.Writer.
+func (w *resultWriter) Event(e report.Event) error {
+	switch {
+	case e.Gap != nil:
+		return w.gap(*e.Gap)
+	case e.Note != "":
+		w.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(withoutDashes(e.Note)))
+	case e.Resume != nil:
+		return w.flush()
+	}
+	return nil
+}
+
+var flagName = regexp.MustCompile(`(^| )--([a-z])`)
+
+// withoutDashes turns the flags that a message names into parameters.
+func withoutDashes(message string) string { return flagName.ReplaceAllString(message, "$1$2") }

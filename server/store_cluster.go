@@ -1,0 +1,120 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/partition"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// refuseInCluster returns the reason why a replicated stream cannot have one of these settings.
+func refuseInCluster(c store.Config) error {
+	reason := ""
+	switch {
+	case c.Durability != stream.Commit && c.Durability != stream.Replicated:
+		reason = "--durability: every append is synced by a quorum"
+	case c.SyncEvery != 0:
+		reason = "--sync-every: every append is synced by a quorum"
+	case c.Backlog != stream.Backlog{}:
+		reason = "--max-lag: it does not delay appends for consumers"
+	case c.Journals != 0 && c.Journals != stream.JournalsMin:
+		reason = "--journals: their number is fixed"
+	case c.Retention.MaxWriteAge != 0:
+		reason = "--max-write-age: its nodes have no common write time; use --max-age"
+	default:
+		return cluster.CheckRetention(c.Retention)
+	}
+	return fmt.Errorf("%w: a cluster does not support %s", stream.ErrOption, reason)
+}
+
+func createReplicated(ctx context.Context, node *cluster.Node, name string, c store.Config) error {
+	err := refuseInCluster(c)
+	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq,
+		AppendTime: c.AppendTime}
+	if err == nil && c.Partitions == 0 {
+		err = node.Create(ctx, name, o)
+	} else if err == nil {
+		err = node.CreatePartitions(ctx, name, o, c.Partitions, c.Key)
+	}
+	for i := 0; err == nil && !c.Retention.IsZero() && i < max(1, c.Partitions); i++ {
+		member := name
+		if c.Partitions > 0 {
+			member = partition.Name(name, i)
+		}
+		err = node.SetRetention(ctx, member, c.Retention)
+	}
+	return err
+}
+
+// A replicatedStream is the maintainer of a cluster's stream, for one request.
+type replicatedStream struct {
+	ctx  context.Context
+	node *cluster.Node
+	h    *Handle
+}
+
+// Seal implements maintainer. Records that are appended during the call may be sealed, too.
+func (s replicatedStream) Seal() (from, to stream.Seq, err error) {
+	snap, err := s.node.Snapshot(s.ctx, s.h.Name())
+	if err != nil {
+		return 0, 0, err
+	}
+	segments, err := snap.Segments()
+	from, to = snap.End(), snap.End()
+	if n := len(segments); n > 0 && segments[n-1].State == "active" {
+		from = segments[n-1].First
+	}
+	if err = errors.Join(err, snap.Close()); err != nil {
+		return 0, 0, err
+	}
+	return from, to, s.node.Seal(s.ctx, s.h.Name())
+}
+
+// Retain implements maintainer.
+func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+	return s.node.Retain(s.ctx, s.h.Name(), p, dryRun)
+}
+
+func valueOr[T any](p *T, otherwise T) T {
+	if p != nil {
+		return *p
+	}
+	return otherwise
+}
+
+// Alter implements maintainer. It checks all settings first, so that a refusal changes nothing.
+func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
+	info := s.h.Info()
+	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
+	err := refuseInCluster(store.Config{
+		Durability: valueOr(c.Durability, stream.Commit), SyncEvery: valueOr(c.SyncEvery, 0),
+		Backlog: valueOr(c.Backlog, stream.Backlog{}), Journals: valueOr(c.Journals, 0),
+		Retention: valueOr(c.Retention, retention.Policy{}),
+	})
+	if valueOr(c.Layout, info.Layout) != info.Layout {
+		err = fmt.Errorf("%w: a cluster does not support changing --layout: it is fixed at creation", stream.ErrOption)
+	}
+	if err == nil && c.Capacity != nil {
+		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity)
+	}
+	if err == nil && c.Retention != nil {
+		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention)
+	}
+	return info, err
+}
+
+// Info returns the settings in force. A cluster keeps the retention policy in its own state.
+func (h *Handle) Info() stream.Info {
+	info := h.View.Info()
+	if node := h.registry.o.Node; node != nil {
+		if p, err := node.Retention(h.Name()); err == nil {
+			info.Retention = p
+		}
+	}
+	return info
+}
