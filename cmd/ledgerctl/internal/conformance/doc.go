@@ -1,0 +1,10 @@
+// Package conformance tests that every operation gives the same result at every location.
+//
+// Each subtest of TestConformance, named SITE/DATA/FRONTEND/OPERATION, is one cell. Its result
+// equals that of a slice model, or it is refused with the reason in the refusal list. Only the
+// sites of selected cells are started:
+//
+//	go test -run 'TestConformance/^server-set$/tiered/cli/dump'
+//
+// To cover a new feature, add a row to reads, queries or changes.
+package conformance

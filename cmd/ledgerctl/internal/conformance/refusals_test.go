@@ -1,0 +1,85 @@
+package conformance
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The rows of the support table.
+const (
+	readGroup     = "`dump`, `get`, `tail`, `export`"
+	queryGroup    = "`query`, `candles`, `levels`, `positions`, `book`, `lifecycle`"
+	rangeGroup    = "`--from`, `--to`"
+	followGroup   = "`tail --follow`, `candles --follow`"
+	statGroup     = "`stat`, `segments`, `verify`"
+	appendGroup   = "`append`, `import`"
+	consumerGroup = "`consumers --position`"
+	adminGroup    = "`create`, `seal`, `alter`, `retain`, `rm`"
+	growGroup     = "`alter --partitions`"
+	fileGroup     = "`backup`, `repair`, `inspect`, `migrate`, `tier`"
+	bucketGroup   = "records in a bucket"
+)
+
+// These stand for a kind of stream at any location.
+const anySingle, anySet = "single", "set"
+
+// refusals lists everything that does not work, with a part of its error. The first match applies.
+var refusals = []struct{ group, location, reason string }{
+	{appendGroup, readOnly, "only reads"},
+	{consumerGroup, readOnly, "only reads"},
+	{adminGroup, readOnly, "only reads"},
+	{growGroup, readOnly, "only reads"},
+	{growGroup, anySingle, "partitions"},
+	{rangeGroup, anySet, "numbers of one partition"},
+	{fileGroup, served, "directory"},
+	{fileGroup, readOnly, "directory"},
+	{fileGroup, replicated, "directory"},
+	{bucketGroup, replicated, "bucket"},
+}
+
+func refusal(group string, at ...string) string {
+	for _, r := range refusals {
+		if r.group == group && slices.Contains(at, r.location) {
+			return r.reason
+		}
+	}
+	return ""
+}
+
+func (s site) refusal(group string) string {
+	if s.set {
+		return refusal(group, s.location, anySet)
+	}
+	return refusal(group, s.location, anySingle)
+}
+
+func TestSupportTable(t *testing.T) {
+	want := "| operation | directory | server | read-only server | cluster | single stream | partitioned stream |\n" +
+		strings.Repeat("| --- ", 7) + "|\n"
+	seen := map[string]bool{}
+	for _, o := range append(operations(), adoptTiered) {
+		if seen[o.group] {
+			continue
+		}
+		seen[o.group] = true
+		want += "| " + o.group
+		for _, at := range slices.Concat(locations, []string{anySingle, anySet}) {
+			if reason := refusal(o.group, at); reason != "" {
+				want += fmt.Sprintf(" | no: %q", reason)
+			} else {
+				want += " | yes"
+			}
+		}
+		want += " |\n"
+	}
+	doc, err := os.ReadFile("../../../../docs/locations.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(doc)+"\n", "\n\n"+want+"\n") {
+		t.Errorf("docs/locations.md must contain this table:\n%s", want)
+	}
+}

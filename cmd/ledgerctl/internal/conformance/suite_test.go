@@ -1,0 +1,158 @@
+package conformance
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/ledger/server"
+)
+
+// An operation is one row of the suite. Each front end performs it, and check judges the result.
+type operation struct {
+	name      string
+	group     string // the row of the support table
+	changes   bool   // check also applies the change to the model
+	last      bool   // the model does not describe the stream afterwards
+	cli, http action // nil: the front end does not offer the operation
+	check     func(*cell, result)
+}
+
+type action func(*cell) result
+
+// A result is what a front end returned.
+type result struct {
+	table
+	gaps    []gap
+	allGaps bool // gaps includes a dropped prefix even if the request did not ask for it
+	err     error
+}
+
+// A cell is one operation on one fixture.
+type cell struct {
+	*testing.T
+	*fixture
+}
+
+var frontEnds = []struct {
+	name   string
+	served bool // it needs a server
+	action func(operation) action
+}{
+	{"http", true, func(o operation) action { return o.http }},
+	{"cli", false, func(o operation) action { return o.cli }},
+}
+
+func operations() []operation { return slices.Concat(reads, queries, fileCommands, changes) }
+
+func TestConformance(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "token")
+	if err := server.SaveToken(path, token); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LEDGER_TOKEN_FILE", path)
+	for _, location := range locations {
+		for _, s := range []site{{location, false}, {location, true}} {
+			t.Run(s.name(), func(t *testing.T) {
+				for _, data := range []string{plain, tiered, gapped} {
+					t.Run(data, func(t *testing.T) { runCells(t, s, data) })
+				}
+			})
+		}
+	}
+}
+
+// runCells shares one fixture between cells, and replaces it when its contents are unknown.
+func runCells(parent *testing.T, s site, data string) {
+	rows := operations()
+	if data == tiered && s.refusal(bucketGroup) != "" {
+		rows, data = []operation{adoptTiered}, plain
+	}
+	var f *fixture
+	defer func() { f.close(parent) }()
+	run := func(t *testing.T, o operation, do action) {
+		if f == nil {
+			f = &fixture{site: s, data: data, base: parent.TempDir()}
+			(&cell{t, f}).start()
+		}
+		if !f.ready {
+			t.Fatal("the site did not start; see its first cell")
+		}
+		reason := s.refusal(o.group)
+		defer func() {
+			if o.changes && t.Failed() || o.last && reason == "" {
+				f.close(t)
+				f = nil
+			}
+		}()
+		c := &cell{t, f}
+		if reason == "" {
+			o.check(c, do(c))
+			return
+		}
+		c.refused(do(c), reason)
+		if o.changes {
+			c.holdsModel()
+		}
+	}
+	for _, front := range frontEnds {
+		if front.served && s.location == directory {
+			continue
+		}
+		parent.Run(front.name, func(t *testing.T) {
+			for _, o := range rows {
+				if do := front.action(o); do != nil {
+					t.Run(o.name, func(t *testing.T) { run(t, o, do) })
+				}
+			}
+		})
+	}
+}
+
+func (c *cell) ok(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c *cell) refused(r result, reason string) {
+	c.Helper()
+	if r.err == nil || !strings.Contains(r.err.Error(), reason) {
+		c.Fatalf("got error %v, want a refusal with %q", r.err, reason)
+	}
+}
+
+// equal compares the columns that want has. A partition column must come first.
+func (c *cell) equal(r result, want table) {
+	c.Helper()
+	c.ok(r.err)
+	if want.columns[0] == "partition" && slices.Index(r.columns, "partition") > 0 {
+		c.Errorf("partition is not the first of %v", r.columns)
+	}
+	got, rows := r.lines(want.columns), want.lines(want.columns)
+	for i := range min(len(got), len(rows)) {
+		if got[i] != rows[i] {
+			c.Fatalf("row %d of %v:\n got %s (%d rows)\nwant %s (%d rows)",
+				i, want.columns, got[i], len(got), rows[i], len(rows))
+		}
+	}
+	if len(got) != len(rows) {
+		c.Fatalf("got %d rows, want %d", len(got), len(rows))
+	}
+}
+
+// namesGaps requires the model's interior gaps, and its dropped prefixes if prefix is set.
+func (c *cell) namesGaps(r result, prefix bool) {
+	c.Helper()
+	got, want := sortGaps(r.gaps), sortGaps(c.model.gaps(prefix || r.allGaps))
+	if !slices.Equal(got, want) {
+		c.Errorf("got gaps %v, want %v", got, want)
+	}
+}
+
+func (c *cell) holdsModel() {
+	c.Helper()
+	c.equal(c.command("dump $S $FRESH"), recordTable(c.model.live(), c.set))
+}
