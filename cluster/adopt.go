@@ -8,11 +8,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -29,30 +31,97 @@ func adopt(fsys disk.FS, root string, to *state.State) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range names { // before any is changed
-		info, err := readInfo(fsys, filepath.Join(root, name))
-		if err == nil {
-			err = checkPolicy(info.Retention)
-		}
-		if err == nil && (info.Tier != "" || info.AppendTime) {
-			err = fmt.Errorf("%w: a replicated stream has no bucket, and no times of appending", stream.ErrOption)
-		}
-		if err == nil {
-			err = checkDictionary(fsys, info)
-		}
-		if err != nil {
+	plans := make([]adoption, len(names))
+	for i, name := range names { // before any is changed
+		if plans[i], err = planAdoption(fsys, root, name); err != nil {
 			return fmt.Errorf("stream %s: %w", name, err)
 		}
 	}
-	for _, name := range names {
-		if err := adoptStream(fsys, filepath.Join(root, name), to); err != nil {
-			return fmt.Errorf("stream %s: %w", name, err)
+	for _, p := range plans {
+		for _, name := range p.streams {
+			if err := adoptStream(fsys, root, name, to); err != nil {
+				return fmt.Errorf("stream %s: %w", name, err)
+			}
+		}
+		if p.set != nil {
+			if err := to.AdoptSet(p.set, p.dictionary); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// streamsIn returns the names of the streams below root.
+// An adoption is a stream or a set that can be replicated.
+type adoption struct {
+	streams    []string
+	infos      []stream.Info // of the streams
+	set        *state.Set    // nil for a single stream
+	dictionary []byte        // merged from all streams, with the first one's ID
+}
+
+// planAdoption checks a stream or a set without changing it.
+func planAdoption(fsys disk.FS, root, name string) (p adoption, err error) {
+	p.set, err = replica.New(fsys, root, stream.OpenOptions{}).ReadSet(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = p.add(fsys, root, name)
+		return p, err
+	}
+	if err != nil {
+		return p, err
+	}
+	if _, err := fsys.Stat(filepath.Join(root, name, metafile.StreamFile)); err == nil {
+		return p, fmt.Errorf("%w: the directory holds both a stream and partitions", stream.ErrOption)
+	}
+	for i := range max(1, p.set.Partitions) {
+		if err := p.add(fsys, root, partition.Name(name, i)); err != nil {
+			return p, fmt.Errorf("partition %d: %w", i, err)
+		}
+	}
+	return p, p.set.Check(p.infos[0].Schema)
+}
+
+func (p *adoption) add(fsys disk.FS, root, name string) error {
+	info, err := readInfo(fsys, partition.Path(root, name))
+	if err != nil {
+		return err
+	}
+	p.streams, p.infos = append(p.streams, name), append(p.infos, info)
+	switch {
+	case info.Tier != "":
+		return fmt.Errorf("%w: it has a tier, and a cluster cannot upload to a bucket", stream.ErrOption)
+	case info.AppendTime:
+		return fmt.Errorf("%w: it uses append time, and a cluster does not set timestamps", stream.ErrOption)
+	case !info.Schema.Equal(p.infos[0].Schema):
+		return fmt.Errorf("%w: it differs from partition 0", stream.ErrSchemaMismatch)
+	}
+	if err := checkPolicy(info.Retention); err != nil {
+		return err
+	}
+	return p.mergeDictionary(fsys, info)
+}
+
+// localSettings describes the settings below root that have no effect after adoption.
+func localSettings(fsys disk.FS, root string) (warnings []string) {
+	names, _ := streamsIn(fsys, root) // adopt reports the errors
+	for _, name := range names {
+		p, _ := planAdoption(fsys, root, name)
+		warn := func(text string, has func(stream.Info) bool) {
+			if slices.ContainsFunc(p.infos, has) {
+				warnings = append(warnings, name+": "+text)
+			}
+		}
+		warn("the consumer lag limit (--max-lag) is removed: a cluster does not delay appends for consumers",
+			func(i stream.Info) bool { return i.Backlog != stream.Backlog{} })
+		warn("the sync interval (--sync-every) is removed: a quorum syncs every append",
+			func(i stream.Info) bool { return i.SyncEvery != 0 })
+		warn("the journal count (--journals) is not replicated: it applies to this node only",
+			func(i stream.Info) bool { return i.Journals > stream.JournalsMin })
+	}
+	return warnings
+}
+
+// streamsIn returns the names of the streams and sets below root.
 func streamsIn(fsys disk.FS, root string) (names []string, err error) {
 	entries, err := fsys.ReadDir(root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -60,7 +129,9 @@ func streamsIn(fsys disk.FS, root string) (names []string, err error) {
 	}
 	for _, e := range entries {
 		if e.Dir && metafile.CheckName(e.Name) == nil {
-			if _, err := fsys.Stat(filepath.Join(root, e.Name, metafile.StreamFile)); err == nil {
+			_, streamErr := fsys.Stat(filepath.Join(root, e.Name, metafile.StreamFile))
+			_, setErr := fsys.Stat(filepath.Join(root, e.Name, metafile.PartitionsFile))
+			if streamErr == nil || setErr == nil {
 				names = append(names, e.Name)
 			}
 		}
@@ -68,7 +139,8 @@ func streamsIn(fsys disk.FS, root string) (names []string, err error) {
 	return names, err
 }
 
-func adoptStream(fsys disk.FS, dir string, to *state.State) error {
+func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
+	dir := partition.Path(root, name)
 	info, first, next, producers, err := adoptReplica(fsys, dir)
 	if err != nil {
 		return err
@@ -78,7 +150,7 @@ func adoptStream(fsys disk.FS, dir string, to *state.State) error {
 		return err
 	}
 	a := state.Adopted{Definition: state.Definition{
-		Name: filepath.Base(dir), ID: metafile.FormatID(info.ID), Schema: info.Schema,
+		Name: name, ID: metafile.FormatID(info.ID), Schema: info.Schema,
 		Capacity: info.Capacity, Layout: info.Layout.String(), First: first},
 		CreatedAt: info.CreatedAt, Next: next, Retention: info.Retention, Producers: producers}
 	for _, c := range consumers {
@@ -99,8 +171,9 @@ func adoptStream(fsys disk.FS, dir string, to *state.State) error {
 	return to.Adopt(a)
 }
 
-// checkDictionary refuses a corrupt dictionary: once it is in the cluster's state, no repair reaches it.
-func checkDictionary(fsys disk.FS, info stream.Info) error {
+// mergeDictionary adds a stream's dictionary; after a crash, some partitions may lack the newest codes.
+// It refuses a corrupt one: once it is in the cluster's state, no repair reaches it.
+func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 	path := filepath.Join(info.Dir, metafile.DictionaryFile)
 	b, err := streamdir.Read(fsys, path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -108,6 +181,17 @@ func checkDictionary(fsys disk.FS, info stream.Info) error {
 	}
 	if err == nil {
 		_, err = decodeTexts(path, b, info.ID)
+	}
+	if err != nil {
+		return err
+	}
+	merged, conflicts, err := metafile.MergeDictionaries(p.dictionary, b)
+	if len(conflicts) > 0 {
+		return fmt.Errorf("%w: a replicated set has one dictionary, but the partitions' codes differ in %v",
+			stream.ErrOption, conflicts)
+	}
+	if err == nil && merged != nil {
+		p.dictionary, err = metafile.CopyDictionary(path, merged, metafile.FormatID(p.infos[0].ID))
 	}
 	return err
 }

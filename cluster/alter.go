@@ -15,12 +15,10 @@ import (
 // the same record on all nodes. Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrOption,
 // stream.ErrNotFound.
 func (n *Node) Alter(ctx context.Context, name string, capacity int) error {
-	e, l, err := n.find(ctx, name)
-	if err != nil {
-		return err
-	}
-	err = n.simpleJSON(ctx, e, name, command.Command{Kind: command.Alter, Stream: l.number},
-		state.Alteration{Capacity: capacity})
+	err := n.each(ctx, name, func(e *engine, l *listed) error {
+		return n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Alter, Stream: l.number},
+			state.Alteration{Capacity: capacity})
+	})
 	if errors.Is(err, command.ErrMalformed) {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
@@ -48,6 +46,20 @@ func (n *Node) RaiseLevel(ctx context.Context) (level uint32, err error) {
 		return 0, fmt.Errorf("%w: %w", ErrLevel, x.outcome.Err)
 	}
 	return uint32(x.outcome.First), x.outcome.Err
+}
+
+// requireLevel returns ErrLevel if the cluster is below the format level that a feature needs.
+func (n *Node) requireLevel(ctx context.Context, level uint32, feature string) error {
+	if now, _ := n.roles.get(); n.level.Load() < level && !now.ready { // a new leader may still be applying the log
+		if err := n.Barrier(ctx); err != nil {
+			return err
+		}
+	}
+	if n.level.Load() < level {
+		return fmt.Errorf("%w: %s need level %d: run ledgerctl cluster upgrade when all nodes run this release",
+			ErrLevel, feature, level)
+	}
+	return nil
 }
 
 // knows returns an error if this node's release doesn't know a state's format level.

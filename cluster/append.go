@@ -82,6 +82,15 @@ func (n *Node) explain(err error) error {
 // find returns the stream of that name, if this node leads. One that has just begun to lead
 // may have yet to apply its creation.
 func (n *Node) find(ctx context.Context, name string) (*engine, *listed, error) {
+	e, l, err := n.lookup(ctx, name)
+	if err == nil && l.name != name {
+		return nil, nil, missing(name, true)
+	}
+	return e, l, err
+}
+
+// lookup is find that returns the first partition for the name of a set.
+func (n *Node) lookup(ctx context.Context, name string) (*engine, *listed, error) {
 	for {
 		e, err := n.current(ctx)
 		if err != nil {
@@ -92,7 +101,7 @@ func (n *Node) find(ctx context.Context, name string) (*engine, *listed, error) 
 		if !now.Here {
 			return nil, nil, n.leaderError()
 		}
-		if st := e.catalog.find(name); st != nil {
+		if st := e.catalog.lookup(name); st != nil {
 			return e, st, nil
 		}
 		if now.ready {
@@ -188,34 +197,37 @@ type StreamOptions struct {
 // Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrOption, stream.ErrName, stream.ErrExists,
 // ErrLevel for layout packed in a cluster of an older release.
 func (n *Node) Create(ctx context.Context, name string, o StreamOptions) error {
+	e, d, err := n.define(ctx, name, o)
+	if err != nil {
+		return err
+	}
+	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.Create}, d)
+}
+
+// define validates a new stream or set, and checks that this node can propose it.
+func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engine, state.Definition, error) {
 	if o.Capacity == 0 {
 		o.Capacity = stream.CapacityDefault
 	}
 	d := state.Definition{Name: name, ID: randomID(), Schema: o.Schema, Capacity: o.Capacity,
 		Layout: o.Layout.String(), First: uint64(o.FirstSeq)}
 	if err := d.Check(); err != nil {
-		return fmt.Errorf("%w: %w", stream.ErrOption, err)
-	}
-	body, err := json.Marshal(d)
-	if err != nil {
-		return err
+		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
 	e, err := n.leading(ctx)
 	if err = errors.Join(err, n.room()); err != nil {
-		return err
+		return nil, d, err
 	}
-	return n.simple(ctx, e, name, command.Command{Kind: command.Create, Body: body})
+	return e, d, n.checkNoLocalSet(name)
 }
 
 // Seal ends a stream's active segment on all nodes, at the end of a trading day say. When it
 // returns nil all records up to here are in sealed files of this node. Errors: ErrNotLeader,
 // ErrBusy, ErrUnknown, stream.ErrNotFound.
 func (n *Node) Seal(ctx context.Context, name string) error {
-	e, st, err := n.find(ctx, name)
-	if err != nil {
-		return err
-	}
-	return n.simple(ctx, e, name, command.Command{Kind: command.Seal, Stream: st.number})
+	return n.each(ctx, name, func(e *engine, l *listed) error {
+		return n.simple(ctx, e, l.name, command.Command{Kind: command.Seal, Stream: l.number})
+	})
 }
 
 func (n *Node) simple(ctx context.Context, e *engine, name string, c command.Command) error {

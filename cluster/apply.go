@@ -164,16 +164,14 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		switch c.Kind {
 		case command.Append:
 			err = a.e.store.Append(o.Stream.Number, o.First, a.records(c, o.Stream))
-		case command.Create:
-			if err = a.e.store.Create(o.Stream); err == nil {
-				a.e.catalog.add(o.Stream)
-				a.e.health.learn(o.Stream, a.e.n.id.Node)
-			}
+		case command.Create, command.CreateSet, command.GrowSet:
+			err = a.create(o.Created)
 		case command.Seal:
 			err = a.e.store.Seal(o.Stream.Number, o.First)
 		case command.Member:
 			a.e.n.setMembers(a.state.Members)
 		case command.Policy:
+			a.e.store.ShowRetention(o.Stream)
 			a.e.catalog.add(o.Stream)
 		case command.Drop:
 			var d state.Dropped
@@ -181,6 +179,7 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 				err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
 			}
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
+			a.e.store.ShowRetention(o.Stream) // in case the disk was full
 		case command.Alter:
 			if err = a.e.store.Seal(o.Stream.Number, o.First); err == nil {
 				a.altered = append(a.altered, o.Stream) // when the entry is done
@@ -192,12 +191,12 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case command.Mark:
 		case command.Consumer:
 			a.e.shown.set(o.Stream)
-		case command.Learn: // before any record that holds the numbers
-			err = a.e.store.Sidecars(o.Stream)
+		case command.Learn, command.Intern: // before any record that holds the numbers
+			err = a.sidecars(o.Stream.Group())
 		case command.Sums:
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
-		case command.Remove:
-			a.removed = append(a.removed, o.Stream) // when the entry is done
+		case command.Remove, command.RemoveSet:
+			a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
 		}
 		if !errors.Is(err, stream.ErrNoSpace) {
 			return err
@@ -209,6 +208,37 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case <-time.After(spaceRetry):
 		}
 	}
+}
+
+// create creates the files of a stream, or of new partitions of one set, and then publishes them.
+func (a *applier) create(streams []*state.Stream) error {
+	for _, st := range streams {
+		if err := a.e.store.Create(st); err != nil {
+			return err
+		}
+		a.e.store.ShowRetention(st)
+		a.e.health.learn(st, a.e.n.id.Node)
+		if len(st.Consumers) > 0 {
+			a.e.shown.set(st)
+		}
+	}
+	if err := a.sidecars(streams); err != nil {
+		return err
+	}
+	a.e.catalog.add(streams...)
+	if x := streams[0].Set(); x != nil {
+		return a.e.store.WriteLayout(x)
+	}
+	return nil
+}
+
+func (a *applier) sidecars(streams []*state.Stream) error {
+	for _, st := range streams {
+		if err := a.e.store.Sidecars(st); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // records returns those of an append, valid until the next one.

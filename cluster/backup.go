@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -23,9 +24,12 @@ var backupReplica = friend.Take[func(ctx context.Context, fsys disk.FS, dir, des
 
 // A BackupReport says what a Backup has.
 type BackupReport struct {
-	Index   uint64    // all entries of the log up to this one, and no other
-	At      time.Time // when that entry was proposed
-	Streams map[string]stream.BackupReport
+	Index   uint64                         // all entries of the log up to this one, and no other
+	At      time.Time                      // when that entry was proposed
+	Streams map[string]stream.BackupReport // a set appears as its partitions, such as "fills@3"
+	// Skipped names the streams and sets in the node's directory that the cluster does not replicate.
+	// The backup does not contain them.
+	Skipped []string
 }
 
 // Backup copies all streams of the node in root, as they were at one entry of the cluster's log, to
@@ -60,7 +64,7 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 		for i, c := range st.Consumers {
 			consumers[i] = replica.ConsumerFile(st.ID, c)
 		}
-		x, err := backupReplica(ctx, fsys, filepath.Join(root, st.Name), filepath.Join(dest, st.Name), st.Next,
+		x, err := backupReplica(ctx, fsys, partition.Path(root, st.Name), partition.Path(dest, st.Name), st.Next,
 			st.ProducersFile(), consumers)
 		if err == nil && uint64(x.EndSeq) != st.Next {
 			err = fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
@@ -74,6 +78,10 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 		}
 		r.Streams[st.Name] = x
 	}
+	if err := replica.New(fsys, dest, stream.OpenOptions{}).WriteLayouts(s); err != nil {
+		return r, err
+	}
+	r.Skipped = unreplicated(fsys, root)
 	return r, end()
 }
 
@@ -86,10 +94,14 @@ func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end fu
 		if len(st.WrongOf(node)) > 0 {
 			return nil, fmt.Errorf("%w: %s; back up another node", ErrDiverged, st.Name)
 		}
-		if info, err := readInfo(fsys, filepath.Join(dest, st.Name)); err == nil && !st.Removed && info.ID != st.StreamID() {
+		info, err := readInfo(fsys, partition.Path(dest, st.Name))
+		if err == nil && !st.Removed && info.ID != st.StreamID() {
 			return nil, fmt.Errorf("%w: %s has another stream, which the cluster has removed: back up to another directory",
-				stream.ErrExists, filepath.Join(dest, st.Name))
+				stream.ErrExists, partition.Path(dest, st.Name))
 		}
+	}
+	if err := checkSets(fsys, dest, s); err != nil {
+		return nil, err
 	}
 	if err := makeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
@@ -99,6 +111,28 @@ func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end fu
 	return func() error {
 		return errors.Join(fsys.Remove(path), fsys.SyncDir(dest))
 	}, disk.Replace(fsys, path, disk.Content([]byte(text)))
+}
+
+// checkSets refuses a destination in which a set would be mixed with a stream, another set, or a
+// later state of itself.
+func checkSets(fsys disk.FS, dest string, s *state.State) error {
+	copies := replica.New(fsys, dest, stream.OpenOptions{})
+	for _, st := range s.Streams() {
+		name, index, _ := partition.SplitName(st.Name)
+		if st.Removed || index > 0 {
+			continue
+		}
+		found, err := copies.ReadSet(name)
+		conflict := err == nil
+		if x := st.Set(); x != nil {
+			conflict = copies.Occupied(x) || err == nil && found.Partitions > x.Partitions
+		}
+		if conflict {
+			return fmt.Errorf("%w: %s holds different or newer data: back up to another directory",
+				stream.ErrExists, copies.Dir(name))
+		}
+	}
+	return nil
 }
 
 // checkFinished returns ErrExists for a directory with a backup that hasn't ended.

@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/codes"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
 )
 
 // learnUnused proposes new dictionary values so that none gets a code that records hold, as they do
@@ -18,7 +19,7 @@ func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	propose func(state.NewTexts) ([]uint64, error)) ([]uint64, error) {
 	native := false
 	err := n.look(ctx, func(s *state.State) error {
-		native = s.Stream(name) != nil && s.Stream(name).Native
+		native = s.Lookup(name) != nil && s.Lookup(name).Group()[0].Native
 		return nil
 	})
 	if err != nil {
@@ -49,7 +50,7 @@ func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	if err != nil {
 		return nil, err
 	}
-	all, err := propose(state.NewTexts{Field: x.Field, Texts: padded})
+	all, err := propose(state.NewTexts{Field: x.Field, Texts: padded, Details: x.Details})
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +96,23 @@ func (n *Node) withPlaceholders(ctx context.Context, name string, x state.NewTex
 	return padded, places, nil
 }
 
-func (n *Node) heldCodes(ctx context.Context, name, field string, from uint64) (codes.Set, error) {
+// heldCodes searches a stream, or every partition of its set, for codes that records hold.
+func (n *Node) heldCodes(ctx context.Context, name, field string, from uint64) (held codes.Set, err error) {
+	name, _, _ = partition.SplitName(name)
+	first := true
+	err = n.each(ctx, name, func(_ *engine, l *listed) error {
+		more, err := n.heldIn(ctx, l.name, field, from)
+		if first {
+			held, first = more, false
+		} else if err == nil {
+			held.Merge(more)
+		}
+		return err
+	})
+	return held, err
+}
+
+func (n *Node) heldIn(ctx context.Context, name, field string, from uint64) (codes.Set, error) {
 	_, st, err := n.open(ctx, name)
 	if err != nil {
 		return codes.Set{}, err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -16,8 +15,6 @@ import (
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/retention"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -120,8 +117,9 @@ func (e *engine) openStreams(s *state.State) error {
 			e.health.add(damagedFile{st.Number, first}, differs)
 		}
 		e.shown.set(st)
+		e.store.ShowRetention(st)
 	}
-	return nil
+	return e.store.WriteLayouts(s)
 }
 
 func (e *engine) open(s *state.State) error {
@@ -363,67 +361,4 @@ func (n *Node) receive(messages []*pb.Message, urgent bool) {
 	if e != nil {
 		e.step(core.Input{Messages: messages}, urgent)
 	}
-}
-
-// A catalog is the streams by name, for appends.
-type catalog struct {
-	mu     sync.RWMutex
-	byName map[string]*listed
-}
-
-// A listed stream is what callers have to know of it. It doesn't change.
-type listed struct {
-	number   uint32
-	id       [16]byte
-	width    int
-	batchMax int
-	schema   *schema.Schema
-	policy   retention.Policy
-}
-
-func (c *catalog) add(st *state.Stream) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.byName == nil {
-		c.byName = make(map[string]*listed)
-	}
-	c.byName[st.Name] = &listed{number: st.Number, id: st.StreamID(), width: st.Schema.Width(), batchMax: st.BatchMax(),
-		schema: st.Schema, policy: st.Retention}
-}
-
-func (c *catalog) remove(st *state.Stream) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.byName, st.Name)
-}
-
-// numbers returns the numbers of all streams, ascending.
-func (c *catalog) numbers() []uint32 {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	all := make([]uint32, 0, len(c.byName))
-	for _, l := range c.byName {
-		all = append(all, l.number)
-	}
-	slices.Sort(all)
-	return all
-}
-
-// names returns the names of streams, sorted.
-func (c *catalog) names(numbers []uint32) (names []string) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for name, l := range c.byName {
-		if slices.Contains(numbers, l.number) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-func (c *catalog) find(name string) *listed {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	return c.byName[name]
 }

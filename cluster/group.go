@@ -80,7 +80,7 @@ func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) 
 	err = n.look(ctx, func(s *state.State) error {
 		st := s.Stream(name)
 		if st == nil {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, name)
+			return missing(name, s.Lookup(name) != nil)
 		}
 		newest, _, _ = st.Producer(id)
 		return nil

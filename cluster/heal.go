@@ -31,7 +31,7 @@ type healed struct {
 // noticed is called for each file that somebody in this process couldn't read.
 func (e *engine) noticed(path string) {
 	first, ok := segment.ParseName(filepath.Base(path))
-	if l := e.catalog.find(filepath.Base(filepath.Dir(path))); l != nil && ok {
+	if l := e.catalog.find(e.store.NameOf(filepath.Dir(path))); l != nil && ok {
 		e.health.add(damagedFile{l.number, first}, unreadable)
 	}
 }
@@ -67,6 +67,9 @@ func (e *engine) heal() {
 // is to notice. Small files are written again.
 func (e *engine) distrust() {
 	checkAgain(e.n.root)
+	if err := e.n.look(e.ctx, e.store.WriteLayouts); err != nil && e.ctx.Err() == nil {
+		e.n.o.Logger.Warn("cannot restore partitions.json", "err", err)
+	}
 	if dirs, err := e.store.RestoreMeta(); (err != nil || len(dirs) > 0) && e.ctx.Err() == nil {
 		e.n.o.Logger.Warn("damaged stream.json or drops.json were written again", "dirs", dirs, "err", err)
 	}

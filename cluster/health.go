@@ -136,11 +136,12 @@ func (n *Node) Serves(name string) error {
 	if e == nil {
 		return nil
 	}
-	l := e.catalog.find(name)
-	if l == nil {
-		return nil
+	for l := range e.catalog.group(name) {
+		if err := e.health.diverged(l.number); err != nil {
+			return err
+		}
 	}
-	return e.health.diverged(l.number)
+	return nil
 }
 
 // wrongOf returns the numbers of the streams of which a node has other records, by the log.

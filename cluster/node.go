@@ -56,7 +56,7 @@ type Node struct {
 }
 
 // Create begins a cluster: this node is its only member. Others come with Join. The directory
-// root is made if it isn't there. Streams that it has become the cluster's, with their consumers,
+// root is made if it isn't there. Its streams and sets become the cluster's, with their consumers,
 // producers and dictionaries; there is no way back but a Backup. One with a bucket, times of
 // appending, or retention by the time of writing is refused before any is changed. Errors:
 // ErrExists, ErrOption, stream.ErrOption, stream.ErrLocked.
@@ -75,8 +75,12 @@ func createOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	first := &state.State{Index: genesis, Term: 1, Level: o.level, Members: state.Members{Cluster: id.Cluster, NextID: 2,
 		All:  []state.Member{{ID: 1, Address: id.Address, Token: id.Token, Service: o.Service, Level: o.level}},
 		Conf: state.Conf{Voters: []uint64{1}}}}
+	ignored := localSettings(fsys, root)
 	if err := adopt(fsys, root, first); err != nil {
 		return nil, fmt.Errorf("cluster: create %s: %w", root, err)
+	}
+	for _, text := range ignored {
+		o.Logger.Warn(text)
 	}
 	b, err := first.Encode()
 	if err == nil {
@@ -137,6 +141,7 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 		_ = lock.Close()
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
 	}
+	warnUnreplicated(fsys, root, o.Logger)
 	return n, nil
 }
 

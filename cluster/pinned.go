@@ -34,12 +34,20 @@ func (p Pinned) check(id [16]byte) error {
 	return nil
 }
 
+// checkShared is check for dictionary operations, which also accept the ID of the stream's set.
+func (p Pinned) checkShared(id, set [16]byte) error {
+	if p.id == set {
+		return nil
+	}
+	return p.check(id)
+}
+
 // look calls f with the stream's replicated state, as far as this node has applied the log.
 func (p Pinned) look(ctx context.Context, f func(*state.Stream) error) error {
 	return p.n.look(ctx, func(s *state.State) error {
 		st := s.Stream(p.name)
 		if st == nil {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, p.name)
+			return missing(p.name, s.Lookup(p.name) != nil)
 		}
 		if err := p.check(st.StreamID()); err != nil {
 			return err

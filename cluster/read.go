@@ -11,7 +11,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Streams returns the names of the streams that this node has, sorted.
+// Streams returns the names of the streams that this node has, sorted. A set appears as its
+// partitions, such as "fills@3".
 func (n *Node) Streams(ctx context.Context) ([]string, error) {
 	e, err := n.current(ctx)
 	if err != nil {
@@ -45,7 +46,7 @@ func (n *Node) open(ctx context.Context, name string) (*engine, *stream.Stream, 
 		}
 		l := e.catalog.find(name)
 		if l == nil {
-			return nil, nil, fmt.Errorf("%w: %s", stream.ErrNotFound, name)
+			return nil, nil, missing(name, e.catalog.lookup(name) != nil)
 		}
 		if err := e.health.diverged(l.number); err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", name, err)

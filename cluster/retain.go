@@ -37,15 +37,30 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 	if err := checkPolicy(p); err != nil {
 		return err
 	}
-	e, st, err := n.find(ctx, name)
-	if err != nil {
-		return err
+	return n.each(ctx, name, func(e *engine, l *listed) error {
+		return n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Policy, Stream: l.number}, p)
+	})
+}
+
+// Retention returns the policy in force, as far as this node has applied the log. For a set it is
+// that of the first partition. It does not wait. Errors: stream.ErrNotFound, and ErrBusy while
+// a starting node fetches its streams.
+func (n *Node) Retention(name string) (retention.Policy, error) {
+	n.mu.Lock()
+	e := n.last
+	n.mu.Unlock()
+	if e == nil {
+		return retention.Policy{}, fmt.Errorf("%w: the node is fetching its streams", ErrBusy)
 	}
-	body, err := json.Marshal(p)
-	if err != nil {
-		return err
+	l := e.catalog.lookup(name)
+	if l == nil {
+		return retention.Policy{}, missing(name, false)
 	}
-	return n.simple(ctx, e, name, command.Command{Kind: command.Policy, Stream: st.number, Body: body})
+	p := l.policy
+	if p.BeforeTime != nil {
+		p.BeforeTime = new(*p.BeforeTime) // the caller must not reach the replicated state
+	}
+	return p, nil
 }
 
 // Retain drops the sealed segments that a policy chooses, whole, on all nodes, and returns them:
@@ -55,10 +70,18 @@ func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryR
 	if err := checkPolicy(p); err != nil {
 		return nil, err
 	}
-	e, l, err := n.find(ctx, name)
-	if err != nil {
-		return nil, err
-	}
+	var all []retention.Dropped
+	err := n.each(ctx, name, func(e *engine, l *listed) error {
+		dropped, err := n.retainOne(ctx, e, l, p, dryRun)
+		all = append(all, dropped...)
+		return err
+	})
+	return all, err
+}
+
+func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.Policy,
+	dryRun bool) ([]retention.Dropped, error) {
+	name := l.name
 	st := e.store.Stream(l.number)
 	if st == nil {
 		return nil, fmt.Errorf("%w: %s", stream.ErrNotFound, name)
@@ -116,11 +139,16 @@ func (e *engine) retain() {
 }
 
 // Remove removes a stream with all its records from all nodes. A new one may have its name then.
+// A set is removed atomically; removing one partition fails with stream.ErrOption.
 // Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrNotFound.
 func (n *Node) Remove(ctx context.Context, name string) error {
-	e, st, err := n.find(ctx, name)
+	e, st, err := n.lookup(ctx, name)
 	if err != nil {
 		return err
 	}
-	return n.simple(ctx, e, name, command.Command{Kind: command.Remove, Stream: st.number})
+	kind := command.Remove
+	if st.name != name {
+		kind = command.RemoveSet
+	}
+	return n.simple(ctx, e, name, command.Command{Kind: kind, Stream: st.number})
 }

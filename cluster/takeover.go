@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -239,7 +240,8 @@ func (n *Node) fetch(o core.Offer) error {
 func (n *Node) renewed(s *state.State) bool {
 	store := replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger})
 	return slices.ContainsFunc(s.Streams(), func(st *state.Stream) bool {
-		return st.Removed && s.Stream(st.Name) != nil && store.Holds(st)
+		name, _, _ := partition.SplitName(st.Name)
+		return st.Removed && s.Lookup(name) != nil && store.Holds(st)
 	})
 }
 

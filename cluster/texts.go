@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/friend"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -25,21 +27,30 @@ func (n *Node) Dictionary(ctx context.Context, name string) (*dictionary.Diction
 
 func (p Pinned) dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
 	var content []byte
-	var id [16]byte
-	err := p.look(ctx, func(st *state.Stream) error {
-		content, id = st.Dictionary(), st.StreamID()
-		return nil
+	var id, owner [16]byte
+	err := p.n.look(ctx, func(s *state.State) error {
+		st := s.Lookup(p.name)
+		if st == nil {
+			return missing(p.name, false)
+		}
+		first := st.Group()[0]
+		content, id, owner = first.Dictionary(), st.StreamID(), first.StreamID()
+		return p.checkShared(id, setID(st))
 	})
 	if err != nil {
 		return nil, err
 	}
-	return decodeTexts(dictionary.File, content, id)
+	d, err := decodeTexts(dictionary.File, content, owner)
+	if err == nil {
+		d.SetStream(id)
+	}
+	return d, err
 }
 
 // Learn returns the numbers of texts in a field of a stream, and gives the next ones to those that
 // have none: all of them or, with an error, none. The numbers are in the log then, for good and on all
 // nodes, and a record may hold them. Where all texts have numbers any node answers. See package
-// dictionary, whose file each node keeps next to the stream.
+// dictionary, whose file each node keeps next to the stream. The partitions of a set share one dictionary.
 //
 // Errors: ErrNotLeader, ErrBusy, ErrUnknown, after which it may be called again; stream.ErrNotFound;
 // dictionary.ErrClosed; ErrLevel in a cluster of an older release; stream.ErrOption for what can't be a text of
@@ -50,51 +61,113 @@ func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (
 
 // Learn is Node.Learn for this stream only.
 func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbers []uint64, err error) {
+	entries := make([]dictionary.Entry, len(texts))
+	for i, text := range texts {
+		entries[i].Text = text
+	}
+	return p.Intern(ctx, field, entries)
+}
+
+// Intern is Learn that also widens the PxScale and QtyScale of each entry and sets its Tick, on all
+// nodes. A tick that differs from the stored one fails with stream.ErrOption and changes nothing.
+// Below format level 4, scales are ignored and a new tick fails with ErrLevel.
+func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	n, name := p.n, p.name
 	d, err := p.dictionary(ctx)
-	if err != nil && !errors.Is(err, stream.ErrNotFound) { // a leader may have yet to apply its creation
+	found := err == nil
+	if errors.Is(err, stream.ErrNotFound) { // a leader may have yet to apply its creation
+		d = dictionary.New(p.id)
+	} else if err != nil {
 		return nil, err
 	}
-	x := state.NewTexts{Field: field, Texts: make([]string, len(texts))}
-	numbers = make([]uint64, len(texts))
-	known := d != nil
-	for i, text := range texts {
-		if !utf8.ValidString(text) { // JSON would merge different strings into one
-			return nil, fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
-		}
-		ok := false
-		if d != nil {
-			numbers[i], ok = d.Number(field, text)
-		}
-		if x.Texts[i], _ = dictionary.Composed(text); ok {
-			x.Texts[i] = d.Entry(field, numbers[i]).Text // as it is kept
-		}
-		known = known && ok
+	x, numbers, err := compareEntries(d, field, entries)
+	if err != nil {
+		return nil, err
 	}
-	if known {
+	known := found && !slices.Contains(numbers, 0)
+	if known && len(x.Details) == 0 {
 		return numbers, nil
 	}
-	e, l, err := n.find(ctx, name)
+	e, l, err := n.lookup(ctx, name)
 	if err == nil {
-		err = errors.Join(p.check(l.id), n.room())
+		err = errors.Join(p.checkShared(l.id, l.set), n.room())
 	}
-	if err == nil && n.level.Load() < state.LevelTexts {
-		err = fmt.Errorf("%w: new texts need level %d: "+
-			"ledgerctl cluster upgrade raises it when all nodes run this release",
-			ErrLevel, state.LevelTexts)
+	if err == nil {
+		x.Details, err = n.usableDetails(ctx, l.schema, x.Details)
 	}
 	if err != nil {
 		return nil, err
+	}
+	if known && len(x.Details) == 0 {
+		return numbers, nil
+	}
+	if err := n.requireLevel(ctx, state.LevelTexts, "new texts"); err != nil {
+		return nil, err
+	}
+	if known { // no new code, so stored records need no search
+		return n.proposeTexts(ctx, e, l, name, x)
 	}
 	return n.learnUnused(ctx, name, x, func(x state.NewTexts) ([]uint64, error) {
 		return n.proposeTexts(ctx, e, l, name, x)
 	})
 }
 
-// proposeTexts puts one Learn command through the log.
+// compareEntries returns the command that brings entries into d, and their codes in d: 0 for a new string.
+func compareEntries(d *dictionary.Dictionary, field string,
+	entries []dictionary.Entry) (state.NewTexts, []uint64, error) {
+	x := state.NewTexts{Field: field, Texts: make([]string, len(entries))}
+	numbers := make([]uint64, len(entries))
+	for i, e := range entries {
+		if !utf8.ValidString(e.Text) { // JSON would merge different strings into one
+			return x, nil, fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, e.Text)
+		}
+		var old dictionary.Entry
+		if number, ok := d.Number(field, e.Text); ok {
+			numbers[i], old = number, d.Entry(field, number)
+		} else {
+			old.Text, _ = dictionary.Composed(e.Text)
+		}
+		x.Texts[i], e.Text = old.Text, old.Text
+		if e.Tick == old.Tick {
+			e.Tick = ""
+		}
+		if e.PxScale > old.PxScale || e.QtyScale > old.QtyScale || e.Tick != "" {
+			x.Details = append(x.Details, e)
+		}
+	}
+	return x, numbers, nil
+}
+
+// usableDetails validates new ticks, and returns the details that the cluster's level can store.
+func (n *Node) usableDetails(ctx context.Context, s *schema.Schema,
+	details []dictionary.Entry) ([]dictionary.Entry, error) {
+	if len(details) == 0 {
+		return nil, nil
+	}
+	ticks := false
+	px, priced := s.Index(dictionary.PriceField)
+	for _, e := range details {
+		if ticks = ticks || e.Tick != ""; e.Tick == "" || !priced {
+			continue
+		}
+		if tick, err := s.Field(px).ParseValue(e.Tick); err != nil || tick <= 0 {
+			return nil, fmt.Errorf("%w: tick %.80q of %s is not a positive price", stream.ErrOption, e.Tick, e.Text)
+		}
+	}
+	err := n.requireLevel(ctx, state.LevelSets, "ticks")
+	if errors.Is(err, ErrLevel) && !ticks {
+		return nil, nil
+	}
+	return details, err
+}
+
+// proposeTexts puts one Learn or Intern command through the log.
 func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name string,
 	x state.NewTexts) (numbers []uint64, err error) {
 	c := command.Command{Kind: command.Learn, Stream: l.number}
+	if len(x.Details) > 0 {
+		c.Kind = command.Intern
+	}
 	if c.Body, err = json.Marshal(x); err != nil {
 		return nil, err
 	}

@@ -64,8 +64,16 @@ const (
 	Level Kind = 12
 	// Learn gives texts numbers: its body is the JSON of a state.NewTexts.
 	Learn Kind = 13
+	// CreateSet creates a partition set: its body is the JSON of a state.NewSet.
+	CreateSet Kind = 14
+	// GrowSet adds partitions to the stream's set: its body is the JSON of a state.Growth.
+	GrowSet Kind = 15
+	// RemoveSet removes the stream's set with all its members.
+	RemoveSet Kind = 16
+	// Intern is Learn that also applies the Details of its body.
+	Intern Kind = 17
 
-	kindMax = Learn
+	kindMax = Intern
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.

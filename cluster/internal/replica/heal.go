@@ -153,7 +153,7 @@ func (s *Store) Replace(ctx context.Context, from Source, number uint32, h segme
 	var head bytes.Buffer
 	err := disk.Make(s.fsys, tmp, true, func(to disk.File) error {
 		w := &fileWriter{f: to, limit: size, head: &head}
-		if err := from.File(ctx, filepath.Base(dir), name, w); err != nil {
+		if err := from.File(ctx, s.NameOf(dir), name, w); err != nil {
 			return err
 		}
 		if w.at != size {
@@ -171,7 +171,7 @@ func (s *Store) Replace(ctx context.Context, from Source, number uint32, h segme
 		_ = s.fsys.Remove(tmp)
 		if right, herr := segment.DecodeHeader(head.Bytes()); herr == nil && sumOf(right) == sum && right.Count != h.Count {
 			err = fmt.Errorf("%w: the segment ends at %d, and not at %d", ErrDiverged, right.End(), h.End())
-			return &BadError{Name: filepath.Base(dir), From: h.First, Err: err}
+			return &BadError{Name: s.NameOf(dir), From: h.First, Err: err}
 		}
 	}
 	return err

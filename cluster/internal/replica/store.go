@@ -10,7 +10,9 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"path/filepath"
+	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -81,7 +84,7 @@ func New(fsys disk.FS, root string, o stream.OpenOptions) *Store {
 }
 
 // Dir returns the directory of a stream.
-func (s *Store) Dir(name string) string { return filepath.Join(s.root, name) }
+func (s *Store) Dir(name string) string { return partition.Path(s.root, name) }
 
 // Stream returns an open stream, or nil.
 func (s *Store) Stream(number uint32) *stream.Stream {
@@ -99,6 +102,9 @@ func (s *Store) put(number uint32, st *stream.Stream) {
 // Open opens a stream that a checkpoint has. The error is ErrBehind, besides those of the disk,
 // if it doesn't have what the checkpoint counts on.
 func (s *Store) Open(want *state.Stream) error {
+	if err := s.claim(want); err != nil {
+		return err
+	}
 	if id, err := s.idOf(want.Name); err == nil && id != want.ID {
 		if err := s.makeWay(want.Name); err != nil {
 			return err
@@ -157,9 +163,26 @@ func alter(st *stream.Stream, capacity int, at uint64) error {
 	return err
 }
 
+// ShowRetention records the replicated policy in stream.json for readers of the directory. A replica
+// never applies the policy itself. A failure is only logged: on a full disk, the drops that follow
+// must still be applied.
+func (s *Store) ShowRetention(want *state.Stream) {
+	st := s.Stream(want.Number)
+	if st == nil || reflect.DeepEqual(st.Info().Retention, want.Retention) {
+		return
+	}
+	if _, err := st.Alter(stream.Change{Retention: &want.Retention}); err != nil {
+		s.o.Logger.Warn("stream.json shows an outdated retention policy", "stream", want.Name, "err", err)
+	}
+}
+
 // Sidecars writes the files next to a stream that the log has, unless they are there.
 func (s *Store) Sidecars(want *state.Stream) error {
-	for _, x := range want.Sidecars {
+	files, err := want.Files()
+	if err != nil {
+		return err
+	}
+	for _, x := range files {
 		path := filepath.Join(s.Dir(want.Name), x.Name)
 		if b, err := streamdir.Read(s.fsys, path, metafile.SidecarMax); err == nil && bytes.Equal(b, x.Content) {
 			continue
@@ -175,6 +198,9 @@ func (s *Store) Sidecars(want *state.Stream) error {
 func (s *Store) Create(want *state.Stream) error {
 	if s.Stream(want.Number) != nil {
 		return nil
+	}
+	if err := s.claim(want); err != nil {
+		return err
 	}
 	layout, err := segment.ParseLayout(want.Layout)
 	if err != nil {
@@ -217,7 +243,7 @@ func (s *Store) Append(number uint32, first uint64, recs []byte) error {
 	if end > first {
 		have := min(end-first, uint64(len(b)/width))
 		if err := compare(st, first, b[:int(have)*width]); errors.Is(err, ErrDiverged) || errors.Is(err, stream.ErrCorrupt) {
-			return &BadError{Name: filepath.Base(st.Info().Dir), From: first, Err: err}
+			return &BadError{Name: s.NameOf(st.Info().Dir), From: first, Err: err}
 		} else if err != nil {
 			return err
 		}
@@ -300,6 +326,13 @@ func (s *Store) Drop(number uint32, d state.Dropped, at time.Time) error {
 // Remove deletes a stream that the log has removed, if it is still there. It is to be called when
 // a checkpoint without the stream is on disk: it would be fetched again otherwise.
 func (s *Store) Remove(gone *state.Stream) error {
+	if gone.Set() != nil {
+		return s.removeMember(gone)
+	}
+	return s.remove(gone)
+}
+
+func (s *Store) remove(gone *state.Stream) error {
 	s.mu.Lock()
 	st := s.streams[gone.Number]
 	delete(s.streams, gone.Number)
@@ -326,7 +359,7 @@ func (s *Store) makeWay(name string) error {
 	if _, err := s.fsys.Stat(s.Dir(name)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	free, err := streamdir.FreeName(s.fsys, s.root, name+".aside")
+	free, err := streamdir.FreeName(s.fsys, s.root, strings.ReplaceAll(name, "@", ".")+".aside")
 	if err == nil {
 		err = s.fsys.Rename(s.Dir(name), s.Dir(free))
 	}

@@ -14,7 +14,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelRows
+const LevelMax = LevelSets
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -25,6 +25,9 @@ const LevelTexts = 2
 
 // LevelRows is that of appends whose records are packed.
 const LevelRows = 3
+
+// LevelSets adds partition sets and command.Intern.
+const LevelSets = 4
 
 // ErrLevel: a member's release doesn't know the format level.
 var ErrLevel = errors.New("state: a node's release doesn't know the format level")
@@ -42,7 +45,7 @@ func (s *Stream) alter(body []byte) error {
 	}
 	d := s.Definition
 	d.Capacity = x.Capacity
-	if err := d.Check(); err != nil {
+	if err := d.checkStored(); err != nil {
 		return fmt.Errorf("%w: %w", command.ErrMalformed, err)
 	}
 	s.Definition, s.Sealed = d, s.Next
@@ -104,7 +107,7 @@ type Sidecar struct {
 func (s *State) Adopt(a Adopted) error {
 	st := &Stream{Definition: a.Definition, Number: uint32(len(s.streams)) + 1, CreatedAt: a.CreatedAt, Next: a.Next,
 		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars}
-	if err := errors.Join(st.Check(), s.fits(a.Definition)); err != nil {
+	if err := errors.Join(st.checkStored(), s.fits(a.Definition)); err != nil {
 		return err
 	}
 	s.add(st)

@@ -17,9 +17,11 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/producer"
+	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"example.com/ledger/stream"
 )
 
 // Why a command did nothing. The numbers are not on disk.
@@ -59,6 +61,8 @@ type Stream struct {
 
 	producers producer.Table
 	id        [16]byte
+	set       *Set // nil unless the stream is a partition
+	partition int
 }
 
 // StreamID returns the stream's id.
@@ -66,7 +70,8 @@ func (s *Stream) StreamID() [16]byte { return s.id }
 
 // Empty returns the stream as it was when it was created.
 func (s *Stream) Empty() *Stream {
-	return &Stream{Definition: s.Definition, Number: s.Number, CreatedAt: s.CreatedAt, Next: s.First, id: s.id}
+	return &Stream{Definition: s.Definition, Number: s.Number, CreatedAt: s.CreatedAt, Next: s.First, id: s.id,
+		set: s.set, partition: s.partition}
 }
 
 // Producer returns a producer's newest number and its answer; ok is false for one that is not
@@ -92,6 +97,7 @@ type State struct {
 	Members Members
 	streams []*Stream // by number, from 1
 	byName  map[string]*Stream
+	sets    []*Set
 }
 
 // Stream returns the stream of that name, or nil.
@@ -105,11 +111,12 @@ func (s *State) Streams() []*Stream { return s.streams }
 type Outcome struct {
 	Kind       command.Kind
 	Stream     *Stream
-	First, End uint64   // of the records
-	Again      bool     // the batch was appended before, and gets its first answer
-	Newest     uint64   // the producer's newest number, where Err is one of package producer
-	Numbers    []uint64 // of the texts of command.Learn
-	Moves      uint64   // how often the position of command.Consumer's was set
+	First, End uint64    // of the records
+	Again      bool      // the batch was appended before, and gets its first answer
+	Newest     uint64    // the producer's newest number, where Err is one of package producer
+	Numbers    []uint64  // of the texts of command.Learn
+	Moves      uint64    // how often the position of command.Consumer's was set
+	Created    []*Stream // the new streams
 	Err        error
 }
 
@@ -118,7 +125,14 @@ func (s *State) Tick(clock int64) { s.Clock = max(s.Clock, clock) }
 
 // Do carries out a command.
 func (s *State) Do(c command.Command) Outcome {
+	if c.Kind >= command.CreateSet && s.Level < LevelSets {
+		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: command %d needs level %d", ErrLevel, c.Kind, LevelSets)}
+	}
 	switch c.Kind {
+	case command.CreateSet:
+		o := s.createSet(c.Body)
+		o.Kind = c.Kind
+		return o
 	case command.Create:
 		return s.create(c)
 	case command.Level:
@@ -135,6 +149,11 @@ func (s *State) Do(c command.Command) Outcome {
 	if st.Removed {
 		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: %s was removed", ErrNotFound, st.Name)}
 	}
+	return s.change(st, c)
+}
+
+// change applies a command to an existing stream.
+func (s *State) change(st *Stream, c command.Command) Outcome {
 	o := Outcome{First: st.Next, End: st.Next}
 	switch c.Kind {
 	case command.Append:
@@ -160,16 +179,29 @@ func (s *State) Do(c command.Command) Outcome {
 		o.Err = st.alter(c.Body)
 	case command.Consumer:
 		o = st.consume(s.Clock, c.Body)
-	case command.Learn:
-		o = st.learn(c.Body)
+	case command.Learn, command.Intern:
+		o = st.Group()[0].learn(c)
+	case command.GrowSet:
+		o = s.grow(st, c.Body)
 	case command.Sums:
 		o.Err = st.report(s.Members, c.Body)
-	case command.Remove:
-		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
-		delete(s.byName, st.Name)
+	case command.Remove, command.RemoveSet:
+		o.Err = s.remove(st, c.Kind)
 	}
 	o.Kind, o.Stream = c.Kind, st
 	return o
+}
+
+func (s *State) remove(target *Stream, kind command.Kind) error {
+	if target.set != nil && kind != command.RemoveSet {
+		return fmt.Errorf("%w: a single partition cannot be removed; remove the set %s",
+			stream.ErrOption, target.set.Name)
+	}
+	for _, st := range target.Group() {
+		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
+		delete(s.byName, st.Name)
+	}
+	return nil
 }
 
 // Dropped is the body of command.Drop: the sealed segments in [From, To), whose ends are the
@@ -216,6 +248,9 @@ func (s *Stream) append(c command.Command) Outcome {
 			return Outcome{First: old.First, End: old.End(), Again: again, Newest: newest, Err: err}
 		}
 	}
+	if err := s.checkRouting(c); err != nil { // after the duplicate check, so that a retry survives GrowSet
+		return Outcome{Err: err}
+	}
 	if c.HasAt && c.At != s.Next {
 		return Outcome{First: s.Next, Err: ErrMismatch}
 	}
@@ -238,13 +273,18 @@ func (s *State) create(c command.Command) Outcome {
 	if err := s.fits(d); err != nil {
 		return Outcome{Kind: c.Kind, Err: err}
 	}
-	if old := s.byName[d.Name]; old != nil {
+	if old := s.Lookup(d.Name); old != nil {
 		return Outcome{Kind: c.Kind, Stream: old, Again: old.ID == d.ID, Err: existsUnless(old.ID == d.ID)}
 	}
+	st := s.newStream(d)
+	return Outcome{Kind: c.Kind, Stream: st, First: d.First, End: d.First, Created: []*Stream{st}}
+}
+
+func (s *State) newStream(d Definition) *Stream {
 	st := &Stream{Definition: d, Number: uint32(len(s.streams)) + 1, Next: d.First,
 		CreatedAt: time.Unix(0, s.Clock).UTC(), Native: true}
 	s.add(st)
-	return Outcome{Kind: c.Kind, Stream: st, First: d.First, End: d.First}
+	return st
 }
 
 func existsUnless(same bool) error {
@@ -284,6 +324,12 @@ func (d Definition) Check() error {
 	return nil
 }
 
+// checkStored is Check for an existing stream, which may be a partition.
+func (d Definition) checkStored() error {
+	d.Name, _, _ = partition.SplitName(d.Name)
+	return d.Check()
+}
+
 // capacityMax is that of package stream.
 const capacityMax = 1 << 24
 
@@ -296,6 +342,7 @@ type saved struct {
 	Level   uint32        `json:"level,omitempty"`
 	Members Members       `json:"members"`
 	Streams []savedStream `json:"streams"`
+	Sets    []*Set        `json:"sets,omitempty"`
 }
 
 type savedStream struct {
@@ -309,7 +356,7 @@ const version = 1
 // Encode returns the state as a checkpoint's bytes, the same on every node except for Stream.Native.
 func (s *State) Encode() ([]byte, error) {
 	out := saved{Version: version, Index: s.Index, Term: s.Term, Clock: s.Clock, Level: s.Level, Members: s.Members,
-		Streams: make([]savedStream, len(s.streams))}
+		Streams: make([]savedStream, len(s.streams)), Sets: s.sets}
 	for i, st := range s.streams {
 		out.Streams[i].Stream, out.Streams[i].Sums = *st, st.encode()
 		out.Streams[i].Producers = st.ProducersFile()
@@ -327,7 +374,7 @@ func Decode(path string, b []byte) (*State, error) {
 	s := &State{Index: in.Index, Term: in.Term, Clock: in.Clock, Level: in.Level, Members: in.Members}
 	for i := range in.Streams {
 		st := in.Streams[i].Stream
-		if err := st.Check(); err != nil || st.Number != uint32(i)+1 || s.byName[st.Name] != nil {
+		if err := st.checkStored(); err != nil || st.Number != uint32(i)+1 || s.byName[st.Name] != nil {
 			return nil, fmt.Errorf("%s: stream %d, %q: %w", path, st.Number, st.Name, errors.Join(errBad, err))
 		}
 		s.add(&st)
@@ -341,6 +388,10 @@ func Decode(path string, b []byte) (*State, error) {
 			}
 			st.producers = *t
 		}
+	}
+	s.sets = in.Sets
+	if err := s.linkAll(); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", path, errBad, err)
 	}
 	return s, nil
 }

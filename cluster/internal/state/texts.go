@@ -9,14 +9,14 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
-	_ "example.com/ledger/dictionary" // which offers replicateTexts
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 )
 
 var replicateTexts = friend.Take[func(content []byte, id [16]byte, field string, texts []string,
-	highest uint64) ([]byte, []uint64, error)]("dictionary.Replicate")
+	highest uint64, details ...dictionary.Entry) ([]byte, []uint64, error)]("dictionary.Replicate")
 
 // ErrTexts: texts that can't get numbers in that field.
 var ErrTexts = errors.New("state: no number for the text")
@@ -25,14 +25,16 @@ var ErrTexts = errors.New("state: no number for the text")
 // a part of each checkpoint, and is written whole for each change.
 const DictionaryMax = 16 << 20
 
-// NewTexts is the body of command.Learn.
+// NewTexts is the body of command.Learn and command.Intern.
 type NewTexts struct {
 	Field string   `json:"field"`
 	Texts []string `json:"texts"` // composed: see package dictionary
+	// Details has scales and ticks for some of the Texts. Only command.Intern applies them.
+	Details []dictionary.Entry `json:"details,omitempty"`
 }
 
 // Dictionary returns the content of the stream's dictionary, nil if it has none. It is not to be
-// changed, and stays as it is.
+// changed, and stays as it is. In a set only the first member has one.
 func (s *Stream) Dictionary() []byte {
 	for _, x := range s.Sidecars {
 		if x.Name == metafile.DictionaryFile {
@@ -42,18 +44,40 @@ func (s *Stream) Dictionary() []byte {
 	return nil
 }
 
+// setDictionary replaces the stream's dictionary; nil removes it.
+func (s *Stream) setDictionary(content []byte) {
+	s.Sidecars = slices.DeleteFunc(slices.Clone(s.Sidecars),
+		func(x Sidecar) bool { return x.Name == metafile.DictionaryFile })
+	if content != nil {
+		s.Sidecars = append(s.Sidecars, Sidecar{metafile.DictionaryFile, content})
+	}
+}
+
+// Files returns the sidecars for the stream's directory, including its copy of a set's dictionary.
+func (s *Stream) Files() ([]Sidecar, error) {
+	shared := s.Group()[0].Dictionary()
+	if s.partition == 0 || shared == nil {
+		return s.Sidecars, nil
+	}
+	b, err := metafile.CopyDictionary(metafile.DictionaryFile, shared, s.ID)
+	return append(slices.Clone(s.Sidecars), Sidecar{metafile.DictionaryFile, b}), err
+}
+
 // learn gives texts numbers, all of them or none. One that has a number keeps it.
-func (s *Stream) learn(body []byte) Outcome {
+func (s *Stream) learn(c command.Command) Outcome {
 	var x NewTexts
-	if err := json.Unmarshal(body, &x); err != nil {
+	if err := json.Unmarshal(c.Body, &x); err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
+	}
+	if c.Kind != command.Intern {
+		x.Details = nil
 	}
 	highest, err := highestText(s.Schema, x.Field)
 	if err != nil {
 		return Outcome{Err: err}
 	}
 	old := s.Dictionary()
-	content, numbers, err := replicateTexts(old, s.id, x.Field, x.Texts, highest)
+	content, numbers, err := replicateTexts(old, s.id, x.Field, x.Texts, highest, x.Details...)
 	switch {
 	case err != nil:
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
@@ -61,9 +85,7 @@ func (s *Stream) learn(body []byte) Outcome {
 		return Outcome{Err: fmt.Errorf("%w: the stream's dictionary would have more than %d bytes", ErrTexts, DictionaryMax)}
 	}
 	if !bytes.Equal(content, old) {
-		s.Sidecars = slices.DeleteFunc(slices.Clone(s.Sidecars),
-			func(x Sidecar) bool { return x.Name == metafile.DictionaryFile })
-		s.Sidecars = append(s.Sidecars, Sidecar{metafile.DictionaryFile, content})
+		s.setDictionary(content)
 	}
 	return Outcome{First: s.Next, End: s.Next, Numbers: numbers}
 }

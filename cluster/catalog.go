@@ -1,0 +1,111 @@
+package cluster
+
+import (
+	"iter"
+	"slices"
+	"sync"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/partition"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+)
+
+// A catalog is the streams by name, for appends.
+type catalog struct {
+	mu     sync.RWMutex
+	byName map[string]*listed
+}
+
+// A listed stream is what callers have to know of it. It doesn't change.
+type listed struct {
+	name     string
+	set      [16]byte // the ID of its partition set, or zero
+	number   uint32
+	id       [16]byte
+	width    int
+	batchMax int
+	schema   *schema.Schema
+	policy   retention.Policy
+}
+
+func (c *catalog) add(streams ...*state.Stream) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byName == nil {
+		c.byName = make(map[string]*listed)
+	}
+	for _, st := range streams {
+		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
+			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention}
+	}
+}
+
+func (c *catalog) remove(st *state.Stream) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.byName, st.Name)
+}
+
+// numbers returns the numbers of all streams, ascending.
+func (c *catalog) numbers() []uint32 {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	all := make([]uint32, 0, len(c.byName))
+	for _, l := range c.byName {
+		all = append(all, l.number)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// names returns the names of streams, sorted.
+func (c *catalog) names(numbers []uint32) (names []string) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for name, l := range c.byName {
+		if slices.Contains(numbers, l.number) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (c *catalog) find(name string) *listed {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.byName[name]
+}
+
+// lookup is find that returns the first partition for the name of a set.
+func (c *catalog) lookup(name string) *listed {
+	if l := c.find(name); l != nil {
+		return l
+	}
+	return c.find(partition.Name(name, 0))
+}
+
+// group yields the stream with that name, or the partitions of the set with that name, including
+// those that are added during the loop.
+func (c *catalog) group(name string) iter.Seq[*listed] {
+	return func(yield func(*listed) bool) {
+		first := c.lookup(name)
+		if first == nil || !yield(first) || first.name == name {
+			return
+		}
+		for i := 1; ; i++ {
+			if l := c.find(partition.Name(name, i)); l == nil || l.set != first.set || !yield(l) {
+				return
+			}
+		}
+	}
+}
+
+// setID returns the ID of a stream's set, or zero.
+func setID(st *state.Stream) (id [16]byte) {
+	if x := st.Set(); x != nil {
+		id = x.Layout().ID
+	}
+	return id
+}

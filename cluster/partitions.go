@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// CreatePartitions atomically creates a partition set on all nodes. Each partition is a stream
+// with a name such as "fills@3" (see partition.Name), which the other methods accept. Seal, Alter,
+// SetRetention, Retain, Retention, Learn, Dictionary, Serves and Remove also accept the set's name.
+//
+// key is the routing field. An append with a record that belongs to another partition fails with
+// partition.ErrKey. If key is "", the application routes records and the cluster does not check them.
+//
+// Errors: those of Create, partition.ErrKey, and ErrLevel until the cluster is upgraded.
+func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOptions, partitions int, key string) error {
+	e, d, err := n.define(ctx, name, o)
+	if err == nil {
+		err = n.requireLevel(ctx, state.LevelSets, "partitions")
+	}
+	if err != nil {
+		return err
+	}
+	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.CreateSet},
+		state.NewSet{Definition: d, Partitions: partitions, Key: key})
+}
+
+// Grow atomically raises a set's partition count. New partitions inherit the settings, dictionary
+// and consumer holds of the first one; see partition.Grow. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
+// stream.ErrNotFound, and stream.ErrOption if name is not a set or the count does not increase.
+func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
+	e, l, err := n.lookup(ctx, name)
+	if err = errors.Join(err, n.room()); err != nil {
+		return err
+	}
+	if l.name == name {
+		return fmt.Errorf("%w: %s is not a partition set", stream.ErrOption, name)
+	}
+	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.GrowSet, Stream: l.number},
+		state.Growth{Partitions: partitions, Seed: randomID()})
+}
+
+// Layout returns a set's layout, as far as this node has applied the log. The error is
+// stream.ErrNotFound if name is not a set.
+func (n *Node) Layout(ctx context.Context, name string) (l partition.Layout, err error) {
+	err = n.look(ctx, func(s *state.State) error {
+		first := s.Stream(partition.Name(name, 0))
+		if first == nil {
+			return fmt.Errorf("%w: no partition set %s", stream.ErrNotFound, name)
+		}
+		l = first.Set().Layout()
+		return nil
+	})
+	return l, err
+}
+
+// each calls f on the leader for a stream, or for every partition of a set, until f fails.
+func (n *Node) each(ctx context.Context, name string, f func(*engine, *listed) error) error {
+	e, _, err := n.lookup(ctx, name)
+	if err != nil {
+		return err
+	}
+	err = fmt.Errorf("%w: %s", stream.ErrNotFound, name)
+	for l := range e.catalog.group(name) {
+		if err = f(e, l); err != nil {
+			break
+		}
+	}
+	return err
+}
+
+// missing explains why there is no stream with that name.
+func missing(name string, isSet bool) error {
+	if isSet {
+		return fmt.Errorf("%w: %s is a partition set; name one partition, such as %s",
+			stream.ErrOption, name, partition.Name(name, 0))
+	}
+	return fmt.Errorf("%w: %s", stream.ErrNotFound, name)
+}

@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"fmt"
+	"log/slog"
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// isLocal reports whether dir holds a stream that no cluster replicates.
+func isLocal(fsys disk.FS, dir string) bool {
+	info, err := readInfo(fsys, dir)
+	return err == nil && info.Durability != stream.Replicated
+}
+
+// unreplicated returns the streams and sets in a node's directory that are not part of the cluster.
+func unreplicated(fsys disk.FS, root string) (names []string) {
+	entries, _ := fsys.ReadDir(root) // the result is only for warnings
+	for _, e := range entries {
+		if dir := filepath.Join(root, e.Name); isLocal(fsys, dir) || isLocal(fsys, partition.Dir(dir, 0)) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
+}
+
+func warnUnreplicated(fsys disk.FS, root string, log *slog.Logger) {
+	for _, name := range unreplicated(fsys, root) {
+		log.Warn("this data is not replicated or backed up; move it out of the node's directory and import it",
+			"dir", filepath.Join(root, name))
+	}
+}
+
+// checkNoLocalSet refuses a name that an unreplicated set has on this node.
+func (n *Node) checkNoLocalSet(name string) error {
+	if dir := filepath.Join(n.root, name); isLocal(n.fsys, partition.Dir(dir, 0)) {
+		return fmt.Errorf("%w: %s holds partitions that are not replicated; move them out of the node's directory",
+			stream.ErrExists, dir)
+	}
+	return nil
+}
