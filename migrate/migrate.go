@@ -114,7 +114,7 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 		return m.report, err
 	}
 	defer r.Close()
-	if err := reach(fsys, dir, r, o.Remote); err != nil {
+	if _, err := needsBucket(fsys, dir, o); err != nil {
 		return m.report, err
 	}
 	m.old = r.Info()
@@ -130,17 +130,34 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 	return m.report, m.run(r)
 }
 
-// reach lets a reader show the records that are in a bucket, if there are such.
-func reach(fsys disk.FS, dir string, r *stream.Reader, remote func(dir string) stream.Remote) error {
+// needsBucket reports whether some records are only in a bucket. It returns ErrRemote if o cannot read them.
+func needsBucket(fsys disk.FS, dir string, o Options) (bool, error) {
 	d, err := readDrops(fsys, dir)
 	if err != nil || !slices.ContainsFunc(d.Ranges, tiered) {
-		return err
+		return false, err
 	}
-	if remote == nil {
-		return ErrRemote
+	if o.Remote == nil {
+		return true, ErrRemote
 	}
-	setRemote(r, remote(dir))
-	return nil
+	return true, nil
+}
+
+// snapshot returns a snapshot that includes the records in a bucket. It checks for them after taking
+// the local snapshot, because a live writer may move its first segment there at any time.
+func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, error) {
+	local, err := r.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	needed, err := needsBucket(fsys, r.Info().Dir, o)
+	if err == nil && !needed {
+		return local, nil
+	}
+	if err = errors.Join(err, local.Close()); err != nil {
+		return nil, err
+	}
+	setRemote(r, o.Remote(r.Info().Dir))
+	return r.Snapshot()
 }
 
 // tiered reports whether a range is in a bucket.
@@ -168,7 +185,7 @@ func (m *migration) run(r *stream.Reader) error {
 	if err != nil {
 		return err
 	}
-	n, err := r.Snapshot()
+	n, err := snapshot(m.fsys, r, m.o)
 	if err != nil {
 		return err
 	}
@@ -212,6 +229,9 @@ func (m *migration) settle() error {
 		Tier:       json.RawMessage(m.old.Tier),
 		CreatedAt:  m.old.CreatedAt,
 		Origin:     &metafile.Origin{ID: m.origin, Renamed: m.o.Renamed, Values: m.o.Values}}
+	if m.old.Durability == stream.Replicated { // no cluster writes the copy
+		m.meta.Durability = stream.Commit.String()
+	}
 	if m.old.Journals > stream.JournalsMin {
 		m.meta.Journals = m.old.Journals
 	}

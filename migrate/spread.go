@@ -63,7 +63,7 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 			return nil, err
 		}
 		x.readers = append(x.readers, r)
-		if err := reach(fsys, dir, r, o.Remote); err != nil {
+		if _, err := needsBucket(fsys, dir, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}
 	}
@@ -79,7 +79,7 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 		return nil, err
 	}
 	for _, r := range x.readers {
-		n, err := r.Snapshot()
+		n, err := snapshot(fsys, r, o)
 		if err != nil {
 			return nil, err
 		}

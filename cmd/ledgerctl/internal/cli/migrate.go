@@ -95,6 +95,9 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 		return usagef("%s is one stream: --partitions and --key go together, as in --partitions 4 --key sym", dir)
 	}
 	err := a.withReader(first, func(r *stream.Reader) (err error) {
+		if r.Info().Durability == stream.Replicated && !spread {
+			a.note("the cluster's producer state is not copied; to keep it, migrate from a cluster backup")
+		}
 		o, err = f.options(r.Schema())
 		return err
 	})
