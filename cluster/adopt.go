@@ -179,10 +179,11 @@ func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil {
-		_, err = decodeTexts(path, b, info.ID)
-	}
 	if err != nil {
+		return err
+	}
+	d, err := decodeTexts(path, b, info.ID)
+	if err != nil || p.set == nil {
 		return err
 	}
 	merged, conflicts, err := metafile.MergeDictionaries(p.dictionary, b)
@@ -192,6 +193,9 @@ func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 	}
 	if err == nil && merged != nil {
 		p.dictionary, err = metafile.CopyDictionary(path, merged, metafile.FormatID(p.infos[0].ID))
+	}
+	if err == nil {
+		p.dictionary, err = state.MergeDetails(p.dictionary, d)
 	}
 	return err
 }

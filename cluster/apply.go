@@ -217,6 +217,7 @@ func (a *applier) create(streams []*state.Stream) error {
 			return err
 		}
 		a.e.store.ShowRetention(st)
+		a.e.watchSet(st)
 		a.e.health.learn(st, a.e.n.id.Node)
 		if len(st.Consumers) > 0 {
 			a.e.shown.set(st)
@@ -264,6 +265,7 @@ func (a *applier) reshape() error {
 	for _, st := range a.removed {
 		a.e.catalog.remove(st)
 		a.e.health.forget(st)
+		a.e.unwatchSet(st)
 		if err == nil {
 			err = a.e.store.Remove(st)
 		}

@@ -115,6 +115,9 @@ type Options struct {
 	Logger       *slog.Logger       // nil discards
 	OnLeadership func(Leadership)   // called in order, in a goroutine of its own
 	OnEvent      func(stream.Event) // of the node's streams; as in stream.OpenOptions
+	// OnIgnored is called by Create with a description of each setting of an adopted stream that the
+	// cluster does not apply. Logger gets the same warning.
+	OnIgnored func(setting string)
 
 	keepEntries uint64                                                      // of the log behind a checkpoint; for tests
 	staysJoint  bool                                                        // a change of the voters isn't finished; for tests

@@ -55,6 +55,7 @@ type engine struct {
 	health  health
 	shown   shown
 	catalog catalog
+	watched map[string]func() // by set: ends the watch for corrupt files; only the applier uses it
 }
 
 // newEngine begins with what is on disk.
@@ -111,6 +112,7 @@ func (e *engine) openStreams(s *state.State) error {
 		if err := e.store.Open(st); err != nil {
 			return err
 		}
+		e.watchSet(st)
 		e.catalog.add(st)
 		e.health.learn(st, e.n.id.Node)
 		for _, first := range e.store.Others(st) {

@@ -36,6 +36,36 @@ func (e *engine) noticed(path string) {
 	}
 }
 
+// watchSet reports the corrupt files of a stream's set to noticed, until the engine stops. A watch covers
+// only the streams directly below its directory, so each set needs its own.
+func (e *engine) watchSet(st *state.Stream) {
+	x := st.Set()
+	if x == nil || e.watched[x.Name] != nil {
+		return
+	}
+	if e.watched == nil {
+		e.watched = make(map[string]func())
+	}
+	ctx, cancel := context.WithCancel(e.ctx)
+	e.watched[x.Name] = cancel
+	context.AfterFunc(ctx, watchDamage(e.store.Dir(x.Name), e.noticed))
+}
+
+func (e *engine) unwatchSet(st *state.Stream) {
+	if x := st.Set(); x != nil && e.watched[x.Name] != nil {
+		e.watched[x.Name]()
+		delete(e.watched, x.Name)
+	}
+}
+
+// distrustSets is distrust for partition sets. It runs in the applier.
+func (e *engine) distrustSets(s *state.State) error {
+	for name := range e.watched {
+		checkAgain(e.store.Dir(name))
+	}
+	return e.store.WriteLayouts(s)
+}
+
 // fetchFaster is how much faster damaged files are fetched than good ones are read through.
 const fetchFaster = 8
 
@@ -67,7 +97,7 @@ func (e *engine) heal() {
 // is to notice. Small files are written again.
 func (e *engine) distrust() {
 	checkAgain(e.n.root)
-	if err := e.n.look(e.ctx, e.store.WriteLayouts); err != nil && e.ctx.Err() == nil {
+	if err := e.n.look(e.ctx, e.distrustSets); err != nil && e.ctx.Err() == nil {
 		e.n.o.Logger.Warn("cannot restore partitions.json", "err", err)
 	}
 	if dirs, err := e.store.RestoreMeta(); (err != nil || len(dirs) > 0) && e.ctx.Err() == nil {

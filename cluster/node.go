@@ -81,6 +81,9 @@ func createOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	}
 	for _, text := range ignored {
 		o.Logger.Warn(text)
+		if o.OnIgnored != nil {
+			o.OnIgnored(text)
+		}
 	}
 	b, err := first.Encode()
 	if err == nil {

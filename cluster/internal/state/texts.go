@@ -90,6 +90,22 @@ func (s *Stream) learn(c command.Command) Outcome {
 	return Outcome{First: s.Next, End: s.Next, Numbers: numbers}
 }
 
+// MergeDetails adds the scales and ticks of another dictionary to one that has all its strings.
+func MergeDetails(content []byte, other *dictionary.Dictionary) (_ []byte, err error) {
+	for field, count := range other.Lens() {
+		var details []dictionary.Entry
+		for i := range uint64(count) {
+			if _, ok := other.Text(field, i+1); ok {
+				details = append(details, other.Entry(field, i+1))
+			}
+		}
+		if content, _, err = replicateTexts(content, [16]byte{}, field, nil, 0, details...); err != nil {
+			return nil, err
+		}
+	}
+	return content, nil
+}
+
 // highestText returns the highest number of a text that a field can hold.
 func highestText(s *schema.Schema, field string) (uint64, error) {
 	i, ok := s.Index(field)

@@ -49,8 +49,9 @@ func newClusterCreate(a *app) *cobra.Command {
 		Long: `Begin a cluster whose only node is in the directory ROOT. ledgerctl serve ROOT
 runs it, and others can join then: they fetch what it has.
 
-Streams in ROOT become the cluster's, with their consumers and dictionaries.
-Only the cluster writes them then; there is no way back but ledgerctl backup.`,
+The cluster adopts the streams and partition sets in ROOT, with their consumers,
+dictionaries and import history. From then on only the cluster writes them;
+ledgerctl backup gives an ordinary copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
@@ -58,6 +59,7 @@ Only the cluster writes them then; there is no way back but ledgerctl backup.`,
 		if err != nil {
 			return err
 		}
+		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }
 		n, err := cluster.Create(args[0], o)
 		if err != nil {
 			return err

@@ -184,6 +184,9 @@ DEST makes a new one of them; copy DEST first if it is to stay.`,
 		}
 		a.note("%s copied to %s as of %s, entry %d of the log", plural(uint64(len(r.Streams)), "stream"), args[1],
 			r.At.Format(time.RFC3339), r.Index)
+		for _, name := range r.Skipped {
+			a.note("ledgerctl: %s is not replicated and was skipped; use ledgerctl backup", name)
+		}
 		return nil
 	})
 }
