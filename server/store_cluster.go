@@ -18,6 +18,8 @@ func refuseInCluster(c store.Config) error {
 	switch {
 	case c.Durability != stream.Commit && c.Durability != stream.Replicated:
 		reason = "--durability: every append is synced by a quorum"
+	case c.AppendTime:
+		reason = "--append-time: its nodes have no common clock; set ts in the producer"
 	case c.SyncEvery != 0:
 		reason = "--sync-every: every append is synced by a quorum"
 	case c.Backlog != stream.Backlog{}:
@@ -34,8 +36,7 @@ func refuseInCluster(c store.Config) error {
 
 func createReplicated(ctx context.Context, node *cluster.Node, name string, c store.Config) error {
 	err := refuseInCluster(c)
-	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq,
-		AppendTime: c.AppendTime}
+	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq}
 	if err == nil && c.Partitions == 0 {
 		err = node.Create(ctx, name, o)
 	} else if err == nil {
