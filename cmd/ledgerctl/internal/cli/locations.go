@@ -104,7 +104,7 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 			kind = kinds[i]
 		}
 		if err := kind.check(arg); err != nil && connect.IsRemote(arg) && i == 0 {
-			return usagef("%s: %w: run it where the files are%s", name, err, onServerInstead[name])
+			return usagef("%s: %w: run it on the server's directory%s", name, err, onServerInstead[name])
 		} else if err != nil {
 			return usagef("%s: %w", name, err)
 		}
