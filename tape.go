@@ -3,6 +3,7 @@ package ledger
 import (
 	"container/heap"
 	"context"
+	"errors"
 	"iter"
 
 	"example.com/ledger/internal/friend"
@@ -28,13 +29,25 @@ type Entry struct {
 // must be the same for the order to mean anything.
 //
 // Ranges that are gone are passed over; every other error is the last pair, whose entry has no more than
-// its stream.
+// its stream. The exception is stream.ErrTiered: tiered ranges that a snapshot cannot read are
+// reported first, and the loop may continue after them.
 func Tape(snapshots ...*stream.Snapshot) iter.Seq2[Entry, error] {
 	from := make([]stream.Seq, len(snapshots))
 	for i, n := range snapshots {
 		from[i] = n.First()
 	}
-	return tapeFrom(context.Background(), from, snapshots)
+	return func(yield func(Entry, error) bool) {
+		for i, n := range snapshots {
+			for _, r := range n.Tiered() {
+				for _, err := range n.Parts(r.From, r.To) {
+					if errors.Is(err, stream.ErrTiered) && !yield(Entry{Stream: i}, err) {
+						return
+					}
+				}
+			}
+		}
+		tapeFrom(context.Background(), from, snapshots)(yield)
+	}
 }
 
 var _ = friend.Offer("ledger.TapeFrom", tapeFrom)

@@ -41,7 +41,11 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	var errs []error
 	reports := make([]stream.BackupReport, set.Partitions)
 	for i := range reports {
-		if reports[i], err = stream.BackupWith(ctx, Dir(dir, i), Dir(dest, i), o); err != nil {
+		own := o
+		if own.Remote, err = remoteFor(o.Remote, Dir(dir, i), set.Partitions); err != nil {
+			return nil, err
+		}
+		if reports[i], err = stream.BackupWith(ctx, Dir(dir, i), Dir(dest, i), own); err != nil {
 			errs = append(errs, fmt.Errorf("partition %d: %w", i, err))
 		}
 	}

@@ -32,6 +32,15 @@ func (l Layout) settings() settings {
 	return settings{ID: metafile.FormatID(l.ID), Partitions: l.Partitions, Before: l.Before, Key: l.Key}
 }
 
+// Validate returns stream.ErrCorrupt unless the partition counts are valid.
+func (l Layout) Validate() error {
+	b, err := l.Encode()
+	if err == nil {
+		_, err = decode(SettingsFile, b)
+	}
+	return err
+}
+
 // Encode returns the bytes of SettingsFile.
 func (l Layout) Encode() ([]byte, error) { return l.settings().encode() }
 

@@ -24,6 +24,7 @@ type Reader struct {
 func OpenReader(dir string) (*Reader, error) { return OpenReaderWith(dir, stream.ReadOptions{}) }
 
 // OpenReaderWith is OpenReader with a choice of where reading ends, and how it checks.
+// To read tiered records, set o.Remote to a Remote of this package.
 func OpenReaderWith(dir string, o stream.ReadOptions) (*Reader, error) {
 	set, err := readSettings(dir)
 	if err != nil {
@@ -31,7 +32,11 @@ func OpenReaderWith(dir string, o stream.ReadOptions) (*Reader, error) {
 	}
 	r := &Reader{set: set}
 	for i := range set.Partitions {
-		p, err := stream.OpenReaderWith(Dir(dir, i), o)
+		own := o
+		if own.Remote, err = remoteFor(o.Remote, Dir(dir, i), set.Partitions); err != nil {
+			return nil, errors.Join(err, r.Close())
+		}
+		p, err := stream.OpenReaderWith(Dir(dir, i), own)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("partition %d: %w", i, err), r.Close())
 		}

@@ -40,6 +40,7 @@ type ConsumeOptions struct {
 
 // A source is a partition to read from: a stream or a reader.
 type source interface {
+	Info() stream.Info
 	Schema() *schema.Schema
 	Snapshot() (*stream.Snapshot, error)
 	Resume(ctx context.Context, p stream.Position) iter.Seq2[stream.Batch, error]
@@ -128,11 +129,18 @@ func consume(ctx context.Context, parts []source, name string, o ConsumeOptions)
 		m := newMerge(ctx, parts, o.Delay)
 		defer m.cancel()
 		for i, p := range parts {
-			m.from[i] = p.Consume(m.inner, name, o.ConsumeOptions)
+			remote, err := remoteFor(o.Read.Remote, p.Info().Dir, len(parts))
+			if err != nil {
+				yield(Entry{ID: ID{Partition: i}}, err)
+				return
+			}
+			own := o.ConsumeOptions
+			own.Read.Remote = remote
+			m.from[i] = p.Consume(m.inner, name, own)
 			if o.Shared { // the other loop may take what is there
 				continue
 			}
-			more, err := behind(p, name, o.ConsumeOptions)
+			more, err := behind(p, name, own)
 			if err != nil {
 				yield(Entry{ID: ID{Partition: i}}, fmt.Errorf("partition %d: %w", i, err))
 				return
@@ -145,7 +153,11 @@ func consume(ctx context.Context, parts []source, name string, o ConsumeOptions)
 
 // behind reports whether there are records that a consumer will get.
 func behind(p source, name string, o stream.ConsumeOptions) (bool, error) {
-	snap, err := p.Snapshot()
+	take := p.Snapshot
+	if s, ok := p.(*stream.Stream); ok {
+		take = func() (*stream.Snapshot, error) { return s.SnapshotWith(stream.ReadOptions{Remote: o.Read.Remote}) }
+	}
+	snap, err := take()
 	if err != nil {
 		return false, err
 	}

@@ -25,6 +25,9 @@ type BackupReport struct {
 	Bytes        int64 // written
 	FirstSeq     Seq   // the copy holds the records from here
 	EndSeq       Seq   // to below here
+
+	// Tiered counts the records for which the copy depends on the bucket. Some may have expired there.
+	Tiered uint64
 }
 
 // Backup makes or brings up to date a copy of the stream in dir in the directory
@@ -52,6 +55,12 @@ type BackupOptions struct {
 	// Quick doesn't read the segments that the copy has already: they are compared by
 	// what their headers say. A run that follows the stream closely may do without.
 	Quick bool
+	// SelfContained also copies the records that are only in the bucket. The copy of a tiered
+	// stream then has no tier, and no retention policy, which would delete those records.
+	// If some cannot be read, the rest is copied and the error is ErrTiered.
+	SelfContained bool
+	// Remote is the bucket that SelfContained reads: see tier.NewRemote.
+	Remote Remote
 }
 
 // BackupWith is Backup with a choice.
@@ -98,6 +107,7 @@ type backup struct {
 	again  uint64                   // from here on the stream has given numbers again since
 	rotten map[uint64]error         // segments in dest that don't check out
 	writer segment.Writer
+	gaps   []metafile.Drop // found while copying
 
 	damaged []error // what is told when all else has been copied
 	report  BackupReport
@@ -131,6 +141,9 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	defer r.Close()
+	if b.o.SelfContained {
+		r.o.Remote = b.o.Remote
+	}
 	b.info = r.Info()
 	b.tag = b.info.Schema.Tag(b.info.ID)
 	if err := makeDirs(b.fsys, filepath.Clean(b.dest)); err != nil {
@@ -314,8 +327,9 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 		if err == nil && p.Len() > 0 {
 			has, err = b.bring(p)
 		}
-		switch {
-		case errors.Is(err, ErrDropped): // before the snapshot, or retention overtook us
+		switch gap, dropped := errors.AsType[*DroppedError](err); {
+		case dropped: // before the snapshot, or retention overtook us
+			b.gaps = append(b.gaps, metafile.Drop{From: uint64(gap.From), To: uint64(gap.To), Reason: gap.Reason})
 		case errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault):
 			b.damaged = append(b.damaged, fmt.Errorf("damaged in the stream, and not copied: %w", err))
 		case err != nil:
@@ -346,7 +360,11 @@ func (p Part) complete() bool {
 
 // image is the content of a part's file: the file's own where it is sealed.
 func (b *backup) image(p Part) (image []byte, h segment.Header, err error) {
-	if p.complete() {
+	if archive, ok := p.n.remote.view.(ArchiveView); ok && p.far && p.complete() {
+		image, err = archive.ReadSegment(p.First)
+		return image, p.file.Header(), err
+	}
+	if p.complete() && !p.far {
 		h = p.file.Header()
 		if image, err = streamdir.Read(b.fsys, p.file.Path(), p.file.Size()); errors.Is(err, fs.ErrNotExist) {
 			_, err = p.n.acquire(p.file) // reports why it is gone
@@ -401,6 +419,9 @@ func (b *backup) bring(p Part) (has bool, err error) {
 		b.report.Kept++
 		return true, nil
 	}
+	if err := b.coverPrefix(p); err != nil {
+		return false, err
+	}
 	path := filepath.Join(b.dest, segment.Name(uint64(p.First)))
 	err = streamdir.Replace(b.fsys, b.dest, filepath.Base(path), func(f disk.File) error {
 		if err := disk.Content(image)(f); err != nil {
@@ -443,15 +464,11 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	if len(held) > 0 {
 		b.report.FirstSeq = Seq(held[0].From)
 	}
-	drops := metafile.Drops{ID: metafile.FormatID(b.info.ID), Lineages: n.v.lineages}
-	for _, gap := range held.Gaps(0, uint64(n.End())) {
-		drops = drops.Add(metafile.Drop{From: gap.From, To: gap.To, Reason: b.reason(n, gap),
-			At: time.Now().UTC()})
-	}
+	drops := b.drops(n, held)
 	if err := writeDrops(b.fsys, b.dest, drops); err != nil {
 		return err
 	}
-	info := b.info
+	info := b.settings(drops)
 	info.Dir = b.dest
 	if info.Durability == Replicated { // a copy is a stream of its own: no log goes on with it
 		info.Durability = Commit
@@ -468,18 +485,4 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 		return nil
 	}
 	return streamdir.Replace(b.fsys, b.dest, metafile.StreamFile, disk.Content(now))
-}
-
-// reason says why the copy doesn't have a range: the stream's own words, or
-// that it was gone when the copy was made.
-func (b *backup) reason(n *Snapshot, gap journal.Range) string {
-	for _, d := range n.v.drops {
-		if d.From < gap.To && gap.From < d.To {
-			return d.Reason
-		}
-	}
-	if uint64(n.First()) <= gap.From {
-		return metafile.ReasonLoss + ": damaged when it was copied"
-	}
-	return metafile.ReasonRetention
 }

@@ -128,10 +128,16 @@ func (p Part) each(yield func(Batch, error) bool) bool {
 // counts them. Times may be out of order; a batch is a run of neighbours that
 // all lie in the range. Ranges that are gone are passed over: what times they
 // had is not known.
+//
+// Tiered records that cannot be read are reported with ErrTiered, after which the loop may continue.
+// They are assumed to be out of range if the next readable segment starts before from.
 func (snap *Snapshot) TimeRange(from, to int64) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		for p, err := range snap.Parts(Seq(snap.first), Seq(snap.end)) {
-			if errors.Is(err, ErrDropped) {
+		for p, err := range snap.Parts(snap.Oldest(), snap.End()) {
+			if gap, ok := errors.AsType[*DroppedError](err); ok {
+				if gap.Is(ErrTiered) && !snap.startsBefore(gap.To, from) && !yield(Batch{}, err) {
+					return
+				}
 				continue
 			}
 			if err != nil {
@@ -148,6 +154,12 @@ func (snap *Snapshot) TimeRange(from, to int64) iter.Seq2[Batch, error] {
 			}
 		}
 	}
+}
+
+// startsBefore reports whether the readable records from seq on start before time ts.
+func (snap *Snapshot) startsBefore(seq Seq, ts int64) bool {
+	t, ok := snap.timeFrom(seq)
+	return ok && t < ts
 }
 
 // times yields the runs of records whose time is in [from, to).

@@ -43,7 +43,8 @@ func FromSeq(seq Seq) Start { return Start{kind: startSeq, seq: seq} }
 // stream's unit; at the end if there is none.
 func FromTime(ts int64) Start { return Start{kind: startTime, time: ts} }
 
-// In returns the number that a start means in a snapshot.
+// In returns the number that a start means in a snapshot. If that may be a tiered record that
+// the snapshot cannot read, it returns the start of that range, so that the read reports ErrTiered.
 func (s Start) In(n *Snapshot) (Seq, error) {
 	switch s.kind {
 	case startEnd:
@@ -52,11 +53,17 @@ func (s Start) In(n *Snapshot) (Seq, error) {
 		return s.seq, nil
 	case startTime:
 		for b, err := range n.TimeRange(s.time, math.MaxInt64) {
-			return b.First(), err
+			gap, ok := errors.AsType[*DroppedError](err)
+			if !ok {
+				return b.First(), err
+			}
+			if gap.Is(ErrTiered) {
+				return gap.From, nil
+			}
 		}
 		return n.End(), nil
 	}
-	return n.First(), nil
+	return n.oldestKept(), nil
 }
 
 // ConsumeOptions are what a loop over a consumer's records chooses.
@@ -79,6 +86,10 @@ type ConsumeOptions struct {
 type reading struct {
 	*Stream
 	o ReadOptions
+}
+
+func (r reading) Snapshot() (*Snapshot, error) {
+	return r.SnapshotWith(ReadOptions{Remote: r.o.Remote})
 }
 
 func (r reading) Resume(ctx context.Context, p Position) iter.Seq2[Batch, error] {

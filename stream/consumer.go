@@ -43,6 +43,10 @@ type ConsumerInfo struct {
 	LagTime  int64     // the same by ts, in the stream's unit: see Stats
 	Hold     uint64    // records that retention keeps for it at most; 0: none
 	At       time.Time // of its last Commit or Reset; where it has none, of its first Hold
+
+	// LagTimePartial means that LagTime is a lower bound, because the next record was not readable.
+	// Stats never reads the bucket; Consumers does if one is attached.
+	LagTimePartial bool `json:",omitempty"`
 }
 
 // HeldFrom is the number from which on retention keeps records for the consumer:
@@ -421,6 +425,18 @@ func (snap *Snapshot) consumers(fsys disk.FS, dir string, id [16]byte) ([]Consum
 	var st Stats
 	if err := st.add(snap); err != nil {
 		return nil, err
+	}
+	if st.FilesErr == nil { // otherwise the bucket may be unreachable
+		cold, err := snap.TieredSegments()
+		if err != nil {
+			return nil, err
+		}
+		for _, g := range cold {
+			if st.Records == 0 || g.MaxTime > st.MaxTime {
+				st.MaxTime = g.MaxTime
+			}
+			st.Records += g.Count
+		}
 	}
 	return st.consumersOf(snap, fsys, dir, id)
 }

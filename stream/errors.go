@@ -3,9 +3,11 @@ package stream
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 )
@@ -46,6 +48,9 @@ var (
 	// ErrDropped: the records are not there: retention, a loss or a repair took them, or
 	// the stream begins above them.
 	ErrDropped = errors.New("ledger: dropped")
+	// ErrTiered matches a DroppedError for records that were moved to a bucket that this reader
+	// does not have. Set ReadOptions.Remote to read them.
+	ErrTiered = errors.New("ledger: records were moved to a bucket")
 	// ErrBusy: an append would have had to wait for the disk, and was told not to.
 	ErrBusy = errors.New("ledger: busy: segments are waiting to be sealed")
 	// ErrNotDurable: nothing will make these records durable: the stream is Os
@@ -106,7 +111,15 @@ type DroppedError struct {
 
 // Error names the range and the reason.
 func (e *DroppedError) Error() string {
+	if e.Is(ErrTiered) {
+		return fmt.Sprintf("ledger: records [%d, %d) were moved to a bucket: %s", e.From, e.To, e.Reason)
+	}
 	return fmt.Sprintf("ledger: records [%d, %d) are gone: %s", e.From, e.To, e.Reason)
+}
+
+// Is lets errors.Is find ErrTiered.
+func (e *DroppedError) Is(target error) bool {
+	return target == ErrTiered && strings.HasPrefix(e.Reason, metafile.ReasonTiered)
 }
 
 // Unwrap lets errors.Is find ErrDropped.

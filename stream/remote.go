@@ -2,6 +2,7 @@ package stream
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 
@@ -20,13 +21,23 @@ type Remote interface {
 // A RemoteView is a frozen view of a Remote. A snapshot holds one, and closes it when it is
 // closed itself. Any number of goroutines may use it.
 type RemoteView interface {
-	// First is the number of the first record that is kept there.
+	// First is the number of the first record that is kept there. It is the largest of all
+	// numbers if the stream has no bucket.
 	First() Seq
 	// Find returns the segment that has record seq. Without one f is nil, and next is the
 	// first number above seq that one has, or the largest of all numbers.
 	Find(seq Seq) (f *segment.File, next Seq, err error)
 	// Close gives back what the view holds.
 	Close()
+}
+
+// An ArchiveView is a RemoteView that knows its history and can return whole files.
+type ArchiveView interface {
+	RemoteView
+	// Start is the first sequence number that was ever stored. Records from there to First have expired.
+	Start() (Seq, error)
+	// ReadSegment returns the verified file of the segment that starts at first.
+	ReadSegment(first Seq) ([]byte, error)
 }
 
 // remoteHalf is what a snapshot knows of the segments that are elsewhere. It asks for them
@@ -78,12 +89,7 @@ func (snap *Snapshot) withRemote(r Remote) *Snapshot {
 		return snap
 	}
 	snap.remote.source = r
-	for _, d := range snap.v.drops {
-		if tiered(d) {
-			snap.first = min(snap.first, d.From)
-			break
-		}
-	}
+	snap.first = uint64(snap.Oldest())
 	return snap
 }
 
@@ -121,11 +127,39 @@ func (snap *Snapshot) elsewhere(seq, upTo uint64) (p Part, at uint64, err error)
 		if d.To > next { // the bucket has the rest of what was dropped
 			d.From, d.To = Seq(seq), next
 		}
-		upTo = uint64(d.To)
-		if strings.HasPrefix(d.Reason, metafile.ReasonTiered) && seq >= uint64(view.First()) {
-			err = &CorruptError{Offset: -1, From: seq, To: upTo,
-				Detail: "dropped here as they were stored elsewhere, and not there any more"}
+		if d.Is(ErrTiered) {
+			err = explainAbsence(view, d, Seq(seq))
 		}
+		upTo = uint64(d.To)
 	}
 	return p, upTo, err
+}
+
+// Reasons for tiered records that the attached bucket does not have.
+const (
+	reasonExpired     = metafile.ReasonRetention + ": expired in the bucket"
+	reasonTierOff     = metafile.ReasonTiered + ", but the tier is off; set it again to read them"
+	reasonTierChanged = metafile.ReasonTiered + ", but the tier was changed; set the earlier one to read them"
+)
+
+// explainAbsence narrows d to the records that view lacks for the same reason as seq, and returns their error.
+func explainAbsence(view RemoteView, d *DroppedError, seq Seq) (err error) {
+	var start Seq
+	if archive, ok := view.(ArchiveView); ok {
+		if start, err = archive.Start(); err != nil {
+			return err
+		}
+	}
+	switch first := view.First(); {
+	case first == math.MaxUint64:
+		d.Reason = reasonTierOff
+	case seq < start:
+		d.To, d.Reason = min(d.To, start), reasonTierChanged
+	case seq < first:
+		d.From, d.To, d.Reason = max(d.From, start), min(d.To, first), reasonExpired
+	default:
+		return &CorruptError{Offset: -1, From: uint64(seq), To: uint64(d.To),
+			Detail: "dropped here as they were stored elsewhere, and not there any more"}
+	}
+	return d
 }

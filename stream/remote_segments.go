@@ -43,3 +43,27 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 	}
 	return list, nil
 }
+
+// Oldest is First including tiered records, even if no bucket is attached. A read that starts
+// there reports them with ErrTiered instead of omitting them.
+func (snap *Snapshot) Oldest() Seq {
+	for _, d := range snap.v.drops {
+		if tiered(d) {
+			return Seq(min(snap.first, d.From))
+		}
+	}
+	return snap.First()
+}
+
+// oldestKept is Oldest without the records that are known to have expired in the bucket.
+func (snap *Snapshot) oldestKept() Seq {
+	seq := snap.Oldest()
+	for _, err := range snap.Parts(seq, Seq(snap.v.first(snap.end))) {
+		gap, ok := errors.AsType[*DroppedError](err)
+		if !ok || gap.Is(ErrTiered) {
+			break // the read reports any error
+		}
+		seq = gap.To
+	}
+	return seq
+}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"errors"
 	"math"
 
 	"example.com/ledger/internal/disk"
@@ -184,6 +185,7 @@ func (st *Stats) add(n *Snapshot) error {
 func (st *Stats) consumersOf(n *Snapshot, fsys disk.FS, dir string, id [16]byte) ([]ConsumerInfo, error) {
 	list, err := consumers(fsys, dir, id, n.end)
 	for i := range list {
+		list[i].LagTimePartial = n.unreadableAt(list[i].Position.Seq)
 		if t, ok := n.timeFrom(list[i].Position.Seq); ok {
 			list[i].LagTime = since(st.MaxTime, t)
 		}
@@ -191,19 +193,27 @@ func (st *Stats) consumersOf(n *Snapshot, fsys disk.FS, dir string, id [16]byte)
 	return list, err
 }
 
-// timeFrom is the time of record seq or, if a file has it, the smallest there,
-// without reading its values. ok is false where there is none.
+// timeFrom is the time of the first readable record from seq on or, if a file has it, the
+// smallest there, without reading its values. ok is false where there is none.
 func (snap *Snapshot) timeFrom(seq Seq) (t int64, ok bool) {
-	at := max(uint64(seq), snap.first)
-	if at >= snap.end {
-		return 0, false
+	for p, err := range snap.Parts(max(seq, snap.First()), snap.End()) {
+		switch {
+		case err != nil:
+		case p.file != nil:
+			return p.file.Header().MinTime, true
+		default:
+			return schema.Time(p.mem.rows[int(uint64(p.First)-p.mem.first)*snap.s.Width():]), true
+		}
 	}
-	p, found := snap.find(at, 0)
-	switch {
-	case found > at:
-		return 0, false
-	case p.file != nil:
-		return p.file.Header().MinTime, true
+	return 0, false
+}
+
+// unreadableAt reports whether the next record from seq on exists but cannot be read.
+func (snap *Snapshot) unreadableAt(seq Seq) bool {
+	for _, err := range snap.Parts(max(seq, snap.Oldest()), snap.End()) {
+		if errors.Is(err, ErrTiered) || !errors.Is(err, ErrDropped) {
+			return err != nil
+		}
 	}
-	return schema.Time(p.mem.rows[int(at-p.mem.first)*snap.s.Width():]), true
+	return false
 }

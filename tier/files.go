@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -37,6 +38,7 @@ func ownFile(name string) bool {
 // smallFiles are the files of a stream that go with its segments, by name.
 type smallFiles struct {
 	content map[string][]byte
+	set     *Membership // nil unless the stream is a partition
 }
 
 // readFiles reads what must not be ahead of the records: how far consumers and imports are.
@@ -112,7 +114,7 @@ func (f *smallFiles) news(r *Root) bool {
 			return true
 		}
 	}
-	return false
+	return f.set != nil && !reflect.DeepEqual(f.set, r.Set)
 }
 
 // store stores the files that the root before doesn't have, and names them in next.

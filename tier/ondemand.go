@@ -3,6 +3,7 @@ package tier
 import (
 	"context"
 	"errors"
+	"io"
 	"math"
 	"sync"
 
@@ -12,21 +13,24 @@ import (
 
 // A Remote is the bucket of a tiered stream for reading, by the stream's own settings. Nothing is
 // opened, and no request is sent, before a record is wanted that isn't on the disk. It is for
-// ReadOptions.Remote of package stream.
+// ReadOptions.Remote of package stream. Each new snapshot uses the current settings.
 type Remote struct {
 	ctx context.Context
 	dir string
 	o   Options
 
-	mu     sync.Mutex
-	closed bool
-	cache  *Cache
-	reader *Reader
+	mu         sync.Mutex
+	closed     bool
+	cache      *Cache
+	reader     *Reader
+	key        string             // the stream ID and settings of reader
+	partitions map[string]*Remote // by directory
+	opened     []io.Closer        // includes replaced readers, which snapshots may still use
 }
 
-// NewRemote returns the Remote of the stream in dir. When ctx ends, so do its requests.
+// NewRemote returns the Remote of the stream or set in dir. When ctx ends, so do its requests.
 func NewRemote(ctx context.Context, dir string, o Options) *Remote {
-	return &Remote{ctx: ctx, dir: dir, o: o}
+	return &Remote{ctx: ctx, dir: dir, o: o, partitions: make(map[string]*Remote)}
 }
 
 // nothing is the view of a stream that has no bucket.
@@ -46,20 +50,43 @@ func (r *Remote) View(need stream.Seq) (stream.RemoteView, error) {
 	if r.closed {
 		return nil, stream.ErrClosed
 	}
-	if r.reader == nil {
+	m, err := readStreamFile(r.dir)
+	if err != nil {
+		return nil, err
+	}
+	if len(m.Tier) == 0 {
+		return nothing{}, nil
+	}
+	if key := m.ID + string(m.Tier); key != r.key {
 		t, _, err := OpenStream(r.dir, r.o)
-		if errors.Is(err, ErrNotTiered) {
-			return nothing{}, nil
-		}
 		if err != nil {
 			return nil, err
 		}
 		if r.cache, err = OpenCache("", 0); err != nil {
 			return nil, err
 		}
-		r.reader = t.NewReader(r.ctx, r.cache)
+		r.key, r.reader = key, t.NewReader(r.ctx, r.cache)
+		r.opened = append(r.opened, r.reader, r.cache)
 	}
-	return r.reader.View(need)
+	view, err := r.reader.View(need)
+	if need == 0 && errors.Is(err, ErrNone) { // nothing was uploaded or moved yet
+		return nothing{}, nil
+	}
+	return view, err
+}
+
+// For implements partition.Remote. Closing r closes the result.
+func (r *Remote) For(dir string) stream.Remote {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed {
+		return r
+	}
+	if r.partitions[dir] == nil {
+		r.partitions[dir] = NewRemote(r.ctx, dir, r.o)
+		r.opened = append(r.opened, r.partitions[dir])
+	}
+	return r.partitions[dir]
 }
 
 // cached returns the figures of the cache, if there is one.
@@ -76,8 +103,10 @@ func (r *Remote) cached() (bytes int64, misses uint64) {
 func (r *Remote) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.closed = true; r.reader == nil {
-		return nil
+	var errs []error
+	for _, c := range r.opened {
+		errs = append(errs, c.Close())
 	}
-	return errors.Join(r.reader.Close(), r.cache.Close())
+	r.closed, r.opened = true, nil
+	return errors.Join(errs...)
 }

@@ -2,6 +2,7 @@ package tier
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math"
@@ -10,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -120,7 +122,8 @@ func (r *Reader) evict(key string) {
 func (r *Reader) gone(e Entry, err error) error {
 	root, rerr := r.t.refresh(r.ctx)
 	if rerr == nil && root != nil && e.First < root.Floor {
-		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()), Reason: "expired in the bucket"}
+		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()),
+			Reason: metafile.ReasonRetention + ": expired in the bucket"}
 	}
 	return errors.Join(&disk.CorruptError{Path: r.t.store.name(e.key()), Offset: -1, From: e.First, To: e.end(),
 		Detail: "listed, and not there: " + err.Error()}, rerr)
@@ -163,6 +166,37 @@ func (v *remoteView) Find(seq stream.Seq) (f *segment.File, next stream.Seq, err
 	}
 	f, err = v.r.file(e)
 	return f, 0, err
+}
+
+var _ stream.ArchiveView = (*remoteView)(nil)
+
+// Start implements stream.ArchiveView.
+func (v *remoteView) Start() (stream.Seq, error) {
+	start, err := v.v.store.start(v.r.ctx, v.v.root)
+	return stream.Seq(start), v.r.t.failed("read", err)
+}
+
+// ReadSegment implements stream.ArchiveView. It bypasses the cache.
+func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
+	e, ok, err := v.v.at(v.r.ctx, uint64(first))
+	if err != nil {
+		return nil, err
+	}
+	if !ok || e.First != uint64(first) {
+		return nil, fmt.Errorf("%w: no segment starts at %d", stream.ErrNotFound, first)
+	}
+	var file []byte
+	for off := int64(0); off < e.Size; off += readPiece {
+		b, err := v.r.fetch(v.r.ctx, e, off, min(readPiece, e.Size-off))
+		if err != nil {
+			return nil, err
+		}
+		file = append(file, b...)
+	}
+	if sha256.Sum256(file) != e.SHA256 {
+		return nil, v.v.store.corrupt(e.key(), errors.New("checksum mismatch"))
+	}
+	return file, nil
 }
 
 // Close does nothing: a root is never changed.

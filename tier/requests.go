@@ -19,6 +19,12 @@ const (
 	backoffMax = 30 * time.Second
 )
 
+// backoff returns a random pause within window, at most limit, and the window for the next failure.
+func backoff(window, limit time.Duration) (pause, next time.Duration) {
+	window = min(window, limit)
+	return rand.N(window) + 1, 2 * window
+}
+
 // A retrier tries requests again that may succeed then.
 type retrier struct {
 	patience time.Duration // how long, in all: 0 is one try
@@ -37,7 +43,8 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 		if !bucket.Temporary(err) || ctx.Err() != nil {
 			return err
 		}
-		pause := rand.N(wait) + 1
+		var pause time.Duration
+		pause, wait = backoff(wait, backoffMax)
 		if time.Since(began)+pause > r.patience {
 			return err
 		}
@@ -46,7 +53,6 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 			return errors.Join(ctx.Err(), err)
 		case <-time.After(pause):
 		}
-		wait = min(2*wait, backoffMax)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -37,6 +38,8 @@ type RestoreReport struct {
 // has: each file is the one that was uploaded, byte for byte. stream.json comes last, so that a
 // restore that was interrupted is no stream, and is finished by calling it again. The stream
 // isn't the bucket's owner: see Adopt. Errors: ErrNone, stream.ErrExists, ErrCorrupt.
+//
+// If the bucket has moved, stream.json gets its new location: see Options.Source.
 func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (RestoreReport, error) {
 	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o}
 	err := r.run(ctx)
@@ -65,17 +68,11 @@ func (r *restore) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(r.dest, 0o750); err != nil {
-		return err
-	}
-	lock, err := r.fsys.Lock(r.dest)
+	lock, err := lockVacant(r.fsys, r.dest)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	if _, err := r.fsys.Stat(filepath.Join(r.dest, metafile.StreamFile)); !errors.Is(err, fs.ErrNotExist) {
-		return errors.Join(fmt.Errorf("%w: %s", stream.ErrExists, r.dest), err)
-	}
 	held, err := r.segments(ctx)
 	if err == nil {
 		err = r.files(ctx, held)
@@ -84,6 +81,23 @@ func (r *restore) run(ctx context.Context) (err error) {
 		return err
 	}
 	return r.fsys.SyncDir(filepath.Dir(filepath.Clean(r.dest)))
+}
+
+// lockVacant creates and locks dest, which must hold neither a stream nor a set.
+func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
+	if err := os.MkdirAll(dest, 0o750); err != nil {
+		return nil, err
+	}
+	lock, err := fsys.Lock(dest)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range []string{metafile.StreamFile, metafile.PartitionsFile} {
+		if _, err := fsys.Stat(filepath.Join(dest, name)); !errors.Is(err, fs.ErrNotExist) {
+			return nil, errors.Join(fmt.Errorf("%w: %s", stream.ErrExists, dest), err, lock.Close())
+		}
+	}
+	return lock, nil
 }
 
 // segments brings the segments, and returns the ranges that they have.
@@ -172,7 +186,11 @@ func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
 	if settings == nil {
 		return r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
 	}
-	held, err := r.seal(settings, held)
+	settings, err := r.relocate(settings)
+	if err != nil {
+		return err
+	}
+	held, err = r.seal(settings, held)
 	r.report.First, r.report.End = stream.Seq(r.end), stream.Seq(r.end)
 	if len(held) > 0 {
 		r.report.First = stream.Seq(held[0].From)
@@ -197,7 +215,11 @@ func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
 	if err != nil {
 		return err
 	}
-	b, err := gaps(drops, held, r.end).Encode()
+	start, err := r.store.start(ctx, r.root)
+	if err != nil {
+		return err
+	}
+	b, err := gaps(drops, held, start, r.end).Encode()
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))
 	}
@@ -226,16 +248,19 @@ func (r *restore) consumer(path string, b []byte) error {
 }
 
 // gaps returns what the restored stream doesn't have below end, with the reasons that old
-// gives. What was dropped as it is in the bucket is there again.
-func gaps(old metafile.Drops, held []metafile.Drop, end uint64) metafile.Drops {
+// gives. What was dropped as it is in the bucket is there again, except below start: those
+// records are in an earlier bucket.
+func gaps(old metafile.Drops, held []metafile.Drop, start, end uint64) metafile.Drops {
 	now := time.Now().UTC()
 	out := metafile.Drops{ID: old.ID, Lineages: old.Lineages}
 	at := uint64(0)
 	for _, h := range append(held, metafile.Drop{From: end, To: end}) {
 		gap := metafile.Drop{From: at, To: h.From, Reason: metafile.ReasonRetention + ": expired in the bucket", At: now}
 		for _, d := range old.Ranges {
-			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to &&
-				!strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+			if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+				d.To = min(d.To, start)
+			}
+			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
 				out = out.Add(metafile.Drop{From: from, To: to, Reason: d.Reason, At: d.At})
 			}
 		}

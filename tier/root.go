@@ -45,6 +45,9 @@ type Root struct {
 	Entries []Entry  `json:"entries"` // the newest ones
 	Tables  []Table  `json:"tables,omitempty"`
 	Dying   []Doomed `json:"dying,omitempty"`
+
+	Start *uint64     `json:"start,string,omitempty"` // the Floor of root 1; nil if not recorded
+	Set   *Membership `json:"set,omitempty"`          // nil unless the stream is known to be a partition
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -203,7 +206,7 @@ func decodeRoot(b []byte) (*Root, error) {
 			err = errors.Join(err, fmt.Errorf("a file %.80q of %d bytes", f.Name, f.Size))
 		}
 	}
-	err = errors.Join(err, r.checkTables())
+	err = errors.Join(err, r.checkTables(), r.Set.check())
 	for _, d := range r.Dying {
 		if !validKey(d.Key) {
 			err = errors.Join(err, fmt.Errorf("an object %.80q to be deleted", d.Key))

@@ -137,3 +137,18 @@ func (s *store) part(ctx context.Context, p Part) ([]Entry, error) {
 	}
 	return es, nil
 }
+
+// start returns the first sequence number that the bucket ever held, or 0 if that is unknown.
+func (s *store) start(ctx context.Context, r *Root) (uint64, error) {
+	if r.Start != nil {
+		return *r.Start, nil
+	}
+	first, err := s.rootOrNone(ctx, 1)
+	if first == nil {
+		if errors.Is(err, ErrCorrupt) { // an old root must not prevent a restore
+			err = nil
+		}
+		return 0, err
+	}
+	return first.Floor, nil
+}

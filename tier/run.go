@@ -3,7 +3,6 @@ package tier
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -184,5 +183,6 @@ func (h *host) note(err error, last time.Duration) time.Duration {
 	}
 	h.stats.Failures++
 	h.t.o.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
-	return h.every + rand.N(min(2*max(last, h.every), backoffWork))
+	pause, _ := backoff(2*max(last, h.every), backoffWork)
+	return h.every + pause
 }

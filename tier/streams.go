@@ -23,6 +23,8 @@ type StreamInfo struct {
 	End   stream.Seq
 	Bytes int64 // of the segments
 	Err   error // why the root can't be read
+
+	Set *Membership // nil unless the stream is known to be a partition
 }
 
 // Streams lists the streams of a bucket. One whose root can't be read is listed with its error.
@@ -54,6 +56,7 @@ func Streams(ctx context.Context, b bucket.Bucket, o Options) ([]StreamInfo, err
 		if err == nil {
 			s.Name, s.Root, s.First, s.End = r.Name, r.Number, stream.Seq(r.first()), stream.Seq(r.End)
 			_, s.Bytes = r.size()
+			s.Set = r.Set
 		}
 		out = append(out, s)
 	}

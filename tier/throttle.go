@@ -1,12 +1,14 @@
 package tier
 
 import (
+	"cmp"
 	"context"
-	"sync"
+	"math"
 	"sync/atomic"
 	"time"
 
 	"example.com/ledger/tier/bucket"
+	"golang.org/x/time/rate"
 )
 
 // Uploads rest for a moment after so many bytes. Reading and hashing would keep a processor busy for
@@ -39,35 +41,18 @@ type throttled struct {
 }
 
 func (c *throttled) ReadAt(b []byte, off int64) (int, error) {
-	if err := c.t.pace.wait(c.ctx, c.t.o.Bandwidth, len(b)); err != nil {
-		return 0, err
+	for left := len(b); left > 0; left -= c.t.limiter.Burst() {
+		if err := c.t.limiter.WaitN(c.ctx, min(left, c.t.limiter.Burst())); err != nil {
+			return 0, cmp.Or(c.ctx.Err(), context.DeadlineExceeded) // WaitN fails ahead of a deadline
+		}
 	}
 	return c.Content.ReadAt(b, off)
 }
 
-// A pace spreads bytes over time, among all uploads of a Tier.
-type pace struct {
-	mu   sync.Mutex
-	next time.Time // when the next byte may go
-}
-
-// wait returns when n bytes more may go, at rate bytes a second; 0 is no bound.
-func (p *pace) wait(ctx context.Context, rate int64, n int) error {
-	if rate <= 0 {
-		return ctx.Err()
+// newLimiter limits all uploads of a Tier, with bursts of 10 ms. Zero means no limit.
+func newLimiter(bytesPerSecond int64) *rate.Limiter {
+	if bytesPerSecond <= 0 {
+		return rate.NewLimiter(rate.Inf, math.MaxInt32)
 	}
-	p.mu.Lock()
-	now := time.Now()
-	if p.next.Before(now) {
-		p.next = now
-	}
-	pause := p.next.Sub(now)
-	p.next = p.next.Add(time.Duration(float64(n) / float64(rate) * float64(time.Second)))
-	p.mu.Unlock()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(pause):
-		return nil
-	}
+	return rate.NewLimiter(rate.Limit(bytesPerSecond), int(min(bytesPerSecond/100+1, math.MaxInt32)))
 }

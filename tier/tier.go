@@ -26,6 +26,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
+	"golang.org/x/time/rate"
 )
 
 // Options are what the host of a Tier chooses. The zero value is a safe default.
@@ -44,6 +45,9 @@ type Options struct {
 	// OnProgress, if not nil, is called with the bytes that were stored since the last call,
 	// from several goroutines.
 	OnProgress func(bytes int64)
+	// Source is the URL, endpoint, region and path style of the bucket that a restore reads. They
+	// replace the restored stream's if the bucket has moved. With nil, only the URL is replaced.
+	Source *Settings
 
 	Logger *slog.Logger // nil discards
 
@@ -63,7 +67,7 @@ type Tier struct {
 	store *store
 	info  stream.Info
 
-	pace    pace
+	limiter *rate.Limiter
 	read    atomic.Int64 // bytes of segments, since uploads last rested
 	tail    shipper
 	proving sync.Mutex // one file at a time is read to be stored
@@ -90,7 +94,7 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	info := r.Info()
-	return &Tier{dir: dir, fsys: disk.OS(), o: o, info: info,
+	return &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth),
 		store: newStore(b, metafile.FormatID(info.ID), o)}, nil
 }
 

@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,6 +64,9 @@ func (t *Tier) upload(ctx context.Context, report *UploadReport) error {
 	if err := files.readAfter(t); err != nil {
 		return err
 	}
+	if files.set, err = membershipOf(t.dir); err != nil {
+		return err
+	}
 	base := t.seen()
 	if base == nil {
 		if base, err = t.refresh(ctx); err != nil {
@@ -87,6 +91,7 @@ func (t *Tier) step(ctx context.Context, base *Root, snap *stream.Snapshot, dura
 	}
 	if base == nil {
 		base = &Root{Stream: t.id(), Floor: uint64(snap.First()), End: uint64(snap.First())}
+		base.Start = new(base.Floor)
 	}
 	if err := t.compare(ctx, base, snap); err != nil {
 		return false, err
@@ -181,6 +186,7 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 	next := base.clone()
 	next.Owner, next.Epoch = t.state.Owner, t.state.Epoch
 	next.Number, next.Name = base.Number+1, t.name()
+	next.Set = cmp.Or(files.set, base.Set)
 	for _, e := range more {
 		if e.First < next.End || e.First < next.Floor {
 			return nil, fmt.Errorf("%w: from %d", ErrForked, e.First)

@@ -51,6 +51,7 @@ func auditDir(d *dirState) *audit {
 	a.auditOverlaps()
 	a.auditJournals()
 	a.auditRecovery()
+	a.noteTiered()
 	sortProblems(a.report.Problems)
 	a.report.OK = len(a.report.Problems) == 0
 	return a

@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/units"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 )
 
 func newBackup(a *app) *cobra.Command {
@@ -19,7 +21,10 @@ func newBackup(a *app) *cobra.Command {
 what was written. The copy is a stream of its own, and its consumers come along.
 Run again, it copies only what is new; what retention has taken from the stream
 since stays in the copy. All of the copy is read and checked each time, unless
---quick says otherwise: what is damaged there is copied again, and exits with 3.`,
+--quick says otherwise: what is damaged there is copied again, and exits with 3.
+
+The copy of a tiered stream depends on the bucket for records that are only
+there. --self-contained copies them too, and omits the tier and retention.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -37,21 +42,51 @@ since stays in the copy. All of the copy is read and checked each time, unless
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		},
 	}, func(ctx context.Context, args []string) error {
-		if isPartitions(args[0]) {
-			return a.backupPartitions(ctx, args[0], args[1], o)
-		}
-		r, err := stream.BackupWith(ctx, args[0], args[1], o)
-		if errors.Is(err, stream.ErrExists) {
-			return &hintedError{err, "choose another directory, or remove it with ledgerctl rm " + args[1]}
-		}
-		if err != nil {
-			return err
-		}
-		a.note("%s holds records %s: %s copied, %d kept, %s written", args[1],
-			seqRange(uint64(r.FirstSeq), uint64(r.EndSeq)), plural(uint64(r.Copied), "segment"),
-			r.Kept, units.FormatSize(r.Bytes))
-		return nil
+		return a.runBackup(ctx, args[0], args[1], o)
 	})
 	cmd.Flags().BoolVar(&o.Quick, "quick", false, "don't read the segments that the copy has already")
+	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
 	return cmd
+}
+
+// runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
+func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions) error {
+	remote := tier.NewRemote(ctx, dir, tier.Options{})
+	o.Remote = remote
+	r, holds, err := copyLocation(ctx, dir, dest, o)
+	if cerr := remote.Close(); err == nil {
+		err = cerr
+	}
+	if errors.Is(err, stream.ErrExists) {
+		return &hintedError{err, "choose another directory, or remove it with ledgerctl rm " + dest}
+	}
+	if err != nil {
+		return err
+	}
+	a.note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
+		r.Kept, units.FormatSize(r.Bytes))
+	if r.Tiered > 0 {
+		a.warnTier("%s depends on the bucket for %s; --self-contained copies them too", dest,
+			plural(r.Tiered, "record"))
+	} else if o.SelfContained {
+		a.note("%s is self-contained; a tier and its retention policy are not copied", dest)
+	}
+	return nil
+}
+
+// copyLocation returns the totals of a backup and a description of its content.
+func copyLocation(ctx context.Context, dir, dest string,
+	o stream.BackupOptions) (sum stream.BackupReport, holds string, err error) {
+	if !isPartitions(dir) {
+		sum, err = stream.BackupWith(ctx, dir, dest, o)
+		return sum, "records " + seqRange(uint64(sum.FirstSeq), uint64(sum.EndSeq)), err
+	}
+	reports, err := partition.BackupWith(ctx, dir, dest, o)
+	for _, r := range reports {
+		sum.Copied += r.Copied
+		sum.Kept += r.Kept
+		sum.Bytes += r.Bytes
+		sum.Tiered += r.Tiered
+	}
+	return sum, plural(uint64(len(reports)), "partition"), err
 }

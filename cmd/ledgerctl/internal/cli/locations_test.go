@@ -43,12 +43,13 @@ var flagClasses = map[string]string{
 	"consumers": "name position hold remove yes" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
-	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off",
+	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
 		"election-timeout drain-delay drain-timeout log config/ check" + nodeFlagNames,
 
 	"ls": listingFlagNames, "stat": "max-staleness" + listingFlagNames, "segments": listingFlagNames,
-	"inspect": "format", "verify": "format", "repair": "apply from/ format", "backup": "quick", "rm": "yes",
+	"inspect": "format", "verify": "format", "repair": "apply from/ format", "rm": "yes",
+	"backup":      "quick self-contained",
 	"tier status": "format", "tier restore": "endpoint region path-style stream", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run", "tier adopt": "yes", "tier tables": "records",
 	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,

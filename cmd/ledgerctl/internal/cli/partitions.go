@@ -20,7 +20,7 @@ import (
 
 // forEach are the verbs that do their work in each partition. The others take a directory of
 // partitions as one: they merge the partitions by time, or have nothing to do with streams.
-var forEach = []string{"stat", "segments", "retain", "seal", "alter", "export", "repair", "tier verify"}
+var forEach = []string{"stat", "segments", "retain", "seal", "alter", "export", "repair"}
 
 func isPartitions(dir string) bool {
 	is, err := partition.Is(dir)

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
@@ -21,6 +23,7 @@ func newTier(a *app) *cobra.Command {
 		Long: `Keep the sealed segments of a stream in a bucket of an S3-compatible server, or
 in a directory. Retention then drops from this disk only what the bucket has
 for certain, and dump, query, candles and export read both as one stream.
+Every command also accepts a set of partitions.
 
 ledgerctl serve does it in the background for streams that have a bucket.
 Credentials come from the environment (AWS_ACCESS_KEY_ID,
@@ -54,18 +57,23 @@ func (f *bucketFlags) add(cmd *cobra.Command) {
 func newTierSet(a *app) *cobra.Command {
 	var f bucketFlags
 	var s tier.Settings
-	off, tail := false, time.Duration(0)
+	off, yes, tail := false, false, time.Duration(0)
 	cmd := a.verb(&cobra.Command{
 		Use:   "set DIR URL [flags]",
 		Short: "Choose the bucket of a stream",
 		Long: `Choose where the sealed segments of a stream go: s3://BUCKET/PREFIX or
 file:///DIRECTORY. The bucket is asked whether it refuses to replace objects:
 without that nothing is safe in it. --off ends it; what was dropped here stays
-in the bucket.`,
+in the bucket. A change that makes records unreadable prints a warning, and
+asks first on a terminal.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier set data/fills file:///mnt/archive --keep-days 2555`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if off && !onlyFlag(cmd, "off") {
+			others := false
+			cmd.Flags().Visit(func(f *pflag.Flag) {
+				others = others || f.Name != "off" && f.Name != "yes" && cmd.InheritedFlags().Lookup(f.Name) == nil
+			})
+			if off && others {
 				return usagef("--off cannot be combined with other flags")
 			}
 			if off && len(args) == 1 || !off && len(args) == 2 {
@@ -76,7 +84,6 @@ in the bucket.`,
 		},
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		text := ""
 		if !off {
 			s.URL, s.Endpoint, s.Region, s.PathStyle = args[1], f.o.Endpoint, f.o.Region, f.o.PathStyle
 			if tail%time.Second != 0 || tail < 0 {
@@ -96,9 +103,8 @@ in the bucket.`,
 			if err != nil {
 				return err
 			}
-			text = s.String()
 		}
-		return a.setTier(ctx, args[0], text)
+		return a.setTier(ctx, args[0], s, yes)
 	})
 	f.add(cmd)
 	cmd.Flags().StringVar(&s.SSE, "sse", "", "encrypt on the server: AES256 or aws:kms:KEY-ID (the bucket's default)")
@@ -109,33 +115,8 @@ in the bucket.`,
 	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "bytes a second that uploads may take (no bound)")
 	cmd.Flags().DurationVar(&tail, "tail-every", 0, "upload the newest records, too, so often; at least 5s (never)")
 	cmd.Flags().BoolVar(&off, "off", false, "the stream has no bucket any more")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
 	return cmd
-}
-
-func (a *app) setTier(ctx context.Context, dir, text string) (err error) {
-	st, err := a.openControl(ctx, dir)
-	if err != nil {
-		return err
-	}
-	defer func() { err = closeWriter(st, err) }()
-	if _, err = st.Alter(stream.Change{Tier: &text}); err != nil {
-		return err
-	}
-	if text == "" {
-		a.note("%s has no bucket any more", dir)
-	} else {
-		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs", dir)
-	}
-	return nil
-}
-
-// withTier calls f with the tier of a stream, and with a bar for its bytes.
-func (a *app) withTier(dir string, o tier.Options, f func(*tier.Tier, tier.Settings) error) error {
-	t, s, err := tier.OpenStream(dir, o)
-	if err != nil {
-		return err
-	}
-	return f(t, s)
 }
 
 func newTierStatus(a *app) *cobra.Command {
@@ -156,21 +137,24 @@ func newTierStatus(a *app) *cobra.Command {
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		return a.withTier(args[0], tier.Options{}, func(t *tier.Tier, s tier.Settings) error {
+		var w listing.Writer
+		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
 			st, err := t.Status(ctx)
 			if err != nil {
 				return err
 			}
-			w := a.listing(l, []listing.Column{{Name: "url"}, {Name: "first_seq", Kind: listing.Exact},
-				{Name: "end_seq", Kind: listing.Exact}, {Name: "recovery_seq", Kind: listing.Exact}, {Name: "behind", Kind: listing.Number},
-				{Name: "segments", Kind: listing.Number}, {Name: "bytes", Kind: listing.Number},
-				{Name: "root", Kind: listing.Exact}, {Name: "owner"}, {Name: "dying", Kind: listing.Number}})
+			if w == nil {
+				w = a.listing(l, tierStatusColumns(t.label != ""))
+			}
 			owner := "here"
 			if st.Fenced {
 				owner = "another copy"
 			}
 			row := factRow{}
-			row.Text(s.URL)
+			if t.label != "" {
+				row.Int(int64(t.index))
+			}
+			row.Text(t.settings.URL)
 			for _, n := range []uint64{uint64(st.First), uint64(st.End), uint64(st.Recovery), st.Behind, uint64(st.Segments)} {
 				row.Uint(n)
 			}
@@ -178,14 +162,27 @@ func newTierStatus(a *app) *cobra.Command {
 			row.Uint(st.Root)
 			row.Text(owner)
 			row.Uint(uint64(st.Dying))
-			if err := w.Write(&row.Row); err != nil {
-				return err
-			}
-			return w.Close()
+			return w.Write(&row.Row)
 		})
+		if w != nil {
+			err = errors.Join(err, w.Close())
+		}
+		return err
 	})
 	l.addFormat(cmd)
 	return cmd
+}
+
+func tierStatusColumns(partitioned bool) []listing.Column {
+	columns := []listing.Column{{Name: "partition", Kind: listing.Number}, {Name: "url"},
+		{Name: "first_seq", Kind: listing.Exact}, {Name: "end_seq", Kind: listing.Exact},
+		{Name: "recovery_seq", Kind: listing.Exact}, {Name: "behind", Kind: listing.Number},
+		{Name: "segments", Kind: listing.Number}, {Name: "bytes", Kind: listing.Number},
+		{Name: "root", Kind: listing.Exact}, {Name: "owner"}, {Name: "dying", Kind: listing.Number}}
+	if partitioned {
+		return columns
+	}
+	return columns[1:]
 }
 
 func newTierUpload(a *app) *cobra.Command {
@@ -199,21 +196,22 @@ here: see ledgerctl seal.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		total := int64(0)
-		if err := a.withReader(args[0], func(r *stream.Reader) error {
-			s, err := r.Stats()
-			total = s.Bytes
-			return err
-		}); err != nil {
-			return err
-		}
-		bar := a.progress("bytes", total, true)
-		defer bar.end()
-		return a.withTier(args[0], tier.Options{OnProgress: bar.add}, func(t *tier.Tier, _ tier.Settings) error {
+		var bar *progress
+		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }}
+		return eachTier(args[0], watch, func(t tierTarget) error {
+			var stats stream.Stats
+			if err := readTierDir(t.dir, nil, func(r *stream.Reader) (err error) {
+				stats, err = r.Stats()
+				return err
+			}); err != nil {
+				return err
+			}
+			bar = a.progress("bytes", stats.Bytes, true)
 			r, err := t.Upload(ctx)
 			bar.end()
 			if r.Segments > 0 || err == nil {
-				a.note("uploaded %s, %s; the bucket has the records below %d", plural(uint64(r.Segments), "segment"),
+				a.note(t.label+"uploaded %s, %s; the bucket has the records below %d",
+					plural(uint64(r.Segments), "segment"),
 					units.FormatSize(r.Bytes), r.End)
 			}
 			return err
@@ -234,7 +232,7 @@ root lists. Problems are reported on standard error; the exit code is 3 then.`,
 	}, func(ctx context.Context, args []string) error {
 		var bar *progress
 		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }}
-		return a.withTier(args[0], watch, func(t *tier.Tier, _ tier.Settings) error {
+		return eachTier(args[0], watch, func(t tierTarget) error {
 			st, err := t.Status(ctx)
 			if err != nil {
 				return err
@@ -247,7 +245,7 @@ root lists. Problems are reported on standard error; the exit code is 3 then.`,
 				return err
 			}
 			for _, x := range r.Orphans {
-				a.note("no root needs %s, %s", x.Key, units.FormatSize(x.Size))
+				a.note(t.label+"no root needs %s, %s", x.Key, units.FormatSize(x.Size))
 			}
 			for _, p := range r.Problems {
 				a.complain(p, "")
@@ -255,7 +253,7 @@ root lists. Problems are reported on standard error; the exit code is 3 then.`,
 			if len(r.Problems) > 0 {
 				return errDamage
 			}
-			a.note("root %d and its %s, %s, are there", r.Root, plural(uint64(r.Segments), "segment"),
+			a.note(t.label+"root %d and its %s, %s, are there", r.Root, plural(uint64(r.Segments), "segment"),
 				units.FormatSize(r.Bytes))
 			return nil
 		})
@@ -279,39 +277,31 @@ ones when their lock ends.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		return a.withTier(args[0], tier.Options{}, func(t *tier.Tier, s tier.Settings) error {
-			if days > 0 {
-				s.KeepDays = days
-			}
-			if s.KeepDays <= 0 {
-				return usagef("how old? give --keep-days")
-			}
-			unit, err := streamUnit(args[0])
-			if err != nil {
-				return err
-			}
-			o.Before = s.Cutoff(time.Now(), unit)
-			plan := o
-			plan.DryRun = true
-			r, err := t.Expire(ctx, plan)
-			if err != nil {
-				return err
-			}
-			if o.DryRun {
-				a.note("would drop %s; the bucket would keep the records from %d on",
+		now, segments := time.Now(), 0
+		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
+			r, err := t.expire(ctx, now, days, true)
+			if segments += r.Segments; err == nil && o.DryRun {
+				a.note(t.label+"would drop %s; the bucket would keep the records from %d on",
 					plural(uint64(r.Segments), "segment"), r.First)
-				return nil
 			}
-			if r.Segments > 0 && !yes && !a.ask("drop %s from the bucket for good?", plural(uint64(r.Segments), "segment")) {
-				return errDeclined
-			}
-			if r, err = t.Expire(ctx, o); err != nil {
+			return err
+		})
+		if err != nil || o.DryRun {
+			return err
+		}
+		if segments > 0 && !yes && !a.ask("drop %s from the bucket for good?", plural(uint64(segments), "segment")) {
+			return errDeclined
+		}
+		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
+			r, err := t.expire(ctx, now, days, false)
+			if err != nil {
 				return err
 			}
-			a.note("dropped %s, deleted %s; the bucket keeps the records from %d on",
+			a.note(t.label+"dropped %s, deleted %s; the bucket keeps the records from %d on",
 				plural(uint64(r.Segments), "segment"), plural(uint64(r.Deleted), "object"), r.First)
 			if r.Locked > 0 {
-				a.note("%s locked: an expiry deletes them when the lock has ended", plural(uint64(r.Locked), "object is"))
+				a.note(t.label+"%s locked: an expiry deletes them when the lock has ended",
+					plural(uint64(r.Locked), "object is"))
 			}
 			return nil
 		})
@@ -320,6 +310,20 @@ ones when their lock ends.`,
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only say what would go")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
 	return cmd
+}
+
+// expire expires records older than days, or than the stream's setting if days is 0.
+func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
+	var report tier.ExpireReport
+	s := t.settings
+	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
+		return report, usagef("how old? give --keep-days")
+	}
+	err := readTierDir(t.dir, nil, func(r *stream.Reader) (err error) {
+		report, err = t.Expire(ctx, tier.ExpireOptions{Before: s.Cutoff(now, r.Schema().Unit()), DryRun: dry})
+		return err
+	})
+	return report, err
 }
 
 func newTierHeal(a *app) *cobra.Command {
@@ -334,17 +338,17 @@ writing.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		return a.withTier(args[0], tier.Options{}, func(t *tier.Tier, _ tier.Settings) error {
+		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
 			r, err := t.Heal(ctx, dry)
 			for _, x := range r.Healed {
 				word := "brought back"
 				if dry {
 					word = "would bring back"
 				}
-				a.note("%s records %s", word, seqRange(uint64(x.From), uint64(x.To)))
+				a.note(t.label+"%s records %s", word, seqRange(uint64(x.From), uint64(x.To)))
 			}
 			if err == nil && len(r.Healed) == 0 {
-				a.note("nothing is damaged here that the bucket has")
+				a.note(t.label + "nothing is damaged here that the bucket has")
 			}
 			return err
 		})
@@ -368,11 +372,11 @@ it uploads and drops nothing.`,
 		if !yes && !a.ask("fence every other copy of %s?", args[0]) {
 			return errDeclined
 		}
-		return a.withTier(args[0], tier.Options{}, func(t *tier.Tier, _ tier.Settings) error {
+		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
 			if err := t.Adopt(ctx); err != nil {
 				return err
 			}
-			a.note("%s owns its bucket now", args[0])
+			a.note("%s owns its bucket now", t.dir)
 			return nil
 		})
 	})

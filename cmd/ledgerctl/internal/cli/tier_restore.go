@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/units"
+	"example.com/ledger/partition"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
 )
@@ -23,7 +24,8 @@ func newTierRestore(a *app) *cobra.Command {
 		Long: `Make the streams that a bucket has, each below DEST under its name, or with
 --stream one of them in DEST itself. Every file is the one that was uploaded. A
 restore that was interrupted goes on when it is run again; streams that are
-there already are left alone.
+there already are left alone. Partitions are restored as their set; NAME@3
+selects one. If the bucket has moved, the restored tier uses URL.
 
 A restored stream can be read and written. It uploads nothing before ledgerctl
 tier adopt: the machine that it comes from may still be alive.`,
@@ -48,53 +50,108 @@ tier adopt: the machine that it comes from may still be alive.`,
 		if err != nil {
 			return err
 		}
-		return a.restoreStreams(ctx, b, list, args[1], name)
+		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}}
+		return r.run(ctx, restoreItems(list, name), args[1], name)
 	})
 	f.add(cmd)
 	cmd.Flags().StringVar(&name, "stream", "", "name or id of the only one to restore, in DEST itself")
 	return cmd
 }
 
-// restoreStreams restores the stream of that name or id in dest, or all below it for "".
-func (a *app) restoreStreams(ctx context.Context, b bucket.Bucket, list []tier.StreamInfo, dest, name string) error {
+// A restoreItem is a stream, or a set with its name, ID and total size.
+type restoreItem struct {
+	tier.StreamInfo
+	set *tier.SetInfo
+}
+
+// restoreItems returns the sets and streams with that name or ID, or all of them for "".
+func restoreItems(list []tier.StreamInfo, name string) []restoreItem {
+	var items []restoreItem
+	for _, set := range tier.Sets(list) {
+		if name != "" && name != set.Name && name != set.ID {
+			continue
+		}
+		item := restoreItem{tier.StreamInfo{ID: set.ID, Name: set.Name}, &set}
+		for _, s := range set.Members {
+			item.Bytes += s.Bytes
+		}
+		items = append(items, item)
+	}
+	for _, s := range list {
+		match := name == ""
+		if s.Set != nil {
+			match = name == partition.Name(s.Set.Name, s.Set.Index)
+		}
+		if match || name == s.Name || name == s.ID {
+			items = append(items, restoreItem{StreamInfo: s})
+		}
+	}
+	return items
+}
+
+type bucketRestore struct {
+	a      *app
+	bucket bucket.Bucket
+	source tier.Settings
+}
+
+// run restores the item of that name in dest, or all items below dest for "".
+func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name string) error {
+	switch {
+	case len(items) == 0:
+		return fmt.Errorf("%w: %s", tier.ErrNone, r.bucket)
+	case name != "" && len(items) > 1:
+		return usagef("the bucket has several streams %q: name one by its id, such as %s or %s", name,
+			items[0].ID, items[1].ID)
+	case name != "":
+		return r.restore(ctx, items[0], dest)
+	}
 	var errs []error
 	used := make(map[string]bool)
-	found := 0
-	for _, s := range list {
-		if name != "" && name != s.Name && name != s.ID {
-			continue
+	for _, item := range items {
+		base := item.Name
+		if metafile.CheckName(base) != nil || used[base] { // another stream has had the name
+			base = item.ID
 		}
-		if found++; name != "" && found > 1 {
-			return usagef("the bucket has several streams %q: name one by its id, such as %s", name, s.ID)
-		}
-		dir := dest
-		if name == "" {
-			base := s.Name
-			if metafile.CheckName(base) != nil || used[base] { // another stream has had the name
-				base = s.ID
-			}
-			used[base] = true
-			dir = filepath.Join(dest, base)
-		}
-		if s.Err != nil {
-			errs = append(errs, fmt.Errorf("stream %s: %w", s.ID, s.Err))
-			continue
-		}
-		bar := a.progress("bytes", s.Bytes, true)
-		r, err := tier.Restore(ctx, b, s.ID, dir, tier.Options{OnProgress: bar.add})
-		bar.end()
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		a.note("%s: records %s in %s, %s", dir, seqRange(uint64(r.First), uint64(r.End)),
-			plural(uint64(r.Segments), "segment"), units.FormatSize(r.Bytes))
-		if r.Tail > 0 {
-			a.note("%s: the last %s weren't sealed, and are now", dir, plural(uint64(r.Tail), "record"))
-		}
-	}
-	if found == 0 {
-		return fmt.Errorf("%w: %s", tier.ErrNone, b)
+		used[base] = true
+		errs = append(errs, r.restore(ctx, item, filepath.Join(dest, base)))
 	}
 	return errors.Join(errs...)
+}
+
+func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string) error {
+	if item.Err != nil {
+		return fmt.Errorf("stream %s: %w", item.ID, item.Err)
+	}
+	bar := r.a.progress("bytes", item.Bytes, true)
+	o := tier.Options{OnProgress: bar.add, Source: &r.source}
+	if item.set != nil {
+		reports, err := tier.RestoreSet(ctx, r.bucket, *item.set, dir, o)
+		bar.end()
+		for i := range item.set.Layout.Partitions {
+			if report, ok := reports[i]; ok {
+				r.note(partition.Dir(dir, i), report)
+			}
+		}
+		return err
+	}
+	report, err := tier.Restore(ctx, r.bucket, item.ID, dir, o)
+	bar.end()
+	if err != nil {
+		return err
+	}
+	r.note(dir, report)
+	if item.UnknownSet() {
+		r.a.warnTier("%s appears to be partition %s, but the bucket does not record the set's name, key or "+
+			"partition count; docs/tier.md shows how to rebuild the set", dir, item.Name)
+	}
+	return nil
+}
+
+func (r bucketRestore) note(dir string, report tier.RestoreReport) {
+	r.a.note("%s: records %s in %s, %s", dir, seqRange(uint64(report.First), uint64(report.End)),
+		plural(uint64(report.Segments), "segment"), units.FormatSize(report.Bytes))
+	if report.Tail > 0 {
+		r.a.note("%s: the last %s weren't sealed, and are now", dir, plural(uint64(report.Tail), "record"))
+	}
 }

@@ -29,11 +29,14 @@ ledger-iceberg keeps an Iceberg table of them: see docs/tier.md.`,
 		if o.Records == 0 {
 			return usagef("a file needs records: --records is at least 1")
 		}
-		return a.withTier(args[0], tier.Options{}, func(t *tier.Tier, _ tier.Settings) error {
-			return a.withReader(args[0], func(r *stream.Reader) error {
-				report, err := tables.Update(ctx, t, r, o)
+		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
+			remote := tier.NewRemote(ctx, t.dir, tier.Options{})
+			defer func() { _ = remote.Close() }() // it only removes a cache
+			return readTierDir(t.dir, remote, func(r *stream.Reader) error {
+				report, err := tables.Update(ctx, t.Tier, r, o)
 				if err == nil || report.Files > 0 {
-					a.note("wrote %s, %s; they have the records below %d", plural(uint64(report.Files), "file"),
+					a.note(t.label+"wrote %s, %s; they have the records below %d",
+						plural(uint64(report.Files), "file"),
 						units.FormatSize(report.Bytes), report.End)
 				}
 				return err

@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+
+	"example.com/ledger/control"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
+)
+
+// setTier sets the tier of a stream or of all partitions. Settings without a URL turn it off.
+func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes bool) error {
+	dirs, err := tierDirs(location)
+	if err != nil {
+		return err
+	}
+	if set := filepath.Join(location, ".."); isPartitions(set) {
+		a.warnTier("%s is one partition, and a set can only be restored from one bucket; run tier set on %s",
+			location, set)
+	}
+	strands := false
+	for _, dir := range dirs {
+		old, ranges, err := strandedBy(ctx, dir, s)
+		if err != nil {
+			return err
+		}
+		for _, r := range ranges {
+			strands = true
+			a.warnTier("%s: this strands %s, %s, moved to %s; unless they have expired, "+
+				"ledgerctl tier set %s %s makes them readable again", dir, plural(uint64(r.To-r.From), "record"),
+				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old))
+		}
+	}
+	if strands && !yes && a.inTerminal && a.errTerminal && !a.ask("change the tier of %s?", location) {
+		return errDeclined
+	}
+	text := ""
+	if s.URL != "" {
+		text = s.String()
+	}
+	if err := a.alterTiers(ctx, dirs, text); err != nil {
+		return err
+	}
+	if text == "" {
+		a.note("%s has no bucket any more; retention now deletes records without uploading them", location)
+	} else {
+		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
+			location)
+	}
+	return nil
+}
+
+// alterTiers opens all streams before it changes one, so that a locked partition changes nothing.
+func (a *app) alterTiers(ctx context.Context, dirs []string, text string) (err error) {
+	var streams []*control.Stream
+	defer func() {
+		for _, st := range streams {
+			err = errors.Join(err, st.Close())
+		}
+	}()
+	for _, dir := range dirs {
+		st, err := control.Open(ctx, dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+		if err != nil {
+			return err
+		}
+		streams = append(streams, st)
+		if here := st.Here(); here != nil {
+			a.noteRecovery(here.Report())
+		}
+	}
+	for _, st := range streams {
+		if _, err := st.Alter(stream.Change{Tier: &text}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// strandedBy returns a stream's tier, and the tiered ranges that the bucket of next lacks. It does
+// not contact the old bucket, which may be gone.
+func strandedBy(ctx context.Context, dir string,
+	next tier.Settings) (old tier.Settings, ranges []stream.Range, err error) {
+	var tiered []stream.DroppedError
+	err = readTierDir(dir, nil, func(r *stream.Reader) error {
+		_ = json.Unmarshal([]byte(r.Info().Tier), &old) // invalid settings must remain replaceable
+		snap, err := r.Snapshot()
+		if err != nil {
+			return err
+		}
+		tiered = snap.Tiered()
+		return snap.Close()
+	})
+	if err != nil || len(tiered) == 0 || old.URL == "" || old.SameBucket(next) {
+		return old, nil, err
+	}
+	has, err := bucketStatus(ctx, dir, next)
+	for _, d := range tiered {
+		below := stream.Range{From: d.From, To: min(d.To, has.First)}
+		above := stream.Range{From: max(d.From, has.End), To: d.To}
+		for _, r := range []stream.Range{below, above} {
+			if n := len(ranges); r.From < r.To && n > 0 && ranges[n-1].To == r.From {
+				ranges[n-1].To = r.To
+			} else if r.From < r.To {
+				ranges = append(ranges, r)
+			}
+		}
+	}
+	return old, ranges, err
+}
+
+// bucketStatus returns what the bucket of s has of the stream in dir.
+func bucketStatus(ctx context.Context, dir string, s tier.Settings) (tier.Status, error) {
+	if s.URL == "" {
+		return tier.Status{}, nil
+	}
+	b, err := bucket.Open(s.URL, s.Options)
+	if err != nil {
+		return tier.Status{}, err
+	}
+	t, err := tier.Open(dir, b, tier.Options{})
+	if err != nil {
+		return tier.Status{}, err
+	}
+	return t.Status(ctx)
+}
+
+// bucketArguments returns the arguments of tier set that locate a bucket.
+func bucketArguments(s tier.Settings) string {
+	text := s.URL
+	if s.Endpoint != "" {
+		text += " --endpoint " + s.Endpoint
+	}
+	if s.Region != "" {
+		text += " --region " + s.Region
+	}
+	if s.PathStyle {
+		text += " --path-style"
+	}
+	return text
+}

@@ -1,0 +1,68 @@
+package stream
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
+)
+
+// drops returns the ranges that the copy lacks, each with its own reason.
+func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
+	reasons := slices.Concat(b.gaps, n.v.drops, []metafile.Drop{
+		{To: n.first, Reason: metafile.ReasonRetention},
+		{To: n.end, Reason: metafile.ReasonLoss + ": damaged when it was copied"},
+	})
+	drops := metafile.Drops{ID: metafile.FormatID(b.info.ID), Lineages: n.v.lineages}
+	now := time.Now().UTC()
+	for _, gap := range held.Gaps(0, n.end) {
+		for _, d := range reasons { // the first reason for a record wins
+			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
+				drops = drops.Add(metafile.Drop{From: from, To: to, Reason: d.Reason, At: now})
+			}
+		}
+	}
+	return drops
+}
+
+// settings returns the settings of a copy with those drops, and reports its dependence on the bucket.
+func (b *backup) settings(drops metafile.Drops) Info {
+	for _, d := range drops.Ranges {
+		if !tiered(d) {
+			continue
+		}
+		b.report.Tiered += d.To - d.From
+		if b.o.SelfContained {
+			b.damaged = append(b.damaged, fmt.Errorf("the copy is not self-contained: %w",
+				&DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}))
+		}
+	}
+	info := b.info
+	if b.o.SelfContained && b.report.Tiered == 0 && info.Tier != "" {
+		info.Tier, info.Retention = "", retention.Policy{}
+	}
+	return info
+}
+
+// coverPrefix prepares to replace a segment of which the copy has the start, and lists the rest as
+// tiered. It marks the whole segment as tiered, so that a crash cannot leave a partly dropped file.
+func (b *backup) coverPrefix(p Part) error {
+	from, to := uint64(p.First), uint64(p.End)
+	if !p.far || b.have[from] == nil {
+		return nil
+	}
+	drops, err := readDrops(b.fsys, b.dest, b.info.ID)
+	if err != nil {
+		return err
+	}
+	for _, d := range drops.Ranges {
+		if tiered(d) && from < d.From && d.From < to {
+			d.From = from
+			return writeDrops(b.fsys, b.dest, drops.Add(d))
+		}
+	}
+	return nil
+}
