@@ -89,10 +89,14 @@ func choice(name, help string, names ...string) Param {
 
 func between(least, most uint64) func(string) error {
 	return func(value string) error {
-		if n, err := strconv.ParseUint(value, 10, 64); err != nil || n < least || n > most {
-			return fmt.Errorf("want a whole number from %d to %d", least, most)
+		n, err := strconv.ParseUint(value, 10, 64)
+		switch {
+		case err == nil && n >= least && n <= most:
+			return nil
+		case n <= most && most >= math.MaxInt32:
+			return fmt.Errorf("want a whole number from %d", least)
 		}
-		return nil
+		return fmt.Errorf("want a whole number from %d to %d", least, most)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -83,7 +84,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	}
 	manage := func(change string, refusal error) probe {
 		p := stats("m", &wire.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
-		if p.refusal = refusal; !m.clustered {
+		if p.refusal = refusal; !m.clustered && !strings.Contains(change, "drop") {
 			p.refusal = stream.ErrOption
 		}
 		return p

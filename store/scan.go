@@ -88,7 +88,8 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 		}
 		return records.AppendRows(nil)
 	}
-	return nil, fmt.Errorf("%w: record %d of %s", stream.ErrNotFound, seq, s.Name())
+	end, err := s.Locate(ctx, Start{End: true})
+	return nil, cmp.Or(err, fmt.Errorf("%w: record %d: the next one is %d", stream.ErrNotFound, seq, end))
 }
 
 // Scan is Stream.Scan in this process, for servers. With admit, it works in pages of about 1 MiB.

@@ -97,6 +97,9 @@ func (s *scanner) live() bool {
 }
 
 func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.View) error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	if s.admit != nil && !s.live() {
 		slot, _, done, err := s.admit(ctx)
 		if err != nil {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -62,11 +63,11 @@ func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stre
 // walk yields the pieces of one partition's span. An error ends the scan.
 func (s *scanner) walk(ctx context.Context, v *report.View, index int) iter.Seq2[piece, error] {
 	return func(yield func(piece, error) bool) {
-		w := &walker{scanner: s, view: v, index: index, out: yield}
+		w := &walker{scanner: s, ctx: ctx, view: v, index: index, out: yield}
 		var err error
 		for span := &s.cursor[index]; err == nil && span.Next.Seq < span.End; {
 			from, to := window(v.Snapshots[index], span.Next.Seq, span.End, s.request.Reverse)
-			if err = w.scan(ctx, from, to); err == nil {
+			if err = w.scan(from, to); err == nil {
 				err = w.send(piece{reached: w.bound(from, to)})
 			}
 		}
@@ -78,6 +79,7 @@ func (s *scanner) walk(ctx context.Context, v *report.View, index int) iter.Seq2
 
 type walker struct {
 	*scanner
+	ctx   context.Context
 	view  *report.View
 	index int
 	out   func(piece, error) bool
@@ -101,7 +103,7 @@ func (w *walker) flushGap() error {
 }
 
 func (w *walker) send(p piece) error {
-	if err := w.flushGap(); err != nil {
+	if err := cmp.Or(w.flushGap(), w.ctx.Err()); err != nil {
 		return err
 	}
 	if !w.out(p, nil) {
@@ -121,7 +123,7 @@ func (w *walker) missing(d *stream.DroppedError) error {
 	return err
 }
 
-func (w *walker) scan(ctx context.Context, from, to stream.Seq) error {
+func (w *walker) scan(from, to stream.Seq) error {
 	o := query.Scan{From: from, To: to, Records: blockRecords, Reverse: w.request.Reverse, Missing: w.missing}
 	if w.view.Partitioned || w.admit != nil {
 		o.Records = mergeRecords
@@ -133,7 +135,7 @@ func (w *walker) scan(ctx context.Context, from, to stream.Seq) error {
 			w.request.Progress(w.examined, w.total)
 		}
 	}
-	for found, err := range w.filter.Scan(ctx, w.view.Snapshots[w.index], o) {
+	for found, err := range w.filter.Scan(w.ctx, w.view.Snapshots[w.index], o) {
 		if err != nil {
 			return err
 		}
@@ -148,7 +150,7 @@ func (w *walker) scan(ctx context.Context, from, to stream.Seq) error {
 			return err
 		}
 	}
-	return ctx.Err()
+	return nil
 }
 
 // pageLimit returns a function that reports whether the current page should end.

@@ -2,11 +2,9 @@ package stream
 
 import (
 	"errors"
-
-	"example.com/ledger/segment"
 )
 
-// StateTiered is the SegmentInfo.State of a segment that is only in the stream's bucket.
+// StateTiered is the SegmentInfo.State of a segment that is only in the bucket. It has no File.
 const StateTiered = "tiered"
 
 // Tiered returns the ranges that retention removed from this disk because the bucket had them.
@@ -35,7 +33,7 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 			}
 			h := p.file.Header()
 			list = append(list, SegmentInfo{
-				File: segment.Name(h.First), First: p.First, Count: uint64(p.Len()), MinTime: h.MinTime,
+				First: p.First, Count: uint64(p.Len()), MinTime: h.MinTime,
 				MaxTime: h.MaxTime, SealedAt: h.SealedAt, Bytes: p.file.Size(), Layout: p.file.Layout(),
 				State: StateTiered,
 			})

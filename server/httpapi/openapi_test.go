@@ -23,7 +23,9 @@ var samples = map[string]string{
 	"empty": "carry", "select": "count()", "top": "1", "latest": "5",
 	"tz": "Europe/Berlin", "follow": "0", "commit": "1", "reset": "0", "hold": "5", "remove": "0", "moves": "0",
 	"at": "3", "levels": "5", "partial": "1", "fills": "trades",
-	"max_staleness": "1h",
+	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
+	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
+	"taker": "order", "maker": "order",
 }
 
 // TestDescription: the API does what its description has, and nothing else: each
@@ -49,7 +51,8 @@ func TestDescription(t *testing.T) {
 				}
 				a.t = t
 				name := "trades"
-				if strings.Contains(path, "/book") || strings.Contains(path, "/orders") {
+				if strings.Contains(path, "/book") || strings.Contains(path, "/orders") ||
+					strings.Contains(path, "/positions") {
 					name = "orders"
 				}
 				path := strings.NewReplacer("{stream}", name, "{order}", "1", "{consumer}", "risk").Replace(path)
@@ -70,6 +73,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 	}
 	a.refused(http.StatusBadRequest, "invalid", method, path+"?no_such=1", body, header...)
 	base := url.Values{}
+	if strings.HasSuffix(path, "/positions") {
+		base.Set("taker", "order")
+	}
 	if strings.HasSuffix(path, "/candles") {
 		base.Set("every", "1m")
 	}
@@ -86,7 +92,10 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if name == "top" {
 			values.Set("by", "sym")
 		}
-		if name == "tz" {
+		if strings.HasSuffix(path, "/book") && (name == "from" || name == "since") {
+			values.Set("quotes", "1")
+		}
+		if name == "tz" || name == "offset" {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {

@@ -102,6 +102,7 @@ func (p *page) start(cursor store.Cursor) error {
 
 // take adds one step of the scan to the response, which is sent at checkpoints.
 func (p *page) take(step store.Records, err error) error {
+	started := p.sink != nil
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 	case dropped:
 		return p.gap(report.Gap{DroppedError: *gap})
@@ -109,13 +110,13 @@ func (p *page) take(step store.Records, err error) error {
 		return err
 	case step.Len() > 0:
 		return disk.Guard(func() error { return p.sink.write(step) })
-	case p.sink == nil:
+	case !started:
 		err = p.start(step.Cursor)
 	}
 	if p.next = ""; err == nil && step.Cursor.Remaining() > 0 {
 		p.next = formatCursor(step.Cursor, p.hash)
 	}
-	if err != nil || !p.follow && !p.full() {
+	if err != nil || !p.follow && !started {
 		return err
 	}
 	if err := p.flush(); err != nil || !p.follow || p.next != "" {

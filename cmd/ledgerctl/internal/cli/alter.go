@@ -83,11 +83,13 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 		case unchanged:
 			return usagef("what is to change? give at least one flag")
 		}
-		now, err := s.Alter(ctx, c)
-		if err == nil {
-			a.note("altered %s: %s", dir, settings(now))
-		}
-		return asUsage(err)
+		return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
+			now, err := part.Alter(ctx, c)
+			if err == nil {
+				a.note("altered %s: %s", location, settings(now))
+			}
+			return asUsage(err)
+		})
 	})
 }
 
@@ -108,16 +110,6 @@ func parseCapacity(s string) (int, error) {
 		return 0, errors.New("want a whole number from 1")
 	}
 	return n, nil
-}
-
-// streamUnit returns what a stream's times count.
-func streamUnit(dir string) (schema.Unit, error) {
-	r, err := stream.OpenReader(dir)
-	if err != nil {
-		return 0, err
-	}
-	defer r.Close()
-	return r.Schema().Unit(), nil
 }
 
 // change is what the flags ask for.

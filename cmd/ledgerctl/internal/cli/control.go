@@ -1,30 +1,15 @@
 package cli
 
 import (
-	"context"
 	"errors"
 
 	"example.com/ledger/control"
-	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
 // controlHelp says how a verb that changes a stream works while that is written.
 const controlHelp = `A stream that is being written is changed by the process that has it open, which
 ledgerctl asks: its own append, import and serve take requests, and so do
 programs that open the stream with control.Serve.`
-
-// openControl opens a stream to change it, or finds the process that has it open.
-func (a *app) openControl(ctx context.Context, dir string) (*control.Stream, error) {
-	st, err := control.Open(ctx, dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
-	if err != nil {
-		return nil, err
-	}
-	if here := st.Here(); here != nil {
-		a.noteRecovery(here.Report())
-	}
-	return st, nil
-}
 
 // lockedHint says what to do where another process has the stream open.
 func lockedHint(err error) string {

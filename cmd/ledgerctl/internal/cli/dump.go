@@ -67,7 +67,7 @@ func (a *app) dump(ctx context.Context, location string, f *dumpFlags) error {
 
 // noteGone reports records that are not there any more.
 func (a *app) noteGone(d *stream.DroppedError) {
-	a.note("ledgerctl: records %s are gone: %s", seqRange(uint64(d.From), uint64(d.To)), d.Reason)
+	a.note("ledgerctl: %s", oneLine(d))
 }
 
 // seqRange writes a half-open range of sequence numbers.

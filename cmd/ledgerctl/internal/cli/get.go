@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -30,6 +31,9 @@ record's id is PARTITION:SEQ, such as 3:4096.`,
 		},
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
+		if _, err := parseSeq(args[1]); err != nil && !strings.Contains(args[1], ":") {
+			return &usageError{err}
+		}
 		return a.withStream(ctx, args[0], func(s *store.Stream) error { return a.get(ctx, s, args[1], f) })
 	})
 	f.addFormat(cmd)

@@ -9,45 +9,48 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"example.com/ledger/store/connect"
 )
 
 const (
 	listingFlagNames = " format raw-values"
 	rangeFlagNames   = " from# to# since until where max-staleness" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
-	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age! consumed"
+	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
 	nodeFlagNames    = " node node-ca/ node-cert/ node-key/"
 )
 
 // flagClasses classifies every flag. A plain name is carried out wherever its command works.
-// The marks are: / a path, ! refused on a server, # refused on partitions.
+// The marks are: / a path, # refused on partitions. The conformance suite has what a cluster refuses.
 var flagClasses = map[string]string{
-	"create": "shape field like/ unit capacity journals! durability! layout sync-every! first-seq append-time! " +
-		"partitions! key! max-lag! max-lag-wait!" + policyFlagNames,
-	"alter": "durability! capacity layout! journals! sync-every! keep-all partitions! max-lag! max-lag-wait!" +
+	"create": "shape field like/ unit capacity journals durability layout sync-every first-seq append-time " +
+		"partitions key max-lag max-lag-wait" + policyFlagNames,
+	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
 		policyFlagNames,
 	"append": "batch linger acks at# defaults learn raw" + listingFlagNames,
-	"import": "preset list-presets dry-run tick rejects/ again dedupe!# key shape unit px-scale qty-scale " +
-		"durability!# map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
+	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
+		"durability map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
 		"columns delimiter skip-lines decimal thousands currency" + listingFlagNames,
-	"dump":      "columns null limit reverse!" + rangeFlagNames,
+	"dump":      "columns null limit reverse" + rangeFlagNames,
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
 	"query":     "select top" + groupFlagNames,
-	"candles":   "price quantity order empty plot follow!" + groupFlagNames,
-	"levels":    "price quantity tick sides by" + rangeFlagNames,
-	"positions": "method taker maker opening/ save/ partial" + rangeFlagNames,
-	"book":      "levels quotes records partial" + rangeFlagNames,
-	"lifecycle": "partial max-staleness" + listingFlagNames,
+	"candles":   "price quantity order empty plot follow" + groupFlagNames,
+	"levels":    "price quantity tick sides by output/" + rangeFlagNames,
+	"positions": "method taker maker opening/ save/ partial output/" + rangeFlagNames,
+	"book":      "levels quotes records partial output/" + rangeFlagNames,
+	"lifecycle": "partial output/ max-staleness" + listingFlagNames,
 	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
-	"consumers": "name position hold remove yes" + listingFlagNames,
+	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
 		"election-timeout drain-delay drain-timeout log config/ check" + nodeFlagNames,
 
-	"ls": listingFlagNames, "stat": "max-staleness" + listingFlagNames, "segments": listingFlagNames,
+	"ls":   "max-staleness" + listingFlagNames,
+	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
 	"inspect": "format", "verify": "format", "repair": "apply from/ format", "rm": "yes",
 	"backup":      "quick self-contained",
 	"tier status": "format", "tier restore": "endpoint region path-style stream", "tier verify": "deep orphans",
@@ -81,7 +84,7 @@ func TestEveryFlagIsClassified(t *testing.T) {
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}
 	eachFlag(newRoot(&app{}), func(name string, flag *pflag.Flag) {
 		classes := strings.Fields(flagClasses[name])
-		i := slices.IndexFunc(classes, func(c string) bool { return strings.TrimRight(c, "/!#") == flag.Name })
+		i := slices.IndexFunc(classes, func(c string) bool { return strings.TrimRight(c, "/#") == flag.Name })
 		if i < 0 {
 			t.Errorf("%s --%s: carry it out or refuse it on servers and partitions, then add it to flagClasses",
 				name, flag.Name)
@@ -90,9 +93,6 @@ func TestEveryFlagIsClassified(t *testing.T) {
 		rest := " " + required[name] + " --" + flag.Name + "=" + cmp.Or(values[flag.Value.Type()], "5")
 		if strings.Contains(classes[i], "/") {
 			w.refuses(name+" --"+flag.Name+"=s3://bucket/x", "URL")
-		}
-		if strings.Contains(classes[i], "!") { // no server listens, so an attempt to connect would exit with 1
-			w.refuses(name+" ledger+unix://"+t.TempDir()+"/socket/s"+rest, "")
 		}
 		if strings.Contains(classes[i], "#") {
 			w.refuses(name+" p"+rest, "--"+flag.Name)
@@ -105,12 +105,13 @@ func TestLocalPathsRefuseURLs(t *testing.T) {
 	w.run("create s --shape fill --capacity 8")
 	for _, url := range []string{"ledger://127.0.0.1:0/x", "https://127.0.0.1:0/x", "s3://bucket/x", "file:///x",
 		"LEDGER://x", "ledger:/x"} {
-		lines := []string{"backup s @", "backup @ copy", "migrate s @", "migrate @ new", "verify s @", "inspect @",
-			"repair @", "segments @", "import s @ --preset csv", "export s --format csv -o @", "tier upload @",
+		lines := []string{"backup s @", "backup @ copy", "migrate s @", "migrate @ new", "inspect @",
+			"repair @", "import s @ --preset csv", "export s --format csv -o @", "tier upload @",
 			"tier restore file:///missing @", "serve @ --check", "cluster create @", "cluster join @",
 			"cluster recover @", "cluster backup s @", "bench @"}
-		if !isRemote(url) {
-			lines = append(lines, "create @ --shape fill", "import @ in.csv --preset csv", "dump @", "ls @")
+		if !connect.IsRemote(url) {
+			lines = append(lines, "create @ --shape fill", "import @ in.csv --preset csv", "dump @", "ls @",
+				"verify s @", "segments @")
 		}
 		for _, line := range lines {
 			w.refuses(strings.Replace(line, "@", url, 1), url)

@@ -37,6 +37,10 @@ func (v paramValue) Set(text string) error {
 		if on, err := strconv.ParseBool(text); err == nil {
 			text = strconv.FormatBool(on)
 		}
+	case report.Expression:
+		if text == "" && v.Default != "" { // an empty value would select the default
+			text = " "
+		}
 	case report.Fields:
 		text = strings.Trim(v.args[v.Name]+","+text, ",")
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -39,7 +40,7 @@ func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 		content, err := a.content(ctx, dir)
 		switch {
 		case errors.Is(err, stream.ErrNotFound) && !a.inTerminal:
-			return err
+			return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
 		case !a.inTerminal:
 			return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
 		case !a.ask("remove %s: %s?", dir, cmp.Or(content, "a stream that can't be read")):

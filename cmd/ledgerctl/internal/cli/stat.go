@@ -90,7 +90,7 @@ func newSegments(a *app) *cobra.Command {
 		Short: "List a stream's segments",
 		Long: `List a stream's segments, oldest first, a row each.
 
-  file       its name; empty for one in memory, which the journals hold
+  file       its name; empty for one that is in memory or only in the bucket
   sealed_at  when it was written, which is not the time of its records
   state      sealed (a file), sealing (on its way), active (being filled),
              tiered (only in the bucket)`,
