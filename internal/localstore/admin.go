@@ -3,6 +3,7 @@ package localstore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"time"
 
@@ -46,6 +47,9 @@ func (l *log) Imports(context.Context) ([]byte, error) { return Imports(l.info.D
 
 // Verify implements store.Log.
 func (l *log) Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error) {
+	if _, err := l.current(); err != nil && !errors.Is(err, stream.ErrCorrupt) {
+		return nil, err
+	}
 	return verify.StreamProgress(ctx, l.info.Dir, progress)
 }
 

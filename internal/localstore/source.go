@@ -44,6 +44,9 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 
 // Dictionary implements report.Source.
 func (s source) Dictionary(context.Context) (*dictionary.Dictionary, error) {
+	if _, err := s.logs()[0].current(); err != nil {
+		return nil, err
+	}
 	return s.d.codes.Load(s.d.infos())
 }
 

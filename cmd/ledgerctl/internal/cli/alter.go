@@ -63,7 +63,7 @@ with the newer ones only by ts.
 	flags.Var(f.syncEvery, "sync-every", "for sealed and os: sync this often, as in 100ms; 0 ends it")
 	f.policy.add(cmd)
 	flags.BoolVar(&f.keepAll, "keep-all", false, "end the standing policy")
-	flags.IntVar(&f.partitions, "partitions", 0, "add partitions, so that there are `n`; nobody may be writing")
+	flags.IntVar(&f.partitions, "partitions", 0, "add partitions, so that there are `n`; a directory must have no writer")
 	f.backlog.add(cmd)
 	complete(cmd, "durability", "commit", "sealed", "os")
 	complete(cmd, "layout", layouts...)

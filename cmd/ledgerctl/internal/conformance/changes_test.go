@@ -17,10 +17,15 @@ var changes = []operation{
 	consumer("oldest", "oldest", 0),
 	consumer("time", since, 60),
 	consumer("end", "end", math.MaxInt32),
-	{name: "append", group: appendGroup, changes: true, check: appended(4),
-		cli:  func(c *cell) result { return c.pipe(input(c.model.upcoming(4)), "append $S") },
-		http: func(c *cell) result { return c.request(http.MethodPost, "/records", input(c.model.upcoming(4))) }},
-	{name: "follow-tail", group: followGroup, changes: true, check: newest(1), http: followEvents,
+	{name: "consume", group: consumerGroup, changes: true, api: inGo(program.consume), check: everything},
+	{name: "append", group: appendGroup, changes: true,
+		api:   inGo(func(p program) result { return p.append(p.model.upcoming(4)) }),
+		check: appended(4),
+		cli:   func(c *cell) result { return c.pipe(input(c.model.upcoming(4)), "append $S") },
+		http:  func(c *cell) result { return c.request(http.MethodPost, "/records", input(c.model.upcoming(4))) }},
+	{name: "follow-tail", group: followGroup, changes: true,
+		api:   inGo(program.follow),
+		check: newest(1), http: followEvents,
 		cli: func(c *cell) result {
 			r := c.follow("tail $S $FRESH -f -n 2", 2)
 			newest(3)(c, r)
@@ -34,14 +39,16 @@ var changes = []operation{
 			c.equal(r, candles(rs[:len(rs)-1], 1))
 		}},
 	{name: "seal", group: adminGroup, changes: true, cli: command("seal $S"),
+		api: inGo(func(p program) result { return outcome(p.s.Seal(p.ctx)) }),
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.model.seal()
 			c.holdsModel()
-			checkSegments(c, c.command("segments $S"))
+			checkSegments(c, c.command("segments $S $FRESH"))
 		}},
 	{name: "append-learn", group: appendGroup, changes: true,
 		cli: func(c *cell) result { return c.pipe(input(c.newSymbol()), "append $S --learn sym") },
+		api: inGo(func(p program) result { return p.append(p.newSymbol()) }),
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.model.append(c.newSymbol())
@@ -65,17 +72,22 @@ var changes = []operation{
 			c.write("import.csv", input(slices.Concat(c.model.live()[:4], c.model.upcoming(4))))
 			return c.command("import $S --dedupe --key order" + importFlags)
 		}},
-	{name: "create", group: adminGroup, check: checkCreate,
-		cli: func(c *cell) result { return c.command("create $ROOT/new " + c.createFlags()) }},
+	{name: "create", group: adminGroup,
+		api:   inGo(program.create),
+		check: checkCreate,
+		cli:   func(c *cell) result { return c.command("create $ROOT/new " + c.createFlags()) }},
 	{name: "retain", group: adminGroup, changes: true, cli: command("retain $S --yes --before " + timestamp(2*phase)),
+		api: inGo(program.retain),
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.model.retain(2*phase, c.data == tiered)
 			c.holdsModel()
 		}},
 	{name: "alter", group: adminGroup, changes: true, cli: command("alter $S --capacity 64 --keep-records 900"),
+		api:   inGo(program.alter),
 		check: checkAlter},
 	{name: "alter-partitions", group: growGroup, changes: true, cli: command("alter $S --partitions 4"),
+		api: inGo(func(p program) result { return result{err: p.s.Grow(p.ctx, 4)} }),
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.model.next, c.model.active = append(c.model.next, 0), append(c.model.active, 0)
@@ -87,7 +99,11 @@ var changes = []operation{
 			}
 			c.equal(c.command("stat $S $FRESH"), want)
 		}},
+}
+
+var removal = []operation{
 	{name: "rm", group: adminGroup, changes: true, last: true, cli: command("rm $S --yes"),
+		api: inGo(func(p program) result { return result{err: p.db.Remove(p.ctx, "s")} }),
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.must("create $S " + c.createFlags())
@@ -121,7 +137,7 @@ func consumer(name, position string, second int) operation {
 		}
 	}
 	return operation{name: "consumers-" + name, group: consumerGroup,
-		cli: setThen(command("consumers $S")), http: setThen(get("/consumers")),
+		cli: setThen(command("consumers $S $FRESH")), http: setThen(get("/consumers")),
 		check: func(c *cell, r result) {
 			want := newTable("position")
 			for p, seq := range c.model.next {

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
 var since, until = timestamp(60), timestamp(170)
@@ -16,51 +19,70 @@ func inWindow(r record) bool { return r.second >= 60 && r.second < 170 }
 
 var reads = []operation{
 	{name: "dump", group: readGroup, cli: command("dump $S $FRESH"), http: get("/records"),
-		check: func(c *cell, r result) {
-			c.equal(r, recordTable(c.model.live(), c.set))
-			c.namesGaps(r, false)
-		}},
+		api:   scan(store.ScanRequest{}),
+		check: everything},
+	{name: "dump-pages", group: readGroup, api: inGo(program.scanPages), check: everything},
 	{name: "dump-where", group: readGroup, cli: command(`dump $S $FRESH --where sym=="S3"&&px>=111.50`),
 		http:  get("/records?where=" + url.QueryEscape(`sym=="S3"&&px>=111.50`)),
+		api:   scan(store.ScanRequest{Where: `sym == "S3" && px >= 111.50`}),
 		check: matching(func(r record) bool { return r.sym == 3 && r.cents >= 11150 })},
 	{name: "dump-times", group: readGroup, cli: command("dump $S $FRESH --since " + since + " --until " + until),
-		http: get("/records?format=csv&gaps=skip&since=" + since + "&until=" + until), check: matching(inWindow)},
+		http:  get("/records?format=csv&gaps=skip&since=" + since + "&until=" + until),
+		api:   scan(store.ScanRequest{Since: millis(60), Until: millis(170)}),
+		check: matching(inWindow)},
 	{name: "dump-range", group: rangeGroup, cli: command("dump $S $FRESH --from 50 --to 160"),
 		http:  get("/records?from=50&to=160"),
+		api:   scan(store.ScanRequest{From: new(stream.Seq(50)), To: new(stream.Seq(160))}),
 		check: matching(func(r record) bool { return r.seq >= 50 && r.seq < 160 })},
 	{name: "dump-from-zero", group: rangeGroup, cli: command("dump $S $FRESH --from 0"),
+		api: scan(store.ScanRequest{From: new(stream.Seq)}),
 		check: func(c *cell, r result) {
 			c.equal(r, recordTable(c.model.live(), c.set))
 			c.namesGaps(r, true)
 		}},
 	{name: "dump-limit", group: readGroup, cli: command("dump $S $FRESH --limit 70"), http: get("/records?limit=70"),
+		api:   scan(store.ScanRequest{Limit: 70}),
 		check: func(c *cell, r result) { c.equal(r, recordTable(c.model.live()[:70], c.set)) }},
 	{name: "dump-reverse", group: readGroup, cli: command("dump $S $FRESH --reverse --limit 90"),
+		api: scan(store.ScanRequest{Reverse: true, Limit: 90}),
 		check: func(c *cell, r result) {
 			rs := c.model.live()
 			slices.Reverse(rs)
 			c.equal(r, recordTable(rs[:90], c.set))
 		}},
 	{name: "dump-partition", group: readGroup, cli: command("dump $S$PART $FRESH"), http: get("$PART/records"),
+		api:   inGo(program.scanPartition),
 		check: func(c *cell, r result) { c.equal(r, recordTable(c.onePartition(), false)) }},
 	{name: "decimals", group: readGroup, cli: command("dump $S $FRESH --columns fee"),
 		http:  get("/records?columns=fee"),
 		check: func(c *cell, r result) { c.equal(r, c.reference("dump $REF --columns fee")) }},
 	{name: "tail", group: readGroup, cli: command("tail $S $FRESH -n 90"), http: get("/records?last=90"),
+		api:   scan(store.ScanRequest{Last: new(uint64(90))}),
 		check: newest(90)},
 	{name: "get", group: readGroup,
 		cli:   func(c *cell) result { return c.command(fmt.Sprint("get $S $FRESH ${ID}", c.onePartition()[5].seq)) },
+		api:   inGo(program.get),
 		check: func(c *cell, r result) { c.equal(r, recordTable(c.onePartition()[5:6], false)) }},
 	{name: "export", group: readGroup, cli: command("export $S $FRESH -o $TMP/export.csv"), check: checkExport},
-	{name: "stat", group: statGroup, cli: command("stat $S $FRESH"), http: statOverHTTP, check: checkStat},
-	{name: "segments", group: statGroup, cli: command("segments $S"), http: get("/segments"), check: checkSegments},
+	{name: "stat", group: statGroup, cli: command("stat $S $FRESH"), http: statOverHTTP,
+		api:   inGo(program.stat),
+		check: checkStat},
+	{name: "segments", group: statGroup, cli: command("segments $S $FRESH"), http: get("/segments"),
+		api:   inGo(program.segments),
+		check: checkSegments},
 	{name: "verify", group: statGroup, cli: command("verify $S"),
+		api:   inGo(program.verify),
 		check: func(c *cell, r result) { c.equal(r, newTable("file kind detail")) }},
 }
 
 // onePartition returns the records of the partition that $PART and $ID name.
 func (c *cell) onePartition() []record {
 	return inPartition(c.model.live(), min(1, len(c.model.next)-1))
+}
+
+func everything(c *cell, r result) {
+	c.equal(r, recordTable(c.model.live(), c.set))
+	c.namesGaps(r, false)
 }
 
 func matching(keep func(record) bool) func(*cell, result) {

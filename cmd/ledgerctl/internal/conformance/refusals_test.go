@@ -20,6 +20,7 @@ const (
 	adminGroup    = "`create`, `seal`, `alter`, `retain`, `rm`"
 	growGroup     = "`alter --partitions`"
 	fileGroup     = "`backup`, `repair`, `inspect`, `migrate`, `tier`"
+	settingGroup  = "[settings of a single writer](#what-a-cluster-refuses)"
 	bucketGroup   = "records in a bucket"
 )
 
@@ -31,8 +32,10 @@ var refusals = []struct{ group, location, reason string }{
 	{appendGroup, readOnly, "only reads"},
 	{consumerGroup, readOnly, "only reads"},
 	{adminGroup, readOnly, "only reads"},
-	{growGroup, readOnly, "only reads"},
 	{growGroup, anySingle, "partitions"},
+	{growGroup, readOnly, "only reads"},
+	{settingGroup, readOnly, "only reads"},
+	{settingGroup, replicated, "a cluster does not support"},
 	{rangeGroup, anySet, "numbers of one partition"},
 	{fileGroup, served, "directory"},
 	{fileGroup, readOnly, "directory"},

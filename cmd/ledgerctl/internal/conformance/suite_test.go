@@ -11,12 +11,13 @@ import (
 
 // An operation is one row of the suite. Each front end performs it, and check judges the result.
 type operation struct {
-	name      string
-	group     string // the row of the support table
-	changes   bool   // check also applies the change to the model
-	last      bool   // the model does not describe the stream afterwards
-	cli, http action // nil: the front end does not offer the operation
-	check     func(*cell, result)
+	name           string
+	group          string // the row of the support table
+	changes        bool   // check also applies the change to the model
+	last           bool   // the model does not describe the stream afterwards
+	plainOnly      bool   // the records do not matter
+	cli, http, api action // nil: the front end does not offer the operation
+	check          func(*cell, result)
 }
 
 type action func(*cell) result
@@ -41,10 +42,13 @@ var frontEnds = []struct {
 	action func(operation) action
 }{
 	{"http", true, func(o operation) action { return o.http }},
+	{"go", false, func(o operation) action { return o.api }},
 	{"cli", false, func(o operation) action { return o.cli }},
 }
 
-func operations() []operation { return slices.Concat(reads, queries, fileCommands, changes) }
+func operations() []operation {
+	return slices.Concat(reads, queries, fileCommands, changes, settings, removal)
+}
 
 func TestConformance(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
@@ -55,6 +59,7 @@ func TestConformance(t *testing.T) {
 	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
+				t.Parallel()
 				for _, data := range []string{plain, tiered, gapped} {
 					t.Run(data, func(t *testing.T) { runCells(t, s, data) })
 				}
@@ -102,7 +107,7 @@ func runCells(parent *testing.T, s site, data string) {
 		}
 		parent.Run(front.name, func(t *testing.T) {
 			for _, o := range rows {
-				if do := front.action(o); do != nil {
+				if do := front.action(o); do != nil && (!o.plainOnly || data == plain) {
 					t.Run(o.name, func(t *testing.T) { run(t, o, do) })
 				}
 			}
