@@ -13,14 +13,11 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
-	_ "example.com/ledger/cluster"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 )
 
-var openRaftLog = friend.Take[func(string) (interface {
-	Append(*pb.HardState, []*pb.Entry, bool) error
-	Close() error
-}, error)]("raftlog.Open")
+var openRaftLog = cluster.Internal(access.Key{}).OpenLog
 
 // A raftLog appends one entry and returns when it is on disk.
 type raftLog struct {

@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/partition"
@@ -19,10 +19,9 @@ import (
 )
 
 var (
-	readInfo     = friend.Take[func(disk.FS, string) (stream.Info, error)]("stream.ReadInfo")
-	adoptReplica = friend.Take[func(disk.FS, string) (info stream.Info, first, next uint64, producers []byte,
-		err error)]("stream.AdoptReplica")
-	consumersIn = friend.Take[func(disk.FS, string, [16]byte, uint64) ([]stream.ConsumerInfo, error)]("stream.Consumers")
+	readInfo     = stream.Internal(access.Key{}).ReadInfo
+	adoptReplica = stream.Internal(access.Key{}).AdoptReplica
+	consumersIn  = stream.Internal(access.Key{}).Consumers
 )
 
 // adopt makes the streams below root a new cluster's. If it fails it may be called again.

@@ -10,17 +10,16 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
-var makeDirs = friend.Take[func(disk.FS, string) error]("stream.MakeDirs")
+var makeDirs = stream.Internal(access.Key{}).MakeDirs
 
-var backupReplica = friend.Take[func(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer) (stream.BackupReport, error)]("stream.BackupReplica")
+var backupReplica = stream.Internal(access.Key{}).BackupReplica
 
 // A BackupReport says what a Backup has.
 type BackupReport struct {

@@ -13,13 +13,13 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/segment"
 )
 
 var (
-	watchDamage = friend.Take[func(string, func(string)) func()]("segment.WatchDamage")
-	checkAgain  = friend.Take[func(string)]("segment.CheckAgain")
+	watchDamage = segment.Internal(access.Key{}).WatchDamage
+	checkAgain  = segment.Internal(access.Key{}).CheckAgain
 )
 
 // healed are figures of a node since it was opened.

@@ -11,15 +11,14 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var createReplica = friend.Take[func(disk.FS, string, [16]byte, time.Time,
-	stream.Options) (*stream.Stream, error)]("stream.CreateReplica")
+var createReplica = stream.Internal(access.Key{}).CreateReplica
 
 // healBench is a cluster of three with a stream in some sealed files.
 func healBench(t *testing.T, rest time.Duration, layout segment.Layout) (b *bench, files []string) {

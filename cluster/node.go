@@ -14,13 +14,6 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
-)
-
-// What the tests of this module run on a model disk.
-var (
-	_ = friend.Offer("cluster.Create", createOn)
-	_ = friend.Offer("cluster.Open", openOn)
 )
 
 // A Node is one of a cluster's machines, and its copy of the streams. Its methods may be called

@@ -11,13 +11,12 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
-var decodeTexts = friend.Take[func(path string, b []byte,
-	id [16]byte) (*dictionary.Dictionary, error)]("dictionary.Decode")
+var decodeTexts = dictionary.Internal(access.Key{}).Decode
 
 // Dictionary returns what numbers in a stream's records stand for, by what this node has applied of
 // the log: a copy, which doesn't grow with the stream's. Errors: stream.ErrNotFound, ctx's.

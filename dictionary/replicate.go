@@ -5,13 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/jsonfile"
-)
-
-var (
-	_ = friend.Offer("dictionary.Decode", decode)
-	_ = friend.Offer("dictionary.Replicate", replicate)
 )
 
 // replicate gives texts of a field numbers in the content of a dictionary's file, nil for none, as

@@ -18,7 +18,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -65,9 +64,6 @@ func (c *Collector) Add(name string, s *stream.Stream) { c.add(name, s) }
 // AddReader shows what a reader knows of a stream that another process writes:
 // sizes, sequence numbers and consumers, but nothing of the writer's own work.
 func (c *Collector) AddReader(name string, r *stream.Reader) { c.add(name, r) }
-
-// The test of the alerts (bench/alerts) shows streams in states that are hard to bring about.
-var _ = friend.Offer("metrics.Add", (*Collector).add)
 
 func (c *Collector) add(name string, s source) {
 	c.mu.Lock()

@@ -22,8 +22,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -34,10 +34,10 @@ import (
 
 // What this package needs of the engine, on any disk.
 var (
-	openReader  = friend.Take[func(disk.FS, string) (*stream.Reader, error)]("stream.OpenReader")
-	openSegment = friend.Take[func(disk.FS, string, *schema.Schema, uint32) (*segment.File, error)]("segment.Open")
-	setRemote   = friend.Take[func(*stream.Reader, stream.Remote)]("stream.SetRemote")
-	producersOf = friend.Take[func(disk.FS, stream.Info, uint64) ([]byte, error)]("stream.producersUpTo")
+	openReader  = stream.Internal(access.Key{}).OpenReader
+	openSegment = segment.Internal(access.Key{}).Open
+	setRemote   = stream.Internal(access.Key{}).SetRemote
+	producersOf = stream.Internal(access.Key{}).ProducersUpTo
 )
 
 // Options are what is different in the new stream. The zero value changes nothing.

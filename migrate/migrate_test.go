@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -22,7 +22,7 @@ import (
 	"example.com/ledger/verify"
 )
 
-var createOn = friend.Take[func(disk.FS, string, stream.Options) (*stream.Stream, error)]("stream.Create")
+var createOn = stream.Internal(access.Key{}).Create
 
 func fields(t testing.TB, unit schema.Unit, list ...string) *schema.Schema {
 	t.Helper()
@@ -345,7 +345,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-var openOn = friend.Take[func(disk.FS, string, stream.OpenOptions) (*stream.Stream, error)]("stream.Open")
+var openOn = stream.Internal(access.Key{}).Open
 
 // TestAppendTime: where the engine sets the times it goes on doing so, and a producer's batch that
 // is sent again is known though its times are others.

@@ -6,20 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 
-	"example.com/ledger"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tape"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
-
-var tapeFrom = friend.Take[func(context.Context, []stream.Seq, []*stream.Snapshot) iter.Seq2[ledger.Entry, error]](
-	"ledger.TapeFrom")
 
 // A Rule decides which of several new streams a record goes to.
 type Rule struct {
@@ -128,7 +123,7 @@ func (x *spreading) begin() (total uint64) {
 func (x *spreading) copy() error {
 	total, done := x.begin(), uint64(0)
 	var rec []byte
-	for e, err := range tapeFrom(x.ctx, x.next, x.from) {
+	for e, err := range tape.Merge(x.ctx, x.next, x.from, nil) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

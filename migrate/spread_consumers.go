@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -77,7 +78,7 @@ func (x *spreading) unreadOf(n *stream.Snapshot, from stream.Seq, at []uint64) e
 	found, left := make([]bool, len(at)), len(at)
 	from = max(min(from, n.End()), n.First())
 	var rec []byte
-	for e, err := range tapeFrom(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}) {
+	for e, err := range tape.Merge(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}, nil) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

@@ -12,16 +12,15 @@ import (
 
 	"pgregory.net/rapid"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/kernel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var createOn = friend.Take[func(disk.FS, string, stream.Options) (*stream.Stream, error)]("stream.Create")
+var createOn = stream.Internal(access.Key{}).Create
 
 // fataler is what *testing.T and *rapid.T have in common here.
 type fataler interface {

@@ -4,13 +4,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-
-	"example.com/ledger/internal/friend"
-)
-
-var (
-	_ = friend.Offer("segment.WatchDamage", watchDamage)
-	_ = friend.Offer("segment.CheckAgain", checkAgain)
 )
 
 // watchers hear of files that can't be read or fail their checks, whoever reads them in this

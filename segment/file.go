@@ -9,15 +9,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/schema"
-)
-
-// What the engine and the offline checks open on a file system of their own.
-var (
-	_ = friend.Offer("segment.Open", openOn)
-	_ = friend.Offer("segment.OpenSelf", openSelfOn)
 )
 
 // A File is one sealed file: what its header says, kept in memory, and its bytes,

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
 var (
-	consumerHeard = friend.Take[func(dir, name string, moves uint64) (*stream.Consumer, error)]("stream.ConsumerHeard")
-	consumerMoves = friend.Take[func(*stream.Consumer) uint64]("stream.ConsumerMoves")
+	consumerHeard = stream.Internal(access.Key{}).ConsumerHeard
+	consumerMoves = stream.Internal(access.Key{}).ConsumerMoves
 )
 
 // Consumer does something with a consumer of the stream for a principal, and returns where

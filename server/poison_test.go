@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
-var openOn = friend.Take[func(disk.FS, string, stream.OpenOptions) (*stream.Stream, error)]("stream.Open")
+var openOn = stream.Internal(access.Key{}).Open
 
 // A weakDisk is the system's, but the next sync of a journal fails when it is armed.
 type weakDisk struct {

@@ -15,9 +15,9 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/faults"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -48,7 +48,7 @@ func startMembers(t *testing.T, ctx context.Context) []*member {
 	return startMembersOn(t, ctx, disk.OS())
 }
 
-var createNode = friend.Take[func(disk.FS, string, cluster.Options) (*cluster.Node, error)]("cluster.Create")
+var createNode = cluster.Internal(access.Key{}).Create
 
 // startMembersOn is startMembers with a file system for the first one.
 func startMembersOn(t *testing.T, ctx context.Context, fsys disk.FS) []*member {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -121,8 +120,6 @@ type replicaEnd struct {
 	producers []byte
 	consumers []metafile.Consumer
 }
-
-var _ = friend.Offer("stream.BackupReplica", backupReplica)
 
 // backupReplica is Backup up to a number, where a batch ends.
 func backupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,

@@ -2,16 +2,10 @@ package stream
 
 import (
 	"math"
-
-	"example.com/ledger/internal/friend"
 )
 
 // A program on another machine has a consumer open over many requests, and each of them opens it
 // here. What it has heard of the consumer comes with them: how often its position had been set.
-var (
-	_ = friend.Offer("stream.ConsumerHeard", consumerHeard)
-	_ = friend.Offer("stream.ConsumerMoves", (*Consumer).moves)
-)
 
 // unheard is the number of moves of a consumer that isn't there, or that a program hasn't heard of.
 const unheard = math.MaxUint64

@@ -10,17 +10,15 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
-	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
-var openSegment = friend.Take[func(disk.FS, string, *schema.Schema, uint32) (*segment.File,
-	error)]("segment.Open")
+var openSegment = segment.Internal(access.Key{}).Open
 
 // A dirState is what a stream's directory holds, read without changing anything.
 type dirState struct {

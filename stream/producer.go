@@ -8,7 +8,6 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
@@ -243,9 +242,6 @@ func (s *Stream) replaceProducers(upto uint64) error {
 	}
 	return nil
 }
-
-// What package tier sends with the segments, and package migrate takes along.
-var _ = friend.Offer("stream.producersUpTo", producersUpTo)
 
 // producersUpTo returns the file of producers for a copy of the stream that ends at
 // end, alongside a live writer; nil if there are none. The journals are read first:

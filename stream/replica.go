@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -25,19 +24,6 @@ import (
 //     log's, too: their frames would take room in a journal, and end segments early.
 //
 // Whoever else opens it for writing gets ErrReplicated.
-var (
-	_ = friend.Offer("stream.CreateReplica", createReplica)
-	_ = friend.Offer("stream.OpenReplica", openReplica)
-	_ = friend.Offer("stream.DropReplica", (*Stream).dropReplica)
-	_ = friend.Offer("stream.BetweenSegments", (*Stream).betweenSegments)
-	_ = friend.Offer("stream.ReplaceFile", (*Stream).replaceFile)
-	_ = friend.Offer("stream.RestoreMeta", (*Stream).restoreMeta)
-	_ = friend.Offer("stream.AdoptReplica", adoptReplica)
-	_ = friend.Offer("stream.ReadInfo", readInfo)
-	_ = friend.Offer("stream.Consumers", consumers)
-	_ = friend.Offer("stream.Remove", removeOn)
-	_ = friend.Offer("stream.MakeDirs", makeDirs)
-)
 
 // createReplica is Create for a replica, whose id and time of creation are the log's.
 func createReplica(fsys disk.FS, dir string, id [16]byte, at time.Time, o Options) (*Stream, error) {

@@ -24,21 +24,11 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
-)
-
-// What the tests of this module run on a model disk.
-var (
-	_ = friend.Offer("stream.Create", createOn)
-	_ = friend.Offer("stream.Open", openOn)
-	_ = friend.Offer("stream.OpenReader", openReaderOn)
-	_ = friend.Offer("stream.SetRemote", func(r *Reader, remote Remote) { r.o.Remote = remote })
-	_ = friend.Offer("stream.Alter", alterOn)
 )
 
 // A Stream is a stream open for writing: the only writer of its directory.

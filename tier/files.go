@@ -13,14 +13,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/stream"
 )
 
-var producersUpTo = friend.Take[func(disk.FS, stream.Info, uint64) ([]byte, error)]("stream.producersUpTo")
+var producersUpTo = stream.Internal(access.Key{}).ProducersUpTo
 
 const consumerSuffix = ".json"
 

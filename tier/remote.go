@@ -9,17 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
-	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )
 
-var openSegment = friend.Take[func(disk.FS, string, *schema.Schema, uint32) (*segment.File,
-	error)]("segment.Open")
+var openSegment = segment.Internal(access.Key{}).Open
 
 // refreshEvery is how old the newest known root may be for a new view.
 const refreshEvery = 10 * time.Second

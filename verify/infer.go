@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/segment"
 )
 
-var openSelf = friend.Take[func(disk.FS, string) (*segment.File, segment.Meta, error)]("segment.OpenSelf")
+var openSelf = segment.Internal(access.Key{}).OpenSelf
 
 // hasRemains reports whether a directory without stream.json has anything of a
 // stream. A journal without a header is what an interrupted creation leaves.

@@ -18,15 +18,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/streamdir"
-)
-
-// What the tests of this module run on a file system in memory.
-var (
-	_ = friend.Offer("verify.Stream", streamOn)
-	_ = friend.Offer("verify.Inspect", inspectOn)
-	_ = friend.Offer("verify.Repair", repairOn)
 )
 
 // Kinds of problems.

@@ -23,7 +23,7 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 	"go.yaml.in/yaml/v3"
 
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -35,14 +35,7 @@ const (
 	every   = 30 * time.Second // they are apart
 )
 
-// A source is what the collector asks for a stream's figures.
-type source = interface {
-	Info() stream.Info
-	Schema() *schema.Schema
-	Stats() (stream.Stats, error)
-}
-
-var show = friend.Take[func(*metrics.Collector, string, source)]("metrics.Add")
+var show = metrics.Internal(access.Key{}).Add
 
 // A told is a source whose figures a scenario sets. Having Seal, it counts as a writer.
 type told struct {

@@ -1,15 +1,13 @@
 package faults
 
 import (
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 )
 
 // The engine's functions on a file system that fails.
 var (
-	createOn = friend.Take[func(disk.FS, string, stream.Options) (*stream.Stream, error)]("stream.Create")
-	openOn   = friend.Take[func(disk.FS, string, stream.OpenOptions) (*stream.Stream, error)]("stream.Open")
-	alterOn  = friend.Take[func(disk.FS, string, stream.Change, stream.OpenOptions) (stream.Info,
-		error)]("stream.Alter")
+	createOn = stream.Internal(access.Key{}).Create
+	openOn   = stream.Internal(access.Key{}).Open
+	alterOn  = stream.Internal(access.Key{}).Alter
 )

@@ -20,7 +20,6 @@ import (
 
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 )
 
 var (
@@ -78,14 +77,6 @@ func (o Options) withDefaults() Options {
 }
 
 var _ core.Log = (*Log)(nil)
-
-// What the benchmarks of this repository compare with other logs.
-var _ = friend.Offer("raftlog.Open", func(dir string) (interface {
-	Append(*pb.HardState, []*pb.Entry, bool) error
-	Close() error
-}, error) {
-	return Open(disk.OS(), dir, Options{})
-})
 
 // A Log is a node's log, as package core wants it. One goroutine writes (Append, Cut, Reset, Close), any others read at
 // the same time.

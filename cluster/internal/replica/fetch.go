@@ -10,18 +10,16 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
-	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var openSegment = friend.Take[func(disk.FS, string, *schema.Schema, uint32) (*segment.File,
-	error)]("segment.Open")
+var openSegment = segment.Internal(access.Key{}).Open
 
 // A Manifest is what another node has of a stream: its sealed files, which are the same on all
 // nodes, and where its records end.

@@ -10,15 +10,15 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
 var (
-	replaceFile = friend.Take[func(*stream.Stream, string) error]("stream.ReplaceFile")
-	restoreMeta = friend.Take[func(*stream.Stream) (bool, error)]("stream.RestoreMeta")
+	replaceFile = stream.Internal(access.Key{}).ReplaceFile
+	restoreMeta = stream.Internal(access.Key{}).RestoreMeta
 )
 
 var sumTable = crc64.MakeTable(crc64.ECMA)

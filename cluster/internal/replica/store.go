@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/partition"
@@ -27,13 +27,11 @@ import (
 )
 
 var (
-	createStream = friend.Take[func(disk.FS, string, [16]byte, time.Time,
-		stream.Options) (*stream.Stream, error)]("stream.CreateReplica")
-	openStream = friend.Take[func(disk.FS, string, stream.OpenOptions) (*stream.Stream,
-		error)]("stream.OpenReplica")
-	dropSegments = friend.Take[func(*stream.Stream, uint64, uint64, string, time.Time) error]("stream.DropReplica")
-	between      = friend.Take[func(*stream.Stream) bool]("stream.BetweenSegments")
-	removeStream = friend.Take[func(disk.FS, string) error]("stream.Remove")
+	createStream = stream.Internal(access.Key{}).CreateReplica
+	openStream   = stream.Internal(access.Key{}).OpenReplica
+	dropSegments = stream.Internal(access.Key{}).DropReplica
+	between      = stream.Internal(access.Key{}).BetweenSegments
+	removeStream = stream.Internal(access.Key{}).Remove
 )
 
 var (

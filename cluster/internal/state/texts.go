@@ -10,13 +10,12 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/friend"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 )
 
-var replicateTexts = friend.Take[func(content []byte, id [16]byte, field string, texts []string,
-	highest uint64, details ...dictionary.Entry) ([]byte, []uint64, error)]("dictionary.Replicate")
+var replicateTexts = dictionary.Internal(access.Key{}).Replicate
 
 // ErrTexts: texts that can't get numbers in that field.
 var ErrTexts = errors.New("state: no number for the text")

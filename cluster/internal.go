@@ -1,0 +1,22 @@
+package cluster
+
+import (
+	"example.com/ledger/cluster/internal/raftlog"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+// internalAPI's methods are documented at the functions that they call.
+type internalAPI struct{}
+
+func (internalAPI) Create(fsys disk.FS, root string, o Options) (*Node, error) {
+	return createOn(fsys, root, o)
+}
+
+// OpenLog opens a Raft log without a node, for benchmarks.
+func (internalAPI) OpenLog(dir string) (*raftlog.Log, error) {
+	return raftlog.Open(disk.OS(), dir, raftlog.Options{})
+}

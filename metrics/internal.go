@@ -1,0 +1,16 @@
+package metrics
+
+import (
+	"example.com/ledger/internal/access"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+// internalAPI's methods are documented at the functions that they call.
+type internalAPI struct{}
+
+// Add lets the alert tests register a source with simulated statistics.
+func (internalAPI) Add(c *Collector, name string, s source) {
+	c.add(name, s)
+}

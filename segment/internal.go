@@ -1,0 +1,29 @@
+package segment
+
+import (
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/schema"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+// internalAPI's methods are documented at the functions that they call.
+type internalAPI struct{}
+
+func (internalAPI) Open(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
+	return openOn(fsys, path, s, tag)
+}
+
+func (internalAPI) OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
+	return openSelfOn(fsys, path)
+}
+
+func (internalAPI) WatchDamage(root string, f func(path string)) (stop func()) {
+	return watchDamage(root, f)
+}
+
+func (internalAPI) CheckAgain(root string) {
+	checkAgain(root)
+}

@@ -1,0 +1,98 @@
+package stream
+
+import (
+	"context"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+// internalAPI's methods are documented at the functions that they call.
+type internalAPI struct{}
+
+func (internalAPI) Create(fsys disk.FS, dir string, o Options) (*Stream, error) {
+	return createOn(fsys, dir, o)
+}
+
+func (internalAPI) Open(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
+	return openOn(fsys, dir, o)
+}
+
+func (internalAPI) OpenReader(fsys disk.FS, dir string) (*Reader, error) {
+	return openReaderOn(fsys, dir)
+}
+
+// SetRemote attaches a bucket to later snapshots of r. No other goroutine may be using r.
+func (internalAPI) SetRemote(r *Reader, remote Remote) {
+	r.o.Remote = remote
+}
+
+func (internalAPI) Alter(fsys disk.FS, dir string, c Change, o OpenOptions) (Info, error) {
+	return alterOn(fsys, dir, c, o)
+}
+
+func (internalAPI) ReadInfo(fsys disk.FS, dir string) (Info, error) {
+	return readInfo(fsys, dir)
+}
+
+func (internalAPI) Remove(fsys disk.FS, dir string) error {
+	return removeOn(fsys, dir)
+}
+
+func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
+	return makeDirs(fsys, dir)
+}
+
+func (internalAPI) ProducersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, error) {
+	return producersUpTo(fsys, info, end)
+}
+
+func (internalAPI) Consumers(fsys disk.FS, dir string, id [16]byte, next uint64) ([]ConsumerInfo, error) {
+	return consumers(fsys, dir, id, next)
+}
+
+func (internalAPI) ConsumerHeard(dir, name string, moves uint64) (*Consumer, error) {
+	return consumerHeard(dir, name, moves)
+}
+
+func (internalAPI) ConsumerMoves(c *Consumer) uint64 {
+	return c.moves()
+}
+
+func (internalAPI) CreateReplica(fsys disk.FS, dir string, id [16]byte, at time.Time, o Options) (*Stream, error) {
+	return createReplica(fsys, dir, id, at, o)
+}
+
+func (internalAPI) OpenReplica(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
+	return openReplica(fsys, dir, o)
+}
+
+func (internalAPI) AdoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, producers []byte, err error) {
+	return adoptReplica(fsys, dir)
+}
+
+func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
+	consumers []metafile.Consumer) (BackupReport, error) {
+	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers)
+}
+
+func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, at time.Time) error {
+	return s.dropReplica(from, to, reason, at)
+}
+
+func (internalAPI) BetweenSegments(s *Stream) bool {
+	return s.betweenSegments()
+}
+
+func (internalAPI) ReplaceFile(s *Stream, tmp string) error {
+	return s.replaceFile(tmp)
+}
+
+func (internalAPI) RestoreMeta(s *Stream) (restored bool, err error) {
+	return s.restoreMeta()
+}

@@ -1,0 +1,23 @@
+package verify
+
+import (
+	"context"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+// internalAPI's methods are documented at the functions that they call.
+type internalAPI struct{}
+
+func (internalAPI) Stream(ctx context.Context, fsys disk.FS, dir string,
+	progress func(done, total int64)) (*Report, error) {
+	return streamOn(ctx, fsys, dir, progress)
+}
+
+func (internalAPI) Inspect(fsys disk.FS, path string) (*FileMap, error) {
+	return inspectOn(fsys, path)
+}
