@@ -18,7 +18,7 @@ type Options struct {
 	// Columns are the columns, in this order; none means seq, ts and all fields.
 	Columns []string
 	// From and To are the numbers [From, To). From is raised to the snapshot's
-	// First, and To 0 is its End.
+	// Oldest, and To 0 is its End. Tiered records that cannot be read go to Dropped.
 	From, To stream.Seq
 	// Where leaves out records for which it doesn't hold; nil keeps all. What is
 	// kept of a segment is then copied.
@@ -71,7 +71,7 @@ func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
 	if o.BatchRecords < 0 {
 		return nil, fmt.Errorf("%w: batches of %d records", stream.ErrOption, o.BatchRecords)
 	}
-	o.From = max(o.From, v.First())
+	o.From = max(o.From, v.Oldest())
 	if o.To == 0 || o.To > v.End() {
 		o.To = v.End()
 	}

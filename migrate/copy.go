@@ -84,8 +84,10 @@ type run struct {
 
 // runs returns what the old stream has.
 func runs(n *stream.Snapshot) (list []run, total uint64, err error) {
-	for p, err := range n.Parts(n.First(), n.End()) {
+	for p, err := range n.Parts(n.Oldest(), n.End()) {
 		switch {
+		case errors.Is(err, stream.ErrTiered):
+			return nil, 0, err
 		case errors.Is(err, stream.ErrDropped):
 			continue
 		case err != nil:

@@ -78,7 +78,8 @@ var ErrRemote = errors.New("ledger: records are in a bucket, and no way there wa
 // The old stream isn't changed. When it returns nil the new one is on disk and may be
 // opened. After an error dest is no stream yet, or as it was, and Run goes on from there
 // with the same options. Errors: ErrOther, ErrValue, ErrRemote, schema.ErrSchema, stream.ErrOption,
-// ErrCorrupt where the old stream is damaged, those of the disk.
+// ErrCorrupt where the old stream is damaged, stream.ErrTiered for records in a bucket that is no
+// longer the stream's, those of the disk.
 func Run(ctx context.Context, dir, dest string, o Options) (Report, error) {
 	r, err := runOn(ctx, disk.OS(), dir, dest, o)
 	if err != nil {

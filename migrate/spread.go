@@ -113,17 +113,25 @@ func (x *spreading) begin() (total uint64) {
 		for _, t := range x.to {
 			least = min(least, t.parts[i].Seq)
 		}
-		x.next[i] = max(stream.Seq(least), n.First())
+		x.next[i] = max(stream.Seq(least), n.Oldest())
 		total += uint64(n.End() - min(x.next[i], n.End()))
 	}
 	return total
+}
+
+// refuseTiered fails for records that still exist in a bucket, which the new streams would lose.
+func refuseTiered(gap *stream.DroppedError) error {
+	if gap.Is(stream.ErrTiered) {
+		return gap
+	}
+	return nil
 }
 
 // copy reads the records that are new, by time, and writes each to its stream.
 func (x *spreading) copy() error {
 	total, done := x.begin(), uint64(0)
 	var rec []byte
-	for e, err := range tape.Merge(x.ctx, x.next, x.from, nil) {
+	for e, err := range tape.Merge(x.ctx, x.next, x.from, refuseTiered) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

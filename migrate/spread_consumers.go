@@ -76,9 +76,9 @@ func (x *spreading) unread(c *spreadConsumer) ([]uint64, error) {
 // unreadOf lowers at to where the new streams have the first records of an old one from a number on.
 func (x *spreading) unreadOf(n *stream.Snapshot, from stream.Seq, at []uint64) error {
 	found, left := make([]bool, len(at)), len(at)
-	from = max(min(from, n.End()), n.First())
+	from = max(min(from, n.End()), n.Oldest())
 	var rec []byte
-	for e, err := range tape.Merge(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}, nil) {
+	for e, err := range tape.Merge(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}, refuseTiered) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

@@ -99,7 +99,7 @@ func (e *execution) list(q *Query, w *worker) error {
 		return err
 	}
 	w.parts = w.parts[:0]
-	from = max(from, uint64(q.v.First()))
+	from = max(from, uint64(q.v.Oldest()))
 	times := domain(schema.I64)
 	if s, ok := e.p.where.conjunct(colTime); ok {
 		times = s.hull()

@@ -23,6 +23,7 @@ func (q *Query) Complete() *Query {
 // OnMissing sets what is called for each range of the query's numbers, after the
 // snapshot's first record, that was dropped. It is called by the goroutine that
 // runs the query, by number; of a range that goes while the query runs, afterwards.
+// Tiered records that the snapshot cannot read are reported too, and match stream.ErrTiered.
 func (q *Query) OnMissing(f func(*stream.DroppedError)) *Query {
 	q.missing = f
 	return q
@@ -43,7 +44,11 @@ func (q *Query) begin(from, to uint64) error {
 	if !q.whole && !q.history {
 		return nil
 	}
-	for _, d := range front(q.v, from, min(to, uint64(q.v.End()))) {
+	end := q.v.End()
+	if !q.whole {
+		end = q.v.Oldest() // the scan reports the gaps from there on
+	}
+	for _, d := range front(q.v, from, min(to, uint64(end))) {
 		if err := q.miss(&d); err != nil {
 			return err
 		}

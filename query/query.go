@@ -211,7 +211,7 @@ type Stats struct {
 	Read    int // segments whose values were read
 	Skipped int // segments that were not read: ruled out, or answered by their headers and footers
 	// Missing are the ranges of the query, after the snapshot's first record, that
-	// are no longer there, and why.
+	// are no longer there, and why. They include tiered records that the snapshot cannot read.
 	Missing []stream.DroppedError
 	// Gone is the same slice as Missing.
 	//

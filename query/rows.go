@@ -186,7 +186,10 @@ func (s *rowScan) run(yield func(*Rows, error) bool) error {
 func (s *rowScan) lastFrom(from, to uint64) (seq uint64, err error) {
 	left := s.q.last
 	seq = to
-	s.missing = func(*stream.DroppedError) error { return nil } // named on the way back
+	s.missing = func(d *stream.DroppedError) error {
+		seq = uint64(d.From) // it may hold wanted records, so the forward pass must report it
+		return nil
+	}
 	defer func() { s.missing = s.q.miss }()
 	err = s.walk(from, to, true, nil, func(sel []uint32, n int) {
 		b := s.w.b
@@ -207,7 +210,7 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 	if s.p.where == never {
 		return nil
 	}
-	s.w.parts = parts(s.w.parts[:0], s.q.v, max(from, uint64(s.q.v.First())), to)
+	s.w.parts = parts(s.w.parts[:0], s.q.v, max(from, uint64(s.q.v.Oldest())), to)
 	return s.w.each(&walk{
 		parts: s.w.parts, reverse: reverse, window: rowsWindow, cols: cols,
 		ahead:   s.left < 0, // a short answer is found without more
