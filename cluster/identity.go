@@ -16,8 +16,8 @@ import (
 
 // What a node keeps besides its streams. No stream has a name that begins with a dot.
 const (
-	nodeDir        = ".cluster"
-	identityFile   = "node.json"
+	nodeDir        = metafile.NodeDir
+	identityFile   = metafile.NodeFile
 	checkpointFile = "checkpoint.json"
 	logDir         = "log"
 )

@@ -25,7 +25,8 @@ func Dirs(dir string) ([]string, error) {
 }
 
 // Remove deletes the partitions in dir: see stream.Remove. The settings go last, so that
-// what an interrupted removal leaves can be removed again. Errors: ErrNotFound, ErrLocked.
+// what an interrupted removal leaves can be removed again. Errors: ErrNotFound, ErrLocked,
+// and ErrReplicated for a set of a cluster node.
 func Remove(dir string) error {
 	lock, err := disk.OS().Lock(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -38,6 +39,9 @@ func Remove(dir string) error {
 	for _, d := range dirs {
 		if rerr := stream.Remove(d); rerr != nil && !errors.Is(rerr, stream.ErrNotFound) {
 			err = errors.Join(err, rerr)
+		}
+		if errors.Is(err, stream.ErrReplicated) {
+			break
 		}
 	}
 	if err == nil {

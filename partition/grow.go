@@ -16,7 +16,8 @@ import (
 // partition, and have an order with its newer ones only by ts: whoever must see them in
 // one order reads to the end of what was there before appends go on. Holding returns both.
 //
-// Errors: ErrOption for an n that isn't above what there is, and up to Max; ErrLocked.
+// Errors: ErrOption for an n that isn't above what there is, and up to Max; ErrLocked;
+// ErrReplicated for a cluster's set.
 func Grow(dir string, n int) error {
 	lock, err := disk.OS().Lock(dir)
 	if err != nil {
@@ -41,6 +42,9 @@ func grow(dir string, n int) error {
 	t, err := readTemplate(dir, set.Partitions)
 	if err != nil {
 		return err
+	}
+	if t.info.Durability == stream.Replicated {
+		return fmt.Errorf("%w; run ledgerctl alter ledger://HOST:PORT/NAME --partitions %d", stream.ErrReplicated, n)
 	}
 	for p := set.Partitions; p < n; p++ {
 		if err := t.create(Dir(dir, p)); err != nil {

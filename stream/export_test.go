@@ -1,12 +1,14 @@
 package stream
 
+import "example.com/ledger/internal/disk"
+
 // Most tests have their streams on a model disk.
 var (
 	CreateOn       = createOn
 	OpenOn         = openOn
 	OpenReaderOn   = openReaderOn
 	OpenConsumerOn = openConsumerOn
-	RemoveOn       = removeOn
+	RemoveOn       = func(fsys disk.FS, dir string) error { return removeOn(fsys, dir, false) }
 	AlterOn        = alterOn
 	BackupOn       = backupOn
 )

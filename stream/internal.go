@@ -40,8 +40,8 @@ func (internalAPI) ReadInfo(fsys disk.FS, dir string) (Info, error) {
 	return readInfo(fsys, dir)
 }
 
-func (internalAPI) Remove(fsys disk.FS, dir string) error {
-	return removeOn(fsys, dir)
+func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
+	return removeOn(fsys, dir, true)
 }
 
 func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {

@@ -16,11 +16,12 @@ import (
 // if nothing else is in it. It takes the writer's lock, follows no links, and
 // leaves files that are not the stream's alone. A mark comes first, then stream.json
 // goes, so that what an interrupted removal leaves is no stream, and Remove can finish it.
-// Errors: ErrNotFound, ErrLocked.
-func Remove(dir string) error { return removeOn(disk.OS(), dir) }
+// Errors: ErrNotFound, ErrLocked, and ErrReplicated for a replica inside a cluster node's
+// directory. A copy of a replica elsewhere can be removed.
+func Remove(dir string) error { return removeOn(disk.OS(), dir, false) }
 
-// RemoveOn is Remove on another disk, for the tests of this module.
-func removeOn(fsys disk.FS, dir string) error {
+// removeOn is Remove on any disk. byCluster is set when a node removes its own replica.
+func removeOn(fsys disk.FS, dir string, byCluster bool) error {
 	_, err := fsys.Stat(filepath.Join(dir, metafile.StreamFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		_, err = fsys.Stat(filepath.Join(dir, metafile.Removed)) // of a removal that was interrupted
@@ -36,6 +37,10 @@ func removeOn(fsys disk.FS, dir string) error {
 		return fmt.Errorf("ledger: remove %s: %w", dir, err)
 	}
 	defer lock.Close()
+	if !byCluster && ownedByNode(fsys, dir) {
+		return fmt.Errorf("ledger: remove %s: %w; start the node and run ledgerctl rm ledger://HOST:PORT/NAME",
+			dir, ErrReplicated)
+	}
 	held, err := disk.Pin(fsys, dir, lock)
 	if err == nil {
 		err = remove(held, dir)
@@ -45,6 +50,28 @@ func removeOn(fsys disk.FS, dir string) error {
 		return fmt.Errorf("ledger: remove %s: %w", dir, err)
 	}
 	return nil
+}
+
+// ownedByNode reports whether dir is a replica in a cluster node's directory. A stream there
+// whose settings cannot be read counts as one.
+func ownedByNode(fsys disk.FS, dir string) bool {
+	info, err := readInfo(fsys, dir)
+	if errors.Is(err, ErrNotFound) || err == nil && info.Durability != Replicated {
+		return false
+	}
+	exists := func(path ...string) bool {
+		_, err := fsys.Stat(filepath.Join(path...))
+		return err == nil
+	}
+	inNode := func(dir string) bool {
+		root := filepath.Join(dir, "..")
+		if exists(root, metafile.PartitionsFile) {
+			root = filepath.Join(root, "..")
+		}
+		return exists(root, metafile.NodeDir, metafile.NodeFile)
+	}
+	target, err := filepath.EvalSymlinks(dir)
+	return inNode(dir) || err == nil && inNode(target)
 }
 
 func remove(fsys disk.FS, dir string) error {

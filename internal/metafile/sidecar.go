@@ -21,6 +21,12 @@ const SidecarMax = 1 << 30
 // PartitionsFile makes a directory one of partitions: a stream in it would hide them, or they the stream.
 const PartitionsFile = "partitions.json"
 
+// A cluster node's directory has NodeDir next to its streams, and the node's identity in NodeDir/NodeFile.
+const (
+	NodeDir  = ".cluster"
+	NodeFile = "node.json"
+)
+
 // Sidecar reports whether a file next to a stream is one of them, by its name.
 func Sidecar(name string) bool { return name == DictionaryFile || name == ImportsFile }
 

@@ -31,7 +31,7 @@ var (
 	openStream   = stream.Internal(access.Key{}).OpenReplica
 	dropSegments = stream.Internal(access.Key{}).DropReplica
 	between      = stream.Internal(access.Key{}).BetweenSegments
-	removeStream = stream.Internal(access.Key{}).Remove
+	removeStream = stream.Internal(access.Key{}).RemoveReplica
 )
 
 var (
