@@ -22,8 +22,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -34,10 +34,10 @@ import (
 
 // What this package needs of the engine, on any disk.
 var (
-	openReader  = friend.Take[func(disk.FS, string) (*stream.Reader, error)]("stream.OpenReader")
-	openSegment = friend.Take[func(disk.FS, string, *schema.Schema, uint32) (*segment.File, error)]("segment.Open")
-	setRemote   = friend.Take[func(*stream.Reader, stream.Remote)]("stream.SetRemote")
-	producersOf = friend.Take[func(disk.FS, stream.Info, uint64) ([]byte, error)]("stream.producersUpTo")
+	openReader  = stream.Internal(access.Key{}).OpenReader
+	openSegment = segment.Internal(access.Key{}).Open
+	setRemote   = stream.Internal(access.Key{}).SetRemote
+	producersOf = stream.Internal(access.Key{}).ProducersUpTo
 )
 
 // Options are what is different in the new stream. The zero value changes nothing.
@@ -78,7 +78,8 @@ var ErrRemote = errors.New("ledger: records are in a bucket, and no way there wa
 // The old stream isn't changed. When it returns nil the new one is on disk and may be
 // opened. After an error dest is no stream yet, or as it was, and Run goes on from there
 // with the same options. Errors: ErrOther, ErrValue, ErrRemote, schema.ErrSchema, stream.ErrOption,
-// ErrCorrupt where the old stream is damaged, those of the disk.
+// ErrCorrupt where the old stream is damaged, stream.ErrTiered for records in a bucket that is no
+// longer the stream's, those of the disk.
 func Run(ctx context.Context, dir, dest string, o Options) (Report, error) {
 	r, err := runOn(ctx, disk.OS(), dir, dest, o)
 	if err != nil {

@@ -6,20 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 
-	"example.com/ledger"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/friend"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tape"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
-
-var tapeFrom = friend.Take[func(context.Context, []stream.Seq, []*stream.Snapshot) iter.Seq2[ledger.Entry, error]](
-	"ledger.TapeFrom")
 
 // A Rule decides which of several new streams a record goes to.
 type Rule struct {
@@ -118,17 +113,25 @@ func (x *spreading) begin() (total uint64) {
 		for _, t := range x.to {
 			least = min(least, t.parts[i].Seq)
 		}
-		x.next[i] = max(stream.Seq(least), n.First())
+		x.next[i] = max(stream.Seq(least), n.Oldest())
 		total += uint64(n.End() - min(x.next[i], n.End()))
 	}
 	return total
+}
+
+// refuseTiered fails for records that still exist in a bucket, which the new streams would lose.
+func refuseTiered(gap *stream.DroppedError) error {
+	if gap.Is(stream.ErrTiered) {
+		return gap
+	}
+	return nil
 }
 
 // copy reads the records that are new, by time, and writes each to its stream.
 func (x *spreading) copy() error {
 	total, done := x.begin(), uint64(0)
 	var rec []byte
-	for e, err := range tapeFrom(x.ctx, x.next, x.from) {
+	for e, err := range tape.Merge(x.ctx, x.next, x.from, refuseTiered) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}
