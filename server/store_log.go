@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"example.com/ledger/control"
 	"example.com/ledger/internal/localstore"
@@ -165,7 +164,7 @@ func (l *log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (dropped []retention.Dropped, err error) {
 	if dryRun && l.d.mayManage(l.d.name) != nil {
 		return fetch(ctx, l, RoleRead, func(h *Handle) ([]retention.Dropped, error) {
-			return localstore.PlanRetention(h, p, time.Now())
+			return localstore.DryRun(ctx, h, p)
 		})
 	}
 	err = l.maintain(ctx, func(m maintainer) (err error) {

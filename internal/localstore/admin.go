@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"time"
 
 	"example.com/ledger/control"
 	"example.com/ledger/internal/disk"
@@ -95,7 +94,7 @@ func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (drop
 		if err != nil {
 			return nil, err
 		}
-		return PlanRetention(v, p, time.Now())
+		return DryRun(ctx, v, p)
 	}
 	err = l.maintain(ctx, func(s *control.Stream) (err error) {
 		dropped, err = s.Retain(p, dryRun)

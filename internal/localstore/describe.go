@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 )
 
 // A View is a *stream.Stream or a *stream.Reader, with its bucket attached.
@@ -151,6 +152,19 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 	}
 	plan := p.Select(sealed, total, now, v.Info().Schema.Unit())
 	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held }), nil
+}
+
+// DryRun is PlanRetention restricted to what the bucket confirms, as the writer's dry run is.
+func DryRun(ctx context.Context, v View, p retention.Policy) ([]retention.Dropped, error) {
+	plan, err := PlanRetention(v, p, time.Now())
+	if err != nil || len(plan) == 0 || v.Info().Tier == "" {
+		return plan, err
+	}
+	t, _, err := tier.OpenStream(v.Info().Dir, tier.Options{})
+	if err != nil {
+		return nil, err
+	}
+	return t.Confirm(ctx, plan)
 }
 
 // Imports returns the content of a stream's imports.json, or nil if it has none.

@@ -70,6 +70,7 @@ var reads = []operation{
 	{name: "segments", group: statGroup, cli: command("segments $S $FRESH"), http: get("/segments"),
 		api:   inGo(program.segments),
 		check: checkSegments},
+	{name: "retain-dry-run", group: statGroup, cli: command("retain $S --dry-run --max-age 1d"), check: checkDryRun},
 	{name: "verify", group: statGroup, cli: command("verify $S"),
 		api:   inGo(program.verify),
 		check: func(c *cell, r result) { c.equal(r, newTable("file kind detail")) }},
@@ -139,6 +140,13 @@ func checkStat(c *cell, r result) {
 			c.Errorf("got %s bytes in %q, want some in %s", got["tiered_bytes"], got["tier"], c.bucket())
 		}
 	}
+}
+
+func checkDryRun(c *cell, r result) {
+	want := newTable("partition first_seq count").partitioned(c.set)
+	want.rows = filter(c.model.segments().rows, func(r row) bool { return r["state"] == "sealed" })
+	c.equal(r, want)
+	c.holdsModel()
 }
 
 func checkSegments(c *cell, r result) {
