@@ -57,6 +57,7 @@ type Pending struct {
 
 	done       chan struct{} // closed when what follows is set
 	first, end stream.Seq
+	repeated   bool
 	err        error
 }
 
@@ -80,14 +81,8 @@ func (s *Stream) Append(ctx context.Context, recs []byte) (first, end stream.Seq
 // otherwise the error is stream.ErrSeqMismatch and nothing is appended.
 func (s *Stream) AppendAt(ctx context.Context, want stream.Seq, recs []byte) (first,
 	end stream.Seq, err error) {
-	if want == wire.AnySeq {
-		return 0, 0, fmt.Errorf("%w: %d", stream.ErrSeqMismatch, want)
-	}
-	p, err := s.submit(ctx, uint64(want), recs)
-	if err != nil {
-		return 0, 0, err
-	}
-	return p.Wait(ctx)
+	done, err := s.appendBatch(ctx, recs, &want)
+	return done.First, done.End, err
 }
 
 // AppendAsync is Append without the wait for the answer. It waits only while too much is
@@ -266,6 +261,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	if failure == nil {
 		a.base++
 		a.tries = 0
+		a.queue[i].repeated = appended.Repeated
 		s.finish(i, appended.First, nil)
 		return true, nil
 	}
@@ -362,7 +358,7 @@ const electionTries = 3
 // run brings the appends to the server again after a link broke or the server could not
 // take them, until the Client is closed.
 func (s *Stream) run() {
-	a, ctx := &s.appends, s.client.ctx
+	a, ctx := &s.appends, s.ctx
 	for {
 		select {
 		case <-s.wake:

@@ -43,6 +43,8 @@ type Options struct {
 	// Cluster, if not empty, is the ID of the cluster to connect to. Without it the first server
 	// that responds decides. The Client never sends requests to any other: see ErrOtherCluster.
 	Cluster string
+	// OnNote, if not nil, receives warnings of the Store, such as that a query downloads its records.
+	OnNote func(string)
 }
 
 // Errors of this package alone; those of package stream and package wire come from
@@ -60,6 +62,7 @@ var (
 // A Client is a connection to a server. Its methods may be called from any number of
 // goroutines.
 type Client struct {
+	address   string     // as given to Dial
 	endpoints []endpoint // of one server, or of a cluster's
 	o         Options
 	log       *slog.Logger
@@ -83,7 +86,7 @@ type Client struct {
 // Dial tries each once; later the Client connects again by itself. Errors:
 // wire.ErrUnauthorized, ErrOtherCluster, the context's, the network's.
 func Dial(ctx context.Context, address string, o Options) (_ *Client, failure error) {
-	c := &Client{o: o, log: o.Logger, dialing: make(chan struct{}, 1), pinned: o.Cluster != ""}
+	c := &Client{address: address, o: o, log: o.Logger, dialing: make(chan struct{}, 1), pinned: o.Cluster != ""}
 	if err := c.locate(address); err != nil {
 		return nil, err
 	}

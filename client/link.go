@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/framing"
@@ -22,6 +23,8 @@ type link struct {
 	in      *framing.Reader
 	out     *framing.Writer
 	welcome wire.Welcome
+
+	abandoned atomic.Int32 // handles that a legacy server cannot release
 
 	ctx    context.Context // ends when the link breaks
 	cancel context.CancelCauseFunc

@@ -138,6 +138,7 @@ type answer struct {
 	h    wire.Header
 	body []byte
 	err  error // the link broke
+	last bool  // of a call
 }
 
 func (f *flow) add(a answer) {

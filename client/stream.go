@@ -31,6 +31,9 @@ type Stream struct {
 	repeat   bool
 	stale    *time.Duration // as in StreamOptions
 
+	ctx    context.Context // of run; ends with release or with the Client
+	cancel context.CancelFunc
+
 	opening chan struct{}       // taken by who asks for a handle
 	room    *semaphore.Weighted // bytes of appends that may be unanswered
 	wake    chan struct{}       // for run
@@ -94,13 +97,19 @@ func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*S
 }
 
 // open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used.
-func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh bool) (*Stream, error) {
+func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh bool) (_ *Stream, failure error) {
 	s := &Stream{
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 	}
 	_, _ = rand.Read(s.instance[:])
+	s.ctx, s.cancel = context.WithCancel(c.ctx)
+	defer func() {
+		if failure != nil {
+			s.release()
+		}
+	}()
 	said := 0
 	for try := 0; ; try++ {
 		l, err := c.live(ctx)
@@ -154,6 +163,9 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	l.mu.Unlock()
 	if number > 0 {
 		return number, nil
+	}
+	if s.ctx.Err() != nil {
+		return 0, ErrClosed
 	}
 	var opened wire.Opened
 	asked := ctx

@@ -20,8 +20,8 @@ import (
 // the field.
 func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]uint64, error) {
 	for _, text := range texts {
-		if !utf8.ValidString(text) { // JSON would merge different strings into one
-			return nil, fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
+		if err := checkUTF8(field, text); err != nil {
+			return nil, err
 		}
 	}
 	b, err := json.Marshal(wire.NewTexts{Field: field, Texts: texts})
@@ -42,4 +42,11 @@ func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]ui
 		return nil, fmt.Errorf("%w: %d numbers for %d texts: %w", wire.ErrProtocol, len(x.Numbers), len(texts), err)
 	}
 	return x.Numbers, nil
+}
+
+func checkUTF8(field, text string) error {
+	if !utf8.ValidString(text) { // JSON would merge different strings into one
+		return fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
+	}
+	return nil
 }

@@ -268,6 +268,9 @@ func (d *Dictionary) Close(field string) {
 	d.closed[field] = true
 }
 
+// ClosedFields returns the fields that accept no new strings, sorted.
+func (d *Dictionary) ClosedFields() []string { return slices.Sorted(maps.Keys(d.closed)) }
+
 // Assign returns the number of a field's text, and gives it the next one if it
 // has none; in a field that is closed that is ErrClosed. The text is UTF-8 without
 // control characters, of 1 to 256 bytes, and is kept as Composed.

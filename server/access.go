@@ -8,16 +8,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/secret"
 	"example.com/ledger/partition"
 	"example.com/ledger/wire"
 )
@@ -159,7 +156,7 @@ func (a *Access) Reload() error {
 	if a.path == "" {
 		return nil
 	}
-	b, err := readPrivate(a.path)
+	b, err := secret.Read(a.path)
 	if err != nil {
 		return err
 	}
@@ -189,51 +186,9 @@ func (a *Access) Reload() error {
 	return nil
 }
 
-// secretMax is the largest file of credentials that is read, in bytes.
-const secretMax = 1 << 20
-
-// readPrivate reads a file that only its owner may have rights to.
-func readPrivate(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, fmt.Errorf("ledger: %w", err)
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, fmt.Errorf("ledger: %w", err)
-	}
-	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("ledger: %s has mode %04o: others have rights to it; want 0600",
-			path, info.Mode().Perm())
-	}
-	b, err := io.ReadAll(io.LimitReader(f, secretMax+1))
-	if err == nil && len(b) > secretMax {
-		err = fmt.Errorf("%s has more than %d bytes", path, secretMax)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("ledger: %w", err)
-	}
-	return b, nil
-}
-
 // ReadToken reads a token from a file that SaveToken or an operator made: its
 // text without white space around it.
-func ReadToken(path string) (string, error) {
-	b, err := readPrivate(path)
-	if err != nil {
-		return "", err
-	}
-	text, err := textio.Decode(b)
-	if err != nil {
-		return "", fmt.Errorf("ledger: %s: %w", path, err)
-	}
-	token := strings.TrimSpace(text)
-	if token == "" {
-		return "", fmt.Errorf("ledger: %s has no token", path)
-	}
-	return token, nil
-}
+func ReadToken(path string) (string, error) { return secret.ReadToken(path) }
 
 // NewToken returns a token of 256 random bits.
 func NewToken() string {

@@ -68,7 +68,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		return nil // read flushes when it has nothing left to do
 	}
 	o.waiting.Add(1)
-	o.begun.Do(func() { c.work.Go(o.run) })
+	o.begun.Do(func() { o.running.Go(o.run) })
 	o.queue <- r // has room for all that may be unanswered
 	return nil
 }
@@ -86,7 +86,10 @@ func (o *opened) run() {
 	group := make([]*request, 0, groupRequests)
 	for {
 		select {
-		case r := <-o.queue:
+		case r, open := <-o.queue:
+			if !open {
+				return
+			}
 			group = append(group[:0], r)
 		case <-o.conn.ctx.Done():
 			return

@@ -33,13 +33,16 @@ type conn struct {
 	work   sync.WaitGroup // goroutines of requests and handles
 
 	records chan struct{} // taken by the one read that copies records, or looks for times
+	queries atomic.Int32  // that are running and do not follow
+	tags    dictionaryTags
 
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet
 	granted atomic.Int64 // bytes granted in all
 	taken   int64        // bytes of appends received in all; of the goroutine that reads
 
 	mu       sync.Mutex
-	handles  []*opened
+	handles  map[uint32]*opened
+	issued   uint32              // the newest handle
 	reads    map[uint64]*reading // by request
 	pending  int                 // unanswered requests
 	last     uint64              // the newest request
@@ -50,7 +53,7 @@ type conn struct {
 func newConn(s *Server, c net.Conn) *conn {
 	n := &conn{
 		server: s, c: c, in: framing.NewReader(c, 16<<10), log: s.log.With("peer", c.RemoteAddr().String()),
-		records: make(chan struct{}, 1), reads: make(map[uint64]*reading),
+		records: make(chan struct{}, 1), reads: make(map[uint64]*reading), handles: make(map[uint32]*opened),
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.out = framing.NewWriter(c, s.o.Limits.DeadTimeout, n.end)
@@ -128,7 +131,7 @@ func (c *conn) welcome() error {
 	c.ready = true
 	c.out.Put(0, &wire.Welcome{
 		Version: wire.Version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
-		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true,
+		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true,
 	})
 	c.granted.Store(appendsBytes - wire.CreditDefault)
 	c.out.Put(0, &wire.Grant{Bytes: appendsBytes - wire.CreditDefault})

@@ -31,16 +31,18 @@ type opened struct {
 	bounded bool // its reads lack nothing that was acknowledged longer ago than stale
 	stale   time.Duration
 
-	mu  sync.Mutex
-	use *Handle
+	mu     sync.Mutex
+	use    *Handle
+	closed bool
 
 	// Appends that wait for no disk are carried out by the goroutine that reads the
 	// socket, which saves the way through the queue; but not while others are in it.
 	quick   bool
 	waiting atomic.Int64 // appends that were given to the queue and aren't answered
 	queue   chan *request
-	begun   sync.Once     // the queue's goroutine
-	turn    atomic.Uint64 // grows when a cluster gets appends, and when it has answered them
+	begun   sync.Once      // the queue's goroutine
+	running sync.WaitGroup // the same
+	turn    atomic.Uint64  // grows when a cluster gets appends, and when it has answered them
 
 	// Of the one goroutine that appends at the time.
 	broken chain
@@ -52,6 +54,9 @@ type opened struct {
 func (o *opened) handle(ctx context.Context, old *Handle) (*Handle, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.closed {
+		return nil, wire.ErrNoHandle
+	}
 	if o.use != nil && o.use != old && !o.use.gone() && !o.moved() {
 		return o.use, nil
 	}
@@ -80,6 +85,7 @@ func (o *opened) with(ctx context.Context, f func(*Handle) error) error {
 }
 
 func (o *opened) close() {
+	o.running.Wait()
 	for len(o.queue) > 0 { // appends that were still queued when the connection ended
 		(<-o.queue).body.release()
 	}
@@ -88,7 +94,7 @@ func (o *opened) close() {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.use != nil {
+	if o.closed = true; o.use != nil {
 		o.use.Release()
 		o.use = nil
 	}
@@ -130,8 +136,10 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 		o.close()
 		return nil, fmt.Errorf("%w: %d handles on one connection", wire.ErrOverloaded, handlesMax)
 	}
-	c.handles = append(c.handles, o)
-	answer.Handle = uint32(len(c.handles))
+	for c.issued++; c.issued == 0 || c.handles[c.issued] != nil; { // the counter may wrap
+		c.issued++
+	}
+	c.handles[c.issued], answer.Handle = o, c.issued
 	return answer, nil
 }
 
@@ -206,8 +214,21 @@ func (c *conn) find(handle uint32, needs Role) (*opened, error) {
 func (c *conn) lookup(handle uint32) (*opened, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if handle == 0 || uint64(handle) > uint64(len(c.handles)) {
+	if c.handles[handle] == nil {
 		return nil, fmt.Errorf("%w: %d", wire.ErrNoHandle, handle)
 	}
-	return c.handles[handle-1], nil
+	return c.handles[handle], nil
+}
+
+// release closes a handle after its queued appends. Only the goroutine that queues them calls it.
+func (c *conn) release(handle uint32) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	o := c.handles[handle]
+	if o == nil {
+		return
+	}
+	delete(c.handles, handle)
+	close(o.queue)
+	c.work.Go(o.close)
 }

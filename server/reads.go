@@ -19,7 +19,7 @@ const recordsBytes = 512 << 10
 // A reading is a request under way that isn't an append: most are a Read or a Tail.
 type reading struct {
 	cancel  context.CancelCauseFunc
-	records bool // it is a Read or a Tail
+	records bool // it ends when the server drains; guarded by conn.mu
 
 	mu     sync.Mutex
 	credit int64         // bytes that may be sent
@@ -39,10 +39,7 @@ func (r *reading) grant(n uint32) {
 // await returns when there is credit, or the context's cause.
 func (r *reading) await(ctx context.Context) error {
 	for {
-		r.mu.Lock()
-		credit := r.credit
-		r.mu.Unlock()
-		if credit > 0 {
+		if !r.exhausted() {
 			return context.Cause(ctx)
 		}
 		select {
@@ -51,6 +48,12 @@ func (r *reading) await(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+func (r *reading) exhausted() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.credit <= 0
 }
 
 func (r *reading) spend(n int) {
@@ -70,6 +73,15 @@ func (c *conn) newReading(id uint64, records bool) (context.Context, *reading) {
 		cancel(wire.ErrShutdown)
 	}
 	return ctx, r
+}
+
+// cancelOnDrain marks a request that a shutdown does not wait for.
+func (c *conn) cancelOnDrain(r *reading) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if r.records = true; c.draining {
+		r.cancel(wire.ErrShutdown)
+	}
 }
 
 // errCanceled ends a read that the client has cancelled.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"example.com/ledger/stream"
@@ -29,8 +30,9 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 	}
 	ctx, r := c.newReading(h.Request, h.Type == wire.TypeRead || h.Type == wire.TypeTail)
 	c.work.Go(func() {
-		answer, err := c.carryOut(ctx, h.Request, r, m)
-		body.release()
+		release := sync.OnceFunc(body.release)
+		answer, err := c.carryOut(ctx, h.Request, r, m, release)
+		release()
 		if err != nil {
 			if errors.Is(err, context.Canceled) {
 				err = context.Cause(ctx) // why, rather than that
@@ -50,6 +52,8 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 // emptyRequest returns the message to decode a request into, or nil for a frame that is no request.
 func emptyRequest(t wire.Type) wire.Message {
 	switch t {
+	case wire.TypeCall:
+		return &wire.Call{}
 	case wire.TypeOpen:
 		return &wire.Open{}
 	case wire.TypeRead, wire.TypeTail:
@@ -85,6 +89,12 @@ func (c *conn) control(h wire.Header, body []byte) error {
 		if r := c.reading(h.Request); r != nil {
 			r.grant(g.Bytes)
 		}
+	case wire.TypeRelease:
+		var m wire.Release
+		if err := wire.Decode(h, body, &m); err != nil {
+			return err
+		}
+		c.release(m.Handle)
 	case wire.TypeCancel: // the read answers, if it is still there
 		if r := c.reading(h.Request); r != nil {
 			r.cancel(errCanceled)
@@ -104,11 +114,14 @@ func (c *conn) reading(id uint64) *reading {
 }
 
 // carryOut does what a request asks for and returns the last answer to it.
-func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Message) (wire.Message, error) {
+func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Message,
+	release func()) (wire.Message, error) {
 	if c.isDraining() {
 		return nil, wire.ErrShutdown
 	}
 	switch m := m.(type) {
+	case *wire.Call:
+		return c.call(ctx, id, r, m, release)
 	case *wire.Open:
 		return c.open(ctx, m)
 	case *wire.Read:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -83,7 +84,7 @@ var codes = []struct {
 	{41, stream.ErrName}, {42, stream.ErrLocked}, {43, stream.ErrVersion}, {44, stream.ErrFault},
 	{45, stream.ErrProducer}, {46, stream.ErrProducerWindow}, {52, stream.ErrProducerGap},
 	{53, stream.ErrProducerUnknown}, {54, stream.ErrConsumerBusy},
-	{55, stream.ErrConsumerRemoved}, {56, stream.ErrConsumerMoved}, {47, stream.ErrOption},
+	{55, stream.ErrConsumerRemoved}, {56, stream.ErrConsumerMoved}, {57, partition.ErrKey}, {47, stream.ErrOption},
 	{48, stream.ErrRange},
 	{49, stream.ErrClosed}, {50, stream.ErrNotFound}, {51, stream.ErrCorrupt},
 }

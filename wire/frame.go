@@ -71,6 +71,9 @@ const (
 	TypeManage   Type = 20
 	TypeSpan     Type = 21
 	TypeLearn    Type = 22
+	TypeCall     Type = 23
+	TypeResult   Type = 24
+	TypeRelease  Type = 25
 
 	OptionalTypes Type = 128
 )
@@ -81,6 +84,7 @@ var typeNames = [...]string{
 	TypeEnd: "End", TypeCancel: "Cancel", TypeGrant: "Grant", TypePing: "Ping", TypePong: "Pong",
 	TypeGoAway: "GoAway", TypeError: "Error", TypeCommit: "Commit", TypeStats: "Stats",
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
+	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release",
 }
 
 // String returns the type's name in docs/wire.md.
@@ -160,7 +164,9 @@ func Seal(frame []byte, t Type, request uint64) {
 }
 
 // summed reports whether bodies of the type begin with a checksum.
-func (t Type) summed() bool { return t == TypeAppend || t == TypeRecords }
+func (t Type) summed() bool {
+	return t == TypeAppend || t == TypeRecords || t == TypeCall || t == TypeResult
+}
 
 // sum is the CRC-32/IEEE of a frame without the four bytes that hold it.
 func sum(header, body []byte) uint32 {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -62,6 +63,7 @@ func (m *Hello) decode(b []byte) error {
 //	     2    2 flags     1: the server only reads
 //	                      2: a Commit may have moves
 //	                      4: an Open may have a stream ID
+//	                      8: the server accepts Call and Release
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -75,6 +77,7 @@ type Welcome struct {
 	Server   [16]byte
 
 	StreamIDs bool
+	Calls     bool
 }
 
 // Type returns TypeWelcome.
@@ -82,7 +85,7 @@ func (*Welcome) Type() Type { return TypeWelcome }
 
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
-	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)))
+	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -94,7 +97,7 @@ func (m *Welcome) decode(b []byte) error {
 		return err
 	}
 	*m = Welcome{Version: le.Uint16(b), ReadOnly: b[2]&1 != 0, Moves: b[2]&2 != 0, BodyMax: le.Uint32(b[4:]),
-		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0}
+		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0}
 	return nil
 }
 
@@ -116,7 +119,7 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      within bits 8 to 31, in milliseconds
 //	                      8: it has a stream ID; only if the Welcome allows it
 //	    36   16 stream    with flag 8: the ID that the stream must have
-//	            name      of the stream, 1 to 64 bytes
+//	            name      of the stream, 1 to 64 bytes, then "@3" for a partition
 type Open struct {
 	Producer stream.ProducerID
 	Instance [16]byte
@@ -157,7 +160,7 @@ func (m *Open) decode(b []byte) error {
 		}
 		name, id = b[52:], [16]byte(b[36:])
 	}
-	if len(name) > 64 {
+	if set, _, _ := partition.SplitName(string(name)); len(set) > 64 {
 		return malformed(TypeOpen, "a name of %d bytes", len(name))
 	}
 	*m = Open{Producer: stream.ProducerID(b[:16]), Instance: [16]byte(b[16:]),

@@ -11,13 +11,13 @@ package connect
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/localstore"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -39,7 +39,7 @@ type Options struct {
 }
 
 // ErrLocation means that a location is malformed or has an unknown scheme.
-var ErrLocation = errors.New("invalid location")
+var ErrLocation = address.ErrLocation
 
 // IsRemote reports whether a location is on a server or cluster.
 func IsRemote(location string) bool {

@@ -2,12 +2,22 @@ package connect
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
+	"example.com/ledger/internal/address"
 	"example.com/ledger/store"
 )
 
-func openRemote(_ context.Context, location string, _ Options) (*store.Store, error) {
-	return nil, fmt.Errorf("%w: %s", errors.ErrUnsupported, location)
+func openRemote(ctx context.Context, location string, o Options) (*store.Store, error) {
+	servers, err := address.Parse(location)
+	if err != nil {
+		return nil, err
+	}
+	if o.OnNote != nil {
+		o.Client.OnNote = o.OnNote
+	}
+	c, err := servers.Dial(ctx, o.Client)
+	if err != nil {
+		return nil, err
+	}
+	return c.Store(), nil
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/wire"
 )
@@ -125,11 +127,11 @@ a node lacks, free_bytes what its disk has left.
 
 // clusterStatus prints what the node that leads knows.
 func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) error {
-	at, err := parseServer(servers, false)
+	at, err := address.Parse(servers)
 	if err != nil {
 		return err
 	}
-	best, err := at.clusterOfAll(ctx)
+	best, err := clusterOfAll(ctx, at)
 	if best == nil {
 		return err
 	}
@@ -174,20 +176,20 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 
 // clusterOfAll asks all servers at once, and returns what the one that leads says, or else the first
 // one. Servers that don't answer are waited for only as long as nobody says that he leads.
-func (at remoteAddress) clusterOfAll(ctx context.Context) (best *wire.Cluster, err error) {
+func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
 		now *wire.Cluster
 		err error
 	}
-	servers := strings.Split(at.server, ",")
+	servers := at.Nodes
 	answers := make(chan answer, len(servers))
 	for _, one := range servers {
 		go func() {
 			at := at
-			at.server = one
-			now, err := at.cluster(ctx)
+			at.Nodes = []string{one}
+			now, err := clusterOfOne(ctx, at)
 			answers <- answer{now, err}
 		}()
 	}
@@ -216,16 +218,16 @@ func (at remoteAddress) clusterOfAll(ctx context.Context) (best *wire.Cluster, e
 // clusterLate is how long others may take after the one that leads has answered.
 const clusterLate = 300 * time.Millisecond
 
-// cluster asks one server.
-func (at remoteAddress) cluster(ctx context.Context) (*wire.Cluster, error) {
-	c, err := at.dial(ctx)
+// clusterOfOne asks one server.
+func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error) {
+	c, err := at.Dial(ctx, client.Options{})
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
 	now, err := c.Cluster(ctx)
 	if err == nil && now == nil {
-		err = usagef("%s is no node of a cluster", at.server)
+		err = usagef("%s is no node of a cluster", at.Nodes[0])
 	}
 	return now, err
 }
@@ -253,11 +255,11 @@ func nodeNumber(args []string) (uint64, error) {
 
 // manage has a cluster make a change.
 func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire.Cluster, error) {
-	at, err := parseServer(servers, do.Create != nil || do.Seal != "" || do.Drop != "" || do.Alter != nil)
+	at, err := address.Parse(servers)
 	if err != nil {
 		return nil, err
 	}
-	c, err := at.dial(ctx)
+	c, err := at.Dial(ctx, client.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
-	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +15,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
+	"example.com/ledger/internal/address"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -144,7 +142,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 		return nil, usagef("nothing to serve: both --wire and --http are none")
 	}
 	for _, l := range []struct{ flag, address string }{{"--wire", f.wire}, {"--http", f.http}} {
-		local, err := isLocal(l.address)
+		local, err := address.IsLocal(l.address)
 		switch {
 		case off(l.address):
 		case err != nil:
@@ -193,19 +191,6 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 
 // off reports whether an address says that nothing listens.
 func off(address string) bool { return address == "" || address == "none" }
-
-// isLocal reports whether only this machine can reach an address.
-func isLocal(address string) (bool, error) {
-	if strings.HasPrefix(address, "unix:") {
-		return true, nil
-	}
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return false, err
-	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback(), nil
-}
 
 // loadTLS reads the certificate and who signs those of clients.
 func (s *service) loadTLS() error {
@@ -259,17 +244,4 @@ func (s *service) reload() {
 		return
 	}
 	s.log.Info("reloaded")
-}
-
-// tokenPath is where a server on this machine leaves its token for clients of the same
-// user.
-func tokenPath(port string) (string, error) {
-	dir := os.Getenv("XDG_RUNTIME_DIR")
-	if dir == "" {
-		var err error
-		if dir, err = os.UserCacheDir(); err != nil {
-			return "", err
-		}
-	}
-	return filepath.Join(dir, "ledger", port+".token"), nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/units"
 )
 
@@ -52,7 +53,7 @@ func (f *nodeFlags) options() (cluster.Options, error) {
 	if f.election != nil {
 		o.ElectionTimeout = f.election.v
 	}
-	local, err := isLocal(f.listen)
+	local, err := address.IsLocal(f.listen)
 	switch {
 	case err != nil:
 		return o, usagef("--node: %w", err)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/ledger/internal/address"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"
@@ -171,18 +172,18 @@ func listen(address string) (net.Listener, error) {
 // announce prints where the server is, and how to ask it something.
 func (a *app) announce(s *service, doors []door) error {
 	for _, d := range doors {
-		address := reachable(d.listener.Addr())
+		listening := reachable(d.listener.Addr())
 		if d.listener.Addr().Network() == "unix" {
-			a.note("ledgerctl: %s is at unix:%s", d.name, address)
+			a.note("ledgerctl: %s is at unix:%s", d.name, listening)
 			continue
 		}
-		_, port, err := net.SplitHostPort(address)
+		_, port, err := net.SplitHostPort(listening)
 		if err != nil {
 			return err
 		}
 		header, fragment := "", ""
 		if s.token != "" {
-			path, err := tokenPath(port)
+			path, err := address.TokenPath(port)
 			if err == nil {
 				err = server.SaveToken(path, s.token)
 			}
@@ -193,7 +194,7 @@ func (a *app) announce(s *service, doors []door) error {
 			header, fragment = fmt.Sprintf(` -H "Authorization: Bearer $(cat '%s')"`, path), "#token="+s.token
 		}
 		if d.name == "wire" {
-			a.note("ledgerctl: streams are at ledger://%s/NAME", address)
+			a.note("ledgerctl: streams are at ledger://%s/NAME", listening)
 			continue
 		}
 		scheme := "http"
@@ -201,9 +202,9 @@ func (a *app) announce(s *service, doors []door) error {
 			scheme = "https"
 		}
 		if a.errTerminal { // a log must not have the token
-			a.note("ledgerctl: web view at %s://%s/%s", scheme, address, fragment)
+			a.note("ledgerctl: web view at %s://%s/%s", scheme, listening, fragment)
 		}
-		a.note("ledgerctl: try curl%s %s://%s/api/v1/streams", header, scheme, address)
+		a.note("ledgerctl: try curl%s %s://%s/api/v1/streams", header, scheme, listening)
 	}
 	return nil
 }

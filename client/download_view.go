@@ -1,0 +1,119 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/internal/streamcopy"
+	"example.com/ledger/internal/units"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// View implements report.Source. It downloads the records into temporary files.
+func (s source) View(ctx context.Context) (*report.View, error) { return download{source: s}.View(ctx) }
+
+// A download is a source whose views hold a range of sequence numbers.
+type download struct {
+	source
+	from stream.Seq
+	to   *stream.Seq
+}
+
+// View implements report.Source.
+func (d download) View(ctx context.Context) (*report.View, error) {
+	parts := []source{d.source}
+	if d.set {
+		if err := d.d.Refresh(ctx); err != nil {
+			return nil, err
+		}
+		parts = nil
+		for _, p := range d.d.members() {
+			parts = append(parts, p.source)
+		}
+	}
+	var copies []*streamcopy.Copy
+	v := &report.View{ID: d.id, Partitioned: d.set, OnClose: func() {
+		for _, c := range copies {
+			if err := c.Remove(); err != nil {
+				d.d.note("%v", err)
+			}
+		}
+	}}
+	records := int64(0)
+	for _, p := range parts {
+		var snap *stream.Snapshot
+		c, err := streamcopy.New(p.id, d.d.schema, d.from)
+		if err == nil {
+			copies = append(copies, c)
+			err = p.fetch(ctx, store.ScanRequest{From: &d.from, To: d.to}, c.Add)
+		}
+		if err == nil {
+			snap, err = c.Snapshot()
+		}
+		if err != nil {
+			v.Close()
+			return nil, err
+		}
+		v.Snapshots, records = append(v.Snapshots, snap), records+c.Records
+	}
+	d.d.note("fetched %d records (%s) of %s", records, units.FormatSize(records*int64(d.d.schema.Width())), d.name)
+	return v, nil
+}
+
+// queryHere runs a query that the server cannot, on downloaded records.
+func (s source) queryHere(ctx context.Context, r report.Request, w report.Writer) error {
+	d, err := s.narrow(ctx, &r)
+	if err != nil {
+		return err
+	}
+	var others []*store.Stream
+	open := func(ctx context.Context, name string) (report.Source, error) {
+		other, err := store.New(s.d.backend).Open(ctx, name, store.OpenOptions{MaxStaleness: s.d.stale})
+		if err != nil {
+			return nil, err
+		}
+		others = append(others, other)
+		return other.Source(), nil
+	}
+	err = report.Run(ctx, d, r, w, report.Options{Open: open})
+	for _, other := range others {
+		err = cmp.Or(err, other.Close())
+	}
+	return err
+}
+
+// narrow returns the part of the stream that a query needs. If that skips old records, it sets
+// the argument from, so that they are not reported as a gap.
+func (s source) narrow(ctx context.Context, r *report.Request) (download, error) {
+	d := download{source: s}
+	definition, invalid := r.Definition()
+	scan, err := store.ScanRequestOf(r.Args, s.d.schema.Unit())
+	if err = errors.Join(invalid, err); err != nil || s.set {
+		return d, err
+	}
+	d.to = scan.To
+	if slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == "partial" }) {
+		return d, nil // the result depends on all earlier records
+	}
+	h, err := s.openHandle(ctx)
+	if err != nil {
+		return d, err
+	}
+	defer h.release()
+	span, err := h.resolve(ctx, scan)
+	if err != nil {
+		return d, err
+	}
+	from, to, err := h.withinTimes(ctx, span, scan)
+	if d.to = &to; scan.From != nil || from > span.Next.Seq {
+		d.from, r.Args = min(from, to), maps.Clone(r.Args)
+		r.Args["from"] = strconv.FormatUint(uint64(from), 10)
+	}
+	return d, err
+}

@@ -1,0 +1,131 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/semaphore"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// Store returns the streams of the server or cluster. Closing the Store closes the Client.
+//
+// Scans, following queries and appends continue after a reconnect without loss or duplicates. Other
+// changes are sent again, so Create may then report stream.ErrExists, and Remove stream.ErrNotFound.
+// What an older server cannot do fails with errors.ErrUnsupported.
+func (c *Client) Store() *store.Store {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return store.New(&backend{client: c, slots: semaphore.NewWeighted(max(1, int64(c.link.welcome.Pending/2)))})
+}
+
+type backend struct {
+	store.Extension
+	client *Client
+	slots  *semaphore.Weighted // for short requests: a server disconnects a client that has too many
+}
+
+func (b *backend) note(format string, args ...any) {
+	if f := b.client.o.OnNote; f != nil {
+		f(fmt.Sprintf(format, args...))
+	}
+}
+
+// do runs an operation that may be repeated, and decodes its value.
+func (b *backend) do(ctx context.Context, r wirecall.Request, value any) error {
+	return b.attempt(ctx, func(l *link) error { return l.invoke(ctx, r, into(value)) })
+}
+
+// attempt is Client.retry for a short request.
+func (b *backend) attempt(ctx context.Context, f func(*link) error) error {
+	if err := b.slots.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer b.slots.Release(1)
+	return b.client.retry(ctx, func(l *link) (bool, error) { return false, f(l) })
+}
+
+// Split implements store.Backend.
+func (*backend) Split(name string) (string, int, bool) { return partition.SplitName(name) }
+
+// Close implements store.Backend.
+func (b *backend) Close() error { return b.client.Close() }
+
+// List implements store.Backend.
+func (b *backend) List(ctx context.Context) (names []string, err error) {
+	if err = b.do(ctx, wirecall.Request{Op: wirecall.OpList}, &names); errors.Is(err, errLegacy) {
+		return b.client.Streams(ctx)
+	}
+	return names, err
+}
+
+// Create implements store.Backend.
+func (b *backend) Create(ctx context.Context, name string, c store.Config) error {
+	err := b.do(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, nil)
+	if errors.Is(err, errLegacy) {
+		return b.legacyCreate(ctx, name, c)
+	}
+	return err
+}
+
+// Remove implements store.Backend.
+func (b *backend) Remove(ctx context.Context, name string) error {
+	err := b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, nil)
+	if errors.Is(err, errLegacy) {
+		return b.legacyManage(ctx, wire.Change{Drop: name})
+	}
+	return err
+}
+
+// Open implements store.Backend.
+func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (store.Driver, error) {
+	if err := metafile.CheckName(name); err != nil {
+		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
+	}
+	d := &driver{backend: b, name: name}
+	if o.MaxStaleness != nil {
+		d.stale = new(*o.MaxStaleness)
+	}
+	r := wirecall.Request{Op: wirecall.OpOpen, Name: name, Write: o.Write, MaxStaleness: d.stale}
+	var opened wirecall.Opened
+	err := b.attempt(ctx, func(l *link) error {
+		d.codes.link = l
+		return l.openStore(ctx, r, &opened)
+	})
+	if errors.Is(err, errLegacy) {
+		opened, err = b.legacyOpen(ctx, name, o)
+	}
+	if d.schema = opened.Schema; err == nil {
+		err = d.update(opened)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.ctx, d.cancel = context.WithCancel(b.client.ctx)
+	return d, nil
+}
+
+// openStore runs OpOpen. It gives up on a node whose disk hangs or fails, because another may work.
+func (l *link) openStore(ctx context.Context, r wirecall.Request, opened *wirecall.Opened) error {
+	if len(l.client.endpoints) == 1 {
+		return l.invoke(ctx, r, into(opened))
+	}
+	limited, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	err := l.invoke(limited, r, into(opened))
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		l.fail(errLost)
+		return errLost
+	}
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeOther {
+		return unfitError{err}
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// rowsMax is the size of the largest batch. It leaves room in the frame for a call's request.
+const rowsMax = wire.BodyMax - 512
+
+func (p *part) setBatchMax(n int) { p.batchMax.Store(int64(min(n, rowsMax/p.d.schema.Width()))) }
+
+// BatchMax implements store.Log.
+func (p *part) BatchMax() int { return int(p.batchMax.Load()) }
+
+// Append implements store.Log. It waits for durability even with Async, because a later Sync could
+// reach a restarted server that has lost the batch.
+func (p *part) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	if len(rows) > rowsMax {
+		return store.Appended{}, fmt.Errorf("%w: %d records, and the server accepts %d",
+			stream.ErrBatchTooLarge, len(rows)/p.d.schema.Width(), p.BatchMax())
+	}
+	if o.Number > 0 {
+		return p.appendNumbered(ctx, rows, o)
+	}
+	if err := p.d.slots.Acquire(ctx, 1); err != nil {
+		return store.Appended{}, err
+	}
+	defer p.d.slots.Release(1)
+	var w *Stream
+	err := p.locked(ctx, func() (err error) {
+		if p.writer == nil || p.writer.ended() {
+			err = p.d.whileOpen(ctx, p.openWriter)
+		}
+		w = p.writer
+		return err
+	})
+	if err != nil {
+		return store.Appended{}, err
+	}
+	done, err := w.appendBatch(ctx, rows, o.At)
+	done.Repeated = false // a retry under the handle's own producer is not the caller's
+	return done, err
+}
+
+func (p *part) openWriter(ctx context.Context) (err error) {
+	if p.writer != nil {
+		p.writer.release()
+	}
+	if p.writer, err = p.d.client.OpenWith(ctx, p.name, StreamOptions{ID: p.id}); err == nil {
+		// Roles and capacity can change while the handle is open, so the server checks each batch.
+		p.writer.opened.ReadOnly, p.writer.opened.BatchMax = false, rowsMax
+	}
+	return err
+}
+
+func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
+	want := uint64(wire.AnySeq)
+	if at != nil {
+		if want = uint64(*at); want == wire.AnySeq {
+			return done, fmt.Errorf("%w: %d", stream.ErrSeqMismatch, want)
+		}
+	}
+	pending, err := s.submit(ctx, want, rows)
+	if err == nil {
+		done.First, done.End, err = pending.Wait(ctx)
+	}
+	done.Repeated = err == nil && pending.repeated
+	return done, err
+}
+
+// appendNumbered sends a batch of the caller's producer. Its number makes a retry safe.
+func (p *part) appendNumbered(ctx context.Context, rows []byte,
+	o stream.AppendOptions) (done store.Appended, err error) {
+	r := p.request(wirecall.OpAppend)
+	r.Producer, r.Number, r.At, r.Rows = o.Producer, o.Number, o.At, rows
+	unknown := false
+	err = p.d.attempt(ctx, func(l *link) error {
+		err := l.invoke(ctx, r, into(&done))
+		unknown = unknown || errors.Is(err, errLost) || errors.Is(err, ErrFateUnknown) || ctx.Err() != nil
+		return err
+	})
+	if errors.Is(err, errLegacy) {
+		done, err = p.legacyAppend(ctx, rows, o)
+	}
+	decided := err == nil || errors.Is(err, stream.ErrSeqMismatch) || errors.Is(err, stream.ErrProducer) ||
+		errors.Is(err, stream.ErrProducerWindow) // the server has looked the number up
+	if unknown && !decided && !errors.Is(err, ErrFateUnknown) {
+		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
+	}
+	return done, err
+}
+
+// Sync implements store.Log.
+func (p *part) Sync(ctx context.Context) error {
+	err := p.d.do(ctx, p.request(wirecall.OpSync), nil)
+	if errors.Is(err, errLegacy) {
+		s, err := p.handle(ctx)
+		if err != nil || s.Durability() == stream.Commit || s.Durability() == stream.Replicated {
+			return err
+		}
+	}
+	return err
+}
+
+// Producer implements store.Log.
+func (p *part) Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
+	r := p.request(wirecall.OpProducer)
+	r.Producer = id
+	if err = p.d.do(ctx, r, &newest); errors.Is(err, errLegacy) {
+		return p.legacyNewest(ctx, id)
+	}
+	return newest, err
+}

@@ -1,0 +1,94 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/wire"
+)
+
+// A dictionaryCache holds the newest dictionary that any node has sent.
+type dictionaryCache struct {
+	mu     sync.Mutex
+	newest *dictionary.Dictionary
+	tag    string // of the last response
+	link   *link  // of the last response
+}
+
+// Dictionary implements report.Source. The server sends it only if it has changed.
+func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
+	c, r := &s.d.codes, s.read(wirecall.OpDictionary)
+	var got wirecall.Dictionary
+	var from *link
+	err := s.d.attempt(ctx, func(l *link) error {
+		c.mu.Lock()
+		if r.Tag, from = c.tag, l; l != c.link { // this node may lack the codes of records from the last one
+			r.MaxStaleness = new(time.Duration)
+		}
+		c.mu.Unlock()
+		return l.invoke(ctx, r, into(&got))
+	})
+	if errors.Is(err, errLegacy) {
+		got, err = s.d.members()[0].legacyDictionary(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.link = from; r.Tag != "" && got.Tag == r.Tag {
+		return c.newest, nil
+	}
+	d := dictionary.New(s.d.members()[0].id)
+	for field, entries := range got.Fields {
+		if err := d.SetEntries(field, entries); err != nil {
+			return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
+		}
+	}
+	for _, field := range got.Closed {
+		d.Close(field)
+	}
+	if c.tag = got.Tag; c.newest == nil || !covers(c.newest, d) {
+		c.newest = d
+	}
+	return c.newest, nil
+}
+
+// covers reports whether a has everything that b has.
+func covers(a, b *dictionary.Dictionary) bool {
+	for field, n := range b.Lens() {
+		if n > a.Len(field) {
+			return false
+		}
+		for i := range uint64(n) {
+			x, y := a.Entry(field, i+1), b.Entry(field, i+1)
+			if x.Text != y.Text || x.PxScale < y.PxScale || x.QtyScale < y.QtyScale || x.Tick == "" && y.Tick != "" {
+				return false
+			}
+		}
+	}
+	return len(a.ClosedFields()) >= len(b.ClosedFields())
+}
+
+// Intern implements store.Driver.
+func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.Entry) (codes []uint64, err error) {
+	for _, e := range entries {
+		if err := checkUTF8(field, e.Text); err != nil {
+			return nil, err
+		}
+	}
+	r := d.whole().request(wirecall.OpIntern)
+	r.Field, r.Entries = field, entries
+	if err = d.do(ctx, r, &codes); errors.Is(err, errLegacy) {
+		return d.members()[0].legacyIntern(ctx, field, entries)
+	}
+	if err == nil && len(codes) != len(entries) {
+		return nil, fmt.Errorf("%w: %d codes for %d strings", wire.ErrProtocol, len(codes), len(entries))
+	}
+	return codes, err
+}

@@ -1,0 +1,143 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/wire"
+)
+
+// A driver is an open stream or set. Calls name it by name and ID, so they need no handle.
+type driver struct {
+	*backend
+	name   string
+	schema *schema.Schema
+	stale  *time.Duration
+	codes  dictionaryCache
+	ctx    context.Context // ends when the driver or the client is closed
+	cancel context.CancelFunc
+
+	mu     sync.Mutex
+	layout partition.Layout
+	parts  []*part
+}
+
+// update adds new partitions. It ignores the layout of a node that lags.
+func (d *driver) update(o wirecall.Opened) error {
+	n := max(1, o.Layout.Partitions)
+	if o.Schema == nil || o.Layout.Partitions < 0 || len(o.BatchMax) != n || len(o.IDs) != 16*n {
+		return fmt.Errorf("%w: the description of %s is inconsistent", wire.ErrProtocol, d.name)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := len(d.parts); i < n; i++ {
+		p := &part{source: source{d: d, name: d.name, id: [16]byte(o.IDs[16*i:])}, busy: semaphore.NewWeighted(1)}
+		if o.Layout.Partitions > 0 {
+			p.name = partition.Name(d.name, i)
+		}
+		p.setBatchMax(o.BatchMax[i])
+		d.layout, d.parts = o.Layout, append(d.parts, p)
+	}
+	return nil
+}
+
+// whileOpen calls f with a context that also ends when the stream is closed.
+func (d *driver) whileOpen(ctx context.Context, f func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(d.ctx, func() { cancel(ErrClosed) })()
+	err := f(ctx)
+	if err != nil && errors.Is(err, ctx.Err()) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+func (d *driver) members() []*part {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.parts
+}
+
+func (d *driver) whole() source {
+	layout := d.Layout()
+	return source{d: d, name: d.name, id: layout.ID, set: layout.Partitions > 0}
+}
+
+// Schema implements store.Driver.
+func (d *driver) Schema() *schema.Schema { return d.schema }
+
+// Layout implements store.Driver.
+func (d *driver) Layout() partition.Layout {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.layout
+}
+
+// Refresh implements store.Driver.
+func (d *driver) Refresh(ctx context.Context) error {
+	if !d.whole().set {
+		return nil
+	}
+	var opened wirecall.Opened
+	if err := d.do(ctx, d.whole().read(wirecall.OpOpen), &opened); err != nil {
+		return err
+	}
+	return d.update(opened)
+}
+
+// Log implements store.Driver.
+func (d *driver) Log(index int) store.Log { return d.members()[index] }
+
+// Source implements store.Driver.
+func (d *driver) Source() report.Source { return d.whole() }
+
+// Grow implements store.Driver.
+func (d *driver) Grow(ctx context.Context, partitions int) error {
+	r := d.whole().request(wirecall.OpGrow)
+	r.Partitions = partitions
+	return d.do(ctx, r, nil)
+}
+
+// Close implements store.Driver.
+func (d *driver) Close() error {
+	d.cancel()
+	for _, p := range d.members() {
+		p.close()
+	}
+	return nil
+}
+
+// A source is a driver's stream, or one of its partitions. It implements store.Executor.
+type source struct {
+	d    *driver
+	name string
+	id   [16]byte
+	set  bool
+}
+
+func (s source) request(op string) wirecall.Request {
+	return wirecall.Request{Op: op, Name: s.name, ID: s.id}
+}
+
+// read is request with the staleness bound.
+func (s source) read(op string) wirecall.Request {
+	r := s.request(op)
+	r.MaxStaleness = s.d.stale
+	return r
+}
+
+// openHandle opens a plain stream or one partition for reading. The caller releases it.
+func (s source) openHandle(ctx context.Context) (*Stream, error) {
+	return s.d.client.open(ctx, s.name, StreamOptions{ID: s.id, MaxStaleness: s.d.stale}, false)
+}

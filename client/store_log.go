@@ -1,0 +1,175 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/wireconsumer"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+	"example.com/ledger/wire"
+)
+
+// A part is one partition or plain stream of a driver. It implements store.Log.
+type part struct {
+	store.Extension
+	source
+	batchMax atomic.Int64
+
+	busy     *semaphore.Weighted // guards the handles, which are opened on first use
+	reader   *Stream
+	writer   *Stream
+	producer *legacyProducer
+}
+
+// locked calls f with exclusive access to the handles.
+func (p *part) locked(ctx context.Context, f func() error) error {
+	if err := p.busy.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.busy.Release(1)
+	if p.d.ctx.Err() != nil {
+		return ErrClosed
+	}
+	return f()
+}
+
+// handle returns the handle for requests other than appends.
+func (p *part) handle(ctx context.Context) (s *Stream, err error) {
+	err = p.locked(ctx, func() (err error) {
+		if p.reader == nil {
+			err = p.d.whileOpen(ctx, func(ctx context.Context) (err error) {
+				p.reader, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
+				return err
+			})
+		}
+		s = p.reader
+		return err
+	})
+	return s, err
+}
+
+func (p *part) close() {
+	_ = p.busy.Acquire(context.Background(), 1) // fails only if the context ends
+	defer p.busy.Release(1)
+	for _, s := range []*Stream{p.reader, p.writer} {
+		if s != nil {
+			s.release()
+		}
+	}
+	p.closeProducer()
+}
+
+// ID implements store.Log.
+func (p *part) ID() [16]byte { return p.id }
+
+// Source implements store.Log.
+func (p *part) Source() report.Source { return p.source }
+
+// Describe implements store.Log.
+func (p *part) Describe(ctx context.Context) (store.Description, error) {
+	var d wirecall.Description
+	err := p.d.do(ctx, p.read(wirecall.OpDescribe), &d)
+	if errors.Is(err, errLegacy) {
+		return p.legacyDescribe(ctx)
+	}
+	d.Config.Schema, d.Stats.FilesErr, d.Stats.ConsumersErr = p.d.schema, d.FilesErr.Err(), d.ConsumersErr.Err()
+	return d.Description, err
+}
+
+// Segments implements store.Log.
+func (p *part) Segments(ctx context.Context) (list []stream.SegmentInfo, err error) {
+	err = p.d.do(ctx, p.read(wirecall.OpSegments), &list)
+	return list, err
+}
+
+// Imports implements store.Log. A legacy server recognizes imports only by their producer IDs.
+func (p *part) Imports(ctx context.Context) (file []byte, err error) {
+	if err = p.d.do(ctx, p.read(wirecall.OpImports), &file); errors.Is(err, errLegacy) {
+		return nil, nil
+	}
+	return file, err
+}
+
+// Consumer implements store.Log.
+func (p *part) Consumer(name string) store.Consumer {
+	return wireconsumer.New(p.id, name, func(ctx context.Context, m *wire.Commit) (now wire.End, err error) {
+		if err := metafile.CheckName(name); err != nil {
+			return now, fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
+		}
+		s, err := p.handle(ctx)
+		if err != nil {
+			return now, err
+		}
+		err = p.d.attempt(ctx, func(l *link) (err error) {
+			if m.Handle, err = s.handle(ctx, l); err != nil {
+				return err
+			}
+			return l.call(ctx, m, &now)
+		})
+		return now, err
+	})
+}
+
+// Seal implements store.Log.
+func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
+	var sealed partition.Range
+	if err = p.d.do(ctx, p.request(wirecall.OpSeal), &sealed); errors.Is(err, errLegacy) {
+		if _, err = p.legacyChange(ctx, wire.Change{Seal: p.name}); err == nil {
+			p.d.note("sealed %s; the server's release does not report which records", p.name)
+		}
+	}
+	return sealed.First, sealed.End, err
+}
+
+// Retain implements store.Log.
+func (p *part) Retain(ctx context.Context, policy retention.Policy, dryRun bool) (list []retention.Dropped, err error) {
+	r := p.request(wirecall.OpRetain)
+	r.Policy, r.DryRun = policy, dryRun
+	err = p.d.do(ctx, r, &list)
+	return list, err
+}
+
+// Alter implements store.Log.
+func (p *part) Alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
+	r := p.request(wirecall.OpAlter)
+	r.Change = c
+	if err = p.d.do(ctx, r, &config); errors.Is(err, errLegacy) {
+		config, err = p.legacyAlter(ctx, c)
+	}
+	if err == nil {
+		p.setBatchMax(2 * config.Capacity)
+	}
+	return config, err
+}
+
+// Verify implements store.Log.
+func (p *part) Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error) {
+	result := new(verify.Report)
+	err := p.d.attempt(ctx, func(l *link) error {
+		return l.invoke(ctx, p.read(wirecall.OpVerify), func(item wirecall.Item) (err error) {
+			if item.Kind != wirecall.KindProgress {
+				return into(result)(item)
+			}
+			var n [2]int64
+			if err = item.JSON(&n); err == nil {
+				progress(n[0], n[1])
+			}
+			return err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return result, nil
+}

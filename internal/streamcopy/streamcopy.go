@@ -1,0 +1,109 @@
+// Package streamcopy turns a scan into a temporary read-only stream with the same sequence numbers
+// and gaps. Nothing is synced: a copy is never used after its process has ended.
+package streamcopy
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// segmentBytes bounds the records in memory.
+const segmentBytes = 8 << 20
+
+// A Copy is a directory of sealed segments and a list of gaps.
+type Copy struct {
+	Records int64 // added so far
+
+	dir    string
+	meta   segment.Meta
+	drops  metafile.Drops
+	writer segment.Writer
+	rows   []byte // not yet in a segment
+	reader *stream.Reader
+}
+
+// New starts a copy of the records from a sequence number on. The caller removes it.
+func New(id [16]byte, s *schema.Schema, from stream.Seq) (*Copy, error) {
+	dir, err := os.MkdirTemp("", "ledger-")
+	if err != nil {
+		return nil, err
+	}
+	c := &Copy{dir: dir, meta: segment.Meta{ID: id, Capacity: uint32(segmentBytes / s.Width()), Schema: s},
+		drops: metafile.Drops{ID: metafile.FormatID(id)}}
+	c.drop(0, from, metafile.ReasonBefore)
+	return c, nil
+}
+
+// Add takes the next step of an unfiltered scan. Any problem other than a gap is returned.
+func (c *Copy) Add(step store.Records, problem error) (err error) {
+	if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
+		c.drop(gap.From, gap.To, gap.Reason)
+		return c.seal(len(c.rows))
+	} else if problem != nil {
+		return problem
+	}
+	c.Records += int64(step.Len())
+	c.rows, err = step.AppendRows(c.rows)
+	for full := int(c.meta.Capacity) * c.meta.Schema.Width(); err == nil && len(c.rows) >= full; {
+		err = c.seal(full)
+	}
+	return err
+}
+
+func (c *Copy) drop(from, to stream.Seq, reason string) {
+	if from < to {
+		c.drops = c.drops.Add(metafile.Drop{From: uint64(from), To: uint64(to), Reason: reason, At: time.Now().UTC()})
+	}
+}
+
+// seal writes the first size bytes of the rows as a segment.
+func (c *Copy) seal(size int) error {
+	if size == 0 {
+		return nil
+	}
+	image, h, err := c.writer.Encode(c.meta, segment.Columns, c.rows[:size], time.Now().UnixMilli(), 0)
+	if err != nil {
+		return err
+	}
+	c.rows = append(c.rows[:0], c.rows[size:]...)
+	return os.WriteFile(filepath.Join(c.dir, segment.Name(h.First)), image, 0o600)
+}
+
+func (c *Copy) write(name string, encode func() ([]byte, error)) error {
+	text, err := encode()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(c.dir, name), text, 0o600)
+}
+
+// Snapshot completes the copy and opens it. Call it once.
+func (c *Copy) Snapshot() (*stream.Snapshot, error) {
+	settings := metafile.Stream{ID: c.drops.ID, Schema: c.meta.Schema, Capacity: int(c.meta.Capacity),
+		Durability: stream.Os.String(), Layout: segment.Columns.String(), CreatedAt: time.Now().UTC()}
+	err := errors.Join(c.seal(len(c.rows)),
+		c.write(metafile.StreamFile, settings.Encode), c.write(metafile.DropsFile, c.drops.Encode))
+	if c.rows, c.writer = nil, (segment.Writer{}); err == nil {
+		c.reader, err = stream.OpenReader(c.dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.reader.Snapshot()
+}
+
+// Remove deletes the copy. Close its snapshot first.
+func (c *Copy) Remove() (err error) {
+	if c.reader != nil {
+		err = c.reader.Close()
+	}
+	return errors.Join(err, os.RemoveAll(c.dir))
+}

@@ -1,0 +1,104 @@
+package wirecall
+
+import (
+	"errors"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// sentinels are the errors that a wire.Code does not identify. Never rename one.
+var sentinels = map[string]error{
+	"unsupported":     errors.ErrUnsupported,
+	"invalid":         query.ErrInvalid,
+	"incomplete":      query.ErrIncomplete,
+	"too_many":        query.ErrTooMany,
+	"state":           report.ErrState,
+	"dictionary":      report.ErrDictionary,
+	"closed_field":    dictionary.ErrClosed,
+	"unverified":      dictionary.ErrUnverified,
+	"key":             partition.ErrKey,
+	"policy":          retention.ErrPolicy,
+	"option":          stream.ErrOption,
+	"range":           stream.ErrRange,
+	"not_found":       stream.ErrNotFound,
+	"corrupt":         stream.ErrCorrupt,
+	"tiered":          stream.ErrTiered,
+	"replicated":      stream.ErrReplicated,
+	"schema_mismatch": stream.ErrSchemaMismatch,
+}
+
+// A Failure is an error that keeps its message, and its identity for errors.Is and errors.As.
+type Failure struct {
+	Message string     `json:"message"`
+	Wire    wire.Error `json:"error"`
+	Kinds   []string   `json:"kinds,omitempty"` // keys of sentinels
+	Limit   bool       `json:"limit,omitzero"`  // the request exceeds a limit that only servers have
+
+	Argument *report.ArgumentError `json:"argument,omitzero"`
+	Corrupt  *stream.CorruptError  `json:"corrupt,omitzero"`  // without Err
+	Producer *stream.ProducerError `json:"producer,omitzero"` // without Err
+}
+
+// NewFailure converts an error, which may be nil. redact removes what a client must not see.
+func NewFailure(err error, redact func(string) string) *Failure {
+	if err == nil {
+		return nil
+	}
+	f := &Failure{Message: err.Error(), Wire: *wire.NewError(err)}
+	if !errors.As(err, &f.Argument) { // which quotes only the client's input
+		f.Message, f.Wire.Text = redact(f.Message), redact(f.Wire.Text)
+	}
+	for name, sentinel := range sentinels {
+		if errors.Is(err, sentinel) {
+			f.Kinds = append(f.Kinds, name)
+		}
+	}
+	slices.Sort(f.Kinds)
+	if e, ok := errors.AsType[*stream.CorruptError](err); ok {
+		f.Corrupt = new(*e)
+		f.Corrupt.Path, f.Corrupt.Detail, f.Corrupt.Err = redact(e.Path), redact(e.Detail), nil
+	}
+	if e, ok := errors.AsType[*stream.ProducerError](err); ok {
+		f.Producer = new(*e)
+		f.Producer.Err = nil
+	}
+	return f
+}
+
+// Err returns f as an error, which is nil if f is.
+func (f *Failure) Err() error {
+	if f == nil {
+		return nil
+	}
+	return f
+}
+
+// Error returns the server's message.
+func (f *Failure) Error() string { return f.Message }
+
+// Unwrap returns what the server's error wrapped.
+func (f *Failure) Unwrap() (errs []error) {
+	if f.Argument != nil {
+		errs = append(errs, f.Argument)
+	}
+	if f.Corrupt != nil {
+		errs = append(errs, f.Corrupt)
+	}
+	if e, ok := errors.AsType[*stream.ProducerError](&f.Wire); ok && f.Producer != nil {
+		e.Producer, e.First, e.End = f.Producer.Producer, f.Producer.First, f.Producer.End
+		errs = append(errs, e)
+	}
+	for _, name := range f.Kinds {
+		if err := sentinels[name]; err != nil {
+			errs = append(errs, err)
+		}
+	}
+	return append(errs, &f.Wire)
+}

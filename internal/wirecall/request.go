@@ -1,0 +1,85 @@
+// Package wirecall encodes the content of wire.Call and wire.Result, for servers and clients.
+// docs/wire.md defines it. The JSON names, including those of nested types, are part of the protocol.
+package wirecall
+
+import (
+	"time"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// The operations. Those from OpDescribe on need a plain stream or one partition.
+const (
+	OpList       = "list"
+	OpCreate     = "create"
+	OpRemove     = "remove"
+	OpOpen       = "open"
+	OpScan       = "scan"
+	OpQuery      = "query"
+	OpDictionary = "dictionary"
+	OpIntern     = "intern"
+	OpGrow       = "grow"
+	OpDescribe   = "describe"
+	OpSegments   = "segments"
+	OpImports    = "imports"
+	OpAppend     = "append"
+	OpSync       = "sync"
+	OpProducer   = "producer"
+	OpSeal       = "seal"
+	OpRetain     = "retain"
+	OpAlter      = "alter"
+	OpVerify     = "verify"
+)
+
+// A Request is an operation, its stream and its arguments.
+type Request struct {
+	Op           string         `json:"op"`
+	Name         string         `json:"name,omitzero"`
+	ID           [16]byte       `json:"id,omitzero"` // that the stream must have
+	MaxStaleness *time.Duration `json:"max_staleness_ns,omitzero"`
+
+	Write      bool               `json:"write,omitzero"`
+	Config     store.Config       `json:"config,omitzero"`
+	Scan       store.ScanRequest  `json:"scan,omitzero"`
+	Query      report.Request     `json:"query,omitzero"`
+	Tag        string             `json:"tag,omitzero"` // of the dictionary that the client has
+	Field      string             `json:"field,omitzero"`
+	Entries    []dictionary.Entry `json:"entries,omitzero"`
+	Partitions int                `json:"partitions,omitzero"`
+	Producer   stream.ProducerID  `json:"producer,omitzero"`
+	Number     uint64             `json:"number,omitzero"`
+	At         *stream.Seq        `json:"at,omitzero"`
+	Policy     retention.Policy   `json:"policy,omitzero"`
+	DryRun     bool               `json:"dry_run,omitzero"`
+	Change     stream.Change      `json:"change,omitzero"`
+
+	Rows []byte `json:"-"` // wire.Call.Rows
+}
+
+// Opened is the value of OpOpen.
+type Opened struct {
+	Schema   *schema.Schema   `json:"schema"`
+	Layout   partition.Layout `json:"layout"`
+	IDs      []byte           `json:"ids"`       // 16 bytes per partition
+	BatchMax []int            `json:"batch_max"` // per partition
+}
+
+// Description is the value of OpDescribe. The errors replace those in Stats.
+type Description struct {
+	store.Description
+	FilesErr     *Failure `json:"files_error,omitzero"`
+	ConsumersErr *Failure `json:"consumers_error,omitzero"`
+}
+
+// Dictionary is the value of OpDictionary. If the tag is the request's, nothing else is set.
+type Dictionary struct {
+	Tag    string                        `json:"tag"`
+	Fields map[string][]dictionary.Entry `json:"fields,omitempty"`
+	Closed []string                      `json:"closed,omitempty"`
+}

@@ -1,0 +1,135 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// A call runs one wire.Call on the principal's store, which checks roles and limits.
+type call struct {
+	wirecall.Request
+	*response
+}
+
+// call returns the last frame of the response. release frees the memory of m.
+func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, release func()) (wire.Message, error) {
+	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r}}
+	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
+		return nil, fmt.Errorf("%w: the request is not valid UTF-8", stream.ErrOption)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(m.JSON))
+	decoder.DisallowUnknownFields() // a newer client's option must not be ignored
+	if err := decoder.Decode(&x.Request); err != nil {
+		return nil, fmt.Errorf("%w: the request is malformed or needs a newer server: %w", stream.ErrOption, err)
+	}
+	if x.Op == wirecall.OpAppend {
+		x.Rows = m.Rows
+	} else {
+		release()
+	}
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpVerify {
+		c.cancelOnDrain(r)
+		var stop func()
+		x.ctx, stop = c.who.While(ctx, RoleRead, x.Name)
+		defer stop()
+	}
+	return x.finish(x.onStore(x.ctx))
+}
+
+func (x *call) onStore(ctx context.Context) (any, error) {
+	registry, who := x.conn.server.registry, x.conn.who
+	switch x.Op {
+	case wirecall.OpList:
+		return registry.Store(who).List(ctx)
+	case wirecall.OpCreate:
+		return nil, registry.Store(who).Create(ctx, x.Name, x.Config)
+	case wirecall.OpRemove:
+		return nil, registry.Store(who).Remove(ctx, x.Name)
+	}
+	o := store.OpenOptions{Write: x.Write, MaxStaleness: x.MaxStaleness}
+	s, err := registry.OpenID(ctx, who, x.Name, x.ID, o)
+	if x.Op == wirecall.OpDictionary && errors.Is(err, wire.ErrStale) { // an election must not end a tail
+		s, err = registry.OpenID(ctx, who, x.Name, x.ID, store.OpenOptions{})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return x.onStream(ctx, s)
+}
+
+func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
+	switch x.Op {
+	case wirecall.OpOpen:
+		parts, err := s.Parts(ctx)
+		o := wirecall.Opened{Schema: s.Schema(), Layout: s.Layout()}
+		for _, part := range parts {
+			id := part.ID()
+			o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
+		}
+		return o, err
+	case wirecall.OpScan:
+		return nil, x.scan(s, x.Scan)
+	case wirecall.OpQuery:
+		return nil, x.query(s, x.Query)
+	case wirecall.OpDictionary:
+		return x.conn.tags.respond(ctx, s, x.Tag)
+	case wirecall.OpIntern:
+		return s.InternEntries(ctx, x.Field, x.Entries)
+	case wirecall.OpGrow:
+		return nil, s.Grow(ctx, x.Partitions)
+	}
+	if s.Partitions() > 0 {
+		return nil, fmt.Errorf("%w: %.40q is not an operation on a whole set", stream.ErrOption, x.Op)
+	}
+	return x.onPart(ctx, s)
+}
+
+func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
+	switch x.Op {
+	case wirecall.OpDescribe:
+		d, err := single(s.Describe(ctx))
+		files, consumers := x.failure(d.Stats.FilesErr), x.failure(d.Stats.ConsumersErr)
+		d.Stats.ConsumersErr, d.TierError = nil, x.redact(d.TierError)
+		return wirecall.Description{Description: d, FilesErr: files, ConsumersErr: consumers}, err
+	case wirecall.OpSegments:
+		return single(s.Segments(ctx))
+	case wirecall.OpImports:
+		return single(s.Imports(ctx))
+	case wirecall.OpAppend:
+		return single(s.AppendWith(ctx, x.Rows, stream.AppendOptions{Producer: x.Producer, Number: x.Number, At: x.At}))
+	case wirecall.OpSync:
+		return nil, s.Sync(ctx)
+	case wirecall.OpProducer:
+		return s.Producer(ctx, x.Producer)
+	case wirecall.OpSeal:
+		return single(s.Seal(ctx))
+	case wirecall.OpRetain:
+		return single(s.Retain(ctx, x.Policy, x.DryRun))
+	case wirecall.OpAlter:
+		return s.Alter(ctx, x.Change)
+	case wirecall.OpVerify:
+		r, err := single(s.Verify(ctx, x.progress()))
+		for i := 0; err == nil && i < len(r.Problems); i++ {
+			r.Problems[i].Detail = x.redact(r.Problems[i].Detail)
+		}
+		return r, err
+	}
+	return nil, fmt.Errorf("%w: %.40q: upgrade the server", errors.ErrUnsupported, x.Op)
+}
+
+// single returns the result for the only partition.
+func single[T any](results []T, err error) (result T, _ error) {
+	if len(results) > 0 {
+		result = results[0]
+	}
+	return result, err
+}

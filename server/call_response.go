@@ -1,0 +1,200 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+const (
+	flushBytes     = 64 << 10 // of a query's rows; also the most data in a last frame
+	queriesMax     = 16       // per connection, because each holds its result until the client has read it
+	progressPeriod = 100 * time.Millisecond
+)
+
+// A response collects the items of one call and sends them in Result frames.
+type response struct {
+	conn    *conn
+	ctx     context.Context
+	request uint64
+	flow    *reading
+	items   []byte
+}
+
+func (r *response) add(kind wirecall.Kind, value any) (err error) {
+	r.items, err = wirecall.AppendJSON(r.items, kind, value)
+	return err
+}
+
+// send writes all items, even beyond the client's credit.
+func (r *response) send() error {
+	for data := range slices.Chunk(r.items, recordsBytes) {
+		if err := r.sendFrame(data); err != nil {
+			return err
+		}
+	}
+	r.items = r.items[:0]
+	return nil
+}
+
+func (r *response) sendFrame(data []byte) error {
+	select { // a stalled connection holds only one frame of the server's budget
+	case r.conn.records <- struct{}{}:
+		defer func() { <-r.conn.records }()
+	case <-r.ctx.Done():
+		return context.Cause(r.ctx)
+	}
+	frame, err := acquireBuffer(r.ctx, r.conn.server.frames, wire.HeaderSize+wire.ResultFields+len(data))
+	if err != nil {
+		return err
+	}
+	defer frame.release()
+	r.flow.spend(len(frame.bytes))
+	r.conn.out.Send(wire.Append(frame.bytes[:0], r.request, &wire.Result{Data: data}))
+	return nil
+}
+
+// flush sends the items and then waits for credit, so that a slow client holds no buffer.
+func (r *response) flush() error {
+	if err := r.send(); err != nil {
+		return err
+	}
+	if r.flow.exhausted() {
+		r.items = nil
+	}
+	return r.flow.await(r.ctx)
+}
+
+// finish adds the operation's outcome and returns the last frame.
+func (r *response) finish(value any, err error) (wire.Message, error) {
+	switch {
+	case err != nil && r.ctx.Err() != nil: // an item may have been sent in part
+		return nil, context.Cause(r.ctx)
+	case err != nil:
+		err = r.add(wirecall.KindFailure, r.failure(err))
+	case value != nil:
+		err = r.add(wirecall.KindValue, value)
+	}
+	if err == nil && len(r.items) > flushBytes {
+		err = r.send()
+	}
+	return &wire.Result{Last: true, Data: r.items}, err
+}
+
+func (r *response) failure(err error) *wirecall.Failure {
+	f := wirecall.NewFailure(err, r.redact)
+	if f != nil {
+		f.Limit = errors.Is(err, query.ErrTooMany) || errors.Is(err, ErrScanTime) || errors.Is(err, ErrExpression)
+	}
+	return f
+}
+
+// redact makes the paths in a message relative to the server's root.
+func (r *response) redact(message string) string {
+	root := filepath.Clean(r.conn.server.registry.root)
+	absolute, _ := filepath.Abs(root) // "" without a working directory
+	for _, dir := range []string{cmp.Or(absolute, root), root} {
+		if dir += string(filepath.Separator); !strings.Contains(message, dir) {
+			continue
+		}
+		if start, err := regexp.Compile(`(^|[\s"(])` + regexp.QuoteMeta(dir)); err == nil {
+			message = start.ReplaceAllString(message, "$1")
+		}
+	}
+	return message
+}
+
+// scan sends only at checkpoints, where it holds neither a snapshot nor a scan slot.
+func (r *response) scan(s *store.Stream, request store.ScanRequest) error {
+	request.Checkpoints = true
+	reported := ""
+	for records, err := range s.Scan(r.ctx, request) {
+		if records.Cursor == nil {
+			return err
+		}
+		if err == nil {
+			if r.items, err = wirecall.AppendStep(r.items, records); err != nil {
+				if !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, stream.ErrFault) {
+					return err
+				}
+				if err.Error() == reported { // another step in the same segment
+					continue
+				}
+				reported = err.Error()
+			}
+		}
+		if err != nil {
+			err = r.add(wirecall.KindProblem, wirecall.Problem{Failure: *r.failure(err), Cursor: records.Cursor})
+		} else if records.Len() == 0 {
+			if err = r.flush(); records.Cursor.Remaining() == 0 {
+				r.items = nil // a follower may be idle for long
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *response) query(s *store.Stream, request report.Request) error {
+	if !request.Follows() {
+		defer r.conn.queries.Add(-1)
+		if r.conn.queries.Add(1) > queriesMax {
+			return fmt.Errorf("%w: %d queries on one connection", wire.ErrOverloaded, queriesMax)
+		}
+	}
+	return s.QueryWith(r.ctx, request, queryWriter{r}, store.QueryOptions{})
+}
+
+type queryWriter struct{ *response }
+
+// Begin implements report.Writer.
+func (w queryWriter) Begin(columns []report.Column) error {
+	return w.add(wirecall.KindColumns, columns)
+}
+
+// Write implements report.Writer.
+func (w queryWriter) Write(row *report.Row) error {
+	if w.items = wirecall.AppendRow(w.items, row); len(w.items) < flushBytes {
+		return nil
+	}
+	return w.flush()
+}
+
+// Event implements report.Writer.
+func (w queryWriter) Event(e report.Event) error {
+	if err := w.add(wirecall.KindEvent, e); err != nil || e.Resume == nil {
+		return err
+	}
+	return w.flush()
+}
+
+// progress returns a function that reports progress periodically, without waiting for credit.
+func (r *response) progress() func(done, total int64) {
+	var mu sync.Mutex
+	var last time.Time
+	return func(done, total int64) {
+		mu.Lock()
+		defer mu.Unlock()
+		due := done == total || time.Since(last) >= progressPeriod
+		if due && !r.flow.exhausted() && r.add(wirecall.KindProgress, [2]int64{done, total}) == nil {
+			last = time.Now()
+			_ = r.send() // fails only if the context has ended, which the operation notices
+		}
+	}
+}
