@@ -68,7 +68,7 @@ func (d download) View(ctx context.Context) (*report.View, error) {
 
 // queryHere runs a query that the server cannot, on downloaded records.
 func (s source) queryHere(ctx context.Context, r report.Request, w report.Writer) error {
-	d, err := s.narrow(ctx, &r)
+	d, err := s.narrow(ctx, &r, w)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (s source) queryHere(ctx context.Context, r report.Request, w report.Writer
 
 // narrow returns the part of the stream that a query needs. If that skips old records, it sets
 // the argument from, so that they are not reported as a gap.
-func (s source) narrow(ctx context.Context, r *report.Request) (download, error) {
+func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) (download, error) {
 	d := download{source: s}
 	definition, invalid := r.Definition()
 	scan, err := store.ScanRequestOf(r.Args, s.d.schema.Unit())
@@ -111,6 +111,15 @@ func (s source) narrow(ctx context.Context, r *report.Request) (download, error)
 		return d, err
 	}
 	from, to, err := h.withinTimes(ctx, span, scan)
+	if err == nil && scan.From == nil && from > span.Next.Seq { // the argument from hides the dropped prefix
+		err = s.fetch(ctx, store.ScanRequest{From: new(stream.Seq), To: new(min(span.Next.Seq, to))},
+			func(_ store.Records, problem error) error {
+				if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
+					return w.Event(report.Event{Gap: &report.Gap{DroppedError: *gap, Prefix: true}})
+				}
+				return problem
+			})
+	}
 	if d.to = &to; scan.From != nil || from > span.Next.Seq {
 		d.from, r.Args = min(from, to), maps.Clone(r.Args)
 		r.Args["from"] = strconv.FormatUint(uint64(from), 10)

@@ -23,6 +23,7 @@ import (
 const (
 	flushBytes     = 64 << 10 // of a query's rows; also the most data in a last frame
 	queriesMax     = 16       // per connection, because each holds its result until the client has read it
+	pagesMax       = 4        // per connection, in memory at once
 	progressPeriod = 100 * time.Millisecond
 )
 
@@ -33,6 +34,7 @@ type response struct {
 	request uint64
 	flow    *reading
 	items   []byte
+	paging  bool // holds one of conn.pages
 }
 
 func (r *response) add(kind wirecall.Kind, value any) (err error) {
@@ -73,7 +75,7 @@ func (r *response) flush() error {
 	if err := r.send(); err != nil {
 		return err
 	}
-	if r.flow.exhausted() {
+	if r.endPage(); r.flow.exhausted() {
 		r.items = nil
 	}
 	return r.flow.await(r.ctx)
@@ -122,6 +124,7 @@ func (r *response) redact(message string) string {
 func (r *response) scan(s *store.Stream, request store.ScanRequest) error {
 	request.Checkpoints = true
 	reported := ""
+	defer r.endPage()
 	for records, err := range s.Scan(r.ctx, request) {
 		if records.Cursor == nil {
 			return err
@@ -140,15 +143,38 @@ func (r *response) scan(s *store.Stream, request store.ScanRequest) error {
 		if err != nil {
 			err = r.add(wirecall.KindProblem, wirecall.Problem{Failure: *r.failure(err), Cursor: records.Cursor})
 		} else if records.Len() == 0 {
-			if err = r.flush(); records.Cursor.Remaining() == 0 {
-				r.items = nil // a follower may be idle for long
-			}
+			err = r.checkpoint(records.Cursor.Remaining() > uint64(flushBytes/s.Schema().Width()))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// checkpoint flushes. Before a large page it waits its turn, which bounds a stalled connection's memory.
+func (r *response) checkpoint(large bool) error {
+	if err := r.flush(); err != nil || !large {
+		r.items = nil // a follower may stay idle
+		return err
+	}
+	if len(r.conn.pages) == pagesMax {
+		r.items = nil
+	}
+	select {
+	case r.conn.pages <- struct{}{}:
+		r.paging = true
+		return nil
+	case <-r.ctx.Done():
+		return context.Cause(r.ctx)
+	}
+}
+
+func (r *response) endPage() {
+	if r.paging {
+		r.paging = false
+		<-r.conn.pages
+	}
 }
 
 func (r *response) query(s *store.Stream, request report.Request) error {

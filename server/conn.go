@@ -35,6 +35,7 @@ type conn struct {
 	records chan struct{} // taken by the one read that copies records, or looks for times
 	queries atomic.Int32  // that are running and do not follow
 	tags    dictionaryTags
+	pages   chan struct{} // taken by scans that hold a large page
 
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet
 	granted atomic.Int64 // bytes granted in all
@@ -54,6 +55,7 @@ func newConn(s *Server, c net.Conn) *conn {
 	n := &conn{
 		server: s, c: c, in: framing.NewReader(c, 16<<10), log: s.log.With("peer", c.RemoteAddr().String()),
 		records: make(chan struct{}, 1), reads: make(map[uint64]*reading), handles: make(map[uint32]*opened),
+		pages: make(chan struct{}, pagesMax),
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.out = framing.NewWriter(c, s.o.Limits.DeadTimeout, n.end)

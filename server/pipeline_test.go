@@ -99,7 +99,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	var appended wire.Appended
 	var learned wire.Learn
 	var span wire.Span
-	return []probe{
+	return append(callProbes(), []probe{
 		open("rw", &wire.Open{Name: "a"}),
 		open("w", &wire.Open{Name: "a", Producer: gatewayID, Takeover: true}),
 		read(false), read(true),
@@ -121,7 +121,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 				var x wire.TextNumbers
 				return json.Unmarshal(learned.JSON, &x) == nil && agrees(m, m.symbols, x.Numbers[0], symbol)
 			}, nil},
-	}
+	}...)
 }
 
 func (u user) may(needs string) bool { return needs == "" || bytes.ContainsAny([]byte(u.can), needs) }
@@ -163,7 +163,7 @@ func pipeline(c *raw, u user, probes []probe) error {
 			want = ErrAccess
 		}
 		if err = refused; wire.Decode(h, body, refused) != nil {
-			err = wire.Decode(h, body, p.response)
+			err = errors.Join(wire.Decode(h, body, p.response), failureOf(p.response))
 		}
 		if !errors.Is(err, want) || err == nil && !p.right() {
 			return fmt.Errorf("%v %+v: got %+v and error %v, want error %v", p.request.Type(), p.request, p.response, err, want)

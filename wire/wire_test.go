@@ -66,6 +66,9 @@ func examples() []struct {
 		{"manage", 8, &Manage{JSON: []byte(`{"lead":2}`)}},
 		{"span", 9, &Span{Handle: 1, Since: -2, Until: 3, From: 4, To: 5}},
 		{"learn", 10, &Learn{Handle: 1, JSON: []byte(`{"field":"sym","texts":["BTC"]}`)}},
+		{"call", 11, &Call{JSON: []byte(`{"op":"append"}`), Rows: []byte{1, 2}}},
+		{"result", 11, &Result{Last: true, Data: []byte{1, 1, 0, 0, 0, '7'}}},
+		{"release", 0, &Release{Handle: 3}},
 	}
 }
 
@@ -108,6 +111,12 @@ func blank(t Type) Message {
 		return &Span{}
 	case TypeLearn:
 		return &Learn{}
+	case TypeCall:
+		return &Call{}
+	case TypeResult:
+		return &Result{}
+	case TypeRelease:
+		return &Release{}
 	}
 	return nil
 }
@@ -135,7 +144,7 @@ func TestGoldenFrames(t *testing.T) {
 		}
 		seen[h.Type] = true
 	}
-	for at := TypeHello; at <= TypeLearn; at++ {
+	for at := TypeHello; at <= TypeRelease; at++ {
 		if !seen[at] {
 			t.Errorf("no example of %v", at)
 		}

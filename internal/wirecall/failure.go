@@ -85,7 +85,7 @@ func (f *Failure) Error() string { return f.Message }
 
 // Unwrap returns what the server's error wrapped.
 func (f *Failure) Unwrap() (errs []error) {
-	if f.Argument != nil {
+	if a := f.Argument; a != nil && a.Pos >= 0 && a.Pos <= len(a.Text) {
 		errs = append(errs, f.Argument)
 	}
 	if f.Corrupt != nil {
