@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -38,8 +37,6 @@ var users = []user{
 
 // The model of the pipeline test. Stream "a" never changes; appends and new symbols go to "b".
 type model struct {
-	clustered bool
-
 	mu      sync.Mutex
 	records map[uint64]int64  // time by sequence number
 	symbols map[uint64]string // by code
@@ -84,9 +81,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	}
 	manage := func(change string, refusal error) probe {
 		p := stats("m", &wire.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
-		if p.refusal = refusal; !m.clustered && !strings.Contains(change, "drop") {
-			p.refusal = stream.ErrOption
-		}
+		p.refusal = refusal
 		return p
 	}
 	listed, dropped := `"streams":[]`, `{"drop":"a"}`
@@ -180,7 +175,7 @@ func pipeline(c *raw, u user, probes []probe) error {
 func TestPipelinedRequests(t *testing.T) {
 	const seed, connections, rounds = 28, 16, 4
 	atEachSite(t, func(t *testing.T, s *site) {
-		m := &model{clustered: s.node != nil, records: map[uint64]int64{}, symbols: map[uint64]string{}}
+		m := &model{records: map[uint64]int64{}, symbols: map[uint64]string{}}
 		var full, actual []string
 		for _, u := range users {
 			full, actual = append(full, u.name+" admin *"), append(actual, u.name+" "+u.grant)
