@@ -59,7 +59,7 @@ func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
 		}
 		err = o.with(ctx, func(h *Handle) error {
 			s, err := h.Stats()
-			info := h.Info()
+			info := h.Settings()
 			f := figures{Name: o.name, SyncEvery: info.SyncEvery, Retention: info.Retention,
 				Capacity: info.Capacity, Durability: info.Durability.String(),
 				Layout: info.Layout.String(), AppendTime: info.AppendTime, CreatedAt: info.CreatedAt}

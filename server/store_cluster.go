@@ -90,7 +90,7 @@ func valueOr[T any](p *T, otherwise T) T {
 
 // Alter implements maintainer. It checks all settings first, so that a refusal changes nothing.
 func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
-	info := s.h.Info()
+	info := s.h.Settings()
 	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
 	err := refuseInCluster(store.Config{
 		Durability: valueOr(c.Durability, stream.Commit), SyncEvery: valueOr(c.SyncEvery, 0),
@@ -109,9 +109,9 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	return info, err
 }
 
-// Info returns the settings in force. A cluster keeps the retention policy in its own state.
-func (h *Handle) Info() stream.Info {
-	info := h.View.Info()
+// Settings is Info with the settings in force. A cluster keeps the retention policy in its own state.
+func (h *Handle) Settings() stream.Info {
+	info := h.Info()
 	if node := h.registry.o.Node; node != nil {
 		if p, err := node.Retention(h.Name()); err == nil {
 			info.Retention = p

@@ -63,6 +63,7 @@ func (l *log) BatchMax() int { return 2 * l.info.Capacity }
 func (l *log) Describe(ctx context.Context) (store.Description, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) (store.Description, error) {
 		d, err := localstore.Describe(ctx, h)
+		d.Config.Retention = h.Settings().Retention
 		_, d.Counters = h.View.(*stream.Stream)
 		return d, err
 	})

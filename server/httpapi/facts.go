@@ -200,7 +200,7 @@ func (c *call) facts() error {
 		if f.Writer != nil {
 			f.Writer.SyncTimes = syncCounts(h.SyncTimes())
 		}
-		i := h.Info()
+		i := h.Settings()
 		f.settings = &settings{
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
@@ -260,7 +260,7 @@ func (c *call) segments() error {
 		if err != nil {
 			return err
 		}
-		info, drops := h.Info(), map[uint64]string{}
+		info, drops := h.Settings(), map[uint64]string{}
 		plan, _ := localstore.PlanRetention(h, info.Retention, c.h.o.Now()) // if it fails, so does retention
 		for _, d := range plan {
 			drops[d.First] = d.Reason
