@@ -21,8 +21,15 @@ func (v paramValue) String() string { return cmp.Or(v.args[v.Name], v.Default) }
 
 // Type implements pflag.Value.
 func (v paramValue) Type() string {
-	if v.Param.Type == report.Bool {
+	switch help := strings.Split(v.Help, "`"); {
+	case v.Param.Type == report.Bool:
 		return "bool"
+	case v.Param.Type == report.Fields:
+		return "stringSlice"
+	case v.Param.Type == report.Integer && v.Default != "":
+		return "uint"
+	case len(help) > 1 && v.Param.Type != report.Output && v.Check("?") != nil: // a value with its own syntax
+		return help[1]
 	}
 	return "string"
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -24,6 +25,9 @@ var helpDefault = regexp.MustCompile(`\((?:default:? )?(\d\w*)\)$`)
 func printCommandTree(cmd *cobra.Command, path string) {
 	fmt.Println(path)
 	list := func(f *pflag.Flag) {
+		if f.Value.Type() == "stringSlice" { // only pflag's own lists print their default in brackets
+			f.DefValue = strings.Trim(f.DefValue, "[]")
+		}
 		fmt.Printf("%s --%s: type %s, default %q, without a value %q\n",
 			path, f.Name, f.Value.Type(), f.DefValue, f.NoOptDefVal)
 		if f.Shorthand != "" {
