@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -72,8 +73,11 @@ func lose(t *testing.T, dir string) {
 	}
 }
 
-// TestServeCopies: verbs that need a stream here fetch a server's, print what they print of its
-// directory, fail where they fail there, and leave nothing behind.
+// beyondLimit is a true condition that is too long for a server, so the client downloads the records.
+var beyondLimit = "--where=seq >= 0" + strings.Repeat(" ", 5000)
+
+// TestServeCopies: queries on a server, and on downloaded records, give the directory's results and
+// errors, and leave nothing behind.
 func TestServeCopies(t *testing.T) {
 	root, temporary := t.TempDir(), t.TempDir()
 	orders, fills := makeMarket(t, root)
@@ -146,6 +150,13 @@ func TestServeCopies(t *testing.T) {
 			}
 		}
 		got, errs := ask(v, s.env)
+		if got != want[i] || strings.Contains(errs, "fetched") {
+			t.Errorf("%q on the server: %+v, want %+v; %s", v, got, want[i], errs)
+		}
+		if v[0] == "lifecycle" || slices.Contains(v, "--where") {
+			continue
+		}
+		got, errs = ask(append(v, beyondLimit), s.env)
 		if got != want[i] || !strings.Contains(errs, "ledgerctl: fetched ") && v[0] != "dump" && v[0] != "tail" {
 			t.Errorf("%q: %+v, want %+v; %s", v, got, want[i], errs)
 		}
@@ -153,11 +164,11 @@ func TestServeCopies(t *testing.T) {
 			t.Errorf("%q fetches more than its range: %s", v, errs)
 		}
 	}
-	got, errs := ask([]string{"query", s.url + "fills", "--since", "6ns", "--until", "8ns"}, s.env)
+	got, errs := ask([]string{"query", s.url + "fills", "--since", "6ns", "--until", "8ns", beyondLimit}, s.env)
 	if got.code != 0 || !strings.Contains(errs, "fetched 2 records") {
 		t.Errorf("a range of times: %+v, %s", got, errs)
 	}
-	for verb, use := range map[string]string{"verify": "/verify", "segments": "/segments", "repair": "directory"} {
+	for verb, use := range map[string]string{"repair": "directory"} {
 		if got, errs := ask([]string{verb, s.url + "fills"}, s.env); got.code != 2 || !strings.Contains(errs, use) {
 			t.Errorf("%s of a server's stream: %d, %s", verb, got.code, errs)
 		}
@@ -188,7 +199,7 @@ func TestServeCopyInterrupted(t *testing.T) {
 	}
 	s := startServe(t, root, "--token-file", token)
 	address := strings.TrimSuffix(strings.TrimPrefix(s.url, "ledger://"), "/")
-	cmd := ledgerctl(t, "query", "ledger://"+stallAfter(t, address, 100_000)+"/s")
+	cmd := ledgerctl(t, "query", "ledger://"+stallAfter(t, address, 100_000)+"/s", beyondLimit)
 	cmd.Env = append(s.env, "TMPDIR="+temporary, "LEDGER_TOKEN_FILE="+token)
 	var errs strings.Builder
 	cmd.Stderr = &errs
@@ -196,7 +207,7 @@ func TestServeCopyInterrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	for {
-		if left, err := filepath.Glob(filepath.Join(temporary, "*", "*", "stream.json")); err != nil || len(left) > 0 {
+		if left, err := filepath.Glob(filepath.Join(temporary, "*")); err != nil || len(left) > 0 {
 			break
 		}
 		if t.Context().Err() != nil {
