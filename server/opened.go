@@ -184,7 +184,7 @@ func describe(h *Handle) (*wire.Opened, error) {
 		return nil, err
 	}
 	defer n.Close()
-	info, now := h.Info(), h.Cursors()
+	info, now := h.Settings(), h.Cursors()
 	text, err := json.Marshal(info.Schema)
 	if err != nil {
 		return nil, err

@@ -159,7 +159,7 @@ func (d *driver) add(ctx context.Context, name string) error {
 		return err
 	}
 	defer h.Release()
-	d.logs = append(d.logs, &log{d: d, name: name, info: h.Info()})
+	d.logs = append(d.logs, &log{d: d, name: name, info: h.Settings()})
 	return nil
 }
 

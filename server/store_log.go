@@ -63,7 +63,9 @@ func (l *log) BatchMax() int { return 2 * l.info.Capacity }
 func (l *log) Describe(ctx context.Context) (store.Description, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) (store.Description, error) {
 		d, err := localstore.Describe(ctx, h)
-		d.Config.Retention = h.Settings().Retention
+		first := d.Config.FirstSeq
+		d.Config = store.ConfigOf(h.Settings())
+		d.Config.FirstSeq = first
 		_, d.Counters = h.View.(*stream.Stream)
 		return d, err
 	})
