@@ -94,6 +94,7 @@ func (c *cell) start() {
 		c.serve("--read-only")
 	case replicated:
 		c.startCluster()
+		c.model.seal() // adoption seals the active segments
 	}
 	c.ready = true
 }
