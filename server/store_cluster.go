@@ -112,7 +112,7 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 // Settings is Info with the settings in force. A cluster keeps the retention policy in its own state.
 func (h *Handle) Settings() stream.Info {
 	info := h.Info()
-	if _, writes := h.View.(*stream.Stream); !writes { // a reader keeps the settings that it was opened with
+	if _, writes := h.View.(*stream.Stream); !writes { // a reader has the settings of its last snapshot
 		if now, err := stream.ReadInfo(h.Dir()); err == nil && now.ID == info.ID {
 			info = now
 		}

@@ -63,6 +63,9 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	if err != nil {
 		return Info{}, fmt.Errorf("ledger: alter %s: %w", s.dir, err)
 	}
+	s.mu.Lock()
+	s.notifyReaders()
+	s.mu.Unlock()
 	if info.Tier != old.Tier {
 		s.stopTier()
 		s.startTier()

@@ -163,6 +163,14 @@ func (s *Stream) showPublished(to uint64) {
 	*s.shown = to // the machine is little-endian (package disk), the page aligned
 }
 
+// notifyReaders makes readers scan the directory again, even if no append follows. The caller holds
+// mu. After a concurrent Close the page is no longer mapped.
+func (s *Stream) notifyReaders() {
+	if s.usable() == nil {
+		s.showChange()
+	}
+}
+
 // showChange lets readers in other processes see that drops.json was replaced, also
 // while nothing is appended. It is a hint: one who can't be told finds out at the
 // next segment. Under mu.

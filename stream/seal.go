@@ -211,6 +211,7 @@ func (s *Stream) Seal() error {
 	if m := s.active; m != nil && m.n > 0 {
 		s.end(m)
 	}
+	defer s.notifyReaders()
 	return s.drainLocked(end)
 }
 
