@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
 	"example.com/ledger/cmd/ledgerctl/internal/legacy"
+	"example.com/ledger/internal/importer"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
+	"example.com/ledger/internal/importer"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

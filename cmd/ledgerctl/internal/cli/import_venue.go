@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
+	"example.com/ledger/internal/importer"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"

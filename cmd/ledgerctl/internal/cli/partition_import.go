@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
 	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/importer"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

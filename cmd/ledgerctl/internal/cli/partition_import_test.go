@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
+	"example.com/ledger/internal/importer"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/cmd/ledgerctl/internal/importer"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/importer"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

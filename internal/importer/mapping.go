@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 )
 

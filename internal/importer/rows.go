@@ -10,8 +10,8 @@ import (
 	"io"
 	"time"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 )
 

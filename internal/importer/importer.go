@@ -24,8 +24,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

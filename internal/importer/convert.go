@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/cmd/ledgerctl/internal/walltime"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 )
 
