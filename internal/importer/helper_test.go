@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,12 +10,21 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/localstore"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 // plainSymbol is that of files whose test is about something else. It isn't shown.
 const plainSymbol = "AAA"
+
+// Import imports into the directory o.Dir.
+func Import(ctx context.Context, o Options) (Report, error) {
+	db := store.New(localstore.New("", localstore.Options{}))
+	defer db.Close()
+	return Into(ctx, db, o.Dir, o)
+}
 
 // load imports texts as files and returns the records of the stream, as text.
 func load(t *testing.T, o Options, files ...string) ([]string, Report, error) {

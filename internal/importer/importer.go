@@ -10,7 +10,7 @@
 //
 // How far each file has come is kept next to the stream, so that an import that
 // was killed goes on where it ended, and a file is not appended twice: see
-// position.
+// position. A set or a server receives numbered batches instead: see sender.
 package importer
 
 import (
@@ -20,19 +20,23 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/localstore"
+	textinput "example.com/ledger/internal/records"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// Options say what to import. Dir, Paths and Preset are needed.
+// Options say what to import. Paths and Preset are needed.
 type Options struct {
-	Dir    string   // of the stream, which is made if there is none
+	Dir    string   // of the stream, if it is local; Into sets it
 	Paths  []string // of files, in the order in which they are appended; "-" is Stdin
 	Stdin  io.Reader
 	Preset Preset
@@ -41,6 +45,8 @@ type Options struct {
 	Stream stream.Options // of a stream that is made; its Schema doesn't count
 	// SameSchema refuses a stream that is there with another Schema.
 	SameSchema bool
+	// DurabilityGiven reports an existing stream whose durability differs from that of Stream.
+	DurabilityGiven bool
 
 	Symbol string            // of all rows, where the file doesn't name one in each
 	Date   string            // the day of times of day, as in 2012-06-21
@@ -90,6 +96,12 @@ var errChanged = errors.New("the file has changed since it was checked")
 
 // An importer is one run.
 type importer struct {
+	db      *store.Store
+	name    string
+	dest    *store.Stream      // nil while it does not exist
+	direct  bool               // a plain stream in a directory, whose files the import writes itself
+	encoder *textinput.Encoder // of dict, unless direct
+
 	o      Options
 	schema *schema.Schema
 	width  int
@@ -105,26 +117,35 @@ type importer struct {
 	usedDate, usedZone bool // a time had none of its own
 }
 
-// Import appends the rows of files. What went before an error is in the Report.
+// Into appends the rows of files to a stream of db. What went before an error is in the Report.
 //
 // A wrong row is a *RowError, unless Rejects takes it. Where the files need no
 // append, because an earlier run has done it, that is no error.
-func Import(ctx context.Context, o Options) (Report, error) {
-	r, err := run(ctx, o)
+func Into(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
+	r, err := run(ctx, db, name, o)
 	if errors.Is(err, errTwice) {
 		o.twice = true
-		r, err = run(ctx, o)
+		r, err = run(ctx, db, name, o)
 	}
 	return r, err
 }
 
-func run(ctx context.Context, o Options) (Report, error) {
-	im := &importer{o: o}
+func run(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
+	im := &importer{db: db, name: name, o: o}
 	if im.o.Note == nil {
 		im.o.Note = func(string, ...any) {}
 	}
-	im.spool = &spool{dir: filepath.Dir(filepath.Clean(o.Dir)), max: cmp.Or(o.spoolMax, spoolMax)}
+	im.spool = &spool{max: math.MaxInt64}
+	if im.o.Dir, im.direct = localstore.Locate(db, name); im.o.Dir != "" {
+		im.spool.dir = filepath.Dir(filepath.Clean(im.o.Dir))
+	}
+	if im.direct {
+		im.spool.max = cmp.Or(o.spoolMax, spoolMax)
+	}
 	err := im.run(ctx)
+	if im.dest != nil {
+		err = cmp.Or(err, im.dest.Close())
+	}
 	im.stats.into(&im.report)
 	return im.report, errors.Join(err, im.spool.close(), im.known.close())
 }
@@ -142,20 +163,20 @@ func (im *importer) run(ctx context.Context) error {
 	inputs = im.withoutForeign(inputs)
 	im.report.Inputs = len(inputs)
 	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.once })
-	if err := im.resolve(inputs); err != nil {
+	if err := im.resolve(ctx, inputs); err != nil {
 		return err
 	}
-	if im.fresh(inputs) {
+	if im.direct && im.fresh(inputs) {
 		return im.create(ctx, inputs)
 	}
 	for i := range inputs {
-		if in := &inputs[i]; !in.once || im.o.DryRun {
+		if in := &inputs[i]; !in.once || im.o.DryRun || !im.direct {
 			if err := im.check(ctx, in); err != nil {
 				return err
 			}
 		}
 	}
-	if !im.report.Once || im.o.DryRun {
+	if !im.report.Once || im.o.DryRun || !im.direct {
 		if err := im.useless(); err != nil {
 			return err
 		}
@@ -163,39 +184,27 @@ func (im *importer) run(ctx context.Context) error {
 	if im.o.DryRun {
 		return nil
 	}
-	if err := im.write(ctx, inputs); err != nil || !im.report.Once {
+	if err := im.ensure(ctx); err != nil {
+		return err
+	}
+	if !im.direct {
+		return im.sendStaged(ctx, inputs)
+	}
+	err = localstore.Exclusively(im.dest, func(s *stream.Stream) error { return im.write(ctx, s, inputs) })
+	if err != nil || !im.report.Once {
 		return err
 	}
 	return im.useless() // which only shows once a pipe has ended
 }
 
 // resolve finds the schema and the dictionary of the stream, or of the one to be made.
-func (im *importer) resolve(inputs []input) error {
-	r, err := stream.OpenReader(im.o.Dir)
-	if err == nil {
-		defer r.Close()
-	}
-	switch {
-	case errors.Is(err, stream.ErrNotFound):
-		if im.schema, err = im.newSchema(inputs); err != nil {
-			return err
-		}
-		im.dict = dictionary.New([16]byte{})
-	case err != nil:
+func (im *importer) resolve(ctx context.Context, inputs []input) error {
+	if err := im.inspect(ctx, inputs); err != nil {
 		return err
-	default:
-		im.schema, im.end = r.Schema(), r.Cursors().Published
-		if im.o.SameSchema && im.o.Schema != nil && !im.schema.Equal(im.o.Schema) {
-			return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
-		}
-		if im.dict, err = dictionary.Load(im.o.Dir, r.Info().ID); err != nil {
-			return err
-		}
-		if k := newKeys(im.schema, im.o.Preset.Key); k != nil {
-			if im.known, err = newKnown(k, r); err != nil {
-				return err
-			}
-		}
+	}
+	if !im.direct {
+		im.encoder = textinput.NewEncoder(im.schema, im.dict)
+		im.dict = im.encoder.Draft()
 	}
 	im.width = im.schema.Width()
 	im.report.Unit = im.schema.Unit()
@@ -295,6 +304,7 @@ func (im *importer) note(in *input, rec []byte) (keep bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	there = there && !im.hasNewKey(rec)
 	again := im.stats.duplicate(rec)
 	switch {
 	case there:

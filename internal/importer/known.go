@@ -13,9 +13,9 @@ import (
 // same time in every file: so only segments are read in whose range of times a row is.
 type known struct {
 	keys   *keys
-	snap   *stream.Snapshot
-	parts  []stream.Part // not read yet
-	lo, hi int64         // times for which no part is left to read: lo to hi
+	snap   *stream.Snapshot // nil if keys is complete
+	parts  []stream.Part    // not read yet
+	lo, hi int64            // times for which no part is left to read: lo to hi
 }
 
 func newKnown(k *keys, r *stream.Reader) (*known, error) {
@@ -38,7 +38,7 @@ func newKnown(k *keys, r *stream.Reader) (*known, error) {
 }
 
 func (k *known) close() error {
-	if k == nil {
+	if k == nil || k.snap == nil {
 		return nil
 	}
 	return k.snap.Close()

@@ -87,31 +87,3 @@ func (p *positions) set(x position) {
 func (p *positions) save() error {
 	return jsonfile.Write(p.dir, PositionFile, p)
 }
-
-// A File is where the records of an imported file are in a new stream.
-type File struct {
-	Sum        string // of its content; "" for what can't be read again
-	Name       string
-	First, End stream.Seq
-}
-
-// Imported returns the files of which the records of a new stream are, in their order.
-func Imported(dir string, id [16]byte, end stream.Seq) ([]File, error) {
-	p, err := loadPositions(dir, id)
-	if err != nil {
-		return nil, err
-	}
-	var out []File
-	at := stream.Seq(0)
-	for _, x := range p.Imports {
-		f := File{x.Sum, x.Name, stream.Seq(x.Next - x.Records), stream.Seq(x.Next)}
-		if f.First > at {
-			out = append(out, File{Name: "standard input", First: at, End: f.First})
-		}
-		out, at = append(out, f), f.End
-	}
-	if end > at {
-		out = append(out, File{Name: "standard input", First: at, End: end})
-	}
-	return out, nil
-}

@@ -11,9 +11,6 @@ import (
 // Kinds of OrderEvent that package shapes leaves to the application: what these
 // venues report and no code of shapes means.
 const (
-	// KindLeft: Qty is what is left of the resting Order. Bitstamp doesn't say how
-	// much of it traded and how much was taken back.
-	KindLeft = 128
 	// KindFilled: Qty of the resting Order traded at Px; the Reduce that takes it
 	// off the book follows as a message of its own. DBN's F.
 	KindFilled = 129
@@ -135,7 +132,7 @@ func bitstamp() Preset {
 			{To: "qty", From: "volume", As: Scaled(8)},
 			{To: "order", From: "id", As: Integer()},
 			{To: "kind", From: "action",
-				As: Table(map[string]int64{"created": int64(shapes.Limit), "changed": KindLeft,
+				As: Table(map[string]int64{"created": int64(shapes.Limit), "changed": shapes.KindLeft,
 					"deleted": int64(shapes.Cancel)})},
 			{To: "side", From: "direction", As: Table(map[string]int64{"bid": 0, "ask": 1})},
 			{To: "sym", From: "", As: AnySymbol()},

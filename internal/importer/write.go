@@ -10,7 +10,6 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2/roaring64"
 
-	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/stream"
 )
@@ -21,23 +20,7 @@ const (
 )
 
 // write appends the inputs, which have been checked, to the stream.
-func (im *importer) write(ctx context.Context, inputs []input) (err error) {
-	s, err := stream.Open(im.o.Dir, stream.OpenOptions{Schema: im.schema, Control: control.Serve})
-	if errors.Is(err, stream.ErrNotFound) {
-		o := im.o.Stream
-		o.Schema, o.Control = im.schema, control.Serve
-		if s, err = stream.Create(im.o.Dir, o); err == nil {
-			im.o.Note("created %s: %s", im.o.Dir, im.schema)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if cerr := s.Close(); err == nil {
-			err = cerr
-		}
-	}()
+func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input) error {
 	if err := im.lockedDictionary(s.Info().ID, s.Cursors().Published); err != nil {
 		return err
 	}
@@ -59,6 +42,9 @@ func (im *importer) write(ctx context.Context, inputs []input) (err error) {
 		if err != nil {
 			return err
 		}
+	}
+	if len(im.o.Ticks) > 0 { // even if nothing was appended
+		return im.dict.Save(im.o.Dir)
 	}
 	return nil
 }
@@ -104,12 +90,13 @@ type writer struct {
 
 // run appends an input that can be read again.
 func (w *writer) run(ctx context.Context) (err error) {
-	done, err := w.resume()
-	if done && w.in.spooled {
-		return errors.Join(err, w.im.spool.skip(w.in.records, w.im.width))
-	}
-	if done || err != nil {
+	if handled, err := w.takeOver(ctx); handled {
 		return err
+	}
+	if done, err := w.resume(); err != nil {
+		return err
+	} else if done {
+		return w.im.discardSpooled(w.in)
 	}
 	defer func() { err = errors.Join(err, w.compared()) }()
 	if w.in.spooled {
@@ -192,13 +179,12 @@ func (w *writer) resume() (done bool, err error) {
 		im.report.Duplicates += w.in.there
 		return false, w.positions.put(w.at)
 	}
+	if err := im.sameWay(w.in, old); err != nil {
+		return false, err
+	}
 	switch {
-	case old.Mapping != w.in.mapping || old.Records != w.in.records && !im.o.Dedupe:
-		return false, fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, it is appended once more", w.in.name, old.Mapping)
 	case complete:
-		im.report.There += old.Records
-		im.o.Note("%s is in the stream already: %d records; --again appends them once more",
-			w.in.name, old.Records)
+		im.alreadyThere(w.in, old.Records)
 		return true, nil
 	case old.Next > next:
 		return false, fmt.Errorf("%s: the stream ends at %d, and an import had come to %d: the stream is an older copy, or has lost records", w.in.name, next, old.Next)

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/records"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
@@ -45,7 +44,11 @@ func (c *call) append() error {
 	if err := c.checkSchema(); err != nil {
 		return err
 	}
-	rows, err := c.readRows(c.stream.Schema())
+	o, err := c.bodyFormat()
+	if err != nil {
+		return err
+	}
+	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err
 	}
@@ -55,7 +58,7 @@ func (c *call) append() error {
 	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
 		return err
 	}
-	done, err := c.appendRows(rows)
+	done, err := c.appendRows(rows, o.Texts)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) || errors.Is(err, store.ErrPartial) {
 		return &fateError{err}
 	}
@@ -91,7 +94,7 @@ func (c *call) acknowledge(done []store.Appended) error {
 }
 
 // appendRows appends under the conditions that the request's headers have.
-func (c *call) appendRows(rows []byte) (_ []store.Appended, err error) {
+func (c *call) appendRows(rows []byte, texts records.Texts) (_ []store.Appended, err error) {
 	var o stream.AppendOptions
 	if text := c.r.Header.Get("Ledger-Producer"); text != "" {
 		if o.Producer, o.Number, err = parseProducer(text); err != nil {
@@ -104,6 +107,11 @@ func (c *call) appendRows(rows []byte) (_ []store.Appended, err error) {
 			return nil, badRequest("Ledger-First: %.40q is not a sequence number", text)
 		}
 		o.At = (*stream.Seq)(&seq)
+	}
+	if t, ok := texts.(*bodyTexts); ok {
+		if err := t.Commit(c.r.Context(), c.stream, rows); err != nil {
+			return nil, err
+		}
 	}
 	return c.stream.AppendWith(c.r.Context(), rows, o)
 }
@@ -122,21 +130,20 @@ func parseProducer(text string) (id stream.ProducerID, number uint64, err error)
 	return id, 0, badRequest("Ledger-Producer: %.80q is not a UUID, a slash and a number from 1", text)
 }
 
-// readRows reads the body's records.
-func (c *call) readRows(s *schema.Schema) ([]byte, error) {
+// bodyFormat returns how the body is to be read.
+func (c *call) bodyFormat() (o records.Options, err error) {
 	if c.r.Header.Get("Content-Encoding") != "" {
-		return nil, &statusError{
+		return o, &statusError{
 			http.StatusUnsupportedMediaType,
 			"content_encoding",
 			errors.New("send the body without Content-Encoding"),
 		}
 	}
-	o := records.Options{}
 	switch t, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); t {
 	case typeCSV, typeLines, typeJSON:
-		texts, err := c.bodyTexts(s)
+		texts, err := c.bodyTexts(c.stream.Schema())
 		if err != nil {
-			return nil, err
+			return o, err
 		}
 		if texts != nil {
 			o.Texts = texts
@@ -145,9 +152,14 @@ func (c *call) readRows(s *schema.Schema) ([]byte, error) {
 	case typeRows:
 		o.Raw = true
 	default:
-		return nil, &statusError{http.StatusUnsupportedMediaType, "content_type",
+		return o, &statusError{http.StatusUnsupportedMediaType, "content_type",
 			fmt.Errorf("Content-Type is %.80q; want %s, %s or %s", t, typeCSV, typeLines, typeRows)}
 	}
+	return o, nil
+}
+
+// readRows reads the body's records.
+func (c *call) readRows(s *schema.Schema, o records.Options) ([]byte, error) {
 	size := min(max(0, c.r.ContentLength), bodyMax)
 	_ = c.rc.SetReadDeadline(time.Now().Add(bodyTimeout + time.Duration(size)*time.Second/bodySpeed))
 	defer func() { _ = c.rc.SetReadDeadline(time.Time{}) }()
@@ -179,9 +191,8 @@ func bodyError(err error) error {
 
 // bodyTexts are the texts that stand for numbers in an append's body.
 type bodyTexts struct {
-	s     *schema.Schema
-	d     *dictionary.Dictionary
-	steps *dictionary.Steps // nil where the stream has no prices by symbol
+	*records.Encoder
+	s *schema.Schema
 }
 
 // bodyTexts returns the stream's texts, nil if the body has raw values.
@@ -194,16 +205,12 @@ func (c *call) bodyTexts(s *schema.Schema) (*bodyTexts, error) {
 	if err != nil {
 		return nil, err
 	}
-	d = d.Clone() // Steps changes it
-	return &bodyTexts{s, d, dictionary.NewSteps(s, d)}, nil
+	return &bodyTexts{records.NewEncoder(s, d), s}, nil
 }
-
-// Has implements records.Texts.
-func (t *bodyTexts) Has(field string) bool { return t.d.Has(field) }
 
 // Number implements records.Texts. A text that has no number may be the number itself.
 func (t *bodyTexts) Number(field, text string) (uint64, bool, error) {
-	if n, ok := t.d.Number(field, text); ok {
+	if n, ok := t.Draft().Number(field, text); ok {
 		return n, true, nil
 	}
 	i, _ := t.s.Index(field)
@@ -211,12 +218,4 @@ func (t *bodyTexts) Number(field, text string) (uint64, bool, error) {
 		return 0, false, fmt.Errorf("%s: the stream has no text %.40q", field, text)
 	}
 	return 0, false, nil
-}
-
-// Check implements records.Texts: prices are multiples of their symbol's tick.
-func (t *bodyTexts) Check(rec []byte) error {
-	if t.steps == nil {
-		return nil
-	}
-	return t.steps.See(rec)
 }

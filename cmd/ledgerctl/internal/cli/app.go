@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/term"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/store"
 )
 
@@ -31,7 +30,6 @@ type app struct {
 	began   bool                      // a verb has accepted its flags and arguments
 	stream  string                    // the directory it is about, for hints
 	part    *partListing              // where a verb is run for each partition; nil elsewhere
-	texts   *dictionary.Dictionary    // of a stream on a server, which has no directory here
 	stores  map[string]*store.Store   // that the command has opened, by location
 	stale   *flagValue[time.Duration] // --max-staleness
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -8,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/control"
 	"example.com/ledger/internal/ctxio"
 	"example.com/ledger/internal/records"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -85,64 +86,59 @@ those of each batch as soon as it is as durable as the stream promises.`,
 	return cmd
 }
 
-func (a *app) append(ctx context.Context, dir string, f *appendFlags) (err error) {
+func (a *app) append(ctx context.Context, location string, f *appendFlags) error {
 	f.input.RawValues = f.rawValues
 	if f.batch < 1 {
 		return usagef("--batch must be at least 1")
 	}
-	if isRemote(dir) {
-		return a.appendRemote(ctx, dir, f)
-	}
-	if isPartitions(dir) {
-		return a.appendPartitions(ctx, dir, f)
-	}
-	st, err := a.openWriter(dir)
+	s, err := a.open(ctx, location, store.OpenOptions{Write: true})
 	if err != nil {
 		return err
 	}
-	defer func() { err = closeWriter(st, err) }()
-	if limit := 2 * st.Info().Capacity; f.batch > limit {
-		if f.given {
-			return usagef("--batch is at most twice the stream's capacity: %d", limit)
-		}
-		f.batch = limit
+	switch {
+	case f.at.set() && s.Partitions() > 0:
+		return usagef("--at is a number of one partition: name it, such as %s", partitionLocation(location, 0))
+	case f.given && f.batch > s.BatchMax():
+		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
 	}
-	var texts *learner
+	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
+		Linger: f.linger.v, Interner: s}
 	if !f.input.Raw && !f.rawValues {
-		if texts, err = newLearner(st, f.learn); err != nil {
-			return err
+		d, err := s.Dictionary(ctx)
+		if err != nil {
+			return &hintedError{err, "with --raw-values the input is taken as numbers"}
 		}
-		f.input.Texts = texts
+		b.Encoder = records.NewEncoder(s.Schema(), d)
+		if err := b.Encoder.Learn(f.learn...); err != nil {
+			return usagef("--learn: %w", err)
+		}
+		f.input.Texts = b.Encoder
 	}
-	return a.feed(ctx, st, f, texts)
+	return cmp.Or(a.feed(ctx, s, f, b), s.Close())
 }
 
 // feed appends standard input.
-func (a *app) feed(ctx context.Context, st sink, f *appendFlags, texts *learner) error {
+func (a *app) feed(ctx context.Context, s *store.Stream, f *appendFlags, b *records.Batcher) error {
 	if a.inTerminal {
 		a.note("ledgerctl: reading records from the terminal; Ctrl-D ends the input")
 	}
 	in, bar := a.input()
-	p := newAppender(a, st, f, texts)
 	// A signal ends the input, not the reading of what has come by then.
 	src := ctxio.NewReader(ctx, func() (io.ReadCloser, error) { return in, nil })
 	defer src.Close()
 	reading, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
-	p.in = records.Open(reading, src, st.Schema(), f.input, f.batch)
-	err := p.run(f.linger.v)
+	writing, abort := context.WithCancel(reading)
+	defer abort()
+	p := newAppender(a, s, f)
+	defer context.AfterFunc(ctx, func() { p.giveUp.Store(time.AfterFunc(appendGrace, abort)) })()
+	b.Append = p.append
+	err := b.Run(writing, records.Open(reading, src, s.Schema(), f.input, b.Size))
 	bar.end()
-	return p.finish(err)
-}
-
-// openWriter opens a stream for writing, and reports what its recovery cut.
-func (a *app) openWriter(dir string) (*stream.Stream, error) {
-	st, err := stream.Open(dir, stream.OpenOptions{Control: control.Serve})
-	if err != nil {
-		return nil, err
+	if b.Encoder != nil && b.Encoder.Composed() {
+		a.note("%s", composedNote)
 	}
-	a.noteRecovery(st.Report())
-	return st, nil
+	return p.finish(writing, err)
 }
 
 // noteRecovery reports what the recovery of a stream cut.
@@ -158,14 +154,6 @@ func (a *app) noteRecovery(r stream.OpenReport) {
 	for _, name := range r.SetAside {
 		a.note("ledgerctl: recovery moved %s to quarantine", name)
 	}
-}
-
-// closeWriter closes a stream; err, what went wrong before, comes first.
-func closeWriter(st io.Closer, err error) error {
-	if cerr := st.Close(); err == nil && cerr != nil {
-		return cerr
-	}
-	return err
 }
 
 // input is standard input, with a bar where it is a regular file.

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -51,9 +52,9 @@ like, or a number since 1970 between 2000 and 2100. --time-format says more: s,
 ms, us, ns, midnight (seconds; midnight-ms, …), dmy, mdy, date, or a pattern as
 strptime has it, such as '%d/%m/%Y %H:%M'.
 
-Into a directory of partitions each row goes by its key. There --dedupe has no
-meaning, and standard input is appended when it has ended. So it is on a server,
-whose stream must be there.
+DIR may be a set of partitions, where each row goes by its key, or a URL. There,
+standard input is appended when it has ended. A file is recognized whether it
+was imported through the directory or through a server.
 
 At the end it prints what it did: records, what was appended and what was there
 before, the range of times, times that go back, duplicates, quantities of 0.
@@ -76,7 +77,7 @@ count is still 0, because its writer died, gives all the records that it has.`,
 				return nil
 			case len(args) < 2 || slices.Contains(args, ""):
 				return usagef("import what, and where to? name the stream's directory, then the files")
-			case f.preset == "":
+			case f.Preset == "":
 				return usagef("what are the files? give --preset; --list-presets lists them")
 			}
 			a.stream = args[0]
@@ -97,21 +98,18 @@ func importArgs(_ *cobra.Command, args []string, _ string) ([]string, cobra.Shel
 }
 
 func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) error {
+	f.settle()
 	switch {
 	case f.list:
 		return a.listPresets(f)
-	case f.preset == presetOriginal && isRemote(args[0]):
+	case f.Preset == presetOriginal && connect.IsRemote(args[0]):
 		return usagef("--preset %s makes a stream in a directory, and %s is on a server", presetOriginal, args[0])
-	case f.preset == presetOriginal && isPartitions(args[0]):
+	case f.Preset == presetOriginal && isPartitions(args[0]):
 		return usagef("--preset %s keeps the numbers of one stream, and %s holds partitions", presetOriginal, args[0])
-	case f.preset == presetOriginal:
+	case f.Preset == presetOriginal:
 		return a.importOriginal(ctx, args, f)
 	}
-	p, ok := importer.ByName(f.preset)
-	if !ok {
-		return usagef("no preset %q; --list-presets lists them", f.preset)
-	}
-	return a.importVenue(ctx, args, f, p)
+	return a.importVenue(ctx, args, f)
 }
 
 // notOriginal are the flags that mean nothing for segments of the original engine,
@@ -128,7 +126,7 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 			return nil, fmt.Errorf("--%s is not for --preset %s", flag, presetOriginal)
 		}
 	}
-	name := f.shape
+	name := f.Shape
 	if name == "" {
 		name = "fill"
 	}
@@ -144,7 +142,7 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.scaled(s)
+	return f.Scaled(s)
 }
 
 // importOriginal imports segments of the original engine.
@@ -153,9 +151,12 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 	if err != nil {
 		return &usageError{err}
 	}
+	if info, err := stream.ReadInfo(args[0]); err == nil && f.Durability != nil && info.Durability != *f.Durability {
+		a.note(importer.DurabilityNote, *f.Durability, args[0], info.Durability)
+	}
 	unit := sch.Unit()
 	r, err := legacy.Import(ctx, args[0], args[1:],
-		stream.Options{Schema: sch, Durability: f.durability.v}, f.dryRun)
+		stream.Options{Schema: sch, Durability: f.durability.v}, f.DryRun)
 	if err != nil {
 		return err
 	}
@@ -168,7 +169,7 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 	a.note("%s in %s: records %s, %s to %s", plural(r.Records, "record"), plural(uint64(r.Files), "file"),
 		seqRange(uint64(r.First), uint64(r.Next)), string(units.AppendTime(nil, r.MinTime, unit)),
 		string(units.AppendTime(nil, r.MaxTime, unit)))
-	if f.dryRun {
+	if f.DryRun {
 		return nil
 	}
 	a.note("appended %d to %s; %d were there", r.Appended, args[0], r.There)

@@ -31,8 +31,8 @@ func presetNames() []string {
 
 // listPresets prints the presets, or what one of them does.
 func (a *app) listPresets(f *importFlags) error {
-	if f.preset != "" {
-		return a.describePreset(f.preset)
+	if f.Preset != "" {
+		return a.describePreset(f.Preset)
 	}
 	w := a.listing(&f.listFlags, []listing.Column{{Name: "preset"}, {Name: "about"}})
 	var row listing.Row
@@ -77,15 +77,18 @@ func (a *app) describePreset(name string) error {
 }
 
 // importVenue appends rows of files.
-func (a *app) importVenue(ctx context.Context, args []string, f *importFlags, p importer.Preset) (err error) {
-	o, err := f.options(p)
+func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (err error) {
+	o, err := f.Options(args[1:], a.in)
 	if err != nil {
 		return &usageError{err}
 	}
-	o.Dir, o.Paths, o.Stdin, o.Note = args[0], args[1:], a.in, a.note
+	db, name, err := a.locate(ctx, args[0])
+	if err != nil {
+		return a.importFailed(err, importer.Report{})
+	}
 	bar := a.importBar(o.Paths)
 	defer bar.end()
-	o.Progress = bar.add
+	o.Progress, o.Note = bar.add, a.note
 	if f.rejects != "" {
 		file, rerr := newRejects(f.rejects, o.Paths)
 		if rerr != nil {
@@ -98,17 +101,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags, p 
 		}()
 		o.Rejects = file
 	}
-	into := importer.Import
-	switch {
-	case isRemote(o.Dir):
-		into = a.importRemote
-		if len(o.Ticks) > 0 {
-			a.note("--tick checks these files only: a server does not store it for later appends")
-		}
-	case isPartitions(o.Dir):
-		into = a.importPartitions
-	}
-	r, err := into(ctx, o)
+	r, err := importer.Into(ctx, db, name, o)
 	bar.end()
 	if err != nil {
 		return a.importFailed(err, r)

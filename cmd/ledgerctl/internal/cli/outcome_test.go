@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/wiretest"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -51,17 +52,19 @@ type failingSink struct {
 	err error
 }
 
-func (failingSink) Cursors() stream.Cursors { return stream.Cursors{} }
+func (s failingSink) Describe(context.Context) ([]store.Description, error) { return nil, s.err }
 
-func (s failingSink) Append([]byte) (first, end stream.Seq, err error) { return 0, 0, s.err }
+func (s failingSink) AppendWith(context.Context, []byte, stream.AppendOptions) ([]store.Appended, error) {
+	return nil, s.err
+}
 
 func TestOutcomeAfterSignalOrDiskFailure(t *testing.T) {
 	for _, failure := range []error{errors.Join(wire.ErrFateUnknown, context.Canceled), stream.ErrPoisoned,
-		errors.Join(stream.ErrNoSpace, errPartlyAppended)} {
+		errors.Join(stream.ErrNoSpace, store.ErrPartial)} {
 		var out bytes.Buffer
 		a := &app{out: newOutput(&out), errs: &out, began: true}
-		p := newAppender(a, failingSink{err: failure}, &appendFlags{}, nil)
-		a.exit(nil, p.finish(p.append(nil, []int{2, 3})))
+		p := newAppender(a, failingSink{err: failure}, &appendFlags{})
+		a.exit(nil, p.finish(t.Context(), p.append(t.Context(), nil, []int{2, 3})))
 		got := out.String()
 		if !strings.Contains(got, "lines 2 to 3 may have been appended") || strings.Contains(got, "run it again") {
 			t.Errorf("%v: %s", failure, got)

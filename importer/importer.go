@@ -1,0 +1,88 @@
+// Package importer appends CSV, JSON lines, Parquet, Arrow and venue files to a stream at any location.
+// It is "ledgerctl import" for Go programs; docs/import.md describes presets and mappings. Error
+// messages name options by their flags.
+package importer
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	engine "example.com/ledger/internal/importer"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// Options describe an import. Files and Preset are required. Strings have the syntax of the flags of
+// "ledgerctl import".
+type Options struct {
+	Files  []string  // in the order of appending; they may be compressed, and "-" is Stdin
+	Stdin  io.Reader // unlike a file, its content is not recognized by a later import
+	Preset string    // one of Presets
+
+	Map        []string // FIELD=COLUMN, such as "px=price:2" or "sym=ticker:text"
+	Set        []string // FIELD=VALUE for all rows
+	TimeColumn string
+	TimeFormat string   // "" detects it
+	Zone       string   // of times without one, such as "America/New_York"
+	Date       string   // of times of day, such as "2012-06-21"
+	Symbol     string   // of all rows
+	Delimiter  string   // between CSV cells; "" is the preset's
+	Ticks      []string // SYMBOL=STEP: refuse other prices, now and in later text input
+
+	Key     []string  // the fields that identify a record; nil is the preset's key
+	Dedupe  bool      // leave out rows whose key is in the stream or in an earlier row
+	Again   bool      // append files that were imported before
+	DryRun  bool      // only check the files
+	Rejects io.Writer // if not nil, receives bad rows as JSON lines, and the import continues
+}
+
+// A Report has the counts of an import.
+type Report struct {
+	Records    uint64 // good rows, without those that Dedupe left out
+	Appended   uint64 // by this call
+	Existing   uint64 // appended by earlier imports of the same files
+	Duplicates uint64 // rows with a repeated key
+	Rejected   uint64 // rows written to Rejects
+}
+
+// Presets returns the names of the presets.
+func Presets() (names []string) {
+	for _, p := range engine.Presets() {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+// Import appends files to a stream or set of partitions. If there is none with that name, it creates a
+// stream with default settings; call Store.Create first to choose others.
+//
+// All files are checked before the first append. A file is recognized by its content, so after an
+// error or a crash the same call appends only what is missing. The Report is valid with an error too.
+// Invalid options give stream.ErrOption.
+//
+// While Import writes to a plain stream in a directory, other changes to that stream through db wait.
+func Import(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
+	resolved, err := o.resolve()
+	if err != nil {
+		return Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
+	}
+	r, err := engine.Into(ctx, db, name, resolved)
+	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected}, err
+}
+
+func (o Options) resolve() (engine.Options, error) {
+	s := engine.Settings{
+		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn, Zone: o.Zone, Date: o.Date,
+		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
+	}
+	if o.TimeFormat != "" {
+		s.TimeFormat = &o.TimeFormat
+	}
+	if o.Delimiter != "" {
+		s.Delimiter = &o.Delimiter
+	}
+	resolved, err := s.Options(o.Files, o.Stdin)
+	resolved.Rejects = o.Rejects
+	return resolved, err
+}

@@ -1,0 +1,89 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+
+	"example.com/ledger/partition"
+)
+
+// numberedRecords is the size of a numbered batch, unless the target accepts fewer records. It never
+// changes, because a file that is imported again is recognized by its batches.
+const numberedRecords = 1024
+
+// A batchFunc receives a target's index and one of its batches, numbered from 1.
+type batchFunc func(index int, number uint64, rows []byte) error
+
+// cut gives records their final codes, routes them and passes them on in batches.
+func (s *sender) cut(ctx context.Context, src source, l partition.Layout, put batchFunc) (err error) {
+	route, width := func([]byte) int { return 0 }, s.im.width
+	if l.Partitions > 0 {
+		if route, err = l.Router(s.im.schema, nil); err != nil {
+			return err
+		}
+	}
+	batches, numbers := make([][]byte, len(s.targets)), make([]uint64, len(s.targets))
+	for i, t := range s.targets {
+		batches[i] = make([]byte, 0, min(numberedRecords, t.BatchMax())*width)
+	}
+	flush := func(i int) error {
+		rows := batches[i]
+		batches[i] = rows[:0]
+		numbers[i]++
+		return put(i, numbers[i], rows)
+	}
+	for buffer := make([]byte, numberedRecords*width); ; {
+		rows, err := readFull(src, buffer, width)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		if err := s.encode(rows); err != nil {
+			return err
+		}
+		for record := range slices.Chunk(rows, width) {
+			i := route(record)
+			if batches[i] = append(batches[i], record...); len(batches[i]) == cap(batches[i]) {
+				if err := flush(i); err != nil {
+					return err
+				}
+			}
+		}
+		if len(rows) < len(buffer) {
+			break
+		}
+	}
+	for i := range batches {
+		if err == nil && len(batches[i]) > 0 {
+			err = flush(i)
+		}
+	}
+	return err
+}
+
+// readFull fills buffer with records. The result is shorter only at the end of src.
+func readFull(src source, buffer []byte, width int) ([]byte, error) {
+	for at := 0; at < len(buffer); at += width {
+		if err := src.next(buffer[at : at+width]); err == io.EOF {
+			return buffer[:at], nil
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return buffer, nil
+}
+
+// reread parses a checked input again. f must read all of its records, duplicates included.
+func (im *importer) reread(in *input, f func(source) error) error {
+	r, err := im.open(in, im.dict)
+	if err != nil {
+		return err
+	}
+	defer r.src.Close()
+	r.rejects = discard(im.o.Rejects) // the check has written them
+	if err = f(r); err == nil && r.sum() != in.sum {
+		return errChanged
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// inspect opens the destination without a lock, and reads its schema, keys and dictionary.
+func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
+	im.dest, err = im.db.Open(ctx, im.name, store.OpenOptions{})
+	if errors.Is(err, stream.ErrNotFound) {
+		im.dict = dictionary.New([16]byte{})
+		im.schema, err = im.newSchema(inputs)
+		return err
+	} else if err != nil {
+		return err
+	}
+	im.schema = im.dest.Schema()
+	if im.o.SameSchema && im.o.Schema != nil && !im.schema.Equal(im.o.Schema) {
+		return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
+	}
+	if err := im.o.noteDurability(ctx, im.dest); err != nil {
+		return err
+	}
+	k := newKeys(im.schema, im.o.Preset.Key)
+	if k != nil && im.o.Dedupe {
+		if err := scanKeys(ctx, im.dest, k); err != nil {
+			return fmt.Errorf("--dedupe reads the whole stream: %w", err)
+		}
+		im.known = &known{keys: k}
+	}
+	if !im.direct {
+		im.dict, err = im.dest.Dictionary(ctx)
+		return err
+	}
+	r, err := stream.OpenReader(im.o.Dir)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	im.end = r.Cursors().Published
+	if im.dict, err = dictionary.Load(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
+		im.known, err = newKnown(k, r)
+	}
+	return err
+}
+
+// DurabilityNote formats the requested durability, the stream's name and its actual durability.
+const DurabilityNote = "--durability %s applies only to a new stream: %s exists and keeps %s"
+
+// noteDurability reports a requested durability that an existing stream does not have.
+func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
+	if !o.DurabilityGiven {
+		return nil
+	}
+	all, err := s.Describe(ctx)
+	if err == nil && all[0].Config.Durability != o.Stream.Durability {
+		o.Note(DurabilityNote, o.Stream.Durability, s.Name(), all[0].Config.Durability)
+	}
+	return err
+}
+
+// scanKeys adds the keys of all stored records to k.
+func scanKeys(ctx context.Context, s *store.Stream, k *keys) error {
+	parts, err := s.Parts(ctx) // one by one, because the order does not matter
+	var rows []byte
+	for _, part := range parts {
+		for found, err := range part.Scan(ctx, store.ScanRequest{}) {
+			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
+				continue
+			}
+			if err == nil {
+				rows, err = found.AppendRows(rows[:0])
+			}
+			if err != nil {
+				return err
+			}
+			for record := range slices.Chunk(rows, s.Schema().Width()) {
+				k.add(record)
+			}
+		}
+	}
+	return err
+}
+
+// hasNewKey reports whether a record's key contains a string that the destination lacks. Its
+// provisional code may equal a stored code whose string was lost.
+func (im *importer) hasNewKey(record []byte) bool {
+	return !im.direct && slices.ContainsFunc(im.known.keys.fields, func(field int) bool {
+		name, code := im.schema.Field(field).Name, im.schema.Uint(record, field)
+		return code > uint64(im.texts[name]) && code <= uint64(im.dict.Len(name))
+	})
+}
+
+// ensure creates and opens the destination if inspect did not find it.
+func (im *importer) ensure(ctx context.Context) error {
+	if im.dest != nil {
+		return nil
+	}
+	c := store.Config{Schema: im.schema, Capacity: im.o.Stream.Capacity, Durability: im.o.Stream.Durability}
+	refused := im.db.Create(ctx, im.name, c)
+	if refused != nil && !errors.Is(refused, stream.ErrExists) {
+		return fmt.Errorf("no stream %s, and it cannot be created: %w", im.name, refused)
+	}
+	var err error
+	if im.dest, err = im.db.Open(ctx, im.name, store.OpenOptions{Schema: im.schema}); err != nil {
+		return errors.Join(refused, err)
+	}
+	if refused != nil { // someone else was faster
+		return im.o.noteDurability(ctx, im.dest)
+	}
+	im.o.Note("created %s: %s", im.name, im.schema)
+	return nil
+}

@@ -1,0 +1,182 @@
+package importer
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A file's producer ID is the hash of one of these prefixes and its checksum. They never change.
+const (
+	// wholeFile numbers all records of the file, in batches that every run reproduces.
+	wholeFile = "import "
+	// dedupedFile numbers what --dedupe kept. Such batches only show that the file was imported.
+	dedupedFile = "import --dedupe "
+)
+
+var (
+	errOtherWay = errors.New("it was imported before in another way, or with another capacity or number of " +
+		"partitions; --dedupe appends the missing rows, --again appends it once more")
+	errDeduped = errors.New("it was imported before in another way, with --dedupe: use that again")
+)
+
+// A target is one partition or a plain stream. *store.Stream documents the methods.
+type target interface {
+	AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]store.Appended, error)
+	Producer(ctx context.Context, id stream.ProducerID) (uint64, error)
+	BatchMax() int
+}
+
+// A sender appends each input as the numbered batches of a producer that stands for its content. The
+// destination thus knows how far the file has come, even after a crash or a change of leader.
+type sender struct {
+	im      *importer
+	targets []target
+	layout  partition.Layout
+	encode  func(rows []byte) error // stores dictionary entries, and makes the codes in rows final
+}
+
+// progress is a producer with its newest batch number in each target.
+type progress struct {
+	id     stream.ProducerID
+	newest []uint64
+}
+
+func (p progress) begun() bool { return slices.Max(p.newest) > 0 }
+
+// history returns what the destination remembers of an input's two producers.
+func (s *sender) history(ctx context.Context, in *input) (whole, deduped progress, err error) {
+	ask := func(prefix string) progress {
+		sum := sha256.Sum256([]byte(prefix + in.sum))
+		p := progress{stream.ProducerID(sum[:16]), make([]uint64, len(s.targets))}
+		for i := 0; i < len(s.targets) && err == nil && !in.once; i++ {
+			p.newest[i], err = s.targets[i].Producer(ctx, p.id)
+		}
+		return p
+	}
+	whole, deduped = ask(wholeFile), ask(dedupedFile)
+	return whole, deduped, err
+}
+
+// send appends what is missing of an input. listed says that imports.json has the input.
+func (s *sender) send(ctx context.Context, in *input, listed bool) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%s: %w", in.name, err)
+		}
+	}()
+	im := s.im
+	whole, deduped, err := s.history(ctx, in)
+	known := listed || whole.begun() || deduped.begun()
+	switch {
+	case err != nil:
+		return err
+	case in.once, im.o.Again && known && !im.o.Dedupe:
+		im.report.Duplicates += in.there
+		return s.transfer(ctx, in, nil, false)
+	case deduped.begun() && !im.o.Dedupe:
+		return errDeduped
+	case whole.begun() && !im.o.Again:
+		complete, err := s.recognize(ctx, in, whole)
+		if complete {
+			im.alreadyThere(in, in.records+in.left.GetCardinality())
+			return im.discardSpooled(in)
+		}
+		if err != nil && (!im.o.Dedupe || !errors.Is(err, errOtherWay)) {
+			return err
+		}
+	}
+	if im.o.Dedupe && (known || !in.left.IsEmpty()) {
+		im.report.Duplicates += in.there
+		return s.transfer(ctx, in, &deduped, true)
+	}
+	return s.transfer(ctx, in, &whole, false)
+}
+
+// recognize checks that the stored batches are those of this input, and reports whether none is missing.
+func (s *sender) recognize(ctx context.Context, in *input, p progress) (complete bool, err error) {
+	complete, err = s.compare(ctx, in, p, s.layout)
+	for l := s.layout; errors.Is(err, errOtherWay) && len(l.Before) > 0; { // the set may have grown since
+		l.Partitions, l.Before = l.Before[len(l.Before)-1], l.Before[:len(l.Before)-1]
+		if complete, err = s.compare(ctx, in, p, l); err == nil && !complete {
+			return false, errOtherWay
+		}
+	}
+	return complete, err
+}
+
+// compare is recognize for one layout. It repeats the newest batch of each target, which appends
+// nothing and makes the target compare checksums.
+func (s *sender) compare(ctx context.Context, in *input, p progress, l partition.Layout) (complete bool, err error) {
+	verified, counts := true, make([]uint64, len(s.targets))
+	err = s.im.reread(in, func(src source) error {
+		return s.cut(ctx, src, l, func(i int, number uint64, rows []byte) error {
+			if counts[i] = number; number != p.newest[i] {
+				return nil
+			}
+			_, err := s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Producer: p.id, Number: number})
+			switch {
+			case errors.Is(err, stream.ErrProducer):
+				return errOtherWay
+			case errors.Is(err, stream.ErrProducerWindow):
+				verified = false
+				return nil
+			}
+			return err
+		})
+	})
+	if err != nil || slices.Equal(counts, p.newest) {
+		return err == nil, err
+	}
+	for i, count := range counts {
+		if count < p.newest[i] || !verified {
+			return false, errOtherWay
+		}
+	}
+	return false, nil
+}
+
+// transfer appends an input's batches, without numbers if p is nil. With extend, they follow the
+// producer's stored batches. Otherwise the stored ones are the input's first, and are skipped.
+func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bool) error {
+	report := &s.im.report
+	put := func(i int, number uint64, rows []byte) error {
+		o, count := stream.AppendOptions{Async: true}, uint64(len(rows)/s.im.width)
+		if p != nil {
+			if o.Producer, o.Number = p.id, number; extend {
+				o.Number += p.newest[i]
+			} else if number <= p.newest[i] {
+				report.There += count
+				return nil
+			}
+		}
+		done, err := s.targets[i].AppendWith(ctx, rows, o)
+		if errors.Is(err, stream.ErrProducerUnknown) && (s.im.o.Again || s.im.o.Dedupe) && o.Number == 1 {
+			p = nil // neither depends on what the target has forgotten
+			done, err = s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Async: true})
+		}
+		switch {
+		case errors.Is(err, stream.ErrProducerUnknown):
+			return fmt.Errorf("%w; it may have been imported long ago; --again appends it once more", err)
+		case err != nil:
+			return err
+		case done[0].Repeated && p != nil: // the same import is running elsewhere
+			report.There += count
+			return nil
+		case report.Appended == 0:
+			report.First = done[0].First
+		}
+		report.Appended += count
+		return nil
+	}
+	if in.spooled {
+		return s.cut(ctx, &limited{s.im.spool, in.records}, s.layout, put)
+	}
+	return s.im.reread(in, func(src source) error { return s.cut(ctx, &without{src, &in.left, 0}, s.layout, put) })
+}

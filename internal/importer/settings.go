@@ -1,0 +1,254 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/walltime"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// Settings describe an import in the terms of the flags of "ledgerctl import". A nil pointer means
+// that the flag was not given.
+type Settings struct {
+	Preset                string
+	DryRun, Again, Dedupe bool
+	Key, Ticks            []string
+
+	Maps, Sets, Empty      []string
+	Only, Skip             []string
+	TimeColumn, DateColumn string
+	TimeFormat             *string
+	Date, Zone             string
+	Fold                   walltime.Fold
+	Symbol, FileName       string
+	Columns                []string
+	Delimiter              *string
+	SkipLines              *int
+	Numbers                Numbers
+
+	// For a new stream.
+	Shape             string
+	Unit              *schema.Unit
+	PxScale, QtyScale *uint8
+	Durability        *stream.Durability
+}
+
+// Options validates the settings and resolves them for the given inputs.
+func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
+	o := Options{Paths: paths, Stdin: stdin, Symbol: f.Symbol, Date: f.Date, Fold: f.Fold, DryRun: f.DryRun,
+		Again: f.Again, Dedupe: f.Dedupe, SameSchema: f.Shape != "" || f.schemaFlag() != ""}
+	p, ok := ByName(f.Preset)
+	switch {
+	case !ok:
+		return o, fmt.Errorf("no preset %q; --list-presets lists them", f.Preset)
+	case len(paths) == 0:
+		return o, errors.New("no files")
+	case stdin == nil && slices.Contains(paths, "-"):
+		return o, errors.New(`the file "-" needs a reader`)
+	}
+	if f.Durability != nil {
+		o.Stream.Durability, o.DurabilityGiven = *f.Durability, true
+	}
+	if f.Zone != "" {
+		zone, err := time.LoadLocation(f.Zone)
+		if err != nil {
+			return o, fmt.Errorf("--tz: %q is no zone, as in America/New_York", f.Zone)
+		}
+		o.Zone = zone
+	}
+	for _, t := range f.Ticks {
+		symbol, step, ok := cutLast(t, "=")
+		if _, err := schema.ParseDecimal(step, schema.I64, schema.ScaleMax); !ok || symbol == "" || err != nil {
+			return o, fmt.Errorf("--tick: %q: write SYMBOL=STEP, as in BTC-USD=0.01", t)
+		}
+		if o.Ticks == nil {
+			o.Ticks = map[string]string{}
+		}
+		o.Ticks[symbol] = schema.TrimZeros(step)
+	}
+	p, err := f.format(p)
+	if err != nil {
+		return o, err
+	}
+	p, fields, err := f.rules(p)
+	if err != nil {
+		return o, err
+	}
+	if len(f.Key) > 0 {
+		p.Key = f.Key
+	}
+	o.Preset = p
+	o.Schema, err = f.schema(p, fields)
+	return o, err
+}
+
+func cutLast(s, sep string) (before, after string, ok bool) {
+	i := strings.LastIndex(s, sep)
+	if i < 0 {
+		return s, "", false
+	}
+	return s[:i], s[i+len(sep):], true
+}
+
+// format changes how a preset cuts files into cells, and which rows it takes.
+func (f *Settings) format(p Preset) (Preset, error) {
+	flag := cmp.Or(nameIf(f.Columns != nil, "columns"), nameIf(f.Delimiter != nil, "delimiter"),
+		nameIf(f.SkipLines != nil, "skip-lines"))
+	if flag != "" && p.Format.Form != CSV {
+		return p, fmt.Errorf("--%s is for CSV, and --preset %s is not", flag, p.Name)
+	}
+	if len(f.Columns) > 0 && p.Name != "csv" {
+		return p, errors.New("--columns is for --preset csv")
+	}
+	if f.Delimiter != nil {
+		p.Format.Comma = strings.ReplaceAll(*f.Delimiter, `\t`, "\t")
+		if p.Format.Comma == "" || strings.ContainsAny(p.Format.Comma, "\"\r\n ") {
+			return p, fmt.Errorf("--delimiter: %q can't be between cells", *f.Delimiter)
+		}
+	}
+	if len(f.Columns) > 0 {
+		p.Format.Columns = f.Columns
+	}
+	if f.SkipLines != nil {
+		p.Format.Skip = *f.SkipLines
+	}
+	if p.Numbers = f.Numbers; p.Numbers.Decimal == "." {
+		p.Numbers.Decimal = ""
+	}
+	if err := p.Numbers.Check(); err != nil {
+		return p, err
+	}
+	if f.FileName != "" {
+		var err error
+		if p.FileName, err = FilePattern(f.FileName); err != nil {
+			return p, fmt.Errorf("--file-name: %w", err)
+		}
+	}
+	p.Filters = slices.Clone(p.Filters)
+	for i, text := range append(slices.Clone(f.Only), f.Skip...) {
+		filter, err := ParseFilter(text, i >= len(f.Only))
+		if err != nil {
+			return p, fmt.Errorf("--only and --skip: %w", err)
+		}
+		p.Filters = append(p.Filters, filter)
+	}
+	for _, text := range f.Empty {
+		field, value, ok := strings.Cut(text, "=")
+		if !ok || field == "" {
+			return p, fmt.Errorf("--empty: %q: write FIELD=VALUE, as in fee=0", text)
+		}
+		if p.Empty == nil {
+			p.Empty = map[string]string{}
+		}
+		p.Empty[field] = value
+	}
+	return p, nil
+}
+
+// rules adds the mappings to the preset, and returns the fields that they fill.
+func (f *Settings) rules(p Preset) (Preset, []schema.Field, error) {
+	var all Mapping
+	for _, list := range []struct {
+		flag  string
+		texts []string
+		parse func(string) (Mapping, error)
+	}{{"--map", f.Maps, ParseMapping}, {"--set", f.Sets, ParseConstant}} {
+		for _, text := range list.texts {
+			m, err := list.parse(text)
+			if err != nil {
+				return p, nil, fmt.Errorf("%s: %w", list.flag, err)
+			}
+			all.Rules, all.Fields = append(all.Rules, m.Rules...), append(all.Fields, m.Fields...)
+		}
+	}
+	if f.TimeColumn != "" || f.TimeFormat != nil || f.DateColumn != "" {
+		format, err := walltime.ParseFormat(*cmp.Or(f.TimeFormat, new("auto")))
+		if err != nil {
+			return p, nil, fmt.Errorf("--time-format: %w", err)
+		}
+		if f.TimeColumn == "" {
+			return p, nil, errors.New("--time-format and --date-column belong to --time-column, which is missing")
+		}
+		all.Rules = append(all.Rules, Rule{To: "ts", From: f.TimeColumn,
+			As: TimeOn(f.DateColumn, format)})
+	}
+	p = p.WithRules(all.Rules)
+	if f.Symbol == "" && !strings.Contains(f.FileName, "{symbol}") {
+		return p, all.Fields, nil
+	}
+	switch i := slices.IndexFunc(p.Rules, func(r Rule) bool { return r.To == "sym" }); {
+	case i < 0:
+		p = p.WithRules([]Rule{{To: "sym", As: FileSymbol(), Must: true}})
+		all.Fields = append(all.Fields, schema.Field{Name: "sym", Kind: schema.U32})
+	case p.Rules[i].From != "":
+		return p, nil, fmt.Errorf("a symbol for all rows, and one for each in the column %s: leave one out",
+			p.Rules[i].From)
+	}
+	return p, all.Fields, nil
+}
+
+// schema is what a new stream gets, nil where the flags leave it to the preset.
+func (f *Settings) schema(p Preset, fields []schema.Field) (*schema.Schema, error) {
+	var s *schema.Schema
+	var err error
+	switch {
+	case f.Shape != "":
+		var ok bool
+		if s, ok = shapes.ByName(f.Shape); !ok {
+			return nil, fmt.Errorf("no shape %q; there are %s", f.Shape, strings.Join(shapes.Names(), ", "))
+		}
+		if p.Shape != "" || p.Fields != nil {
+			if s, err = shapes.Scaled(f.Shape, p.Px, p.Qty); err != nil {
+				return nil, err
+			}
+		}
+	case p.Shape == "" && p.Fields == nil && fields == nil:
+		if flag := f.schemaFlag(); flag != "" {
+			return nil, fmt.Errorf("--%s: the files say what a new stream has; ledgerctl create makes another", flag)
+		}
+		return nil, nil
+	case p.Shape == "" && p.Fields == nil:
+		s, err = schema.New(schema.Nanosecond, fields...)
+	default:
+		s, err = p.Schema()
+	}
+	if err == nil && f.Unit != nil {
+		s, err = s.WithUnit(*f.Unit)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f.Scaled(s)
+}
+
+// Scaled applies PxScale and QtyScale to a schema.
+func (f *Settings) Scaled(s *schema.Schema) (_ *schema.Schema, err error) {
+	if f.PxScale != nil {
+		s, err = s.WithScale("px", *f.PxScale)
+	}
+	if err == nil && f.QtyScale != nil {
+		s, err = s.WithScale("qty", *f.QtyScale)
+	}
+	return s, err
+}
+
+// schemaFlag returns the first given flag that adjusts a schema, or "".
+func (f *Settings) schemaFlag() string {
+	return cmp.Or(nameIf(f.Unit != nil, "unit"), nameIf(f.PxScale != nil, "px-scale"),
+		nameIf(f.QtyScale != nil, "qty-scale"))
+}
+
+func nameIf(given bool, flag string) string {
+	if given {
+		return flag
+	}
+	return ""
+}

@@ -1,0 +1,112 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/internal/jsonfile"
+)
+
+// sendStaged appends the checked inputs from the spool to a set or a server.
+func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
+	if !im.spool.rewind() {
+		return errors.New("the checked records cannot be kept in a temporary file: free some space, or set TMPDIR")
+	}
+	parts, err := im.dest.Parts(ctx)
+	if err != nil {
+		return err
+	}
+	s := &sender{im: im, layout: im.dest.Layout()}
+	for _, part := range parts {
+		s.targets = append(s.targets, part)
+	}
+	interned := false
+	s.encode = func(rows []byte) error {
+		if !interned { // in one step, because each step rewrites the dictionary
+			if err := im.encoder.CommitAll(ctx, im.dest); err != nil {
+				return err
+			}
+			interned = true
+		}
+		return im.encoder.Commit(ctx, im.dest, rows)
+	}
+	direct, err := im.directImports(ctx)
+	if err != nil {
+		return err
+	}
+	im.report.Spread = s.layout.Partitions > 0
+	for i := range inputs {
+		if err := s.sendUnlessImported(ctx, &inputs[i], direct.find(inputs[i].sum)); err != nil {
+			return err
+		}
+	}
+	if len(im.o.Ticks) > 0 {
+		if err := s.encode(nil); err != nil {
+			return err
+		}
+	}
+	return im.dest.Sync(ctx)
+}
+
+// directImports returns the positions that imports into the destination's directory have left.
+func (im *importer) directImports(ctx context.Context) (*positions, error) {
+	files, err := im.dest.Imports(ctx)
+	all := &positions{}
+	for _, content := range files {
+		if len(content) == 0 {
+			continue
+		}
+		var p positions
+		if err := jsonfile.Decode(PositionFile, content, &p); err != nil {
+			return nil, err
+		}
+		all.Imports = append(all.Imports, p.Imports...)
+	}
+	return all, err
+}
+
+// sendUnlessImported sends an input, except if its position in imports.json, old, settles the matter.
+func (s *sender) sendUnlessImported(ctx context.Context, in *input, old *position) error {
+	im := s.im
+	complete := old != nil && old.Done == old.Records
+	switch {
+	case in.once, old == nil, complete && im.o.Again, !complete && im.o.Dedupe:
+		return s.send(ctx, in, old != nil)
+	case !complete:
+		return fmt.Errorf("%s: its import into the stream's directory was interrupted: "+
+			"finish it there, or use --dedupe to append only the missing rows", in.name)
+	}
+	if err := im.sameWay(in, old); err != nil {
+		return err
+	}
+	im.alreadyThere(in, old.Records)
+	return im.discardSpooled(in)
+}
+
+// sameWay refuses an input that gave other records when it was imported before.
+func (im *importer) sameWay(in *input, old *position) error {
+	if old.Mapping == in.mapping && (old.Records == in.records || im.o.Dedupe) {
+		return nil
+	}
+	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
+		"it is appended once more", in.name, old.Mapping)
+}
+
+// alreadyThere reports an input that an earlier import has appended completely.
+func (im *importer) alreadyThere(in *input, count uint64) {
+	place := "stream"
+	if im.report.Spread {
+		place = "partitions"
+	}
+	im.report.There += count
+	im.o.Note("%s is in the %s already: %d records; --again appends them once more", in.name, place, count)
+}
+
+// discardSpooled moves the spool past an input.
+func (im *importer) discardSpooled(in *input) error {
+	if !in.spooled {
+		return nil
+	}
+	return im.spool.skip(in.records, im.width)
+}

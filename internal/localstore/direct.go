@@ -1,0 +1,48 @@
+package localstore
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// Locate returns the directory that holds a name of db, or would hold it, and whether that is neither
+// a set nor one of its partitions. It returns "" if db is not a directory or the name is invalid.
+func Locate(db *store.Store, name string) (dir string, plain bool) {
+	b, ok := db.Backend().(*Backend)
+	if !ok {
+		return "", false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	set, _, _ := b.Split(name)
+	if dir, err := b.dir(set); err == nil && exists(dir, partition.SettingsFile) {
+		return dir, false
+	}
+	dir, err := b.dir(name)
+	return dir, err == nil
+}
+
+// Exclusively calls f with the writer of a plain stream in a directory. Every other change through
+// the store waits until f returns, so f must not make one.
+func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
+	src, ok := s.Source().(source)
+	if !ok || src.d.Layout().Partitions > 0 {
+		return fmt.Errorf("%w: %s is not a plain stream in a directory", stream.ErrOption, s.Name())
+	}
+	if err := src.d.openWriter(); err != nil {
+		return err
+	}
+	src.d.writing.Lock()
+	defer src.d.writing.Unlock()
+	if err := context.Cause(src.d.life); err != nil {
+		return err
+	}
+	if src.d.writer == nil {
+		return fmt.Errorf("%w: %s", stream.ErrClosed, s.Name())
+	}
+	return f(src.d.logs()[0].writer.Load())
+}
