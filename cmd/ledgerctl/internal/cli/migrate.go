@@ -94,14 +94,14 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	if first == dir && spread && (f.partitions == 0 || f.key == "") {
 		return usagef("%s is one stream: --partitions and --key go together, as in --partitions 4 --key sym", dir)
 	}
-	err := a.withReader(first, func(r *stream.Reader) (err error) {
-		if r.Info().Durability == stream.Replicated && !spread {
-			a.note("the cluster's producer state is not copied; to keep it, migrate from a cluster backup")
-		}
-		o, err = f.options(r.Schema())
-		return err
-	})
+	info, err := stream.ReadInfo(first)
 	if err != nil {
+		return err
+	}
+	if info.Durability == stream.Replicated && !spread {
+		a.note("the cluster's producer state is not copied; to keep it, migrate from a cluster backup")
+	}
+	if o, err = f.options(info.Schema); err != nil {
 		return err
 	}
 	bar := a.progress("records", 1, true)
