@@ -59,7 +59,8 @@ func (s site) with(r route, f func(*store.Store)) {
 	if r == served {
 		registry := must(server.OpenRegistry(s.root, server.RegistryOptions{}))
 		defer registry.Close()
-		f(registry.Store(nil))
+		admin, _ := server.TokenAccess("secret").Token("secret")
+		f(registry.Store(admin))
 		return
 	}
 	db := must(connect.Open(s.Context(), s.root, connect.Options{}))

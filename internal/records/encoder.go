@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/schema"
@@ -26,10 +27,10 @@ type Encoder struct {
 	moved  []bool          // by field: a final code differs from the provisional one
 	round  uint64          // counts commits
 
-	mu       sync.Mutex
+	mu       sync.Mutex // only the parser changes draft, so it reads without the lock
 	draft    *dictionary.Dictionary
 	steps    *dictionary.Steps // nil if the stream has no prices by symbol
-	composed bool
+	composed atomic.Bool
 }
 
 // A storedEntry is what the stream is known to have for an entry of the draft.
@@ -76,10 +77,8 @@ func (e *Encoder) Has(field string) bool { return e.learn[field] || e.draft.Has(
 
 // Number implements Texts. In a field that learns, every value except 0 is a string.
 func (e *Encoder) Number(field, text string) (uint64, bool, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
 	if _, changed := dictionary.Composed(text); changed {
-		e.composed = true
+		e.composed.Store(true)
 	}
 	if n, ok := e.draft.Number(field, text); ok || !e.learn[field] || text == "0" {
 		return n, ok, nil
@@ -87,6 +86,8 @@ func (e *Encoder) Number(field, text string) (uint64, bool, error) {
 	if code, named := shapes.CodeOf(field, text); named && !e.draft.Has(field) {
 		return 0, false, fmt.Errorf("%q is %d there, without --learn %s", text, code, field)
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	n, err := e.draft.Assign(field, text)
 	return n, true, err
 }
@@ -102,11 +103,7 @@ func (e *Encoder) Check(record []byte) error {
 }
 
 // Composed reports whether a string had to be normalized to NFC.
-func (e *Encoder) Composed() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.composed
-}
+func (e *Encoder) Composed() bool { return e.composed.Load() }
 
 // learned returns the number of strings in the fields that learn.
 func (e *Encoder) learned() (n int) {
@@ -161,6 +158,12 @@ func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, ent
 	name := e.schema.Field(field).Name
 	e.mu.Lock()
 	size, changed := e.draft.Len(name), e.draft.Changed()
+	if stored := e.stored[field]; changed && size == len(stored) && size*e.schema.Width() < len(rows) {
+		changed = false // comparing all entries is cheaper than examining rows
+		for i := range stored {
+			changed = changed || stored[i].entry != e.draft.Entry(name, uint64(i+1))
+		}
+	}
 	e.mu.Unlock() // the parser continues while rows are examined
 	if size == 0 || !changed {
 		return nil, nil
