@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/jsonfile"
 )
 
@@ -24,12 +26,12 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 	interned := false
 	s.encode = func(rows []byte) error {
 		if !interned { // in one step, because each step rewrites the dictionary
-			if err := im.encoder.CommitAll(ctx, im.dest); err != nil {
+			if err := im.encoder.CommitAll(ctx, im); err != nil {
 				return err
 			}
 			interned = true
 		}
-		return im.encoder.Commit(ctx, im.dest, rows)
+		return im.encoder.Commit(ctx, im, rows)
 	}
 	direct, err := im.directImports(ctx)
 	if err != nil {
@@ -46,7 +48,24 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 			return err
 		}
 	}
-	return im.dest.Sync(ctx)
+	if err := im.dest.Sync(ctx); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil // an older server: each batch is already as durable as the stream promises
+}
+
+// InternEntries stores entries in the destination. A cluster below format level 4 gets no ticks.
+func (im *importer) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	codes, err := im.dest.InternEntries(ctx, field, entries)
+	if len(im.o.Ticks) == 0 || !errors.Is(err, errors.ErrUnsupported) {
+		return codes, err
+	}
+	im.o.Note("--tick checks these files only: %v", err)
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Tick = ""
+	}
+	return im.dest.InternEntries(ctx, field, entries)
 }
 
 // directImports returns the positions that imports into the destination's directory have left.

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // An Interner stores dictionary entries. *store.Stream is one.
@@ -130,7 +132,7 @@ func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool
 	e.round++
 	for field := range e.stored {
 		if provisional, entries := e.pending(field, rows, all); len(entries) > 0 {
-			codes, err := to.InternEntries(ctx, e.schema.Field(field).Name, entries)
+			codes, err := intern(ctx, to, e.schema.Field(field).Name, entries)
 			if err != nil {
 				return err
 			}
@@ -151,6 +153,20 @@ func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool
 		}
 	}
 	return nil
+}
+
+// intern stores entries in one step if it can, and in halves if a server refuses so large a request.
+func intern(ctx context.Context, to Interner, field string, entries []dictionary.Entry) ([]uint64, error) {
+	const alwaysFits = 4096
+	codes, err := to.InternEntries(ctx, field, entries)
+	if len(entries) <= alwaysFits || !errors.Is(err, stream.ErrOption) {
+		return codes, err
+	}
+	if codes, err = intern(ctx, to, field, entries[:len(entries)/2]); err != nil {
+		return nil, err
+	}
+	rest, err := intern(ctx, to, field, entries[len(entries)/2:])
+	return append(codes, rest...), err
 }
 
 // pending returns the entries of a field that differ from the stored ones: all, or those in rows.

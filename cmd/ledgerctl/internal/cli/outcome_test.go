@@ -32,7 +32,8 @@ func TestReportedOutcome(t *testing.T) {
 		{appending, steps{{}, lost, denied}, "lines 1026 to 1031 may have been appended, after 1024 records"},
 		{appending, steps{{Err: stream.ErrProducerWindow}}, "outcome unknown"},
 		{importing, steps{{Disconnect: true, NewStream: true}}, "outcome unknown"},
-		{importing, steps{{Err: stream.ErrBusy, Defer: true}, {Err: wire.ErrFateUnknown}, {Defer: true}}, "outcome unknown"},
+		{importing, steps{{}, lost, denied}, "outcome unknown: 1024 records acknowledged"},
+		{importing, steps{{}, denied}, "appended before it: 1024 records"},
 	} {
 		in, err := os.Open("in.csv")
 		w.check(err)
