@@ -30,6 +30,8 @@ func fromCluster(err error) error {
 		return fmt.Errorf("%w: %w", wire.ErrDiverged, err)
 	case errors.Is(err, cluster.ErrUnknown):
 		return fmt.Errorf("%w: %w", wire.ErrFateUnknown, err)
+	case errors.Is(err, cluster.ErrLevel):
+		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	case errors.Is(err, cluster.ErrBusy):
 		return fmt.Errorf("%w: %w", stream.ErrBusy, err)
 	case errors.Is(err, cluster.ErrClosed):
