@@ -14,7 +14,8 @@ import (
 // inspect opens the destination without a lock, and reads its schema, keys and dictionary.
 func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	im.dest, err = im.db.Open(ctx, im.name, store.OpenOptions{})
-	if errors.Is(err, stream.ErrNotFound) {
+	_, _, member := im.db.Backend().Split(im.name) // a missing partition cannot be created
+	if errors.Is(err, stream.ErrNotFound) && (im.direct || !member) {
 		im.dict = dictionary.New([16]byte{})
 		im.schema, err = im.newSchema(inputs)
 		return err
