@@ -89,7 +89,7 @@ func TestParquetTypes(t *testing.T) {
 // promise for Arrow: its library believes the counts in a file, and takes memory for them.
 func FuzzParquet(f *testing.F) {
 	for _, name := range []string{"duckdb.parquet", "polars.parquet"} {
-		b, err := os.ReadFile(filepath.Join("..", "cli", "testdata", name))
+		b, err := os.ReadFile(filepath.Join("../../cmd/ledgerctl/internal/cli", "testdata", name))
 		if err != nil {
 			f.Fatal(err)
 		}
