@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -38,8 +37,6 @@ var users = []user{
 
 // The model of the pipeline test. Stream "a" never changes; appends and new symbols go to "b".
 type model struct {
-	clustered bool
-
 	mu      sync.Mutex
 	records map[uint64]int64  // time by sequence number
 	symbols map[uint64]string // by code
@@ -84,9 +81,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	}
 	manage := func(change string, refusal error) probe {
 		p := stats("m", &wire.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
-		if p.refusal = refusal; !m.clustered && !strings.Contains(change, "drop") {
-			p.refusal = stream.ErrOption
-		}
+		p.refusal = refusal
 		return p
 	}
 	listed, dropped := `"streams":[]`, `{"drop":"a"}`
@@ -99,7 +94,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	var appended wire.Appended
 	var learned wire.Learn
 	var span wire.Span
-	return []probe{
+	return append(callProbes(), []probe{
 		open("rw", &wire.Open{Name: "a"}),
 		open("w", &wire.Open{Name: "a", Producer: gatewayID, Takeover: true}),
 		read(false), read(true),
@@ -121,7 +116,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 				var x wire.TextNumbers
 				return json.Unmarshal(learned.JSON, &x) == nil && agrees(m, m.symbols, x.Numbers[0], symbol)
 			}, nil},
-	}
+	}...)
 }
 
 func (u user) may(needs string) bool { return needs == "" || bytes.ContainsAny([]byte(u.can), needs) }
@@ -163,7 +158,7 @@ func pipeline(c *raw, u user, probes []probe) error {
 			want = ErrAccess
 		}
 		if err = refused; wire.Decode(h, body, refused) != nil {
-			err = wire.Decode(h, body, p.response)
+			err = errors.Join(wire.Decode(h, body, p.response), failureOf(p.response))
 		}
 		if !errors.Is(err, want) || err == nil && !p.right() {
 			return fmt.Errorf("%v %+v: got %+v and error %v, want error %v", p.request.Type(), p.request, p.response, err, want)
@@ -180,7 +175,7 @@ func pipeline(c *raw, u user, probes []probe) error {
 func TestPipelinedRequests(t *testing.T) {
 	const seed, connections, rounds = 28, 16, 4
 	atEachSite(t, func(t *testing.T, s *site) {
-		m := &model{clustered: s.node != nil, records: map[uint64]int64{}, symbols: map[uint64]string{}}
+		m := &model{records: map[uint64]int64{}, symbols: map[uint64]string{}}
 		var full, actual []string
 		for _, u := range users {
 			full, actual = append(full, u.name+" admin *"), append(actual, u.name+" "+u.grant)
