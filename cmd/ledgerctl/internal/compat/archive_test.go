@@ -95,6 +95,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"root 1", "tail 1", "state.json 1", "Raft log 1", "node.json 1", "checkpoint.json 1", "level 3"},
 		"e76a145": {"level 1", "Raft log 1"},
 		"55d127a": {"level 2", "Raft log 1"},
+		"15ac80d": {"level 4", "partitions.json 1"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {

@@ -67,6 +67,7 @@ bucket() {
 	ctl retain tiered --before-seq 256 --yes
 }
 node() { killed node node "$1" "${fields[@]}"; }
+sets() { killed sets node "${fields[@]}"; }
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -91,3 +92,4 @@ freeze a7945b9 bucket
 freeze e76a145 node columns
 freeze 55d127a node packed
 freeze a7945b9 node packed
+freeze 15ac80d sets

@@ -1,0 +1,44 @@
+//go:build unix
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/dictionary"
+)
+
+func TestFrozenClusterSets(t *testing.T) {
+	p := unpack(t, "15ac80d-sets")
+	// This set is newer than the checkpoint, so the Raft log alone must restore it.
+	check(t, os.RemoveAll(filepath.Join(p.dir, "node", "late")))
+	n, err := cluster.Open(filepath.Join(p.dir, "node"), cluster.Options{Listen: "127.0.0.1:0"})
+	check(t, err)
+	_, err = n.Lead(t.Context())
+	check(t, err)
+	check(t, n.Barrier(t.Context()))
+	if got := n.Status().Level; got != 4 {
+		t.Errorf("level %d, want 4", got)
+	}
+	for _, name := range []string{"fills", "late"} {
+		l, err := n.Layout(t.Context(), name)
+		if err != nil || l.Partitions != 3 || l.Key != "sym" || !slices.Equal(l.Before, []int{2}) {
+			t.Errorf("%s: layout %+v, %v; want 2 partitions by sym, grown to 3", name, l, err)
+		}
+		d, err := n.Dictionary(t.Context(), name)
+		check(t, err)
+		want := dictionary.Entry{Text: "SYM1", PxScale: 2, QtyScale: 1, Tick: "0.01"}
+		if got := d.Entry("sym", 1); got != want {
+			t.Errorf("%s: entry %+v, want %+v", name, got, want)
+		}
+		check(t, n.Grow(t.Context(), name, 4))
+	}
+	check(t, n.Close())
+	p.expectRecords("node/fills", 0, stored)
+	p.expectRecords("node/late", 0, stored)
+	p.run("verify node/fills node/late")
+}
