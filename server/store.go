@@ -22,7 +22,13 @@ import (
 // Store returns the registry's streams as a principal may use them. Each operation checks the role
 // that it needs; the rules for a set apply to its partitions. Scans and queries share the
 // registry's limits. Closing the Store does not close its streams or the registry.
-func (r *Registry) Store(who *Principal) *store.Store { return store.New(&backend{r: r, who: who}) }
+// A nil principal has no roles.
+func (r *Registry) Store(who *Principal) *store.Store {
+	if who == nil {
+		who = newPrincipal("nobody")
+	}
+	return store.New(&backend{r: r, who: who})
+}
 
 type backend struct {
 	store.Extension

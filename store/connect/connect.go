@@ -27,7 +27,7 @@ import (
 // the same options wherever it runs.
 type Options struct {
 	// Client configures the connection to a server. Without Token and TLS, credentials are found as
-	// ledgerctl finds them: see docs/permissions.md.
+	// ledgerctl finds them: see docs/serving.md.
 	Client client.Options
 	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
 	// and upload to their bucket, as a server does.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -38,8 +39,9 @@ DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 	if !yes {
 		content, err := a.content(ctx, dir)
-		switch {
-		case errors.Is(err, stream.ErrNotFound) && !a.inTerminal:
+		_, marker := os.Lstat(filepath.Join(dir, metafile.Removed))
+		switch interrupted := marker == nil || isPartitions(dir); {
+		case errors.Is(err, stream.ErrNotFound) && !interrupted:
 			return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
 		case !a.inTerminal:
 			return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
