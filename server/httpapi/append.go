@@ -33,11 +33,10 @@ func (e *fateError) Unwrap() error { return e.error }
 
 // appended is the answer to an append.
 type appended struct {
-	Partitions []appended `json:"partitions,omitempty"`
-	Partition  *int       `json:"partition,omitempty"`
-	First      stream.Seq `json:"first_seq,string"`
-	Count      uint64     `json:"count"`
-	Durable    stream.Seq `json:"durable_seq,string"` // the records below are on disk
+	Partition *int       `json:"partition,omitempty"`
+	First     stream.Seq `json:"first_seq,string"`
+	Count     uint64     `json:"count"`
+	Durable   stream.Seq `json:"durable_seq,string"` // the records below are on disk
 }
 
 // append appends the body's records as one batch.
@@ -79,13 +78,16 @@ func (c *call) acknowledge(done []store.Appended) error {
 	var list []appended
 	count := uint64(0)
 	for _, r := range done {
-		list = append(list, appended{nil, &r.Partition, r.First, uint64(r.End - r.First), durable[r.Partition]})
+		list = append(list, appended{&r.Partition, r.First, uint64(r.End - r.First), durable[r.Partition]})
 		count += uint64(r.End - r.First)
 	}
 	if c.stream.Partitions() > 0 {
 		c.w.Header().Set("Ledger-Count", strconv.FormatUint(count, 10))
-		all := list[0]
-		all.Count, all.Partitions = count, list
+		all := struct {
+			appended
+			Partitions []appended `json:"partitions"`
+		}{list[0], list}
+		all.Count = count
 		return c.json(all)
 	}
 	a := list[0]
