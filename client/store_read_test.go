@@ -214,8 +214,10 @@ func TestErrorsKeepTheirIdentity(t *testing.T) {
 func TestScanContinuesAfterCorruption(t *testing.T) {
 	f := newFixture(t, 0, false)
 	f.fill(0, 5000)
-	must(f.Seal(f.ctx))
-	f.fill(5000, 5010)
+	for n := 5000; n < 5010; n++ { // reuse the first journal, or recovery would rebuild its segment
+		must(f.Seal(f.ctx))
+		f.fill(n, n+1)
+	}
 	f.host.stop(f.ctx)
 	path := filepath.Join(f.host.root, "s", segment.Name(0))
 	file := must(os.ReadFile(path))
