@@ -307,8 +307,7 @@ func (s *Stream) failed(i int, err error) {
 		a.base++
 		p.unknown = false
 		s.finish(i, 0, err)
-	case errors.Is(err, stream.ErrSeqMismatch), errors.Is(err, stream.ErrProducer):
-		// It was decided after the batch's number was looked up.
+	case refusedAfterLookup(err):
 		p.unknown = p.unknown && p.shifted
 		if errors.Is(err, stream.ErrProducer) { // the number is in use, so the next one was valid
 			for _, next := range a.queue[i+1:] {

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/partition"
@@ -18,7 +19,7 @@ import (
 // Store returns the streams of the server or cluster. Closing the Store closes the Client.
 //
 // Scans, following queries and appends continue after a reconnect without loss or duplicates. Other
-// changes are sent again, so Create may then report stream.ErrExists, and Remove stream.ErrNotFound.
+// changes are sent again, and if the retry fails, the error also wraps ErrFateUnknown.
 // What an older server cannot do fails with errors.ErrUnsupported.
 func (c *Client) Store() *store.Store {
 	c.mu.Lock()
@@ -41,6 +42,27 @@ func (b *backend) note(format string, args ...any) {
 // do runs an operation that may be repeated, and decodes its value.
 func (b *backend) do(ctx context.Context, r wirecall.Request, value any) error {
 	return b.attempt(ctx, func(l *link) error { return l.invoke(ctx, r, into(value)) })
+}
+
+var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt may have made the change", ErrFateUnknown)
+
+// change is do for administration, where a retry can fail because the first attempt succeeded.
+func (b *backend) change(ctx context.Context, r wirecall.Request, value any) error {
+	unknown, err := b.mutate(ctx, r, value)
+	if err != nil && unknown && !r.DryRun {
+		return fmt.Errorf("%w: %w", errChangeUnknown, err)
+	}
+	return err
+}
+
+// mutate is do that also reports whether the outcome of some attempt is unknown.
+func (b *backend) mutate(ctx context.Context, r wirecall.Request, value any) (unknown bool, err error) {
+	err = b.attempt(ctx, func(l *link) error {
+		err := l.invoke(ctx, r, into(value))
+		unknown = unknown || errors.Is(err, errLost) || errors.Is(err, ErrFateUnknown) || ctx.Err() != nil
+		return err
+	})
+	return unknown, err
 }
 
 // attempt is Client.retry for a short request.
@@ -68,7 +90,7 @@ func (b *backend) List(ctx context.Context) (names []string, err error) {
 
 // Create implements store.Backend.
 func (b *backend) Create(ctx context.Context, name string, c store.Config) error {
-	err := b.do(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, nil)
+	err := b.change(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, nil)
 	if errors.Is(err, errLegacy) {
 		return b.legacyCreate(ctx, name, c)
 	}
@@ -77,7 +99,7 @@ func (b *backend) Create(ctx context.Context, name string, c store.Config) error
 
 // Remove implements store.Backend.
 func (b *backend) Remove(ctx context.Context, name string) error {
-	err := b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, nil)
+	err := b.change(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, nil)
 	if errors.Is(err, errLegacy) {
 		return b.legacyManage(ctx, wire.Change{Drop: name})
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -80,21 +81,22 @@ func (p *part) appendNumbered(ctx context.Context, rows []byte,
 	o stream.AppendOptions) (done store.Appended, err error) {
 	r := p.request(wirecall.OpAppend)
 	r.Producer, r.Number, r.At, r.Rows = o.Producer, o.Number, o.At, rows
-	unknown := false
-	err = p.d.attempt(ctx, func(l *link) error {
-		err := l.invoke(ctx, r, into(&done))
-		unknown = unknown || errors.Is(err, errLost) || errors.Is(err, ErrFateUnknown) || ctx.Err() != nil
-		return err
-	})
+	unknown, err := p.d.mutate(ctx, r, &done)
 	if errors.Is(err, errLegacy) {
 		done, err = p.legacyAppend(ctx, rows, o)
 	}
-	decided := err == nil || errors.Is(err, stream.ErrSeqMismatch) || errors.Is(err, stream.ErrProducer) ||
-		errors.Is(err, stream.ErrProducerWindow) // the server has looked the number up
+	decided := err == nil || refusedAfterLookup(err) || errors.Is(err, stream.ErrProducerWindow)
 	if unknown && !decided && !errors.Is(err, ErrFateUnknown) {
 		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
 	}
 	return done, err
+}
+
+// refusedAfterLookup reports whether the server refused a batch after it had looked up its number.
+// Then no earlier attempt appended the batch under that number.
+func refusedAfterLookup(err error) bool {
+	return errors.Is(err, stream.ErrSeqMismatch) || errors.Is(err, stream.ErrProducer) ||
+		errors.Is(err, partition.ErrKey)
 }
 
 // Sync implements store.Log.

@@ -106,7 +106,7 @@ func (d *driver) Source() report.Source { return d.whole() }
 func (d *driver) Grow(ctx context.Context, partitions int) error {
 	r := d.whole().request(wirecall.OpGrow)
 	r.Partitions = partitions
-	return d.do(ctx, r, nil)
+	return d.change(ctx, r, nil)
 }
 
 // Close implements store.Driver.

@@ -43,6 +43,7 @@ type fixture struct {
 	notes  []string
 
 	legacy       atomic.Bool  // new connections see a Welcome without Calls
+	lose         atomic.Bool  // the next read breaks its connection
 	budget       atomic.Int64 // if positive, a connection breaks after it has read so many bytes
 	bytes, dials atomic.Int64
 }
@@ -65,7 +66,7 @@ func (c *observedConn) Read(b []byte) (int, error) {
 	}
 	c.read += int64(n)
 	c.f.bytes.Add(int64(n))
-	if budget := c.f.budget.Load(); budget > 0 && c.read > budget {
+	if budget := c.f.budget.Load(); budget > 0 && c.read > budget || n > 0 && c.f.lose.Swap(false) {
 		return 0, net.ErrClosed
 	}
 	return n, err

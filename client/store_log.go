@@ -124,7 +124,7 @@ func (p *part) Consumer(name string) store.Consumer {
 // Seal implements store.Log.
 func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 	var sealed partition.Range
-	if err = p.d.do(ctx, p.request(wirecall.OpSeal), &sealed); errors.Is(err, errLegacy) {
+	if err = p.d.change(ctx, p.request(wirecall.OpSeal), &sealed); errors.Is(err, errLegacy) {
 		if _, err = p.legacyChange(ctx, wire.Change{Seal: p.name}); err == nil {
 			p.d.note("sealed %s; the server's release does not report which records", p.name)
 		}
@@ -136,7 +136,7 @@ func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 func (p *part) Retain(ctx context.Context, policy retention.Policy, dryRun bool) (list []retention.Dropped, err error) {
 	r := p.request(wirecall.OpRetain)
 	r.Policy, r.DryRun = policy, dryRun
-	err = p.d.do(ctx, r, &list)
+	err = p.d.change(ctx, r, &list)
 	return list, err
 }
 
@@ -144,7 +144,7 @@ func (p *part) Retain(ctx context.Context, policy retention.Policy, dryRun bool)
 func (p *part) Alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
 	r := p.request(wirecall.OpAlter)
 	r.Change = c
-	if err = p.d.do(ctx, r, &config); errors.Is(err, errLegacy) {
+	if err = p.d.change(ctx, r, &config); errors.Is(err, errLegacy) {
 		config, err = p.legacyAlter(ctx, c)
 	}
 	if err == nil {

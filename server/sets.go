@@ -91,9 +91,12 @@ func (r *Registry) openReader(e *entry) (View, error) {
 	return v, nil
 }
 
-// memberNames returns the names of a set's partitions, or nil if name is not a readable set.
+// memberNames returns the names of a set's partitions, or nil if name is not a set.
 func (r *Registry) memberNames(name string) (names []string) {
-	layout, _ := partition.ReadLayout(r.dir(name))
+	layout, err := partition.ReadLayout(r.dir(name))
+	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrVersion) {
+		layout.Partitions = 1 // the set stays listed, and opening it reports the error
+	}
 	for i := range layout.Partitions {
 		names = append(names, partition.Name(name, i))
 	}

@@ -114,16 +114,20 @@ func CheckRouting(layout partition.Layout, index int, w *stream.Stream, rows []b
 	if layout.Key == "" {
 		return nil
 	}
+	var lookup error // hides whether the batch is stored, so the caller must not route it again
 	if o.Number > 0 {
-		if p, err := w.Producer(o.Producer); err == nil && o.Number <= p.Newest {
+		switch p, err := w.Producer(o.Producer); {
+		case err == nil && o.Number <= p.Newest:
 			return nil
+		case o.Number > 1:
+			lookup = err
 		}
 	}
 	route, err := layout.Router(w.Schema(), nil)
 	for width := w.Schema().Width(); err == nil && len(rows) >= width; rows = rows[width:] {
 		if want := route(rows); want != index {
-			err = fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
-				partition.ErrKey, layout.Key, want, index)
+			err = cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
+				partition.ErrKey, layout.Key, want, index))
 		}
 	}
 	return err
