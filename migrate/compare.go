@@ -11,7 +11,7 @@ import (
 // compare reads the new stream's segments back from disk, checks them, and holds their
 // records against the old stream's, as far as that still has them.
 func (m *migration) compare(n *stream.Snapshot) error {
-	list, total, err := runs(n)
+	list, total, err := m.runs(n)
 	if err != nil {
 		return err
 	}

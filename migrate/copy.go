@@ -83,10 +83,10 @@ type run struct {
 }
 
 // runs returns what the old stream has.
-func runs(n *stream.Snapshot) (list []run, total uint64, err error) {
+func (m *migration) runs(n *stream.Snapshot) (list []run, total uint64, err error) {
 	for p, err := range n.Parts(n.Oldest(), n.End()) {
 		switch {
-		case errors.Is(err, stream.ErrTiered):
+		case errors.Is(err, stream.ErrTiered) && !m.o.SkipStranded:
 			return nil, 0, err
 		case errors.Is(err, stream.ErrDropped):
 			continue
@@ -135,7 +135,7 @@ func (m *migration) records(dst []byte, r run, from, to uint64) (_ []byte, seale
 
 // copy writes the segments that are missing, and returns what the destination has then.
 func (m *migration) copy(n *stream.Snapshot) (journal.Ranges, error) {
-	list, total, err := runs(n)
+	list, total, err := m.runs(n)
 	if err != nil {
 		return nil, err
 	}
@@ -240,6 +240,9 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 		for _, old := range m.drops.Ranges {
 			if tiered(old) { // the bucket has let it go, and never had it of the new stream
 				old.Reason = metafile.ReasonRetention
+				if m.o.SkipStranded {
+					old.Reason += ": left in a bucket by a migration"
+				}
 			}
 			if from, to := max(gap.From, old.From), min(gap.To, old.To); from < to {
 				d = d.Add(metafile.Drop{From: from, To: to, Reason: old.Reason, At: old.At})

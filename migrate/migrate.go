@@ -55,6 +55,9 @@ type Options struct {
 	// stream, which is in a directory: tier.NewRemote does. The new stream has them on its
 	// disk. nil is for streams that have no such records.
 	Remote func(dir string) stream.Remote
+	// SkipStranded omits the records in a bucket that was turned off or replaced. It does not
+	// excuse a failure of the current bucket.
+	SkipStranded bool
 	// Progress, if not nil, is called after each segment with how many records have been
 	// copied or compared, and how many are to be.
 	Progress func(done, total uint64)
@@ -74,10 +77,13 @@ var ErrOther = fmt.Errorf("ledger: the destination is in use: %w", stream.ErrExi
 // ErrRemote: records of the stream are in its bucket only, and Options.Remote is nil.
 var ErrRemote = errors.New("ledger: records are in a bucket, and no way there was given")
 
+// ErrBucket means that the stream's current bucket cannot be read.
+var ErrBucket = errors.New("cannot read the bucket")
+
 // Run migrates the stream in dir to the directory dest, which is made if it isn't there.
 // The old stream isn't changed. When it returns nil the new one is on disk and may be
 // opened. After an error dest is no stream yet, or as it was, and Run goes on from there
-// with the same options. Errors: ErrOther, ErrValue, ErrRemote, schema.ErrSchema, stream.ErrOption,
+// with the same options. Errors: ErrOther, ErrValue, ErrRemote, ErrBucket, schema.ErrSchema, stream.ErrOption,
 // ErrCorrupt where the old stream is damaged, stream.ErrTiered for records in a bucket that is no
 // longer the stream's, those of the disk.
 func Run(ctx context.Context, dir, dest string, o Options) (Report, error) {
@@ -158,7 +164,14 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 		return nil, err
 	}
 	setRemote(r, o.Remote(r.Info().Dir))
-	return r.Snapshot()
+	whole, err := r.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := whole.TieredSegments(); err != nil {
+		return nil, errors.Join(fmt.Errorf("%w: %w", ErrBucket, err), whole.Close())
+	}
+	return whole, nil
 }
 
 // tiered reports whether a range is in a bucket.

@@ -120,8 +120,8 @@ func (x *spreading) begin() (total uint64) {
 }
 
 // refuseTiered fails for records that still exist in a bucket, which the new streams would lose.
-func refuseTiered(gap *stream.DroppedError) error {
-	if gap.Is(stream.ErrTiered) {
+func (o Options) refuseTiered(gap *stream.DroppedError) error {
+	if gap.Is(stream.ErrTiered) && !o.SkipStranded {
 		return gap
 	}
 	return nil
@@ -131,7 +131,7 @@ func refuseTiered(gap *stream.DroppedError) error {
 func (x *spreading) copy() error {
 	total, done := x.begin(), uint64(0)
 	var rec []byte
-	for e, err := range tape.Merge(x.ctx, x.next, x.from, refuseTiered) {
+	for e, err := range tape.Merge(x.ctx, x.next, x.from, x.o.refuseTiered) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

@@ -78,7 +78,7 @@ func (x *spreading) unreadOf(n *stream.Snapshot, from stream.Seq, at []uint64) e
 	found, left := make([]bool, len(at)), len(at)
 	from = max(min(from, n.End()), n.Oldest())
 	var rec []byte
-	for e, err := range tape.Merge(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}, refuseTiered) {
+	for e, err := range tape.Merge(x.ctx, []stream.Seq{from}, []*stream.Snapshot{n}, x.o.refuseTiered) {
 		if err == nil {
 			rec, err = x.to[0].convert.append(rec[:0], e.Record)
 		}

@@ -49,6 +49,9 @@ there. --self-contained copies them too, and omits the tier and retention.`,
 	return cmd
 }
 
+const replicaCopyNote = "the cluster's producer state is not copied, so repeated batches and imports are not " +
+	"recognized; ledgerctl cluster backup keeps it"
+
 // runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
 func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions) error {
 	remote := tier.NewRemote(ctx, dir, tier.Options{})
@@ -65,6 +68,12 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	}
 	a.note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
 		r.Kept, units.FormatSize(r.Bytes))
+	if isPartitions(dir) {
+		dir = partition.Dir(dir, 0)
+	}
+	if info, err := stream.ReadInfo(dir); err == nil && info.Durability == stream.Replicated {
+		a.note(replicaCopyNote)
+	}
 	if r.Tiered > 0 {
 		a.warnTier("%s depends on the bucket for %s; --self-contained copies them too", dest,
 			plural(r.Tiered, "record"))

@@ -43,7 +43,7 @@ var flagClasses = map[string]string{
 	"lifecycle": "partial output/ max-staleness" + listingFlagNames,
 	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
-	"migrate":   "add drop rename change unit capacity layout quick partitions key",
+	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +

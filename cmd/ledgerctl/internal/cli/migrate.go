@@ -21,7 +21,7 @@ type migrateFlags struct {
 	unit                      flagValue[schema.Unit]
 	capacity                  flagValue[int]
 	layout                    flagValue[segment.Layout]
-	quick                     bool
+	quick, skipStranded       bool
 	partitions                int
 	key                       string
 }
@@ -74,6 +74,7 @@ its disk at first, and the same bucket.`,
 	f.layout = flagValue[segment.Layout]{name: "layout", parse: segment.ParseLayout}
 	flags.Var(&f.layout, "layout", "of full segments: columns, packed or rows")
 	flags.BoolVar(&f.quick, "quick", false, "compare only what this run copies")
+	flags.BoolVar(&f.skipStranded, "skip-stranded", false, "omit records whose bucket was turned off or replaced")
 	flags.IntVar(&f.partitions, "partitions", 0, "spread the records over `n` partitions")
 	flags.StringVar(&f.key, "key", "", "the `field` by which partitions are chosen (that of DIR)")
 	complete(cmd, "unit", "ns", "us", "ms")
@@ -99,7 +100,7 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 		return err
 	}
 	if info.Durability == stream.Replicated && !spread {
-		a.note("the cluster's producer state is not copied; to keep it, migrate from a cluster backup")
+		a.note(replicaCopyNote)
 	}
 	if o, err = f.options(info.Schema); err != nil {
 		return err
@@ -129,17 +130,8 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 		reports[0], err = migrate.Run(ctx, dir, dest, o)
 	}
 	bar.end()
-	switch {
-	case errors.Is(err, partition.ErrKey):
-		return &hintedError{err, "--key FIELD spreads the records by another field of the new ones"}
-	case errors.Is(err, stream.ErrExists): // migrate.ErrOther is that, too
-		return &hintedError{err, "choose another directory, or remove this one"}
-	case errors.Is(err, migrate.ErrValue):
-		return &hintedError{err, "choose a kind and scale that hold it, and another directory"}
-	case errors.Is(err, stream.ErrOption):
-		return &usageError{err}
-	case err != nil:
-		return err
+	if err != nil {
+		return migrationHint(err, dir)
 	}
 	for i, r := range reports {
 		to := dest
@@ -150,6 +142,26 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 			seqRange(uint64(r.FirstSeq), uint64(r.EndSeq)), plural(r.Copied, "record"), r.Compared, r.Info.Schema)
 	}
 	return nil
+}
+
+// migrationHint adds the way forward to an error.
+func migrationHint(err error, dir string) error {
+	switch {
+	case errors.Is(err, partition.ErrKey):
+		return &hintedError{err, "--key FIELD spreads the records by another field of the new ones"}
+	case errors.Is(err, stream.ErrExists): // migrate.ErrOther is that, too
+		return &hintedError{err, "choose another directory, or remove this one"}
+	case errors.Is(err, migrate.ErrValue):
+		return &hintedError{err, "choose a kind and scale that hold it, and another directory"}
+	case errors.Is(err, stream.ErrOption):
+		return &usageError{err}
+	case errors.Is(err, stream.ErrTiered):
+		return &hintedError{err, "--skip-stranded migrates without them"}
+	case errors.Is(err, migrate.ErrBucket):
+		return &hintedError{err, "if the bucket is lost for good, run ledgerctl tier set " + dir +
+			" --off, then migrate with --skip-stranded"}
+	}
+	return err
 }
 
 // options turns the flags, which say what is different, into what the new stream is.
@@ -174,6 +186,7 @@ func (f *migrateFlags) options(old *schema.Schema) (o migrate.Options, err error
 		return o, &usageError{err}
 	}
 	o.Renamed, o.Values, o.Capacity, o.Quick = e.renamed, e.values, f.capacity.v, f.quick
+	o.SkipStranded = f.skipStranded
 	if f.layout.set() {
 		o.Layout = &f.layout.v
 	}
