@@ -50,14 +50,17 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 	if err != nil || len(ranges) == 0 {
 		return d, errors.Join(err, snap.Close())
 	}
-	tiered, err := listBucket(ctx, snap)
+	found, err := readBucket(ctx, v, snap)
+	if found.consumers != nil {
+		d.Stats.Consumers = found.consumers
+	}
 	if err != nil {
 		d.TierError = err.Error()
 		for _, r := range ranges {
 			addTiered(&d, r.From, uint64(r.To-r.From))
 		}
 	}
-	for _, g := range tiered {
+	for _, g := range found.segments {
 		if s := &d.Stats; s.Records == 0 {
 			s.MinTime, s.MaxTime = g.MinTime, g.MaxTime
 		} else {
@@ -88,22 +91,30 @@ func missingPrefix(snap *stream.Snapshot) error {
 	return nil
 }
 
-// listBucket lists the tiered segments with a time limit, and closes the snapshot.
-func listBucket(ctx context.Context, snap *stream.Snapshot) ([]stream.SegmentInfo, error) {
-	var list []stream.SegmentInfo
+// bucketFacts are the parts of a description that need the bucket.
+type bucketFacts struct {
+	segments  []stream.SegmentInfo
+	consumers []stream.ConsumerInfo // with lag times that include tiered records
+}
+
+// readBucket asks the bucket with a time limit, and closes the snapshot.
+func readBucket(ctx context.Context, v View, snap *stream.Snapshot) (bucketFacts, error) {
+	var found bucketFacts
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		list, err = snap.TieredSegments()
+		if found.segments, err = snap.TieredSegments(); err == nil {
+			found.consumers, _ = v.Consumers() // Stats.ConsumersErr reports unreadable ones
+		}
 		done <- errors.Join(err, snap.Close())
 	}()
 	select {
 	case err := <-done:
-		return list, err
+		return found, err
 	case <-time.After(bucketTimeout):
-		return nil, fmt.Errorf("the bucket did not respond within %v", bucketTimeout)
+		return bucketFacts{}, fmt.Errorf("the bucket did not respond within %v", bucketTimeout)
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return bucketFacts{}, ctx.Err()
 	}
 }
 
