@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -134,7 +135,7 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 		r.report.Bytes += e.Size
 		seq = e.end()
 	}
-	err = errors.Join(g.Wait(), err)
+	err = cmp.Or(errors.Join(g.Wait(), err), ctx.Err())
 	close(kept)
 	<-counted
 	return held, err
@@ -203,6 +204,11 @@ func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
 		case name == metafile.StreamFile:
 		case name == metafile.DropsFile:
 			drops, err = metafile.DecodeDrops(name, b)
+		case name == metafile.ImportsFile:
+			if cut, err := metafile.CutImports(b, r.end); err == nil { // corruption here must not stop a restore
+				b = cut
+			}
+			err = disk.Replace(r.fsys, path, disk.Content(b))
 		case strings.HasPrefix(name, metafile.Consumers+"/"):
 			err = r.consumer(path, b)
 		default:

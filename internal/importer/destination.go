@@ -31,7 +31,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	k := newKeys(im.schema, im.o.Preset.Key)
 	if k != nil && im.o.Dedupe {
-		if err := scanKeys(ctx, im.dest, k); err != nil {
+		if err := scanKeys(ctx, im.dest, k, im.o.Note); err != nil {
 			return fmt.Errorf("--dedupe reads the whole stream: %w", err)
 		}
 		im.known = &known{keys: k}
@@ -68,12 +68,15 @@ func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 }
 
 // scanKeys adds the keys of all stored records to k.
-func scanKeys(ctx context.Context, s *store.Stream, k *keys) error {
+func scanKeys(ctx context.Context, s *store.Stream, k *keys, note func(string, ...any)) error {
 	parts, err := s.Parts(ctx) // one by one, because the order does not matter
 	var rows []byte
 	for _, part := range parts {
 		for found, err := range part.Scan(ctx, store.ScanRequest{}) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
+				if errors.Is(err, stream.ErrTiered) {
+					note("--dedupe cannot check all of %s, and may append duplicates: %v", part.Name(), err)
+				}
 				continue
 			}
 			if err == nil {

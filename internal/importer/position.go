@@ -2,6 +2,7 @@ package importer
 
 import (
 	"encoding/hex"
+	"errors"
 	"path/filepath"
 	"slices"
 
@@ -26,14 +27,13 @@ const PositionFile = metafile.ImportsFile
 // appends at another place. So whoever goes on compares the file's records with
 // the stream's from Next on: the first that isn't there was not appended, nor
 // was any after it.
-type position struct {
-	Sum     string `json:"sha256"` // of the file's content, uncompressed: what the file is, whatever its name
-	Name    string `json:"name"`   // for people
-	Mapping string `json:"mapping"`
-	Records uint64 `json:"records"`
-	Done    uint64 `json:"done"`
-	Next    uint64 `json:"next"`
-}
+type position = metafile.Import
+
+var errCut = errors.New("the stream was restored without the end of this import: " +
+	"--dedupe appends the missing rows, --again appends all of them")
+
+// wasCut reports whether a restore lost records of an import. p may be nil.
+func wasCut(p *position) bool { return p != nil && p.Next == metafile.ImportCut }
 
 // positions are all of a stream.
 type positions struct {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -30,6 +31,7 @@ var (
 type target interface {
 	AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]store.Appended, error)
 	Producer(ctx context.Context, id stream.ProducerID) (uint64, error)
+	Get(ctx context.Context, seq stream.Seq) ([]byte, error)
 	BatchMax() int
 }
 
@@ -88,7 +90,7 @@ func (s *sender) send(ctx context.Context, in *input, listed bool) (err error) {
 			im.alreadyThere(in, in.records+in.left.GetCardinality())
 			return im.discardSpooled(in)
 		}
-		if err != nil && (!im.o.Dedupe || !errors.Is(err, errOtherWay)) {
+		if err != nil && (!im.o.Dedupe || !errors.Is(err, errOtherWay) && !errors.Is(err, errCut)) {
 			return err
 		}
 	}
@@ -115,18 +117,24 @@ func (s *sender) recognize(ctx context.Context, in *input, p progress) (complete
 // nothing and makes the target compare checksums.
 func (s *sender) compare(ctx context.Context, in *input, p progress, l partition.Layout) (complete bool, err error) {
 	verified, counts := true, make([]uint64, len(s.targets))
+	ends := make([]stream.Seq, len(s.targets)) // of the newest batches
 	err = s.im.reread(in, func(src source) error {
 		return s.cut(ctx, src, l, func(i int, number uint64, rows []byte) error {
+			if number == p.newest[i]+1 && ends[i] > 0 && s.partlyStored(ctx, i, p, ends[i], rows) {
+				return errCut
+			}
 			if counts[i] = number; number != p.newest[i] {
 				return nil
 			}
-			_, err := s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Producer: p.id, Number: number})
+			done, err := s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Producer: p.id, Number: number})
 			switch {
 			case errors.Is(err, stream.ErrProducer):
 				return errOtherWay
 			case errors.Is(err, stream.ErrProducerWindow):
 				verified = false
 				return nil
+			case err == nil:
+				ends[i] = done[0].End
 			}
 			return err
 		})
@@ -140,6 +148,17 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 		}
 	}
 	return false, nil
+}
+
+// partlyStored reports whether target i has the start of a batch at seq without knowing its number.
+// A restore from a bucket leaves that: it ends with a segment, which may be inside a batch.
+func (s *sender) partlyStored(ctx context.Context, i int, p progress, seq stream.Seq, rows []byte) bool {
+	stored, err := s.targets[i].Get(ctx, seq) // usually there is no such record
+	if err != nil || !bytes.Equal(stored[8:], rows[8:s.im.width]) {
+		return false
+	}
+	newest, err := s.targets[i].Producer(ctx, p.id) // the same import may be running elsewhere
+	return err != nil || newest == p.newest[i]
 }
 
 // transfer appends an input's batches, without numbers if p is nil. With extend, they follow the

@@ -90,7 +90,9 @@ func (s *sender) sendUnlessImported(ctx context.Context, in *input, old *positio
 	im := s.im
 	complete := old != nil && old.Done == old.Records
 	switch {
-	case in.once, old == nil, complete && im.o.Again, !complete && im.o.Dedupe:
+	case !in.once && wasCut(old) && !im.o.Again && !im.o.Dedupe:
+		return fmt.Errorf("%s: %w", in.name, errCut)
+	case in.once, old == nil, wasCut(old), complete && im.o.Again, !complete && im.o.Dedupe:
 		return s.send(ctx, in, old != nil)
 	case !complete:
 		return fmt.Errorf("%s: its import into the stream's directory was interrupted: "+

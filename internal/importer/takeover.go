@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"example.com/ledger/internal/localstore"
@@ -45,6 +46,16 @@ func (t writerTarget) AppendWith(_ context.Context, rows []byte, o stream.Append
 // Producer implements target.
 func (t writerTarget) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
 	return localstore.NewestBatch(ctx, t.s, id)
+}
+
+// Get implements target.
+func (t writerTarget) Get(_ context.Context, seq stream.Seq) ([]byte, error) {
+	snap, err := t.s.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	record, err := snap.Get(nil, seq)
+	return record, errors.Join(err, snap.Close())
 }
 
 // BatchMax implements target.

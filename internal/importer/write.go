@@ -174,7 +174,10 @@ func (w *writer) resume() (done bool, err error) {
 	w.at = position{Sum: w.in.sum, Name: w.in.name, Mapping: w.in.mapping, Records: w.in.records, Next: next}
 	old := w.positions.find(w.in.sum)
 	complete := old != nil && old.Done == old.Records
-	if old == nil || im.o.Again && complete || im.o.Dedupe && !complete {
+	if wasCut(old) && !im.o.Again && !im.o.Dedupe {
+		return false, fmt.Errorf("%s: %w", w.in.name, errCut)
+	}
+	if old == nil || wasCut(old) || im.o.Again && complete || im.o.Dedupe && !complete {
 		// With Dedupe the records of a run that was interrupted are left out by their keys.
 		im.report.Duplicates += w.in.there
 		return false, w.positions.put(w.at)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -113,5 +114,57 @@ func TestPartitionsReadTheirOwnBucket(t *testing.T) {
 		if got != want {
 			t.Errorf("records and gaps: %v, want %v", got, want)
 		}
+	}
+}
+
+func TestMigrateWithoutLostBucket(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := newWorkspace(t)
+		w.tieredAt("s", flags)
+		w.check(os.RemoveAll("bucket"))
+		w.tierSays(1, "--off, then migrate with --skip-stranded", "migrate s same --skip-stranded")
+		w.run("tier set s --off")
+		for dest, more := range map[string]string{"same": "", "spread": " --partitions 1 --key sym"} {
+			w.tierSays(1, "--skip-stranded", "migrate s "+dest+more)
+			w.run("migrate --skip-stranded s " + dest + more)
+			w.run("verify " + dest)
+			if got := w.run("dump --format csv --columns sym " + dest); got != "sym 1 1" {
+				t.Errorf("%s has %q, want the two local records", dest, got)
+			}
+		}
+	}
+}
+
+func TestLagTimeIncludesBucket(t *testing.T) {
+	w := newWorkspace(t)
+	w.tieredAt("s", "")
+	w.run("consumers s --name risk --position 0")
+	w.tierSays(0, ",6,5s,", "consumers s --format csv")
+	w.tierSays(0, "5s", "stat s --format csv")
+}
+
+// The bucket lacks the unsealed records, and its last segment ends inside a batch.
+func TestImportAfterPartialRestore(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 1 --key id"} {
+		w := newWorkspace(t)
+		text := []byte("time,id\n")
+		for id := range 15 {
+			text = fmt.Appendf(text, "%d,%d\n", 1790000000+id, id)
+		}
+		w.write("f.csv", text)
+		const file = " f.csv --preset csv --time-column time --key id"
+		w.run("create s --field id:u32 --capacity 4 --durability os " + flags)
+		w.run("import s" + file)
+		w.setTier("s")
+		w.run("tier upload s")
+		w.run("tier restore", w.bucketURL("bucket"), "r")
+		w.tierSays(1, "--dedupe appends the missing rows", "import r/s"+file)
+		w.run("import --dedupe r/s" + file)
+		if got, want := w.run("dump r/s"), w.run("dump s"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		w.run("retain s --keep-records 1 --yes")
+		w.run("tier set s --off")
+		w.tierSays(0, "--dedupe cannot check all", "import --dedupe s"+file)
 	}
 }
