@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"example.com/ledger/importer"
@@ -118,4 +119,29 @@ func TestCreatesWithReleasedBatches(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An interruption is a destination for rejected rows that acts in the middle of an import.
+type interruption func()
+
+func (f interruption) Write(p []byte) (int, error) {
+	f()
+	return len(p), nil
+}
+
+func TestDedupeNoticesAnotherClient(t *testing.T) {
+	everywhere(t, 32, func(s site) {
+		s.imports(s.first, s.file(0, 10), 10, 0)
+		o := s.file(5, 40)
+		must(0, os.WriteFile(o.Files[0], append(must(os.ReadFile(o.Files[0])), "bad,row,x,S1\n"...), 0o600))
+		s.with(served, func(db *store.Store) {
+			other := sync.OnceFunc(func() { must(importer.Import(s.Context(), db, "s", s.file(10, 30))) })
+			o.Dedupe, o.Rejects = true, interruption(other)
+			if _, err := importer.Import(s.Context(), db, "s", o); !errors.Is(err, stream.ErrSeqMismatch) {
+				s.Errorf("got %v", err)
+			}
+			must(importer.Import(s.Context(), db, "s", o))
+		})
+		s.holds(40)
+	})
 }

@@ -79,6 +79,7 @@ type Registry struct {
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
 	books     report.BookCache
+	creating  sync.Mutex // so that the second of two clients gets ErrExists, not ErrLocked
 	verifying sync.Mutex // held by the one verification that runs
 
 	mu       sync.Mutex

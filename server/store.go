@@ -79,6 +79,8 @@ func (b *backend) Create(ctx context.Context, name string, c store.Config) error
 	if node := b.r.o.Node; node != nil {
 		return fromCluster(createReplicated(ctx, node, name, c))
 	}
+	b.r.creating.Lock()
+	defer b.r.creating.Unlock()
 	return localstore.Create(b.r.dir(name), c)
 }
 

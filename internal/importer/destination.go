@@ -31,7 +31,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	k := newKeys(im.schema, im.o.Preset.Key)
 	if k != nil && im.o.Dedupe {
-		if err := scanKeys(ctx, im.dest, k, im.o.Note); err != nil {
+		if err := im.scanKeys(ctx, k); err != nil {
 			return fmt.Errorf("--dedupe reads the whole stream: %w", err)
 		}
 		im.known = &known{keys: k}
@@ -45,7 +45,9 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		return err
 	}
 	defer r.Close()
-	im.end = r.Cursors().Published
+	if im.end = r.Cursors().Published; im.compared != nil {
+		im.end = im.compared[0]
+	}
 	if im.dict, err = dictionary.Load(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
 		im.known, err = newKnown(k, r)
 	}
@@ -67,15 +69,16 @@ func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 	return err
 }
 
-// scanKeys adds the keys of all stored records to k.
-func scanKeys(ctx context.Context, s *store.Stream, k *keys, note func(string, ...any)) error {
-	parts, err := s.Parts(ctx) // one by one, because the order does not matter
+// scanKeys adds the keys of all stored records to k, and notes where each partition ended.
+func (im *importer) scanKeys(ctx context.Context, k *keys) error {
+	parts, err := im.dest.Parts(ctx) // one by one, because the order does not matter
 	var rows []byte
-	for _, part := range parts {
-		for found, err := range part.Scan(ctx, store.ScanRequest{}) {
+	im.compared = make([]stream.Seq, len(parts))
+	for i, part := range parts {
+		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true}) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
 				if errors.Is(err, stream.ErrTiered) {
-					note("--dedupe cannot check all of %s, and may append duplicates: %v", part.Name(), err)
+					im.o.Note("--dedupe cannot check all of %s, and may append duplicates: %v", part.Name(), err)
 				}
 				continue
 			}
@@ -85,7 +88,8 @@ func scanKeys(ctx context.Context, s *store.Stream, k *keys, note func(string, .
 			if err != nil {
 				return err
 			}
-			for record := range slices.Chunk(rows, s.Schema().Width()) {
+			im.compared[i] = found.Cursor[0].End
+			for record := range slices.Chunk(rows, im.schema.Width()) {
 				k.add(record)
 			}
 		}

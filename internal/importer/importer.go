@@ -114,6 +114,8 @@ type importer struct {
 	spool  *spool
 	rows   []byte // records read and not yet appended
 
+	compared []stream.Seq // by partition: --dedupe knows the records below
+
 	usedDate, usedZone bool // a time had none of its own
 }
 

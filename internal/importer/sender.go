@@ -42,6 +42,9 @@ type sender struct {
 	targets []target
 	layout  partition.Layout
 	encode  func(rows []byte) error // stores dictionary entries, and makes the codes in rows final
+
+	// expected, if not nil, is each target's next sequence number. Records of another client might be duplicates.
+	expected []stream.Seq
 }
 
 // progress is a producer with its newest batch number in each target.
@@ -161,6 +164,21 @@ func (s *sender) partlyStored(ctx context.Context, i int, p progress, seq stream
 	return err != nil || newest == p.newest[i]
 }
 
+// append sends one batch to target i.
+func (s *sender) append(ctx context.Context, i int, rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
+	if s.expected == nil {
+		return s.targets[i].AppendWith(ctx, rows, o)
+	}
+	o.At = new(s.expected[i])
+	done, err := s.targets[i].AppendWith(ctx, rows, o)
+	if err == nil && done[0].First == *o.At {
+		s.expected[i] = done[0].End
+	} else if errors.Is(err, stream.ErrSeqMismatch) {
+		err = fmt.Errorf("another client appended records that --dedupe has not compared; run it again: %w", err)
+	}
+	return done, err
+}
+
 // transfer appends an input's batches, without numbers if p is nil. With extend, they follow the
 // producer's stored batches. Otherwise the stored ones are the input's first, and are skipped.
 func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bool) error {
@@ -175,10 +193,10 @@ func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bo
 				return nil
 			}
 		}
-		done, err := s.targets[i].AppendWith(ctx, rows, o)
+		done, err := s.append(ctx, i, rows, o)
 		if errors.Is(err, stream.ErrProducerUnknown) && (s.im.o.Again || s.im.o.Dedupe) && o.Number == 1 {
 			p = nil // neither depends on what the target has forgotten
-			done, err = s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Async: true})
+			done, err = s.append(ctx, i, rows, stream.AppendOptions{Async: true})
 		}
 		switch {
 		case errors.Is(err, stream.ErrProducerUnknown):

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/stream"
 )
 
 // sendStaged appends the checked inputs from the spool to a set or a server.
@@ -22,6 +23,10 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 	s := &sender{im: im, layout: im.dest.Layout()}
 	for _, part := range parts {
 		s.targets = append(s.targets, part)
+	}
+	if im.o.Dedupe {
+		s.expected = make([]stream.Seq, len(parts)) // a new stream or partition must be empty
+		copy(s.expected, im.compared)
 	}
 	interned := false
 	s.encode = func(rows []byte) error {

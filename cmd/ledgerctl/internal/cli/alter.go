@@ -63,7 +63,7 @@ with the newer ones only by ts.
 	flags.Var(f.syncEvery, "sync-every", "for sealed and os: sync this often, as in 100ms; 0 ends it")
 	f.policy.add(cmd)
 	flags.BoolVar(&f.keepAll, "keep-all", false, "end the standing policy")
-	flags.IntVar(&f.partitions, "partitions", 0, "add partitions, so that there are `n`; a directory must have no writer")
+	flags.IntVar(&f.partitions, "partitions", 0, "add partitions, so that there are `n`; stop a local writer first")
 	f.backlog.add(cmd)
 	complete(cmd, "durability", "commit", "sealed", "os")
 	complete(cmd, "layout", layouts...)
@@ -95,7 +95,7 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 
 func (a *app) grow(ctx context.Context, s *store.Stream, dir string, n int) error {
 	err := s.Grow(ctx, n)
-	if errors.Is(err, stream.ErrOption) && n > 0 && n <= s.Partitions() {
+	if errors.Is(err, stream.ErrOption) && n > 0 && n <= s.Partitions() && isPartitions(dir) {
 		return usagef("%w; ledgerctl migrate %s NEW --partitions %d copies the records into that many", err, dir, n)
 	}
 	if err == nil {
