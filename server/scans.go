@@ -25,6 +25,7 @@ type jobs struct {
 
 type waiter struct {
 	who     string
+	running bool // it follows, or has had a slot before
 	workers int
 	ready   chan struct{} // closed when the scan may begin
 }
@@ -34,9 +35,9 @@ func newJobs(limit int) *jobs { return &jobs{limit: limit, by: make(map[string]i
 // acquire waits until who may scan, and returns with how many workers. Call
 // release when the scan has ended.
 func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers int, release func(), err error) {
-	w := &waiter{who: who, ready: make(chan struct{})}
+	w := &waiter{who: who, running: running, ready: make(chan struct{})}
 	j.mu.Lock()
-	if !running && len(j.waiting) >= jobsWaiting {
+	if !running && j.queued(who) >= jobsWaiting {
 		j.mu.Unlock()
 		return 0, nil, ErrScanQueue
 	}
@@ -56,6 +57,17 @@ func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers i
 		j.free(w)
 	}
 	return 0, nil, ctx.Err()
+}
+
+// queued counts a principal's new requests that wait. Followers and other principals do not use up
+// its queue. mu must be held.
+func (j *jobs) queued(who string) (n int) {
+	for _, w := range j.waiting {
+		if w.who == who && !w.running {
+			n++
+		}
+	}
+	return n
 }
 
 func (j *jobs) end(w *waiter) {

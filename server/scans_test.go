@@ -31,7 +31,14 @@ func TestJobs(t *testing.T) {
 	if j.busy != 0 || len(j.by) != 0 || len(j.waiting) != 0 {
 		t.Fatalf("left: %d workers, %v, %d waiting", j.busy, j.by, len(j.waiting))
 	}
-	j.waiting = make([]*waiter, jobsWaiting)
+	j.by["c"], j.by["d"] = jobsByPrincipal, jobsByPrincipal
+	for range jobsWaiting {
+		j.waiting = append(j.waiting, &waiter{who: "c"}, &waiter{who: "d", running: true})
+	}
+	hold("b")()
+	if _, _, err := j.acquire(ended, "d", false); !errors.Is(err, context.Canceled) {
+		t.Fatalf("behind followers: %v, want to wait", err)
+	}
 	if _, _, err := j.acquire(t.Context(), "c", false); err != ErrScanQueue {
 		t.Fatalf("beyond the queue: %v", err)
 	}
