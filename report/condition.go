@@ -77,7 +77,7 @@ func (a Args) time(name string, unit schema.Unit) (*int64, error) {
 // absolute writes a time so that query.ParseBound returns it unchanged.
 func absolute(ts int64, unit schema.Unit) string { return strconv.FormatInt(ts, 10) + unit.String() }
 
-// Resolve checks a request and returns a copy whose Time arguments no longer depend on a clock.
+// Resolve checks a request and returns a copy whose arguments no longer depend on a clock.
 func (r Request) Resolve(unit schema.Unit) (Request, error) {
 	d, err := r.Definition()
 	if err != nil {
@@ -96,6 +96,9 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 			args[p.Name] = absolute(*ts, unit)
 		}
 	}
+	if args.has("where") {
+		args["where"] = ResolveWhere(args["where"], unit)
+	}
 	return Request{r.Name, args}, nil
 }
 
@@ -107,12 +110,13 @@ type lazyDictionary struct {
 	allowUnknown, unknown bool
 }
 
-// Has implements query.Texts. Package query has its own names for sides and kinds.
+// Has implements query.Texts. Package query interprets quoted sides, kinds and times itself.
 func (l *lazyDictionary) Has(field string) bool {
 	if l.d == nil && l.err == nil {
 		l.d, l.err = l.load(l.ctx)
 	}
-	return l.err == nil && (l.d.Has(field) || l.allowUnknown && field != "side" && field != "kind")
+	builtIn := field == "side" || field == "kind" || field == "ts" || field == "seq"
+	return l.err == nil && (l.d.Has(field) || l.allowUnknown && !builtIn)
 }
 
 // Number implements query.Texts.

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
 
@@ -57,11 +58,12 @@ type ConsumeOptions struct {
 // loop's body returns to ask for the next, so every record is delivered at least once. If someone
 // resets the consumer, the loop continues there. The name is not locked: run one loop per name.
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
+	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	return func(yield func(Records, error) bool) {
 		err := stream.ErrConsumerMoved
 		for errors.Is(err, stream.ErrConsumerMoved) {
 			c := &consumption{stream: s, name: name}
-			if err = c.load(ctx, o.Start); err == nil {
+			if err = c.load(ctx, &o.Start); err == nil {
 				err = c.run(ctx, o.Where, yield)
 			}
 		}
@@ -79,9 +81,9 @@ type consumption struct {
 }
 
 // load reads the position in each partition, and stores one where there is none. An existing
-// consumer starts at the oldest record of a partition that was added later. Partition 0 is stored
-// last, so that it shows whether the consumer exists.
-func (c *consumption) load(ctx context.Context, start Start) error {
+// consumer starts at 0 in a partition that was added later, so that it sees any gap there.
+// Partition 0 is stored last, so that it shows whether the consumer exists.
+func (c *consumption) load(ctx context.Context, start *Start) error {
 	parts, err := c.stream.Parts(ctx)
 	if err != nil {
 		return err
@@ -89,7 +91,7 @@ func (c *consumption) load(ctx context.Context, start Start) error {
 	if _, exists, err := parts[0].log().Consumer(c.name).Position(ctx); err != nil {
 		return err
 	} else if exists {
-		start = Start{}
+		start = nil
 	}
 	c.consumers, c.committed = make([]Consumer, len(parts)), make(Cursor, len(parts))
 	for i, part := range slices.Backward(parts) {
@@ -101,12 +103,15 @@ func (c *consumption) load(ctx context.Context, start Start) error {
 	return nil
 }
 
-func positionOf(ctx context.Context, part *Stream, c Consumer, start Start) (stream.Position, error) {
+func positionOf(ctx context.Context, part *Stream, c Consumer, start *Start) (stream.Position, error) {
 	p, exists, err := c.Position(ctx)
 	if err != nil || exists {
 		return p, err
 	}
-	seq, err := part.Locate(ctx, start)
+	var seq stream.Seq
+	if start != nil {
+		seq, err = part.Locate(ctx, *start)
+	}
 	if err == nil {
 		err = c.Reset(ctx, seq)
 	}

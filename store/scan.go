@@ -70,6 +70,7 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 	if err := s.usable(ctx); err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
+	r.Where = report.ResolveWhere(r.Where, s.Schema().Unit())
 	if executor, ok := s.Source().(Executor); ok {
 		return executor.Scan(ctx, r)
 	}
