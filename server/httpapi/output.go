@@ -16,6 +16,7 @@ import (
 )
 
 const (
+	headerNext    = "Ledger-Next"
 	headerGaps    = "Ledger-Gaps"
 	headerGapsMax = 64 // ranges, so that the header fits a proxy's buffer
 )
@@ -30,6 +31,8 @@ type output struct {
 	strict bool // a gap is an error, because the format has no place for it
 	gaps   []stream.DroppedError
 	listed int // gaps that the header has
+
+	trailers bool // may follow the body
 }
 
 // newOutput reads the parameters format, gaps, partial and follow. Call done afterwards.
@@ -82,6 +85,9 @@ func (o *output) listGaps(name string, gaps []stream.DroppedError) {
 func (o *output) flush() error {
 	if !o.begun {
 		o.listGaps(headerGaps, o.gaps)
+		if o.trailers { // without this, a short response gets a Content-Length and loses its trailers
+			o.w.Header().Set("Trailer", headerNext)
+		}
 	}
 	if o.follow && !o.begun { // the client sees that it is connected
 		o.live, o.begun = true, true
@@ -97,7 +103,7 @@ func (o *output) finish(next string) error {
 	if o.format == typeJSON {
 		o.endEnvelope(o.gaps, next)
 	} else if next != "" {
-		o.w.Header().Set(http.TrailerPrefix+"Ledger-Next", next)
+		o.w.Header().Set(http.TrailerPrefix+headerNext, next)
 	}
 	if o.begun {
 		o.listGaps(http.TrailerPrefix+headerGaps, o.gaps)

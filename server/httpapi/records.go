@@ -26,6 +26,7 @@ func (c *call) records() error {
 		return err
 	}
 	defer out.done()
+	out.trailers = out.format != typeJSON
 	p := &page{output: out}
 	if err := p.parse(); err != nil {
 		return err

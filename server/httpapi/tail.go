@@ -76,6 +76,7 @@ func (c *call) newTail() (t *tail, err error) {
 	if *r, err = store.ScanRequestOf(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
 		return nil, err
 	}
+	r.Where = report.ResolveWhere(r.Where, c.stream.Schema().Unit()) // once for all scans
 	r.Follow, r.Checkpoints, r.Limit = true, true, tailRecords
 	if id := c.r.Header.Get("Last-Event-ID"); id != "" {
 		if r.Resume, _, err = parseCursor(id); err != nil {
@@ -136,6 +137,9 @@ func (t *tail) skip(now store.Cursor) (moved bool) {
 	}
 	for i := range t.request.Resume {
 		if next := &t.request.Resume[i].Next.Seq; now[i].End > *next+stream.Seq(t.latest) {
+			if !moved {
+				t.buf.Reset() // unsent gaps are either skipped or found again by the next scan
+			}
 			to := now[i].End - stream.Seq(t.latest)
 			t.gap(stream.DroppedError{From: *next, To: to, Reason: reasonSkipped})
 			*next, t.request.Limit, moved = to, min(t.latest*uint64(len(now)), tailRecords-1), true
