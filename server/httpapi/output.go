@@ -19,6 +19,7 @@ const (
 	headerNext    = "Ledger-Next"
 	headerGaps    = "Ledger-Gaps"
 	headerGapsMax = 64 // ranges, so that the header fits a proxy's buffer
+	reasonExpired = "retention: expired in the bucket"
 )
 
 // An output is a response of rows or records. It applies the rules for gaps to every format.
@@ -57,7 +58,9 @@ func (c *call) newOutput() (o *output, err error) {
 }
 
 func (o *output) gap(g report.Gap) error {
-	if o.strict && !g.Prefix {
+	// Records that expired in the bucket are a dropped prefix too, but only reading finds that out.
+	expired := strings.HasPrefix(g.Reason, reasonExpired) && o.params.Get("from")+o.params.Get("next") == ""
+	if o.strict && !g.Prefix && (!expired || o.begun) {
 		return &g.DroppedError
 	}
 	if !o.follow || len(o.gaps) <= headerGapsMax {
