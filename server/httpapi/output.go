@@ -16,8 +16,10 @@ import (
 )
 
 const (
+	headerNext    = "Ledger-Next"
 	headerGaps    = "Ledger-Gaps"
 	headerGapsMax = 64 // ranges, so that the header fits a proxy's buffer
+	reasonExpired = "retention: expired in the bucket"
 )
 
 // An output is a response of rows or records. It applies the rules for gaps to every format.
@@ -30,6 +32,8 @@ type output struct {
 	strict bool // a gap is an error, because the format has no place for it
 	gaps   []stream.DroppedError
 	listed int // gaps that the header has
+
+	trailers bool // may follow the body
 }
 
 // newOutput reads the parameters format, gaps, partial and follow. Call done afterwards.
@@ -54,7 +58,9 @@ func (c *call) newOutput() (o *output, err error) {
 }
 
 func (o *output) gap(g report.Gap) error {
-	if o.strict && !g.Prefix {
+	// Records that expired in the bucket are a dropped prefix too, but only reading finds that out.
+	expired := strings.HasPrefix(g.Reason, reasonExpired) && o.params.Get("from")+o.params.Get("next") == ""
+	if o.strict && !g.Prefix && (!expired || o.begun) {
 		return &g.DroppedError
 	}
 	if !o.follow || len(o.gaps) <= headerGapsMax {
@@ -82,6 +88,9 @@ func (o *output) listGaps(name string, gaps []stream.DroppedError) {
 func (o *output) flush() error {
 	if !o.begun {
 		o.listGaps(headerGaps, o.gaps)
+		if o.trailers { // without this, a short response gets a Content-Length and loses its trailers
+			o.w.Header().Set("Trailer", headerNext)
+		}
 	}
 	if o.follow && !o.begun { // the client sees that it is connected
 		o.live, o.begun = true, true
@@ -97,7 +106,7 @@ func (o *output) finish(next string) error {
 	if o.format == typeJSON {
 		o.endEnvelope(o.gaps, next)
 	} else if next != "" {
-		o.w.Header().Set(http.TrailerPrefix+"Ledger-Next", next)
+		o.w.Header().Set(http.TrailerPrefix+headerNext, next)
 	}
 	if o.begun {
 		o.listGaps(http.TrailerPrefix+headerGaps, o.gaps)
