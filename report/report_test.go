@@ -67,7 +67,8 @@ func (j *journal) run(t *testing.T, name string, args Args, o Options) *Table {
 func TestBookFromCheckpoints(t *testing.T) {
 	j, cached := newJournal(t, 80_000), Options{Books: new(BookCache)}
 	for _, args := range []Args{{}, {"to": "10"}, {"to": "70000"}, {"where": "sym == 1"}, {"records": "events"}} {
-		if got, want := j.run(t, "book", args, cached), j.run(t, "book", args, Options{}); !reflect.DeepEqual(got, want) {
+		got, want := j.run(t, "book", args, cached), j.run(t, "book", args, Options{})
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%v: got %v, want %v", args, got, want)
 		}
 	}
@@ -114,14 +115,16 @@ func TestWriterHoldsNothing(t *testing.T) {
 		j.held++
 		return ctx, 1, func() { j.held-- }, nil
 	}}
-	required := map[string]Args{"candles": {"every": "1s"}, "positions": {"taker": "account"}, "lifecycle": {"order": "3"}}
+	required := map[string]Args{"candles": {"every": "1s"}, "positions": {"taker": "account"},
+		"lifecycle": {"order": "3"}}
 	for _, d := range Definitions() {
 		w := &watchedTable{j: j}
 		if err := Run(t.Context(), j, Request{d.Name, required[d.Name]}, w, o); err != nil || len(w.Rows) == 0 {
 			t.Errorf("%s: %d rows, %v", d.Name, len(w.Rows), err)
 		}
 		for _, p := range d.Params {
-			for _, value := range []string{",", "-1", "0", "px", "px,px", " sym", "ts", "\xff(", "99999999999999999999"} {
+			for _, value := range []string{",", "-1", "0", "px", "px,px", " sym", "ts", "\xff(",
+				"99999999999999999999"} {
 				args := Args{}
 				maps.Copy(args, required[d.Name])
 				args[p.Name] = value

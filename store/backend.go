@@ -19,9 +19,13 @@ type Extension struct{}
 
 func (Extension) extensible() {}
 
+type extension interface{ extensible() }
+
+var _ extension = Extension{}
+
 // A Backend is one kind of location. Store and Stream build everything else on it.
 type Backend interface {
-	extensible()
+	extension
 	// Split is partition.SplitName, unless a plain stream has exactly that name.
 	Split(name string) (set string, index int, member bool)
 	List(ctx context.Context) ([]string, error)
@@ -33,7 +37,7 @@ type Backend interface {
 
 // A Driver is an open stream or set at a Backend.
 type Driver interface {
-	extensible()
+	extension
 	Schema() *schema.Schema
 	// Layout returns the last known layout. For a plain stream only the ID is set.
 	Layout() partition.Layout
@@ -58,7 +62,7 @@ type Executor interface {
 
 // A Log is one partition or a plain stream. Stream documents the methods.
 type Log interface {
-	extensible()
+	extension
 	ID() [16]byte
 	Source() report.Source
 	Describe(ctx context.Context) (Description, error)
@@ -79,7 +83,7 @@ type Log interface {
 
 // A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
 type Consumer interface {
-	extensible()
+	extension
 	// Position returns the stored position, and accepts any move or removal by someone else.
 	Position(ctx context.Context) (p stream.Position, exists bool, err error)
 	// Commit moves the position forward. If someone else has moved or removed the consumer since

@@ -27,13 +27,24 @@ type merger struct {
 	heads      []*head // that have records, the next to be taken first
 	rows       []byte
 	partitions []int
+	full       func() bool
 }
 
 // merge yields one page of a set.
 func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	m := &merger{scanner: s, schema: v.Snapshots[0].Schema()}
-	width := m.schema.Width()
-	full := s.pageLimit(width)
+	m.full = s.pageLimit(m.schema.Width())
+	if err := m.run(ctx, v); !errors.Is(err, errPageFull) {
+		return err
+	}
+	return m.flush()
+}
+
+// errPageFull ends a page while a partition is still searching for its next match.
+var errPageFull = errors.New("page full")
+
+func (m *merger) run(ctx context.Context, v *report.View) error {
+	s, width := m.scanner, m.schema.Width()
 	for i := range s.cursor {
 		next, stop := iter.Pull2(s.walk(ctx, v, i))
 		defer stop()
@@ -48,7 +59,7 @@ func (s *scanner) merge(ctx context.Context, v *report.View) error {
 		s.pass(h.index, schema.Seq(h.rows))
 		h.rows = h.rows[width:]
 		if s.left--; s.left == 0 || len(m.partitions) == mergeRecords {
-			if err := m.flush(); err != nil || full() {
+			if err := m.flush(); err != nil || m.full() {
 				return err
 			}
 		}
@@ -87,7 +98,9 @@ func (m *merger) enqueue(h *head) error {
 // skip advances past a piece that contributes no records, and reports its problem.
 func (m *merger) skip(index int, p piece) error {
 	if p.problem == nil {
-		m.advance(index, p.reached)
+		if m.advance(index, p.reached); m.full() {
+			return errPageFull
+		}
 		return nil
 	}
 	if err := m.flush(); err != nil { // the cursor must not pass an unreported gap

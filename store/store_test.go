@@ -88,7 +88,8 @@ func TestErrorsAreAlike(t *testing.T) {
 		wrong := store.OpenOptions{Schema: shapes.FillSchema()}
 		wantError(t, failure(f.db.Open(f.ctx, "s", wrong)), stream.ErrSchemaMismatch)
 		wantError(t, f.db.Create(f.ctx, "s", store.Config{Schema: tickSchema}), stream.ErrExists)
-		wantError(t, f.db.Create(f.ctx, "t", store.Config{Schema: tickSchema, Partitions: 2, Key: "x"}), partition.ErrKey)
+		wantError(t, f.db.Create(f.ctx, "t", store.Config{Schema: tickSchema, Partitions: 2, Key: "x"}),
+			partition.ErrKey)
 		wantError(t, f.db.Remove(f.ctx, "none"), stream.ErrNotFound)
 		wantError(t, f.db.Remove(f.ctx, "s@0"), stream.ErrOption)
 		wantError(t, failure(f.Append(f.ctx, make([]byte, 5))), stream.ErrBatchSize)
@@ -143,7 +144,8 @@ func TestConsumerFollowsReset(t *testing.T) {
 	everywhere(t, 16, []int{0}, func(t *testing.T, f *fixture) {
 		f.fill(0, 10)
 		var firsts []uint32
-		for ticks, err := range f.ticks.Consume(f.ctx, "c", store.ConsumeOptions{Start: store.Start{Since: new(int64(7))}}) {
+		o := store.ConsumeOptions{Start: store.Start{Since: new(int64(7))}}
+		for ticks, err := range f.ticks.Consume(f.ctx, "c", o) {
 			check(t, err)
 			if firsts = append(firsts, ticks[0].N); len(firsts) == 2 {
 				break

@@ -137,7 +137,6 @@ func (snap *Snapshot) elsewhere(seq, upTo uint64) (p Part, at uint64, err error)
 
 // Reasons for tiered records that the attached bucket does not have.
 const (
-	reasonExpired     = metafile.ReasonRetention + ": expired in the bucket"
 	reasonTierOff     = metafile.ReasonTiered + ", but the tier is off; set it again to read them"
 	reasonTierChanged = metafile.ReasonTiered + ", but the tier was changed; set the earlier one to read them"
 )
@@ -156,7 +155,7 @@ func explainAbsence(view RemoteView, d *DroppedError, seq Seq) (err error) {
 	case seq < start:
 		d.To, d.Reason = min(d.To, start), reasonTierChanged
 	case seq < first:
-		d.From, d.To, d.Reason = max(d.From, start), min(d.To, first), reasonExpired
+		d.From, d.To, d.Reason = max(d.From, start), min(d.To, first), metafile.ReasonExpired
 	default:
 		return &CorruptError{Offset: -1, From: uint64(seq), To: uint64(d.To),
 			Detail: "dropped here as they were stored elsewhere, and not there any more"}

@@ -121,7 +121,7 @@ func (r *Reader) gone(e Entry, err error) error {
 	root, rerr := r.t.refresh(r.ctx)
 	if rerr == nil && root != nil && e.First < root.Floor {
 		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()),
-			Reason: metafile.ReasonRetention + ": expired in the bucket"}
+			Reason: metafile.ReasonExpired}
 	}
 	return errors.Join(&disk.CorruptError{Path: r.t.store.name(e.key()), Offset: -1, From: e.First, To: e.end(),
 		Detail: "listed, and not there: " + err.Error()}, rerr)

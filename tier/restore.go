@@ -17,10 +17,11 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 
+	"golang.org/x/sync/errgroup"
+
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
-	"golang.org/x/sync/errgroup"
 )
 
 // downloadsTogether bounds the segments that a restore writes at the same time.
@@ -261,7 +262,7 @@ func gaps(old metafile.Drops, held []metafile.Drop, start, end uint64) metafile.
 	out := metafile.Drops{ID: old.ID, Lineages: old.Lineages}
 	at := uint64(0)
 	for _, h := range append(held, metafile.Drop{From: end, To: end}) {
-		gap := metafile.Drop{From: at, To: h.From, Reason: metafile.ReasonRetention + ": expired in the bucket", At: now}
+		gap := metafile.Drop{From: at, To: h.From, Reason: metafile.ReasonExpired, At: now}
 		for _, d := range old.Ranges {
 			if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
 				d.To = min(d.To, start)

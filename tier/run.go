@@ -1,8 +1,10 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -21,13 +23,16 @@ const (
 // A host is what an open stream has of its bucket.
 type host struct {
 	*Remote
-	t        *Tier
+	options  Options
 	s        *stream.Stream
 	settings Settings
 	ctx      context.Context
 	cancel   context.CancelFunc
 	done     chan struct{}
 	every    time.Duration
+
+	opening sync.Mutex
+	t       *Tier // nil until the bucket could be opened
 
 	mu    sync.Mutex
 	stats stream.TierStats
@@ -52,11 +57,12 @@ func newHost(s *stream.Stream, o Options, every time.Duration) (*host, error) {
 	}
 	o.requests = new(requestStats)
 	dir := s.Info().Dir
-	t, settings, err := OpenStream(dir, o)
-	if err != nil {
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	settings, err := SettingsOf(s.Info())
+	if errors.Is(err, bucket.ErrSettings) { // any other failure may pass, and shows in reads and uploads
 		return nil, err
 	}
-	h := &host{t: t, s: s, settings: settings, done: make(chan struct{}), every: every}
+	h := &host{options: o, s: s, settings: settings, done: make(chan struct{}), every: every}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.Remote = NewRemote(h.ctx, dir, o)
 	if every == 0 {
@@ -67,9 +73,25 @@ func newHost(s *stream.Stream, o Options, every time.Duration) (*host, error) {
 	return h, nil
 }
 
+// withTier calls f with the tier. A bucket that cannot be opened now is tried again at the next call.
+func withTier[T any](h *host, f func(*Tier, context.Context) (T, error)) (result T, err error) {
+	h.opening.Lock()
+	if h.t == nil {
+		h.t, _, err = OpenStream(h.dir, h.options)
+	}
+	t := h.t
+	h.opening.Unlock()
+	if err != nil {
+		return result, err
+	}
+	return f(t, h.ctx)
+}
+
 // Confirm is Tier.Confirm.
 func (h *host) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
-	return h.t.Confirm(h.ctx, chosen)
+	return withTier(h, func(t *Tier, ctx context.Context) ([]retention.Dropped, error) {
+		return t.Confirm(ctx, chosen)
+	})
 }
 
 // Stats returns the figures.
@@ -77,7 +99,7 @@ func (h *host) Stats() stream.TierStats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	out := h.stats
-	out.Requests = h.t.o.requests.list()
+	out.Requests = h.options.requests.list()
 	out.CacheBytes, out.Misses = h.Remote.cached()
 	return out
 }
@@ -106,7 +128,9 @@ func (h *host) work() {
 		}
 		var err error
 		if !probed {
-			err = bucket.Probe(h.ctx, h.t.store.b)
+			_, err = withTier(h, func(t *Tier, ctx context.Context) (any, error) {
+				return nil, bucket.Probe(ctx, t.store.b)
+			})
 			probed = err == nil
 		}
 		if err == nil {
@@ -125,7 +149,7 @@ func (h *host) turn() error {
 	if !h.waiting() {
 		return nil
 	}
-	report, err := h.t.Upload(h.ctx)
+	report, err := withTier(h, (*Tier).Upload)
 	h.mu.Lock()
 	h.stats.EndSeq = max(h.stats.EndSeq, report.End)
 	h.stats.Uploaded += report.Bytes
@@ -182,7 +206,7 @@ func (h *host) note(err error, last time.Duration) time.Duration {
 		return h.every
 	}
 	h.stats.Failures++
-	h.t.o.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
+	h.options.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
 	pause, _ := backoff(2*max(last, h.every), backoffWork)
 	return h.every + pause
 }

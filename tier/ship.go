@@ -148,7 +148,7 @@ func (h *host) shipEvery(every time.Duration) {
 		case <-time.After(every):
 		}
 		began := time.Now()
-		end, err := h.t.ShipTail(h.ctx)
+		end, err := withTier(h, (*Tier).ShipTail)
 		if h.ctx.Err() != nil {
 			return
 		}
@@ -157,7 +157,7 @@ func (h *host) shipEvery(every time.Duration) {
 			h.stats.SafeSeq, h.stats.SafeAt = end, began
 		} else if !errors.Is(err, ErrNone) { // the first upload is on its way
 			h.stats.Failures++
-			h.t.o.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
+			h.options.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
 		}
 		h.mu.Unlock()
 	}

@@ -69,7 +69,8 @@ func writeFills(ctx context.Context, root string) {
 	}
 	must(s.Intern(ctx, "sym", symbols...))
 	for n := range 5_000_000 {
-		batch[n%5000] = shapes.Fill{TS: int64(n), Px: int32(10_000 + n%997), Qty: int32(1 + n%89), Sym: uint16(1 + n%500)}
+		batch[n%5000] = shapes.Fill{TS: int64(n), Px: int32(10_000 + n%997), Qty: int32(1 + n%89),
+			Sym: uint16(1 + n%500)}
 		if n%5000 == 4999 {
 			must(must(store.Bind[shapes.Fill](s)).Append(ctx, batch))
 		}

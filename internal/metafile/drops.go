@@ -25,6 +25,7 @@ const (
 	ReasonLoss      = "loss"
 	ReasonRepair    = "repair"
 	ReasonTiered    = "tiered" // it is in a bucket
+	ReasonExpired   = ReasonRetention + ": expired in the bucket"
 	ReasonBefore    = "before the stream's first record"
 )
 

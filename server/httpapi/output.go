@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -19,7 +20,6 @@ const (
 	headerNext    = "Ledger-Next"
 	headerGaps    = "Ledger-Gaps"
 	headerGapsMax = 64 // ranges, so that the header fits a proxy's buffer
-	reasonExpired = "retention: expired in the bucket"
 )
 
 // An output is a response of rows or records. It applies the rules for gaps to every format.
@@ -59,7 +59,7 @@ func (c *call) newOutput() (o *output, err error) {
 
 func (o *output) gap(g report.Gap) error {
 	// Records that expired in the bucket are a dropped prefix too, but only reading finds that out.
-	expired := strings.HasPrefix(g.Reason, reasonExpired) && o.params.Get("from")+o.params.Get("next") == ""
+	expired := strings.HasPrefix(g.Reason, metafile.ReasonExpired) && o.params.Get("from")+o.params.Get("next") == ""
 	if o.strict && !g.Prefix && (!expired || o.begun) {
 		return &g.DroppedError
 	}

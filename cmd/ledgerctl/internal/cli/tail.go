@@ -49,7 +49,7 @@ The help of dump explains conditions.`,
 		})
 	})
 	cmd.Flags().Uint64VarP(&f.lines, "lines", "n", 10, "begin with the last `n` records")
-	cmd.Flags().BoolVarP(&f.follow, "follow", "f", false, "go on with new records as they arrive")
+	cmd.Flags().BoolVarP(&f.follow, "follow", "f", false, "continue with new records as they arrive")
 	f.ranges = addParams(cmd, slices.DeleteFunc(report.RangeParams(),
 		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" }))
 	f.addFormat(cmd)

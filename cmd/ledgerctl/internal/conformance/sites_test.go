@@ -179,7 +179,8 @@ func (c *cell) startCluster() {
 		l, err := net.Listen("tcp", loopback)
 		c.ok(err)
 		c.stops = append(c.stops, func() error { _ = l.Close(); return nil }) // usually closed by its server
-		free, err := net.Listen("tcp", loopback)                              // a node must know its port before it listens
+		// A node must know its port before it listens.
+		free, err := net.Listen("tcp", loopback)
 		c.ok(err)
 		c.ok(free.Close())
 		o := cluster.Options{Listen: free.Addr().String(), Service: l.Addr().String(),
