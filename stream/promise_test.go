@@ -204,7 +204,7 @@ func TestSupersededGoesFirst(t *testing.T) {
 		}
 		var again *sim.Disk // the process dies again when the old journal is to be zeroed
 		died.SetHook(func(op sim.Op) error {
-			if again == nil && zeroed(op, 0) {
+			if zeroed(op, 0) && again == nil {
 				again = died.Kill()
 			}
 			return nil
@@ -214,13 +214,13 @@ func TestSupersededGoesFirst(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		var old bool
+		var old atomic.Bool // the hook runs in several goroutines
 		again.SetHook(func(op sim.Op) error {
-			old = old || zeroed(op, 0)
+			old.CompareAndSwap(false, zeroed(op, 0))
 			if zeroed(op, newer) {
 				t.Errorf("%v: %s is zeroed, and %s is not on disk", mode, journal.Name(newer), journal.Name(0))
 			}
-			if old && op.Kind == sim.OpDataSync && filepath.Base(op.Path) == journal.Name(0) {
+			if old.Load() && op.Kind == sim.OpDataSync && filepath.Base(op.Path) == journal.Name(0) {
 				return syscall.EIO
 			}
 			return nil
