@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"io/fs"
+	"sync"
 )
 
 // drainMax is how much is read after the context has ended, bytes: what comes after
@@ -13,8 +14,10 @@ import (
 const drainMax = 1 << 20
 
 // A Reader reads a source until its context ends. What the source has by then is still
-// read; after it the error is the context's. One goroutine at a time uses it.
+// read; after it the error is the context's. Close may interrupt a Read.
 type Reader struct {
+	mu      sync.Mutex
+	cancel  context.CancelFunc
 	ctx     context.Context
 	opening chan opened // has room for one
 	src     io.ReadCloser
@@ -34,7 +37,8 @@ type opened struct {
 // can't report whether a source has something, as for what isn't a file, a read that is
 // under way when the context ends is given up, and what it returns later is lost.
 func NewReader(ctx context.Context, open func() (io.ReadCloser, error)) *Reader {
-	r := &Reader{ctx: ctx, opening: make(chan opened, 1)}
+	ctx, cancel := context.WithCancel(ctx)
+	r := &Reader{ctx: ctx, cancel: cancel, opening: make(chan opened, 1)}
 	go func() {
 		src, err := open()
 		r.opening <- opened{src, err}
@@ -44,6 +48,8 @@ func NewReader(ctx context.Context, open func() (io.ReadCloser, error)) *Reader 
 
 // Read implements io.Reader.
 func (r *Reader) Read(p []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.err != nil {
 		return 0, r.err
 	}
@@ -81,6 +87,9 @@ func (r *Reader) begin(src io.ReadCloser) {
 
 // Close lets the source go, as soon as it is no longer waited for.
 func (r *Reader) Close() error {
+	r.cancel()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.err == fs.ErrClosed {
 		return nil
 	}

@@ -24,8 +24,11 @@ const (
 	groupHelp  = "help"
 )
 
-func newRoot(a *app) *cobra.Command {
+func init() {
 	cobra.EnableCommandSorting = false // verbs stand in the order in which they are used
+}
+
+func newRoot(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ledgerctl",
 		Short: "Work with ledger streams",
