@@ -161,9 +161,7 @@ func (s *Stream) syncLocked() {
 		unsynced = append(unsynced, more...)
 	}
 	g.running = false
-	if s.blocker() != nil { // a stalled append reports it only once no sync is running
-		s.room.Broadcast()
-	}
+	s.wakeStalled()
 	switch {
 	case err != nil:
 		s.poison(fmt.Errorf("sync: %w", err))

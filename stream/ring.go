@@ -191,6 +191,13 @@ func (s *Stream) blocker() error {
 	return s.ring.err
 }
 
+// wakeStalled is called when a sync ends: an append reports a blocker only once none is running.
+func (s *Stream) wakeStalled() {
+	if s.blocker() != nil {
+		s.room.Broadcast()
+	}
+}
+
 // kickMaker lets the maker work if a journal is wanted and may be made.
 func (s *Stream) kickMaker() {
 	if s.ring.err == nil && len(s.ring.ready) < s.ring.want && s.missingJournal() >= 0 && !s.ring.stop {
