@@ -22,7 +22,7 @@ func TestBucketMissingAtOpen(t *testing.T) {
 	s, err := stream.Create(dir, stream.Options{Schema: fills, Capacity: 8, Tier: Attend(Options{})})
 	check(nil, errors.Join(err, os.Mkdir(archive, 0o700)))
 	_, _, err = s.Append(make([]byte, 16*fills.Width()))
-	check(nil, err)
+	check(nil, errors.Join(err, s.Seal()))
 	check(s.Alter(stream.Change{Tier: new(Settings{URL: "file://" + filepath.ToSlash(archive)}.String())}))
 	uploader, _, err := OpenStream(dir, Options{})
 	check(nil, err)
