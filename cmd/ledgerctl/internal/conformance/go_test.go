@@ -23,10 +23,12 @@ type order struct {
 	Seq          uint64
 	TS           int64
 	Order        uint32
+	_            uint32 // explicit padding, for 32-bit systems
 	Px, Qty, Fee int64
 	Sym          uint16
 	Account      uint32
 	Side, Kind   uint8
+	_            [6]byte
 }
 
 // A program uses the stream through package store. Only the location differs between sites.
