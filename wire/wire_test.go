@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,7 +17,6 @@ import (
 
 // update rewrites the golden frames. Clients in the field speak version 1: if a
 // frame that is there changes, it is another version, and nothing to update.
-var update = flag.Bool("update", false, "rewrite testdata")
 
 // examples has at least one frame of each type, with a different value in each
 // field.
@@ -149,15 +147,13 @@ func TestGoldenFrames(t *testing.T) {
 			t.Errorf("no example of %v", at)
 		}
 	}
-	path := filepath.Join("testdata", "frames.golden")
-	if *update {
-		if err := os.WriteFile(path, []byte(text.String()), 0o640); err != nil {
+	var want []byte
+	for _, name := range []string{"frames.golden", "calls.golden"} { // new frames get a new file
+		frames, err := os.ReadFile(filepath.Join("testdata", name))
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
+		want = append(want, frames...)
 	}
 	if text.String() != string(want) {
 		t.Errorf("frames have changed:\n%swant\n%s", text.String(), want)
