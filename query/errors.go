@@ -3,6 +3,8 @@ package query
 import (
 	"errors"
 	"fmt"
+
+	"example.com/ledger/internal/budget"
 )
 
 var (
@@ -10,7 +12,7 @@ var (
 	// is none, a text that can't be read. Running it again won't help.
 	ErrInvalid = errors.New("query: invalid")
 	// ErrTooMany: there are more groups, or intervals, than Query.MaxGroups allows.
-	ErrTooMany = errors.New("query: too many groups")
+	ErrTooMany = budget.ErrTooMany
 )
 
 // A SyntaxError is the place and the kind of a mistake in a query.s text. It is ErrInvalid.

@@ -39,11 +39,12 @@ type Query struct {
 	history  bool // the answer depends on all records from the first one on
 	missing  func(*stream.DroppedError)
 	err      error
+
+	budget    *Budget
+	maxMemory int64
 }
 
 const (
-	// groupsMax is the default of MaxGroups.
-	groupsMax = 1 << 22
 	// shareMin is what one goroutine scans in a few tens of µs: another one isn't
 	// worth it for less.
 	shareMin = 1 << 17
@@ -60,7 +61,7 @@ const (
 // Last, and with them the open and close of candles, go by number where all records of a
 // group are in one snapshot, and by ts otherwise.
 func From(snapshots ...*stream.Snapshot) *Query {
-	q := &Query{groups: groupsMax, share: shareMin}
+	q := &Query{groups: math.MaxInt32, share: shareMin}
 	if len(snapshots) == 0 {
 		q.fail("no snapshot")
 		return q
@@ -142,8 +143,7 @@ func (q *Query) Workers(n int) *Query {
 	return q
 }
 
-// MaxGroups bounds the groups, and with them the memory that a query may take:
-// more are ErrTooMany. The default is 4,194,304.
+// MaxGroups limits the groups: more are ErrTooMany. By default only MaxMemory limits them.
 func (q *Query) MaxGroups(n int) *Query {
 	q.groups = n
 	return q

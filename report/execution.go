@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -23,6 +21,7 @@ type execution struct {
 	w       Writer
 	o       Options
 	request context.Context
+	memory  *query.Budget // held until the result is written
 
 	scan    context.Context // of the current or last scan slot
 	workers int             // that the slot allows; 0 means no limit
@@ -54,6 +53,7 @@ func (x *execution) yieldSlot() {
 
 // acquire takes a scan slot and a view, and returns the context to scan under.
 func (x *execution) acquire() (_ context.Context, err error) {
+	x.memory.Reset() // a following query has written its previous round
 	if err := x.admit(); err != nil {
 		return nil, err
 	}
@@ -105,15 +105,7 @@ func (x *execution) selection(ctx context.Context) (*query.Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	workers := int(x.args.number("workers"))
-	if x.workers > 0 && (workers == 0 || workers > x.workers) {
-		workers = x.workers
-	}
-	q := query.From(x.view.Snapshots...).Seqs(x.bounds()).Where(x.holds).Workers(workers)
-	if x.o.MaxGroups > 0 {
-		q.MaxGroups(x.o.MaxGroups)
-	}
-	return q, nil
+	return x.from(x.view).Seqs(x.bounds()).Where(x.holds), nil
 }
 
 // available is selection for a query that skips gaps and reports them.
@@ -229,30 +221,4 @@ func (x *execution) symbolColumn() ([]printing.ResultColumn, []printing.Column) 
 
 func countColumn(name string) printing.ResultColumn {
 	return printing.ResultColumn{Column: query.Column{Name: name}, Count: true}
-}
-
-// noteMixedKinds warns that prices of orders and of trades are combined.
-func (x *execution) noteMixedKinds() {
-	if x.hasField("kind") && !strings.Contains(x.args["where"], "kind") {
-		x.note(`these are the prices of all kinds of records; --where 'kind == "execute"' takes a venue's trades`)
-	}
-}
-
-// noteUnusualCodes warns if the dictionary gives sides or kinds other codes than package shapes.
-func (x *execution) noteUnusualCodes(ctx context.Context) {
-	d, err := x.source.Dictionary(ctx)
-	if err != nil {
-		return // reported where the dictionary is required
-	}
-	for _, field := range []string{"side", "kind"} {
-		for _, name := range shapes.NamesOf(field) {
-			usual, _ := shapes.CodeOf(field, name)
-			if code, ok := d.Number(field, name); ok && code != usual {
-				x.note("this is wrong: %s is %d in the field %s there, and not %d; "+
-					"copies get the usual numbers: ledgerctl create NEW --like OLD, "+
-					"then ledgerctl dump OLD | ledgerctl append NEW", name, code, field, usual)
-				return
-			}
-		}
-	}
 }

@@ -27,7 +27,11 @@ type Definition struct {
 
 // Definitions returns all queries, in the order of the help.
 func Definitions() []Definition {
-	return []Definition{aggregateQuery, candlesQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery}
+	all := []Definition{aggregateQuery, candlesQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery}
+	for i := range all {
+		all[i].Params = append(slices.Clip(all[i].Params), memoryParam)
+	}
+	return all
 }
 
 // A Request names a query and gives its arguments.
@@ -80,6 +84,8 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 			x.args[p.Name] = p.Default
 		}
 	}
+	x.memory = newBudget(x.args, o)
+	defer x.memory.Reset()
 	defer x.release()
 	if ctx, err = x.acquire(); err != nil {
 		return err

@@ -160,7 +160,7 @@ func TestResolveKeepsTimes(t *testing.T) {
 
 func TestProgress(t *testing.T) {
 	seen := make(chan [2]int64, 1)
-	x := &execution{source: newJournal(t, 70_000), request: t.Context()}
+	x := &execution{memory: newBudget(nil, Options{}), source: newJournal(t, 70_000), request: t.Context()}
 	x.o.Progress = func(done, total int64) {
 		select {
 		case seen <- [2]int64{done, total}:

@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
+	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
 
@@ -81,7 +82,7 @@ func (v *View) CheckSequenceRange() error {
 // context with at most that many workers, and calls done before it waits for anything else.
 type Admit func(ctx context.Context) (_ context.Context, workers int, done func(), err error)
 
-// Options are the environment of Run. The zero value has no limits.
+// Options are the environment of Run. The zero value limits only memory, to query.MemoryDefault.
 type Options struct {
 	// Open returns the stream that a Stream parameter names.
 	Open func(ctx context.Context, name string) (Source, error)
@@ -89,6 +90,10 @@ type Options struct {
 	Admit Admit
 	// MaxGroups limits the rows of a result that is built in memory. Candles get half as many.
 	MaxGroups int
+	// MaxMemory limits the bytes of one query, whatever its argument memory says.
+	MaxMemory int64
+	// SharedMemory, from query.SharedBudget, limits all queries together. It may be nil.
+	SharedMemory *query.Budget
 	// Books lets order book queries continue from earlier ones. It may be nil.
 	Books *BookCache
 	// Progress, if not nil, is called from another goroutine with an estimate in records.

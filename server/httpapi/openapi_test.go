@@ -25,7 +25,7 @@ var samples = map[string]string{
 	"at": "3", "levels": "5", "partial": "1", "fills": "trades",
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
-	"taker": "order", "maker": "order",
+	"taker": "order", "maker": "order", "memory": "64MiB",
 }
 
 // TestDescription: the API does what its description has, and nothing else: each

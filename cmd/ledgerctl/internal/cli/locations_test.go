@@ -35,12 +35,12 @@ var flagClasses = map[string]string{
 	"dump":      "columns null limit reverse" + rangeFlagNames,
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
-	"query":     "select top" + groupFlagNames,
-	"candles":   "price quantity order empty plot follow" + groupFlagNames,
-	"levels":    "price quantity tick sides by output/" + rangeFlagNames,
-	"positions": "method taker maker opening/ save/ partial output/" + rangeFlagNames,
-	"book":      "levels quotes records partial output/" + rangeFlagNames,
-	"lifecycle": "partial output/ max-staleness" + listingFlagNames,
+	"query":     "memory select top" + groupFlagNames,
+	"candles":   "memory price quantity order empty plot follow" + groupFlagNames,
+	"levels":    "memory price quantity tick sides by output/" + rangeFlagNames,
+	"positions": "memory method taker maker opening/ save/ partial output/" + rangeFlagNames,
+	"book":      "memory levels quotes records partial output/" + rangeFlagNames,
+	"lifecycle": "memory partial output/ max-staleness" + listingFlagNames,
 	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
@@ -79,7 +79,7 @@ func TestEveryFlagIsClassified(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create p --shape fill --capacity 8 --partitions 2 --key sym")
 	required := map[string]string{"create": "--shape fill", "alter": "--capacity 8", "candles": "--every 1m",
-		"positions": "--taker taker --maker maker",
+		"positions": "memory --taker taker --maker maker",
 		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts"}
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}
 	eachFlag(newRoot(&app{}), func(name string, flag *pflag.Flag) {

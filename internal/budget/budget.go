@@ -1,0 +1,96 @@
+// Package budget accounts for the memory of queries. Budgets form a tree: a server, its requests,
+// and the steps of a request. A reservation must fit at every level.
+package budget
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+)
+
+// Package query exports and documents these errors.
+var (
+	ErrTooMany        = errors.New("query: too many groups")
+	ErrExceeded error = exceeded{}
+	ErrBusy           = errors.New("query: other queries are using the shared memory budget")
+)
+
+type exceeded struct{}
+
+// Error implements error.
+func (exceeded) Error() string { return "query: the memory budget is exceeded" }
+
+// Unwrap returns ErrTooMany.
+func (exceeded) Unwrap() error { return ErrTooMany }
+
+// A Budget is a number of bytes. It is safe for concurrent use.
+type Budget struct {
+	parent *Budget
+	limit  int64
+	shared bool
+
+	mu   sync.Mutex
+	used int64
+}
+
+// New returns a budget within parent, which may be nil.
+func New(parent *Budget, limit int64) *Budget {
+	if parent != nil {
+		limit = min(limit, parent.limit)
+	}
+	return &Budget{parent: parent, limit: limit}
+}
+
+// Shared returns a budget for several queries. It reports ErrBusy instead of ErrExceeded.
+func Shared(limit int64) *Budget { return &Budget{limit: limit, shared: true} }
+
+// Step returns a budget within b whose reservations can be released together.
+func (b *Budget) Step() *Budget { return New(b, b.limit) }
+
+// Limit returns the budget's size.
+func (b *Budget) Limit() int64 { return b.limit }
+
+// Used returns the bytes that are reserved.
+func (b *Budget) Used() int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.used
+}
+
+// Reserve takes bytes from the budget, or nothing if they do not fit.
+func (b *Budget) Reserve(bytes int64) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case bytes > b.limit-b.used && b.shared:
+		return fmt.Errorf("%w of %s", ErrBusy, size(b.limit))
+	case bytes > b.limit-b.used:
+		return fmt.Errorf("%w: more than %s is needed", ErrExceeded, size(b.limit))
+	case b.parent != nil:
+		if err := b.parent.Reserve(bytes); err != nil {
+			return err
+		}
+	}
+	b.used += bytes
+	return nil
+}
+
+// Release returns bytes to the budget, at most those that are reserved.
+func (b *Budget) Release(bytes int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	bytes = min(bytes, b.used)
+	if b.used -= bytes; b.parent != nil {
+		b.parent.Release(bytes)
+	}
+}
+
+// Reset releases everything. Budgets within b must not be used afterwards.
+func (b *Budget) Reset() { b.Release(b.limit) }
+
+func size(bytes int64) string {
+	if bytes%(1<<20) == 0 {
+		return fmt.Sprintf("%d MiB", bytes>>20)
+	}
+	return fmt.Sprintf("%d bytes", bytes)
+}

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package budget
+
+func useHugePages([]byte) {}
+
+func dropPages([]byte) {}

@@ -1,0 +1,152 @@
+// Package keytable numbers keys of one or more 64-bit words, and keeps a row of words for each.
+//
+// Keys arrive in batches, one slice per column, so that the cache misses of a batch overlap. While
+// the keys lie close together, the index is an array that they address. Otherwise it is a hash
+// table. The index is rebuilt when that changes; ids stay the same.
+package keytable
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+)
+
+// Absent is the id that Lookup returns for an unknown key.
+const Absent = math.MaxUint32
+
+const (
+	batch   = 1024
+	keysMax = 1 << 30
+)
+
+// A Table gives ids to keys, counting from 0. It belongs to one goroutine.
+type Table struct {
+	mem     *budget.Budget
+	width   int
+	initial []uint64
+	rows    []uint64 // for each id: the key, then the value
+	n       int
+
+	axes   []axis
+	direct []uint32 // id+1 by position; nil while keys are hashed
+	slots  []uint64 // the hash's upper half, and id+1; nil while keys address direct
+	shift  uint     // turns a hash into a position in slots
+
+	keys    [][]uint64 // the current batch
+	scratch []uint64   // its positions or hashes
+	touched uint64     // keeps prefetching loads from being optimised away
+}
+
+// New returns a table for keys of width words. A new key's value is a copy of initial.
+func New(width int, initial []uint64, mem *budget.Budget) *Table {
+	t := &Table{mem: mem, width: width, initial: initial, axes: make([]axis, width), keys: make([][]uint64, width)}
+	for i := range t.axes {
+		t.axes[i] = axis{least: math.MaxInt64, most: math.MinInt64}
+	}
+	return t
+}
+
+// Len returns the number of keys.
+func (t *Table) Len() int { return t.n }
+
+// Stride returns the number of words in a row.
+func (t *Table) Stride() int { return t.width + len(t.initial) }
+
+// Rows returns the key and the value of every id. Like Key and Value, it is valid until Insert.
+func (t *Table) Rows() []uint64 { return t.rows }
+
+// Key returns the key of an id.
+func (t *Table) Key(id uint32) []uint64 { return t.rows[int(id)*t.Stride():][:t.width] }
+
+// Value returns the value of an id, which the caller may change.
+func (t *Table) Value(id uint32) []uint64 {
+	return t.rows[int(id)*t.Stride()+t.width:][:len(t.initial)]
+}
+
+// Insert sets ids[i] to the id of the key keys[0][i], keys[1][i], and so on, adding those that are
+// new. The order of new ids within a call is unspecified. After an error only Free may be called.
+func (t *Table) Insert(keys [][]uint64, ids []uint32) (err error) {
+	for at := 0; at < len(ids); at += batch {
+		out := t.load(keys, ids, at)
+		if t.n+len(out) > keysMax {
+			return fmt.Errorf("%w: more than %d", budget.ErrTooMany, keysMax-batch)
+		}
+		if t.rows, err = budget.Move(t.mem, t.rows, len(out)*t.Stride()); err != nil {
+			return err
+		}
+		if err := t.prepare(len(out)); err != nil {
+			return err
+		}
+		if t.direct != nil {
+			t.insertDirect(out)
+		} else {
+			t.findHashed(out, true)
+		}
+	}
+	return nil
+}
+
+// Lookup is Insert without adding keys.
+func (t *Table) Lookup(keys [][]uint64, ids []uint32) {
+	for at := 0; at < len(ids); at += batch {
+		if out := t.load(keys, ids, at); t.slots != nil {
+			t.findHashed(out, false)
+		} else {
+			t.lookupDirect(out)
+		}
+	}
+}
+
+// load makes the keys from at on the current batch, and returns the place for their ids.
+func (t *Table) load(keys [][]uint64, ids []uint32, at int) []uint32 {
+	end := min(at+batch, len(ids))
+	for c := range t.keys {
+		t.keys[c] = keys[c][at:end]
+	}
+	t.scratch = slices.Grow(t.scratch[:0], end-at)[:end-at]
+	return ids[at:end]
+}
+
+// add appends a row for key i of the batch, and returns its id+1.
+func (t *Table) add(i int) uint32 {
+	at := len(t.rows)
+	t.rows = t.rows[:at+t.Stride()]
+	row := t.rows[at:]
+	for c, column := range t.keys {
+		row[c] = column[i]
+	}
+	copy(row[t.width:], t.initial)
+	t.n++
+	return uint32(t.n)
+}
+
+// prepare makes the index fit the batch.
+func (t *Table) prepare(more int) error {
+	inside := t.direct != nil
+	for c := range t.axes {
+		inside = t.axes[c].include(t.keys[c]) && inside
+	}
+	if inside || t.n+more <= hashCapacity(len(t.slots)) {
+		return nil
+	}
+	if size, ok := t.planDirect(more); ok {
+		return t.buildDirect(size)
+	}
+	return t.buildHashed(t.n + more)
+}
+
+// FreeIndex releases what only Insert and Lookup need. Neither may be called afterwards.
+func (t *Table) FreeIndex() {
+	budget.Free(t.mem, t.direct)
+	budget.Free(t.mem, t.slots)
+	t.direct, t.slots = nil, nil
+}
+
+// Free releases the table's memory.
+func (t *Table) Free() {
+	t.FreeIndex()
+	budget.Free(t.mem, t.rows)
+	t.rows, t.n = nil, 0
+}

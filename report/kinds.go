@@ -1,0 +1,34 @@
+package report
+
+import (
+	"context"
+	"strings"
+
+	"example.com/ledger/shapes"
+)
+
+// noteMixedKinds warns that prices of orders and of trades are combined.
+func (x *execution) noteMixedKinds() {
+	if x.hasField("kind") && !strings.Contains(x.args["where"], "kind") {
+		x.note(`these are the prices of all kinds of records; --where 'kind == "execute"' takes a venue's trades`)
+	}
+}
+
+// noteUnusualCodes warns if the dictionary gives sides or kinds other codes than package shapes.
+func (x *execution) noteUnusualCodes(ctx context.Context) {
+	d, err := x.source.Dictionary(ctx)
+	if err != nil {
+		return // reported where the dictionary is required
+	}
+	for _, field := range []string{"side", "kind"} {
+		for _, name := range shapes.NamesOf(field) {
+			usual, _ := shapes.CodeOf(field, name)
+			if code, ok := d.Number(field, name); ok && code != usual {
+				x.note("this is wrong: %s is %d in the field %s there, and not %d; "+
+					"copies get the usual numbers: ledgerctl create NEW --like OLD, "+
+					"then ledgerctl dump OLD | ledgerctl append NEW", name, code, field, usual)
+				return
+			}
+		}
+	}
+}

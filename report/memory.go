@@ -1,0 +1,40 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+)
+
+// memoryParam is a parameter of every query.
+var memoryParam = Param{Name: "memory", check: checkMemory,
+	Help: "fail if the query needs more than this `size` of memory (4GiB; a server has its own limit)"}
+
+func checkMemory(text string) error {
+	size, err := units.ParseSize(text)
+	if err == nil && size < 1<<20 {
+		return errors.New("want at least 1MiB")
+	}
+	return err
+}
+
+// newBudget returns the memory budget of a request. Its argument can only lower the limit of o.
+func newBudget(a Args, o Options) *query.Budget {
+	limit := cmp.Or(parsed(a["memory"], units.ParseSize), o.MaxMemory, query.MemoryDefault)
+	return query.NewBudget(o.SharedMemory, min(limit, cmp.Or(o.MaxMemory, limit)))
+}
+
+// from starts a query of a view, within the request's limits.
+func (x *execution) from(v *View) *query.Query {
+	workers := int(x.args.number("workers"))
+	if x.workers > 0 && (workers == 0 || workers > x.workers) {
+		workers = x.workers
+	}
+	q := query.From(v.Snapshots...).Workers(workers).Within(x.memory)
+	if x.o.MaxGroups > 0 {
+		q.MaxGroups(x.o.MaxGroups)
+	}
+	return q
+}
