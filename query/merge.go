@@ -9,18 +9,14 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A rowSource is where a record of merged Rows is.
-type rowSource struct {
-	stream int
-	g      segment.Segment
-}
-
 // A rowStream is one of the snapshots whose Rows are merged.
 type rowStream struct {
 	stream int
 	pull   func() (*Rows, error, bool)
 	rows   *Rows // nil at the end
 	at     int
+	times  []int64  // of the records from at on
+	places []uint32 // of the same records in the merged Rows
 }
 
 // A rowMerge yields the Rows of several snapshots as one, by time.
@@ -31,6 +27,9 @@ type rowMerge struct {
 	columns int // that were asked for
 	left    int // records still wanted; -1 is all
 	out     Rows
+
+	active []*rowStream // that have records, in the order that breaks ties
+	heads  []int64      // the next time of each; inverted in reverse
 }
 
 func (q *Query) mergedRows(ctx context.Context, fields []string) iter.Seq2[*Rows, error] {
@@ -131,57 +130,85 @@ func (m *rowMerge) run(yield func(*Rows, error) bool) error {
 // fill takes records until a snapshot has to be asked for more: what it has given is valid
 // only until then. It reports whether there were any.
 func (m *rowMerge) fill() bool {
-	m.out.n, m.out.from, m.out.seqs = 0, m.out.from[:0], m.out.seqs[:0]
-	for i := range m.out.vals {
-		m.out.vals[i] = m.out.vals[i][:0]
-	}
-	for m.left != 0 {
-		var first, second *rowStream
-		for _, s := range m.streams {
-			switch {
-			case s.rows == nil:
-			case first == nil || m.before(s, first):
-				first, second = s, first
-			case second == nil || m.before(s, second):
-				second = s
-			}
-		}
-		if first == nil {
-			break
-		}
-		if m.out.vals == nil {
-			m.out.Columns, m.out.nulls = first.rows.Columns[:m.columns], first.rows.nulls[:m.columns]
-			m.out.s, m.out.vals = m.q.s, make([][]int64, m.columns)
-		}
-		for begun := false; !begun || m.left != 0 && (second == nil || m.before(first, second)); begun = true {
-			m.take(first)
-			if first.at == first.rows.n {
-				return true
-			}
+	m.active = m.active[:0]
+	for _, s := range m.streams {
+		if s.rows != nil {
+			s.times, s.places = s.rows.Bits(m.ts)[s.at:], s.places[:0]
+			m.active = append(m.active, s)
 		}
 	}
-	return m.out.n > 0
+	if len(m.active) == 0 {
+		return false
+	}
+	out := &m.out
+	if out.vals == nil {
+		first := m.active[0].rows
+		out.Columns, out.nulls = first.Columns[:m.columns], first.nulls[:m.columns]
+		out.s, out.vals, out.segments = m.q.s, make([][]int64, m.columns), make([]segment.Segment, len(m.streams))
+	}
+	if m.left < 0 {
+		out.n = m.interleave(rowsWindow)
+	} else {
+		out.n = m.interleave(min(rowsWindow, m.left))
+		m.left -= out.n
+	}
+	out.from, out.seqs = slices.Grow(out.from[:0], out.n)[:out.n], slices.Grow(out.seqs[:0], out.n)[:out.n]
+	for c := range out.vals {
+		out.vals[c] = slices.Grow(out.vals[c][:0], out.n)[:out.n]
+	}
+	for _, s := range m.active {
+		m.take(s)
+	}
+	return true
 }
 
-// before reports whether the record of a comes before that of b.
-func (m *rowMerge) before(a, b *rowStream) bool {
-	x, y := a.rows.vals[m.ts][a.at], b.rows.vals[m.ts][b.at]
+// interleave assigns places to at most limit records, and returns their number.
+func (m *rowMerge) interleave(limit int) int {
+	var invert int64
 	if m.q.reverse {
-		return x > y || x == y && a.stream > b.stream
+		invert = -1
+		slices.Reverse(m.active)
 	}
-	return x < y || x == y && a.stream < b.stream
+	m.heads = m.heads[:0]
+	for _, s := range m.active {
+		m.heads = append(m.heads, s.times[0]^invert)
+	}
+	for n := range limit {
+		next := firstLowest(m.heads)
+		s := m.active[next]
+		if s.places = append(s.places, uint32(n)); len(s.places) == len(s.times) {
+			return n + 1
+		}
+		m.heads[next] = s.times[len(s.places)] ^ invert
+	}
+	return limit
 }
 
-// take copies the present record of a snapshot.
+// firstLowest returns the index of the first minimum. If it were inlined, the compiler would use
+// unpredictable branches instead of conditional moves, because the result is used in an address.
+//
+//go:noinline
+func firstLowest(values []int64) (at int) {
+	lowest := values[0]
+	for i := 1; i < len(values); i++ {
+		if v := values[i]; v < lowest {
+			at, lowest = i, v
+		}
+	}
+	return at
+}
+
+// take copies a snapshot's records to their places.
 func (m *rowMerge) take(s *rowStream) {
-	for c := range m.out.vals {
-		m.out.vals[c] = append(m.out.vals[c], s.rows.vals[c][s.at])
+	for c, dst := range m.out.vals {
+		src := s.rows.vals[c][s.at:][:len(s.places)]
+		for i, place := range s.places {
+			dst[place] = src[i]
+		}
 	}
-	m.out.seqs = append(m.out.seqs, s.rows.seqs[s.at])
-	m.out.from = append(m.out.from, rowSource{s.stream, s.rows.g})
-	m.out.n++
-	s.at++
-	if m.left > 0 {
-		m.left--
+	for i, place := range s.places {
+		m.out.seqs[place], m.out.from[place] = uint64(s.rows.Seq(s.at+i)), uint32(s.stream)
 	}
+	m.out.segments[s.stream] = s.rows.g
+	s.at += len(s.places)
 }

@@ -4,7 +4,10 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
+	"unsafe"
 
+	"example.com/ledger/internal/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -18,25 +21,34 @@ type Rows struct {
 	ids   []int
 	nulls []*int64 // of each column; nil: it has none
 	n     int
-	seqs  []uint64
 	vals  [][]int64
+	first uint64   // the first record's sequence number, if seqs is empty
+	seqs  []uint64 // empty if the records are consecutive
 	g     segment.Segment
 	s     *schema.Schema
-	from  []rowSource // of several snapshots: where each record is
+
+	// With several snapshots: the snapshot of each record, and the current segment of each snapshot.
+	from     []uint32
+	segments []segment.Segment
 }
 
 // Len returns the number of records.
 func (r *Rows) Len() int { return r.n }
 
 // Seq returns the number of record i.
-func (r *Rows) Seq(i int) stream.Seq { return stream.Seq(r.seqs[i]) }
+func (r *Rows) Seq(i int) stream.Seq {
+	if len(r.seqs) == 0 && uint(i) < uint(r.n) {
+		return stream.Seq(r.first + uint64(i))
+	}
+	return stream.Seq(r.seqs[i])
+}
 
 // Stream returns which of the query's snapshots has record i, from 0 on.
 func (r *Rows) Stream(i int) int {
 	if r.from == nil {
 		return 0
 	}
-	return r.from[i].stream
+	return int(r.from[i])
 }
 
 // Bits returns a column's values as fields hold them: sign-extended, and for U64
@@ -45,7 +57,7 @@ func (r *Rows) Bits(column int) []int64 { return r.vals[column][:r.n] }
 
 // At returns the value of record i in a column.
 func (r *Rows) At(i, column int) Value {
-	c := r.Columns[column]
+	c := &r.Columns[column]
 	if null := r.nulls[column]; null != nil && *null == r.vals[column][i] {
 		return Value{scale: c.Scale, digits: c.Scale}
 	}
@@ -56,9 +68,9 @@ func (r *Rows) At(i, column int) Value {
 func (r *Rows) Record(dst []byte, i int) ([]byte, error) {
 	g := r.g
 	if r.from != nil {
-		g = r.from[i].g
+		g = r.segments[r.from[i]]
 	}
-	return g.Record(dst, int(r.seqs[i]-g.First()))
+	return g.Record(dst, int(uint64(r.Seq(i))-g.First()))
 }
 
 // Limit ends Rows after n records; 0 is no limit.
@@ -226,31 +238,60 @@ func (s *rowScan) take(sel []uint32, n int) {
 		keep = min(n, s.left)
 		s.left -= keep
 	}
-	out.g, out.n = b.g, keep
-	at := func(i int) int { // position in the window of the i-th record to give
-		if s.reverse {
-			i = n - 1 - i
-		}
-		if sel != nil {
-			return int(sel[i])
-		}
-		return i
+	skip := 0
+	if s.reverse {
+		skip = n - keep
 	}
-	if cap(out.seqs) < keep {
-		out.seqs = make([]uint64, rowsWindow)
+	out.g, out.n, out.first, out.seqs = b.g, keep, b.g.SeqAt(b.lo), out.seqs[:0]
+	if sel != nil {
+		sel, skip = sel[skip:skip+keep], 0
 	}
-	out.seqs = out.seqs[:keep]
-	for i := range out.seqs {
-		out.seqs[i] = b.g.SeqAt(b.lo + at(i))
+	if sel != nil || s.reverse {
+		out.seqs = slices.Grow(out.seqs, keep)[:keep]
+		fillSeqs(out.seqs, out.first+uint64(skip), sel)
 	}
 	for c, id := range out.ids {
-		if out.vals[c] == nil {
-			out.vals[c] = make([]int64, rowsWindow)
+		out.vals[c] = slices.Grow(out.vals[c][:0], keep)[:keep]
+		b.copyColumn(out.vals[c], id, skip, sel)
+		if s.reverse {
+			slices.Reverse(out.vals[c])
 		}
-		dst := out.vals[c][:keep]
-		src := b.values64(id)
+	}
+	if s.reverse {
+		slices.Reverse(out.seqs)
+	}
+}
+
+// fillSeqs sets dst to first plus each position of sel, or to consecutive numbers if sel is nil.
+func fillSeqs[T int64 | uint64](dst []T, first uint64, sel []uint32) {
+	for i, k := range sel {
+		dst[i] = T(first + uint64(k))
+	}
+	if sel == nil {
 		for i := range dst {
-			dst[i] = int64(src[at(i)])
+			dst[i] = T(first + uint64(i))
 		}
+	}
+}
+
+// sparseStride is the mean distance between selected values above which they are decoded one by one.
+const sparseStride = 32
+
+// copyColumn fills dst with a column's values at the window's positions sel or, if sel is nil, with
+// those from position skip on. Callers get a copy because mapped memory can fault.
+func (b *block) copyColumn(dst []int64, id, skip int, sel []uint32) {
+	c := b.col(id)
+	size, ready := c.kind.Size(), c.stored != nil || c.have&haveValues != 0
+	switch {
+	case id == colSeq:
+		fillSeqs(dst, b.g.SeqAt(b.lo+skip), sel)
+	case !ready && sel == nil && size == 8:
+		c.from.Copy(unsafe.Slice((*byte)(unsafe.Pointer(&dst[0])), 8*len(dst)), b.lo+skip)
+	case !ready && sel != nil && len(sel)*sparseStride < b.n:
+		for i, k := range sel {
+			dst[i] = c.from.At(b.lo + int(k))
+		}
+	default:
+		columns.Widen(dst, unsafe.Slice((*byte)(b.values(id).p), b.n*size)[skip*size:], c.kind, sel)
 	}
 }
