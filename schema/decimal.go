@@ -3,8 +3,9 @@ package schema
 import (
 	"fmt"
 	"math/bits"
-	"strconv"
 	"strings"
+
+	"example.com/ledger/internal/digits"
 )
 
 var pow10 = [ScaleMax + 1]uint64{
@@ -31,16 +32,9 @@ func AppendDecimal(b []byte, v int64, scale uint8) []byte {
 
 // AppendDecimalUint is AppendDecimal for unsigned values.
 func AppendDecimalUint(b []byte, v uint64, scale uint8) []byte {
-	if scale == 0 {
-		return strconv.AppendUint(b, v, 10)
-	}
-	unit := pow10[scale]
-	b = strconv.AppendUint(b, v/unit, 10)
-	point := len(b)
-	// The 1 in front of the fraction keeps its leading zeros; the point takes its place.
-	b = strconv.AppendUint(b, v%unit+unit, 10)
-	b[point] = '.'
-	return b
+	_ = pow10[scale] // panics above ScaleMax
+	var text [digits.Space]byte
+	return append(b, text[:digits.Put(&text, v, scale)]...)
 }
 
 // ParseDecimal reads a decimal number such as "64123.50" or "-7" exactly: the

@@ -1,7 +1,6 @@
 package listing
 
 import (
-	"bytes"
 	"io"
 )
 
@@ -30,7 +29,16 @@ func (c *csvWriter) header() error {
 }
 
 func (c *csvWriter) Write(r *Row) error {
-	if err := c.header(); err != nil {
+	if !c.begun {
+		if err := c.header(); err != nil {
+			return err
+		}
+	}
+	if c.verbatim(r) {
+		end := r.ends[len(c.columns)-1]
+		r.Buf[end] = '\n'
+		_, err := c.w.Write(r.Buf[:end+1])
+		r.Buf[end] = ','
 		return err
 	}
 	line := c.line[:0]
@@ -52,11 +60,30 @@ func (c *csvWriter) Write(r *Row) error {
 func (c *csvWriter) Flush() error { return c.header() }
 func (c *csvWriter) Close() error { return c.header() }
 
-// appendCSV puts quotes around a cell that needs them: one that begins or ends
-// with a blank does, for there are readers that cut blanks off.
+// verbatim reports whether the row's buffer is valid CSV.
+func (c *csvWriter) verbatim(r *Row) bool {
+	columns := c.columns
+	for i := range columns {
+		if columns[i].Kind == Text && needsQuotes(r.Cell(i)) {
+			return false
+		}
+	}
+	return len(columns) > 0
+}
+
+// needsQuotes includes cells that begin or end with a blank, because some readers trim them.
+func needsQuotes(cell []byte) bool {
+	for i, c := range cell {
+		if c <= ',' && (c == ',' || c == '"' || c == '\r' || c == '\n' || blank(c) && (i == 0 || i == len(cell)-1)) {
+			return true
+		}
+	}
+	return false
+}
+
+// appendCSV puts quotes around a cell that needs them.
 func appendCSV(line, cell []byte) []byte {
-	n := len(cell)
-	if !bytes.ContainsAny(cell, ",\"\r\n") && (n == 0 || !blank(cell[0]) && !blank(cell[n-1])) {
+	if !needsQuotes(cell) {
 		return append(line, cell...)
 	}
 	line = append(line, '"')

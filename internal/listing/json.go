@@ -9,7 +9,7 @@ import (
 type jsonWriter struct {
 	w       io.Writer
 	columns []Column
-	names   [][]byte // quoted, with the colon
+	names   [][]byte // quoted, between a brace or comma and the colon
 	lines   bool
 	rows    int
 	flushed bool // the last row's line has been ended early
@@ -19,7 +19,8 @@ type jsonWriter struct {
 func quotedNames(columns []Column) [][]byte {
 	names := make([][]byte, len(columns))
 	for i, c := range columns {
-		names[i] = append(AppendJSONString(nil, []byte(c.Name)), ':')
+		name := append(make([]byte, 0, shortText), "{,"[min(i, 1)])
+		names[i] = append(AppendJSONString(name, []byte(c.Name)), ':')
 	}
 	return names
 }
@@ -37,16 +38,7 @@ func (j *jsonWriter) Write(r *Row) error {
 	}
 	j.rows++
 	j.flushed = false
-	for i, column := range j.columns {
-		if i == 0 {
-			line = append(line, '{')
-		} else {
-			line = append(line, ',')
-		}
-		line = append(line, j.names[i]...)
-		line = appendJSON(line, column, r.Cell(i))
-	}
-	line = append(line, '}')
+	line = j.appendObject(line, r)
 	if j.lines {
 		line = append(line, '\n')
 	}
@@ -79,18 +71,35 @@ func (j *jsonWriter) Close() error {
 	return err
 }
 
-func appendJSON(line []byte, c Column, cell []byte) []byte {
-	switch {
-	case c.Kind == Text && !(c.Null && len(cell) == 0):
-		return AppendJSONString(line, cell)
-	case len(cell) == 0:
-		return append(line, "null"...)
-	case c.Kind == Number || c.Kind == Bool:
-		return append(line, cell...)
+func (j *jsonWriter) appendObject(line []byte, r *Row) []byte {
+	from := 0
+	for i, end := range r.ends[:len(j.columns)] {
+		line = appendShort(line, j.names[i])
+		switch c, cell := &j.columns[i], r.Buf[from:end]; {
+		case c.Kind == Text && (!c.Null || len(cell) > 0):
+			line = AppendJSONString(line, cell)
+		case len(cell) == 0:
+			line = append(line, "null"...)
+		case c.Kind == Number || c.Kind == Bool:
+			line = appendShort(line, cell)
+		default:
+			line = append(appendShort(append(line, '"'), cell), '"')
+		}
+		from = end + 1
 	}
-	line = append(line, '"')
-	line = append(line, cell...)
-	return append(line, '"')
+	return append(line, '}')
+}
+
+const shortText = 16
+
+// appendShort is append, with a single move instead of a call if the text is short.
+func appendShort(line, text []byte) []byte {
+	n := len(line)
+	if len(text) > shortText || cap(text) < shortText || cap(line)-n < shortText {
+		return append(line, text...)
+	}
+	*(*[shortText]byte)(line[n : n+shortText]) = [shortText]byte(text[:shortText])
+	return line[:n+len(text)]
 }
 
 // AppendJSONString appends s as a JSON string. Bytes that aren't UTF-8 become
@@ -99,6 +108,10 @@ func AppendJSONString(line, s []byte) []byte {
 	const hex = "0123456789abcdef"
 	line = append(line, '"')
 	for len(s) > 0 {
+		if c := s[0]; c > '"' && c < 0x7f && c != '\\' {
+			line, s = append(line, c), s[1:]
+			continue
+		}
 		r, n := utf8.DecodeRune(s)
 		switch {
 		case r == '"' || r == '\\':

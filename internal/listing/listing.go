@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/internal/digits"
 )
 
 // A Format is one of the ways to write rows.
@@ -81,14 +83,20 @@ type Column struct {
 type Row struct {
 	// Buf ends with the cell being written: append to it, then call End.
 	Buf  []byte
-	ends []int
+	ends []int // a comma follows each cell, so that most rows are already a line of CSV
 }
+
+// RowOf returns the row whose cells end at the given offsets of buf, where there must be commas.
+func RowOf(buf []byte, ends []int) Row { return Row{buf, ends} }
 
 // Reset drops all cells.
 func (r *Row) Reset() { r.Buf, r.ends = r.Buf[:0], r.ends[:0] }
 
 // End ends a cell.
-func (r *Row) End() { r.ends = append(r.ends, len(r.Buf)) }
+func (r *Row) End() {
+	r.ends = append(r.ends, len(r.Buf))
+	r.Buf = append(r.Buf, ',')
+}
 
 // Len returns the number of cells.
 func (r *Row) Len() int { return len(r.ends) }
@@ -97,7 +105,7 @@ func (r *Row) Len() int { return len(r.ends) }
 func (r *Row) Cell(i int) []byte {
 	from := 0
 	if i > 0 {
-		from = r.ends[i-1]
+		from = r.ends[i-1] + 1
 	}
 	return r.Buf[from:r.ends[i]]
 }
@@ -113,13 +121,13 @@ func (r *Row) Text(s string) {
 
 // Int adds a cell.
 func (r *Row) Int(v int64) {
-	r.Buf = strconv.AppendInt(r.Buf, v, 10)
+	r.Buf = digits.AppendInt(r.Buf, v, 0)
 	r.End()
 }
 
 // Uint adds a cell.
 func (r *Row) Uint(v uint64) {
-	r.Buf = strconv.AppendUint(r.Buf, v, 10)
+	r.Buf = digits.AppendUint(r.Buf, v, 0)
 	r.End()
 }
 

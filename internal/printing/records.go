@@ -8,11 +8,13 @@ package printing
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/digits"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -21,7 +23,7 @@ import (
 // Numbers of the columns that every record has, next to those of its fields.
 const (
 	columnPartition = -3
-	ColumnSeq       = -2
+	ColumnSeq       = columns.Seq
 	ColumnTime      = segment.TimeField
 )
 
@@ -75,15 +77,33 @@ func (c Column) head(raw bool) listing.Column {
 	return h
 }
 
+// batchRecords is the number of records that are decoded at a time: one packed block.
+const batchRecords = packed.Block
+
 // Records prints records of one schema.
 type Records struct {
-	columns []Column
-	row     listing.Row
-	clock   *units.Clock // nil with raw values
-	texts   *Texts       // nil with raw values
-	nulls   map[string]int64
-	heads   []listing.Column
-	symbol  *segment.Values // the symbols of the block at hand, where they have decimals of their own
+	cells []cell
+	heads []listing.Column
+
+	symbols names   // nil unless a column's decimals depend on the symbol
+	codes   []int64 // the batch's symbols
+	symbol  int     // the symbol's field; −1 if there is none
+
+	reader columns.Reader
+	row    listing.Row
+	ends   []int
+}
+
+// A cell prints the values of one column.
+type cell struct {
+	Column
+	values   []int64 // of the batch
+	plain    bool    // every value is printed as a number with the field's scale
+	unsigned bool
+	trimmed  bool // to the symbol's decimals
+	null     *int64
+	clock    *units.Clock // nil unless the values are printed as times
+	names    names
 }
 
 // RecordOptions select what is printed of records.
@@ -96,27 +116,36 @@ type RecordOptions struct {
 
 // NewRecords returns a printer. Unless it is raw, call SetDictionary before anything else.
 func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
-	r := &Records{}
+	var chosen []Column
 	names := slices.DeleteFunc(slices.Clone(o.Columns),
 		func(name string) bool { return o.Partitioned && name == "partition" })
 	if len(names) > 0 || len(o.Columns) == 0 {
-		if r.columns, err = Columns(s, names, o.Raw); err != nil {
+		if chosen, err = Columns(s, names, o.Raw); err != nil {
 			return nil, err
 		}
 	}
 	if o.Partitioned && (len(o.Columns) == 0 || len(names) < len(o.Columns)) {
-		r.columns = slices.Insert(r.columns, 0, Column{columnPartition, schema.Field{Name: "partition"}})
+		chosen = slices.Insert(chosen, 0, Column{columnPartition, schema.Field{Name: "partition"}})
 	}
-	if r.nulls, err = ParseNulls(s, o.Nulls); err != nil {
+	nulls, err := ParseNulls(s, o.Nulls)
+	if err != nil {
 		return nil, fmt.Errorf("--null: %w", err)
 	}
-	if !o.Raw {
-		r.clock = units.NewClock(s.Unit())
+	r := &Records{symbol: -1, ends: make([]int, len(chosen))}
+	if field, ok := s.Index(dictionary.SymbolField); ok {
+		r.symbol = field
 	}
-	for _, c := range r.columns {
+	for _, column := range chosen {
+		c := cell{Column: column, unsigned: column.Number == ColumnSeq || column.Field.Kind == schema.U64}
 		head := c.head(o.Raw)
-		_, head.Null = r.nulls[c.Field.Name]
-		r.heads = append(r.heads, head)
+		if null, ok := nulls[c.Field.Name]; ok && c.Number >= 0 {
+			c.null, head.Null = &null, true
+		}
+		if head.Kind == listing.Time {
+			c.clock = units.NewClock(s.Unit())
+		}
+		c.plain = c.null == nil && c.clock == nil
+		r.cells, r.heads = append(r.cells, c), append(r.heads, head)
 	}
 	return r, nil
 }
@@ -127,10 +156,16 @@ func (r *Records) Head() []listing.Column { return r.heads }
 // SetDictionary sets the dictionary for the next records. If a field has gained its first strings,
 // the kind of its column changes in the slice that Head returned.
 func (r *Records) SetDictionary(d *dictionary.Dictionary) {
-	r.texts = NewTexts(d)
-	for i, c := range r.columns {
-		if r.texts.has(c) {
-			r.heads[i].Kind = listing.Text
+	texts := NewTexts(d)
+	for i := range r.cells {
+		c := &r.cells[i]
+		if c.names = nil; texts.has(c.Column) {
+			r.heads[i].Kind, c.names, c.plain = listing.Text, texts.names(c.Field.Name), false
+		}
+		c.trimmed = c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
+			r.symbol >= 0 && texts.Has(dictionary.SymbolField)
+		if c.trimmed {
+			r.symbols, c.plain = texts.names(dictionary.SymbolField), false
 		}
 	}
 }
@@ -139,76 +174,85 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 // row is valid during the call. The columns are checked when they are first
 // touched; a caller that isn't sure of the file guards it.
 func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, write func(*listing.Row) error) error {
-	cells := make([]segment.Values, len(r.columns))
-	for i, c := range r.columns {
-		if c.Number <= ColumnSeq {
-			continue
-		}
-		var err error
-		if cells[i], err = g.Values(c.Number); err != nil {
+	for from := 0; from < len(at); from += batchRecords {
+		batch := at[from:min(from+batchRecords, len(at))]
+		if err := r.load(g, batch, partitions[min(from, len(partitions)):]); err != nil {
 			return err
 		}
-	}
-	if err := r.symbols(g); err != nil {
-		return err
-	}
-	for n, k := range at {
-		r.row.Reset()
-		for i, c := range r.columns {
-			if c.Number == columnPartition {
-				r.row.Int(int64(partitions[n]))
-				continue
+		for k := range batch {
+			r.format(k)
+			if err := write(&r.row); err != nil {
+				return err
 			}
-			if c.Number == ColumnSeq {
-				r.row.Uint(g.SeqAt(int(k)))
-				continue
-			}
-			r.row.Buf = r.append(r.row.Buf, c, cells[i].At(int(k)), int(k))
-			r.row.End()
-		}
-		if err := write(&r.row); err != nil {
-			return err
 		}
 	}
 	return nil
 }
 
-// append appends the value v that record k has in a column.
-func (r *Records) append(b []byte, c Column, v int64, k int) []byte {
-	if null, ok := r.nulls[c.Field.Name]; ok && c.Number >= 0 && v == null {
-		return b
+// load decodes a batch.
+func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
+	r.reader.Select(g, at)
+	for i := range r.cells {
+		c := &r.cells[i]
+		if cap(c.values) < len(at) { // the odd length keeps the columns in different cache sets
+			c.values = make([]int64, len(at)+1)
+		}
+		if c.values = c.values[:len(at)]; c.Number == columnPartition {
+			for k := range at {
+				c.values[k] = int64(partitions[k])
+			}
+		} else if err := r.reader.Read(c.values, c.Number); err != nil {
+			return err
+		}
 	}
-	switch {
-	case c.Number == ColumnTime && r.clock != nil:
-		return r.clock.Append(b, v)
-	case c.Field.IsTime() && r.clock != nil && v != 0:
-		return r.clock.Append(b, v)
-	case c.Number == ColumnTime:
-		return strconv.AppendInt(b, v, 10)
-	case r.texts.has(c):
-		return r.texts.append(b, c, v)
-	}
-	b = c.Field.AppendValue(b, v)
-	if r.symbol != nil && c.Field.Scale > 0 {
-		b = trim(b, c.Field.Scale, r.texts.decimals(c.Field, uint64(r.symbol.At(k))))
-	}
-	return b
-}
-
-// symbols finds the symbols of a block, if prices or quantities are printed that
-// have decimals by symbol.
-func (r *Records) symbols(g segment.Segment) error {
-	r.symbol = nil
-	field, ok := g.Schema().Index(dictionary.SymbolField)
-	if !ok || !r.texts.Has(dictionary.SymbolField) {
+	if r.symbols == nil {
 		return nil
 	}
-	for _, c := range r.columns {
-		if c.Field.Scale > 0 && bySymbol(c.Field.Name) {
-			v, err := g.Values(field)
-			r.symbol = &v
-			return err
+	r.codes = slices.Grow(r.codes[:0], len(at))[:len(at)]
+	return r.reader.Read(r.codes, r.symbol)
+}
+
+// format sets the row to record k of the batch.
+func (r *Records) format(k int) {
+	var symbol *dictionary.Entry
+	if r.symbols != nil {
+		symbol = r.symbols.entry(uint64(r.codes[k]))
+	}
+	b, n := r.row.Buf[:cap(r.row.Buf)], 0
+	for i := range r.cells {
+		c := &r.cells[i]
+		if v := c.values[k]; c.plain && v >= 0 && n+digits.Space <= len(b) {
+			n += digits.Put((*[digits.Space]byte)(b[n:n+digits.Space]), uint64(v), c.Field.Scale)
+			b[n] = ','
+		} else {
+			b = append(c.append(b[:n], v, symbol), ',')
+			b, n = b[:cap(b)], len(b)-1
+		}
+		r.ends[i] = n
+		n++
+	}
+	r.row = listing.RowOf(b[:n], r.ends)
+}
+
+// append appends a value of a record with the given symbol, which may be nil.
+func (c *cell) append(b []byte, v int64, symbol *dictionary.Entry) []byte {
+	switch {
+	case c.null != nil && v == *c.null:
+		return b
+	case c.clock != nil && (v != 0 || c.Number == ColumnTime):
+		return c.clock.Append(b, v)
+	case c.names != nil:
+		if e := c.names.entry(uint64(v)); e != nil {
+			return append(b, e.Text...)
 		}
 	}
-	return nil
+	if c.unsigned {
+		b = digits.AppendUint(b, uint64(v), c.Field.Scale)
+	} else {
+		b = digits.AppendInt(b, v, c.Field.Scale)
+	}
+	if c.trimmed {
+		b = trim(b, c.Field.Scale, decimals(&c.Field, symbol))
+	}
+	return b
 }

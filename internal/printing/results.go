@@ -2,9 +2,9 @@ package printing
 
 import (
 	"slices"
-	"strconv"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/digits"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
@@ -62,6 +62,8 @@ type Results struct {
 	columns []ResultColumn
 	clock   *units.Clock // nil with raw values
 	texts   *Texts       // nil with raw values
+	names   []names      // by column; nil unless it is named
+	symbols names
 
 	// Where all records of a row have one symbol, prices and quantities are shown
 	// with its decimals.
@@ -76,6 +78,12 @@ func NewResults(u schema.Unit, columns []ResultColumn, texts *Texts) *Results {
 	p := &Results{columns: columns, texts: texts, symbolKey: -1}
 	if texts != nil {
 		p.clock = units.NewClock(u)
+	}
+	p.names, p.symbols = make([]names, len(columns)), texts.names(dictionary.SymbolField)
+	for i, c := range columns {
+		if p.named(c) {
+			p.names[i] = texts.names(c.Fields[0].Field.Name)
+		}
 	}
 	return p
 }
@@ -122,7 +130,9 @@ func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) er
 	for i := range res.Len() {
 		r.Begin(func(key int) query.Value { return res.At(i, res.Keys-keys+key) })
 		for c := range r.columns {
-			r.Cell(res.At(i, c))
+			v := res.At(i, c)
+			r.Row.Buf = r.appendValue(r.Row.Buf, c, &v)
+			r.Row.End()
 		}
 		if err := r.End(write); err != nil {
 			return err
@@ -173,7 +183,7 @@ func (r *Results) Time(ts int64) {
 
 // Cell adds a value as the next cell of the row.
 func (r *Results) Cell(v query.Value) {
-	r.Row.Buf = r.AppendValue(r.Row.Buf, r.Row.Len(), v)
+	r.Row.Buf = r.appendValue(r.Row.Buf, r.Row.Len(), &v)
 	r.Row.End()
 }
 
@@ -186,21 +196,29 @@ func (r *Results) Cells(values ...query.Value) {
 
 // AppendValue appends a value of the row at hand in a column.
 func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
-	c := r.columns[column]
+	return r.appendValue(b, column, &v)
+}
+
+func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
+	n, small := v.Int64()
+	scale := v.Scale()
 	switch {
-	case r.texts == nil:
-		return v.AppendRaw(b)
-	case c.Time:
-		if ts, ok := v.Int64(); ok {
-			return r.clock.Append(b, ts)
+	case !small || scale > schema.ScaleMax || scale != v.Digits():
+		if r.texts == nil || v.IsNull() {
+			return v.AppendRaw(b)
 		}
-	case r.named(c):
-		if n, ok := v.Uint64(); ok {
-			return r.texts.append(b, c.Fields[0], int64(n))
+		return trim(v.Append(b), v.Digits(), r.Decimals(column, v.Digits()))
+	case r.texts == nil:
+		return digits.AppendInt(b, n, 0)
+	case r.columns[column].Time:
+		return r.clock.Append(b, n)
+	case r.names[column] != nil:
+		if e := r.names[column].entry(uint64(n)); e != nil {
+			return append(b, e.Text...)
 		}
 	}
-	if b = v.Append(b); !v.IsNull() {
-		b = trim(b, v.Digits(), r.Decimals(column, v.Digits()))
+	if b = digits.AppendInt(b, n, scale); scale > 0 && r.oneSymbol {
+		b = trim(b, scale, r.Decimals(column, scale))
 	}
 	return b
 }
@@ -208,7 +226,7 @@ func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
 // AppendTime appends a time in the stream's unit.
 func (r *Results) AppendTime(b []byte, ts int64) []byte {
 	if r.clock == nil {
-		return strconv.AppendInt(b, ts, 10)
+		return digits.AppendInt(b, ts, 0)
 	}
 	return r.clock.Append(b, ts)
 }
@@ -216,13 +234,14 @@ func (r *Results) AppendTime(b []byte, ts int64) []byte {
 // Decimals returns how many a column's values have in the row at hand, at most
 // those that they are given with.
 func (r *Results) Decimals(column int, given uint8) uint8 {
-	c := r.columns[column]
+	c := &r.columns[column]
 	if !r.oneSymbol || len(c.Fields) == 0 || r.texts == nil {
 		return given
 	}
 	var n uint8
-	for _, f := range c.Fields {
-		n += r.texts.decimals(f.Field, r.symbol)
+	symbol := r.symbols.entry(r.symbol)
+	for i := range c.Fields {
+		n += decimals(&c.Fields[i].Field, symbol)
 	}
 	return n
 }

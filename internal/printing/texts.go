@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -20,12 +22,22 @@ func (t *Texts) Has(field string) bool { return t != nil && t.d.Has(field) }
 // has reports whether a column's numbers stand for texts.
 func (t *Texts) has(c Column) bool { return c.Number >= 0 && t.Has(c.Field.Name) }
 
-// append appends the text of a number; one that has none stays a number.
-func (t *Texts) append(b []byte, c Column, v int64) []byte {
-	if text, ok := t.d.Text(c.Field.Name, uint64(v)); ok {
-		return append(b, text...)
+// names are a field's dictionary entries. Code n is entry n−1.
+type names []dictionary.Entry
+
+func (t *Texts) names(field string) names {
+	if t == nil {
+		return nil
 	}
-	return c.Field.AppendValue(b, v)
+	return dictionary.Internal(access.Key{}).Entries(t.d, field)
+}
+
+// entry returns nil for a code that has no string.
+func (n names) entry(code uint64) *dictionary.Entry {
+	if code-1 >= uint64(len(n)) || metafile.IsPlaceholder(code, n[code-1].Text) {
+		return nil
+	}
+	return &n[code-1]
 }
 
 // bySymbol reports whether a dictionary has a field's decimals for each symbol.
@@ -33,20 +45,16 @@ func bySymbol(field string) bool {
 	return field == dictionary.PriceField || field == dictionary.QuantityField
 }
 
-// decimals returns how many a field's values have in records of a symbol, and
-// those of its schema where the dictionary has none.
-func (t *Texts) decimals(f schema.Field, symbol uint64) uint8 {
-	if !bySymbol(f.Name) {
-		return f.Scale
+// decimals returns how many a field's values have in records of a symbol, which may be nil.
+func decimals(f *schema.Field, symbol *dictionary.Entry) uint8 {
+	switch {
+	case symbol == nil:
+	case f.Name == dictionary.PriceField:
+		return min(symbol.PxScale, f.Scale)
+	case f.Name == dictionary.QuantityField:
+		return min(symbol.QtyScale, f.Scale)
 	}
-	if _, ok := t.d.Text(dictionary.SymbolField, symbol); !ok {
-		return f.Scale
-	}
-	e := t.d.Entry(dictionary.SymbolField, symbol)
-	if f.Name == dictionary.QuantityField {
-		return min(e.QtyScale, f.Scale)
-	}
-	return min(e.PxScale, f.Scale)
+	return f.Scale
 }
 
 // trim cuts zeros off the number at the end of b, which has that many decimals,

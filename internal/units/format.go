@@ -1,10 +1,13 @@
 package units
 
 import (
+	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
+	"example.com/ledger/internal/digits"
 	"example.com/ledger/schema"
 )
 
@@ -14,20 +17,25 @@ const (
 	yearAfter int64 = 253402300800 // 10000-01-01T00:00:00Z
 )
 
+const secondsPerDay = 24 * 60 * 60
+
 // A Clock writes times of one unit as RFC 3339 in UTC. It remembers the last
-// minute it wrote, since neighbours in a stream share it. Its zero value is not
+// second it wrote, since neighbours in a stream share it. Its zero value is not
 // ready: see NewClock. One goroutine at a time.
 type Clock struct {
 	unit   schema.Unit
 	per    int64
 	digits int
-	minute int64  // the one that prefix stands for, since 1970
-	prefix []byte // "2026-10-12T09:30:"
+	day    int64 // of prefix, since 1970
+	// prefix, such as "2026-10-12T09:30:00.", is valid for the times [from, to). A second that
+	// int64 holds only in part has from > to.
+	prefix   [24]byte
+	from, to int64
 }
 
 // NewClock returns a Clock for times in u.
 func NewClock(u schema.Unit) *Clock {
-	c := &Clock{unit: u, per: u.PerSecond(), minute: math.MinInt64}
+	c := &Clock{unit: u, per: u.PerSecond(), day: math.MinInt64}
 	for p := c.per; p > 1; p /= 10 {
 		c.digits++
 	}
@@ -36,23 +44,40 @@ func NewClock(u schema.Unit) *Clock {
 
 // Append appends ts with all the digits of the clock's unit. A time outside the
 // years 0 to 9999, which RFC 3339 can't write, is appended as a number with its
-// unit; ParseTime reads both back.
+// unit; ParseTime reads both back. Append may overwrite spare capacity of b.
 func (c *Clock) Append(b []byte, ts int64) []byte {
-	sec, sub := floorDiv(ts, c.per)
-	if sec < yearZero || sec >= yearAfter {
+	if (ts < c.from || ts >= c.to) && !c.seek(ts) {
 		return append(strconv.AppendInt(b, ts, 10), c.unit.String()...)
 	}
-	minute, s := floorDiv(sec, 60)
-	if minute != c.minute {
-		c.minute = minute
-		c.prefix = time.Unix(minute*60, 0).UTC().AppendFormat(c.prefix[:0], "2006-01-02T15:04:")
+	b = slices.Grow(b, 32)
+	d, fraction, prefix := (*[32]byte)(b[len(b):len(b)+32]), uint32(ts-c.from), c.prefix
+	*(*[24]byte)(d[:]) = prefix
+	if c.digits == 9 {
+		d[20] = '0' + byte(fraction/1e8)
+		binary.LittleEndian.PutUint64(d[21:], digits.Eight(fraction%1e8))
+	} else {
+		binary.LittleEndian.PutUint64(d[20:], digits.Eight(fraction)>>((64-8*c.digits)&63))
 	}
-	b = append(b, c.prefix...)
-	b = append(b, byte('0'+s/10), byte('0'+s%10), '.')
-	for div := c.per / 10; div > 0; div /= 10 {
-		b = append(b, byte('0'+sub/div%10))
+	d[20+c.digits] = 'Z'
+	return b[:len(b)+21+c.digits]
+}
+
+// seek sets the prefix to the second of ts, and reports whether RFC 3339 can represent it.
+func (c *Clock) seek(ts int64) bool {
+	second, fraction := floorDiv(ts, c.per)
+	if second < yearZero || second >= yearAfter {
+		return false
 	}
-	return append(b, 'Z')
+	c.from, c.to = ts-fraction, ts-fraction+c.per
+	day, s := floorDiv(second, secondsPerDay)
+	if day != c.day {
+		c.day = day
+		time.Unix(second, 0).UTC().AppendFormat(c.prefix[:0], time.RFC3339)
+		c.prefix[19] = '.'
+	}
+	const colons = (':'-'0')<<16 | (':'-'0')<<40 // turns "09030000" into "09:30:00"
+	binary.LittleEndian.PutUint64(c.prefix[11:], digits.Eight(uint32(s/3600*1e6+s/60%60*1e3+s%60))+colons)
+	return true
 }
 
 // AppendTime appends one time: see Clock.
