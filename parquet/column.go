@@ -1,15 +1,15 @@
 package parquet
 
 import (
+	"cmp"
 	"encoding/binary"
-	"unsafe"
+	"strings"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/encoding"
+	"github.com/parquet-go/parquet-go/format"
 
 	"example.com/ledger/internal/columns"
 	"example.com/ledger/schema"
-	"example.com/ledger/segment"
 )
 
 // A column is one column of the file.
@@ -19,11 +19,15 @@ type column struct {
 	text     []string // what its numbers stand for; nil: themselves
 	nullable bool
 	null     int64 // the value that stands for none, where there is one
-	wide     bool  // decimals of more than 18 digits, which are bytes
-	few      bool  // its first records have few different values
 	micros   int64 // what a time is multiplied by for microseconds; below 0 it is divided; 0: neither
 
-	bytes []byte // of a block's wide decimals
+	kind    parquet.Kind // of node
+	values  []int64      // of the current row group, without its nulls
+	present []byte       // if nullable: 0 for each row that is null, 1 for the others
+
+	// The result of the last trial of encodings.
+	indexed bool  // a dictionary is better
+	size    int64 // bytes per full row group
 }
 
 // wideBytes is how many bytes hold each decimal of 19 or 20 digits.
@@ -43,8 +47,7 @@ func newColumn(from columns.Column, u schema.Unit, o Options) column {
 	case f.Scale > 0 && !o.Raw && digits <= 18:
 		c.node = parquet.Decimal(int(f.Scale), digits, parquet.Int64Type)
 	case f.Scale > 0 && !o.Raw:
-		c.node, c.wide = parquet.Leaf(wideDecimal(int(f.Scale), digits)), true
-		c.bytes = make([]byte, blockRecords*wideBytes)
+		c.node = wideDecimal(int(f.Scale), digits)
 	case from.Number >= 0 && f.Scale == 0 && !o.Raw && len(o.Texts[f.Name]) > 0:
 		c.node, c.text = parquet.String(), o.Texts[f.Name]
 	case f.Kind.Signed():
@@ -68,104 +71,83 @@ func unitOf(u schema.Unit) parquet.TimeUnit {
 	return parquet.Nanosecond
 }
 
-// value makes a value of one that is stored. It is number i of its block.
-func (c *column) value(v int64, i int) parquet.Value {
-	if c.nullable && v == c.null {
-		return parquet.NullValue()
-	}
-	if c.micros != 0 {
-		v = inMicros(v, c.micros)
-	}
-	var to parquet.Value
-	switch {
-	case c.text != nil:
-		if v > 0 && uint64(v) <= uint64(len(c.text)) {
-			text := c.text[v-1] // which the library copies, and doesn't change
-			to = parquet.ByteArrayValue(unsafe.Slice(unsafe.StringData(text), len(text)))
-		} else {
-			to = parquet.ByteArrayValue(c.Field.AppendValue(nil, v))
-		}
-	case c.wide:
-		b := c.bytes[i*wideBytes : (i+1)*wideBytes]
-		b[0] = 0
-		if v < 0 && c.Field.Kind.Signed() {
-			b[0] = 0xff
-		}
-		binary.BigEndian.PutUint64(b[1:], uint64(v))
-		to = parquet.FixedLenByteArrayValue(b)
-	case c.node.Type().Kind() == parquet.Int32:
-		to = parquet.Int32Value(int32(v))
-	default:
-		to = parquet.Int64Value(v)
-	}
-	if c.nullable {
-		to = to.Level(0, 1, 0)
-	}
-	return to
+// wideDecimal returns the type of decimals of 19 or 20 digits: big-endian two's complement.
+func wideDecimal(scale, digits int) parquet.Node {
+	return parquet.Decimal(scale, digits, parquet.FixedLenByteArrayType(wideBytes))
 }
 
-const (
-	sampleRecords = 1 << 16 // from which a column's encoding follows
-	sampleValues  = 1 << 12 // different ones that make a dictionary worth its place
-)
-
-// sample finds out whether the first records have few different values: then a dictionary
-// is smaller than differences between neighbours.
-func (c *column) sample(g segment.Segment, at []uint32, n int) error {
-	if c.Number < 0 {
-		return nil
+// read adds the reader's n records to the row group.
+func (c *column) read(r *columns.Reader, n int) error {
+	start := len(c.values)
+	if start+n > cap(c.values) {
+		c.values = append(make([]int64, 0, min(groupRecords, 16*(start+n))), c.values...)
 	}
-	source, err := newSource(c, g, at)
-	if err != nil {
+	added := c.values[start : start+n]
+	if err := r.Read(added, c.Number); err != nil {
 		return err
 	}
-	found := make(map[int64]struct{})
-	for i := range min(n, sampleRecords) {
-		if found[source.at(i)] = struct{}{}; len(found) > sampleValues {
-			return nil
+	if !c.nullable && c.micros == 0 {
+		c.values = c.values[:start+n]
+		return nil
+	}
+	for _, v := range added {
+		if c.nullable && v == c.null {
+			c.present = append(c.present, 0)
+			continue
+		}
+		if c.micros != 0 {
+			v = inMicros(v, c.micros)
+		}
+		if c.values = append(c.values, v); c.nullable {
+			c.present = append(c.present, 1)
 		}
 	}
-	c.few = true
 	return nil
 }
 
-// encoded returns the column's node with its encoding.
-func (c *column) encoded() parquet.Node {
-	var e encoding.Encoding = &parquet.DeltaBinaryPacked
+// directEncoding returns the column's encoding when it has no dictionary.
+func (c *column) directEncoding() format.Encoding {
+	switch c.kind {
+	case parquet.FixedLenByteArray:
+		return format.Plain
+	case parquet.ByteArray:
+		return format.DeltaLengthByteArray
+	}
+	return format.DeltaBinaryPacked
+}
+
+// label returns the string of a code, or its digits if it has none.
+func (c *column) label(v int64) string {
+	if uint64(v-1) < uint64(len(c.text)) {
+		return c.text[v-1]
+	}
+	return string(c.Field.AppendValue(nil, v))
+}
+
+// compare orders two values as the column's type does.
+func (c *column) compare(a, b int64) int {
 	switch {
-	case c.few:
-		e = &parquet.RLEDictionary
-	case c.wide:
-		e = &parquet.Plain
 	case c.text != nil:
-		e = &parquet.DeltaLengthByteArray
+		return strings.Compare(c.label(a), c.label(b))
+	case c.Field.Kind.Signed():
+		return cmp.Compare(a, b)
 	}
-	return parquet.Encoded(c.node, e)
+	return cmp.Compare(uint64(a), uint64(b))
 }
 
-// A source has the values of one column of a run of records, as they are stored.
-type source struct {
-	from   segment.Values // none of seq
-	g      segment.Segment
-	chosen []uint32
-	seq    bool
-}
-
-func newSource(c *column, g segment.Segment, at []uint32) (s source, err error) {
-	s = source{g: g, chosen: at, seq: c.Number == columns.Seq}
-	if !s.seq {
-		s.from, err = g.Values(c.Number)
+// appendValue appends a value in the plain encoding, but a string without its length.
+func (c *column) appendValue(b []byte, v int64) []byte {
+	switch c.kind {
+	case parquet.Int32:
+		return binary.LittleEndian.AppendUint32(b, uint32(v))
+	case parquet.Int64:
+		return binary.LittleEndian.AppendUint64(b, uint64(v))
+	case parquet.ByteArray:
+		return append(b, c.label(v)...)
 	}
-	return s, err
-}
-
-// at returns the value of the ith record that was chosen.
-func (s *source) at(i int) int64 {
-	if s.chosen != nil {
-		i = int(s.chosen[i])
+	var sign byte
+	if c.Field.Kind.Signed() {
+		sign = byte(v >> 63)
 	}
-	if s.seq {
-		return int64(s.g.SeqAt(i))
-	}
-	return s.from.At(i)
+	return binary.BigEndian.AppendUint64(append(b, sign), uint64(v))
 }

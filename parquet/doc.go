@@ -31,13 +31,14 @@
 // Row groups of 524,288 records, in the order in which they were written; Zstandard pages
 // with a CRC; minimum, maximum and the count of nulls for each column of each row group,
 // and for each page in the page index. Where seq is among the columns, the row groups are
-// said to be sorted by it, as records always are.
+// said to be sorted by it, as records always are. Each column is tried with and without a
+// dictionary, and tried again when its size changes; the smaller encoding is used.
 //
 // The same calls with the same records and options make the same bytes, on every system:
 // a file that is written again after a failure replaces the first one exactly.
 //
 // # Memory
 //
-// One row group is held, encoded and compressed, and one page of each column: a few tens
-// of megabytes, whatever the file's size.
+// One row group is held: 4 MiB per column, and a few tens of megabytes to encode it, whatever
+// the file's size.
 package parquet

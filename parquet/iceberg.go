@@ -26,8 +26,7 @@ func icebergColumns(from columns.Column, s *schema.Schema, o Options) []column {
 	case from.Number == columns.Seq:
 		c.node = parquet.Leaf(parquet.Int64Type)
 	case plain && from.Field.Kind == schema.U64:
-		c.node, c.wide = parquet.Leaf(wideDecimal(0, columns.Digits(schema.U64))), true
-		c.bytes = make([]byte, blockRecords*wideBytes)
+		c.node = wideDecimal(0, columns.Digits(schema.U64))
 	case plain && (from.Field.Kind == schema.U32 || from.Field.Kind.Size() == 8):
 		c.node = parquet.Leaf(parquet.Int64Type)
 	case plain:

@@ -18,7 +18,7 @@ func newRoot(columns []column) root {
 	g, place := parquet.Group{}, map[string]int{}
 	for i := range columns {
 		name := columns[i].Field.Name
-		g[name], place[name] = columns[i].encoded(), i
+		g[name], place[name] = columns[i].node, i
 	}
 	fields := g.Fields()
 	slices.SortFunc(fields, func(a, b parquet.Field) int {

@@ -3,9 +3,10 @@ package parquet
 import (
 	"fmt"
 	"io"
+	"io/fs"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/compress/zstd"
 
 	"example.com/ledger/internal/columns"
 	"example.com/ledger/internal/disk"
@@ -18,9 +19,12 @@ import (
 const MetadataKey = "ledger.schema"
 
 const (
-	groupRecords = 1 << 19   // records of a row group
-	pageBytes    = 256 << 10 // of a column's values, before they are encoded
-	blockRecords = 4096      // records that are converted at a time
+	groupRecords = 1 << 19 // records of a row group
+	pageRecords  = 1 << 16 // records of a page
+	blockRecords = 4096    // records that are converted at a time
+
+	// integerEntriesMax is the largest dictionary that is tried for a column of integers.
+	integerEntriesMax = 1 << 15
 )
 
 // Options choose what is written, and its types. The zero value writes all columns.
@@ -43,12 +47,12 @@ type Options struct {
 
 // A Writer writes one file. One goroutine at a time may use it.
 type Writer struct {
-	out     io.Writer
-	schema  *schema.Schema
 	columns []column
-	file    *parquet.Writer // nil before the first records, which decide about encodings
-	group   int             // records of the row group at hand
-	values  []parquet.Value
+	file    *container
+	group   int // records of the row group at hand
+	reader  columns.Reader
+	encoder encoder
+	closed  bool
 	err     error
 }
 
@@ -59,7 +63,7 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Writer{out: w, schema: s, values: make([]parquet.Value, blockRecords)}
+	f := &Writer{}
 	for _, c := range chosen {
 		if o.Iceberg {
 			f.columns = append(f.columns, icebergColumns(c, s, o)...)
@@ -67,12 +71,18 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 			f.columns = append(f.columns, newColumn(c, s.Unit(), o))
 		}
 	}
-	if o.Iceberg {
-		for i := range f.columns {
-			f.columns[i].node = parquet.FieldID(f.columns[i].node, i+1)
+	for i := range f.columns {
+		c := &f.columns[i]
+		if c.kind = c.node.Type().Kind(); o.Iceberg {
+			c.node = parquet.FieldID(c.node, i+1)
 		}
 	}
-	return f, nil
+	if f.file, err = newContainer(w, s, f.columns); err != nil {
+		return nil, err
+	}
+	f.encoder.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithZeroFrames(true),
+		zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20))
+	return f, err
 }
 
 // Write writes the records of g, which must have the writer's schema, at the positions in
@@ -80,6 +90,9 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 // Columns are checked when they are first read: damage is a *segment.CorruptError, an
 // unreadable file disk.ErrFault. After an error the file can't be finished.
 func (w *Writer) Write(g segment.Segment, at []uint32) error {
+	if w.err == nil && w.closed {
+		return fmt.Errorf("parquet: write: %w", fs.ErrClosed)
+	}
 	if w.err == nil {
 		w.err = disk.Guard(func() error { return w.write(g, at) })
 	}
@@ -91,79 +104,54 @@ func (w *Writer) write(g segment.Segment, at []uint32) error {
 	if at != nil {
 		n = len(at)
 	}
-	if w.file == nil {
-		for i := range w.columns {
-			if err := w.columns[i].sample(g, at, n); err != nil {
-				return err
-			}
-		}
-		w.open()
-	}
 	for from := 0; from < n; {
-		to := min(n, from+groupRecords-w.group)
-		for i, out := range w.file.ColumnWriters() {
-			if err := w.column(&w.columns[i], out, g, at, from, to); err != nil {
+		to := from + min(n-from, blockRecords, groupRecords-w.group)
+		if at == nil {
+			w.reader.SelectRange(g, from, to)
+		} else {
+			w.reader.Select(g, at[from:to])
+		}
+		for i := range w.columns {
+			if err := w.columns[i].read(&w.reader, to-from); err != nil {
 				return err
 			}
 		}
 		if w.group += to - from; w.group == groupRecords {
-			if err := w.file.Flush(); err != nil {
+			if err := w.flush(); err != nil {
 				return err
 			}
-			w.group = 0
 		}
 		from = to
 	}
 	return nil
 }
 
-// column writes the values of one column for records from up to to.
-func (w *Writer) column(c *column, out *parquet.ColumnWriter, g segment.Segment, at []uint32,
-	from, to int) error {
-	source, err := newSource(c, g, at)
-	if err != nil {
-		return err
-	}
-	for ; from < to; from += blockRecords {
-		block := w.values[:min(blockRecords, to-from)]
-		for i := range block {
-			block[i] = c.value(source.at(from+i), i)
-		}
-		if _, err := out.WriteRowValues(block); err != nil {
+// flush writes the current row group.
+func (w *Writer) flush() error {
+	w.file.beginGroup(w.group)
+	for i := range w.columns {
+		c := &w.columns[i]
+		encoded, err := w.encoder.encode(c, w.group)
+		if err != nil {
 			return fmt.Errorf("parquet: column %s: %w", c.Field.Name, err)
 		}
-	}
-	return nil
-}
-
-// open begins the file: from here on its schema is fixed.
-func (w *Writer) open() {
-	options := []parquet.WriterOption{
-		parquet.NewSchema("records", newRoot(w.columns)),
-		parquet.CreatedBy("ledger", "", ""),
-		parquet.KeyValueMetadata(MetadataKey, w.schema.String()),
-		parquet.Compression(&zstd.Codec{Level: zstd.SpeedDefault, Concurrency: 1}),
-		parquet.PageBufferSize(pageBytes),
-		parquet.DataPageStatistics(false), // the page index has them
-	}
-	for _, c := range w.columns {
-		if c.Number == columns.Seq {
-			options = append(options,
-				parquet.SortingWriterConfig(parquet.SortingColumns(parquet.Ascending(c.Field.Name))))
+		if err := w.file.add(encoded); err != nil {
+			return err
 		}
+		c.values, c.present = c.values[:0], c.present[:0]
 	}
-	w.file = parquet.NewWriter(w.out, options...)
+	w.group = 0
+	return nil
 }
 
 // Close ends the file. It doesn't close what is written to. A file without records has its
 // schema. After an error of Write, Close returns that, and the file has no end.
 func (w *Writer) Close() error {
-	if w.err != nil {
-		return w.err
+	if w.err == nil && w.group > 0 {
+		w.err = w.flush()
 	}
-	if w.file == nil {
-		w.open()
+	if w.err == nil && !w.closed {
+		w.closed, w.err = true, w.file.close()
 	}
-	w.err = w.file.Close()
 	return w.err
 }

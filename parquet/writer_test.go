@@ -175,7 +175,7 @@ func TestSameBytes(t *testing.T) {
 		}
 	}
 	sum := sha256.Sum256(write(t, s, recs[:5000*s.Width()], Options{}))
-	if got := hex.EncodeToString(sum[:8]); got != "8ddd3b4e72e70494" {
+	if got := hex.EncodeToString(sum[:8]); got != "333be6b0ff829474" {
 		t.Errorf("the file's bytes have changed: %s", got)
 	}
 }
