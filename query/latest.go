@@ -1,0 +1,189 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"unsafe"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/stream"
+)
+
+// LatestOptions define the key and the order of LatestBy.
+type LatestOptions struct {
+	// Keys are the fields that form the key. There must be at least one.
+	Keys []string
+	// ByTime chooses by ts, then by snapshot, then by sequence number.
+	ByTime bool
+	// Having filters the chosen records, whereas Where filters the candidates.
+	Having Pred
+	// PartitionKey is the field that routes records to the query's snapshots. If it is one of Keys,
+	// the last snapshot that has a key wins, because keys move only to new partitions. Otherwise
+	// several snapshots are always ordered as with ByTime.
+	PartitionKey string
+}
+
+// LatestBy returns the record with the highest sequence number for each key. The result is in the
+// order of Rows, and Limit, Last and Reverse apply to it.
+//
+// A dropped range may hide a key or its newest record. It is ErrIncomplete unless OnMissing is set
+// or the filter on seq excludes it. If the filter lists the keys, the scan stops once it has them all.
+func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, error) {
+	if q.err != nil {
+		return nil, q.err
+	}
+	if len(o.Keys) == 0 {
+		return nil, fmt.Errorf("%w: the latest records need a key", ErrInvalid)
+	}
+	having, err := NewFilter(q.s, o.Having)
+	if err != nil {
+		return nil, err
+	}
+	mem, sources := q.memory(), q.withHistory().split()
+	l := &latestSearch{fields: slices.Clone(o.Keys), keys: make([][]uint64, len(o.Keys)),
+		byTime: o.ByTime || len(sources) > 1 && !slices.Contains(o.Keys, o.PartitionKey)}
+	initial := []uint64{0, noSnapshot}
+	if l.byTime {
+		l.fields, initial = append(l.fields, "ts"), append(initial, 0)
+	}
+	l.table = keytable.New(len(o.Keys), initial, mem)
+	r := &LatestRecords{s: q.s, Positions: make([]stream.Position, len(sources))}
+	for i, source := range slices.Backward(sources) {
+		end, err := l.scan(ctx, source, uint64(i))
+		if err != nil {
+			return nil, err
+		}
+		r.Positions[i] = source.v.Position(min(source.v.End(), end))
+	}
+	if err := r.load(ctx, sources, l.table, having, mem); err != nil {
+		return nil, err
+	}
+	return r, r.arrange(q, mem)
+}
+
+// split returns one query per snapshot, without Limit, Last and Reverse.
+func (q *Query) split() []*Query {
+	all := *q
+	all.limit, all.last, all.reverse = 0, 0, false
+	if q.several == nil {
+		return []*Query{&all}
+	}
+	sources := make([]*Query, len(q.several))
+	for i := range sources {
+		sources[i] = all.of(i)
+	}
+	return sources
+}
+
+// keyWords returns a column in the form that a key table takes.
+func (r *Rows) keyWords(column int) []uint64 {
+	return unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[column][0])), r.n)
+}
+
+// The words of a key's value in latestSearch.table.
+const (
+	latestSeq = iota
+	latestSnapshot
+	latestTime // only with byTime
+
+	noSnapshot = math.MaxUint64
+)
+
+// A latestSearch reads the key columns backwards, so that a key's first occurrence usually wins.
+type latestSearch struct {
+	fields []string
+	byTime bool
+	table  *keytable.Table
+	keys   [][]uint64
+	ids    [rowsWindow]uint32
+}
+
+// scan searches one snapshot, and returns the end of the query's range.
+func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (stream.Seq, error) {
+	s, err := q.rowScan(ctx, l.fields)
+	if err != nil {
+		return 0, err
+	}
+	defer s.w.finish()
+	from, to := s.p.seqs()
+	if s.p.where == never {
+		return 0, nil // no record was considered, so a reader must not skip any
+	}
+	readable, err := q.readableParts(from, to)
+	possible := l.possibleKeys(s)
+	if err != nil || l.table.Len() == possible {
+		return stream.Seq(to), err
+	}
+	w := &walk{parts: readable, reverse: true, window: rowsWindow, cols: s.out.ids, missing: q.miss}
+	failed := s.w.each(w, s.take, func() bool {
+		if err = l.add(&s.out, snapshot); err == nil && l.table.Len() > q.groups {
+			err = fmt.Errorf("%w: more than %d keys", ErrTooMany, q.groups)
+		}
+		return err == nil && l.table.Len() != possible
+	})
+	return stream.Seq(to), errors.Join(failed, err)
+}
+
+// readableParts reports all dropped ranges within [from, to), and returns the other parts.
+func (q *Query) readableParts(from, to uint64) (readable []part, err error) {
+	if err := q.begin(from, to); err != nil {
+		return nil, err
+	}
+	for _, pt := range parts(nil, q.v, max(from, uint64(q.v.Oldest())), to) {
+		if d, ok := errors.AsType[*stream.DroppedError](pt.err); !ok {
+			readable = append(readable, pt)
+		} else if err := q.miss(d); err != nil {
+			return nil, err
+		}
+	}
+	return readable, nil
+}
+
+// possibleKeys returns the number of keys that the filter lists, or −1 if the scan cannot stop early.
+func (l *latestSearch) possibleKeys(s *rowScan) int {
+	total := uint64(1)
+	for _, id := range s.out.ids {
+		values, ok := s.p.where.conjunct(id)
+		n := uint64(0)
+		for _, r := range values {
+			n = min(n+min(r.hi-r.lo, math.MaxInt32)+1, math.MaxInt32)
+		}
+		if total *= n; !ok || l.byTime || total >= math.MaxInt32 {
+			return -1
+		}
+	}
+	return int(total)
+}
+
+// add considers records that precede all those seen so far.
+func (l *latestSearch) add(rows *Rows, snapshot uint64) error {
+	for c := range l.keys {
+		l.keys[c] = rows.keyWords(c)
+	}
+	ids, known := l.ids[:rows.n], l.table.Len()
+	if err := l.table.Insert(l.keys, ids); err != nil {
+		return err
+	}
+	values, stride := l.table.Rows()[len(l.keys):], l.table.Stride()
+	switch {
+	case l.byTime:
+		times := rows.Bits(len(l.keys))
+		for i := len(ids) - 1; i >= 0; i-- {
+			v := (*[3]uint64)(values[int(ids[i])*stride:])
+			if times[i] > int64(v[latestTime]) || v[latestSnapshot] == noSnapshot {
+				v[latestSeq], v[latestSnapshot], v[latestTime] = uint64(rows.Seq(i)), snapshot, uint64(times[i])
+			}
+		}
+	case l.table.Len() > known:
+		for i, id := range ids {
+			if int(id) >= known {
+				v := values[int(id)*stride:]
+				v[latestSeq], v[latestSnapshot] = uint64(rows.Seq(i)), snapshot
+			}
+		}
+	}
+	return nil
+}

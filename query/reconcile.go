@@ -1,0 +1,276 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/stream"
+)
+
+// A FieldPair names a field, seq or ts in each of two streams. An empty Right is the same as Left.
+type FieldPair struct{ Left, Right string }
+
+// ReconcileOptions say how the records of two streams are matched and compared.
+type ReconcileOptions struct {
+	// Keys identify a record. There must be at least one.
+	Keys []FieldPair
+	// Fields are compared between records with equal keys. If it is nil, they are all other fields
+	// whose names both streams have, which excludes seq and ts.
+	Fields []FieldPair
+	// Ignore removes fields of the left stream from Fields.
+	Ignore []string
+	// Left and Right are the streams' dictionaries. Without them, codes are compared as numbers.
+	Left, Right Vocabulary
+}
+
+// pairsMax is the number of bits in a tuple's last word.
+const pairsMax = 64
+
+// Reconcile compares the records of two queries by key, regardless of their order. Strings are
+// compared by name, and decimals and times by value.
+//
+// If a key occurs several times, equal records are paired first and the others in their order.
+// Dropped records are ErrIncomplete unless their query has OnMissing. The memory budget is that of
+// left. It must hold the differences, and the records whose counterparts have not been read yet.
+func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Reconciliation, error) {
+	if err := cmp.Or(left.wholeRange("reconciliation"), right.wholeRange("reconciliation")); err != nil {
+		return nil, err
+	}
+	pairs, err := o.pairs(left, right)
+	if err != nil {
+		return nil, err
+	}
+	c := &reconciler{mem: left.memory(), keys: len(o.Keys), tuples: make([][]uint64, len(pairs)+1)}
+	c.left, c.right = newReconcileSide(left, 1, ""), newReconcileSide(right, -1, ", of the right stream")
+	for _, pair := range pairs {
+		if err := c.bind(pair, o); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.balance(ctx); err != nil {
+		return nil, err
+	}
+	r := &Reconciliation{Fields: pairs, Keys: c.keys, left: c.left, right: c.right}
+	if err := c.explain(ctx, r); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// pairs returns the keys followed by the compared fields.
+func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
+	pairs := slices.Concat(o.Keys, o.Fields)
+	for i, p := range pairs {
+		pairs[i].Right = cmp.Or(p.Right, p.Left)
+	}
+	for _, f := range left.s.Fields() {
+		_, common := right.s.Index(f.Name)
+		used := slices.ContainsFunc(pairs, func(p FieldPair) bool { return p.Left == f.Name || p.Right == f.Name })
+		if o.Fields == nil && common && !used {
+			pairs = append(pairs, FieldPair{f.Name, f.Name})
+		}
+	}
+	keys, fields := pairs[:len(o.Keys)], pairs[len(o.Keys):]
+	for _, name := range o.Ignore {
+		named := func(p FieldPair) bool { return p.Left == name }
+		if _, err := lookup(left.s, name, 0); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(keys, named) {
+			return nil, fmt.Errorf("%w: %s is a key and cannot be ignored", ErrInvalid, name)
+		}
+		fields = slices.DeleteFunc(fields, named)
+	}
+	if len(keys) == 0 || len(pairs) > pairsMax {
+		return nil, fmt.Errorf("%w: reconciliation takes a key and at most %d fields", ErrInvalid, pairsMax)
+	}
+	return pairs[:len(keys)+len(fields)], nil
+}
+
+// A reconciler works on tuples: a record's keys and compared fields as the left stream would store
+// them, and one more word with a bit for each value that has no such form.
+//
+// The first pass counts each tuple up for the left stream and down for the right one. The second
+// pass, which equal streams do not need, finds the records behind the counts that are not 0.
+type reconciler struct {
+	mem         *Budget
+	left, right *reconcileSide
+	keys        int
+	counts      *keytable.Table
+	open        int // tuples whose count is not 0
+
+	tuples [][]uint64 // the current batch, by column
+	ids    [rowsWindow]uint32
+	failed [rowsWindow]uint64
+}
+
+// A reconcileSide is one of the two streams.
+type reconcileSide struct {
+	q          *Query
+	sign       int64
+	place      string // added to the reason of a dropped range
+	names      []string
+	fields     []comparedField
+	converters []fieldConverter
+	converted  [][]uint64
+	records    int64    // read in the first pass
+	surplus    []uint64 // the records without an equal counterpart, the last one first
+}
+
+func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
+	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place}
+	if q.missing != nil {
+		reported := map[stream.DroppedError]bool{} // both passes find them
+		s.q.missing = func(d *stream.DroppedError) {
+			if !reported[*d] {
+				reported[*d] = true
+				q.missing(s.locate(d))
+			}
+		}
+	}
+	return s
+}
+
+func (s *reconcileSide) locate(d *stream.DroppedError) *stream.DroppedError {
+	located := *d
+	located.Reason += s.place
+	return &located
+}
+
+// failure says which stream an error is about.
+func (s *reconcileSide) failure(err error) error {
+	if d, ok := errors.AsType[*stream.DroppedError](err); ok {
+		return incomplete(s.locate(d))
+	}
+	return err
+}
+
+func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
+	left, err := newComparedField(c.left.q.s, pair.Left, o.Left)
+	if err != nil {
+		return fmt.Errorf("left stream: %w", err)
+	}
+	right, err := newComparedField(c.right.q.s, pair.Right, o.Right)
+	if err != nil {
+		return fmt.Errorf("right stream: %w", err)
+	}
+	convert, err := newFieldConverter(left, right, c.mem)
+	c.left.addField(left, nil)
+	c.right.addField(right, convert)
+	return err
+}
+
+func (s *reconcileSide) addField(f comparedField, convert fieldConverter) {
+	s.names, s.fields = append(s.names, f.Name), append(s.fields, f)
+	s.converters, s.converted = append(s.converters, convert), append(s.converted, nil)
+}
+
+// load sets c.tuples to those of the rows.
+func (c *reconciler) load(s *reconcileSide, rows *Rows) {
+	failed := c.failed[:rows.n]
+	clear(failed)
+	c.tuples[len(s.fields)] = failed
+	for column, convert := range s.converters {
+		if c.tuples[column] = rows.keyWords(column); convert == nil {
+			continue
+		}
+		out := append(s.converted[column][:0], c.tuples[column]...)
+		for i, word := range out {
+			if converted, ok := convert(word); ok {
+				out[i] = converted
+			} else {
+				failed[i] |= 1 << column
+			}
+		}
+		s.converted[column], c.tuples[column] = out, out
+	}
+}
+
+// balance is the first pass. It reads the streams in step, so that most counts soon return to 0.
+func (c *reconciler) balance(ctx context.Context) error {
+	type input struct {
+		*reconcileSide
+		next func() (*Rows, error, bool)
+	}
+	var inputs []input
+	for _, s := range []*reconcileSide{c.left, c.right} {
+		next, stop := iter.Pull2(s.q.Rows(ctx, s.names...))
+		defer stop()
+		inputs = append(inputs, input{s, next})
+	}
+	c.counts = keytable.New(len(c.tuples), []uint64{0}, c.mem)
+	for len(inputs) > 0 {
+		if inputs[0].records > inputs[len(inputs)-1].records {
+			slices.Reverse(inputs)
+		}
+		rows, err, ok := inputs[0].next()
+		if !ok {
+			inputs = inputs[1:]
+			continue
+		}
+		if err == nil {
+			err = c.count(inputs[0].reconcileSide, rows)
+		}
+		if err != nil {
+			return inputs[0].failure(err)
+		}
+	}
+	return c.compact()
+}
+
+func (c *reconciler) count(s *reconcileSide, rows *Rows) error {
+	c.load(s, rows)
+	ids := c.ids[:rows.n]
+	if err := c.counts.Insert(c.tuples, ids); err != nil {
+		return err
+	}
+	s.records += int64(rows.n)
+	counts, stride := c.counts.Rows()[len(c.tuples):], c.counts.Stride()
+	for _, id := range ids {
+		count := &counts[int(id)*stride]
+		if *count == 0 {
+			c.open++
+		}
+		if *count += uint64(s.sign); *count == 0 {
+			c.open--
+		}
+	}
+	if c.counts.Len() >= 4*c.open+rowsWindow {
+		return c.compact()
+	}
+	return nil
+}
+
+// compact removes the tuples whose count is 0, if they are the majority.
+func (c *reconciler) compact() error {
+	old, width := c.counts, len(c.tuples)
+	if old.Len() <= 2*c.open {
+		return nil
+	}
+	defer old.Free()
+	old.FreeIndex()
+	c.counts = keytable.New(width, []uint64{0}, c.mem)
+	batch := make([][]uint64, old.Stride())
+	for rows := range slices.Chunk(old.Rows(), rowsWindow*old.Stride()) {
+		for row := range slices.Chunk(rows, old.Stride()) {
+			for i := 0; row[width] != 0 && i < len(row); i++ {
+				batch[i] = append(batch[i], row[i])
+			}
+		}
+		if err := c.counts.Insert(batch[:width], c.ids[:len(batch[width])]); err != nil {
+			return err
+		}
+		for i, count := range batch[width] {
+			c.counts.Value(c.ids[i])[0] = count
+		}
+		for i := range batch {
+			batch[i] = batch[i][:0]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package query
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// A Vocabulary has the strings that the codes of a stream's fields stand for.
+// A *dictionary.Dictionary is one.
+type Vocabulary interface {
+	// Len returns a field's highest code.
+	Len(field string) int
+	Text(field string, code uint64) (string, bool)
+	Number(field, text string) (uint64, bool)
+}
+
+// A comparedField is a column of one side of a reconciliation.
+type comparedField struct {
+	schema.Field
+	time       bool
+	unit       schema.Unit
+	vocabulary Vocabulary
+	codes      int // that the vocabulary has
+}
+
+func newComparedField(s *schema.Schema, name string, v Vocabulary) (comparedField, error) {
+	c, err := lookup(s, name, 0)
+	f := comparedField{Field: schema.Field{Name: name, Kind: c.kind, Scale: c.scale}, unit: s.Unit(), vocabulary: v}
+	if f.time = c.id == colTime || f.IsTime(); v != nil {
+		f.codes = v.Len(name)
+	}
+	return f, err
+}
+
+// perUnit returns the stored value of 1, or of one second.
+func (f *comparedField) perUnit() uint64 {
+	if f.time {
+		return uint64(f.unit.PerSecond())
+	}
+	return uint64(math.Pow10(int(f.Scale))) // exact up to 10^22
+}
+
+func (f *comparedField) isCode(word uint64) bool { return word-1 < uint64(f.codes) }
+
+// text returns a value's string, or its digits if it has none. It fails if the string was lost.
+func (f *comparedField) text(word uint64) (string, bool) {
+	if f.isCode(word) {
+		return f.vocabulary.Text(f.Name, word)
+	}
+	if names := shapes.NamesOf(f.Name); f.codes == 0 && word < uint64(len(names)) && names[word] != "" {
+		return names[word], true
+	}
+	return string(f.AppendValue(nil, int64(word))), true
+}
+
+// word is the inverse of text.
+func (f *comparedField) word(text string) (uint64, bool) {
+	if f.codes > 0 {
+		if code, ok := f.vocabulary.Number(f.Name, text); ok {
+			return code, true
+		}
+	} else if code, ok := shapes.CodeOf(f.Name, text); ok {
+		return code, true
+	}
+	v, err := f.ParseValue(text)
+	return uint64(v), err == nil && !f.isCode(uint64(v))
+}
+
+// A fieldConverter turns a value of the right stream into the word that the left stream would store.
+// It fails if there is no such word. A nil fieldConverter changes nothing.
+type fieldConverter func(word uint64) (uint64, bool)
+
+func newFieldConverter(left, right comparedField, mem *Budget) (fieldConverter, error) {
+	switch {
+	case left.time != right.time:
+		return nil, fmt.Errorf("%w: cannot compare %s with %s: only one is a time", ErrInvalid, left.Name, right.Name)
+	case left.codes > 0 || right.codes > 0:
+		return stringConverter(left, right, mem)
+	case left.perUnit() == right.perUnit() && (left.Kind == schema.U64) == (right.Kind == schema.U64):
+		return nil, nil
+	}
+	factor, divisor := max(1, left.perUnit()/right.perUnit()), right.perUnit()/left.perUnit()
+	signed, highest, lowest := right.Kind.Signed(), uint64(math.MaxUint64), uint64(0)
+	if left.Kind.Signed() {
+		highest, lowest = math.MaxInt64, 1<<63
+	}
+	return func(word uint64) (uint64, bool) {
+		negative := signed && int64(word) < 0
+		if negative {
+			word = -word
+		}
+		lost, word := bits.Mul64(word, factor)
+		if divisor > 1 {
+			lost, word = word%divisor, word/divisor
+		}
+		if negative {
+			return -word, lost == 0 && word <= lowest
+		}
+		return word, lost == 0 && word <= highest
+	}, nil
+}
+
+func stringConverter(left, right comparedField, mem *Budget) (fieldConverter, error) {
+	type conversion struct {
+		word     uint64
+		ok, done bool
+	}
+	cache, err := budget.Make[conversion](mem, max(256, right.codes+1))
+	return func(word uint64) (uint64, bool) {
+		c := &conversion{}
+		if word < uint64(len(cache)) {
+			c = &cache[word]
+		}
+		if !c.done {
+			if text, ok := right.text(word); ok {
+				c.word, c.ok = left.word(text)
+			}
+			c.done = true
+		}
+		return c.word, c.ok
+	}, err
+}
