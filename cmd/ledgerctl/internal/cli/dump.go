@@ -13,6 +13,7 @@ import (
 
 type dumpFlags struct {
 	ranges report.Args
+	latest report.Args
 	recordFlags
 	limit   uint64
 	reverse bool
@@ -36,17 +37,22 @@ Records that are gone, by retention or as a known loss, and records that can't
 be read, are reported on standard error, and all others are printed. The exit
 code is 3 if some can't be read.
 
+--latest-by prints only the latest record of each key. Dropped or unreadable
+records are then an error: see ledgerctl latest --help.
+
 ` + remoteHelp,
 		Example: `  ledgerctl dump data/fills --limit 10
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z \
     --until 2026-10-12T09:31:00Z
   ledgerctl dump data/fills --from 1000 --to 2000 --columns px --format jsonl
   ledgerctl dump data/fills --where 'sym==3&&px>=64000.00' --limit 10
-  ledgerctl dump data/fills --reverse --limit 1`,
+  ledgerctl dump data/fills --reverse --limit 1
+  ledgerctl dump data/quotes --latest-by sym`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.dump(ctx, args[0], f) })
 	f.ranges = addParams(cmd, report.RangeParams())
+	f.latest = addParams(cmd, latestParams())
 	f.addFormat(cmd)
 	f.recordFlags.add(cmd)
 	cmd.Flags().Uint64VarP(&f.limit, "limit", "n", 0, "print at most `n` records (0: all)")
@@ -55,6 +61,9 @@ code is 3 if some can't be read.
 }
 
 func (a *app) dump(ctx context.Context, location string, f *dumpFlags) error {
+	if len(f.latest) > 0 {
+		return a.dumpLatest(ctx, location, f)
+	}
 	return a.withStream(ctx, location, func(s *store.Stream) error {
 		r, err := store.ScanRequestOf(f.ranges, s.Schema().Unit())
 		if err != nil {

@@ -23,6 +23,7 @@ const (
 	exitFailed = 1
 	exitUsage  = 2 // of the command: flags, arguments, values of either
 	exitDamage = 3 // found by any verb that meets it
+	exitDiffer = 4 // reconcile found differences
 )
 
 // A usageError is the caller's mistake.
