@@ -1,6 +1,8 @@
 # Everything here needs Go and the module proxy, no more. `make help` lists it.
 
 GO ?= go
+# For bench-queries: Python 3.10 or later with bench/queries/requirements.txt installed.
+PYTHON ?= python3
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 
@@ -24,6 +26,7 @@ KILL   ?= $(if $(INPUT),40000,200000)
 FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
+.PHONY: lint-scripts bench-queries
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
@@ -83,6 +86,9 @@ lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in e
 $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
 
+lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git, ruff, mypy and npm
+	.ci/lint-scripts $(LINT_BASE)
+
 compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api or programs; needs git
 	.ci/compat $(RELEASE) $(ONLY)
 
@@ -126,6 +132,11 @@ bench: ## Ledger, its peers and the machine's limits, a few minutes
 
 bench-full: ## the same with all peers, DuckDB among them, and more rounds
 	cd bench && CGO_ENABLED=0 $(GO) run . --full && $(GO) run -tags duckdb . --full
+
+bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
+	$(PYTHON) -B -m unittest discover -q -s bench/queries
+	$(PYTHON) -B bench/queries/run.py $(ARGS)
 
 interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a C compiler and npm
 	cd bench && $(GO) test -tags duckdb,duckdb_arrow ./interop

@@ -1,0 +1,164 @@
+"""The queries as ledgerctl arguments and DuckDB SQL. frames.py has their Polars versions."""
+
+from dataclasses import dataclass, replace
+
+OPEN = 1_791_811_800 * 10**9  # 2026-10-12T13:30:00Z
+SECOND = 10**9
+MINUTE = 60 * SECOND
+DAY = 390 * MINUTE
+SPREAD = 0x9E3779B97F4A7C15  # scatters consecutive ids over 64 bits
+
+DENSE_IDS = [i * i * 7919 % 999_983 for i in range(1000)]
+SPARSE_IDS = [i * SPREAD % 2**64 >> 1 for i in DENSE_IDS]
+FEW_SYMBOLS = [3, 17, 42, 99, 150]
+SINCE, UNTIL = OPEN + 60 * MINUTE, OPEN + 120 * MINUTE
+BOOK_TIME = OPEN + 380 * MINUTE
+
+
+@dataclass(frozen=True)
+class Query:
+    name: str
+    kind: str  # selects the targets in summary.py
+    args: tuple[str, ...]  # {data} is the directory of streams, {out} the output file
+    sql: str
+    tables: tuple[str, ...] = ("trades",)
+    compared: tuple[str, ...] = ()  # Ledger's columns that the peers compute, if not all
+    suffix: str = "csv"
+
+
+def aggregate(
+    name: str, select: str, by: str = "", where: str = "", *, sql: str = "", every: int = 0, table: str = "trades"
+) -> Query:
+    """Describe a sorted aggregate. sql replaces select where SQL spells it differently."""
+    args = ["query", "{data}/" + table, "--raw-values", "-s", select]
+    keys = []
+    if every:
+        args += ["--every", f"{every // SECOND}s"]
+        keys.append(f"ts // {every} * {every}")
+    if by:
+        args += ["--by", by]
+        keys += by.split(",")
+    text = f"SELECT {', '.join([*keys, sql or select])} FROM {table}"
+    if where:
+        args += ["--where", where]
+        text += " WHERE " + where.replace("&&", "AND").replace("||", "OR").replace("[", "(").replace("]", ")")
+    if keys:
+        text += f" GROUP BY {', '.join(keys)} ORDER BY {', '.join(keys)}"
+    return Query(name, "aggregate", tuple(args), text, (table,))
+
+
+def extend(query: Query, *args: str, sql: str) -> Query:
+    return replace(query, args=query.args + args, sql=sql)
+
+
+TOTALS = "count(), sum(qty)"
+VWAP = "sum(px*qty)/sum(qty)"
+
+TWAP_SQL = """
+SELECT sym, sum(px::DOUBLE * held) / sum(held)
+FROM (SELECT sym, px, lead(ts) OVER (PARTITION BY sym ORDER BY ts) - ts AS held FROM trades)
+GROUP BY sym ORDER BY sym"""
+
+POSITIONS_SQL = """
+SELECT account, sym, sum(bought) FROM (
+    SELECT taker_acct AS account, sym, if(side = 0, qty, -qty) AS bought FROM trades
+    UNION ALL SELECT maker_acct, sym, if(side = 0, -qty, qty) FROM trades)
+GROUP BY account, sym ORDER BY account, sym"""
+
+BOOK_SQL = f"""
+WITH levels AS (
+    SELECT sym, side, px, sum(qty) AS size,
+        row_number() OVER (PARTITION BY sym, side ORDER BY if(side = 0, -px, px)) AS level
+    FROM orders ANTI JOIN (SELECT "order" FROM orders WHERE kind = 3 AND ts < {BOOK_TIME}) USING ("order")
+    WHERE kind = 1 AND ts < {BOOK_TIME} GROUP BY sym, side, px QUALIFY level <= 10)
+SELECT sym, level, max(size) FILTER (side = 0), max(px) FILTER (side = 0),
+    max(px) FILTER (side = 1), max(size) FILTER (side = 1)
+FROM levels GROUP BY sym, level ORDER BY sym, level"""
+
+FILLS_SQL = "SELECT seq, ts, px, qty, taker, maker, sym, side, flags FROM fills"
+
+QUERIES = [
+    aggregate("total", "sum(qty), min(px), max(px)"),
+    aggregate("by-2-u8", TOTALS, "side"),
+    aggregate("by-200-u16", TOTALS, "sym", table="fills"),
+    aggregate("by-100k-u32", TOTALS, "contract"),
+    aggregate("by-1m-u32", TOTALS, "taker", table="fills"),
+    aggregate("by-1m-u64", TOTALS, "dense"),
+    aggregate("by-1m-sparse", TOTALS, "sparse"),
+    aggregate("by-skewed", TOTALS, "skewed"),
+    aggregate("by-account-sym", TOTALS, "taker_acct,sym"),
+    aggregate("by-three-keys", TOTALS, "sym,venue,side"),
+    extend(
+        aggregate("top-of-4m", "sum(qty)", "parent"),
+        "--top=10",
+        sql="SELECT parent, sum(qty) FROM trades GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+    ),
+    aggregate("four-by-sym", "sum(qty), min(px), max(px), avg(px)", "sym"),
+    aggregate("vwap-by-sym", "vwap(px,qty)", "sym", sql=VWAP),
+    aggregate("latest-by-sym", "latest(px)", "sym", sql="arg_max(px, ts)"),
+    aggregate("stddev-by-sym", "stddev(px)", "sym"),
+    aggregate("distinct-1m", "distinct(dense)", sql="count(DISTINCT dense)"),
+    aggregate("distinct-sparse", "distinct(sparse)", sql="count(DISTINCT sparse)"),
+    aggregate("distinct-by-sym", "distinct(taker_acct)", "sym", sql="count(DISTINCT taker_acct)"),
+    aggregate("where-0.1pct", TOTALS, where="taker_acct == 7"),
+    aggregate("where-50pct", TOTALS, where="qty > 5000"),
+    aggregate("where-99pct-by-sym", TOTALS, "sym", "qty > 100"),
+    aggregate("where-and-or", TOTALS, where="(side == 0 && px > 1500000) || qty < 500"),
+    aggregate("where-hour-by-sym", TOTALS, "sym", f"ts >= {SINCE} && ts < {UNTIL}"),
+    aggregate("in-5", TOTALS, where=f"sym in {FEW_SYMBOLS}"),
+    aggregate("in-1000-dense", TOTALS, where=f"dense in {DENSE_IDS}"),
+    aggregate("in-1000-sparse", TOTALS, where=f"sparse in {SPARSE_IDS}"),
+    aggregate("every-second", TOTALS, every=SECOND),
+    aggregate("every-minute-by-sym", "first(px), max(px), min(px), last(px)", "sym", every=MINUTE),
+    aggregate("sum-difference", "sum(px - qty)"),
+    aggregate("latency-by-venue", "avg(ts - venue_ts), max(ts - venue_ts)", "venue"),
+    aggregate("ratio-by-sym", VWAP, "sym"),
+    aggregate("where-fields", TOTALS, where="taker_acct == maker_acct"),
+    aggregate("where-bits", TOTALS, where="flags & 4 != 0"),
+    extend(
+        aggregate("having", TOTALS, "dense"),
+        "--having=count() > 10",
+        sql=f"SELECT dense, {TOTALS} FROM trades GROUP BY 1 HAVING count() > 10 ORDER BY 1",
+    ),
+    aggregate("median", "median(px)"),
+    aggregate("quantile-by-sym", "quantile(px, 0.99)", "sym", sql="quantile_cont(px, 0.99)"),
+    extend(aggregate("twap-by-sym", "twap(px)", "sym"), sql=TWAP_SQL),
+    Query(
+        "latest-record-100k",
+        "latest",
+        ("dump", "{data}/trades", "--raw-values", "--latest-by=contract", "--columns=seq,ts,contract,px,qty"),
+        "SELECT seq, ts, contract, px, qty FROM trades"
+        " WHERE seq IN (SELECT max(seq) FROM trades GROUP BY contract) ORDER BY seq",
+    ),
+    Query(
+        "asof",
+        "asof",
+        ("query", "{data}/trades", "--raw-values", "--asof", "q={data}/quotes", "--on=sym", "-s", "sum(px - q.bid)"),
+        "SELECT sum(px - bid) FROM trades ASOF JOIN quotes USING (sym, ts)",
+        ("trades", "quotes"),
+    ),
+    Query("dump-csv", "export", ("dump", "{data}/fills"), FILLS_SQL, ("fills",)),
+    Query(
+        "dump-integers",
+        "export",
+        ("dump", "{data}/orders", "--raw-values"),
+        'SELECT seq, ts, px, qty, account, client, "order", sym, kind, side FROM orders',
+        ("orders",),
+    ),
+    Query("parquet", "export", ("export", "{data}/fills", "-o", "{out}"), FILLS_SQL, ("fills",), suffix="parquet"),
+    Query(
+        "positions",
+        "replay",
+        ("positions", "{data}/trades", "--raw-values"),
+        POSITIONS_SQL,
+        compared=("account", "sym", "quantity"),
+    ),
+    Query(
+        "book",
+        "replay",
+        ("book", "{data}/orders", "--raw-values", f"--until={BOOK_TIME}ns"),
+        BOOK_SQL,
+        ("orders",),
+        compared=("sym", "level", "bid_qty", "bid_px", "ask_px", "ask_qty"),
+    ),
+]

@@ -1,0 +1,86 @@
+"""The Polars version of each query in catalog.py, except positions and book."""
+
+from collections.abc import Callable
+
+import polars as pl
+from catalog import DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL
+from polars import col
+
+Plan = Callable[..., pl.LazyFrame]
+ts, px, qty = col.ts, col.px, col.qty
+TOTALS = pl.len(), qty.sum()
+VWAP = (px * qty).sum() / qty.sum()
+HELD = ts.shift(-1) - ts
+
+
+def aggregate(*values: pl.Expr, by: str = "", where: pl.Expr | None = None, every: int = 0) -> Plan:
+    """Plan a sorted aggregate whose values are named v0, v1 and so on."""
+
+    def plan(rows: pl.LazyFrame) -> pl.LazyFrame:
+        named = {f"v{i}": value for i, value in enumerate(values)}
+        keys = by.split(",") if by else []
+        if where is not None:
+            rows = rows.filter(where)
+        if every:
+            rows, keys = rows.with_columns(ts // every * every), ["ts", *keys]
+        return rows.group_by(keys).agg(**named).sort(keys) if keys else rows.select(**named)
+
+    return plan
+
+
+def top(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return rows.group_by("parent").agg(qty.sum()).sort("qty", "parent", descending=[True, False]).head(10)
+
+
+def latest(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return rows.group_by("contract").last().select("seq", "ts", "contract", "px", "qty").sort("seq")
+
+
+def asof(trades: pl.LazyFrame, quotes: pl.LazyFrame) -> pl.LazyFrame:
+    return trades.join_asof(quotes, on="ts", by="sym", check_sortedness=False).select((px - col.bid).sum())
+
+
+PLANS: dict[str, Plan] = {
+    "total": aggregate(qty.sum(), px.min(), px.max()),
+    "by-2-u8": aggregate(*TOTALS, by="side"),
+    "by-200-u16": aggregate(*TOTALS, by="sym"),
+    "by-100k-u32": aggregate(*TOTALS, by="contract"),
+    "by-1m-u32": aggregate(*TOTALS, by="taker"),
+    "by-1m-u64": aggregate(*TOTALS, by="dense"),
+    "by-1m-sparse": aggregate(*TOTALS, by="sparse"),
+    "by-skewed": aggregate(*TOTALS, by="skewed"),
+    "by-account-sym": aggregate(*TOTALS, by="taker_acct,sym"),
+    "by-three-keys": aggregate(*TOTALS, by="sym,venue,side"),
+    "top-of-4m": top,
+    "four-by-sym": aggregate(qty.sum(), px.min(), px.max(), px.mean(), by="sym"),
+    "vwap-by-sym": aggregate(VWAP, by="sym"),
+    "latest-by-sym": aggregate(px.max_by(ts), by="sym"),
+    "stddev-by-sym": aggregate(px.std(), by="sym"),
+    "distinct-1m": aggregate(col.dense.n_unique()),
+    "distinct-sparse": aggregate(col.sparse.n_unique()),
+    "distinct-by-sym": aggregate(col.taker_acct.n_unique(), by="sym"),
+    "where-0.1pct": aggregate(*TOTALS, where=col.taker_acct == 7),
+    "where-50pct": aggregate(*TOTALS, where=qty > 5000),
+    "where-99pct-by-sym": aggregate(*TOTALS, by="sym", where=qty > 100),
+    "where-and-or": aggregate(*TOTALS, where=((col.side == 0) & (px > 1_500_000)) | (qty < 500)),
+    "where-hour-by-sym": aggregate(*TOTALS, by="sym", where=ts.is_between(SINCE, UNTIL, closed="left")),
+    "in-5": aggregate(*TOTALS, where=col.sym.is_in(pl.Series(FEW_SYMBOLS, dtype=pl.UInt32).implode())),
+    "in-1000-dense": aggregate(*TOTALS, where=col.dense.is_in(pl.Series(DENSE_IDS, dtype=pl.UInt64).implode())),
+    "in-1000-sparse": aggregate(*TOTALS, where=col.sparse.is_in(pl.Series(SPARSE_IDS, dtype=pl.UInt64).implode())),
+    "every-second": aggregate(*TOTALS, every=SECOND),
+    "every-minute-by-sym": aggregate(px.first(), px.max(), px.min(), px.last(), by="sym", every=MINUTE),
+    "sum-difference": aggregate((px - qty).sum()),
+    "latency-by-venue": aggregate((ts - col.venue_ts).mean(), (ts - col.venue_ts).max(), by="venue"),
+    "ratio-by-sym": aggregate(VWAP, by="sym"),
+    "where-fields": aggregate(*TOTALS, where=col.taker_acct == col.maker_acct),
+    "where-bits": aggregate(*TOTALS, where=(col.flags & 4) != 0),
+    "having": lambda rows: rows.group_by("dense").agg(TOTALS).filter(col("len") > 10).sort("dense"),
+    "median": aggregate(px.median()),
+    "quantile-by-sym": aggregate(px.quantile(0.99, "linear"), by="sym"),
+    "twap-by-sym": aggregate((px.cast(pl.Float64) * HELD).sum() / (ts.last() - ts.first()), by="sym"),
+    "latest-record-100k": latest,
+    "asof": asof,
+    "dump-csv": lambda rows: rows,
+    "dump-integers": lambda rows: rows,
+    "parquet": lambda rows: rows,
+}

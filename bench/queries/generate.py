@@ -1,0 +1,143 @@
+"""Generate seeded tables and store each one in every engine's own format."""
+
+import shutil
+import subprocess
+from collections.abc import Callable
+from decimal import Decimal
+from functools import cache, partial
+from pathlib import Path
+from typing import Any
+
+import duckdb
+import numpy as np
+import polars as pl
+from catalog import DAY, OPEN, SPREAD
+from numpy.typing import NDArray
+
+Table = dict[str, NDArray[Any]]
+SYMBOLS = 200
+LIMIT, CANCEL = 1, 3  # shapes.Kind
+
+
+def times(rng: np.random.Generator, n: int) -> NDArray[np.int64]:
+    """Return strictly increasing nanosecond times that span one trading day."""
+    return OPEN + np.cumsum(rng.integers(1, 2 * DAY // n, n))
+
+
+def prices(rng: np.random.Generator, sym: NDArray[Any]) -> NDArray[np.int64]:
+    return 1_000_000 + 5000 * sym.astype("i8") + rng.integers(0, 20_000, len(sym))
+
+
+def trades(n: int) -> Table:
+    rng = np.random.default_rng(1)
+    ts, sym = times(rng, n), rng.integers(0, SYMBOLS, n).astype("u4")
+    return {
+        "ts": ts,
+        "px": prices(rng, sym),
+        "qty": rng.integers(1, 10_001, n),
+        "trade": np.arange(1, n + 1, dtype="u8"),
+        "dense": rng.integers(0, 1_000_000, n).astype("u8"),
+        "sparse": rng.integers(0, 1_000_000, n).astype("u8") * np.uint64(SPREAD) >> np.uint64(1),
+        "parent": rng.integers(0, 5_000_000, n).astype("u8"),
+        "venue_ts": ts - rng.integers(1000, 2_000_000, n),
+        "taker_acct": rng.integers(1, 1001, n).astype("u4"),
+        "maker_acct": rng.integers(1, 1001, n).astype("u4"),
+        "flags": rng.integers(0, 64, n).astype("u4"),
+        "sym": sym,
+        "contract": rng.integers(0, 100_000, n).astype("u4"),
+        "skewed": (rng.zipf(1.2, n) % 1_000_000 * 2_654_435_761).astype("u4"),
+        "venue": rng.integers(0, 16, n).astype("u2"),
+        "side": rng.integers(0, 2, n).astype("u1"),
+    }
+
+
+def fills(n: int) -> Table:
+    rng = np.random.default_rng(2)
+    sym = rng.integers(0, SYMBOLS, n).astype("u2")
+    return {
+        "ts": times(rng, n),
+        "px": prices(rng, sym).astype("i4"),
+        "qty": rng.integers(1, 1001, n).astype("i4"),
+        "taker": rng.integers(1, 1_000_001, n).astype("u4"),
+        "maker": rng.integers(1, 1_000_001, n).astype("u4"),
+        "sym": sym,
+        "side": rng.integers(0, 2, n).astype("u1"),
+        "flags": rng.integers(0, 8, n).astype("u1"),
+    }
+
+
+def quotes(n: int) -> Table:
+    rng = np.random.default_rng(3)
+    sym = rng.integers(0, SYMBOLS, n).astype("u4")
+    bid = prices(rng, sym)
+    return {"ts": times(rng, n), "bid": bid, "ask": bid + rng.integers(1, 50, n), "sym": sym}
+
+
+def orders(n: int) -> Table:
+    """Return limit orders and later cancellations. Prices never cross, so SQL can compute the same book."""
+    rng = np.random.default_rng(4)
+    entered = n * 55 // 100
+    cancelled = rng.permutation(entered)[: n - entered]
+    arrival = np.argsort(np.concatenate([np.arange(entered), cancelled + 1 + rng.exponential(n / 200, n - entered)]))
+    order = np.concatenate([np.arange(entered), cancelled])[arrival]
+    limit = arrival < entered
+    side = rng.integers(0, 2, entered)[order]
+    return {
+        "ts": times(rng, n),
+        "px": (limit * (100_000 + (2 * side - 1) * rng.integers(1, 500, n))).astype("i4"),
+        "qty": (limit * rng.integers(1, 1001, n)).astype("i4"),
+        "account": rng.integers(1, 1001, entered)[order].astype("u4"),
+        "client": np.zeros(n, "u4"),
+        "order": (order + 1).astype("u4"),
+        "sym": rng.integers(0, SYMBOLS, entered)[order].astype("u2"),
+        "kind": np.where(limit, LIMIT, CANCEL).astype("u1"),
+        "side": side.astype("u1"),
+    }
+
+
+def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
+    fields = [f"--field={f}:{v.dtype.kind}{8 * v.itemsize}" for f, v in table.items() if f != "ts"]
+    schema = {"fills": ["--shape=fill"], "orders": ["--shape=order"]}.get(name, fields)
+    rows = np.zeros(len(table["ts"]), np.dtype([("seq", "u8"), *((f, v.dtype) for f, v in table.items())], align=True))
+    for field, values in table.items():
+        rows[field] = values
+    run = partial(subprocess.run, check=True, stdout=subprocess.DEVNULL)
+    run([ledgerctl, "create", path, "-q", "--durability=os", f"--layout={layout}", *schema])
+    run([ledgerctl, "append", path, "-q", "--raw", "--batch=65536"], input=rows.view("u1").data)
+    run([ledgerctl, "seal", path, "-q"])
+
+
+def frame(name: str, table: Table) -> pl.DataFrame:
+    rows = pl.DataFrame({"seq": np.arange(len(table["ts"]), dtype="u8"), **table})
+    if name != "fills":
+        return rows
+    px = pl.col("px").cast(pl.Decimal(18, 2)) * Decimal("0.01")
+    return rows.with_columns(pl.col("ts").cast(pl.Datetime("ns")), px.cast(pl.Decimal(9, 2)))
+
+
+def store_polars(name: str, table: Table, path: Path) -> None:
+    frame(name, table).write_ipc(path)
+
+
+def store_duckdb(name: str, table: Table, path: Path) -> None:
+    source = path.with_suffix(".parquet")
+    frame(name, table).write_parquet(source, compression="uncompressed")
+    with duckdb.connect(path) as db:
+        db.read_parquet(str(source)).create(name)
+    source.unlink()
+
+
+def generate(data: Path, records: int, names: list[str], stores: list[str], ledgerctl: str) -> None:
+    """Create data/STORE/NAME where it is missing. A store is a peer or a Ledger layout."""
+    peers: dict[str, Callable[[str, Table, Path], None]] = {"duckdb": store_duckdb, "polars": store_polars}
+    for name in names:
+        table = cache({"trades": trades, "fills": fills, "quotes": quotes, "orders": orders}[name])
+        for store in stores:
+            path, staging = data / store / name, data / store / "incomplete"
+            if path.exists():
+                continue
+            shutil.rmtree(staging, ignore_errors=True)
+            staging.mkdir(parents=True)
+            peers.get(store, partial(store_ledger, ledgerctl, store))(name, table(records), staging / name)
+            (staging / name).rename(path)
+            staging.rmdir()

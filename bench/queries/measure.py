@@ -1,0 +1,106 @@
+"""Measure one query on one engine. Each peer is imported only in the process that measures it."""
+
+import os
+import re
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from catalog import Query
+
+ENOUGH_MS = 1000  # a query is not repeated after it has used this much CPU time
+
+
+@dataclass(frozen=True, order=True)
+class Cost:
+    ms: float  # user and system CPU time
+    mib: float  # peak resident memory
+
+
+def best(runs: int, out: Path, run: Callable[[], Cost]) -> Cost:
+    """Return the least time and the least memory of several runs."""
+    costs: list[Cost] = []
+    while len(costs) < runs and sum(c.ms for c in costs) < ENOUGH_MS:
+        out.unlink(missing_ok=True)
+        costs.append(run())
+    return Cost(min(c.ms for c in costs), min(c.mib for c in costs))
+
+
+def command(ledgerctl: str, query: Query, data: Path, out: Path) -> list[str]:
+    return [ledgerctl, *(arg.format(data=data, out=out) for arg in query.args)]
+
+
+def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    def run() -> Cost:
+        with open(os.devnull if "{out}" in query.args else out, "wb") as stdout, tempfile.TemporaryFile("w+") as log:
+            env = {**os.environ, "GOMAXPROCS": "1"}
+            child = subprocess.Popen(command(ledgerctl, query, data, out), stdout=stdout, stderr=log, env=env)
+            _, status, used = os.wait4(child.pid, 0)
+            child.returncode = os.waitstatus_to_exitcode(status)
+            if child.returncode:
+                log.seek(0)
+                raise RuntimeError(f"exit status {child.returncode}: {log.readline().strip()}")
+        return Cost(1000 * (used.ru_utime + used.ru_stime), used.ru_maxrss / 1024)
+
+    return best(runs, out, run)
+
+
+def peak_mib() -> float:
+    return int(Path("/proc/self/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
+
+
+def timed(run: Callable[[], object], interpreter_mib: float) -> Cost:
+    Path("/proc/self/clear_refs").write_text("5")  # resets the peak, which loading may have raised
+    start = time.process_time()
+    run()
+    return Cost(1000 * (time.process_time() - start), peak_mib() - interpreter_mib)
+
+
+def used_columns(query: Query, columns: Iterable[str]) -> list[str]:
+    words = set(re.findall(r"\w+", query.sql))
+    return [c for c in columns if c in words]
+
+
+def duckdb(query: Query, data: Path, out: Path, runs: int) -> Cost:
+    interpreter = peak_mib()
+    from duckdb import connect
+
+    def literal(path: Path) -> str:
+        return "'" + str(path).replace("'", "''") + "'"
+
+    with connect(config={"threads": 1, "autoinstall_known_extensions": False}) as db:
+        db.execute("SET enable_progress_bar = false")
+        for table in query.tables:
+            db.execute(f"ATTACH {literal(data / table)} AS {table}_file (READ_ONLY)")
+            db.execute(f"CREATE VIEW {table} AS FROM {table}_file.{table}")
+            for column in used_columns(query, db.view(table).columns):
+                db.execute(f'SELECT max(hash("{column}")) FROM {table}').fetchall()  # fills the buffer pool
+        options = "FORMAT parquet, COMPRESSION zstd" if query.suffix == "parquet" else "FORMAT csv"
+        copy = f"COPY ({query.sql}) TO {literal(out)} ({options})"
+        return best(runs, out, lambda: timed(lambda: db.execute(copy), interpreter))
+
+
+def polars(query: Query, data: Path, out: Path, runs: int, engine: Literal["streaming", "in-memory"]) -> Cost:
+    interpreter = peak_mib()
+    os.environ["POLARS_MAX_THREADS"] = "1"
+    from frames import PLANS
+    from polars import scan_ipc
+
+    tables = []
+    for table in query.tables:
+        scan = scan_ipc(data / table)
+        rows = scan.select(used_columns(query, scan.collect_schema())).collect().rechunk()
+        tables.append((rows.set_sorted("ts") if "ts" in rows else rows).lazy())
+
+    def run() -> None:
+        result = PLANS[query.name](*tables).collect(engine=engine)
+        if query.suffix == "parquet":
+            result.write_parquet(out, compression="zstd")
+        else:
+            result.write_csv(out)
+
+    return best(runs, out, lambda: timed(run, interpreter))

@@ -1,0 +1,140 @@
+"""Run the same queries on Ledger, DuckDB and Polars, on one thread, and compare the results."""
+
+import argparse
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
+from importlib import import_module, metadata
+from pathlib import Path
+from typing import Any
+
+import measure
+import summary
+from catalog import QUERIES, Query
+from summary import PEERS
+
+
+def subset(*allowed: str) -> Callable[[str], list[str]]:
+    def parse(text: str) -> list[str]:
+        if not set(text.split(",")) <= set(allowed):
+            raise argparse.ArgumentTypeError(f"choose from {','.join(allowed)}")
+        return [name for name in allowed if name in text.split(",")]
+
+    return parse
+
+
+def options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    add = parser.add_argument
+    add("--only", default=".", help="regular expression that selects queries by name")
+    add("--engines", type=subset(*PEERS, "ledger"), default="ledger,duckdb,polars", help="engines to measure")
+    add("--layouts", type=subset("columns", "packed", "rows"), default="columns,packed", help="Ledger's layouts")
+    add("--runs", type=int, default=3, help="maximum runs per query and engine; the fastest counts")
+    add("--records", type=int, default=10_000_000, help="records per table")
+    add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
+    add("--data", type=Path, help="keep and reuse the generated data in this directory")
+    add("--commands", action="store_true", help="print each ledgerctl command instead of running it")
+    o = parser.parse_args()
+    try:
+        o.queries = [q for q in QUERIES if re.search(o.only, q.name)]
+    except re.error as err:
+        parser.error(f"--only: {err}")
+    if not o.queries:
+        parser.error(f"--only matches none of {', '.join(q.name for q in QUERIES)}")
+    if o.runs < 1 or o.records < 10_000:
+        parser.error("--runs must be at least 1, and --records at least 10000")
+    if "ledger" not in o.engines:
+        o.layouts = []
+    elif not o.commands and not shutil.which(o.ledgerctl):
+        parser.error(f"{o.ledgerctl} is not an executable; build it or set --ledgerctl")
+    o.stores = [e for e in o.engines if e in PEERS] + o.layouts
+    return o
+
+
+def call(module: str, function: str, *args: object) -> Any:
+    try:
+        return getattr(import_module(module), function)(*args)
+    except Exception as err:
+        raise RuntimeError(f"{type(err).__name__}: {err}") from err
+
+
+def isolated(module: str, function: str, *args: object) -> Any:
+    """Call a function in a new process. This process must stay small: ledgerctl inherits its peak memory."""
+    with ProcessPoolExecutor(1) as pool:
+        return pool.submit(call, module, function, *args).result()
+
+
+def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> measure.Cost:
+    args = query, o.data / store, out, o.runs
+    if store not in PEERS:
+        return measure.ledger(o.ledgerctl, *args)
+    costs: list[measure.Cost]
+    if store == "duckdb":
+        costs = [isolated("measure", "duckdb", *args)]
+    else:
+        engines = ["in-memory"] if query.kind == "export" else ["in-memory", "streaming"]
+        costs = [isolated("measure", "polars", *args, engine) for engine in engines]
+    return min(costs)
+
+
+def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, measure.Cost | None]:
+    files = {s: scratch / f"{s}.{query.suffix}" for s in o.stores if (s, query.kind) != ("polars", "replay")}
+    costs: dict[str, measure.Cost | None] = {}
+    errors = {}
+    for store, out in files.items():
+        try:
+            costs[store] = run_engine(o, query, store, out)
+        except RuntimeError as err:
+            errors[store] = str(err)
+    if len(costs) > 1:
+        first, *others = costs
+        try:
+            found = isolated("compare", "compare", [(files[s], () if s in PEERS else query.compared) for s in costs])
+        except RuntimeError as err:
+            found = [str(err)] * len(others)
+        errors |= {s: f"differs from {first}: {text}" for s, text in zip(others, found, strict=True) if text}
+    costs |= dict.fromkeys(errors)
+    summary.print_row(query, o.stores, costs)
+    for store, text in errors.items():
+        print(f"    {store}: {text}", flush=True)
+    return costs
+
+
+def print_commands(o: argparse.Namespace) -> None:
+    data = (o.data or Path("DATA")) / str(o.records)
+    for query in o.queries:
+        for layout in o.layouts:
+            args = measure.command(o.ledgerctl, query, data / layout, Path(f"out.{query.suffix}"))
+            print(f"GOMAXPROCS=1 {shlex.join(args)}  # {query.name}")
+
+
+def main() -> int:
+    o = options()
+    if o.commands:
+        print_commands(o)
+        return 0
+    try:
+        print(f"{o.records:,} records;", ", ".join(f"{p} {metadata.version(p)}" for p in PEERS), flush=True)
+    except metadata.PackageNotFoundError as err:
+        sys.exit(f"{err}; install {Path(__file__).with_name('requirements.txt')}")
+    with tempfile.TemporaryDirectory(prefix="ledger-queries-") as scratch:
+        o.data = (o.data or Path(scratch)) / str(o.records)
+        tables = sorted({table for query in o.queries for table in query.tables})
+        isolated("generate", "generate", o.data, o.records, tables, o.stores, o.ledgerctl)
+        summary.print_header(o.stores)
+        results = {query: run_query(o, query, Path(scratch)) for query in o.queries}
+    if len(o.engines) > 1:
+        for layout in o.layouts:
+            summary.print_targets(layout, results)
+    failed = [query.name for query, costs in results.items() if None in costs.values()]
+    if failed:
+        print(f"\nFailed or different: {', '.join(failed)}")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

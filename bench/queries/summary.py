@@ -1,0 +1,82 @@
+"""Print the measurements and check them against the performance targets."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from statistics import geometric_mean
+
+from catalog import Query
+from measure import Cost
+
+PEERS = ("duckdb", "polars")
+Results = dict[Query, dict[str, Cost | None]]  # by peer or layout; None if it failed or its result differed
+
+
+@dataclass(frozen=True)
+class Target:
+    text: str
+    kind: str  # of the queries; empty for all
+    peers: tuple[str, ...]
+    ratio: float  # the best peer's cost divided by Ledger's must reach this
+    cost: Callable[[Cost], float] = lambda c: c.ms
+    mean: bool = False
+
+
+TARGETS = [
+    Target("each filter and aggregate 1.5 times as fast as the faster peer", "aggregate", PEERS, 1.5),
+    Target("filters and aggregates 3 times as fast as DuckDB, geometric mean", "aggregate", ("duckdb",), 3, mean=True),
+    Target("exports as fast as Polars", "export", ("polars",), 1),
+    Target("positions and book within 2 times the simpler SQL", "replay", ("duckdb",), 0.5),
+    Target("latest record by key 5 times as fast as DuckDB", "latest", ("duckdb",), 5),
+    Target("as-of join 3 times as fast as DuckDB", "asof", ("duckdb",), 3),
+    Target("as-of join faster than Polars", "asof", ("polars",), 1),
+    Target("peak memory below DuckDB's", "", ("duckdb",), 1, lambda c: c.mib),
+]
+
+
+def print_header(stores: list[str]) -> None:
+    print("ms: CPU time. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
+    cells = (f"{s + ' ms':>12}{'MiB':>6}" + ("" if s in PEERS else f"{'xD':>7}{'xP':>7}") for s in stores)
+    print(f"{'query':20}" + "".join(cells), flush=True)
+
+
+def print_row(query: Query, stores: list[str], costs: dict[str, Cost | None]) -> None:
+    line = f"{query.name:20}"
+    for store in stores:
+        cost = costs.get(store)
+        line += f"{cost.ms:12.0f}{cost.mib:6.0f}" if cost else f"{'FAILED' if store in costs else '-':>12}{'-':>6}"
+        if store not in PEERS:
+            line += "".join(f"{p.ms / cost.ms:7.2f}" if p and cost else f"{'-':>7}" for p in map(costs.get, PEERS))
+    print(line, flush=True)
+
+
+def ratios(target: Target, layout: str, results: Results) -> dict[str, float]:
+    """Return the ratio for each query that the target's peers were given: 0 if any engine failed."""
+    found = {}
+    for query, costs in results.items():
+        if target.kind in ("", query.kind) and all(p in costs for p in target.peers):
+            own, peers = costs[layout], [costs[p] for p in target.peers]
+            found[query.name] = min(target.cost(p) / target.cost(own) if p and own else 0 for p in peers)
+    return found
+
+
+def verdict(target: Target, found: dict[str, float]) -> tuple[str, str]:
+    if not found:
+        return "not run", ""
+    if target.mean and all(found.values()):
+        mean = geometric_mean(found.values())
+        return "met" if mean >= target.ratio else "MISSED", f"{mean:.2f} over {len(found)} queries"
+    missed = [f"{name} {r:.2f}" for name, r in found.items() if 0 < r < target.ratio and not target.mean]
+    missed += [f"{name} failed" for name, r in found.items() if not r]
+    if missed:
+        return "MISSED", f"{len(missed)} of {len(found)}: {', '.join(missed)}"
+    return "met", f"lowest ratio of {len(found)}: {min(found.values()):.2f}"
+
+
+def print_targets(layout: str, results: Results) -> None:
+    print(f"\nLedger, layout {layout}")
+    for peer in PEERS:
+        if found := [r for r in ratios(Target("", "", (peer,), 1), layout, results).values() if r]:
+            print(f"  geometric mean of {len(found)} queries: {geometric_mean(found):.2f} times as fast as {peer}")
+    for target in TARGETS:
+        state, detail = verdict(target, ratios(target, layout, results))
+        print(f"  {state:8}{target.text}" + (f" ({detail})" if detail else ""))

@@ -1,0 +1,34 @@
+"""The benchmark must notice wrong results and missed targets."""
+
+import tempfile
+import unittest
+from pathlib import Path
+
+from catalog import QUERIES
+from compare import compare
+from measure import Cost
+from summary import TARGETS, ratios, verdict
+
+
+class Checks(unittest.TestCase):
+    def test_compare(self) -> None:
+        for want, got, equal in [
+            ("9007199254740992", "9007199254740993", False),
+            ("1\n2", "2\n1", False),
+            ("1\n2", "1", False),
+            ("0.33333333", "0.3333", True),
+            ("0.33333333", "0.3334", False),
+            ("1.5\n2.5", "\n2.5", False),
+            ("2026-10-12 13:30:00.5", "2026-10-12T13:30:00.500000000Z", True),
+            ("2026-10-12 13:30:00.5", "2026-10-12T13:30:00.500000001Z", False),
+        ]:
+            with self.subTest(want=want, got=got), tempfile.TemporaryDirectory() as scratch:
+                a, b = Path(scratch, "a.csv"), Path(scratch, "b.csv")
+                a.write_text(f"ts\n{want}\n")
+                b.write_text(f"ts\n{got}\n")
+                self.assertEqual(compare([(a, ()), (b, ())]) == [""], equal)
+
+    def test_target_uses_the_faster_peer(self) -> None:
+        for own, want in [(Cost(20, 1), "met"), (Cost(21, 1), "MISSED"), (None, "MISSED")]:
+            results = {QUERIES[0]: {"duckdb": Cost(90, 1), "polars": Cost(30, 1), "columns": own}}
+            self.assertEqual(verdict(TARGETS[0], ratios(TARGETS[0], "columns", results))[0], want)
