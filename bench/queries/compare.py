@@ -1,5 +1,7 @@
 """Compare result files cell by cell, in row order."""
 
+import filecmp
+from functools import cache
 from pathlib import Path
 
 import polars as pl
@@ -37,6 +39,13 @@ def difference(got: list[pl.Series], want: list[pl.Series]) -> str:
 
 def compare(results: list[tuple[Path, tuple[str, ...]]]) -> list[str]:
     """Return how each file, reduced to the given columns, differs from the first."""
-    tables = ([normalize(column) for column in read(*result)] for result in results)
-    want = next(tables)
-    return [difference(got, want) for got in tables]
+
+    @cache
+    def table(index: int) -> list[pl.Series]:
+        return [normalize(column) for column in read(*results[index])]
+
+    found = [""]
+    for i in range(1, len(results)):
+        identical = filecmp.cmp(results[i - 1][0], results[i][0], shallow=False)
+        found.append(found[-1] if identical else difference(table(i), table(0)))
+    return found[1:]

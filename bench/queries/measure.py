@@ -12,7 +12,7 @@ from typing import Literal
 
 from catalog import Query
 
-ENOUGH_MS = 1000  # a query is not repeated after it has used this much CPU time
+ENOUGH_MS = 500  # a query is not repeated after it has used this much CPU time
 
 
 @dataclass(frozen=True, order=True)

@@ -14,7 +14,7 @@ from typing import Any
 
 import measure
 import summary
-from catalog import QUERIES, Query
+from catalog import QUERIES, Query, aggregate
 from summary import PEERS
 
 
@@ -104,6 +104,13 @@ def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, m
     return costs
 
 
+def print_fixed_cost(o: argparse.Namespace, table: str, scratch: Path) -> None:
+    empty = aggregate("empty", "count()", where="ts < 0", table=table)
+    for layout in o.layouts:
+        cost = run_engine(o, empty, layout, scratch / "empty.csv")
+        print(f"Ledger's figures include starting and opening {layout}/{table}: {cost.ms:.0f} ms, {cost.mib:.0f} MiB")
+
+
 def print_commands(o: argparse.Namespace) -> None:
     data = (o.data or Path("DATA")) / str(o.records)
     for query in o.queries:
@@ -125,6 +132,7 @@ def main() -> int:
         o.data = (o.data or Path(scratch)) / str(o.records)
         tables = sorted({table for query in o.queries for table in query.tables})
         isolated("generate", "generate", o.data, o.records, tables, o.stores, o.ledgerctl)
+        print_fixed_cost(o, tables[-1], Path(scratch))
         summary.print_header(o.stores)
         results = {query: run_query(o, query, Path(scratch)) for query in o.queries}
     if len(o.engines) > 1:
