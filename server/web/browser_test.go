@@ -36,6 +36,7 @@ type site struct {
 	*httptest.Server
 	registry *server.Registry
 	away     atomic.Bool
+	note     atomic.Value // a string that is added to every response
 }
 
 func serve(t *testing.T, root string) *site {
@@ -55,6 +56,9 @@ func serveWith(t *testing.T, root string, o server.RegistryOptions) *site {
 	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if s.away.Load() {
 			panic(http.ErrAbortHandler) // the connection just ends
+		}
+		if note := s.note.Load(); note != nil {
+			w.Header().Add("Ledger-Note", fmt.Sprintf("%+q", note))
 		}
 		view.ServeHTTP(w, req)
 	}))

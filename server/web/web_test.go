@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.com/ledger/shapes"
 )
 
 // vendored are the files of others, as their packages on npm have them:
@@ -52,6 +54,17 @@ func TestAssets(t *testing.T) {
 	}
 	if total > assetsMax || found < 20 {
 		t.Errorf("%d bytes, at most %d wanted; %d references", total, assetsMax, found)
+	}
+}
+
+// TestCodeNames checks that the page names codes as package shapes does.
+func TestCodeNames(t *testing.T) {
+	script := string(load()["codes.js"].content)
+	for _, field := range []string{"side", "kind"} {
+		want := "const " + field + "s = '" + strings.Join(shapes.NamesOf(field), ",") + "';"
+		if !strings.Contains(script, want) {
+			t.Errorf("codes.js lacks %s", want)
+		}
 	}
 }
 

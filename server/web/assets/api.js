@@ -56,7 +56,15 @@ const query = (params) => {
 // get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
 export async function get(path, params = {}, signal) {
   const res = await request(`api/v1/${path}${query(params)}`, { signal });
-  return res.json();
+  return { ...(await res.json()), notes: notes(res) };
+}
+
+// notes decodes the Ledger-Note headers, which are string literals of Go.
+function notes(res) {
+  const decode = (_, code, plain) => (code ? String.fromCodePoint(parseInt(code.slice(1), 16)) : (plain ?? ' '));
+  return [...(res.headers.get('Ledger-Note') ?? '').matchAll(/"((?:\\.|[^"\\])*)"/g)].map(([, text]) =>
+    text.replace(/\\(?:(x\w{2}|u\w{4}|U\w{8})|(["\\])|.)/g, decode),
+  );
 }
 
 export const streamPath = (name, rest = '') => `streams/${encodeURIComponent(name)}${rest && `/${rest}`}`;
@@ -131,7 +139,7 @@ export async function tail(name, params, on, signal) {
     } catch (err) {
       if (signal.aborted) return;
       if (err instanceof ApiError) {
-        if (err.status === 401) throw err;
+        if ([400, 401, 403].includes(err.status)) throw err;
         if (err.status === 409) last = ''; // the stream was replaced, or has lost its end
       }
     }

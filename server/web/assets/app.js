@@ -5,7 +5,7 @@ import { h, notice } from './dom.js';
 import { zonePicker } from './time.js';
 
 const all = [
-  { path: '', name: 'Tape', load: () => import('./tape.js') },
+  { path: '', name: 'Tape', load: () => import('./tape.js'), sets: true },
   {
     path: 'book',
     name: 'Book',
@@ -15,6 +15,7 @@ const all = [
   { path: 'storage', name: 'Storage', load: () => import('./storage.js') },
   { path: 'consumers', name: 'Consumers', load: () => import('./consumers.js') },
   { path: 'verify', name: 'Verify', load: () => import('./verify.js') },
+  { path: 'query', name: 'Query', load: () => import('./query.js'), sets: true },
 ];
 let screens = all; // those that the present stream has
 
@@ -22,10 +23,11 @@ const $ = (id) => document.getElementById(id);
 const main = $('main');
 let leave = new AbortController(); // ends what the present screen does
 
-// place returns the stream and the screen that the address names.
+// place returns the stream, the screen and the parameters that the address names.
 function place() {
-  const [name = '', screen = ''] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  return { name, screen };
+  const [, path, search] = location.hash.match(/^#?\/?([^?]*)(.*)/);
+  const [name = '', screen = ''] = path.split('/').map(decodeURIComponent);
+  return { name, screen, params: new URLSearchParams(search) };
 }
 
 const address = (name, screen = '') => `#/${encodeURIComponent(name)}${screen && `/${screen}`}`;
@@ -34,7 +36,7 @@ async function show() {
   leave.abort();
   leave = new AbortController();
   const { signal } = leave;
-  const { name, screen } = place();
+  const { name, screen, params } = place();
   document.title = name ? `${name} · Ledger` : 'Ledger';
   try {
     if (!name) {
@@ -48,7 +50,7 @@ async function show() {
     ]);
     if (signal.aborted) return;
     const fields = new Set((facts.schema.fields ?? []).map((f) => f.name));
-    screens = all.filter((s) => (s.needs ?? []).every((f) => fields.has(f)));
+    screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
     $('path').replaceChildren(
       h('strong', {}, name),
       ...screens.map((s) =>
@@ -62,7 +64,7 @@ async function show() {
         ),
       ),
     );
-    await m.show(main, { name, facts, signal });
+    await m.show(main, { name, facts, params, signal, failed });
   } catch (err) {
     if (!signal.aborted) failed(err);
   }

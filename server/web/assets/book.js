@@ -1,6 +1,7 @@
 // The order book at any number of the journal, and the life of an order.
 
 import { get, streamPath } from './api.js';
+import { named } from './codes.js';
 import { appendCommand, empty, group, h, notice, row, table } from './dom.js';
 import { clock, full } from './time.js';
 
@@ -13,7 +14,6 @@ const levels = [
   { name: 'Quantity', num: true },
   { name: 'Orders', num: true },
 ];
-const sides = { 0: 'buy', 1: 'sell' };
 
 export async function show(main, { name, facts, signal }) {
   if (!facts.records) {
@@ -156,6 +156,7 @@ function drawRequests(box, rows, follow) {
     { name: 'Record', num: true },
     { name: 'Time', mono: true },
     { name: 'Order', num: true },
+    { name: 'Kind' },
     { name: 'Side' },
     { name: 'Price', num: true },
     { name: 'Quantity', num: true },
@@ -175,7 +176,8 @@ function drawRequests(box, rows, follow) {
             { type: 'button', class: 'link', title: 'Show its life', onclick: () => follow(r.order) },
             String(r.order),
           ),
-          sides[r.side] ?? String(r.side),
+          named('kind', r.kind),
+          named('side', r.side),
           r.px,
           r.qty,
         ]),

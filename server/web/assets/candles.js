@@ -3,9 +3,16 @@
 import { get, streamPath } from './api.js';
 import { h } from './dom.js';
 import { chartTick, chartTime } from './time.js';
-import { CandlestickSeries, HistogramSeries, LineSeries, createChart } from './vendor/lightweight-charts.js';
+import {
+  CandlestickSeries,
+  HistogramSeries,
+  LineSeries,
+  createChart,
+  createSeriesMarkers,
+} from './vendor/lightweight-charts.js';
 
 const candlesShown = 1440; // a day of minutes
+const candlesAround = 60; // on each side of the time that the tape jumped to
 const refresh = 1000; // ms between two requests for new candles
 const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
@@ -38,7 +45,7 @@ export class Chart {
     };
     const [text, line, up, down, accent] = ['text', 'line', 'up', 'down', 'accent'].map(color);
     probe.remove();
-    this.colors = { up, down };
+    this.colors = { up, down, text };
     this.chart = createChart(this.box, {
       autoSize: true,
       layout: {
@@ -59,6 +66,7 @@ export class Chart {
       wickDownColor: down,
       borderVisible: false,
     });
+    this.markers = createSeriesMarkers(this.candles);
     this.volume = this.chart.addSeries(HistogramSeries, {
       priceScaleId: 'volume',
       priceFormat: { type: 'volume' },
@@ -79,19 +87,24 @@ export class Chart {
   // load shows the last candles of a length and a condition, or why it can't.
   async load(query) {
     this.query = query;
+    this.stale = false;
     if (!this.chart) this.begin();
     await this.fetch(query).catch((err) => {
       if (!this.signal.aborted) this.legend.textContent = err.message;
     });
   }
 
-  async fetch({ every, where }) {
-    const facts = await get(streamPath(this.name), {}, this.signal);
-    const since =
-      facts.max_ts &&
-      new Date(Date.parse(facts.max_ts) - candlesShown * toSeconds(every) * 1000).toISOString();
-    const { rows } = await get(streamPath(this.name, 'candles'), { every, where, since }, this.signal);
-    if (this.query.every !== every || this.query.where !== where) return; // another choice was made meanwhile
+  // fetch shows the newest candles, or those on both sides of the time query.around.
+  async fetch(query) {
+    const { every, where, around } = query;
+    const time = around ?? (await get(streamPath(this.name), {}, this.signal)).max_ts;
+    const step = toSeconds(every) * 1000;
+    const edge = (n) => time && new Date((Math.floor(Date.parse(time) / step) + n) * step).toISOString();
+    const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
+    const { rows } = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
+    if (this.query !== query) return; // another choice was made meanwhile
+    this.last = undefined;
+    this.marked = around && Date.parse(edge(0)) / 1000;
     this.rows.clear();
     this.sum = { day: 0, value: 0, volume: 0 };
     const all = rows.map((r) => this.points(r, true));
@@ -103,6 +116,10 @@ export class Chart {
     this.volume.setData(all.map((p) => p.volume));
     this.vwap.setData(all.map((p) => p.vwap));
     this.chart.timeScale().fitContent();
+    if (this.last >= this.marked)
+      this.chart.timeScale().setVisibleRange({ from: Date.parse(edge(-candlesAround)) / 1000, to: this.last });
+    const marker = { time: this.marked, position: 'aboveBar', shape: 'arrowDown', color: this.colors.text };
+    this.markers.setMarkers(this.rows.has(this.marked) ? [marker] : []);
     this.show();
     performance.mark('ledger-candles');
   }
@@ -128,18 +145,21 @@ export class Chart {
   }
 
   // changed is called when there are new records: soon the candles are asked for
-  // again, the last one and those after it.
-  changed() {
+  // again, the last one and those after it, or all of them if a trade was amended.
+  changed(amended) {
+    this.stale ||= amended;
     if (this.timer || !this.chart) return;
     this.timer = setTimeout(async () => {
       await this.update().catch(() => {}); // the tail shows that the server is gone
       this.timer = 0;
+      if (this.stale && !this.signal.aborted) this.changed();
     }, refresh);
   }
 
   async update() {
     const query = this.query;
-    if (!this.last) return this.load(query);
+    if (query.around) return;
+    if (!this.last || this.stale) return this.load(query);
     const since = new Date(this.last * 1000).toISOString();
     const { rows } = await get(streamPath(this.name, 'candles'), { ...query, since }, this.signal);
     if (query !== this.query || this.signal.aborted) return;
@@ -156,7 +176,7 @@ export class Chart {
   // show puts the exact numbers of a candle into the legend, of the last one if none
   // is pointed at.
   show(time) {
-    const r = this.rows.get(time ?? this.last);
+    const r = this.rows.get(time ?? this.marked) ?? this.rows.get(this.last);
     const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  VWAP ${r.vwap ?? '–'}`;
     this.legend.textContent = r ? `${chartTime(Date.parse(r.ts) / 1000)}  ${ohlc}` : 'No prices in this range';
   }

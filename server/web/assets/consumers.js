@@ -2,6 +2,7 @@
 
 import { get, poll, streamPath } from './api.js';
 import { empty, group, h, table } from './dom.js';
+import { axisStyle, library, seriesColor } from './plot.js';
 import { full } from './time.js';
 
 const columns = [
@@ -86,14 +87,7 @@ class LagPlot {
     const data = [this.times, ...this.lags.values()];
     if (this.plot) return this.plot.setData(data);
     const uPlot = await library();
-    const style = getComputedStyle(document.documentElement);
-    const colors = ['--accent', '--up', '--warn', '--down'].map((c) => style.getPropertyValue(c));
-    const dark = getComputedStyle(document.body).color;
-    const axis = {
-      stroke: dark,
-      grid: { stroke: 'rgba(128,128,128,.25)' },
-      ticks: { stroke: 'rgba(128,128,128,.25)' },
-    };
+    const axis = axisStyle();
     this.box.hidden = false;
     this.plot = new uPlot(
       {
@@ -108,7 +102,7 @@ class LagPlot {
           {},
           ...rows.map((r, i) => ({
             label: r.consumer,
-            stroke: resolve(colors[i % colors.length]),
+            stroke: seriesColor(i),
             width: 1.5,
           })),
         ],
@@ -117,25 +111,4 @@ class LagPlot {
       this.box,
     );
   }
-}
-
-// resolve makes a colour of the page one that a canvas takes.
-function resolve(color) {
-  const probe = h('span');
-  probe.style.color = color;
-  document.body.append(probe);
-  const value = getComputedStyle(probe).color;
-  probe.remove();
-  return value;
-}
-
-// library loads uPlot, which isn't a module, when it is first needed.
-function library() {
-  if (window.uPlot) return window.uPlot;
-  document.head.append(h('link', { rel: 'stylesheet', href: 'vendor/uplot.css' }));
-  return new Promise((done, failed) => {
-    document.head.append(
-      h('script', { src: 'vendor/uplot.js', onload: () => done(window.uPlot), onerror: failed }),
-    );
-  });
 }

@@ -50,6 +50,7 @@ export async function show(main, { signal, address }) {
           s.durability,
         ];
 
+  const sets = h('p', { class: 'tools', id: 'sets' });
   let list;
   await poll(
     2000,
@@ -92,13 +93,17 @@ export async function show(main, { signal, address }) {
           ...(answer.read_only
             ? [notice('This server reads next to the program that owns the streams.')]
             : []),
+          sets,
           list.box,
           nodes?.box ?? '',
         );
       }
       const focus = document.activeElement?.getAttribute('href');
       list.body.replaceChildren(...streams.map((s) => row(columns, line(s))));
-      if (focus) list.body.querySelector(`a[href="${CSS.escape(focus)}"]`)?.focus();
+      const links = (answer.sets ?? []).map((name) => h('a', { href: address(name) }, name));
+      sets.replaceChildren('Partitioned streams:', ...links);
+      sets.hidden = !links.length;
+      if (focus) main.querySelector(`a[href="${CSS.escape(focus)}"]`)?.focus();
     },
     signal,
   );

@@ -1,111 +1,198 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, streamPath, tail } from './api.js';
+import { amends, executions, named } from './codes.js';
 import { appendCommand, empty, h, row, table } from './dom.js';
-import { clock, full } from './time.js';
+import { clearError, explain, field, input, remember, values, warnings } from './form.js';
+import { clock, full, toUTC } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
 const lengths = ['1s', '10s', '1m', '5m', '1h', '1d']; // of candles
 const marketNames = ['ts', 'px', 'qty', 'sym', 'side'];
+const orderNames = ['seq', 'ts', 'sym', 'kind', 'side']; // the first columns of a journal of orders
+const burstMax = 10_000; // records that a filter examines per event before the tail skips ahead
+const noMatch = 'No records match';
 
-export async function show(main, { name, facts, signal }) {
-  const fields = facts.schema.fields ?? [];
-  const has = (f) => fields.some((x) => x.name === f);
-  const market = has('px') && has('qty') && !has('order'); // prices of orders are wishes
-  const tape = new Tape(
-    market ? marketNames.filter((c) => c === 'ts' || has(c)) : ['seq', 'ts', ...fields.map((f) => f.name)],
-    fields,
-  );
-  const body = h('div', { class: `market${market ? '' : ' plain'}` });
-  const symbol = h('select', { id: 'symbol' });
-  const every = h(
-    'select',
-    { id: 'every' },
-    lengths.map((d) => h('option', { value: d, selected: d === length(facts) }, d)),
-  );
-  const pause = h('button', { type: 'button', 'data-pause': '', 'aria-pressed': 'false' }, 'Pause');
-  const tools = h('div', { class: 'tools' });
-  const label = (text, control) => h('label', { for: control.id }, `${text} `, control);
-  if (has('sym')) tools.append(label('Symbol', symbol));
-  if (market) tools.append(label('Candles of', every));
-  tools.append(pause, tape.note);
+const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
 
-  const waiting = empty(
-    'This stream has no records yet. They show here as they arrive:',
-    appendCommand(name, facts, 'records.csv'),
-  );
-  main.replaceChildren(
-    h('h1', {}, market ? 'Tape and prices' : 'Tape'),
-    tools,
-    ...(facts.records ? [] : [waiting]),
-    body,
-  );
-  const chart = market ? new Chart(name, signal) : null;
-  if (chart) body.append(chart.box);
-  body.append(tape.table.box);
-  body.hidden = !facts.records;
-  const arrived = () => {
-    body.hidden = false;
-    waiting.remove();
-  };
+export async function show(main, context) {
+  const screen = new Screen(context);
+  const { symbol, form } = screen;
+  main.replaceChildren(h('h1', {}, screen.chart ? 'Tape and prices' : 'Tape'), form, ...screen.parts);
+  if (form.contains(symbol)) {
+    await symbols(context.name, symbol, context.signal);
+    const chosen = context.params.get('symbol') ?? (screen.chart && !context.params.size ? symbol.value : '');
+    if (![...symbol.options].some((o) => o.value === chosen)) symbol.append(h('option', { value: chosen }, chosen));
+    symbol.value = chosen;
+  }
+  await screen.run(false);
+}
 
-  if (has('sym')) await symbols(name, symbol, signal);
-  if (!market) symbol.value = '';
-  const where = () => symbol.value;
-  // load shows the records before a number, where the tail starts.
-  const load = async (next) => {
-    const last = await get(
-      streamPath(name, 'records'),
-      { last: lines, to: next, columns: tape.names.join(), where: where() },
-      signal,
+// A Screen shows the records that its form selects: the newest ones, or those around a time.
+class Screen {
+  constructor({ name, facts, params, signal, failed }) {
+    Object.assign(this, { name, facts, signal, failed });
+    const fields = facts.schema.fields ?? [];
+    const all = ['seq', 'ts', ...fields.map((f) => f.name)];
+    const has = (f) => all.includes(f);
+    const market = has('px') && has('qty') && !has('order'); // prices of orders are wishes
+    const events = ['px', 'qty', 'order', 'kind', 'venue_seq'].every(has);
+    const names = market ? [...marketNames, 'kind'] : new Set([...(has('order') ? orderNames : []), ...all]);
+    this.tape = new Tape([...(facts.partitions && !market ? ['partition'] : []), ...[...names].filter(has)], fields);
+    this.columns = facts.partitions ? '' : all.filter((n) => n === 'flags' || this.tape.names.includes(n)).join();
+    this.trades = events ? executions : '';
+    this.chart = market || events ? new Chart(name, signal) : null;
+    this.messages = h('div');
+    this.waiting = empty(
+      'This stream has no records yet. They show here as they arrive:',
+      appendCommand(name, facts, 'records.csv'),
     );
-    tape.replace(last.rows);
-    if (last.rows.length) arrived();
-  };
-  const restart = new EventTarget();
-  let paused = false;
-  pause.addEventListener('click', () => {
-    paused = !paused;
-    pause.textContent = paused ? 'Go on' : 'Pause';
-    pause.setAttribute('aria-pressed', String(paused));
-    if (!paused) restart.dispatchEvent(new Event('go'));
-  });
-  symbol.addEventListener('change', () => restart.dispatchEvent(new Event('go')));
-  every.addEventListener('change', () => chart.load({ every: every.value, where: where() }));
+    this.body = h('div', { class: `market${market ? '' : ' plain'}` }, this.chart?.box, this.tape.table.box);
+    this.body.hidden = !facts.records;
+    this.parts = [this.messages, facts.records ? '' : this.waiting, this.body];
+    this.form = this.controls(params, has('sym'));
+  }
 
-  // Each turn is a tail with one condition, until another one is chosen.
-  while (!signal.aborted) {
-    const turn = new AbortController();
-    const stop = () => turn.abort();
-    signal.addEventListener('abort', stop, { once: true });
-    restart.addEventListener('go', stop, { once: true });
-    tape.table.box.classList.toggle('one', where() !== '');
-    let shown = chart?.load({ every: every.value, where: where() });
-    await tail(
-      name,
-      { latest: lines, columns: tape.names.join(), where: where() },
-      (kind, data) => {
-        shown = Promise.resolve(shown)
-          .then(async () => {
-            // in their order
-            if (paused || turn.signal.aborted) return;
-            if (kind === 'start') await load(data.next);
-            else if (kind === 'gap') tape.gap(data);
-            else if (kind === 'error') tape.gap({ reason: data.detail });
-            else if (data.rows.length) {
-              arrived();
-              tape.add(data.rows);
-              chart?.changed();
-            }
-          })
-          .catch((err) => {
-            if (!signal.aborted) tape.gap({ reason: err.message });
-          });
-      },
-      turn.signal,
+  controls(params, hasSymbols) {
+    const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
+    const onsubmit = (e) => {
+      e.preventDefault();
+      this.run(true);
+    };
+    const at = input('at', params, 'e.g. 14:30:05');
+    this.symbol = h('select', { id: 'symbol', name: 'symbol', onchange: onsubmit });
+    this.every = h(
+      'select',
+      { id: 'every', onchange: () => this.drawCandles() },
+      lengths.map((d) => h('option', { value: d, selected: d === length(this.facts) }, d)),
     );
+    this.pause = button('pause', 'Pause', () => (this.paused ? this.run(true) : this.setPaused(true)));
+    this.pause.dataset.pause = '';
+    this.steps = [
+      button('earlier', 'Earlier', () => this.jump(this.shown[0].ts)),
+      button('later', 'Later', () => this.jump(this.shown.at(-1).ts)),
+      button('live', 'Live', () => this.jump('')),
+    ];
+    for (const step of this.steps) step.hidden = true;
+    return h(
+      'form',
+      { class: 'tools', 'aria-label': 'Records to show', onsubmit },
+      hasSymbols && field('Symbol ', this.symbol),
+      this.chart && field('Candles of ', this.every),
+      field('Filter ', input('where', params, 'e.g. qty > 100'), 'grow'),
+      field('Jump to ', at),
+      h('button', { id: 'apply' }, 'Apply'),
+      this.pause,
+      this.steps,
+      this.tape.note,
+    );
+  }
+
+  setPaused(paused) {
+    this.paused = paused;
+    this.pause.textContent = paused ? 'Go on' : 'Pause';
+    this.pause.setAttribute('aria-pressed', String(paused));
+  }
+
+  // jump moves to a time. If a whole page of records shares the current time, it loads more of them.
+  jump(time) {
+    this.form.elements.at.value = time;
+    this.run(true, time === this.around ? this.limit + lines : lines);
+  }
+
+  // run applies the form, and ends the requests of the previous run.
+  async run(submitted, limit = lines) {
+    this.turn?.abort();
+    this.turn = new AbortController();
+    const signal = AbortSignal.any([this.signal, this.turn.signal]);
+    const args = values(this.form);
+    this.limit = limit;
+    this.where = both(args.where, args.symbol);
+    this.messages.replaceChildren();
+    clearError(this.form);
+    this.setPaused(false);
+    this.pause.hidden = Boolean(args.at);
+    for (const step of this.steps) step.hidden = !args.at;
+    this.tape.table.box.classList.toggle('one', Boolean(args.symbol));
+    try {
+      args.at &&= toUTC(args.at, this.around ?? this.facts.max_ts);
+      if (submitted) remember({ ...(this.symbol.isConnected && { symbol: '' }), ...args });
+      // An empty range checks the filter alone, so that an error's position refers to what the user typed.
+      if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns' }, signal);
+      this.body.hidden = this.waiting.isConnected;
+      await (args.at ? this.showAround(args.at, signal) : this.follow(args.where ? burstMax : lines, signal));
+    } catch (err) {
+      if (signal.aborted) return;
+      if (err.status === 401) return this.failed(err);
+      this.body.hidden = this.steps[0].disabled = this.steps[1].disabled = true;
+      this.tape.replace([]);
+      this.messages.replaceChildren(explain(err, this.form));
+    }
+  }
+
+  records(params, signal) {
+    return get(streamPath(this.name, 'records'), { columns: this.columns, where: this.where, ...params }, signal);
+  }
+
+  drawCandles() {
+    return this.chart?.load({ every: this.every.value, where: both(this.where, this.trades), around: this.around });
+  }
+
+  arrived() {
+    this.body.hidden = false;
+    this.waiting.remove();
+  }
+
+  replace(rows) {
+    this.shown = rows;
+    this.tape.replace(rows);
+    if (rows.length) this.arrived();
+    else if (this.where) this.tape.note.textContent = noMatch;
+  }
+
+  async showAround(time, signal) {
+    const after = await this.records({ since: time, limit: this.limit }, signal);
+    const before = await this.records({ until: time, last: this.limit }, signal);
+    this.replace([...before.rows, ...after.rows]);
+    const gaps = new Map([...before.gaps, ...after.gaps].map((g) => [JSON.stringify(g), g]));
+    this.messages.replaceChildren(...warnings({ gaps: [...gaps.values()] }));
+    this.steps[0].disabled = before.rows.length < this.limit;
+    this.steps[1].disabled = after.rows.length < this.limit;
+    this.around = (after.rows[0] ?? before.rows.at(-1))?.ts;
+    this.tape.note.textContent = after.rows.length ? `At ${full(this.around)}` : 'No records at or after this time';
+    this.tape.mark(after.rows.length - 1);
+    await this.drawCandles();
+  }
+
+  // follow shows the newest records until the signal.
+  async follow(latest, signal) {
+    this.around = undefined;
+    // A partitioned stream has no single sequence number to load up to, so its tail may repeat records.
+    const { partitions } = this.facts;
+    let loaded = new Map();
+    const handle = async (kind, data) => {
+      if (this.paused || signal.aborted) return;
+      if (kind === 'start') {
+        const { rows } = await this.records({ last: lines, to: partitions ? '' : data.next }, signal);
+        if (partitions) loaded = new Map(rows.map((r) => [r.partition, BigInt(r.seq)]));
+        this.replace(rows);
+      } else if (kind === 'gap') this.tape.gap(data);
+      else if (kind === 'error') this.tape.gap({ reason: data.detail });
+      else if (data.rows.length) {
+        this.arrived();
+        this.tape.add(data.rows.filter((r) => !loaded.has(r.partition) || BigInt(r.seq) > loaded.get(r.partition)));
+        this.chart?.changed(data.rows.some(amends));
+      }
+    };
+    let queue = Promise.resolve(this.drawCandles());
+    const enqueue = (kind, data) => {
+      queue = queue
+        .then(() => handle(kind, data))
+        .catch((err) => signal.aborted || this.tape.gap({ reason: err.message }));
+    };
+    await tail(this.name, { latest, columns: this.columns, where: this.where }, enqueue, signal);
   }
 }
 
@@ -139,12 +226,12 @@ class Tape {
     this.names = names;
     this.sided = names.includes('side');
     this.columns = names.map((n) => ({
-      name: { ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side' }[n] ?? n,
-      num: n !== 'ts' && n !== 'sym' && n !== 'side' && (n === 'seq' || fields.some((f) => f.name === n)),
+      name: { ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side', kind: 'Kind' }[n] ?? n,
+      num: !['sym', 'side', 'kind'].includes(n) && (n === 'seq' || fields.some((f) => f.name === n)),
       mono: n === 'ts',
-      kind: n,
+      kind: n === 'sym' && n,
     }));
-    this.table = table('Newest records', this.columns, [], 'tape');
+    this.table = table('Records, newest first', this.columns, [], 'tape');
     this.note = h('span', { class: 'faint', role: 'status' });
     this.last = new Map(); // the price before, by symbol
     this.held = []; // rows that aren't drawn yet
@@ -161,8 +248,7 @@ class Tape {
     const cell = (n) => {
       if (n === 'ts') return h('span', { title: full(r.ts) }, clock(r.ts));
       if (n === 'px') return h('span', { class: kind }, r.px);
-      if (n === 'side') return r.side === 0 ? 'buy' : r.side === 1 ? 'sell' : String(r.side);
-      return String(r[n] ?? '');
+      return named(n, r[n]);
     };
     return row(this.columns, this.names.map(cell));
   }
@@ -171,13 +257,24 @@ class Tape {
     this.held = [];
     this.last.clear();
     this.table.body.replaceChildren(...rows.map((r) => this.line(r)).reverse());
+    this.table.box.scrollTop = 0;
     this.note.textContent = '';
+  }
+
+  // mark highlights a line and scrolls it to the middle.
+  mark(index) {
+    const { box, body } = this.table;
+    const line = body.rows[index];
+    if (!line) return;
+    line.setAttribute('aria-current', 'time');
+    box.scrollTop = line.offsetTop - box.clientHeight / 2;
   }
 
   // add shows new rows, at once unless some were just drawn.
   add(rows) {
     this.held = this.held.concat(rows).slice(-lines);
     if (this.timer || !this.held.length) return;
+    if (this.note.textContent === noMatch) this.note.textContent = '';
     this.table.body.prepend(...this.held.map((r) => this.line(r)).reverse());
     while (this.table.body.rows.length > lines) this.table.body.lastChild.remove();
     this.held = [];

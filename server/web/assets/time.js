@@ -11,7 +11,7 @@ const zones = [
   'Asia/Tokyo',
 ];
 const local = Intl.DateTimeFormat().resolvedOptions().timeZone;
-let zone = localStorage.getItem('ledger.zone') || 'UTC';
+export let zone = localStorage.getItem('ledger.zone') || 'UTC';
 const formats = new Map();
 
 // zonePicker fills the select with zones and calls changed when one is chosen.
@@ -84,3 +84,23 @@ export const chartTick = (s) => {
   const text = chartClock(s);
   return text === '00:00' ? day(s * 1000).slice(5) : text;
 };
+
+const dayLength = 86_400_000;
+
+// wallClock returns what the zone's clocks show at a time, as if that were UTC.
+const wallClock = (ms) => Date.parse(`${day(ms)}T${chartClock(ms / 1000)}Z`);
+
+// toUTC converts a date, a time of day or both from the selected zone to RFC 3339. A time of day
+// belongs to the day of the time near. Other forms, such as 10m, are left to the server.
+export function toUTC(text, near) {
+  const match = text.trim().match(/^(\d{4}-\d\d-\d\d)?[ T]?(?:(\d\d?:\d\d)(?:(:\d\d)(\.\d+)?)?)?$/);
+  if (!match?.[1] && !match?.[2]) return text.trim();
+  const [, date = day(Date.parse(near) || Date.now()), minute = '00:00', second = ':00', digits = ''] = match;
+  const wall = Date.parse(`${date}T${minute.padStart(5, '0')}${second}Z`);
+  // The offsets of the day before and the day after cover a clock change. The earlier time wins.
+  const ms = (Number.isNaN(wall) ? [] : [wall - dayLength, wall + dayLength])
+    .map((t) => wall - (wallClock(t) - t))
+    .find((t) => wallClock(t) === wall && day(t) === date);
+  if (ms === undefined) throw new RangeError(`The time ${text} does not exist in ${zone}.`);
+  return `${new Date(ms).toISOString().slice(0, 19)}${digits}Z`;
+}

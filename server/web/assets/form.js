@@ -1,0 +1,52 @@
+// Inputs whose values are kept in the URL, and the errors and warnings that a request returns.
+
+import { group, h, notice } from './dom.js';
+
+// input returns a text input with the value that the URL has for its name.
+export const input = (name, params, placeholder) =>
+  h('input', { id: name, name, value: params.get(name), placeholder, spellcheck: 'false', autocapitalize: 'off' });
+
+export const field = (label, control, size = '') => h('label', { class: size }, label, control);
+
+// values returns the inputs of a form that are not blank.
+export const values = (form) => Object.fromEntries([...new FormData(form)].filter(([, v]) => v.trim()));
+
+// remember puts parameters in the URL and the history without reloading the screen.
+export function remember(params) {
+  const text = new URLSearchParams(params).toString();
+  const hash = location.hash.split('?')[0] + (text && `?${text}`);
+  if (hash !== location.hash) history.pushState(null, '', hash);
+}
+
+export function clearError(form) {
+  for (const control of form.elements) control.removeAttribute('aria-invalid');
+}
+
+// explain returns a notice for an error, and marks the input and the position that the error names.
+export function explain(err, form) {
+  const box = notice(err.status || err instanceof RangeError ? err.message : `Request failed: ${err.message}`, true);
+  const [, name, column] = err.message.match(/^([a-z-]+): (?:column (\d+):)?/) ?? [];
+  const control = name && form.elements.namedItem(name);
+  if (!control) return box;
+  control.setAttribute('aria-invalid', 'true');
+  control.closest('details')?.setAttribute('open', '');
+  control.focus();
+  if (column) {
+    const before = [...control.value].slice(0, column - 1).join(''); // the server counts code points
+    const [, word, after] = control.value.slice(before.length).match(/^(\w+|.?)(.*)/su);
+    control.setSelectionRange(before.length, before.length + word.length);
+    box.append(h('pre', {}, before, h('mark', {}, word || ' '), after));
+  }
+  return box;
+}
+
+const gapsShown = 5;
+
+// warnings returns notices for a response's missing records and notes.
+export function warnings({ gaps, notes = [] }) {
+  const lines = gaps
+    .slice(0, gapsShown)
+    .map((g) => `Records ${group(g.from)} to ${group(BigInt(g.to) - 1n)} are missing: ${g.reason}`);
+  if (gaps.length > gapsShown) lines.push(`${group(gaps.length)} ranges are missing in total.`);
+  return [...lines, ...notes].map((text) => h('p', { class: 'warn' }, text));
+}

@@ -1,0 +1,99 @@
+// The query screen: a form for the parameters of the query route.
+
+import { get, streamPath } from './api.js';
+import { h } from './dom.js';
+import { clearError, explain, field, input, remember, values, warnings } from './form.js';
+import { showResult } from './result.js';
+import { toUTC } from './time.js';
+
+// Each input is a parameter, its label, an example and its size.
+const basic = [
+  ['select', 'Select', 'count(), sum(qty), vwap(px,qty)', 'wide'],
+  ['where', 'Where', 'side == "buy" && qty > 100', 'wide'],
+  ['by', 'By', 'sym'],
+  ['every', 'Every', '5m'],
+  ['having', 'Having', 'count() > 10'],
+  ['top', 'Top', '10'],
+  ['since', 'Since', '09:30'],
+  ['until', 'Until', '2026-10-12 16:00'],
+];
+const advanced = [
+  ['asof', 'As-of join', 'q=quotes'],
+  ['on', 'Join on', 'sym'],
+  ['tolerance', 'Tolerance', '1s'],
+  ['asof-offset', 'As-of offset', '5s'],
+  ['from', 'From sequence number', '0'],
+  ['to', 'To (exclusive)', '1000'],
+  ['tz', 'Time zone of intervals', 'America/New_York'],
+  ['null', 'Null value', 'px=0'],
+];
+
+function queryForm(facts, params, ...tools) {
+  const control = ([name, label, example, size]) => field(label, input(name, params, `e.g. ${example}`), size);
+  const names = ['seq', 'ts', ...(facts.schema.fields ?? []).map((f) => f.name)];
+  return h(
+    'form',
+    { 'aria-label': 'Query' },
+    h('p', { class: 'faint' }, 'Fields: ', h('span', { class: 'mono' }, names.join(', '))),
+    h('div', { class: 'fields' }, basic.map(control)),
+    h(
+      'details',
+      { open: advanced.some(([name]) => params.has(name)) },
+      h('summary', {}, 'As-of join and more options'),
+      h('div', { class: 'fields' }, advanced.map(control)),
+    ),
+    h('div', { class: 'tools' }, h('button', { id: 'run', class: 'primary' }, 'Run'), tools),
+  );
+}
+
+export async function show(main, { name, facts, params, signal, failed }) {
+  const cancel = h('button', { type: 'button', id: 'cancel', hidden: true }, 'Cancel');
+  const status = h('span', { class: 'faint', role: 'status' });
+  const form = queryForm(facts, params, cancel, status);
+  const output = h('div', { id: 'result' });
+  main.replaceChildren(h('h1', {}, 'Query'), form, output);
+  form.elements.select.value ||= 'count()';
+  let current = new AbortController();
+  let chart = params.get('chart');
+
+  const reset = (text) => {
+    current.abort();
+    current = new AbortController();
+    status.textContent = text;
+    cancel.hidden = true;
+    output.replaceChildren();
+    clearError(form);
+  };
+  const run = async (submitted) => {
+    reset('Running…');
+    cancel.hidden = false;
+    const turn = AbortSignal.any([signal, current.signal]);
+    const start = performance.now();
+    try {
+      const args = { select: 'count()', ...values(form) };
+      for (const end of ['since', 'until']) args[end] &&= toUTC(args[end], facts.max_ts);
+      const share = (column) => {
+        chart = column;
+        remember({ ...args, ...(chart && { chart }) });
+      };
+      if (submitted) share(chart);
+      const response = await get(streamPath(name, 'query'), args, turn);
+      if (turn.aborted) return;
+      status.textContent = `${Math.round(performance.now() - start)} ms`;
+      cancel.hidden = true;
+      output.replaceChildren(...warnings(response));
+      await showResult(output, response.rows, { name, args, chart, onChart: share, signal: turn });
+    } catch (err) {
+      if (turn.aborted) return;
+      if (err.status === 401) return failed(err);
+      reset('');
+      output.append(explain(err, form));
+    }
+  };
+  cancel.addEventListener('click', () => reset('Cancelled'));
+  form.addEventListener('submit', (e) => {
+    e.preventDefault();
+    run(true);
+  });
+  if (params.size) await run(false);
+}
