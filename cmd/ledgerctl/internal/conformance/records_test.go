@@ -24,8 +24,8 @@ var recordQueries = []operation{
 		})},
 	{name: "reconcile", group: recordGroup,
 		cli:  reconcileWithReference,
-		http: get("/reconcile?right=NAME&key=order&right_where=order!=160&partial=1"),
-		api:  ask("reconcile", "right=NAME&key=order&right_where=order!=160&partial=1"),
+		http: get("/reconcile?right=s&key=order&right_where=order!=160&partial=1"),
+		api:  ask("reconcile", "right=s&key=order&right_where=order!=160&partial=1"),
 		check: func(c *cell, r result) {
 			t := newTable("difference order left_seq right_seq")
 			t.add("missing", 160, c.model.records[159].seq, "")
