@@ -116,7 +116,9 @@ func TestWriterHoldsNothing(t *testing.T) {
 		return ctx, 1, func() { j.held-- }, nil
 	}}
 	required := map[string]Args{"candles": {"every": "1s"}, "positions": {"taker": "account"},
-		"lifecycle": {"order": "3"}}
+		"lifecycle": {"order": "3"}, "latest": {"by": "sym"}, "gaps": {"field": "px"},
+		"reconcile": {"right": "same", "key": "order", "compare": "px=qty"}}
+	o.Open = func(context.Context, string) (Source, error) { return j, nil }
 	for _, d := range Definitions() {
 		w := &watchedTable{j: j}
 		if err := Run(t.Context(), j, Request{d.Name, required[d.Name]}, w, o); err != nil || len(w.Rows) == 0 {

@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"mime"
 	"net/http"
 	"net/url"
@@ -26,6 +28,15 @@ var samples = map[string]string{
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
 	"taker": "order", "maker": "order", "memory": "64MiB",
+	"reverse": "1", "field": "seq", "resets": "never", "right": "trades", "key": "seq", "compare": "px",
+	"ignore": "qty", "right_where": "qty > 0",
+}
+
+// recordSamples replace samples, and are always sent, for the resources that have them.
+var recordSamples = map[string]url.Values{
+	"latest":    {"by": {"sym"}, "having": {"qty > 0"}},
+	"gaps":      {"field": {"seq"}},
+	"reconcile": {"right": {"trades"}, "key": {"seq"}},
 }
 
 // TestDescription: the API does what its description has, and nothing else: each
@@ -72,7 +83,8 @@ func (a *api) operation(doc object, method, path string, op object) {
 		body, header = oneTrade, []string{"Content-Type", "text/csv"}
 	}
 	a.refused(http.StatusBadRequest, "invalid", method, path+"?no_such=1", body, header...)
-	base := url.Values{}
+	base, own := url.Values{}, recordSamples[path[strings.LastIndex(path, "/")+1:]]
+	maps.Copy(base, own)
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
 	}
@@ -85,8 +97,8 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if p["in"] != "query" || name == "next" { // TestRecordsJSON has next
 			continue
 		}
-		values := url.Values{name: {samples[name]}}
-		if samples[name] == "" {
+		values := url.Values{name: {cmp.Or(own.Get(name), samples[name])}}
+		if values.Get(name) == "" {
 			a.t.Errorf("the parameter %s has no sample", name)
 		}
 		if name == "top" {

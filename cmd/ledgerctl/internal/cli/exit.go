@@ -64,6 +64,8 @@ func (a *app) exit(cmd *cobra.Command, err error) int {
 		return exitOK
 	case errors.Is(err, errDamage):
 		return exitDamage
+	case errors.Is(err, errDiffer):
+		return exitDiffer
 	case errors.Is(err, errShown):
 		return exitFailed
 	case errors.Is(err, errUsageShown):

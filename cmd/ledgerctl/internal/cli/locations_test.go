@@ -32,7 +32,7 @@ var flagClasses = map[string]string{
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
 		"columns delimiter skip-lines decimal thousands currency" + listingFlagNames,
-	"dump":      "columns null limit reverse" + rangeFlagNames,
+	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
 	"query":     "memory select top" + groupFlagNames,
@@ -41,6 +41,10 @@ var flagClasses = map[string]string{
 	"positions": "memory method taker maker opening/ save/ partial output/" + rangeFlagNames,
 	"book":      "memory levels quotes records partial output/" + rangeFlagNames,
 	"lifecycle": "memory partial output/ max-staleness" + listingFlagNames,
+	"latest":    "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
+	"gaps":      "memory field by resets output/" + rangeFlagNames,
+	"reconcile": "memory key compare ignore right-where partial output/ since until where max-staleness" +
+		listingFlagNames,
 	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
@@ -80,7 +84,8 @@ func TestEveryFlagIsClassified(t *testing.T) {
 	w.run("create p --shape fill --capacity 8 --partitions 2 --key sym")
 	required := map[string]string{"create": "--shape fill", "alter": "--capacity 8", "candles": "--every 1m",
 		"positions": "memory --taker taker --maker maker",
-		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts"}
+		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts",
+		"latest":    "--by sym", "gaps": "--field sym"}
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}
 	eachFlag(newRoot(&app{}), func(name string, flag *pflag.Flag) {
 		classes := strings.Fields(flagClasses[name])

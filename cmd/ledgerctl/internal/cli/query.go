@@ -28,6 +28,7 @@ type queryCommand struct {
 	plot   bool
 
 	stateIn, stateOut string // the files of the Input and Output parameters
+	differs           bool   // reconcile has found a difference
 }
 
 func newQueries(a *app) (commands []*cobra.Command) {
@@ -36,7 +37,7 @@ func newQueries(a *app) (commands []*cobra.Command) {
 		cmd := a.verb(&cobra.Command{
 			Use: d.Name + " " + d.Usage, Short: d.Summary, Long: d.Help, Example: d.Example,
 			Args: q.takeArguments, ValidArgsFunction: directories(len(q.positional()) == 0),
-		}, q.run)
+		}, func(ctx context.Context, args []string) error { return q.verdict(q.run(ctx, args)) })
 		q.args = addParams(cmd, d.Params)
 		cmd.Flags().StringVarP(&q.output, "output", "o", "",
 			"write to this `file`, whose name ends in .csv, .json or .jsonl")
@@ -147,6 +148,9 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
 	} else {
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
+	}
+	if w.q.Name == "reconcile" {
+		w.Writer = differenceListing{w.Writer, &w.q.differs}
 	}
 	return nil
 }
