@@ -14,7 +14,8 @@ import (
 // Without a zone and an offset intervals follow one another without end, from 1970
 // on; those of whole weeks begin on Mondays. With either, a length of whole days
 // counts days of the calendar, and a shorter one begins again with each day: the
-// day's last interval ends where the next day begins.
+// day's last interval ends where the next day begins. If a clock change skips the start of a day,
+// the day begins at the change. If the start occurs twice, the day begins at the first.
 type Interval struct {
 	Length time.Duration
 	// Months are months of the calendar: 3 is a quarter, 12 a year.
@@ -199,7 +200,31 @@ func (c *intervals) begin(p int64) int64 {
 		y, m, d = time.Unix((p*c.days()+c.anchor())*86400, 0).UTC().Date()
 	}
 	o := c.def.Offset
-	t := time.Date(y, m, d, int(o/time.Hour), int(o%time.Hour/time.Minute),
-		int(o%time.Minute/time.Second), int(o%time.Second), c.def.Zone)
-	return clamp(t.Unix(), c.per, int64(t.Nanosecond())/(int64(time.Second)/c.per))
+	sec, skipped := firstReaching(time.Date(y, m, d, 0, 0, int(o/time.Second), 0, time.UTC).Unix(), c.def.Zone)
+	if skipped {
+		return clamp(sec, c.per, 0)
+	}
+	return clamp(sec, c.per, int64(o%time.Second)/(int64(time.Second)/c.per))
+}
+
+// firstReaching returns the first instant at which a zone's clock shows wall or later, both in
+// seconds since 1970. time.Date leaves the result for skipped and repeated times unspecified.
+func firstReaching(wall int64, zone *time.Location) (sec int64, skipped bool) {
+	const offsetMax = 26 * 3600
+	for at := wall - offsetMax; ; {
+		t := time.Unix(at, 0).In(zone)
+		_, east := t.Zone()
+		if sec = wall - int64(east); sec < at {
+			return at, true
+		}
+		_, end := t.ZoneBounds()
+		next := end.Unix()
+		if next <= at { // ZoneBounds ends a leap year one day early when it extrapolates a rule
+			next = at + 3600
+		}
+		if end.IsZero() || sec < next {
+			return sec, false
+		}
+		at = next
+	}
 }

@@ -76,7 +76,11 @@ func timesOf(all []*stream.Snapshot) (lo, hi int64, err error) {
 		if err != nil {
 			return lo, hi, err
 		}
-		for _, s := range segments {
+		tiered, err := v.TieredSegments()
+		if err != nil {
+			return lo, hi, err
+		}
+		for _, s := range append(segments, tiered...) {
 			if s.Count > 0 {
 				lo, hi = min(lo, s.MinTime), max(hi, s.MaxTime)
 			}
