@@ -3,11 +3,13 @@ package query
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -42,10 +44,17 @@ type BookOptions struct {
 	Depth int
 	// From is where Books begins, for a query of the same stream with the same condition
 	// and options: the records before its Seq are not read. nil is the first record.
+	// Only upper bounds on seq and ts may differ, and they must not exclude a record of
+	// the checkpoint. Anything else, and a rewound stream, is ErrCheckpoint.
 	From *BookCheckpoint
 	// OnCheckpoint, if not nil, is given the books that Books passes, one each 65,536
-	// records or so.
+	// records or so, and fewer of large books.
 	OnCheckpoint func(*BookCheckpoint)
+	// OnEnd, if not nil, is given the books after the query's last record.
+	OnEnd func(*BookCheckpoint)
+	// Amendments selects whether flags marks busts and corrections. Those of an execution leave
+	// the book unchanged.
+	Amendments AmendmentMode
 }
 
 // A BookLevel is what rests at one price.
@@ -88,21 +97,29 @@ func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 	if o.Depth < 0 {
 		return nil, fmt.Errorf("%w: books of %d levels", ErrInvalid, o.Depth)
 	}
-	r, err := q.bookReplay(&o)
+	r, err := q.bookReplay(&o, nil)
+	if err == nil {
+		err = r.run(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := r.run(ctx, func(*bookState, stream.Seq, int64) bool { return true }); err != nil {
+	out, err := budget.Make[Book](r.q.budget, len(r.books))
+	if err != nil {
 		return nil, err
 	}
-	out := make([]Book, 0, len(r.books))
-	for _, s := range r.books {
-		out = append(out, Book{
+	slices.SortFunc(r.books, compareInstruments)
+	for i, s := range r.books {
+		sides, err := r.depth(&s.orderBook)
+		if err != nil {
+			return nil, err
+		}
+		out[i] = Book{
 			Instrument: s.instrument, Stream: s.stream, Seq: s.seq, Time: s.time, Unknown: s.unknown,
-			Bids: r.depth(&s.sides[shapes.Buy], o.Depth), Asks: r.depth(&s.sides[shapes.Sell], o.Depth),
-		})
+			Bids: sides[shapes.Buy], Asks: sides[shapes.Sell],
+		}
 	}
-	slices.SortFunc(out, func(a, b Book) int { return cmp.Compare(a.Instrument, b.Instrument) })
+	r.finish()
 	return out, nil
 }
 
@@ -111,39 +128,19 @@ func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 // are those of Books. An error comes last, with a zero BestQuote.
 func (q *Query) Quotes(ctx context.Context, o BookOptions) iter.Seq2[BestQuote, error] {
 	return func(yield func(BestQuote, error) bool) {
-		r, err := q.bookReplay(&o)
+		r, err := q.bookReplay(&o, yield)
 		if err == nil {
-			err = r.run(ctx, func(s *bookState, seq stream.Seq, ts int64) bool {
-				best := [2]bestLevel{s.sides[0].top(), s.sides[1].top()}
-				if best == s.last {
-					return true
-				}
-				s.last = best
-				return yield(BestQuote{
-					Instrument: s.instrument, Stream: s.stream, Seq: seq, Time: ts,
-					Bid: r.level(best[shapes.Buy]), Ask: r.level(best[shapes.Sell]),
-				}, nil)
-			})
+			err = r.run(ctx)
 		}
-		if err != nil {
+		if err == nil {
+			r.finish()
+		} else if !errors.Is(err, errQuotesEnded) {
 			yield(BestQuote{}, err)
 		}
 	}
 }
 
-// A bestLevel is the best level of a side, to compare with.
-type bestLevel struct {
-	px     int64
-	qty    int192
-	orders int
-}
-
-func (s *bookSide) top() bestLevel {
-	if l := s.best(); l != nil {
-		return bestLevel{l.px, l.qty, l.orders}
-	}
-	return bestLevel{}
-}
+var errQuotesEnded = errors.New("query: the loop over quotes has ended")
 
 // A bookReplay makes the books of a query's records.
 type bookReplay struct {
@@ -152,23 +149,53 @@ type bookReplay struct {
 	fields     []string
 	instrument int // columns of the rows; -1 is none
 	prior      int
-	match      bool
-	px, qty    uint8 // decimals
-	books      map[uint64]*bookState
+	flags      int
+	rules      bookRules
+	px, qty    uint8                       // decimals
+	yield      func(BestQuote, error) bool // of Quotes
+	books      []*bookState
+	index      idTable[*bookState] // by instrument
+	recent     [1024]*bookState    // a cache of index
+	zeros      []int64
+
+	// For checkpoints.
+	scope            bookScope
+	end              stream.Seq // of the query's range
+	next             []stream.Seq
+	latest           int64
+	gaps             []stream.DroppedError
+	unsaved, spacing uint64 // records since the last checkpoint, and between two
 }
 
 // A bookState is the book of one instrument.
 type bookState struct {
-	*orderBook
 	instrument uint64
 	stream     int
 	seq        stream.Seq
 	time       int64
-	last       [2]bestLevel
+	orderBook
 }
 
-func (q *Query) bookReplay(o *BookOptions) (*bookReplay, error) {
-	r := &bookReplay{q: q.withHistory(), o: o, books: map[uint64]*bookState{}}
+func compareInstruments(a, b *bookState) int { return cmp.Compare(a.instrument, b.instrument) }
+
+func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*bookReplay, error) {
+	if _, err := q.recordPlan(); err != nil {
+		return nil, err
+	}
+	if err := o.Amendments.check(q.s); err != nil {
+		return nil, err
+	}
+	if o.OnEnd != nil && (q.limit > 0 || q.last > 0 || q.reverse) {
+		return nil, fmt.Errorf("%w: OnEnd cannot be combined with Limit, Last or Reverse", ErrInvalid)
+	}
+	r := &bookReplay{q: q.oneBudget().withHistory(), o: o, yield: yield, flags: -1, latest: math.MinInt64,
+		next: make([]stream.Seq, len(q.snapshots()))}
+	if q.missing != nil {
+		r.q.missing = func(d *stream.DroppedError) {
+			r.gaps = append(r.gaps, *d)
+			q.missing(d)
+		}
+	}
 	r.fields = []string{
 		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"), defaultTo(o.Order, "order"),
 		defaultTo(o.Kind, "kind"), defaultTo(o.Side, "side"), "ts",
@@ -186,91 +213,124 @@ func (q *Query) bookReplay(o *BookOptions) (*bookReplay, error) {
 	r.prior = q.optional(&r.fields, "", "prior")
 	_, asked := q.s.Index("client")
 	_, traded := q.s.Index("trade")
-	r.match = o.Records == Requests || o.Records == RecordsBySchema && asked && !traded
-	if o.From != nil {
-		r.books = cloneBooks(o.From.books)
-		r.q.Where(Ge("seq", o.From.seq))
+	r.rules = bookRules{left: o.Left, quotes: yield != nil,
+		match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
+	if r.describe(); o.Amendments.Applies(q.s) {
+		r.flags = q.optional(&r.fields, "", "flags")
 	}
-	return r, nil
+	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {
+		err = r.resume(o.From)
+	}
+	return r, err
 }
 
-// run applies the records and calls f after each, until it is false.
-func (r *bookReplay) run(ctx context.Context, f func(s *bookState, seq stream.Seq, ts int64) bool) error {
-	saved, first := stream.Seq(0), true
+// run applies the records.
+func (r *bookReplay) run(ctx context.Context) error {
 	for rows, err := range r.q.Rows(ctx, r.fields...) {
+		if err == nil {
+			err = r.add(rows)
+		}
+		if err == nil && r.o.OnCheckpoint != nil {
+			err = r.offerCheckpoint(rows)
+		}
 		if err != nil {
 			return err
 		}
-		if next := rows.Seq(0); r.o.OnCheckpoint != nil && (first || next >= saved+checkpointRecords) {
-			if !first {
-				r.o.OnCheckpoint(r.checkpoint(next))
-			}
-			saved, first = next, false
+	}
+	return r.flush()
+}
+
+// flush applies the pending records of all books.
+func (r *bookReplay) flush() error {
+	for _, s := range r.books {
+		if err := s.flush(); err != nil {
+			return err
 		}
-		px, qty, id, kind, side, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(3),
-			rows.Bits(4), rows.Bits(5)
-		var rec orderRecord
-		for i := range px {
-			if qty[i] < 0 || px[i] < 0 && !rows.Columns[0].Kind.Signed() {
-				return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, rows.Seq(i),
-					rows.At(i, 0), rows.At(i, 1))
-			}
-			rec = orderRecord{id: uint64(id[i]), px: px[i], qty: qty[i], side: shapes.NoSide}
-			if uint64(kind[i]) <= math.MaxUint8 {
-				rec.kind = shapes.Kind(kind[i])
-			}
-			if uint64(side[i]) <= uint64(shapes.Sell) {
-				rec.side = shapes.Side(side[i])
-			}
-			if r.prior >= 0 {
-				rec.prior = uint64(rows.Bits(r.prior)[i])
-			}
-			instrument := uint64(0)
-			if r.instrument >= 0 {
-				instrument = uint64(rows.Bits(r.instrument)[i])
-			}
-			s, err := r.book(instrument)
-			if err != nil {
+	}
+	return nil
+}
+
+// optionalBits returns a column's values, or zeros for the column -1.
+func (r *bookReplay) optionalBits(rows *Rows, column int) []int64 {
+	if column >= 0 {
+		return rows.Bits(column)
+	}
+	r.zeros = slices.Grow(r.zeros, rows.Len())
+	return r.zeros[:rows.Len()]
+}
+
+// add passes rows to their books.
+func (r *bookReplay) add(rows *Rows) error {
+	px, qty, id, kind, side, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(3), rows.Bits(4), rows.Bits(5)
+	prior, flags := r.optionalBits(rows, r.prior), r.optionalBits(rows, r.flags)
+	for i, instrument := range r.optionalBits(rows, r.instrument) {
+		if qty[i] < 0 || px[i] < 0 && !rows.Columns[0].Kind.Signed() {
+			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, rows.Seq(i),
+				rows.At(i, 0), rows.At(i, 1))
+		}
+		s := r.recent[uint64(instrument)%uint64(len(r.recent))]
+		if s == nil || s.instrument != uint64(instrument) || len(s.pending) == cap(s.pending) {
+			var err error
+			if s, err = r.book(uint64(instrument)); err != nil {
 				return err
 			}
-			s.apply(&rec)
-			s.stream, s.seq, s.time = rows.Stream(i), rows.Seq(i), ts[i]
-			if !f(s, s.seq, s.time) {
-				return nil
+		}
+		s.pending = s.pending[:len(s.pending)+1]
+		rec := &s.pending[len(s.pending)-1]
+		rec.id, rec.prior, rec.px, rec.qty = uint64(id[i]), uint64(prior[i]), px[i], qty[i]
+		rec.kind, rec.side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
+		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
+			rec.kind = 0
+		}
+		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts[i], max(r.latest, ts[i])
+		if r.rules.quotes {
+			if err := r.quote(s); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
 }
 
-// book returns the book of an instrument, which is made if there is none.
-func (r *bookReplay) book(instrument uint64) (*bookState, error) {
-	s := r.books[instrument]
-	if s == nil {
-		if len(r.books) >= r.q.groups {
-			return nil, fmt.Errorf("%w: more than %d books", ErrTooMany, r.q.groups)
-		}
-		s = &bookState{orderBook: newOrderBook(r.match, r.o.Left), instrument: instrument}
-		r.books[instrument] = s
+// quote applies a book's pending record, and yields the best levels if they changed.
+func (r *bookReplay) quote(s *bookState) error {
+	err := s.flush()
+	if err == nil && s.requote() && !r.yield(BestQuote{
+		Instrument: s.instrument, Stream: s.stream, Seq: s.seq, Time: s.time,
+		Bid: r.level(s.best[shapes.Buy]), Ask: r.level(s.best[shapes.Sell]),
+	}, nil) {
+		return errQuotesEnded
 	}
-	return s, nil
+	return err
 }
 
-// depth returns the first n levels of a side, all if n is 0.
-func (r *bookReplay) depth(s *bookSide, n int) []BookLevel {
-	var out []BookLevel
-	for _, l := range slices.Backward(s.levels) {
-		if n > 0 && len(out) == n {
-			break
+// book returns the book of an instrument with room for a pending record. It creates a missing book.
+func (r *bookReplay) book(instrument uint64) (s *bookState, err error) {
+	slot, _ := r.index.find(instrument)
+	if s = slot.value; s == nil {
+		s = &bookState{instrument: instrument}
+		if err := cmp.Or(r.q.budget.Reserve(footprint[bookState]()), r.addBook(s)); err != nil {
+			return nil, err
 		}
-		out = append(out, r.level(bestLevel{l.px, l.qty, l.orders}))
 	}
-	return out
+	r.recent[instrument%uint64(len(r.recent))] = s
+	switch n := len(s.pending); {
+	case n < cap(s.pending):
+	case 4*n > pendingLimit(s.mem, len(r.books)):
+		err = s.flush()
+	default:
+		s.pending, err = budget.Grow(s.mem, s.pending, max(1, 3*n))
+	}
+	return s, err
 }
 
-func (r *bookReplay) level(t bestLevel) BookLevel {
-	if t.orders == 0 {
-		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(int192{}, r.qty)}
+func (r *bookReplay) addBook(s *bookState) error {
+	if len(r.books) >= r.q.groups {
+		return fmt.Errorf("%w: more than %d books", ErrTooMany, r.q.groups)
 	}
-	return BookLevel{Price: intValue(int192Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
+	s.bookRules, s.mem = r.rules, r.q.budget
+	slot, i := r.index.find(s.instrument)
+	slot.value = s
+	r.index.set(i, s.instrument, 1)
+	return cmp.Or(r.index.reserve(s.mem), appendCharged(s.mem, &r.books, s))
 }

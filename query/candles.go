@@ -1,8 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -35,6 +37,8 @@ type CandleOptions struct {
 	// ByTime takes open and close from the records with the smallest and the largest
 	// ts, not from those with the lowest and the highest number.
 	ByTime bool
+	// Amendments configures busts and corrections. nil selects the defaults.
+	Amendments *AmendmentOptions
 }
 
 // A Candle is what happened to a price in one interval.
@@ -55,17 +59,55 @@ type Candle struct {
 // out: those whose price is null (see Null), and, as in shape quote, those of a price
 // such as bid_px whose bid_qty is 0. Prices are exact; VWAP is rounded when it is printed, once, half
 // to even, to four decimals more than the price has.
+// Busts and corrections apply: see AmendmentOptions.
 func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) {
+	q = q.oneBudget()
+	list, err := q.CandlesSeq(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return collectCharged(q.budget, list, len(q.by))
+}
+
+// CandlesSeq is Candles with less memory: it creates each Candle when the loop reaches it.
+// The sequence can be used repeatedly, also after the snapshots are closed.
+func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
+	if q.err != nil {
+		return nil, q.err
+	}
 	if !q.cuts() {
 		return nil, fmt.Errorf("%w: candles need intervals: call Every", ErrInvalid)
 	}
-	px, qty := defaultTo(o.Price, "px"), o.Quantity
-	if _, ok := q.s.Index("qty"); ok && qty == "" {
-		qty = "qty"
+	cut, err := newIntervals(q.interval, q.s.Unit())
+	if err != nil {
+		return nil, err
 	}
+	o.Price = defaultTo(o.Price, "px")
+	if _, ok := q.s.Index("qty"); ok && o.Quantity == "" {
+		o.Quantity = "qty"
+	}
+	q = q.oneBudget().priced(o.Price, o.Other)
+	edits, err := q.amend(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
+	if err != nil {
+		return nil, err
+	}
+	var list iter.Seq[Candle]
+	if parts := edits.unchanged(q); len(parts) == 1 && edits.corrected == 0 {
+		list, err = parts[0].storedCandles(ctx, o)
+	} else {
+		list, err = q.amendedCandles(ctx, o, edits, cut)
+	}
+	if err != nil || o.Empty == SkipEmpty || q.top > 0 {
+		return list, err
+	}
+	return q.fill(ctx, list, cut, o.Empty)
+}
+
+// priced returns a copy of q without the records that lack one of the prices.
+func (q *Query) priced(prices ...string) *Query {
 	priced := *q
 	priced.nulls = maps.Clone(q.nulls)
-	for _, f := range []string{px, o.Other} {
+	for _, f := range prices {
 		if _, ok := q.nulls[f]; ok {
 			priced.Where(q.notNull(f))
 			delete(priced.nulls, f)
@@ -76,6 +118,12 @@ func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) 
 			}
 		}
 	}
+	return &priced
+}
+
+// aggs returns the aggregates of a candle: the prices, the count and, with a quantity, volume and VWAP.
+func (o CandleOptions) aggs() []Agg {
+	px, qty := o.Price, o.Quantity
 	aggs := []Agg{First(px), Max(px), Min(px), Last(px), Count()}
 	if o.ByTime {
 		aggs[0], aggs[3] = Earliest(px), Latest(px)
@@ -88,29 +136,36 @@ func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) 
 			aggs[i].mid = o.Other
 		}
 	}
-	r, err := priced.Run(ctx, aggs...)
+	return aggs
+}
+
+// storedCandles returns the candles of the records as they are stored.
+func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
+	r, err := q.Run(ctx, o.aggs()...)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]Candle, r.Len())
-	for i := range out {
-		c := &out[i]
-		c.Start, _ = r.At(i, 0).Int64()
-		for k := 1; k < r.Keys; k++ {
-			c.Keys = append(c.Keys, r.At(i, k))
+	return func(yield func(Candle) bool) {
+		var c Candle
+		for i := range r.Len() {
+			if c.read(r, i, o.Quantity != ""); !yield(c) {
+				return
+			}
 		}
-		for k, v := range []*Value{&c.Open, &c.High, &c.Low, &c.Close} {
-			*v = r.At(i, r.Keys+k)
-		}
-		c.Count, _ = r.At(i, r.Keys+4).Int64()
-		if qty != "" {
-			c.Volume, c.VWAP = r.At(i, r.Keys+5), r.At(i, r.Keys+6)
-		}
+	}, nil
+}
+
+// read sets c to a row of a result of CandleOptions.aggs.
+func (c *Candle) read(r *Result, row int, volume bool) {
+	c.Start, _ = r.At(row, 0).Int64()
+	c.Keys = cellsOf(r, row, 1, r.Keys)
+	for k, v := range []*Value{&c.Open, &c.High, &c.Low, &c.Close} {
+		*v = r.At(row, r.Keys+k)
 	}
-	if o.Empty == SkipEmpty || len(out) == 0 || q.top > 0 {
-		return out, nil
+	c.Count, _ = r.At(row, r.Keys+4).Int64()
+	if volume {
+		c.Volume, c.VWAP = r.At(row, r.Keys+5), r.At(row, r.Keys+6)
 	}
-	return q.fill(out, r, o.Empty)
 }
 
 func defaultTo(s, d string) string {
@@ -121,39 +176,48 @@ func defaultTo(s, d string) string {
 }
 
 // fill puts candles where there are none.
-func (q *Query) fill(in []Candle, r *Result, how Empty) ([]Candle, error) {
-	number := func(i int) int64 { return int64(r.g.key(r.rows[i])[0]) }
-	first, last := number(0), number(len(in)-1)
-	var open []Candle // the latest of each group that has begun, by key
-	var out []Candle
-	at := 0
-	for n := first; ; {
-		start, end := r.p.cut.bounds(n)
-		for at < len(in) && number(at) == n {
-			c := in[at]
-			k, found := slices.BinarySearchFunc(open, c, func(a, b Candle) int {
-				return slices.CompareFunc(a.Keys, b.Keys, Value.Cmp)
-			})
-			if !found {
-				open = slices.Insert(open, k, c)
-			}
-			open[k] = c
-			at++
-		}
-		if len(out)+len(open) > q.groups {
-			return nil, fmt.Errorf("%w: more than %d candles with the empty ones", ErrTooMany, q.groups)
-		}
-		for i := range open {
-			if open[i].Start != start {
-				open[i] = open[i].empty(start, how)
-			}
-		}
-		out = append(out, open...)
-		if n == last {
-			return out, nil
-		}
-		n = r.p.cut.number(end + 1)
+func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals, how Empty) (iter.Seq[Candle], error) {
+	in, err := collectCharged(q.budget, list, len(q.by))
+	if err != nil || len(in) == 0 {
+		return list, err
 	}
+	var out pagedList[Candle]
+	previous, n := 0, 0 // out[previous:n] has the candles of the interval before
+	for number := cut.number(in[0].Start); len(in) > 0; {
+		start, end := cut.bounds(number)
+		for first := n; previous < first || len(in) > 0 && in[0].Start == start; n++ {
+			if n >= q.groups {
+				return nil, fmt.Errorf("%w: more than %d candles with the empty ones", ErrTooMany, q.groups)
+			}
+			if err := cmp.Or(ctx.Err(), out.extend(q.budget, n+1)); err != nil {
+				return nil, err
+			}
+			before, c, order := out.at(uint32(previous)), out.at(uint32(n)), -1
+			if previous == first {
+				order = 1
+			} else if len(in) > 0 && in[0].Start == start {
+				order = slices.CompareFunc(before.Keys, in[0].Keys, Value.Cmp)
+			}
+			if order < 0 {
+				*c = before.empty(start, how)
+			} else {
+				*c, in = in[0], in[1:]
+			}
+			if order <= 0 {
+				previous++
+			}
+		}
+		if len(in) > 0 {
+			number = cut.number(end + 1)
+		}
+	}
+	return func(yield func(Candle) bool) {
+		for i := range uint32(n) {
+			if !yield(*out.at(i)) {
+				return
+			}
+		}
+	}, nil
 }
 
 // empty returns the candle of an interval without records after c.

@@ -1,7 +1,13 @@
 package query
 
 import (
-	"maps"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"slices"
 
 	"example.com/ledger/stream"
 )
@@ -9,62 +15,176 @@ import (
 // checkpointRecords is after how many records at least there is another checkpoint.
 const checkpointRecords = 1 << 16
 
+// checkpointCost limits the bytes that checkpoints copy per record. Large books get fewer checkpoints.
+const checkpointCost = 32
+
+// ErrCheckpoint means that a BookCheckpoint is malformed, or does not fit the query or the stream.
+var ErrCheckpoint = errors.New("query: unusable book checkpoint")
+
+func badCheckpoint(format string, args ...any) error {
+	return fmt.Errorf("%w: "+format, append([]any{ErrCheckpoint}, args...)...)
+}
+
 // A BookCheckpoint is the books of all instruments before a number, so that those of a
 // later one needn't begin with the first record: see BookOptions. It never changes, and any
-// number of queries may use it at the same time.
+// number of queries may use it at the same time. It can be saved and loaded as JSON.
 type BookCheckpoint struct {
-	seq   stream.Seq
-	books map[uint64]*bookState
-	size  int
+	next   []stream.Position // in each snapshot
+	last   []uint32          // recordBefore of each, or 0
+	scope  bookScope
+	latest int64                 // the largest ts of its records
+	gaps   []stream.DroppedError // that were skipped
+	books  []*bookState
 }
 
-// Seq returns the number of the first record that the books don't have.
-func (c *BookCheckpoint) Seq() stream.Seq { return c.seq }
+// Seq returns the number of the first record that the books don't have, in the first snapshot.
+func (c *BookCheckpoint) Seq() stream.Seq {
+	if len(c.next) == 0 {
+		return 0
+	}
+	return c.next[0].Seq
+}
 
 // Size returns about how many bytes of memory the checkpoint takes.
-func (c *BookCheckpoint) Size() int { return c.size }
+func (c *BookCheckpoint) Size() int { return int(min(bytesOfBooks(c.books), math.MaxInt)) }
 
-// Sizes of what a book has, in bytes, with the places in maps that point to it.
-const (
-	orderSize = 100
-	wordSize  = 40
-	levelSize = 80
-)
-
-// checkpoint returns the books as they are now, of the records before seq.
-func (r *bookReplay) checkpoint(seq stream.Seq) *BookCheckpoint {
-	c := &BookCheckpoint{seq: seq, books: cloneBooks(r.books)}
-	for _, s := range c.books {
-		c.size += len(s.orders)*orderSize + len(s.used)*wordSize +
-			(len(s.sides[0].levels)+len(s.sides[1].levels)+1)*levelSize
+// bytesOfBooks returns the size of what cloneBooks copies.
+func bytesOfBooks(books []*bookState) (n int64) {
+	for _, s := range books {
+		n += footprint[bookState]() + s.orders.bytes() + s.used.flipped.bytes() + 8*int64(len(s.used.rising))
 	}
-	return c
+	return n
 }
 
-func cloneBooks(books map[uint64]*bookState) map[uint64]*bookState {
-	all := make(map[uint64]*bookState, len(books))
-	for instrument, s := range books {
+// cloneBooks copies books without what reserve can rebuild.
+func cloneBooks(books []*bookState) []*bookState {
+	all := make([]*bookState, len(books))
+	for i, s := range books {
 		c := *s
-		c.orderBook = s.clone()
-		all[instrument] = &c
+		c.orderBook = orderBook{orders: s.orders.clone(), arrivals: s.arrivals, unknown: s.unknown,
+			used: idSet{slices.Clip(slices.Clone(s.used.rising)), s.used.highest, s.used.flipped.clone()}}
+		all[i] = &c
 	}
 	return all
 }
 
-func (b *orderBook) clone() *orderBook {
-	c := &orderBook{match: b.match, left: b.left, unknown: b.unknown, used: maps.Clone(b.used),
-		orders: make(map[uint64]*restingOrder, len(b.orders))}
-	for side, s := range b.sides {
-		levels := make([]*priceLevel, len(s.levels))
-		for i, l := range s.levels {
-			levels[i] = &priceLevel{px: l.px}
-			for r := l.head; r != nil; r = r.next {
-				order := &restingOrder{id: r.id, side: r.side, qty: r.qty}
-				levels[i].push(order)
-				c.orders[r.id] = order
-			}
-		}
-		c.sides[side] = bookSide{levels: levels, sign: s.sign}
+// checkpoint returns a checkpoint of books at the replay's position.
+func (r *bookReplay) checkpoint(books []*bookState) *BookCheckpoint {
+	c := &BookCheckpoint{scope: r.scope, latest: r.latest, books: books, gaps: slices.Clone(r.gaps)}
+	for i, v := range r.q.snapshots() {
+		c.next, c.last = append(c.next, v.Position(r.next[i])), append(c.last, 0)
 	}
 	return c
+}
+
+// offerCheckpoint calls OnCheckpoint after rows if a checkpoint is due and the budget has room for it.
+func (r *bookReplay) offerCheckpoint(rows *Rows) error {
+	for i := range rows.Len() {
+		next := &r.next[rows.Stream(i)]
+		r.unsaved += uint64(rows.Seq(i) + 1 - *next)
+		*next = rows.Seq(i) + 1
+	}
+	if r.unsaved < max(checkpointRecords, r.spacing) {
+		return nil
+	}
+	if err := r.flush(); err != nil {
+		return err
+	}
+	size := bytesOfBooks(r.books)
+	if r.spacing = uint64(size / checkpointCost); r.q.budget.Reserve(size) == nil {
+		r.o.OnCheckpoint(r.checkpoint(cloneBooks(r.books)))
+		r.q.budget.Release(size)
+	}
+	r.unsaved = 0
+	return nil
+}
+
+// finish hands the books over to OnEnd.
+func (r *bookReplay) finish() {
+	if r.o.OnEnd == nil {
+		return
+	}
+	for i, v := range r.q.snapshots() {
+		r.next[i] = min(v.End(), r.end)
+	}
+	for _, s := range r.books {
+		s.queues, s.levels, s.pending, s.mem = [2]orderQueue{}, [2]levelTable{}, nil, nil
+	}
+	c := r.checkpoint(r.books)
+	for i, v := range r.q.snapshots() {
+		c.last[i] = recordBefore(v, r.next[i])
+	}
+	r.o.OnEnd(c)
+}
+
+// resume starts the replay at a checkpoint.
+func (r *bookReplay) resume(c *BookCheckpoint) error {
+	if err := r.accepts(c); err != nil {
+		return err
+	}
+	for _, gap := range c.gaps {
+		if err := r.q.miss(&gap); err != nil {
+			return err
+		}
+	}
+	if err := r.q.budget.Reserve(bytesOfBooks(c.books)); err != nil {
+		return err
+	}
+	for _, s := range cloneBooks(c.books) {
+		if err := r.addBook(s); err != nil {
+			return err
+		}
+	}
+	for i, p := range c.next {
+		r.next[i] = p.Seq
+	}
+	r.latest, r.scope.From, r.spacing = c.latest, c.scope.From, uint64(c.Size()/checkpointCost)
+	return r.q.goOn(&Opening{Seqs: slices.Clone(r.next)})
+}
+
+// accepts returns why continuing from c would differ from a replay of all records.
+func (r *bookReplay) accepts(c *BookCheckpoint) error {
+	snapshots := r.q.snapshots()
+	if len(c.next) == 0 || len(c.next) > len(snapshots) {
+		return badCheckpoint("it covers %d streams, and the query reads %d", len(c.next), len(snapshots))
+	}
+	for i, p := range c.next {
+		switch err, end := snapshots[i].Check(p), min(snapshots[i].End(), r.end); {
+		case errors.Is(err, stream.ErrStreamChanged):
+			return badCheckpoint("it belongs to another stream: %w", err)
+		case err != nil:
+			return badCheckpoint("the stream was rewound: %w", err)
+		case p.Seq > end:
+			return badCheckpoint("it includes records up to %d, but the query ends at %d", p.Seq, end)
+		case c.last[i] != 0 && cmp.Or(recordBefore(snapshots[i], p.Seq), c.last[i]) != c.last[i]:
+			return badCheckpoint("the stream was rewound: record %d has changed", p.Seq-1)
+		}
+	}
+	switch was, is := c.scope, r.scope; {
+	case was.Options != is.Options:
+		return badCheckpoint("it was created with other options: %.200q, not %q", was.Options, is.Options)
+	case was.Where != is.Where:
+		return badCheckpoint("it was created with another condition: %.200q, not %.200q", was.Where, is.Where)
+	case was.From != is.From && is.From != c.Seq():
+		return badCheckpoint("it starts at record %d, and the query at %d", was.From, is.From)
+	case was.Through < is.Through:
+		return badCheckpoint("it leaves out the records after ts %d", was.Through)
+	case c.latest > is.Through:
+		return badCheckpoint("it includes a record with ts %d, but the query ends at ts %d", c.latest, is.Through)
+	}
+	return nil
+}
+
+// recordBefore returns a checksum of the record before next, or 0 if it cannot be read. It reveals
+// a rewound history where lineages do not, as in a downloaded copy.
+func recordBefore(v *stream.Snapshot, next stream.Seq) uint32 {
+	rec, err := v.Get(nil, next-1)
+	if err != nil {
+		return 0
+	}
+	var values []byte
+	for id := colTime; id < v.Schema().NumFields(); id++ {
+		values = binary.AppendVarint(values, storedBits(v.Schema(), rec, id))
+	}
+	return crc32.ChecksumIEEE(values)
 }

@@ -3,8 +3,10 @@ package query
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -22,6 +24,8 @@ type LifecycleOptions struct {
 	// OnMissing is called for each range of either journal that was dropped. nil
 	// makes them an error, ErrIncomplete: they may hold records of the order.
 	OnMissing func(*stream.DroppedError)
+	// Amendments configures busts and corrections. nil selects the defaults.
+	Amendments *AmendmentOptions
 }
 
 // An Event is one record in the life of an order.
@@ -45,6 +49,9 @@ const eventsMax = 1 << 20
 // fill. fills may be nil. Both are queries, as From returns them, and may be of several
 // snapshots. Streams with different units are ErrInvalid, and records that were dropped
 // from either are ErrIncomplete.
+//
+// If fills has nothing about the order, Filled counts the executions in the stream of orders,
+// hidden ones included. Busts and corrections apply: see AmendmentOptions.
 func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o LifecycleOptions) ([]Event, error) {
 	if orders.err != nil {
 		return nil, orders.err
@@ -66,7 +73,11 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			}
 		}
 	}
-	asked, err := events(ctx, orders, order, of, o, false)
+	ofOrders := o
+	if _, ok := orders.s.Index("trade"); !ok && fills != nil { // ApplyAmendments refers to the fills then
+		ofOrders.Amendments = nil
+	}
+	asked, err := events(ctx, orders, order, of, ofOrders, false)
 	if err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
@@ -76,10 +87,29 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}
-	var out []Event
-	filled := intValue(int192{}, 0)
-	if len(done) > 0 {
-		filled.scale, filled.digits = done[0].Quantity.scale, done[0].Quantity.digits
+	return mergeEvents(orders.s, asked, done), nil
+}
+
+// isExecution reports whether a record in a stream of orders is a trade.
+func isExecution(s *schema.Schema, rec []byte) bool {
+	field, ok := s.Index("kind")
+	if !ok {
+		return false
+	}
+	_, imported := s.Index("venue_seq")
+	kind := storedBits(s, rec, field)
+	return kind == int64(shapes.Execute) || kind == int64(shapes.Print) || imported && kind == shapes.KindFilled
+}
+
+// mergeEvents merges an order's records and its fills by time, and sets Filled.
+func mergeEvents(orders *schema.Schema, asked, done []Event) []Event {
+	out := slices.Grow([]Event(nil), len(asked)+len(done))
+	filled, hasFills := intValue(int192{}, 0), len(done) > 0
+	counts := func(e Event) bool { return e.Fill || !hasFills && isExecution(orders, e.Record) }
+	for _, list := range [][]Event{asked, done} {
+		if i := slices.IndexFunc(list, counts); i >= 0 {
+			filled = intValue(int192{}, list[i].Quantity.scale)
+		}
 	}
 	for len(asked)+len(done) > 0 {
 		from := &asked
@@ -88,13 +118,13 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 		}
 		e := (*from)[0]
 		*from = (*from)[1:]
-		if e.Fill {
+		if counts(e) {
 			filled.num.add(e.Quantity.num)
 		}
 		e.Filled = filled
 		out = append(out, e)
 	}
-	return out, nil
+	return out
 }
 
 // events returns the records of one stream that name the order.
@@ -107,25 +137,33 @@ func events(
 	}
 	var out []Event
 	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
-	all := *q
-	history := all.Where(Or(named...)).OnMissing(o.OnMissing).withHistory()
-	for r, err := range history.Rows(ctx, "ts", px, qty) {
-		if err != nil {
-			return nil, err
-		}
-		for i := range r.Len() {
+	history := q.oneBudget().Where(Or(named...)).OnMissing(o.OnMissing).withHistory()
+	var whole []string
+	for _, f := range q.s.Fields() {
+		whole = append(whole, f.Name)
+	}
+	edits, err := history.amend(ctx, o.Amendments, whole, nil)
+	if err != nil {
+		return nil, err
+	}
+	err = edits.replay(ctx, history, []string{px, qty}, func(r *tradeRun) error {
+		for i := range r.cols[0] {
 			if len(out) == eventsMax {
-				return nil, fmt.Errorf("%w: more than %d records of order %d", ErrTooMany, eventsMax, order)
+				return fmt.Errorf("%w: more than %d records of order %d", ErrTooMany, eventsMax, order)
 			}
-			rec, err := r.Record(nil, i)
+			rec, err := r.record(i)
+			if err == nil { // an event is kept here and in the merged list
+				err = history.budget.Reserve(2*footprint[Event]() + int64(len(rec)))
+			}
 			if err != nil {
-				return nil, err
+				return err
 			}
 			out = append(out, Event{
-				Fill: fill, Stream: r.Stream(i), Seq: r.Seq(i), Time: schema.Time(rec),
-				Price: r.At(i, 1), Quantity: r.At(i, 2), Record: rec,
+				Fill: fill, Stream: r.rows.Stream(r.first + i), Seq: r.seq(i), Time: schema.Time(rec),
+				Price: r.value(i, 0), Quantity: r.value(i, 1), Record: rec,
 			})
 		}
-	}
-	return out, nil
+		return nil
+	})
+	return out, err
 }

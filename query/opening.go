@@ -1,10 +1,15 @@
 package query
 
 import (
+	"errors"
 	"fmt"
 
 	"example.com/ledger/stream"
 )
+
+// ErrOpeningAmended means that a bust or correction after an Opening changes a trade that the
+// opening includes, or may include. Use an earlier opening, or none.
+var ErrOpeningAmended = errors.New("query: the opening is out of date")
 
 // An Opening is what positions were before record Seq: those that Positions
 // returned for a snapshot that ended there, with the same options. With it,
@@ -47,11 +52,15 @@ func (q *Query) goOn(o *Opening) error {
 // open begins with the positions of an Opening.
 func (a *accounts) open(o *Opening) error {
 	for _, p := range o.Positions {
-		h, err := a.holding([2]uint64{p.Account, p.Instrument})
+		ids, err := a.find([]uint64{p.Account}, []uint64{p.Instrument})
 		if err != nil {
 			return err
 		}
-		if h.trades > 0 || !h.open(a, &p) {
+		h, lots := a.holding(ids[0])
+		if err := lots.reserve(a.mem, len(p.Lots)); err != nil {
+			return err
+		}
+		if h.trades > 0 || !h.open(a, lots, &p) {
 			return fmt.Errorf("%w: the opening position of account %d in instrument %d doesn't fit the fields, "+
 				"its lots or another position", ErrInvalid, p.Account, p.Instrument)
 		}
@@ -60,21 +69,28 @@ func (a *accounts) open(o *Opening) error {
 }
 
 // open sets a holding to a position. It reports whether that is one of a.
-func (h *holding) open(a *accounts, p *Position) bool {
+func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
 	money := a.px + a.qty
+	var bought, sold, realised int192
 	for _, x := range []struct {
 		to    *int192
 		v     Value
 		scale uint8
 	}{
-		{&h.quantity, p.Quantity, a.qty}, {&h.bought, p.Bought, a.qty}, {&h.sold, p.Sold, a.qty},
-		{&h.cost, p.Cost, money}, {&h.realised, p.Realised, money},
+		{&h.quantity, p.Quantity, a.qty}, {&bought, p.Bought, a.qty}, {&sold, p.Sold, a.qty},
+		{&h.cost, p.Cost, money}, {&realised, p.Realised, money},
 	} {
 		var ok bool
 		if *x.to, ok = x.v.scaled(x.scale); !ok {
 			return false
 		}
 	}
+	h.traded = [2]tradedTotal{{bought[0], bought[1]}, {sold[0], sold[1]}}
+	if h.traded[0].wide() != bought || h.traded[1].wide() != sold {
+		return false
+	}
+	h.paid = realised.neg()
+	h.paid.add(h.cost)
 	h.trades = max(p.Trades, 1)
 	if a.method != FIFO {
 		return true
@@ -86,21 +102,25 @@ func (h *holding) open(a *accounts, p *Position) bool {
 		qty, qtyOK := l.Quantity.scaled(a.qty)
 		price, pxFits := px.int64()
 		n, qtyFits := qty.int64()
-		if !pxOK || !qtyOK || !pxFits || !qtyFits || n <= 0 {
+		if !pxOK || !qtyOK || !pxFits || !qtyFits || n <= 0 || sign == 0 {
 			return false
 		}
 		quantity.addInt(sign * n)
 		cost.addMul(uint64(price), uint64(sign*n), true, true)
-		h.lots = append(h.lots, lot{price, n})
+		lots.push(&h.lots, price, n)
 	}
-	return quantity == h.quantity && cost == h.cost
+	ok := quantity == h.quantity && cost == h.cost
+	h.cost = int192{} // the lots have it
+	return ok
 }
 
-// openLots returns the lots that are open, oldest first.
-func (h *holding) openLots(px, qty uint8) []Lot {
-	var out []Lot
-	for _, l := range h.lots[h.gone:] {
-		out = append(out, Lot{Price: intValue(int192Of(l.px), px), Quantity: intValue(int192Of(l.qty), qty)})
+// end returns the first sequence number of a snapshot that the opening does not include.
+func (o *Opening) end(snapshot int) stream.Seq {
+	switch {
+	case o == nil || snapshot >= max(1, len(o.Seqs)):
+		return 0
+	case len(o.Seqs) == 0:
+		return o.Seq
 	}
-	return out
+	return o.Seqs[snapshot]
 }

@@ -1,51 +1,48 @@
 package query
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/shapes"
 )
 
-// An orderBook is the resting orders of one instrument, made of order records.
+// bookRules say how records change a book.
+type bookRules struct {
+	match  bool        // records are requests: orders trade here
+	quotes bool        // the best levels are needed after every record
+	left   shapes.Kind // a kind whose quantity is what is left; 0 is none
+}
+
+// An orderBook is the resting orders of one instrument, made of order records. It keeps no more
+// than its rules need: for a venue's events, a table of orders is enough.
 type orderBook struct {
-	match  bool                     // records are requests: orders trade here
-	left   shapes.Kind              // a kind whose quantity is what is left; 0 is none
-	sides  [2]bookSide              // by shapes.Side
-	orders map[uint64]*restingOrder // that rest
-	// used are the ids of those that rested once, where orders trade here: an engine
-	// takes no id twice.
-	used    idSet
-	unknown int64 // records about orders that the book has never had
-}
+	pending []orderRecord // applied together, while the book is in the cache
+	touched int64         // keeps prefetching loads from being optimised away
 
-// An idSet is a set of ids, of which many follow one another: 64 share a word.
-type idSet map[uint64]uint64
+	bookRules
+	room     int                   // records that can be applied before reserve must be called
+	orders   idTable[restingOrder] // with their quantities
+	arrivals uint64
+	unknown  int64 // records about orders that the book has never had
 
-func (s idSet) has(id uint64) bool { return s[id/64]>>(id%64)&1 != 0 }
-func (s idSet) add(id uint64)      { s[id/64] |= 1 << (id % 64) }
-func (s idSet) remove(id uint64)   { s[id/64] &^= 1 << (id % 64) }
-
-// A bookSide has the price levels of one side, the best one last.
-type bookSide struct {
-	levels []*priceLevel
-	sign   int64 // what makes a better price a larger one
-}
-
-// A priceLevel is the orders at one price, the oldest first.
-type priceLevel struct {
-	px         int64
-	qty        int192
-	orders     int
-	head, tail *restingOrder
+	queues  [2]orderQueue // by shapes.Side; with match or quotes
+	used    idSet         // with match: an engine takes no id twice
+	levels  [2]levelTable // with quotes
+	indexed bool          // queues and levels agree with orders
+	moved   [2]bool       // with quotes: best may be out of date
+	best    [2]priceLevel
+	mem     *Budget
 }
 
 type restingOrder struct {
-	id         uint64
-	side       shapes.Side
-	qty        int64 // above 0
-	level      *priceLevel
-	prev, next *restingOrder
+	px    int64
+	stamp uint64 // twice the number of its arrival, plus its side
 }
+
+func (r restingOrder) side() shapes.Side { return shapes.Side(r.stamp & 1) }
 
 // An orderRecord is what a book needs of a record.
 type orderRecord struct {
@@ -55,15 +52,89 @@ type orderRecord struct {
 	px, qty   int64
 }
 
-func newOrderBook(match bool, left shapes.Kind) *orderBook {
-	b := &orderBook{match: match, left: left}
-	b.clear()
-	return b
+// flush applies the pending records.
+func (b *orderBook) flush() error {
+	for batch := range slices.Chunk(b.pending, 128) {
+		if slots := b.orders.slots; len(slots) > 0 && len(batch) > 1 {
+			var sum int64
+			for i := range batch { // in this short loop, the cache misses overlap
+				home := b.orders.home(batch[i].id)
+				sum += slots[home].amount + slots[(home+2)&(len(slots)-1)].amount
+			}
+			b.touched = sum
+		}
+		for i := range batch {
+			if b.room < 1 {
+				if err := b.reserve(); err != nil {
+					return err
+				}
+			}
+			b.apply(&batch[i])
+		}
+	}
+	b.pending = b.pending[:0]
+	return nil
+}
+
+// reserve makes room for at least one record, so that apply cannot fail.
+func (b *orderBook) reserve() (err error) {
+	if err := b.orders.reserve(b.mem); err != nil {
+		return err
+	}
+	if b.room = b.orders.room(); b.match {
+		b.used.rising, err = budget.Grow(b.mem, b.used.rising, 1)
+		if err = cmp.Or(err, b.used.flipped.reserve(b.mem)); err != nil {
+			return err
+		}
+		b.room = min(b.room, cap(b.used.rising)-len(b.used.rising))
+	}
+	if !b.match && !b.quotes {
+		return nil
+	}
+	if stale := len(b.queues[0]) + len(b.queues[1]) - b.orders.n; !b.indexed || stale > len(b.orders.slots) {
+		if err := b.index(); err != nil {
+			return err
+		}
+	}
+	for side, queue := range b.queues {
+		if queue, err = budget.Grow(b.mem, queue, 4); err == nil && b.quotes {
+			err = b.levels[side].reserve(b.mem)
+			b.room = min(b.room, b.levels[side].room())
+		}
+		if err != nil {
+			return err
+		}
+		b.queues[side], b.room = queue, min(b.room, cap(queue)-len(queue))
+	}
+	return nil
+}
+
+// index rebuilds the queues, and the levels of a book that comes from a checkpoint.
+func (b *orderBook) index() (err error) {
+	b.queues = [2]orderQueue{b.queues[0][:0], b.queues[1][:0]}
+	for r := range b.orders.all {
+		side := r.value.side()
+		if b.queues[side], err = budget.Grow(b.mem, b.queues[side], 1); err != nil {
+			return err
+		}
+		b.queues[side].push(queuedOrder{priceRank(side, r.value.px), r.value.stamp, r.id})
+	}
+	if b.quotes && !b.indexed {
+		if err := b.sumLevels(&b.levels, 0); err != nil {
+			return err
+		}
+		b.moved = [2]bool{true, true}
+		b.requote()
+	}
+	b.indexed = true
+	return nil
 }
 
 func (b *orderBook) clear() {
-	b.sides = [2]bookSide{shapes.Buy: {sign: 1}, shapes.Sell: {sign: -1}}
-	b.orders, b.used = make(map[uint64]*restingOrder), make(idSet)
+	b.mem.Release(b.orders.bytes() + b.used.flipped.bytes() + b.levels[0].bytes() + b.levels[1].bytes())
+	b.orders, b.levels, b.used = idTable[restingOrder]{}, [2]levelTable{}, idSet{rising: b.used.rising[:0]}
+	b.queues = [2]orderQueue{b.queues[0][:0], b.queues[1][:0]}
+	b.room, b.moved = 0, [2]bool{true, true}
 }
 
 // apply carries out a record.
@@ -72,177 +143,155 @@ func (b *orderBook) apply(o *orderRecord) {
 		return // an engine refuses it
 	}
 	if b.left != 0 && o.kind == b.left {
-		if r := b.find(o.id); r != nil {
-			b.reduce(r, r.qty-min(o.qty, r.qty))
+		if i := b.find(o.id); i >= 0 {
+			b.reduce(i, max(0, b.orders.slots[i].amount-o.qty))
 		}
 		return
 	}
 	switch o.kind {
 	case shapes.Limit, shapes.PostOnly, shapes.IOC, shapes.FOK, shapes.Market:
-		b.enter(o)
+		b.enter(o, false)
 	case shapes.Replace:
-		id := o.id
-		if o.prior != 0 {
-			id = o.prior
-		}
-		if r := b.find(id); r != nil {
-			b.reduce(r, r.qty)
-			b.used.remove(id)
-			limit := *o
-			limit.kind = shapes.Limit
-			b.enter(&limit)
+		id := cmp.Or(o.prior, o.id)
+		if i := b.find(id); i >= 0 {
+			b.reduce(i, math.MaxInt64)
+			keepsID := id == o.id && o.qty > 0
+			if b.match && !keepsID {
+				b.flipUsed(id)
+			}
+			o.kind = shapes.Limit
+			b.enter(o, keepsID)
 		}
 	case shapes.Cancel:
-		if r := b.find(o.id); r != nil {
-			b.reduce(r, r.qty)
+		if i := b.find(o.id); i >= 0 {
+			b.reduce(i, math.MaxInt64)
 		}
 	case shapes.Reduce, shapes.Execute:
 		if o.qty < 1 {
 			return
 		}
-		if r := b.find(o.id); r != nil {
-			b.reduce(r, min(o.qty, r.qty))
+		if i := b.find(o.id); i >= 0 {
+			b.reduce(i, o.qty)
 		}
 	case shapes.Clear:
 		b.clear()
 	}
 }
 
-// find returns a resting order; nil if it doesn't rest.
-func (b *orderBook) find(id uint64) *restingOrder {
-	r := b.orders[id]
-	if r == nil && !b.used.has(id) {
+func (b *orderBook) flipUsed(id uint64) {
+	if b.used.flip(id); b.used.flipped.room() < 2 {
+		b.room = 0
+	}
+}
+
+// find returns the slot of a resting order; -1 if it doesn't rest.
+func (b *orderBook) find(id uint64) int {
+	if r, i := b.orders.find(id); r.amount != 0 {
+		return i
+	}
+	if !b.used.has(id) {
 		b.unknown++
 	}
-	return r
+	return -1
 }
 
 // enter takes a new order: it trades if orders trade here, and what is left rests
 // if it is of a kind that does.
-func (b *orderBook) enter(o *orderRecord) {
+func (b *orderBook) enter(o *orderRecord, keepsID bool) {
 	rests := o.kind == shapes.Limit || o.kind == shapes.PostOnly
-	if o.side > shapes.Sell || o.qty < 1 || !b.match && !rests {
+	if o.side > shapes.Sell || o.qty < 1 {
 		return
 	}
+	b.room--
 	qty := o.qty
 	if b.match {
-		if rests && (b.orders[o.id] != nil || b.used.has(o.id)) {
-			return // the id was used before: an engine refuses it
+		if rests && !keepsID {
+			if b.used.has(o.id) {
+				return // the id was used before: an engine refuses it
+			}
+			b.flipUsed(o.id)
 		}
 		qty = b.trade(o)
-	} else if r := b.orders[o.id]; r != nil {
-		b.reduce(r, r.qty) // the venue sends it again
 	}
-	switch {
-	case rests && qty > 0:
-		r := &restingOrder{id: o.id, side: o.side, qty: qty}
-		b.sides[o.side].at(o.px).push(r)
-		b.orders[o.id] = r
-	case rests && b.match:
-		b.used.add(o.id)
+	if !rests || qty == 0 {
+		return
+	}
+	r, i := b.orders.find(o.id)
+	if r.amount != 0 && b.quotes { // the venue sends it again
+		b.changeLevel(r.value, -r.amount, -1)
+	}
+	b.arrivals++
+	r.value = restingOrder{o.px, 2*b.arrivals + uint64(o.side)}
+	b.orders.set(i, o.id, qty)
+	if b.match || b.quotes {
+		b.queues[o.side].push(queuedOrder{priceRank(o.side, o.px), r.value.stamp, o.id})
+	}
+	if b.quotes {
+		b.changeLevel(r.value, qty, 1)
 	}
 }
 
 // trade matches an order with the other side by price, then time, and returns what
 // is left of it.
 func (b *orderBook) trade(o *orderRecord) (left int64) {
-	other := &b.sides[o.side.Opposite()]
-	meets := func(l *priceLevel) bool { return o.kind == shapes.Market || other.sign*l.px >= other.sign*o.px }
-	best := other.best()
-	if o.kind == shapes.PostOnly && best != nil && meets(best) {
+	other := o.side ^ 1
+	limit := priceRank(other, o.px)
+	switch {
+	case o.kind == shapes.Market:
+		limit = math.MaxUint64
+	case o.kind == shapes.PostOnly && b.first(other, limit) >= 0,
+		o.kind == shapes.FOK && (b.first(other, limit) < 0 || b.shortfall(b.queues[other], 0, limit, o.qty) > 0):
 		return 0
 	}
-	if o.kind == shapes.FOK {
-		var there int192
-		for _, l := range other.levels {
-			if meets(l) {
-				there.add(l.qty)
-			}
+	for left = o.qty; left > 0; {
+		i := b.first(other, limit)
+		if i < 0 {
+			break
 		}
-		if there.cmp(int192Of(o.qty)) < 0 {
-			return 0
+		if b.orders.slots[i].amount <= left {
+			b.queues[other].pop()
 		}
-	}
-	left = o.qty
-	for ; left > 0 && best != nil && meets(best); best = other.best() {
-		n := min(left, best.head.qty)
-		left -= n
-		b.reduce(best.head, n)
+		left -= b.reduce(i, left)
 	}
 	return left
 }
 
-// reduce takes qty off a resting order, which keeps its place unless nothing is left.
-func (b *orderBook) reduce(r *restingOrder, qty int64) {
-	r.level.qty.addInt(-qty)
-	if r.qty -= qty; r.qty > 0 {
-		return
+// first returns the slot of the order with the highest priority up to a rank, or -1.
+func (b *orderBook) first(side shapes.Side, limit uint64) int {
+	for q := &b.queues[side]; len(*q) > 0 && (*q)[0].rank <= limit; q.pop() {
+		if r, i := b.orders.find((*q)[0].id); r.value.stamp == (*q)[0].stamp {
+			return i
+		}
 	}
-	if l := r.level; l.remove(r) {
-		b.sides[r.side].drop(l)
-	}
-	delete(b.orders, r.id)
-	if b.match {
-		b.used.add(r.id)
-	}
+	return -1
 }
 
-// best returns the level with the best price; nil if the side is empty.
-func (s *bookSide) best() *priceLevel {
-	if len(s.levels) == 0 {
-		return nil
+// shortfall subtracts from qty the orders up to a rank in the subtree at i, until nothing is left.
+func (b *orderBook) shortfall(q orderQueue, i int, limit uint64, qty int64) int64 {
+	if i >= len(q) || q[i].rank > limit {
+		return qty
 	}
-	return s.levels[len(s.levels)-1]
+	if r, _ := b.orders.find(q[i].id); r.value.stamp == q[i].stamp {
+		qty -= r.amount
+	}
+	for c := 1; c <= queueFanout && qty > 0; c++ {
+		qty = b.shortfall(q, i*queueFanout+c, limit, qty)
+	}
+	return qty
 }
 
-// place returns where a price's level is, or belongs. Most changes are near the best.
-func (s *bookSide) place(px int64) int {
-	i := len(s.levels)
-	for i > 0 && s.sign*s.levels[i-1].px >= s.sign*px {
-		i--
+// reduce takes up to qty off the order in a slot, and returns how much. The order keeps its place
+// unless nothing is left.
+func (b *orderBook) reduce(i int, qty int64) int64 {
+	r := &b.orders.slots[i]
+	qty = min(qty, r.amount)
+	if b.quotes {
+		orders := int64(0)
+		if qty == r.amount {
+			orders = -1
+		}
+		b.changeLevel(r.value, -qty, orders)
 	}
-	return i
-}
-
-// at returns the level of a price, made if there is none.
-func (s *bookSide) at(px int64) *priceLevel {
-	i := s.place(px)
-	if i == len(s.levels) || s.levels[i].px != px {
-		s.levels = slices.Insert(s.levels, i, &priceLevel{px: px})
-	}
-	return s.levels[i]
-}
-
-// drop removes an empty level.
-func (s *bookSide) drop(l *priceLevel) {
-	i := s.place(l.px)
-	s.levels = slices.Delete(s.levels, i, i+1)
-}
-
-func (l *priceLevel) push(r *restingOrder) {
-	r.level, r.prev = l, l.tail
-	if l.tail == nil {
-		l.head = r
-	} else {
-		l.tail.next = r
-	}
-	l.tail = r
-	l.orders++
-	l.qty.addInt(r.qty)
-}
-
-// remove takes an order out. It reports whether the level is empty then.
-func (l *priceLevel) remove(r *restingOrder) (empty bool) {
-	if r.prev == nil {
-		l.head = r.next
-	} else {
-		r.prev.next = r.next
-	}
-	if r.next == nil {
-		l.tail = r.prev
-	} else {
-		r.next.prev = r.prev
-	}
-	l.orders--
-	return l.orders == 0
+	b.orders.set(i, r.id, r.amount-qty)
+	return qty
 }

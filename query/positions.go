@@ -1,12 +1,13 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"math"
-	"math/big"
-	"slices"
+	"iter"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/shapes"
 )
 
 // CostMethod is which of the pieces of a position an opposite trade closes.
@@ -37,6 +38,8 @@ type PositionOptions struct {
 	Opening *Opening
 	// Lots asks for the open lots of each position, which FIFO needs to go on.
 	Lots bool
+	// Amendments configures busts and corrections. nil selects the defaults.
+	Amendments *AmendmentOptions
 }
 
 // A Position is what an account has of an instrument, and what it has earned.
@@ -62,7 +65,25 @@ type Position struct {
 // Positions need all records from the first one on, or from Opening on: if any was
 // dropped that the condition on seq allows, the error is ErrIncomplete. With
 // OnMissing such ranges are named to it instead, and positions begin flat.
+//
+// Busts and corrections apply: see AmendmentOptions. One that changes a trade before
+// the Opening is ErrOpeningAmended.
 func (q *Query) Positions(ctx context.Context, o PositionOptions) ([]Position, error) {
+	q = q.oneBudget()
+	list, err := q.PositionsSeq(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return collectCharged(q.budget, list, 0)
+}
+
+// PositionsSeq is Positions with less memory: it creates each Position when the loop reaches it.
+// The sequence can be used repeatedly, also after the snapshots are closed.
+func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[Position], error) {
+	if q.err != nil {
+		return nil, q.err
+	}
+	q = q.oneBudget()
 	fields := []string{
 		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"),
 		defaultTo(o.Side, "side"), defaultTo(o.Taker, "taker_acct"),
@@ -79,7 +100,7 @@ func (q *Query) Positions(ctx context.Context, o PositionOptions) ([]Position, e
 	}
 	a := &accounts{
 		method: o.Method, limit: q.groups, instrument: instrument, maker: maker,
-		px: px.scale, qty: qty.scale, holdings: map[[2]uint64]*holding{},
+		px: px.scale, qty: qty.scale, mem: q.budget, keys: keytable.New(2, nil, q.budget),
 	}
 	all := q.withHistory()
 	if o.Opening != nil {
@@ -90,15 +111,14 @@ func (q *Query) Positions(ctx context.Context, o PositionOptions) ([]Position, e
 			return nil, err
 		}
 	}
-	for r, err := range all.Rows(ctx, fields...) {
-		if err != nil {
-			return nil, err
-		}
-		if err := a.add(r); err != nil {
-			return nil, err
-		}
+	edits, err := q.withHistory().amend(ctx, o.Amendments, fields, o.Opening)
+	if err != nil {
+		return nil, err
 	}
-	return a.positions(o.Lots), nil
+	if err := edits.replay(ctx, all, fields, a.add); err != nil {
+		return nil, err
+	}
+	return a.positions(o.Lots)
 }
 
 // optional adds a field to fields: name, or byDefault if there is such a field.
@@ -121,179 +141,144 @@ type accounts struct {
 	instrument int // columns of the rows; -1 is none
 	maker      int
 	px, qty    uint8 // decimals
-	holdings   map[[2]uint64]*holding
+	mem        *Budget
+	keys       *keytable.Table // numbers the pairs of account and instrument
+	shards     []holdingShard
+	legs       legBatch
 }
 
-// A holding is one account's position in one instrument.
-type holding struct {
-	lots     []lot // FIFO: open, oldest first, all of one direction
-	gone     int   // lots at the front that are closed
-	quantity int192
-	cost     int192
-	realised int192
-	bought   int192
-	sold     int192
-	trades   int64
+const legsMax = 512
+
+// A legBatch holds trades from the view of one party each.
+type legBatch struct {
+	n                   int
+	account, instrument [legsMax]uint64
+	px, qty             [legsMax]int64 // qty is negative for a sale
+	ids                 [legsMax]uint32
 }
 
-// A lot is a quantity at one price; the holding knows its direction.
-type lot struct {
-	px  int64
-	qty int64
-}
-
-func (a *accounts) add(r *Rows) error {
-	px, qty, side := r.Bits(0), r.Bits(1), r.Bits(2)
-	parties := [][]int64{r.Bits(3)}
-	if a.maker >= 0 {
-		parties = append(parties, r.Bits(a.maker))
-	}
-	var sym []int64
-	if a.instrument >= 0 {
-		sym = r.Bits(a.instrument)
-	}
+func (a *accounts) add(r *tradeRun) error {
+	px, qty, side, b := r.cols[0], r.cols[1], r.cols[2], &a.legs
 	for i := range px {
-		if qty[i] < 0 || px[i] < 0 && !r.Columns[0].Kind.Signed() {
-			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.Seq(i),
-				r.At(i, 0), r.At(i, 1))
+		if qty[i] < 0 || px[i] < 0 && !r.rows.Columns[0].Kind.Signed() {
+			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.seq(i),
+				r.value(i, 0), r.value(i, 1))
 		}
-		if side[i] != 0 && side[i] != 1 || qty[i] == 0 {
+		if uint64(side[i]) > 1 || qty[i] == 0 {
 			continue
 		}
-		for k, account := range parties {
-			if account[i] == 0 {
-				continue
-			}
-			key := [2]uint64{uint64(account[i])}
-			if sym != nil {
-				key[1] = uint64(sym[i])
-			}
-			h, err := a.holding(key)
-			if err != nil {
+		instrument, signed := int64(0), qty[i]*(1-2*side[i])
+		if a.instrument >= 0 {
+			instrument = r.cols[a.instrument][i]
+		}
+		b.add(r.cols[3][i], instrument, px[i], signed)
+		if a.maker >= 0 {
+			b.add(r.cols[a.maker][i], instrument, px[i], -signed)
+		}
+		if b.n >= legsMax-1 {
+			if err := a.flush(); err != nil {
 				return err
 			}
-			h.trade(a.method, px[i], qty[i], (side[i] == 0) == (k == 0))
 		}
 	}
 	return nil
 }
 
-func (a *accounts) holding(key [2]uint64) (*holding, error) {
-	h := a.holdings[key]
-	if h == nil {
-		if len(a.holdings) >= a.limit {
-			return nil, fmt.Errorf("%w: more than %d positions", ErrTooMany, a.limit)
+func (b *legBatch) add(account, instrument, px, qty int64) {
+	if n := b.n; account != 0 {
+		b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
+		b.n++
+	}
+}
+
+// find returns the indexes of at most legsMax holdings, and creates those that are new.
+func (a *accounts) find(accounts, instruments []uint64) ([]uint32, error) {
+	ids := a.legs.ids[:len(accounts)]
+	if err := a.keys.Insert([][]uint64{accounts, instruments}, ids); err != nil {
+		return nil, err
+	}
+	if a.keys.Len() > a.limit {
+		return nil, fmt.Errorf("%w: more than %d positions", ErrTooMany, a.limit)
+	}
+	for len(a.shards)*shardHoldings < a.keys.Len() {
+		holdings, err := budget.Make[holding](a.mem, shardHoldings)
+		if err != nil {
+			return nil, err
 		}
-		h = &holding{}
-		a.holdings[key] = h
+		a.shards = append(a.shards, holdingShard{holdings: (*[shardHoldings]holding)(holdings)})
 	}
-	return h, nil
+	return ids, nil
 }
 
-// trade buys or sells.
-func (h *holding) trade(m CostMethod, px, qty int64, buy bool) {
-	h.trades++
-	if buy {
-		h.bought.addInt(qty)
-	} else {
-		h.sold.addInt(qty)
-	}
-	if s := h.quantity.sign(); s != 0 && (s > 0) != buy {
-		qty -= h.close(m, px, qty, s)
-	}
-	if qty > 0 {
-		h.add(m, px, qty, buy)
-	}
+func (a *accounts) holding(id uint32) (*holding, *lotPool) {
+	s := &a.shards[id/shardHoldings]
+	return &s.holdings[id%shardHoldings], &s.lots
 }
 
-func signOf(buy bool) int64 {
-	if buy {
-		return 1
+// flush passes the batch to the shards.
+func (a *accounts) flush() error {
+	b := &a.legs
+	if b.n == 0 {
+		return nil
 	}
-	return -1
+	ids, err := a.find(b.account[:b.n], b.instrument[:b.n])
+	if err != nil {
+		return err
+	}
+	for i, id := range ids {
+		s := &a.shards[id/shardHoldings]
+		if len(s.pending) == cap(s.pending) {
+			if err := s.makeRoom(a.mem, a.method, len(a.shards)); err != nil {
+				return err
+			}
+		}
+		s.pending = append(s.pending, pendingLeg{b.px[i], b.qty[i], id % shardHoldings})
+	}
+	b.n = 0
+	return nil
 }
 
-func (h *holding) add(m CostMethod, px, qty int64, buy bool) {
-	h.quantity.addInt(signOf(buy) * qty)
-	h.cost.addMul(uint64(px), uint64(signOf(buy)*qty), true, true)
-	if m != FIFO {
-		return
+func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
+	if err := a.flush(); err != nil {
+		return nil, err
 	}
-	if n := len(h.lots); n > h.gone && h.lots[n-1].px == px && h.lots[n-1].qty <= math.MaxInt64-qty {
-		h.lots[n-1].qty += qty
-		return
-	}
-	if h.gone > len(h.lots)/2 { // make room without growing
-		h.lots = append(h.lots[:0], h.lots[h.gone:]...)
-		h.gone = 0
-	}
-	h.lots = append(h.lots, lot{px, qty})
-}
-
-// close takes up to qty off a position whose sign is s, and returns how much.
-func (h *holding) close(m CostMethod, px, qty int64, s int) int64 {
-	left := h.quantity
-	if s < 0 {
-		left = left.neg()
-	}
-	if have, ok := left.int64(); ok && have < qty {
-		qty = have
-	}
-	var taken int192 // the cost of what is closed, of the sign of the position
-	if m == FIFO {
-		taken = h.take(qty, s)
-	} else {
-		taken = h.share(qty, left)
-	}
-	// A long earns proceeds less cost; of a short both are below 0, and so it is the same.
-	h.realised.addMul(uint64(px), uint64(int64(s)*qty), true, true)
-	h.realised.add(taken.neg())
-	h.cost.add(taken.neg())
-	h.quantity.addInt(int64(-s) * qty)
-	return qty
-}
-
-// take closes the oldest lots and returns their cost.
-func (h *holding) take(qty int64, s int) (cost int192) {
-	for qty > 0 {
-		l := &h.lots[h.gone]
-		n := min(qty, l.qty)
-		cost.addMul(uint64(l.px), uint64(int64(s)*n), true, true)
-		qty -= n
-		if l.qty -= n; l.qty == 0 {
-			h.gone++
+	for i := range a.shards {
+		if err := a.shards[i].finish(a.mem, a.method, withLots); err != nil {
+			return nil, err
 		}
 	}
-	return cost
+	ids, err := a.keys.Sorted(nil)
+	if err != nil {
+		return nil, err
+	}
+	return func(yield func(Position) bool) {
+		for _, id := range ids {
+			if !yield(a.position(id, withLots)) {
+				return
+			}
+		}
+	}, nil
 }
 
-// share returns the part of the cost that qty of left has.
-func (h *holding) share(qty int64, left int192) int192 {
-	if left == int192Of(qty) {
-		return h.cost
+func (a *accounts) position(id uint32, withLots bool) Position {
+	key := a.keys.Key(id)
+	h, lots := a.holding(id)
+	p := Position{
+		Account: key[0], Instrument: key[1], Trades: h.trades,
+		Quantity: intValue(h.quantity, a.qty),
+		Cost:     intValue(h.cost, a.px+a.qty),
+		Realised: intValue(h.paid.neg(), a.px+a.qty),
+		Bought:   intValue(h.traded[shapes.Buy].wide(), a.qty),
+		Sold:     intValue(h.traded[shapes.Sell].wide(), a.qty),
 	}
-	num := h.cost.big()
-	return int192Big(divHalfEven(num.Mul(num, big.NewInt(qty)), left.big()))
+	if withLots {
+		for l := range lots.all(h.lots) {
+			p.Lots = append(p.Lots, Lot{intValue(int192Of(l.px), a.px), intValue(int192Of(l.qty), a.qty)})
+		}
+	}
+	p.Realised.num.add(p.Cost.num)
+	return p
 }
 
-func (a *accounts) positions(lots bool) []Position {
-	out := make([]Position, 0, len(a.holdings))
-	for key, h := range a.holdings {
-		p := Position{
-			Account: key[0], Instrument: key[1], Trades: h.trades,
-			Quantity: intValue(h.quantity, a.qty),
-			Cost:     intValue(h.cost, a.px+a.qty),
-			Realised: intValue(h.realised, a.px+a.qty),
-			Bought:   intValue(h.bought, a.qty),
-			Sold:     intValue(h.sold, a.qty),
-		}
-		if lots {
-			p.Lots = h.openLots(a.px, a.qty)
-		}
-		out = append(out, p)
-	}
-	slices.SortFunc(out, func(x, y Position) int {
-		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Instrument, y.Instrument))
-	})
-	return out
-}
+// WholeValue returns a number without decimals, such as an account or an instrument, as a Value.
+func WholeValue(n uint64) Value { return intValue(int192{n}, 0) }

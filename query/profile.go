@@ -1,8 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"example.com/ledger/schema"
@@ -19,6 +21,8 @@ type LevelOptions struct {
 	// Tick joins prices into steps of that many of the field's own units, each
 	// named by its lowest price; 0 and 1 join none.
 	Tick int64
+	// Amendments configures busts and corrections. nil selects the defaults.
+	Amendments *AmendmentOptions
 }
 
 // A Level is what traded at one price, or in one step of prices.
@@ -32,7 +36,22 @@ type Level struct {
 }
 
 // VolumeAtPrice returns the volume at each price that traded, by key and price.
+// Busts and corrections apply: see AmendmentOptions.
 func (q *Query) VolumeAtPrice(ctx context.Context, o LevelOptions) ([]Level, error) {
+	q = q.oneBudget()
+	list, err := q.VolumeAtPriceSeq(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return collectCharged(q.budget, list, len(q.by))
+}
+
+// VolumeAtPriceSeq is VolumeAtPrice with less memory: it creates each Level when the loop reaches it.
+// The sequence can be used repeatedly, also after the snapshots are closed.
+func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[Level], error) {
+	if q.err != nil {
+		return nil, q.err
+	}
 	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
 	if o.Tick < 0 {
 		return nil, fmt.Errorf("%w: steps of %d", ErrInvalid, o.Tick)
@@ -48,44 +67,58 @@ func (q *Query) VolumeAtPrice(ctx context.Context, o LevelOptions) ([]Level, err
 	if o.Side != "" {
 		by = append(by, o.Side)
 	}
-	sub := *q
+	sub, keys, tick := q.oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
-	r, err := sub.Run(ctx, Sum(qty), Count())
+	edits, err := sub.amend(ctx, o.Amendments, append([]string{qty}, by...), nil)
 	if err != nil {
 		return nil, err
 	}
-	var out []Level
-	for i := range r.Len() {
-		keys := make([]Value, len(q.by))
-		for k := range keys {
-			keys[k] = r.At(i, k)
+	var sources []sortedSource[Level]
+	for _, part := range edits.unchanged(sub) {
+		r, err := part.Run(ctx, Sum(qty), Count())
+		if err != nil {
+			return nil, err
 		}
-		price := stepOf(r.At(i, len(q.by)), max(1, o.Tick), c)
-		volume := r.At(i, r.Keys)
-		n := len(out)
-		if n == 0 || out[n-1].Price.Cmp(price) != 0 || slices.CompareFunc(out[n-1].Keys, keys, Value.Cmp) != 0 {
-			zero := intValue(int192{}, volume.scale)
-			l := Level{Keys: keys, Price: price, Volume: zero}
-			if o.Side != "" {
-				l.Buy, l.Sell = zero, zero
+		sources = append(sources, sortedSource[Level]{r.Len(), func(i int, l *Level) {
+			l.Keys, l.Price, l.Volume = cellsOf(r, i, 0, keys), stepOf(r.At(i, keys), tick, c), r.At(i, r.Keys)
+			if l.Count, _ = r.At(i, r.Keys+1).Int64(); o.Side != "" {
+				l.setSide(r.At(i, keys+1))
 			}
-			out = append(out, l)
-			n++
-		}
-		l := &out[n-1]
-		l.Volume.num.add(volume.num)
-		count, _ := r.At(i, r.Keys+1).Int64()
-		l.Count += count
-		if o.Side != "" {
-			switch side, _ := r.At(i, len(q.by)+1).Int64(); side {
-			case 0:
-				l.Buy.num.add(volume.num)
-			case 1:
-				l.Sell.num.add(volume.num)
-			}
-		}
+		}})
 	}
-	return out, nil
+	corrected, err := correctedSource(sub, edits, compareLevelKeys, func(_ int, rec []byte, l *Level) {
+		l.Keys, l.Price = q.recordKeys(rec), stepOf(q.recordField(rec, px), tick, c)
+		if l.Volume, l.Count = q.recordQuantity(rec, qty), 1; o.Side != "" {
+			l.setSide(q.recordField(rec, o.Side))
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return mergeSources(append(sources, corrected), compareLevelKeys, (*Level).add), nil
+}
+
+// setSide attributes the level's volume to a side.
+func (l *Level) setSide(side Value) {
+	l.Buy = intValue(int192{}, l.Volume.scale)
+	l.Sell = l.Buy
+	switch side.num {
+	case int192{0}:
+		l.Buy = l.Volume
+	case int192{1}:
+		l.Sell = l.Volume
+	}
+}
+
+func (l *Level) add(o *Level) {
+	l.Volume.num.add(o.Volume.num)
+	l.Buy.num.add(o.Buy.num)
+	l.Sell.num.add(o.Sell.num)
+	l.Count += o.Count
+}
+
+func compareLevelKeys(a, b *Level) int {
+	return cmp.Or(slices.CompareFunc(a.Keys, b.Keys, Value.Cmp), a.Price.num.cmp(b.Price.num))
 }
 
 // stepOf returns the lowest price of the step that v is in.

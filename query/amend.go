@@ -1,0 +1,259 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// An AmendmentMode selects whether the field flags marks busts and corrections.
+type AmendmentMode uint8
+
+const (
+	// AmendmentsBySchema applies them if the schema has flags:u32 and trade:u64, like the shapes
+	// trade and mbo.
+	AmendmentsBySchema AmendmentMode = iota
+	// ApplyAmendments accepts the fields flags and trade with other types. It is ErrInvalid without them.
+	ApplyAmendments
+	// IgnoreAmendments takes every record as it is stored.
+	IgnoreAmendments
+)
+
+// Applies reports whether busts and corrections take effect in a stream with schema s.
+func (m AmendmentMode) Applies(s *schema.Schema) bool {
+	flags, ok := amendmentFlags(s)
+	trade, hasTrade := s.Index("trade")
+	return ok && hasTrade && (m == ApplyAmendments ||
+		m == AmendmentsBySchema && s.Field(flags).Kind == schema.U32 && s.Field(trade).Kind == schema.U64)
+}
+
+func (m AmendmentMode) check(s *schema.Schema) error {
+	switch {
+	case m > IgnoreAmendments:
+		return fmt.Errorf("%w: amendment mode %d", ErrInvalid, m)
+	case m == ApplyAmendments && !m.Applies(s):
+		return fmt.Errorf("%w: amendments need a field trade and a field flags of at least 16 bits", ErrInvalid)
+	}
+	return nil
+}
+
+// AmendmentOptions configures how candles, bars, volume at price, positions and Lifecycle treat
+// records with shapes.FlagBust or shapes.FlagCorrect.
+//
+// Such a record is not a trade. It refers to the latest earlier trade with the same trade, sym and
+// venue. A bust voids that trade. A correction replaces all its fields except seq and ts. The last
+// amendment of a trade decides. The query's condition applies to the amended trades, so an
+// amendment need not satisfy it. The exception is an upper bound on seq, which hides later amendments.
+type AmendmentOptions struct {
+	Mode AmendmentMode
+	// OnAmendment, if not nil, is called for each amendment that the query examines.
+	OnAmendment func(Amendment)
+}
+
+// An Amendment is a bust or a correction.
+type Amendment struct {
+	Stream int // index of the snapshot
+	Seq    stream.Seq
+	Time   int64
+	Trade  uint64 // the trade's id
+	Bust   bool
+	// Matched means that the trade was found. Otherwise the amendment has no effect.
+	Matched bool
+	// Ambiguous means that several earlier trades have the id. The id 0 matches none of them.
+	Ambiguous bool
+	// Selected means that the condition holds for the trade before or after the amendment. If the
+	// trade was not found, it holds for the amendment itself.
+	Selected  bool
+	TradeTime int64 // if Matched
+}
+
+// An amender matches the amendments that concern a query with their trades.
+type amender struct {
+	q        *Query
+	o        AmendmentOptions
+	opening  *Opening // may be nil
+	filter   *Filter
+	from, to uint64 // the query's sequence numbers
+	flags    int
+	identity []int // the fields trade, sym and venue, as far as they exist
+	needed   []int // the fields to read
+
+	groups    map[tradeKey]int // indexes in histories
+	histories [][]tradeRecord  // all records of an amended id, by snapshot and sequence number
+	edits     *tradeEdits
+}
+
+type tradeKey [3]int64
+
+// A tradeRecord is a trade or an amendment. Only the needed fields are set.
+type tradeRecord struct {
+	rec     []byte
+	stream  int
+	seq     stream.Seq
+	flags   int64 // the amendment bits
+	arrival int64 // orders the records of different snapshots
+}
+
+// amend returns the changes that amendments make to the records of q, of which the caller needs the
+// named fields. q must come from oneBudget.
+func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string, open *Opening) (*tradeEdits, error) {
+	a := &amender{q: q, opening: open, edits: new(tradeEdits)}
+	if o != nil {
+		a.o = *o
+	}
+	if err := a.o.Mode.check(q.s); err != nil || !a.o.Mode.Applies(q.s) {
+		return a.edits, err
+	}
+	if err := a.bind(fields); err != nil {
+		return nil, err
+	}
+	if err := a.search(ctx); err != nil || len(a.histories) == 0 {
+		return a.edits, err
+	}
+	a.edits.lists = make([][]tradeEdit, len(q.snapshots()))
+	for _, history := range a.histories {
+		if err := a.resolve(history); err != nil {
+			return nil, err
+		}
+	}
+	a.edits.filter = a.filter
+	for _, list := range a.edits.lists {
+		slices.SortFunc(list, func(x, y tradeEdit) int { return cmp.Compare(x.seq, y.seq) })
+	}
+	return a.edits, nil
+}
+
+// recordPlan binds only the query's condition.
+func (q *Query) recordPlan() (*plan, error) {
+	if q.err != nil {
+		return nil, q.err
+	}
+	plain := From(q.snapshots()...)
+	plain.pred, plain.session = q.pred, q.session
+	return plain.plan(nil)
+}
+
+func (a *amender) bind(fields []string) error {
+	p, err := a.q.recordPlan()
+	if err != nil {
+		return err
+	}
+	s := a.q.s
+	a.filter, a.groups = &Filter{s: s, t: p.where}, map[tradeKey]int{}
+	a.from, a.to = p.seqs()
+	a.flags, _ = amendmentFlags(s)
+	for _, name := range []string{"trade", "sym", "venue"} {
+		if id, ok := s.Index(name); ok {
+			a.identity = append(a.identity, id)
+		}
+	}
+	used := p.where.columns(append([]int{a.flags}, a.identity...))
+	for id, f := range s.Fields() {
+		if slices.Contains(used, id) || slices.Contains(fields, f.Name) {
+			a.needed = append(a.needed, id)
+		}
+	}
+	return nil
+}
+
+// resolve splits the records of one id into trades, each with its amendments.
+func (a *amender) resolve(history []tradeRecord) error {
+	slices.SortStableFunc(history, func(x, y tradeRecord) int { return cmp.Compare(x.arrival, y.arrival) })
+	isTrade := func(r tradeRecord) bool { return r.flags == 0 }
+	// Partitions have no common order, so an amendment in another partition may seem to come first.
+	if i := slices.IndexFunc(history, isTrade); i > 0 &&
+		!slices.ContainsFunc(history[:i], func(r tradeRecord) bool { return r.stream == history[i].stream }) {
+		trade := history[i]
+		copy(history[1:], history[:i])
+		history[0] = trade
+	}
+	for trades := 0; len(history) > 0; {
+		var trade *tradeRecord
+		if isTrade(history[0]) {
+			trade, history = &history[0], history[1:]
+			if trades++; trades > 1 && a.tradeID(trade) == 0 {
+				trade = nil
+			}
+		}
+		n := slices.IndexFunc(history, isTrade)
+		if n < 0 {
+			n = len(history)
+		}
+		if err := a.apply(trade, history[:n], trades > 1); err != nil {
+			return err
+		}
+		history = history[n:]
+	}
+	return nil
+}
+
+func (a *amender) tradeID(r *tradeRecord) uint64 {
+	return uint64(storedBits(a.q.s, r.rec, a.identity[0]))
+}
+
+func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(r.stream) }
+
+// apply records the edits for the amendments of one trade, which is nil if it was not found.
+func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous bool) error {
+	if len(amendments) == 0 {
+		return nil
+	}
+	stored := trade != nil && a.filter.Match(trade.rec)
+	selected, current := stored, []byte(nil)
+	for i := range amendments {
+		r := &amendments[i]
+		m := Amendment{Stream: r.stream, Seq: r.seq, Time: schema.Time(r.rec), Trade: a.tradeID(r),
+			Bust: r.flags&shapes.FlagBust != 0, Matched: trade != nil, Ambiguous: ambiguous}
+		if m.Selected = a.filter.Match(r.rec); m.Selected {
+			a.edits.add(r.stream, tradeEdit{seq: r.seq})
+		}
+		if current = nil; trade != nil {
+			m.TradeTime = schema.Time(trade.rec)
+			schema.PutSeq(r.rec, uint64(trade.seq))
+			schema.PutTime(r.rec, m.TradeTime)
+			r.rec[a.q.s.Offset(a.flags)+1] &^= amendmentBits >> 8
+			if !m.Bust && a.filter.Match(r.rec) {
+				current = r.rec
+			}
+			m.Selected, selected = selected || current != nil, current != nil
+		}
+		if a.inOpening(r) {
+			continue
+		}
+		if err := a.checkOpening(m, trade); err != nil {
+			return err
+		}
+		if a.o.OnAmendment != nil {
+			a.o.OnAmendment(m)
+		}
+	}
+	if (stored || current != nil) && !a.inOpening(trade) {
+		a.edits.add(trade.stream, tradeEdit{seq: trade.seq, rec: current, added: !stored})
+	}
+	return nil
+}
+
+// checkOpening fails if an amendment after the opening invalidates it.
+func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
+	if trade != nil && m.Selected && a.inOpening(trade) {
+		return fmt.Errorf("%w: record %d amends trade %d of record %d", ErrOpeningAmended, m.Seq, m.Trade, trade.seq)
+	}
+	if trade != nil || a.opening == nil {
+		return nil
+	}
+	for i, v := range a.q.snapshots() {
+		for _, err := range v.Parts(0, a.opening.end(i)) {
+			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
+				return fmt.Errorf("%w: record %d amends trade %d, which may be among the missing records [%d, %d)",
+					ErrOpeningAmended, m.Seq, m.Trade, gap.From, gap.To)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,280 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+const amendmentBits = shapes.FlagBust | shapes.FlagCorrect
+
+// amendmentFlags returns the field flags if it is wide enough for amendmentBits.
+func amendmentFlags(s *schema.Schema) (field int, ok bool) {
+	field, ok = s.Index("flags")
+	return field, ok && s.Field(field).Kind.Size() > 1
+}
+
+// HasAmendments reports whether a record with shapes.FlagBust or shapes.FlagCorrect in its field
+// flags may concern the query's records. Run and Rows take such records as they are stored.
+// It reads only that field, and only in segments whose bounds allow these bits.
+func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
+	p, err := q.recordPlan()
+	if err != nil {
+		return false, err
+	}
+	if _, ok := amendmentFlags(q.s); !ok {
+		return false, nil
+	}
+	from, to := p.seqs()
+	found := errors.New("found")
+	for _, v := range q.snapshots() {
+		err := eachFlagged(ctx, v, p.where, from, to, func(*block, int) error { return found })
+		if errors.Is(err, found) {
+			return true, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// eachWindow calls visit for each window of one column. It skips gaps, which the query itself reports.
+func eachWindow(ctx context.Context, s *schema.Schema, list []part, field int, visit func(*block) error) error {
+	if len(list) == 0 {
+		return nil
+	}
+	var c cursor
+	c.init()
+	c.reset(ctx, s, always)
+	w := &walk{parts: list, window: 4096, cols: []int{field}, ahead: true,
+		missing: func(*stream.DroppedError) error { return nil }}
+	var failed error
+	err := c.each(w, func([]uint32, int) { failed = visit(c.b) }, func() bool { return failed == nil })
+	return cmp.Or(err, failed)
+}
+
+// eachFlagged visits the amendments in [from, to), from the first segment whose times and sequence
+// numbers where allows. row is a position in the block's segment.
+func eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
+	visit func(b *block, row int) error) error {
+	s := v.Schema()
+	flags, _ := amendmentFlags(s)
+	var list []part
+	begun := false
+	for _, p := range parts(nil, v, max(from, uint64(v.Oldest())), to) {
+		if p.err == nil {
+			begun = begun || never != where.under(func(id int) (span, bool) {
+				if id != colTime && id != colSeq {
+					return span{}, false
+				}
+				return p.bounds(id, columnAt(s, id).kind)
+			})
+			if !begun || p.Len() == 0 {
+				continue
+			}
+			if lo, hi, ok := p.Bounds(flags); ok && lo>>8 == hi>>8 && lo&amendmentBits == 0 {
+				continue
+			}
+		}
+		list = append(list, p)
+	}
+	return eachWindow(ctx, s, list, flags, func(b *block) error {
+		if values := b.values(flags); values.kind.Size() == 4 && unionOf(words[uint32](values))&amendmentBits == 0 {
+			return nil
+		}
+		for i, value := range b.values64(flags) {
+			if value&amendmentBits != 0 {
+				if err := visit(b, b.lo+i); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func unionOf(v []uint32) (union uint32) {
+	for ; len(v) >= 8; v = v[8:] {
+		union |= v[0] | v[1] | v[2] | v[3] | v[4] | v[5] | v[6] | v[7]
+	}
+	for _, x := range v {
+		union |= x
+	}
+	return union
+}
+
+// search finds the amended ids, and then all records with these ids.
+func (a *amender) search(ctx context.Context) error {
+	var ids []uint64
+	for i, v := range a.q.snapshots() {
+		from, reader := max(a.from, uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
+		err := eachFlagged(ctx, v, a.filter.t, from, a.to, func(b *block, row int) error {
+			key, err := reader.key(b, row)
+			if _, known := a.groups[key]; err != nil || known || a.excludes(key) {
+				return err
+			}
+			a.groups[key], ids = len(ids), append(ids, uint64(key[0]))
+			return a.q.budget.Reserve(amendedBytes)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	a.histories = make([][]tradeRecord, len(ids))
+	sieve := newIDSieve(ids)
+	for i := range a.q.snapshots() {
+		if err := a.findRecords(ctx, i, sieve); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// amendedBytes estimates the memory for an amended id, and for each of its records besides the
+// record itself: entries in maps and lists, and a value in the condition that excludes it.
+const amendedBytes = 256
+
+// excludes reports whether the condition rules out every version of a trade.
+func (a *amender) excludes(key tradeKey) bool {
+	return never == a.filter.t.under(func(id int) (span, bool) {
+		i := slices.Index(a.identity, id)
+		if i < 0 {
+			return span{}, false
+		}
+		v := order(uint64(key[i]), a.q.s.Field(id).Kind.Signed())
+		return span{v, v}, true
+	})
+}
+
+func (a *amender) findRecords(ctx context.Context, snapshot int, sieve *idSieve) error {
+	v, trade := a.q.snapshots()[snapshot], a.identity[0]
+	list := slices.DeleteFunc(parts(nil, v, uint64(v.Oldest()), a.to), func(p part) bool {
+		lo, hi, ok := p.Bounds(trade)
+		return ok && !sieve.overlaps(uint64(lo), uint64(hi))
+	})
+	keys, records := &fieldReader{fields: a.identity}, &fieldReader{fields: append([]int{colTime}, a.needed...)}
+	rec := make([]byte, a.q.s.Width())
+	return eachWindow(ctx, a.q.s, list, trade, func(b *block) error {
+		ids := b.values64(trade)
+		for i := sieve.next(ids, 0); i < len(ids); i = sieve.next(ids, i+1) {
+			key, err := keys.key(b, b.lo+i)
+			if group, ok := a.groups[key]; ok && err == nil {
+				if err = records.record(rec, b, b.lo+i); err == nil {
+					err = a.keep(group, tradeRecord{rec: rec, stream: snapshot, seq: stream.Seq(b.g.SeqAt(b.lo + i))})
+				}
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// keep adds a copy of a record to the history of its id.
+func (a *amender) keep(group int, r tradeRecord) error {
+	history := a.histories[group]
+	r.flags, r.arrival = storedBits(a.q.s, r.rec, a.flags)&amendmentBits, schema.Time(r.rec)
+	n := len(history)
+	if n > 0 && history[n-1].stream == r.stream {
+		r.arrival = max(r.arrival, history[n-1].arrival)
+	}
+	// In a stream without ids every trade has the id 0. Two in a row show that it is ambiguous.
+	if n > 1 && history[n-2].stream == r.stream && r.flags|history[n-1].flags|history[n-2].flags == 0 &&
+		a.tradeID(&r) == 0 {
+		return nil
+	}
+	r.rec = slices.Clone(r.rec)
+	a.histories[group] = append(history, r)
+	return a.q.budget.Reserve(amendedBytes + int64(len(r.rec)))
+}
+
+// An idSieve rejects most ids that are not in a list.
+type idSieve struct {
+	sorted []uint64
+	bits   []uint64 // indexed by a hash
+	shift  int
+}
+
+func newIDSieve(ids []uint64) *idSieve {
+	slices.Sort(ids)
+	log := max(10, bits.Len(uint(len(ids)))+1)
+	s := &idSieve{sorted: ids, bits: make([]uint64, 1<<log), shift: 64 - 6 - log}
+	for _, id := range ids {
+		h := id * idMultiplier >> s.shift
+		s.bits[h/64] |= 1 << (h % 64)
+	}
+	return s
+}
+
+// overlaps reports whether an id may be within a segment's bounds. Signed bounds can wrap around.
+func (s *idSieve) overlaps(lo, hi uint64) bool {
+	i, _ := slices.BinarySearch(s.sorted, lo)
+	return lo > hi || i < len(s.sorted) && s.sorted[i] <= hi
+}
+
+// next returns the first index from i on whose id may be in the list, or len(ids).
+func (s *idSieve) next(ids []uint64, i int) int {
+	for table, shift := s.bits, s.shift&63; i < len(ids); i++ {
+		if h := ids[i] * idMultiplier >> shift; table[h/64]>>(h%64)&1 != 0 {
+			break
+		}
+	}
+	return i
+}
+
+// A fieldReader reads fields of single records in one walk. It opens a segment's columns on first use.
+type fieldReader struct {
+	fields []int
+	first  uint64 // of the segment that values belongs to
+	values []segment.Values
+}
+
+func (r *fieldReader) open(g *segment.Segment) error {
+	if len(r.values) > 0 && r.first == g.First() {
+		return nil
+	}
+	r.first, r.values = g.First(), r.values[:0]
+	for _, id := range r.fields {
+		v, err := g.Values(id)
+		if err != nil {
+			return err
+		}
+		r.values = append(r.values, v)
+	}
+	return nil
+}
+
+func (r *fieldReader) key(b *block, row int) (key tradeKey, err error) {
+	err = r.open(&b.g)
+	for i := range r.values {
+		key[i] = r.values[i].At(row)
+	}
+	return key, err
+}
+
+// record stores the fields in rec. The first one must be ts.
+func (r *fieldReader) record(rec []byte, b *block, row int) error {
+	if err := r.open(&b.g); err != nil {
+		return err
+	}
+	schema.PutSeq(rec, b.g.SeqAt(row))
+	schema.PutTime(rec, r.values[0].At(row))
+	var word [8]byte
+	for i, id := range r.fields[1:] {
+		binary.LittleEndian.PutUint64(word[:], uint64(r.values[i+1].At(row)))
+		copy(rec[b.s.Offset(id):], word[:b.s.Field(id).Kind.Size()])
+	}
+	return nil
+}

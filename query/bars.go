@@ -1,0 +1,184 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"unsafe"
+
+	"example.com/ledger/internal/keytable"
+)
+
+// BarOptions configures Bars. Exactly one of Ticks and Volume is above 0.
+type BarOptions struct {
+	Ticks    int64  // trades per bar
+	Volume   int64  // the volume that completes a bar, as the quantity field stores it
+	Price    string // "" is "px"
+	Quantity string // "" is "qty", which tick bars can do without
+	// Amendments configures busts and corrections. nil selects the defaults.
+	Amendments *AmendmentOptions
+}
+
+// A Bar is a candle of consecutive trades. Start is the time of its first trade.
+type Bar struct {
+	Candle
+	End      int64 // the time of its last trade
+	Complete bool  // false for a group's last bar if that has not reached the size
+}
+
+// Bars returns tick or volume bars for each group of By, in the order of their first trades.
+// Trades count in the order of Rows. A trade is never split: a volume bar ends with the trade that
+// reaches the volume, and the next bar starts at zero. Records without a price are left out, as in
+// Candles. A negative quantity is ErrInvalid. Busts and corrections apply: see AmendmentOptions.
+//
+// The sequence can be used repeatedly, also after the snapshots are closed.
+func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
+	switch {
+	case q.err != nil:
+		return nil, q.err
+	case o.Ticks < 0 || o.Volume < 0 || (o.Ticks > 0) == (o.Volume > 0):
+		return nil, fmt.Errorf("%w: bars need either a number of ticks or a volume above 0", ErrInvalid)
+	case q.cuts() || q.top > 0:
+		return nil, fmt.Errorf("%w: bars have neither intervals nor a top", ErrInvalid)
+	case o.Volume > 0:
+		o.Quantity = defaultTo(o.Quantity, "qty")
+	}
+	fields := append([]string{"ts", defaultTo(o.Price, "px")}, q.by...)
+	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(q.by))}
+	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
+	for _, name := range fields {
+		c, err := lookup(q.s, name, 0)
+		if err != nil {
+			return nil, err
+		}
+		b.columns = append(b.columns, c)
+	}
+	if len(b.keys) > 0 {
+		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
+	}
+	edits, err := b.q.amend(ctx, o.Amendments, fields, nil)
+	if err == nil {
+		err = edits.replay(ctx, b.q, fields, b.add)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return func(yield func(Bar) bool) {
+		for i := range b.count {
+			if !yield(b.result(b.bars.at(i))) {
+				return
+			}
+		}
+	}, nil
+}
+
+// The columns that a barBuilder reads. The quantity follows the keys.
+const (
+	barTime = iota
+	barPrice
+	barKeys
+)
+
+type barBuilder struct {
+	q        *Query
+	o        BarOptions
+	columns  []column
+	quantity int // -1 without one
+
+	groups *keytable.Table   // nil without keys
+	open   pagedList[uint32] // for each group, the index of its incomplete bar plus 1, or 0
+	bars   pagedList[barTotals]
+	count  uint32
+
+	keys [][]uint64 // of the current run
+	ids  []uint32
+}
+
+type barTotals struct {
+	start, end, count      int64
+	open, high, low, close uint64 // order numbers
+	volume, notional       int192
+	group                  uint32
+	complete               bool
+}
+
+// group sets ids to the groups of a run's trades.
+func (b *barBuilder) group(r *tradeRun) error {
+	n := len(r.cols[barTime])
+	if b.ids = slices.Grow(b.ids[:0], n)[:n]; b.groups == nil {
+		return b.open.extend(b.q.budget, 1)
+	}
+	for k := range b.keys {
+		b.keys[k] = unsafe.Slice((*uint64)(unsafe.Pointer(&r.cols[barKeys+k][0])), n)
+	}
+	if err := b.groups.Insert(b.keys, b.ids); err != nil {
+		return err
+	}
+	return b.open.extend(b.q.budget, b.groups.Len())
+}
+
+func (b *barBuilder) add(r *tradeRun) error {
+	if err := b.group(r); err != nil {
+		return err
+	}
+	ts, px, signed := r.cols[barTime], r.cols[barPrice], b.columns[barPrice].kind.Signed()
+	var qty []int64
+	var null int64 // 0 if there is none, which adds nothing either
+	if b.quantity >= 0 {
+		qty, null = r.cols[b.quantity], b.q.nulls[b.columns[b.quantity].name]
+	}
+	for i, group := range b.ids {
+		open, price := b.open.at(group), order(uint64(px[i]), signed)
+		if *open == 0 {
+			if err := b.begin(barTotals{start: ts[i], open: price, low: price, group: group}); err != nil {
+				return err
+			}
+			*open = b.count
+		}
+		t := b.bars.at(*open - 1)
+		t.end, t.close, t.high, t.low = ts[i], price, max(t.high, price), min(t.low, price)
+		if qty != nil && qty[i] != null {
+			if qty[i] < 0 {
+				return fmt.Errorf("%w: record %d: quantity %v", ErrInvalid, r.seq(i), r.value(i, b.quantity))
+			}
+			t.volume.addInt(qty[i])
+			if signed {
+				addSignedProduct(&t.notional, px[i], qty[i])
+			} else {
+				t.notional.addMul(uint64(px[i]), uint64(qty[i]), false, false)
+			}
+		}
+		if t.count++; t.count == b.o.Ticks || b.o.Volume > 0 && t.volume[0] >= uint64(b.o.Volume) {
+			t.complete, *open = true, 0
+		}
+	}
+	return nil
+}
+
+func (b *barBuilder) begin(t barTotals) error {
+	if int(b.count) >= b.q.groups {
+		return fmt.Errorf("%w: more than %d bars", ErrTooMany, b.q.groups)
+	}
+	if err := b.bars.extend(b.q.budget, int(b.count)+1); err != nil {
+		return err
+	}
+	*b.bars.at(b.count) = t
+	b.count++
+	return nil
+}
+
+func (b *barBuilder) result(t *barTotals) Bar {
+	px := b.columns[barPrice]
+	price := func(n uint64) Value { return fieldValue(order(n, px.kind.Signed()), px.kind, px.scale) }
+	bar := Bar{End: t.end, Complete: t.complete, Candle: Candle{Start: t.start, Count: t.count,
+		Open: price(t.open), High: price(t.high), Low: price(t.low), Close: price(t.close)}}
+	for k, c := range b.columns[barKeys:][:len(b.keys)] {
+		bar.Keys = append(bar.Keys, fieldValue(b.groups.Key(t.group)[k], c.kind, c.scale))
+	}
+	if b.quantity >= 0 {
+		bar.Volume = intValue(t.volume, b.columns[b.quantity].scale)
+		bar.VWAP = quotient(t.notional, t.volume, px.scale, px.scale+moreDigits)
+	}
+	return bar
+}

@@ -1,0 +1,219 @@
+package query
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"hash/crc32"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/stream"
+)
+
+const (
+	checkpointFormat  = "ledger-book"
+	checkpointVersion = 1
+)
+
+// checkpointFile is the JSON form of a BookCheckpoint, which docs/trading.md describes.
+type checkpointFile struct {
+	Format  string          `json:"format"`
+	Version int             `json:"version"`
+	Streams []savedPosition `json:"streams"`
+	bookScope
+	Latest   int64      `json:"latest"`
+	Gaps     []savedGap `json:"gaps,omitempty"`
+	Books    []byte     `json:"books"` // see bookState.encode
+	Checksum uint32     `json:"checksum"`
+}
+
+type savedPosition struct {
+	ID      string     `json:"id"`
+	Lineage uint64     `json:"lineage"`
+	Seq     stream.Seq `json:"seq"`
+	Last    uint32     `json:"last,omitempty"`
+}
+
+type savedGap struct {
+	From   stream.Seq `json:"from"`
+	To     stream.Seq `json:"to"`
+	Reason string     `json:"reason"`
+}
+
+// checksum covers the books and the numbers that a query cannot verify.
+func (f *checkpointFile) checksum() uint32 {
+	head := binary.AppendVarint(binary.AppendVarint(nil, f.Latest), f.Through)
+	for _, p := range f.Streams {
+		head = appendUvarints(head, p.Lineage, uint64(p.Seq))
+	}
+	for _, g := range f.Gaps {
+		head = appendUvarints(head, uint64(g.From), uint64(g.To))
+	}
+	return crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, f.Books)
+}
+
+// MarshalJSON implements json.Marshaler.
+func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
+	f := checkpointFile{Format: checkpointFormat, Version: checkpointVersion, bookScope: c.scope, Latest: c.latest}
+	for i, p := range c.next {
+		f.Streams = append(f.Streams, savedPosition{hex.EncodeToString(p.Stream[:]), p.Lineage, p.Seq, c.last[i]})
+	}
+	for _, g := range c.gaps {
+		f.Gaps = append(f.Gaps, savedGap{g.From, g.To, g.Reason})
+	}
+	for _, s := range slices.SortedFunc(slices.Values(c.books), compareInstruments) {
+		f.Books = s.encode(f.Books)
+	}
+	f.Checksum = f.checksum()
+	return json.Marshal(f)
+}
+
+// UnmarshalJSON is ParseBookCheckpoint with the default memory budget.
+func (c *BookCheckpoint) UnmarshalJSON(data []byte) error {
+	parsed, err := ParseBookCheckpoint(data, nil)
+	if err == nil {
+		*c = *parsed
+	}
+	return err
+}
+
+// ParseBookCheckpoint reads and validates what MarshalJSON wrote. It charges the books to mem; nil
+// means MemoryDefault. Errors: ErrCheckpoint, and those of the budget.
+func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
+	var f checkpointFile
+	switch err := json.Unmarshal(data, &f); {
+	case f.Format == checkpointFormat && f.Version != checkpointVersion:
+		return nil, badCheckpoint("it has version %d, and this release reads version %d", f.Version, checkpointVersion)
+	case err != nil:
+		return nil, badCheckpoint("it is not a saved book: %w", err)
+	case f.Format != checkpointFormat || len(f.Streams) == 0:
+		return nil, badCheckpoint("it is not a saved book")
+	case f.Checksum != f.checksum():
+		return nil, badCheckpoint("its checksum does not match")
+	}
+	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest}
+	for _, p := range f.Streams {
+		id, err := hex.DecodeString(p.ID)
+		if err != nil || len(id) != 16 {
+			return nil, badCheckpoint("%.40q is not a stream ID", p.ID)
+		}
+		c.next = append(c.next, stream.Position{Stream: [16]byte(id), Lineage: p.Lineage, Seq: p.Seq})
+		c.last = append(c.last, p.Last)
+	}
+	for _, g := range f.Gaps {
+		c.gaps = append(c.gaps, stream.DroppedError{From: g.From, To: g.To, Reason: g.Reason})
+	}
+	d := &bookDecoder{data: f.Books, mem: cmp.Or(mem, NewBudget(nil, MemoryDefault))}
+	for len(d.data) > 0 {
+		s := d.book(c.next)
+		d.require(len(c.books) == 0 || c.books[len(c.books)-1].instrument < s.instrument, "instruments out of order")
+		if d.err != nil {
+			return nil, d.err
+		}
+		c.books = append(c.books, s)
+	}
+	return c, nil
+}
+
+func appendUvarints(b []byte, values ...uint64) []byte {
+	for _, v := range values {
+		b = binary.AppendUvarint(b, v)
+	}
+	return b
+}
+
+// encode appends a book as varints: a header, the used ids in rising order, and the orders in the
+// order of their arrival. Ids and prices are differences from the previous one. Prices and
+// quantities are divided by their greatest common divisor, which the header has.
+func (s *bookState) encode(b []byte) []byte {
+	orders := slices.SortedFunc(s.orders.all, func(x, y *idSlot[restingOrder]) int {
+		return cmp.Compare(x.value.stamp, y.value.stamp)
+	})
+	var tick, lot uint64
+	for _, r := range orders {
+		tick, lot = commonDivisor(uint64(max(r.value.px, -r.value.px)), tick), commonDivisor(uint64(r.amount), lot)
+	}
+	tick, lot = max(tick, 1), max(lot, 1)
+	used := s.used.sorted()
+	b = appendUvarints(b, s.instrument, uint64(s.stream), uint64(s.seq), uint64(s.time), uint64(s.unknown),
+		tick, lot, uint64(len(used)), uint64(len(orders)))
+	previous := uint64(0)
+	for _, id := range used {
+		b, previous = binary.AppendUvarint(b, id-previous), id
+	}
+	id, px := uint64(0), int64(0)
+	for _, r := range orders {
+		b, id = binary.AppendVarint(b, int64(r.id-id)), r.id
+		b, px = binary.AppendVarint(b, r.value.px/int64(tick)-px), r.value.px/int64(tick)
+		b = binary.AppendUvarint(b, uint64(r.amount)/lot*2+uint64(r.value.side()))
+	}
+	return b
+}
+
+func commonDivisor(a, b uint64) uint64 {
+	for b != 0 {
+		a, b = b, a%b
+	}
+	return a
+}
+
+// A bookDecoder reads what encode wrote, and keeps the first error.
+type bookDecoder struct {
+	data []byte
+	mem  *Budget
+	err  error
+}
+
+func (d *bookDecoder) require(ok bool, problem string) {
+	if !ok && d.err == nil {
+		d.err = badCheckpoint("it has %s", problem)
+	}
+}
+
+func (d *bookDecoder) unsigned() uint64 {
+	v, n := binary.Uvarint(d.data)
+	d.require(n > 0, "a truncated book")
+	d.data = d.data[max(n, 0):]
+	return v
+}
+
+func (d *bookDecoder) signed() int64 {
+	v := d.unsigned()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+func (d *bookDecoder) book(next []stream.Position) *bookState {
+	s := &bookState{instrument: d.unsigned()}
+	snapshot := d.unsigned()
+	s.stream, s.seq, s.time = int(snapshot), stream.Seq(d.unsigned()), int64(d.unsigned())
+	s.unknown = int64(d.unsigned())
+	tick, lot, used, orders := d.unsigned(), d.unsigned(), d.unsigned(), d.unsigned()
+	d.require(snapshot < uint64(len(next)) && s.seq < next[snapshot].Seq, "a record beyond its end")
+	d.require(s.unknown >= 0 && tick > 0 && lot > 0 && max(used, orders) <= uint64(len(d.data)), "an invalid header")
+	if d.err = cmp.Or(d.err, d.mem.Reserve(footprint[bookState]())); d.err == nil {
+		s.used.rising, d.err = budget.Make[uint64](d.mem, int(used))
+	}
+	for i := range s.used.rising {
+		id := s.used.highest + d.unsigned()
+		d.require(i == 0 || id > s.used.highest, "used ids out of order")
+		s.used.rising[i], s.used.highest = id, id
+	}
+	id, px := uint64(0), int64(0)
+	for s.arrivals < orders {
+		if d.err = cmp.Or(d.err, s.orders.reserve(d.mem)); d.err != nil {
+			break
+		}
+		id, px = id+uint64(d.signed()), px+d.signed()
+		sized := d.unsigned()
+		r, i := s.orders.find(id)
+		d.require(r.amount == 0, "an order twice")
+		d.require(sized/2 > 0 && sized/2 <= math.MaxInt64/lot, "an invalid quantity")
+		s.arrivals++
+		r.value = restingOrder{px * int64(tick), 2*s.arrivals + sized%2}
+		s.orders.set(i, id, int64(sized/2*lot))
+	}
+	return s
+}

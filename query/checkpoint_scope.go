@@ -1,0 +1,91 @@
+package query
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A bookScope identifies the records and the rules of a book. It is stored in checkpoints.
+type bookScope struct {
+	Options string     `json:"options"`
+	Where   string     `json:"where"` // without the bounds below
+	From    stream.Seq `json:"from"`
+	Through int64      `json:"through"` // the largest ts that the condition allows
+}
+
+// describe sets scope and end.
+func (r *bookReplay) describe() {
+	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
+	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
+		r.rules.match, r.rules.left, r.o.Amendments.Applies(r.q.s))
+	terms := r.terms(r.q.pred.node())
+	if s := r.q.session; s != nil {
+		terms = append(terms, fmt.Sprintf("session(%v, %v, %v)", s.open, s.closing, s.zone))
+	}
+	slices.Sort(terms)
+	r.scope.Where = strings.Join(terms, " && ")
+}
+
+// terms returns the conjuncts of a condition as text, except for the bounds, which it records.
+func (r *bookReplay) terms(n *node) (terms []string) {
+	if n.op == opAnd || n.op == opOr && len(n.kids) == 1 {
+		for _, kid := range n.kids {
+			terms = append(terms, r.terms(kid)...)
+		}
+		return terms
+	}
+	t, err := bindPred(r.q.s, Pred{n})
+	switch {
+	case err != nil: // the scan reports it
+	case t == always:
+		return nil
+	case t == never:
+		r.end = 0
+		return nil
+	case t.op != opIn || len(t.set) != 1:
+	case t.col == colSeq:
+		r.scope.From = max(r.scope.From, stream.Seq(t.set[0].lo))
+		r.end = min(r.end, stream.Seq(min(t.set[0].hi, math.MaxUint64-1)+1))
+		return nil
+	case t.col == colTime:
+		r.scope.Through = min(r.scope.Through, int64(order(t.set[0].hi, true)))
+		if t.set[0].lo == 0 {
+			return nil
+		}
+		return []string{fmt.Sprintf("(ts >= %d)", int64(order(t.set[0].lo, true)))}
+	}
+	if text, ok := canonicalText(r.q.s, t); ok {
+		return []string{text}
+	}
+	return []string{"(" + Pred{n}.String() + ")"}
+}
+
+// canonicalText describes a condition by ranges of stored values, however it was spelled. ok is
+// false unless it compares only fields with constants.
+func canonicalText(s *schema.Schema, t *tree) (text string, ok bool) {
+	var items []string
+	switch {
+	case t == nil:
+	case t.op == opIn && t.col < s.NumFields():
+		value := func(n uint64) Value { return fieldValue(order(n, t.kind.Signed()), t.kind, 0) }
+		for _, x := range t.set {
+			items = append(items, fmt.Sprintf("%v..%v", value(x.lo), value(x.hi)))
+		}
+		return fmt.Sprintf("%s in %v", columnAt(s, t.col).name, items), true
+	case t.op == opAnd || t.op == opOr:
+		for _, kid := range t.kids {
+			if text, ok = canonicalText(s, kid); !ok {
+				return "", false
+			}
+			items = append(items, text)
+		}
+		slices.Sort(items)
+		return "(" + strings.Join(items, " "+opNames[t.op]+" ") + ")", true
+	}
+	return "", false
+}

@@ -1,0 +1,95 @@
+package query
+
+import (
+	"math/big"
+	"math/bits"
+)
+
+// A holding is one account's position in one instrument. Its realised profit is the cost of the
+// open quantity minus paid. It fills two cache lines.
+type holding struct {
+	lots     lotQueue // FIFO: all of one direction
+	quantity int192
+	paid     int192         // for all purchases, minus the proceeds of all sales
+	cost     int192         // of the open quantity; with FIFO, 0 until the replay ends
+	traded   [2]tradedTotal // by shapes.Side
+	trades   int64
+	_        int64
+}
+
+// A tradedTotal is a sum of quantities in 128 bits.
+type tradedTotal struct{ lo, hi uint64 }
+
+func (t tradedTotal) wide() int192 { return int192{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
+
+// addSignedProduct is addMul without branches, which the signs of trades would mispredict.
+func addSignedProduct(n *int192, a, b int64) {
+	hi, lo := bits.Mul64(uint64(a), uint64(b))
+	hi -= uint64(a>>63&b + b>>63&a)
+	sign := uint64(int64(hi) >> 63)
+	lo, carry := bits.Add64(n[0], lo, 0)
+	hi, carry = bits.Add64(n[1], hi, carry)
+	n[0], n[1], n[2] = lo, hi, n[2]+sign+carry
+}
+
+// count adds a trade to the totals. Here and below, qty is negative for a sale.
+func (h *holding) count(px, qty int64) {
+	h.trades++
+	h.quantity.addInt(qty)
+	addSignedProduct(&h.paid, px, qty)
+	t := &h.traded[uint64(qty)>>63]
+	lo, carry := bits.Add64(t.lo, uint64(max(qty, -qty)), 0)
+	t.lo, t.hi = lo, t.hi+carry
+}
+
+// tradeLots closes the oldest opposite lots and opens a lot with the rest.
+func (h *holding) tradeLots(pool *lotPool, px, qty int64) {
+	left := max(qty, -qty)
+	if int64(h.quantity[2])^qty < 0 {
+		left = pool.take(&h.lots, left)
+	}
+	if left > 0 {
+		pool.push(&h.lots, px, left)
+	}
+}
+
+// tradeAverage updates the cost of the open quantity.
+func (h *holding) tradeAverage(px, qty int64) {
+	open := int64(h.quantity[0])
+	narrow := h.quantity[1] == uint64(open>>63) && h.quantity[2] == h.quantity[1]
+	size, closed := uint64(max(open, -open)), uint64(max(qty, -qty))
+	switch {
+	case int64(h.quantity[2])^qty >= 0 || narrow && open == 0:
+		addSignedProduct(&h.cost, px, qty)
+	case narrow && closed >= size:
+		h.cost = int192{}
+		addSignedProduct(&h.cost, px, open+qty)
+	case narrow && h.cost[2] == uint64(int64(h.cost[1])>>63):
+		removeShare(&h.cost, closed, size)
+	default:
+		num, den := h.cost.big(), h.quantity.big()
+		h.cost.add(int192Big(divHalfEven(num.Mul(num, new(big.Int).SetUint64(closed)), den.Abs(den))).neg())
+	}
+}
+
+// removeShare subtracts cost*part/whole, rounded half to even, from a cost of at most 128 bits.
+// It requires part < whole <= 2^63.
+func removeShare(cost *int192, part, whole uint64) {
+	sign := cost[2]
+	lo, borrow := bits.Sub64(cost[0]^sign, sign, 0)
+	hi, _ := bits.Sub64(cost[1]^sign, sign, borrow)
+	rest, low := bits.Mul64(lo, part)
+	var shareHi uint64
+	if hi != 0 {
+		top, middle := bits.Mul64(hi, part)
+		middle, carry := bits.Add64(middle, rest, 0)
+		shareHi, rest = bits.Div64(top+carry, middle, whole)
+	}
+	shareLo, rest := bits.Div64(rest, low, whole)
+	_, roundUp := bits.Sub64(whole, 2*rest+shareLo&1, 0)
+	lo, borrow = bits.Sub64(lo, shareLo, roundUp)
+	hi, _ = bits.Sub64(hi, shareHi, borrow)
+	lo, borrow = bits.Sub64(lo^sign, sign, 0)
+	hi, borrow = bits.Sub64(hi^sign, sign, borrow)
+	cost[0], cost[1], cost[2] = lo, hi, -borrow
+}

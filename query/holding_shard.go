@@ -1,0 +1,101 @@
+package query
+
+import (
+	"slices"
+
+	"example.com/ledger/internal/budget"
+)
+
+// shardHoldings is small enough that a shard with its lots fits in a core's cache.
+const shardHoldings = 1024
+
+// A holdingShard collects the trades of some holdings and books many at once. Booking each trade
+// on arrival would cost several cache misses.
+type holdingShard struct {
+	pending  []pendingLeg
+	holdings *[shardHoldings]holding
+	lots     lotPool
+	touched  int64 // keeps prefetching loads from being optimised away
+}
+
+type pendingLeg struct {
+	px, qty int64
+	holding uint32
+}
+
+// pendingLimit returns how many records each of a number of buffers may hold back. Together they
+// take a small part of the budget.
+func pendingLimit(mem *Budget, buffers int) int {
+	return min(4096, int(min(1<<20, mem.Limit()>>9))/buffers)
+}
+
+// makeRoom empties or enlarges pending.
+func (s *holdingShard) makeRoom(mem *Budget, m CostMethod, shards int) (err error) {
+	if len(s.pending) > 0 && 4*len(s.pending) > pendingLimit(mem, shards) {
+		return s.book(mem, m)
+	}
+	s.pending, err = budget.Grow(mem, s.pending, max(16, 3*len(s.pending)))
+	return err
+}
+
+// book applies the pending trades.
+func (s *holdingShard) book(mem *Budget, m CostMethod) error {
+	if len(s.pending) >= shardHoldings {
+		s.prefetch()
+	}
+	for legs := range slices.Chunk(s.pending, 64) {
+		if err := s.lots.reserve(mem, len(legs)); err != nil {
+			return err
+		}
+		for _, l := range legs {
+			h := &s.holdings[l.holding%shardHoldings]
+			if m == FIFO {
+				h.tradeLots(&s.lots, l.px, l.qty)
+			} else {
+				h.tradeAverage(l.px, l.qty)
+			}
+			h.count(l.px, l.qty)
+		}
+	}
+	s.pending = s.pending[:0]
+	return nil
+}
+
+// prefetch reads the shard in sequence, which is much faster than in the order of the trades.
+func (s *holdingShard) prefetch() {
+	var sum int64
+	for i := range s.holdings {
+		sum += int64(s.holdings[i].lots.head) + s.holdings[i].trades
+	}
+	if int(s.lots.used) < 2*chunkLots*len(s.pending) {
+		for i := uint32(0); i < s.lots.used; i += chunkLots {
+			sum += s.lots.at(i).qty
+		}
+	} else {
+		for i := range s.holdings {
+			sum += s.lots.at(s.holdings[i].lots.head).qty + s.lots.at(s.holdings[i].lots.tail).qty
+		}
+	}
+	s.touched = sum
+}
+
+// finish books the remaining trades and adds up the cost of the open lots.
+func (s *holdingShard) finish(mem *Budget, m CostMethod, withLots bool) error {
+	if err := s.book(mem, m); err != nil {
+		return err
+	}
+	mem.Release(int64(cap(s.pending)) * footprint[pendingLeg]())
+	s.pending = nil
+	lots := int64(0)
+	for i := range s.holdings {
+		h := &s.holdings[i]
+		for l := range s.lots.all(h.lots) {
+			addSignedProduct(&h.cost, l.px, int64(h.quantity.sign())*l.qty)
+			lots++
+		}
+	}
+	if withLots {
+		return mem.Reserve(lots * footprint[Lot]())
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package query
+
+import (
+	"fmt"
+	"iter"
+	"math"
+
+	"example.com/ledger/internal/budget"
+)
+
+// A lot is a quantity at one price; the holding knows its direction.
+type lot struct{ px, qty int64 }
+
+// A lotQueue has the indexes of a holding's oldest and newest lot. Both are 0 if it is empty.
+type lotQueue struct{ head, tail uint32 }
+
+// chunkLots is the number of slots in a chunk, which fills a cache line. The last slot is not a
+// lot: its px is the index of the next chunk.
+const chunkLots = 4
+
+// A lotPool stores queues as linked chunks. Chunk 0 is unused.
+type lotPool struct {
+	slots []lot
+	used  uint32 // index of the highest chunk
+	free  uint32 // index of the first free chunk, or 0
+}
+
+// reserve makes room for n calls of push.
+func (p *lotPool) reserve(mem *Budget, n int) error {
+	need := int64(p.used) + int64(n+1)*chunkLots
+	if need <= int64(len(p.slots)) {
+		return nil
+	}
+	if need += need / 2; need > math.MaxInt32 {
+		return fmt.Errorf("%w: more than %d open lots", ErrTooMany, p.used)
+	}
+	slots, err := budget.Make[lot](mem, int(need))
+	if err == nil {
+		mem.Release(int64(copy(slots, p.slots)) * footprint[lot]())
+		p.slots = slots
+	}
+	return err
+}
+
+func (p *lotPool) at(i uint32) *lot { return &p.slots[i] }
+
+func (p *lotPool) link(i uint32) *int64 { return &p.at(i | (chunkLots - 1)).px }
+
+func endsChunk(i uint32) bool { return i%chunkLots == chunkLots-2 }
+
+func (p *lotPool) next(i uint32) uint32 {
+	if endsChunk(i) {
+		return uint32(*p.link(i))
+	}
+	return i + 1
+}
+
+func (p *lotPool) newChunk() uint32 {
+	if i := p.free; i != 0 {
+		p.free = uint32(*p.link(i))
+		return i
+	}
+	p.used += chunkLots
+	return p.used
+}
+
+func (p *lotPool) push(q *lotQueue, px, qty int64) {
+	switch last := p.at(q.tail); {
+	case q.head == 0:
+		q.head = p.newChunk()
+		q.tail = q.head
+	case last.px == px && last.qty <= math.MaxInt64-qty:
+		last.qty += qty
+		return
+	case endsChunk(q.tail):
+		i := p.newChunk()
+		*p.link(q.tail) = int64(i)
+		q.tail = i
+	default:
+		q.tail++
+	}
+	*p.at(q.tail) = lot{px, qty}
+}
+
+// take removes qty from the oldest lots, and returns the part that exceeds them.
+func (p *lotPool) take(q *lotQueue, qty int64) int64 {
+	for q.head != 0 {
+		i := q.head
+		l := p.at(i)
+		if l.qty > qty {
+			l.qty -= qty
+			return 0
+		}
+		qty -= l.qty
+		if q.head = p.next(i); i == q.tail {
+			*q = lotQueue{}
+		}
+		if q.head != i+1 {
+			*p.link(i), p.free = int64(p.free), i&^(chunkLots-1)
+		}
+	}
+	return qty
+}
+
+// all yields a queue's lots, oldest first.
+func (p *lotPool) all(q lotQueue) iter.Seq[lot] {
+	return func(yield func(lot) bool) {
+		for i := q.head; i != 0 && yield(*p.at(i)) && i != q.tail; {
+			i = p.next(i)
+		}
+	}
+}
