@@ -2,9 +2,11 @@ package report
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/internal/units"
@@ -28,20 +30,34 @@ import writes it). --records decides where the schema can't.
 
 ` + partialHelp + `
 Orders that rested before the journal began are not in the book either; records
-about such are counted on standard error.`,
+about such are counted on standard error.
+
+--save writes all resting orders to a file, and --opening continues from that
+file with the newer records, even if the older ones have been dropped. Both runs
+need the same stream, --where and --records.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
   ledgerctl book data/orders --to 5000 --where sym==3
+  ledgerctl book data/orders --opening noon.json --save evening.json
   ledgerctl book data/aapl --quotes --since 2012-06-21T14:00:00Z --format csv`,
 	Params: slices.Concat([]Param{
 		{Name: "levels", Type: Integer, Default: "10", check: between(0, math.MaxInt32),
 			Help: "print `n` levels of each side (0: all)"},
 		{Name: "quotes", Type: Bool, Help: "print the best bid and offer at each change"},
 		choice("records", "requests or events: `what` the journal has (by its fields)", "requests", "events"),
-	}, RangeParams(), []Param{partialParam, rawParam}),
+		{Name: "opening", Type: Input, Help: "begin with the book in this `file`"},
+		{Name: "save", Type: Output, Help: "also write the whole book to this `file`"},
+	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
 	check: func(a Args) error {
-		if !a.flag("quotes") && (a.has("from") || a.has("since")) {
+		switch starts := a.has("from") || a.has("since"); {
+		case starts && !a.flag("quotes"):
 			return invalid("a book needs all records before it: --from and --since are for --quotes")
+		case starts && a.has("opening"):
+			return invalid("quotes begin where --opening ends: leave out --from and --since")
+		case a.flag("save") && a.has("until"):
+			return invalid("--save keeps the book before a record: choose it by --to, not by time")
+		case a.flag("save") && a.flag("quotes"):
+			return invalid("--save cannot be combined with --quotes")
 		}
 		return nil
 	},
@@ -50,15 +66,28 @@ about such are counted on standard error.`,
 
 var recordKinds = map[string]query.Records{"requests": query.Requests, "events": query.Events}
 
-func book(ctx context.Context, x *execution) error {
+func book(ctx context.Context, x *execution) (err error) {
 	o := query.BookOptions{Depth: int(x.args.number("levels")), Records: recordKinds[x.args["records"]]}
 	if o.Records != query.Requests && x.hasField("venue_seq") {
 		o.Left = shapes.KindLeft
 	}
 	x.noteUnusualCodes(ctx)
-	if x.args.flag("quotes") {
-		return quotes(ctx, x, o)
+	o.Amendments = amendmentModes[x.args["amendments"]]
+	if x.args.has("opening") {
+		o.From, err = query.ParseBookCheckpoint([]byte(x.args["opening"]), x.memory)
 	}
+	if err == nil && x.args.flag("quotes") {
+		err = quotes(ctx, x, o)
+	} else if err == nil {
+		err = bookLevels(ctx, x, o)
+	}
+	if errors.Is(err, query.ErrCheckpoint) {
+		return fmt.Errorf("%w cannot be used%s", ErrState, strings.TrimPrefix(err.Error(), query.ErrCheckpoint.Error()))
+	}
+	return err
+}
+
+func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 	columns, keys, err := printing.BookColumns(x.schema)
 	if err != nil {
 		return invalid("%v", err)
@@ -68,7 +97,18 @@ func book(ctx context.Context, x *execution) error {
 		return err
 	}
 	useCheckpoints(x, &o)
+	var final *query.BookCheckpoint
+	if x.args.flag("save") {
+		o.OnEnd = func(c *query.BookCheckpoint) { final = c }
+	}
 	books, err := q.Books(ctx, o)
+	if errors.Is(err, query.ErrCheckpoint) && !x.args.has("opening") { // the cached one does not fit
+		o.From = nil
+		books, err = q.Books(ctx, o)
+	}
+	if final != nil {
+		err = saveBook(x, final)
+	}
 	if err != nil {
 		return err
 	}
@@ -87,22 +127,28 @@ func book(ctx context.Context, x *execution) error {
 	return p.Books(books, len(keys) > 0, x.w.Write)
 }
 
+func saveBook(x *execution, c *query.BookCheckpoint) error {
+	if err := x.memory.Reserve(int64(c.Size())); err != nil { // about what encoding takes
+		return err
+	}
+	state, err := c.MarshalJSON()
+	x.events = append(x.events, Event{State: append(state, '\n')})
+	return err
+}
+
 // useCheckpoints lets the query start from a cached book and add to the cache. The key includes
 // the gaps, so that the result does not depend on which queries ran before a drop.
 func useCheckpoints(x *execution, o *query.BookOptions) {
 	cache, snap := x.o.Books, x.view.Snapshots[0]
-	if cache == nil || x.view.Partitioned || x.args.has("until") {
+	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
 		return
 	}
-	key := trackKey{x.view.ID, fmt.Sprint(x.holds, o.Records, snap.Dropped()), x.args.flag("partial")}
+	key := trackKey{x.view.ID, fmt.Sprint(x.holds, o.Records, o.Amendments, snap.Dropped()), x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {
 		o.From = saved.BookCheckpoint
-		for _, g := range saved.missing {
-			x.gap(g)
-		}
 	}
 	o.OnCheckpoint = func(b *query.BookCheckpoint) {
-		cache.add(key, savedBook{b, snap.Position(b.Seq()), slices.Clone(x.gaps)})
+		cache.add(key, savedBook{b, snap.Position(b.Seq())})
 	}
 }

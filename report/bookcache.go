@@ -39,8 +39,7 @@ type trackKey struct {
 
 type savedBook struct {
 	*query.BookCheckpoint
-	at      stream.Position // where it is in the stream's history
-	missing []Gap
+	at stream.Position // where it is in the stream's history
 }
 
 // before returns the last checkpoint that isn't after a number, nil if there is none. Those
@@ -71,6 +70,9 @@ func (c *BookCache) before(key trackKey, snap *stream.Snapshot, at stream.Seq) *
 // add keeps a checkpoint. Where there are too many, every other one of the longest list
 // goes, and the lists that were used least recently.
 func (c *BookCache) add(key trackKey, b savedBook) {
+	if b.Size() > cmp.Or(c.most, checkpointBytes) {
+		return // it would evict all others, and then itself
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := slices.IndexFunc(c.tracks, func(t *track) bool { return t.key == key })

@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"example.com/ledger/internal/printing"
@@ -41,6 +42,10 @@ until Ctrl-C; records of a time before that are left out.
 --plot draws candles in place of a listing, a chart for each group: the body
 from open to close, the wick from low to high, the volume below.
 
+` + tradesHelp + `
+
+` + amendmentsHelp + `
+
 ` + ConditionHelp + `
 
 ` + gapHelp,
@@ -57,6 +62,7 @@ from open to close, the wick from low to high, the volume below.
 		choice("order", "seq or time: `what` makes a price the first or the last (seq)", "seq", "time"),
 		choice("empty", "`how` to print intervals without records: skip, null or carry (skip)", emptyNames...),
 		Param{Name: "follow", Shorthand: "f", Type: Bool, Help: "continue with new candles as they complete"},
+		amendmentsParam,
 	),
 	check: func(a Args) error {
 		switch {
@@ -72,23 +78,22 @@ from open to close, the wick from low to high, the volume below.
 	run: candles,
 }
 
-// filledMax limits the candles when empty intervals are filled. Each takes a few hundred bytes.
-const filledMax = 1 << 20
-
 // A candleRun is an execution with its arguments bound to the schema.
 type candleRun struct {
 	*execution
-	options query.CandleOptions
-	keys    []printing.Column
-	columns []printing.ResultColumn
+	options    query.CandleOptions
+	amendments *amendmentLog
+	keys       []printing.Column
+	columns    []printing.ResultColumn
 }
 
 func bindCandles(x *execution) (*candleRun, error) {
 	prices := x.args.list("price")
-	c := &candleRun{execution: x, options: query.CandleOptions{
+	c := &candleRun{execution: x, amendments: x.newAmendmentLog(), options: query.CandleOptions{
 		Price: prices[0], Quantity: x.args["quantity"], ByTime: x.args["order"] == "time",
 		Empty: query.Empty(max(0, slices.Index(emptyNames, x.args["empty"]))),
 	}}
+	c.options.Amendments = &c.amendments.AmendmentOptions
 	if len(prices) == 2 {
 		c.options.Other = prices[1]
 	}
@@ -107,24 +112,26 @@ func bindCandles(x *execution) (*candleRun, error) {
 		return nil, err
 	}
 	c.columns = printing.CandleColumns(c.keys, price, quantity)
+	return c, c.checkColumns()
+}
+
+func (c *candleRun) checkColumns() error {
 	var names []string
 	for _, column := range c.columns {
 		names = append(names, column.Name)
 	}
-	return c, checkDistinct(names)
+	return checkDistinct(names)
 }
 
-func (c *candleRun) compute(ctx context.Context) (*query.Query, []query.Candle, error) {
+func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
 	q, err := c.grouped(ctx, c.keys)
 	switch {
 	case err != nil:
 		return nil, nil, err
 	case c.o.MaxGroups > 0:
 		q.MaxGroups(max(1, c.o.MaxGroups/2))
-	case c.options.Empty != query.SkipEmpty:
-		q.MaxGroups(filledMax)
 	}
-	list, err := q.Candles(ctx, c.options)
+	list, err := q.CandlesSeq(ctx, c.options)
 	return q, list, err
 }
 
@@ -144,28 +151,41 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	c.amendments.note(ctx, q)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err
 	}
-	return p.Candles(list, x.w.Write)
+	return writeCandles(p, list, x.w)
+}
+
+func writeCandles(p *printing.Results, list iter.Seq[query.Candle], w Writer) error {
+	for c := range list {
+		p.Candle(&c)
+		if err := p.End(w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // noteOrder warns of candles that would differ if open and close were chosen by time.
-func (c *candleRun) noteOrder(ctx context.Context, q *query.Query, list []query.Candle) error {
+func (c *candleRun) noteOrder(ctx context.Context, q *query.Query, list iter.Seq[query.Candle]) error {
 	// An error here concerns records outside the query, which has already succeeded.
 	if sorted, err := query.TimesSorted(c.view.Snapshots[0]); err == nil && sorted {
 		return nil
 	}
 	options := c.options
-	options.ByTime = true
-	byTime, err := q.OnMissing(nil).Candles(ctx, options)
-	if err != nil || len(byTime) != len(list) {
+	options.ByTime, options.Amendments = true, &query.AmendmentOptions{Mode: c.amendments.Mode}
+	byTime, err := q.OnMissing(nil).CandlesSeq(ctx, options)
+	if err != nil {
 		return err
 	}
 	differ := uint64(0)
-	for i, candle := range list {
-		if candle.Open.Cmp(byTime[i].Open) != 0 || candle.Close.Cmp(byTime[i].Close) != 0 {
+	next, stop := iter.Pull(byTime)
+	defer stop()
+	for candle := range list {
+		if other, ok := next(); ok && (candle.Open.Cmp(other.Open) != 0 || candle.Close.Cmp(other.Close) != 0) {
 			differ++
 		}
 	}

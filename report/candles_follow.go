@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"math"
-	"slices"
 	"time"
 
 	"example.com/ledger/internal/follow"
@@ -27,6 +26,7 @@ type candleFollower struct {
 
 func (c *candleRun) follow(ctx context.Context) error {
 	f := &candleFollower{candleRun: c, newest: math.MinInt64}
+	c.amendments.OnAmendment = f.amended
 	pause := followPause
 	if c.view.Partitioned {
 		pause = partition.DelayDefault
@@ -48,19 +48,39 @@ func (c *candleRun) follow(ctx context.Context) error {
 	}
 }
 
+// amended counts each amendment once, although every round finds it again.
+func (f *candleFollower) amended(a query.Amendment) {
+	if a.Stream < len(f.ends) && a.Seq < f.ends[a.Stream] {
+		return
+	}
+	f.amendments.add(a)
+	since, _ := f.args.time("since", f.schema.Unit())
+	// In its first round, a resumed query has only the time to tell which amendments are new.
+	if since != nil && a.Matched && a.TradeTime < *since && (f.ends != nil || a.Time >= *since) {
+		f.amendments.late.add(a)
+	}
+}
+
 // round writes the complete candles, and moves the argument since past them. pending reports that
 // the next round will complete more, even without new records.
 func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	for i, from := range f.needed {
 		f.knownGaps(i, from, math.MaxUint64, true)
 	}
-	_, list, err := f.compute(ctx)
+	q, list, err := f.compute(ctx)
 	if err != nil {
 		return false, err
 	}
 	first, open := f.ends == nil, f.newest
-	if len(list) > 0 && list[len(list)-1].Start > f.newest {
-		f.newest, f.needed = list[len(list)-1].Start, f.ends
+	if first {
+		f.amendments.noteUnapplied(ctx, q)
+	}
+	f.amendments.noteCounts()
+	oldest := int64(math.MaxInt64)
+	for c := range list {
+		if oldest = min(oldest, c.Start); c.Start > f.newest {
+			f.newest, f.needed = c.Start, f.ends
+		}
 	}
 	if f.ends = f.view.Ends(); first {
 		f.needed = f.ends
@@ -68,7 +88,9 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	if first || !f.view.Partitioned {
 		open = f.newest
 	}
-	list = slices.DeleteFunc(list, func(c query.Candle) bool { return c.Start >= open })
+	complete := func(yield func(query.Candle) bool) {
+		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
+	}
 	start := f.printer
 	if first {
 		start = f.begin
@@ -76,15 +98,15 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	p, err := start(f.columns, f.keys)
 	f.release()
 	if err == nil {
-		err = p.Candles(list, f.w.Write)
+		err = writeCandles(p, complete, f.w)
 	}
 	if err != nil {
 		return false, err
 	}
-	if len(list) > 0 {
+	if oldest < open {
 		f.args["since"] = absolute(open, f.schema.Unit())
 	}
-	if first || len(list) > 0 || len(f.events) > 0 {
+	if first || oldest < open || len(f.events) > 0 {
 		f.events = append(f.events, Event{Resume: maps.Clone(f.args)})
 	}
 	return open < f.newest, f.writeEvents()

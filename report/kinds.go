@@ -7,10 +7,14 @@ import (
 	"example.com/ledger/shapes"
 )
 
+const tradesHelp = `In a stream of a venue's order events, select the trades with --where 'kind in
+["execute", "print"]'. Executions of hidden orders have the kind print.`
+
 // noteMixedKinds warns that prices of orders and of trades are combined.
 func (x *execution) noteMixedKinds() {
 	if x.hasField("kind") && !strings.Contains(x.args["where"], "kind") {
-		x.note(`these are the prices of all kinds of records; --where 'kind == "execute"' takes a venue's trades`)
+		x.note(`these are the prices of all kinds of records; ` +
+			`--where 'kind in ["execute", "print"]' takes a venue's trades, hidden ones included`)
 	}
 }
 

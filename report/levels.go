@@ -20,6 +20,10 @@ group of --by. --tick joins prices into steps, each named by its lowest price;
 
 ` + symbolHelp + `
 
+` + tradesHelp + `
+
+` + amendmentsHelp + `
+
 ` + ConditionHelp,
 	Example: `  ledgerctl levels data/fills --where sym==3
   ledgerctl levels data/fills --by sym --tick 0.50 --sides --since 2026-10-12`,
@@ -28,7 +32,7 @@ group of --by. --tick joins prices into steps, each named by its lowest price;
 		{Name: "quantity", Type: Field, Default: "qty", Help: "the `field` with the quantity"},
 		{Name: "tick", Help: "join prices into steps of this `size`, as in 0.50"},
 		{Name: "sides", Type: Bool, Help: "separate buying and selling takers, by the field side"},
-		byParam,
+		byParam, amendmentsParam,
 	}, RangeParams(), []Param{rawParam}),
 	run: levels,
 }
@@ -44,10 +48,9 @@ func levels(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if tick, scale := x.args["tick"], columns[len(by)].Scale; tick != "" {
-		if o.Tick, err = schema.ParseDecimal(tick, schema.I64, scale); err != nil || o.Tick < 1 {
-			return invalid("--tick: %.40q is not a number above 0 with at most %s, as %s has",
-				tick, units.Plural(uint64(scale), "decimal"), o.Price)
+	if x.args.has("tick") {
+		if o.Tick, err = x.positiveDecimal("tick", o.Price, columns[len(by)].Scale); err != nil {
+			return err
 		}
 	}
 	x.noteMixedKinds()
@@ -55,15 +58,18 @@ func levels(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	list, err := q.By(by...).VolumeAtPrice(ctx, o)
+	amendments := x.newAmendmentLog()
+	o.Amendments = &amendments.AmendmentOptions
+	list, err := q.By(by...).VolumeAtPriceSeq(ctx, o)
 	if err != nil {
 		return err
 	}
+	amendments.note(ctx, q)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	for _, l := range list {
+	for l := range list {
 		p.Begin(func(key int) query.Value { return l.Keys[key] })
 		p.Cells(l.Keys...)
 		p.Cells(l.Price, l.Volume)
@@ -76,6 +82,16 @@ func levels(ctx context.Context, x *execution) error {
 		}
 	}
 	return nil
+}
+
+// positiveDecimal returns an argument as a field with that scale would store it.
+func (x *execution) positiveDecimal(name, field string, scale uint8) (int64, error) {
+	n, err := schema.ParseDecimal(x.args[name], schema.I64, scale)
+	if err != nil || n < 1 {
+		return 0, invalid("--%s: %.40q is not a number above 0 with at most %s, as %s has",
+			name, x.args[name], units.Plural(uint64(scale), "decimal"), field)
+	}
+	return n, nil
 }
 
 func levelColumns(x *execution, by []string, o query.LevelOptions) ([]printing.ResultColumn, []printing.Column, error) {

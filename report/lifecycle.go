@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -15,7 +16,10 @@ var lifecycleQuery = Definition{
 	Summary: "Print what happened to one order",
 	Help: `Print all records about one order, by time: those of the stream ORDERS whose
 field order is the number ORDER, and those of the stream FILLS that name it as
-taker or maker. filled is the quantity of its fills up to there.
+taker or maker. filled is the quantity of its fills up to there. If FILLS has
+none, it counts the executions in ORDERS, hidden ones included.
+
+` + amendmentsHelp + `
 
 ` + partialHelp,
 	Example: `  ledgerctl lifecycle data/orders data/fills 4711
@@ -24,7 +28,7 @@ taker or maker. filled is the quantity of its fills up to there.
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
 		{Name: "order", Type: Integer, Positional: true, Help: "the order's number"},
-		partialParam, rawParam,
+		amendmentsParam, partialParam, rawParam,
 	},
 	check: func(a Args) error {
 		switch {
@@ -60,7 +64,8 @@ func lifecycle(ctx context.Context, x *execution) error {
 		return invalid("%v", err)
 	}
 	x.noteUnusualCodes(ctx)
-	var o query.LifecycleOptions
+	amendments := x.newAmendmentLog()
+	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
 	}
@@ -71,12 +76,14 @@ func lifecycle(ctx context.Context, x *execution) error {
 		if err != nil {
 			return err
 		}
-		fills, fillsSplit = query.From(v.Snapshots...), len(v.Snapshots) > 1
+		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
+		amendments.schema = v.Snapshots[0].Schema()
 	}
-	events, err := query.Lifecycle(ctx, query.From(x.view.Snapshots...), fills, x.args.number("order"), o)
+	events, err := query.Lifecycle(ctx, x.from(x.view), fills, x.args.number("order"), o)
 	if err != nil {
 		return err
 	}
+	amendments.note(ctx, cmp.Or(fills, x.from(x.view)))
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}

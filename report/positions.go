@@ -1,14 +1,18 @@
 package report
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
+	"strings"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -25,10 +29,13 @@ fills need the fields px, qty, side and an account.
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
 
+` + amendmentsHelp + `
+
 ` + partialHelp + `
 
 --save keeps the positions in a file, and --opening continues from them with the
-newer records, even if the older ones have been dropped.`,
+newer records, even if the older ones have been dropped. It fails if a newer
+record busts or corrects a trade that the file includes.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
   ledgerctl positions data/trades --save monday.json
@@ -39,7 +46,7 @@ newer records, even if the older ones have been dropped.`,
 		{Name: "maker", Type: Field, Help: "the `field` with the account that rested (maker_acct if there is one)"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
-	}, RangeParams(), []Param{partialParam, rawParam}),
+	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
 	check: func(a Args) error {
 		switch {
 		case a.has("opening") && a.has("from"):
@@ -61,11 +68,13 @@ type savedPositions struct {
 	Stream  string `json:"stream"` // the ID in hex
 	Method  string `json:"method"`
 	Where   string `json:"where"`
+	// Amended means that busts and corrections were applied.
+	Amended bool `json:"amended,omitempty"`
 	query.Opening
 }
 
 // opening decodes a state that was saved for the same stream, method and condition as s.
-func (s savedPositions) opening(state string) (*query.Opening, error) {
+func (s savedPositions) opening(state string) (*savedPositions, error) {
 	var got savedPositions
 	switch err := json.Unmarshal([]byte(state), &got); {
 	case err != nil:
@@ -80,7 +89,7 @@ func (s savedPositions) opening(state string) (*query.Opening, error) {
 		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
 			ErrState, got.Where)
 	}
-	return &got.Opening, nil
+	return &got, nil
 }
 
 // ends returns the first sequence number of each partition that an opening does not include.
@@ -91,7 +100,7 @@ func ends(o *query.Opening) []stream.Seq {
 	return []stream.Seq{o.Seq}
 }
 
-func computePositions(ctx context.Context, x *execution) (list []query.Position, err error) {
+func computePositions(ctx context.Context, x *execution) (list iter.Seq[query.Position], err error) {
 	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
 		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"]}
 	_, to := x.bounds()
@@ -107,23 +116,76 @@ func computePositions(ctx context.Context, x *execution) (list []query.Position,
 	if err != nil {
 		return nil, err
 	}
+	amendments := x.newAmendmentLog()
+	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amendments.Mode.Applies(x.schema)
 	if x.args.has("opening") {
-		if o.Opening, err = saved.opening(x.args["opening"]); err != nil {
+		if o.Opening, err = loadOpening(ctx, x, saved); err != nil {
 			return nil, err
 		}
+	}
+	if list, err = q.PositionsSeq(ctx, o); errors.Is(err, query.ErrOpeningAmended) {
+		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
+			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+	} else if err != nil {
+		return nil, err
+	}
+	if amendments.note(ctx, q); x.args.flag("save") {
+		err = savePositions(x, saved, list)
+	}
+	return list, err
+}
+
+// decodedSize estimates the memory that a byte of saved positions takes once it is decoded.
+const decodedSize = 4
+
+// loadOpening decodes the argument opening, and checks it against the state that the query would save.
+func loadOpening(ctx context.Context, x *execution, now savedPositions) (*query.Opening, error) {
+	if err := x.memory.Reserve(decodedSize * int64(len(x.args["opening"]))); err != nil {
+		return nil, err
+	}
+	saved, err := now.opening(x.args["opening"])
+	if err != nil {
+		return nil, err
+	}
+	had := ends(&saved.Opening)
+	for i, end := range ends(&now.Opening)[:min(len(had), len(x.view.Snapshots))] {
 		// On a lagging follower or an older copy, a state saved now would count records twice later.
-		for i, end := range ends(&saved.Opening) {
-			if had := ends(o.Opening); i < len(had) && had[i] > end {
-				return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
-			}
+		if had[i] > end {
+			return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
+		}
+		if saved.Amended == now.Amended {
+			continue
+		}
+		if found, err := query.From(x.view.Snapshots[i]).Seqs(0, had[i]).HasAmendments(ctx); err != nil {
+			return nil, err
+		} else if found {
+			return nil, fmt.Errorf("%w treats busts and corrections differently; change --amendments, or save "+
+				"the positions again without --opening", ErrState)
 		}
 	}
-	if saved.Positions, err = q.Positions(ctx, o); err != nil || !x.args.flag("save") {
-		return saved.Positions, err
-	}
+	return &saved.Opening, nil
+}
+
+// savePositions encodes one position at a time, because the text is smaller than the values.
+func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
+	saved.Positions = []query.Position{}
 	state, err := json.Marshal(saved)
-	x.events = append(x.events, Event{State: append(state, '\n')})
-	return saved.Positions, err
+	if err != nil {
+		return err
+	}
+	state = bytes.TrimSuffix(state, []byte("]}"))
+	for p := range list {
+		text, err := json.Marshal(p)
+		if err == nil {
+			state, err = budget.Grow(x.memory, state, len(text)+len("]}\n"))
+		}
+		if err != nil {
+			return err
+		}
+		state = append(append(state, text...), ',')
+	}
+	x.events = append(x.events, Event{State: append(bytes.TrimSuffix(state, []byte(",")), "]}\n"...)})
+	return nil
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -142,14 +204,19 @@ func positions(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if len(list) == 0 {
+	empty := true
+	for range list {
+		empty = false
+		break
+	}
+	if empty {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
 	}
 	p, err := x.begin(append(slices.Insert(columns, 1, symbol...), countColumn("trades")), keys)
 	if err != nil {
 		return err
 	}
-	for _, position := range list {
+	for position := range list {
 		sym := printing.Whole(position.Instrument)
 		p.Begin(func(int) query.Value { return sym })
 		p.Cell(printing.Whole(position.Account))

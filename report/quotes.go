@@ -25,7 +25,7 @@ func quotes(ctx context.Context, x *execution, o query.BookOptions) error {
 	if err != nil {
 		return err
 	}
-	if _, to := x.bounds(); x.args.flag("partial") {
+	if _, to := x.bounds(); x.args.flag("partial") && o.From == nil {
 		for i := range x.view.Snapshots {
 			x.knownGaps(i, 0, to, true)
 		}

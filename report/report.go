@@ -27,7 +27,7 @@ type Definition struct {
 
 // Definitions returns all queries, in the order of the help.
 func Definitions() []Definition {
-	all := []Definition{aggregateQuery, candlesQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery,
+	all := []Definition{aggregateQuery, candlesQuery, barsQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery,
 		latestQuery, gapsQuery, reconcileQuery}
 	for i := range all {
 		all[i].Params = append(slices.Clip(all[i].Params), memoryParam)

@@ -116,7 +116,8 @@ func TestWriterHoldsNothing(t *testing.T) {
 		return ctx, 1, func() { j.held-- }, nil
 	}}
 	required := map[string]Args{"candles": {"every": "1s"}, "positions": {"taker": "account"},
-		"lifecycle": {"order": "3"}, "latest": {"by": "sym"}, "gaps": {"field": "px"},
+		"bars":      {"ticks": "5"},
+		"lifecycle": {"order": "3"}, "latest": {"by": "sym"}, "gaps": {"field": "qty"},
 		"reconcile": {"right": "same", "key": "order", "compare": "px=qty"}}
 	o.Open = func(context.Context, string) (Source, error) { return j, nil }
 	for _, d := range Definitions() {

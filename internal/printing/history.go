@@ -1,8 +1,6 @@
 package printing
 
 import (
-	"strconv"
-
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -31,9 +29,18 @@ func FieldColumns(s *schema.Schema, columns [][]string) ([]ResultColumn, error) 
 }
 
 // Whole returns a whole number as a value.
-func Whole(n uint64) query.Value {
-	v, _ := query.ParseValue(strconv.FormatUint(n, 10)) // digits are always one
-	return v
+func Whole(n uint64) query.Value { return query.WholeValue(n) }
+
+// Candle begins a row with the cells of CandleColumns.
+func (r *Results) Candle(c *query.Candle) {
+	r.Begin(func(key int) query.Value { return c.Keys[key] })
+	r.Time(c.Start)
+	r.Cells(c.Keys...)
+	r.Cells(c.Open, c.High, c.Low, c.Close)
+	if !r.columns[r.Row.Len()].Count { // there is a quantity
+		r.Cells(c.Volume, c.VWAP)
+	}
+	r.Row.Int(c.Count)
 }
 
 // symbolColumn returns the column of the symbol, if records have one.

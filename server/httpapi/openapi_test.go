@@ -27,6 +27,7 @@ var samples = map[string]string{
 	"at": "3", "levels": "5", "partial": "1", "fills": "trades",
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
+	"amendments": "ignore", "ticks": "2", "volume": "2",
 	"taker": "order", "maker": "order", "memory": "64MiB",
 	"reverse": "1", "field": "seq", "resets": "never", "right": "trades", "key": "seq", "compare": "px",
 	"ignore": "qty", "right_where": "qty > 0",
@@ -88,6 +89,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
 	}
+	if strings.HasSuffix(path, "/bars") {
+		base.Set("ticks", "2")
+	}
 	if strings.HasSuffix(path, "/candles") {
 		base.Set("every", "1m")
 	}
@@ -111,7 +115,7 @@ func (a *api) operation(doc object, method, path string, op object) {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {
-			if k != name {
+			if k != name && name != "volume" { // volume replaces ticks
 				values[k] = v
 			}
 		}

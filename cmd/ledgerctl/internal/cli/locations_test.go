@@ -36,11 +36,12 @@ var flagClasses = map[string]string{
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
 	"query":     "memory select top" + groupFlagNames,
-	"candles":   "memory price quantity order empty plot follow" + groupFlagNames,
-	"levels":    "memory price quantity tick sides by output/" + rangeFlagNames,
-	"positions": "memory method taker maker opening/ save/ partial output/" + rangeFlagNames,
-	"book":      "memory levels quotes records partial output/" + rangeFlagNames,
-	"lifecycle": "memory partial output/ max-staleness" + listingFlagNames,
+	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
+	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
+	"positions": "memory amendments method taker maker opening/ save/ partial output/" + rangeFlagNames,
+	"book":      "memory amendments levels quotes records opening/ save/ partial output/" + rangeFlagNames,
+	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
+	"lifecycle": "memory amendments partial output/ max-staleness" + listingFlagNames,
 	"latest":    "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":      "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "memory key compare ignore right-where partial output/ since until where max-staleness" +
@@ -83,7 +84,8 @@ func TestEveryFlagIsClassified(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create p --shape fill --capacity 8 --partitions 2 --key sym")
 	required := map[string]string{"create": "--shape fill", "alter": "--capacity 8", "candles": "--every 1m",
-		"positions": "memory --taker taker --maker maker",
+		"bars":      "--ticks 2",
+		"positions": "--taker taker --maker maker",
 		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts",
 		"latest":    "--by sym", "gaps": "--field sym"}
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}

@@ -1,0 +1,36 @@
+package conformance
+
+import (
+	"math"
+	"slices"
+	"strconv"
+)
+
+var trading = []operation{
+	{name: "bars", group: queryGroup, cli: command("bars $S $FRESH --ticks 25 --amendments ignore"),
+		http: get("/bars?ticks=25&amendments=ignore"), api: ask("bars", "ticks=25&amendments=ignore"),
+		check: computed(tickBars)},
+	{name: "book-opening", group: queryGroup,
+		cli: func(c *cell) result {
+			file := c.write("book.json", "")
+			if r := c.command("book $S $FRESH --partial --levels 1 --save " + file); r.err != nil {
+				return r
+			}
+			return c.command("book $S $FRESH --partial --opening " + file)
+		},
+		check: func(c *cell, r result) {
+			c.equal(r, c.reference("book $REF"))
+			c.namesGaps(r, true)
+		}},
+}
+
+func tickBars(rs []record) table {
+	t := newTable("ts open high low close volume vwap count end_ts complete")
+	for g := range slices.Chunk(rs, 25) {
+		bar := candles(g, math.MaxInt32).rows[0]
+		bar["ts"], bar["end_ts"] = timestamp(g[0].second), timestamp(g[len(g)-1].second)
+		bar["complete"] = strconv.Itoa(len(g) / 25)
+		t.rows = append(t.rows, bar)
+	}
+	return t
+}

@@ -1,0 +1,101 @@
+package report
+
+import (
+	"context"
+
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+const amendmentsHelp = `In the shapes trade and mbo, a bust (flag 512) voids the trade with the same
+trade, sym and venue, and a correction (flag 256) replaces it at its original
+time. --where, --since and --until select among the amended trades. --to hides
+later amendments. --amendments ignore takes all records as they are stored.`
+
+var (
+	amendmentsParam = choice("amendments",
+		"apply or ignore: `what` to do with busts and corrections (by the stream's fields)", "apply", "ignore")
+	amendmentModes = map[string]query.AmendmentMode{"apply": query.ApplyAmendments, "ignore": query.IgnoreAmendments}
+)
+
+// An amendmentLog turns the amendments that a query finds into notes.
+type amendmentLog struct {
+	query.AmendmentOptions
+	x                                   *execution
+	schema                              *schema.Schema // of the trades
+	applied, unmatched, ambiguous, late amendmentCount
+}
+
+type amendmentCount struct {
+	n       int
+	example query.Amendment
+}
+
+func (c *amendmentCount) add(a query.Amendment) {
+	if c.n++; c.n == 1 {
+		c.example = a
+	}
+}
+
+func (x *execution) newAmendmentLog() *amendmentLog {
+	l := &amendmentLog{x: x, schema: x.schema}
+	l.Mode, l.OnAmendment = amendmentModes[x.args["amendments"]], l.add
+	return l
+}
+
+func (l *amendmentLog) add(a query.Amendment) {
+	switch {
+	case !a.Matched && (a.Selected || a.Ambiguous):
+		l.unmatched.add(a)
+	case a.Ambiguous:
+		l.ambiguous.add(a)
+	case a.Selected:
+		l.applied.add(a)
+	}
+}
+
+// note reports what q did with amendments.
+func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
+	l.noteUnapplied(ctx, q)
+	l.noteCounts()
+}
+
+// noteCounts reports and resets the counts.
+func (l *amendmentLog) noteCounts() {
+	note := func(c *amendmentCount, what string) {
+		if c.n > 0 {
+			l.x.note("busts and corrections: %d %s (see record %d, trade %d)",
+				c.n, what, c.example.Seq, c.example.Trade)
+		}
+		c.n = 0
+	}
+	note(&l.applied, "applied")
+	note(&l.ambiguous, "applied to the latest of several trades with the same id")
+	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
+	note(&l.late, "too late for the open candles; earlier candles are not printed again")
+}
+
+// noteUnapplied warns of flags that look like amendments in a schema that does not define them.
+func (l *amendmentLog) noteUnapplied(ctx context.Context, q *query.Query) {
+	if l.Mode != query.AmendmentsBySchema || l.Mode.Applies(l.schema) {
+		return
+	}
+	// An error here concerns values that the result does not depend on.
+	if found, _ := q.HasAmendments(ctx); found {
+		l.x.note("records with the flag of a bust (512) or a correction (256) count as stored, because the stream " +
+			"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
+	}
+}
+
+// noteAmendments warns that aggregates take busts and corrections as ordinary records. Call it after
+// selection and before begin.
+func (x *execution) noteAmendments(ctx context.Context) {
+	if !query.AmendmentsBySchema.Applies(x.schema) {
+		return
+	}
+	// An error here concerns values that the result does not depend on.
+	if found, _ := x.from(x.view).Seqs(x.bounds()).Where(x.holds).HasAmendments(ctx); found {
+		x.note("the stream has busts or corrections, and aggregates count all records as stored; " +
+			"candles, bars, levels and positions apply them")
+	}
+}

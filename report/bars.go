@@ -1,0 +1,99 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"example.com/ledger/query"
+)
+
+var barsQuery = Definition{
+	Name:    "bars",
+	Usage:   "DIR (--ticks N | --volume QUANTITY) [flags]",
+	Summary: "Print candles of a fixed number of trades or a fixed volume",
+	Help: `Print a bar for every --ticks trades, or whenever the traded quantity reaches
+--volume, for each group of --by. A trade is never split: a volume bar ends with
+the trade that reaches the volume, and the next bar starts at zero.
+
+Bars have the columns of candles, in the order of their first trades. ts and
+end_ts are the times of the first and the last trade. complete is 0 if a group's
+last bar has not reached the size.
+
+` + tradesHelp + "\n\n" + amendmentsHelp + "\n\n" + symbolHelp + "\n\n" + ConditionHelp + "\n\n" + gapHelp,
+	Example: `  ledgerctl bars data/fills --ticks 500 --by sym
+  ledgerctl bars data/fills --volume 10000 --where sym==3 --since 2026-10-12`,
+	Params: slices.Concat([]Param{
+		{Name: "ticks", Type: Integer, check: between(1, math.MaxInt64), Help: "a bar for every `n` trades"},
+		{Name: "volume", Help: "end a bar when it reaches this `quantity`, as in 2.5"},
+		{Name: "price", Type: Field, Default: "px", Help: "the `field` with the price"},
+		{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
+		byParam, amendmentsParam,
+	}, RangeParams(), []Param{rawParam}),
+	check: func(a Args) error {
+		switch {
+		case a.has("ticks") == a.has("volume"):
+			return invalid("give the size of a bar with either --ticks or --volume")
+		case len(a.list("price")) > 1:
+			return invalid("--price: bars take one field")
+		}
+		return nil
+	},
+	run: bars,
+}
+
+func (c *candleRun) barOptions() (o query.BarOptions, err error) {
+	o = query.BarOptions{Ticks: int64(c.args.number("ticks")), Price: c.options.Price,
+		Quantity: c.options.Quantity, Amendments: c.options.Amendments}
+	if !c.args.has("volume") {
+		return o, nil
+	}
+	field, ok := c.schema.Index(o.Quantity)
+	if !ok {
+		return o, invalid("--volume needs a quantity: name its field with --quantity")
+	}
+	o.Volume, err = c.positiveDecimal("volume", o.Quantity, c.schema.Field(field).Scale)
+	return o, err
+}
+
+func bars(ctx context.Context, x *execution) error {
+	c, err := bindCandles(x)
+	if err != nil {
+		return err
+	}
+	end := c.columns[0]
+	end.Name = "end_ts"
+	c.columns = append(c.columns, end, countColumn("complete"))
+	o, err := c.barOptions()
+	if err = cmp.Or(err, c.checkColumns()); err != nil {
+		return err
+	}
+	x.noteMixedKinds()
+	q, err := x.grouped(ctx, c.keys)
+	if err != nil {
+		return err
+	}
+	list, err := q.Bars(ctx, o)
+	if err != nil {
+		return err
+	}
+	c.amendments.note(ctx, q)
+	p, err := x.begin(c.columns, c.keys)
+	if err != nil {
+		return err
+	}
+	for bar := range list {
+		p.Candle(&bar.Candle)
+		p.Time(bar.End)
+		if bar.Complete {
+			p.Row.Int(1)
+		} else {
+			p.Row.Int(0)
+		}
+		if err := p.End(x.w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
