@@ -1,10 +1,6 @@
 package query
 
-import (
-	"strings"
-
-	"example.com/ledger/schema"
-)
+import "strconv"
 
 // An Agg is one number that a query makes of many records. The zero Agg counts.
 type Agg struct {
@@ -15,6 +11,7 @@ type Agg struct {
 	pos  int    // in the text it was parsed from
 	posA int
 	posB int
+	x, y *expr // if a or b is the text of an expression
 }
 
 type fn uint8
@@ -33,11 +30,15 @@ const (
 	fnLatest
 	fnStddev
 	fnDistinct
+	fnMedian
+	fnQuantile // b is the level
+	fnTWAP
+	fnFormula // x is arithmetic on aggregates
 )
 
 var fnNames = [...]string{
 	"count", "sum", "min", "max", "first", "last", "avg", "vwap", "notional",
-	"earliest", "latest", "stddev", "distinct",
+	"earliest", "latest", "stddev", "distinct", "median", "quantile", "twap",
 }
 
 // fields returns how many fields the function takes.
@@ -81,9 +82,21 @@ func Latest(field string) Agg { return Agg{fn: fnLatest, a: field} }
 // n − 1, as SQL's stddev. It is rounded once, and null for less than two records.
 func Stddev(field string) Agg { return Agg{fn: fnStddev, a: field} }
 
-// Distinct counts the different values of a field. They are counted exactly, and each
-// of them in each group takes the memory of a group: see MaxGroups.
+// Distinct counts the different values of a field, exactly.
 func Distinct(field string) Agg { return Agg{fn: fnDistinct, a: field} }
+
+// Median is Quantile at 0.5.
+func Median(field string) Agg { return Agg{fn: fnMedian, a: field} }
+
+// Quantile is the exact quantile of a field, interpolated linearly as in SQL's percentile_cont.
+// The level is from 0 to 1, with at most 9 decimals.
+func Quantile(field string, level float64) Agg {
+	return Agg{fn: fnQuantile, a: field, b: strconv.FormatFloat(level, 'f', -1, 64)}
+}
+
+// TWAP weights each value with the time until the group's next one, in the order of ts. If all
+// records have one time, it is the last value.
+func TWAP(field string) Agg { return Agg{fn: fnTWAP, a: field} }
 
 // Avg divides the sum of a field by the count: exactly, rounded when printed.
 func Avg(field string) Agg { return Agg{fn: fnAvg, a: field} }
@@ -108,102 +121,29 @@ func (a Agg) String() string {
 	if a.name != "" {
 		return a.name
 	}
-	s := fnNames[a.fn]
-	switch a.fn.fields() {
-	case 1:
-		s += "(" + a.a + ")"
-	case 2:
-		s += "(" + a.a + "," + a.b + ")"
+	switch {
+	case a.fn == fnFormula:
+		return a.a
+	case a.fn == fnCount && a.a == "":
+		return "count"
+	case a.fn.fields() == 2 || a.fn == fnQuantile:
+		return fnNames[a.fn] + "(" + a.a + "," + a.b + ")"
 	}
-	return s
+	return fnNames[a.fn] + "(" + a.a + ")"
 }
 
-// ParseSelect reads a list of aggregates such as "count(), sum(qty) as volume,
-// vwap(px,qty)". The functions are count sum min max first last avg vwap notional
-// earliest latest stddev and distinct. The error is a *SyntaxError with the place of what is wrong, unknown
-// fields included.
-func ParseSelect(s *schema.Schema, text string) ([]Agg, error) {
-	a, err := parseSelect(s, text)
-	return a, inText(err, text)
-}
+// Counts reports whether the aggregate is a number of records.
+func (a Agg) Counts() bool { return a.fn == fnCount }
 
-func parseSelect(s *schema.Schema, text string) ([]Agg, error) {
-	toks, err := lex(text)
-	if err != nil {
-		return nil, err
+// Factors returns the fields whose value, sum or sum of products the aggregate is. It returns
+// nothing for counts, averages and arithmetic.
+func (a Agg) Factors() []string {
+	switch {
+	case a.x != nil || a.y != nil:
+	case a.fn == fnNotional:
+		return []string{a.a, a.b}
+	case a.fn == fnSum || oneValue[a.fn] != 0:
+		return []string{a.a}
 	}
-	p := &parser{s: s, toks: toks}
-	var out []Agg
-	for {
-		a, err := p.agg()
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, a)
-		if t := p.next(); t.kind == tokEnd {
-			return out, nil
-		} else if !t.is(",") {
-			return nil, badAt(t.pos, "expected a comma, found %v", t)
-		}
-	}
-}
-
-func (p *parser) agg() (Agg, error) {
-	t := p.next()
-	a := Agg{pos: t.pos}
-	found := false
-	for i, name := range fnNames {
-		if t.word(name) {
-			a.fn, found = fn(i), true
-		}
-	}
-	if !found {
-		return Agg{}, badAt(t.pos, "expected one of %s, found %v", strings.Join(fnNames[:], " "), t)
-	}
-	if err := p.arguments(&a); err != nil {
-		return Agg{}, err
-	}
-	if p.peek().word("as") {
-		p.next()
-		t := p.next()
-		if t.kind != tokWord && t.kind != tokString || t.text == "" {
-			return Agg{}, badAt(t.pos, "expected a name after as, found %v", t)
-		}
-		a.name = t.text
-	}
-	return a, nil
-}
-
-// arguments reads the fields in brackets; count may have none of either.
-func (p *parser) arguments(a *Agg) error {
-	if a.fn == fnCount {
-		if p.take("(") {
-			p.take("*")
-			return p.want(")", "after count(")
-		}
-		return nil
-	}
-	if err := p.want("(", "after "+fnNames[a.fn]); err != nil {
-		return err
-	}
-	for i := range a.fn.fields() {
-		if i > 0 {
-			if err := p.want(",", "and a second field for "+fnNames[a.fn]); err != nil {
-				return err
-			}
-		}
-		t := p.next()
-		if t.kind != tokWord && t.kind != tokValue {
-			return badAt(t.pos, "expected a field for %s, found %v", fnNames[a.fn], t)
-		}
-		if _, err := lookup(p.s, t.text, t.pos); err != nil {
-			return err
-		}
-		if i == 0 {
-			a.a, a.posA = t.text, t.pos
-		} else {
-			a.b, a.posB = t.text, t.pos
-		}
-	}
-	return p.want(")", "after the fields of "+fnNames[a.fn])
+	return nil
 }

@@ -3,13 +3,15 @@ package query
 import "example.com/ledger/schema"
 
 // bindPred binds a condition to a schema.
-func bindPred(s *schema.Schema, p Pred) (*tree, error) { return p.node().bind(s, false) }
+func bindPred(s *schema.Schema, p Pred) (*tree, error) {
+	return p.node().bind(&binder{scope: Scope{Schema: s}}, false)
+}
 
 // bind returns the tree of n, or of its opposite.
-func (n *node) bind(s *schema.Schema, opposite bool) (*tree, error) {
+func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	switch n.op {
 	case opNot:
-		return n.kids[0].bind(s, !opposite)
+		return n.kids[0].bind(b, !opposite)
 	case opAnd, opOr:
 		o := n.op
 		if opposite {
@@ -17,7 +19,7 @@ func (n *node) bind(s *schema.Schema, opposite bool) (*tree, error) {
 		}
 		var kids []*tree
 		for _, k := range n.kids {
-			t, err := k.bind(s, opposite)
+			t, err := k.bind(b, opposite)
 			if err != nil {
 				return nil, err
 			}
@@ -25,7 +27,10 @@ func (n *node) bind(s *schema.Schema, opposite bool) (*tree, error) {
 		}
 		return combine(o, kids), nil
 	}
-	c, err := lookup(s, n.field, n.pos)
+	if n.left != nil {
+		return b.comparison(n, opposite)
+	}
+	c, err := lookup(b.scope.Schema, n.field, n.pos)
 	if err != nil {
 		return nil, err
 	}

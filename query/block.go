@@ -15,6 +15,8 @@ const (
 	// blockRows is that of rows: a column is gathered from them, so the rows
 	// themselves have to stay in the cache.
 	blockRows = 1024
+	// registersKept is how many registers a block keeps for the next query.
+	registersKept = 8
 )
 
 // A block is a window on a segment, with scratch memory for the values in it
@@ -33,6 +35,10 @@ type block struct {
 	blocks *segment.Values // one of the columns that are packed; nil if none is
 	pairs  [2]packed.Pairs // scratch: two columns' packed values
 	less   [2][]uint64     // scratch: the same with 64 bits each
+
+	most      int         // the limit of size
+	registers []*register // scratch: one for each depth of a term
+	matches   *matches    // of an as-of join
 }
 
 // A buffer is one column of a block.
@@ -58,7 +64,7 @@ const (
 )
 
 func newBlock(s *schema.Schema) *block {
-	b := &block{s: s, cols: make([]buffer, s.NumFields()+3)}
+	b := &block{s: s, most: blockColumns, cols: make([]buffer, s.NumFields()+3)}
 	for i := range b.cols {
 		b.cols[i].kind = columnAt(s, i-2).kind
 	}
@@ -69,7 +75,7 @@ func (b *block) col(id int) *buffer { return &b.cols[id+2] }
 
 // open turns to a segment, of which these columns will be used: they are checked.
 func (b *block) open(g segment.Segment, cols []int) error {
-	b.g, b.size, b.blocks = g, blockColumns, nil
+	b.g, b.size, b.blocks = g, b.most, nil
 	for i := range b.cols {
 		b.cols[i].have = 0
 	}
@@ -95,7 +101,10 @@ func (b *block) open(g segment.Segment, cols []int) error {
 
 // close releases the segment.
 func (b *block) close() {
-	b.g, b.blocks = segment.Segment{}, nil
+	b.g, b.blocks, b.matches = segment.Segment{}, nil, nil
+	if len(b.registers) > registersKept {
+		b.registers = nil
+	}
 	for i := range b.cols {
 		b.cols[i].from, b.cols[i].stored = segment.Values{}, nil
 	}

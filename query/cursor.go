@@ -59,6 +59,7 @@ func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
 	}
+	c.b.most = where.window()
 	c.zone = slices.Grow(c.zone[:0], len(c.b.cols))[:len(c.b.cols)]
 }
 
@@ -222,8 +223,13 @@ func (c *cursor) width(cols []int) (n int) {
 // pick loads the window [lo, hi) and returns the selected positions in it, nil
 // for all, and their number.
 func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
+	c.b.load(lo, hi)
+	return c.pickLoaded(t)
+}
+
+// pickLoaded is pick for the current window.
+func (c *cursor) pickLoaded(t *tree) (sel []uint32, n int) {
 	b := c.b
-	b.load(lo, hi)
 	if t == always {
 		return nil, b.n
 	}

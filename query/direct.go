@@ -67,6 +67,8 @@ type directAggregation struct {
 	hash   *hashAggregation // for records that the table isn't made for
 	cells  *[kernel.TableSize]kernel.Pair
 	prices *[kernel.TableSize]kernel.Prices // of candles
+	taken  []uint16                         // scratch: places with records
+	slots  []int192                         // scratch
 	gids   []uint16                         // scratch: keys as places in the table
 	lo, hi uint16                           // the places that may be taken
 	filled bool
@@ -103,7 +105,7 @@ func (d *directAggregation) reset(p *plan) {
 func (d *directAggregation) add(lo, hi int, t *tree, n int64) error {
 	p := &d.p.direct
 	how, ok := d.mapping()
-	if !p.ok || !ok || hi-lo < shortRun {
+	if !p.ok || !ok || d.p.general || hi-lo < shortRun {
 		return d.hash.add(lo, hi, t, false, n)
 	}
 	if d.filled && (d.how != how || d.bucket != n || p.candles && d.next != d.c.g.SeqAt(lo)) {
@@ -266,48 +268,49 @@ func (d *directAggregation) flush() error {
 		return nil
 	}
 	d.filled = false
+	d.taken = d.taken[:0]
 	for i := int(d.lo); i <= int(d.hi); i++ {
+		if d.cells[i][0].N+d.cells[i][1].N > 0 {
+			d.taken = append(d.taken, uint16(i))
+			d.groups.queue(d.placeKey(uint16(i)))
+		}
+	}
+	ids, err := d.groups.findQueued(len(d.taken))
+	slots := sized(&d.slots, len(d.p.accumulators))
+	for k := 0; k < len(ids) && err == nil; k++ {
+		i := d.taken[k]
 		c := d.cells[i][0]
 		if d.narrow {
 			c = d.cells[i].Sum()
 		}
-		if c.N == 0 {
-			continue
-		}
-		g, err := d.groups.find(d.placeKey(uint16(i)))
-		if err != nil {
-			return err
-		}
-		slots := d.groups.at(g)
-		slots[0].addInt(c.N)
+		slots[0][0] = uint64(c.N)
 		if p.sum >= 0 {
-			slots[p.sum].addInt(c.Q)
+			slots[p.sum] = int192Of(c.Q)
 		}
 		if p.dot >= 0 {
-			slots[p.dot].add(int192{c.Lo, c.Hi, uint64(int64(c.Hi) >> 63)})
+			slots[p.dot] = int192{c.Lo, c.Hi, uint64(int64(c.Hi) >> 63)}
 		}
 		if p.candles {
 			d.flushPrices(&d.prices[i], slots)
 		}
+		err = d.groups.merge(ids[k], slots)
 	}
-	return nil
+	return err
 }
 
 func (d *directAggregation) flushPrices(c *kernel.Prices, slots []int192) {
 	p := &d.p.direct
 	isSigned := d.c.b.col(p.p).kind.Signed()
 	if p.min >= 0 {
-		s := &slots[p.min]
-		s[0] = min(s[0], order(uint64(c.Low), isSigned))
+		slots[p.min][0] = order(uint64(c.Low), isSigned)
 	}
 	if p.max >= 0 {
-		s := &slots[p.max]
-		s[0] = max(s[0], order(uint64(c.High), isSigned))
+		slots[p.max][0] = order(uint64(c.High), isSigned)
 	}
-	if p.first >= 0 && d.seq < slots[p.first][1] {
+	if p.first >= 0 {
 		slots[p.first] = int192{uint64(c.Open), d.seq}
 	}
-	if p.last >= 0 && d.seq >= slots[p.last][1] {
+	if p.last >= 0 {
 		slots[p.last] = int192{uint64(c.Close), d.seq}
 	}
 }

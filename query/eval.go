@@ -30,6 +30,9 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 			b.leafInto(t, b.values(t.col), m, depth)
 		}
 		return
+	case opTest:
+		b.testInto(t.test, m, depth)
+		return
 	case opAnd:
 		kernel.FillMask(m, b.n)
 	default:
@@ -88,6 +91,10 @@ func (b *block) leafInto(t *tree, v vec, m []uint64, depth int) {
 	x := t.set
 	if len(x) <= spansMax {
 		b.spansInto(x, v, m, depth)
+		return
+	}
+	if table := t.members(); table != nil {
+		table.into(m, b.values64(t.col))
 		return
 	}
 	compareSpan(x.hull(), v, m)

@@ -31,8 +31,9 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 	if err != nil {
 		return nil, stats, err
 	}
-	if p.cut != nil && len(x.parts) > 0 {
-		p.last = p.cut.number(x.parts[len(x.parts)-1].h.MaxTime)
+	if p.join != nil {
+		first.hash.join = p.join.start(ctx, p.mem)
+		defer first.hash.join.close()
 	}
 	for len(workers) < q.workersFor(x.parts) {
 		w := workerPool.Get().(*worker)
@@ -41,13 +42,22 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 	}
 	x.workers = len(workers)
 	if x.workers == 1 {
-		x.run(first)
+		x.run(first, true)
 	} else {
 		var wg sync.WaitGroup
 		for _, w := range workers {
-			wg.Go(func() { x.run(w) })
+			wg.Go(func() { x.run(w, w == first) })
 		}
 		wg.Wait()
+	}
+	if j := first.hash.join; x.err == nil && j != nil {
+		stats.Unmatched, x.err = j.unmatched, j.drain()
+	}
+	for i := 1; x.err == nil && i < len(workers); i++ {
+		x.err = first.groups.addAll(workers[i].groups)
+	}
+	if x.workers > 1 && errors.Is(x.err, ErrMemory) {
+		x.err = errParallel
 	}
 	if x.err != nil {
 		return nil, stats, x.err
@@ -57,18 +67,15 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 	}
 	stats.Read = int(x.read.Load())
 	stats.Skipped = x.listed - stats.Read
-	out := &groups{}
-	*out, first.groups = first.groups, *out // the result keeps them
-	for _, w := range workers[1:] {
-		if err := out.addAll(&w.groups); err != nil {
-			return nil, stats, err
-		}
+	if p.width == 0 && first.groups.len() == 0 {
+		_, err = first.groups.find(nil, 1)
 	}
-	if out.width == 0 && out.n == 0 {
-		_, err = out.find(nil)
-	}
-	return out, stats, err
+	return first.groups, stats, err
 }
+
+// helperGroups is the number of groups at which a further worker stops. Merging a larger table
+// takes about as long as the worker has saved.
+const helperGroups = 1 << 18
 
 // An execution is one run of a query, shared by its workers.
 type execution struct {
@@ -152,8 +159,8 @@ func (e *execution) missed(q *Query) ([]stream.DroppedError, error) {
 }
 
 // run takes part after part until none is left or one failed.
-func (e *execution) run(w *worker) {
-	for {
+func (e *execution) run(w *worker, first bool) {
+	for first || w.groups.len() < helperGroups {
 		i := int(e.next.Add(1) - 1)
 		if i >= len(e.parts) {
 			break
@@ -182,6 +189,9 @@ func (e *execution) part(w *worker, i int) error {
 		began = time.Now()
 	}
 	read, err := w.scan(&e.parts[i])
+	if errors.Is(err, ErrIncomplete) { // a gap in the joined stream
+		return err
+	}
 	if err != nil {
 		return e.miss(err)
 	}

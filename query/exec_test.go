@@ -26,6 +26,7 @@ func TestAskAhead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p.mem = q.memory()
 	want, _, err := q.execute(context.Background(), p)
 	if err != nil {
 		t.Fatal(err)
@@ -37,12 +38,12 @@ func TestAskAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	x.slow.Store(slowParts)
-	x.run(w)
+	x.run(w, true)
 	if x.err != nil || x.asked != len(x.parts) || len(x.parts) != 30 {
 		t.Fatalf("%v; asked for %d of %d parts", x.err, x.asked, len(x.parts))
 	}
-	if got := w.groups.at(0)[1]; got != want.at(0)[1] {
-		t.Fatalf("sum %v, want %v", got.big(), want.at(0)[1].big())
+	if got := w.groups.total(0, 1); got != want.total(0, 1) {
+		t.Fatalf("sum %v, want %v", got.big(), want.total(0, 1).big())
 	}
 }
 

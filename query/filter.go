@@ -71,21 +71,26 @@ func (f *Filter) match(t *tree, rec []byte) bool {
 			}
 		}
 		return false
-	}
-	var bits uint64
-	switch t.col {
-	case colSeq:
-		bits = binary.LittleEndian.Uint64(rec)
-	case colTime:
-		bits = binary.LittleEndian.Uint64(rec[8:])
-	default:
-		if t.kind.Signed() {
-			bits = uint64(f.s.Int(rec, t.col))
-		} else {
-			bits = f.s.Uint(rec, t.col)
+	case opTest:
+		if x, ok := f.compute(t.test.term, rec); ok {
+			return t.test.holds[1+x.cmp(t.test.k)]
 		}
+		return t.test.null
 	}
-	return t.set.has(order(bits, t.kind.Signed()))
+	return t.set.has(order(f.bits(rec, t.col, t.kind), t.kind.Signed()))
+}
+
+// bits returns a column of a record in row form, widened to 64 bits.
+func (f *Filter) bits(rec []byte, col int, kind schema.Kind) uint64 {
+	switch {
+	case col == colSeq:
+		return binary.LittleEndian.Uint64(rec)
+	case col == colTime:
+		return binary.LittleEndian.Uint64(rec[8:])
+	case kind.Signed():
+		return uint64(f.s.Int(rec, col))
+	}
+	return f.s.Uint(rec, col)
 }
 
 // Select appends the positions in g of the records for which the condition holds
@@ -99,6 +104,7 @@ func (f *Filter) Select(dst []uint32, g segment.Segment) ([]uint32, error) {
 	b, _ := f.b.Get().(*block)
 	if b == nil {
 		b = newBlock(f.s)
+		b.most = f.t.window()
 	}
 	defer func() {
 		b.close()

@@ -2,168 +2,184 @@ package query
 
 import (
 	"fmt"
-	"math/bits"
-	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
 )
 
-// groups keeps the accumulators of every group, by key: the interval's number if
-// there are intervals, then the values of the fields, as bits widened to 64.
+// groups keeps the accumulators of every group in the rows of a key table. A key is the interval's
+// number, if there are intervals, and then the fields' values.
+//
+// A sum takes one word of the row. Whatever exceeds it goes to a separate array, which most queries
+// never need.
 type groups struct {
-	p     *plan
-	width int      // words of a key
-	keys  []uint64 // width of each group
-	slots []int192 // len(p.accumulators) of each group
-	table []uint32 // group+1 at the place of its key's hash, or after it; 0 is free
-	n     int
+	p      *plan
+	mem    *Budget
+	table  *keytable.Table
+	excess [][]int192 // by accumulator, then by group; may be shorter than the table
+	keys   [][]uint64 // scratch
+	ids    []uint32   // scratch
 }
 
-func (g *groups) reset(p *plan) {
-	g.p, g.width, g.n = p, len(p.keys), 0
-	if p.cut != nil {
-		g.width++
-	}
-	g.keys, g.slots = g.keys[:0], g.slots[:0]
-	if len(g.table) == 0 {
-		size := 256
-		if g.width == 0 {
-			size = 2 // for the only group
-		}
-		g.table = make([]uint32, size)
-	}
-	clear(g.table)
+func newGroups(p *plan) *groups {
+	mem := p.mem.Step()
+	return &groups{p: p, mem: mem, table: keytable.New(p.width, p.initialRow, mem),
+		excess: make([][]int192, len(p.accumulators)), keys: make([][]uint64, p.width)}
 }
 
-func (g *groups) key(i int) []uint64 { return g.keys[i*g.width:][:g.width] }
-func (g *groups) at(i int) []int192  { return g.slots[i*len(g.p.accumulators):][:len(g.p.accumulators)] }
+func (g *groups) len() uint32 { return uint32(g.table.Len()) }
 
-func hash(key []uint64) uint64 {
-	h := uint64(0x9e3779b97f4a7c15)
-	for _, k := range key {
-		hi, lo := bits.Mul64(h^k, 0xd6e8feb86659fd93)
-		h = hi ^ lo
-	}
-	return h ^ h>>29
+// words returns a group's row from an accumulator on.
+func (g *groups) words(id uint32, acc int) []uint64 {
+	return g.table.Rows()[int(id)*g.table.Stride()+g.p.offsets[acc]:]
 }
 
-// find returns the group of a key, making it if it is new.
-func (g *groups) find(key []uint64) (int, error) {
-	mask := uint64(len(g.table) - 1)
-	at := hash(key) & mask
-	for ; g.table[at] != 0; at = (at + 1) & mask {
-		if i := int(g.table[at] - 1); slices.Equal(g.key(i), key) {
-			return i, nil
-		}
+// total returns the value of a sum.
+func (g *groups) total(id uint32, acc int) (sum int192) {
+	if int(id) < len(g.excess[acc]) {
+		sum = g.excess[acc][id]
 	}
-	if g.n >= g.p.limit {
-		return 0, fmt.Errorf("%w: more than %d", ErrTooMany, g.p.limit)
-	}
-	if len(g.slots)+len(g.p.init) > cap(g.slots) { // append makes less room, and copies more often
-		more := 1 + g.expected(key)
-		g.keys = slices.Grow(g.keys, more*len(key))
-		g.slots = slices.Grow(g.slots, more*len(g.p.init))
-	}
-	g.keys = append(g.keys, key...)
-	g.slots = append(g.slots, g.p.init...)
-	g.n++
-	g.table[at] = uint32(g.n)
-	if g.n*2 > len(g.table) {
-		g.grow()
-	}
-	return g.n - 1, nil
+	sum.addInt(int64(g.words(id, acc)[0]))
+	return sum
 }
 
-// expected returns how many groups to make room for, before that of a key: as many as there
-// are, or where there are intervals what those up to the last one need, if they have as many
-// as those before.
-func (g *groups) expected(key []uint64) int {
-	more := g.n
-	if g.p.cut != nil && g.n > 0 {
-		first, now := float64(int64(g.keys[0])), float64(int64(key[0]))
-		if left := float64(g.p.last) - now + 1; now > first && left > 0 {
-			more = max(more, int(min(float64(g.n)/(now-first)*left, expectedMax)))
-		}
+// excessOf returns a sum's excess with room for every group.
+func (g *groups) excessOf(acc int) ([]int192, error) {
+	all, err := budget.Move(g.mem, g.excess[acc], g.table.Len()-len(g.excess[acc]))
+	if err == nil {
+		g.excess[acc] = all[:g.table.Len()]
 	}
-	return more
+	return g.excess[acc], err
 }
 
-// expectedMax bounds the room for groups that may not come.
-const expectedMax = 1 << 14
-
-// lookup returns the group of a key, if there is one.
-func (g *groups) lookup(key []uint64) (i int, ok bool) {
-	mask := uint64(len(g.table) - 1)
-	for at := hash(key) & mask; g.table[at] != 0; at = (at + 1) & mask {
-		if i := int(g.table[at] - 1); slices.Equal(g.key(i), key) {
-			return i, true
-		}
+// addTo adds to a sum.
+func (g *groups) addTo(id uint32, acc int, x *int192) error {
+	w, sign := &g.words(id, acc)[0], uint64(int64(x[0])>>63)
+	if sum := *w + x[0]; x[1] == sign && x[2] == sign && int64((*w^sum)&(x[0]^sum)) >= 0 {
+		*w = sum
+		return nil
 	}
-	return 0, false
+	excess, err := g.excessOf(acc)
+	if err == nil {
+		excess[id].add(*x)
+		excess[id].addInt(int64(*w))
+		*w = 0
+	}
+	return err
 }
 
-// grow makes a larger table, for all groups that there is room for.
-func (g *groups) grow() {
-	size := 2 * len(g.table)
-	for size < 2*cap(g.slots)/len(g.p.init) {
-		size *= 2
+// find returns the groups of n keys, adding those that are new. The result is scratch memory.
+func (g *groups) find(keys [][]uint64, n int) ([]uint32, error) {
+	ids := sized(&g.ids, n)
+	if err := g.table.Insert(keys, ids); err != nil {
+		return nil, err
 	}
-	g.table = make([]uint32, size)
-	mask := uint64(len(g.table) - 1)
-	for i := range g.n {
-		at := hash(g.key(i)) & mask
-		for g.table[at] != 0 {
-			at = (at + 1) & mask
-		}
-		g.table[at] = uint32(i + 1)
+	if g.table.Len() > g.p.limit {
+		return nil, fmt.Errorf("%w: more than %d", ErrTooMany, g.p.limit)
+	}
+	return ids, nil
+}
+
+// queue adds a key to the scratch keys. findQueued finds and removes them.
+func (g *groups) queue(key []uint64) {
+	for c, k := range key {
+		g.keys[c] = append(g.keys[c], k)
 	}
 }
 
-// add merges a group's accumulators into those of the same key.
+func (g *groups) findQueued(n int) ([]uint32, error) {
+	ids, err := g.find(g.keys, n)
+	for c := range g.keys {
+		g.keys[c] = g.keys[c][:0]
+	}
+	return ids, err
+}
+
+// add merges accumulators into those of a key.
 func (g *groups) add(key []uint64, slots []int192) error {
-	i, err := g.find(key)
+	g.queue(key)
+	ids, err := g.findQueued(1)
 	if err != nil {
 		return err
 	}
-	g.p.merge(g.at(i), slots)
+	return g.merge(ids[0], slots)
+}
+
+// merge adds the accumulators of other records to those of a group.
+func (g *groups) merge(id uint32, slots []int192) error {
+	row := g.table.Rows()[int(id)*g.table.Stride():]
+	for i := range g.p.accumulators {
+		x, d, s := &g.p.accumulators[i], row[g.p.offsets[i]:], &slots[i]
+		switch {
+		case slots[x.count][0] == 0:
+		case x.op == accCount:
+			d[0] += s[0]
+		case x.op == accSum || x.op == accDot:
+			if err := g.addTo(id, i, s); err != nil {
+				return err
+			}
+		case x.wide:
+			if s.cmp(int192(d)) < 0 == (x.op == accMin) {
+				*(*int192)(d) = *s
+			}
+		case x.op == accMin:
+			d[0] = min(d[0], s[0])
+		case x.op == accMax:
+			d[0] = max(d[0], s[0])
+		case x.op == accFirst || x.op == accLast:
+			if s[1] < d[1] == (x.op == accFirst) {
+				d[0], d[1] = s[0], s[1]
+			}
+		case before(s, (*int192)(d)) == (x.op == accEarliest):
+			*(*int192)(d) = *s
+		}
+	}
 	return nil
 }
 
-// addAll merges all groups of o.
+// addAll merges all groups of o, and frees o.
 func (g *groups) addAll(o *groups) error {
-	for i := range o.n {
-		if err := g.add(o.key(i), o.at(i)); err != nil {
+	o.table.FreeIndex()
+	slots := make([]int192, len(g.p.accumulators))
+	for from := uint32(0); from < o.len(); from += windowComputed {
+		n := min(windowComputed, o.len()-from)
+		for i := range n {
+			g.queue(o.table.Key(from + i))
+		}
+		ids, err := g.findQueued(int(n))
+		if err != nil {
 			return err
 		}
+		g.prefetch(ids)
+		for i, id := range ids {
+			o.load(from+uint32(i), slots)
+			if err := g.merge(id, slots); err != nil {
+				return err
+			}
+		}
 	}
+	o.table.Free()
+	o.mem.Reset()
 	return nil
 }
 
-// sorted returns the groups in the order of their keys.
-func (g *groups) sorted() []int {
-	out := make([]int, g.n)
-	if g.n < 2 {
-		return out
+// prefetch reads the rows of groups, so that their cache misses overlap.
+//
+//go:noinline
+func (g *groups) prefetch(ids []uint32) (sum uint64) {
+	rows, stride := g.table.Rows(), g.table.Stride()
+	for _, id := range ids {
+		sum += rows[int(id)*stride] + rows[int(id)*stride+stride-1]
 	}
-	for i := range out {
-		out[i] = i
-	}
-	signed := make([]bool, 0, g.width)
-	if g.p.cut != nil {
-		signed = append(signed, true)
-	}
-	for _, k := range g.p.keys {
-		signed = append(signed, k.kind.Signed())
-	}
-	slices.SortFunc(out, func(a, b int) int {
-		ka, kb := g.key(a), g.key(b)
-		for i := range ka {
-			if x, y := order(ka[i], signed[i]), order(kb[i], signed[i]); x != y {
-				if x < y {
-					return -1
-				}
-				return 1
-			}
+	return sum
+}
+
+func (g *groups) load(id uint32, slots []int192) {
+	for i := range slots {
+		if x := &g.p.accumulators[i]; x.op == accSum || x.op == accDot {
+			slots[i] = g.total(id, i)
+		} else {
+			copy(slots[i][:x.words()], g.words(id, i))
 		}
-		return 0
-	})
-	return out
+	}
 }

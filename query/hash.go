@@ -1,6 +1,11 @@
 package query
 
-import "slices"
+import (
+	"slices"
+
+	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/keytable"
+)
 
 // A hashAggregation adds records to groups whatever the keys are, through a hash
 // table of the groups.
@@ -12,12 +17,16 @@ type hashAggregation struct {
 	keys   [][]uint64 // of the selected records of a window, for each word of the key
 	bucket []uint64   // of the same: their intervals
 	gids   []uint32   // of the same: their groups
+
+	join          *joiner   // may be nil
+	kept, keptIDs []uint32  // scratch: the records that are not null
+	extremes      [2]uint64 // scratch
 }
 
 // reset gets it ready for a query.
 func (h *hashAggregation) reset(p *plan) {
 	h.p = p
-	h.key = slices.Grow(h.key[:0], h.groups.width)[:h.groups.width]
+	h.key = slices.Grow(h.key[:0], p.width)[:p.width]
 }
 
 // add adds records to groups whatever the keys are: it finds the group of
@@ -25,11 +34,16 @@ func (h *hashAggregation) reset(p *plan) {
 // record's time, else it is n.
 func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 	for i, end := lo, 0; i < hi; i = end {
-		end = h.c.b.windowEnd(i, hi)
+		end = h.c.b.windowEnd(i, min(hi, i+windowComputed))
 		if err := h.c.ctx.Err(); err != nil {
 			return err
 		}
-		sel, count := h.c.pick(i, end, t)
+		if h.c.b.load(i, end); h.join != nil {
+			if err := h.join.match(h.c.b); err != nil {
+				return err
+			}
+		}
+		sel, count := h.c.pickLoaded(t)
 		if count == 0 {
 			continue
 		}
@@ -42,107 +56,64 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 
 // window adds the selected records of the window.
 func (h *hashAggregation) window(sel []uint32, count int, timed bool, n int64) error {
+	all, different := batch{sel: sel, same: len(h.p.keys) == 0 && !timed}, count
+	if all.same {
+		different = 1
+	}
 	h.keys = h.keys[:0]
 	if h.p.cut != nil {
-		h.keys = append(h.keys, h.buckets(sel, count, timed, n))
+		h.keys = append(h.keys, h.buckets(sel, different, timed, n))
 	}
 	for _, k := range h.p.keys {
 		h.keys = append(h.keys, h.c.b.packed64(k.id, sel))
 	}
-	if err := h.find(count); err != nil {
+	if h.join != nil {
+		h.join.countUnmatched(sel)
+	}
+	if !h.p.general && !all.same && len(h.groups.table.Rows()) > cachedWords {
+		return h.inPieces(all, count)
+	}
+	var err error
+	if all.ids, err = h.find(different); err != nil {
 		return err
 	}
-	seq := h.c.b.g.SeqAt(h.c.b.lo)
-	np, slots := len(h.p.accumulators), h.groups.slots
-	for i, x := range h.p.accumulators {
-		if x.op == accCount {
-			for _, g := range h.gids {
-				slots[int(g)*np+i].addInt(1)
-			}
-			continue
-		}
-		isSigned := h.c.b.col(x.a).kind.Signed()
-		v := h.c.b.packed64(x.a, sel)[:len(h.gids)]
-		switch x.op {
-		case accSum:
-			for k, g := range h.gids {
-				slots[int(g)*np+i].add(int192Bits(v[k], isSigned))
-			}
-		case accDot:
-			u := h.c.b.packed64(x.b, sel)[:len(h.gids)]
-			bSigned := h.c.b.col(x.b).kind.Signed()
-			for k, g := range h.gids {
-				slots[int(g)*np+i].addMul(v[k], u[k], isSigned, bSigned)
-			}
-		case accMin:
-			for k, g := range h.gids {
-				s := &slots[int(g)*np+i]
-				s[0] = min(s[0], order(v[k], isSigned))
-			}
-		case accMax:
-			for k, g := range h.gids {
-				s := &slots[int(g)*np+i]
-				s[0] = max(s[0], order(v[k], isSigned))
-			}
-		case accFirst:
-			for k, g := range h.gids {
-				if s := &slots[int(g)*np+i]; seq < s[1] {
-					*s = int192{v[k], seq}
-				}
-			}
-		case accLast:
-			for k, g := range h.gids {
-				if s := &slots[int(g)*np+i]; seq >= s[1] {
-					*s = int192{v[k], seq}
-				}
-			}
-		case accEarliest, accLatest:
-			h.byTime(i, v, sel, x.op == accEarliest)
-		}
+	if all.same {
+		all.ids = fillWith(sized(&h.gids, count), all.ids[0])
 	}
-	return nil
+	if h.p.visit != nil {
+		return h.p.visit(h, all)
+	}
+	return h.accumulate(all)
 }
 
-// byTime gives accumulator i of each record's group the value v with the smallest or
-// the largest time.
-func (h *hashAggregation) byTime(i int, v []uint64, sel []uint32, earliest bool) {
-	first := h.c.b.g.SeqAt(h.c.b.lo)
-	ts := h.c.b.packed64(colTime, sel)[:len(h.gids)]
-	for k, g := range h.gids {
-		at := uint64(k)
-		if sel != nil {
-			at = uint64(sel[k])
+// cachedWords is the size up to which all groups stay in a core's own cache.
+const cachedWords = 1 << 15
+
+// inPieces adds a few records at a time, so that only the first access to a group's row is slow.
+func (h *hashAggregation) inPieces(piece batch, count int) (err error) {
+	for ; piece.from < count && err == nil; piece.from += len(piece.ids) {
+		if piece.ids, err = h.find(min(keytable.Batch, count-piece.from)); err == nil {
+			h.groups.prefetch(piece.ids)
+			err = h.accumulate(piece)
 		}
-		best := &h.groups.at(int(g))[i]
-		x := int192{v[k], order(ts[k], true), first + at}
-		if before(&x, best) == earliest {
-			*best = x
+		for c := range h.keys {
+			h.keys[c] = h.keys[c][len(piece.ids):]
 		}
 	}
+	return err
 }
 
-// find sets gids to the groups of the keys. Neighbours often have the same.
-func (h *hashAggregation) find(count int) error {
-	h.gids = h.gids[:0]
-	last := -1
-	for i := range count {
-		same := last >= 0
-		for k, v := range h.keys {
-			if v[i] != h.key[k] {
-				same = false
-				h.key[k] = v[i]
-			}
-		}
-		if !same {
-			g, err := h.groups.find(h.key)
-			if err != nil {
-				return err
-			}
-			last = g
-		}
-		h.gids = append(h.gids, uint32(last))
+// find returns the groups of the first n keys.
+func (h *hashAggregation) find(n int) ([]uint32, error) {
+	if h.p.known == nil {
+		return h.groups.find(h.keys, n)
 	}
-	return nil
+	ids := sized(&h.gids, n)
+	h.p.known.table.Lookup(h.keys, ids)
+	if _, most := kernel.MinMax(ids, false); most == keytable.Absent {
+		return nil, errChanged
+	}
+	return ids, nil
 }
 
 // buckets returns the interval of each selected record.

@@ -19,7 +19,8 @@ type token struct {
 }
 
 // signs are tried in order: longer ones first.
-var signs = []string{"&&", "||", "==", "!=", "<>", "<=", ">=", "<", ">", "=", "!", "(", ")", "[", "]", ",", "*"}
+var signs = []string{"&&", "||", "==", "!=", "<>", "<=", ">=", "<", ">", "=", "!", "(", ")", "[", "]", ",",
+	"*", "/", "%", "+", "-", "&", "|"}
 
 // lex cuts text into tokens; the last is tokEnd.
 func lex(text string) ([]token, error) {
@@ -31,15 +32,18 @@ func lex(text string) ([]token, error) {
 			i++
 		case isLetter(c):
 			j := i
-			for j < len(text) && (isLetter(text[j]) || isDigit(text[j])) {
+			for j < len(text) && (isLetter(text[j]) || isDigit(text[j]) || text[j] == '.') {
 				j++
 			}
 			out = append(out, token{tokWord, text[i:j], i})
 			i = j
 		case isDigit(c) || (c == '-' || c == '+') && i+1 < len(text) && isDigit(text[i+1]):
-			j := i + 1
+			j, inside := i+1, ".:\xc2\xb5"
+			if startsWithDate(text[i:]) || startsWithDate(text[j:]) && !isDigit(c) {
+				inside += "+-"
+			}
 			for j < len(text) && (isLetter(text[j]) || isDigit(text[j]) ||
-				strings.IndexByte(".:+-\xc2\xb5", text[j]) >= 0) {
+				strings.IndexByte(inside, text[j]) >= 0) {
 				j++
 			}
 			out = append(out, token{tokValue, text[i:j], i})
@@ -62,6 +66,9 @@ func lex(text string) ([]token, error) {
 	}
 	return append(out, token{tokEnd, "", len(text)}), nil
 }
+
+// startsWithDate also accepts malformed dates, so that 2026-1-5 is an error and not a difference.
+func startsWithDate(s string) bool { return len(s) >= 6 && hasForm(s[:6], "0000-0") }
 
 func sign(s string) string {
 	for _, x := range signs {

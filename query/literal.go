@@ -63,6 +63,9 @@ func (l literal) bind(c column) (number, error) {
 	if n, ok := shapes.CodeOf(c.name, l.text); ok && c.scale == 0 {
 		return place(false, n, c.kind), nil
 	}
+	if n, ok := readHex(l.text); ok && c.scale == 0 {
+		return place(false, n, c.kind), nil
+	}
 	neg, mag, over, msg := readDecimal(l.text, c.scale)
 	switch {
 	case msg != "":

@@ -20,6 +20,9 @@ const depthMax = 100
 // values, too: side == "buy". Text of nothing but spaces always
 // holds.
 //
+// Both sides may be arithmetic: ts - venue_ts > 5ms, flags & 512 != 0, taker == maker.
+// Use ParseWhereTexts to compare two dictionary fields. See docs/queries.md.
+//
 // The error is a *SyntaxError with the place of what is wrong, unknown fields
 // and impossible values included.
 func ParseWhere(s *schema.Schema, text string) (Pred, error) { return ParseWhereTexts(s, text, nil) }
@@ -41,35 +44,32 @@ type Texts interface {
 // is an error, unless it can be read as the number itself. The condition holds
 // numbers, and does not change when texts are added. texts nil has none.
 func ParseWhereTexts(s *schema.Schema, text string, texts Texts) (Pred, error) {
-	p, err := parseWhere(s, text, texts)
-	return p, inText(err, text)
+	return Scope{Schema: s, Texts: texts}.ParseWhere(text)
 }
 
-func parseWhere(s *schema.Schema, text string, texts Texts) (Pred, error) {
-	toks, err := lex(text)
-	if err != nil {
-		return Pred{}, err
+// condition reads a whole text. It returns nil for an empty one.
+func (p *parser) condition() (*node, error) {
+	if len(p.toks) == 1 {
+		return nil, nil
 	}
-	if len(toks) == 1 {
-		return Pred{}, nil
-	}
-	p := &parser{s: s, toks: toks, texts: texts}
 	n, err := p.or()
-	if err != nil {
-		return Pred{}, err
+	if t := p.peek(); err == nil && t.kind != tokEnd {
+		err = badAt(t.pos, "expected && or ||, found %v", t)
 	}
-	if t := p.peek(); t.kind != tokEnd {
-		return Pred{}, badAt(t.pos, "expected && or ||, found %v", t)
-	}
-	return Pred{n}, nil
+	return n, err
 }
 
 type parser struct {
-	s     *schema.Schema
+	scope Scope
+	text  string
 	toks  []token
-	texts Texts // may be nil
 	at    int
 	depth int
+
+	operands     int
+	grouped      bool  // operands are aggregates and keys, not a record's fields
+	selected     []Agg // whose names are operands
+	translations map[[2]string]translation
 }
 
 func (p *parser) peek() token { return p.toks[p.at] }
@@ -128,8 +128,8 @@ func (p *parser) chain(o op, sign, word string, operand func() (*node, error)) (
 }
 
 func (p *parser) not() (*node, error) {
-	if p.depth++; p.depth > depthMax {
-		return nil, badAt(p.peek().pos, "nested deeper than %d", depthMax)
+	if err := p.nest(); err != nil {
+		return nil, err
 	}
 	defer func() { p.depth-- }()
 	t := p.peek()
@@ -138,7 +138,7 @@ func (p *parser) not() (*node, error) {
 		p.next()
 		n, err := p.not()
 		return &node{op: opNot, kids: []*node{n}}, err
-	case t.is("("):
+	case t.is("(") && !p.opensOperand():
 		p.next()
 		n, err := p.or()
 		if err != nil {
@@ -152,137 +152,10 @@ func (p *parser) not() (*node, error) {
 // isField reports whether the next token is a field although it looks like a
 // keyword: there is one of that name, and something is done with it.
 func (p *parser) isField() bool {
-	if _, ok := p.s.Index(p.peek().text); !ok {
-		return false
-	}
 	t := p.peekSecond()
-	if t.word("in") || t.word("between") || t.word("not") {
-		return true
-	}
-	_, ok := comparisons[t.text]
-	return ok && t.kind == tokSign
+	return p.isName(p.peek()) && t.followsOperand() && (t.text != "is" || !p.isName(t))
 }
 
 var comparisons = map[string]op{
 	"==": opEq, "!=": opNe, "<>": opNe, "<": opLt, "<=": opLe, ">": opGt, ">=": opGe,
-}
-
-func (p *parser) comparison() (*node, error) {
-	t := p.next()
-	if t.kind == tokValue { // a name may begin with a digit
-		if _, ok := p.s.Index(t.text); !ok {
-			return nil, badAt(t.pos, "expected a field, found the value %v: write the field first", t)
-		}
-	} else if t.kind != tokWord {
-		return nil, badAt(t.pos, "expected a field, found %v", t)
-	}
-	c, err := lookup(p.s, t.text, t.pos)
-	if err != nil {
-		return nil, err
-	}
-	n := &node{field: t.text, pos: t.pos}
-	o := p.next()
-	negate := o.word("not")
-	if negate {
-		o = p.next()
-	}
-	switch cmp, ok := comparisons[o.text]; {
-	case o.word("in"):
-		n.op = opIn
-		err = p.list(n)
-	case o.word("between"):
-		n.op = opBetween
-		err = p.bounds(n)
-	case negate:
-		return nil, badAt(o.pos, "expected in or between after not, found %v", o)
-	case o.is("="):
-		return nil, badAt(o.pos, `"=" is no comparison: write "=="`)
-	case !ok || o.kind != tokSign:
-		return nil, badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
-	default:
-		n.op = cmp
-		err = p.value(n)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if _, err := n.set(c); err != nil {
-		return nil, err
-	}
-	if negate {
-		return &node{op: opNot, kids: []*node{n}}, nil
-	}
-	return n, nil
-}
-
-// value reads a value of n.
-func (p *parser) value(n *node) error {
-	t := p.next()
-	if ago := p.peek(); n.field == "ts" && t.word("now") { // now-30s is two tokens
-		t.kind, t.text = tokValue, "now"
-		if ago.kind == tokValue && ago.text[0] == '-' {
-			t.text += p.next().text
-		}
-	}
-	l := literal{form: formText, text: t.text, pos: t.pos}
-	switch {
-	case t.kind == tokString && p.hasTexts(n.field):
-		var err error
-		if l, err = p.textValue(n, t); err != nil {
-			return err
-		}
-	case t.kind == tokWord && p.hasTexts(n.field):
-		return badAt(t.pos, "expected a value for %s, found %v: texts are written in quotes", n.field, t)
-	case t.kind != tokValue && t.kind != tokString:
-		return badAt(t.pos, "expected a value for %s, found %v", n.field, t)
-	}
-	n.vals = append(n.vals, l)
-	return nil
-}
-
-func (p *parser) hasTexts(field string) bool { return p.texts != nil && p.texts.Has(field) }
-
-// textValue returns the number of a text, to compare with as n does.
-func (p *parser) textValue(n *node, t token) (literal, error) {
-	number, ok := p.texts.Number(n.field, t.text)
-	if !ok {
-		if _, _, _, msg := readDecimal(t.text, 0); msg != "" {
-			return literal{}, badAt(t.pos, "%s has no text %v", n.field, t)
-		}
-		return literal{form: formText, text: t.text, pos: t.pos}, nil
-	}
-	if n.op != opEq && n.op != opNe && n.op != opIn {
-		return literal{}, badAt(t.pos, "texts of %s have no order: compare them with ==, != or in", n.field)
-	}
-	return literal{mag: number, pos: t.pos}, nil
-}
-
-func (p *parser) bounds(n *node) error {
-	if err := p.value(n); err != nil {
-		return err
-	}
-	if t := p.next(); !t.word("and") {
-		return badAt(t.pos, "expected and between the bounds of %s, found %v", n.field, t)
-	}
-	return p.value(n)
-}
-
-func (p *parser) list(n *node) error {
-	if err := p.want("[", "before the values of "+n.field); err != nil {
-		return err
-	}
-	if p.take("]") {
-		return nil
-	}
-	for {
-		if err := p.value(n); err != nil {
-			return err
-		}
-		if p.take("]") {
-			return nil
-		}
-		if err := p.want(",", "or \"]\" after a value of "+n.field); err != nil {
-			return err
-		}
-	}
 }

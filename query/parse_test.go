@@ -70,7 +70,7 @@ func TestParseWhereErrors(t *testing.T) {
 		{"sym = 3", 4, `write "=="`},
 		{"symbol == 3", 0, `there is no field "symbol"; there are seq, ts, px, qty`},
 		{"sym == 3 px == 4", 9, `expected && or ||, found "px"`},
-		{"sym == 3 &", 9, `"&" has no meaning here`},
+		{"sym == 3 ^", 9, `"^" has no meaning here`},
 		{"sym == µ", 7, `"µ" has no meaning here`},
 		{"(sym == 3", 9, `expected ")" to close the bracket, found the end`},
 		{"sym == 3)", 8, `found ")"`},

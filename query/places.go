@@ -15,6 +15,9 @@ type mapping struct {
 	size   [4]uint32 // how many values
 }
 
+// mappedMax limits the places of a mapping. It may change with each part, which flushes the table.
+const mappedMax = 1 << 11
+
 // mapping finds the part's: false if the keys take more than the table has.
 func (d *directAggregation) mapping() (m mapping, ok bool) {
 	keys := d.p.keys
@@ -34,7 +37,7 @@ func (d *directAggregation) mapping() (m mapping, ok bool) {
 			return m, false
 		}
 		m.lo[i], m.size[i] = z.lo, uint32(z.hi-z.lo+1)
-		if total *= uint64(m.size[i]); total > kernel.TableSize {
+		if total *= uint64(m.size[i]); total > mappedMax {
 			return m, false
 		}
 	}

@@ -9,7 +9,23 @@ import (
 // A accumulator is a number kept for each group; aggregates are made of them at the end.
 type accumulator struct {
 	op   accumulatorOp
-	a, b int // columns
+	a, b int // columns, or terms of the input
+
+	input int  // 1 + its index in the plan; 0 for stored columns
+	count int  // the accumulator that counts the values it has seen
+	word  int  // of a value with three
+	wide  bool // a minimum or maximum of three words
+}
+
+// words returns the accumulator's size in a group's row.
+func (x *accumulator) words() int {
+	switch {
+	case x.wide || x.op == accEarliest || x.op == accLatest:
+		return 3
+	case x.op == accFirst || x.op == accLast:
+		return 2
+	}
+	return 1
 }
 
 type accumulatorOp uint8
@@ -40,18 +56,23 @@ type plan struct {
 	cols         []int  // that are read besides the condition's
 	mid          [2]int // the fields of midColumn
 	limit        int    // groups
-	last         int64  // the last interval of sealed records, once the parts are known
-}
 
-// A boundAgg is an aggregate, and where its accumulators are.
-type boundAgg struct {
-	Agg
-	col    Column
-	x, y   int // accumulators; y is the divisor's
-	scale  uint8
-	digits uint8
-	half   bool        // values are twice what they should be
-	kind   schema.Kind // of the field, for what is one of its values
+	binder     binder
+	inputs     []input
+	having     *groupTest // may be nil
+	formulas   int        // operations per group
+	join       *joinPlan  // may be nil
+	spread     bool       // first and last go by time
+	general    bool       // all records go through hashAggregation
+	uncounted  bool       // the first accumulator only says that the group has records
+	width      int        // words of a key
+	offsets    []int      // of the accumulators in a group's row
+	initialRow []uint64
+	mem        *Budget
+
+	// In a further pass, visit gets the records with their groups in known.
+	visit visitor
+	known *groups
 }
 
 // oneValue are the accumulators of functions that return a value of their field.
@@ -63,82 +84,56 @@ var oneValue = map[fn]accumulatorOp{
 // moreDigits is how many decimals a quotient is printed with beyond its field's.
 const moreDigits = 4
 
-// bindAggs adds what aggs need to the plan.
-func (p *plan) bindAggs(aggs []Agg) error {
-	p.aggs = make([]boundAgg, 0, len(aggs))
+// bindAggs adds what aggs and having need to the plan. Aggregates inside formulas follow aggs.
+func (p *plan) bindAggs(aggs []Agg, having Pred) (err error) {
+	p.aggs = make([]boundAgg, len(aggs))
 	p.accumulators = make([]accumulator, 1, 1+2*len(aggs)) // the first is accCount
-	for _, a := range aggs {
-		b := boundAgg{Agg: a, col: Column{Name: a.String()}}
-		var ca, cb column
-		var err error
-		if a.fn.fields() > 0 {
-			if ca, err = lookup(p.s, a.a, a.posA); err != nil {
-				return err
-			}
-			if a.mid != "" {
-				if ca, err = p.midOf(ca, a.mid); err != nil {
-					return err
-				}
-				b.half = true
-			}
-			b.scale, b.digits = ca.scale, ca.scale
+	for i, a := range aggs {
+		b, err := p.bindAgg(a)
+		if err != nil {
+			return err
 		}
-		if a.fn.fields() > 1 {
-			if cb, err = lookup(p.s, a.b, a.posB); err != nil {
-				return err
-			}
-		}
-		switch a.fn {
-		case fnCount:
-		case fnSum:
-			b.x = p.accumulator(accumulator{op: accSum, a: ca.id})
-		case fnMin, fnMax, fnFirst, fnLast, fnEarliest, fnLatest:
-			b.x = p.accumulator(accumulator{op: oneValue[a.fn], a: ca.id})
-			b.kind, b.col.Kind, b.col.Time = ca.kind, ca.kind, ca.id == colTime
-		case fnAvg:
-			b.x = p.accumulator(accumulator{op: accSum, a: ca.id})
-			b.digits += moreDigits
-		case fnStddev:
-			b.x = p.accumulator(accumulator{op: accDot, a: ca.id, b: ca.id})
-			b.y = p.accumulator(accumulator{op: accSum, a: ca.id})
-			b.digits += moreDigits
-		case fnVWAP:
-			b.x = p.accumulator(accumulator{op: accDot, a: ca.id, b: cb.id})
-			b.y = p.accumulator(accumulator{op: accSum, a: cb.id})
-			b.digits += moreDigits
-		case fnNotional:
-			b.x = p.accumulator(accumulator{op: accDot, a: ca.id, b: cb.id})
-			b.scale += cb.scale
-			b.digits = b.scale
-		}
-		if b.half {
-			b.digits = max(b.digits, b.scale+1)
-			b.col.Kind = 0
-		}
-		b.col.Scale = b.digits
-		p.aggs = append(p.aggs, b)
+		p.aggs[i] = b
 	}
+	if having.n != nil {
+		p.having, err = p.bindGroupTest(having.n, false)
+	}
+	return err
+}
+
+// complete chooses how the bound accumulators are filled.
+func (p *plan) complete() {
+	p.width = len(p.keys) + int(bit(p.cut != nil))
+	p.general = len(p.inputs) > 0 || p.join != nil
 	p.planInit()
-	p.planSteps()
-	if len(p.keys) > 0 {
+	if p.uncounted = p.width > 0 && !slices.ContainsFunc(p.aggs, boundAgg.needsCount); p.uncounted {
+		p.initialRow[0] = 1
+	}
+	if !p.general && len(p.keys) > 0 {
 		p.planDirect()
+	} else if !p.general {
+		p.planSteps()
 	}
 	p.cols = p.columns()
-	return nil
 }
 
 // planInit sets what accumulators begin with.
 func (p *plan) planInit() {
-	p.init = make([]int192, len(p.accumulators))
+	n := len(p.accumulators)
+	p.init, p.offsets, p.initialRow = make([]int192, n), make([]int, n), make([]uint64, 0, 3*n)
 	for i, x := range p.accumulators {
 		switch x.op {
 		case accMin:
-			p.init[i] = int192{^uint64(0)}
+			p.init[i] = int192{^uint64(0), ^uint64(0), 1<<63 - 1}
+		case accMax:
+			p.init[i] = int192{0, 0, 1 << 63}
 		case accFirst:
 			p.init[i] = int192{0, ^uint64(0)}
 		case accEarliest:
 			p.init[i] = int192{0, ^uint64(0), ^uint64(0)}
 		}
+		p.offsets[i] = p.width + len(p.initialRow)
+		p.initialRow = append(p.initialRow, p.init[i][:x.words()]...)
 	}
 }
 
@@ -162,76 +157,12 @@ func (p *plan) accumulator(x accumulator) int {
 			return i
 		}
 	}
+	if x.input > 0 {
+		in := &p.inputs[x.input-1]
+		in.accumulators = append(in.accumulators, len(p.accumulators))
+	}
 	p.accumulators = append(p.accumulators, x)
 	return len(p.accumulators) - 1
-}
-
-// value makes the aggregate's value of a group's accumulators.
-func (a *boundAgg) value(slots []int192) Value {
-	v := a.sum(slots)
-	if a.half && v.set {
-		if v.den == (int192{}) {
-			v.den = int192Of(1)
-		}
-		v.den.add(v.den)
-		v.digits = a.digits
-	}
-	return v
-}
-
-func (a *boundAgg) sum(slots []int192) Value {
-	count, x := slots[0], slots[a.x]
-	switch a.fn {
-	case fnCount:
-		return intValue(count, 0)
-	case fnSum, fnNotional:
-		return intValue(x, a.scale)
-	case fnAvg:
-		return quotient(x, count, a.scale, a.digits)
-	case fnVWAP:
-		return quotient(x, slots[a.y], a.scale, a.digits)
-	case fnStddev:
-		return deviation(count, slots[a.y], x, a.scale, a.digits)
-	}
-	if count == (int192{}) {
-		return Value{scale: a.scale, digits: a.digits}
-	}
-	bits := x[0]
-	if a.fn == fnMin || a.fn == fnMax {
-		bits = order(bits, a.kind.Signed())
-	}
-	return fieldValue(bits, a.kind, a.scale)
-}
-
-// merge adds the accumulators of one part of a group's records to those of another.
-func (p *plan) merge(dst, src []int192) {
-	for i, x := range p.accumulators {
-		d, s := &dst[i], &src[i]
-		switch x.op {
-		case accMin:
-			d[0] = min(d[0], s[0])
-		case accMax:
-			d[0] = max(d[0], s[0])
-		case accFirst:
-			if s[1] < d[1] {
-				*d = *s
-			}
-		case accLast:
-			if s[1] >= d[1] && src[0] != (int192{}) {
-				*d = *s
-			}
-		case accEarliest:
-			if before(s, d) {
-				*d = *s
-			}
-		case accLatest:
-			if !before(s, d) && src[0] != (int192{}) {
-				*d = *s
-			}
-		default:
-			d.add(*s)
-		}
-	}
 }
 
 // before compares the times, and then the numbers, of two values.
@@ -295,23 +226,37 @@ func (p *plan) planSteps() {
 	}
 }
 
-// columns returns what has to be read besides the condition's columns.
-func (p *plan) columns() []int {
-	cols := make([]int, 0, len(p.keys)+2*len(p.steps)+1)
+// groupColumns returns the columns that determine a record's group and its match.
+func (p *plan) groupColumns() []int {
+	cols := make([]int, 0, p.width+2*len(p.accumulators))
 	for _, k := range p.keys {
 		cols = addColumn(cols, k.id)
 	}
-	for _, s := range p.steps {
-		cols = addColumn(cols, s.a)
-		switch s.op {
-		case stepDotSum:
-			cols = addColumn(cols, s.b)
-		case stepEarliest, stepLatest:
+	if p.cut != nil || p.join != nil {
+		cols = addColumn(cols, colTime)
+	}
+	for i := 0; p.join != nil && i < len(p.join.keys); i++ {
+		cols = addColumn(cols, p.join.keys[i].left)
+	}
+	return cols
+}
+
+// columns returns what has to be read besides the condition's columns.
+func (p *plan) columns() []int {
+	cols := p.groupColumns()
+	for _, x := range p.accumulators {
+		if x.op == accEarliest || x.op == accLatest {
 			cols = addColumn(cols, colTime)
 		}
+		if x.input == 0 && x.op != accCount {
+			cols = addColumn(cols, x.a)
+		}
+		if x.input == 0 && x.op == accDot {
+			cols = addColumn(cols, x.b)
+		}
 	}
-	if p.cut != nil {
-		cols = addColumn(cols, colTime)
+	for _, in := range p.inputs {
+		cols = in.terms[1].columns(in.terms[0].columns(cols))
 	}
 	if slices.Contains(cols, midColumn(p.s)) {
 		cols = addColumn(addColumn(cols, p.mid[0]), p.mid[1])

@@ -38,6 +38,8 @@ const (
 	opGe
 	opBetween
 	opIn
+	opNull
+	opTest // only in a tree: a comparison of expressions
 )
 
 var opNames = [...]string{"&&", "||", "!", "==", "!=", "<", "<=", ">", ">=", "between", "in"}
@@ -49,6 +51,8 @@ type node struct {
 	field string    // of a comparison
 	vals  []literal // of a comparison: 1; between: 2; in: any number
 	pos   int
+
+	left, right *expr // of a comparison, instead of field and vals
 }
 
 // A literal is a value not yet bound to a field.
@@ -182,6 +186,11 @@ func (n *node) append(b []byte, inside op) []byte {
 		return n.kids[0].append(append(b, '!'), opNot)
 	}
 	open := inside == opNot
+	if n.left != nil && open {
+		return append(b, "("+n.formatComparison()+")"...)
+	} else if n.left != nil {
+		return append(b, n.formatComparison()...)
+	}
 	if open {
 		b = append(b, '(')
 	}

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"runtime"
@@ -42,6 +41,8 @@ type Query struct {
 
 	budget    *Budget
 	maxMemory int64
+	having    Pred
+	join      *Join
 }
 
 const (
@@ -156,14 +157,23 @@ func (q *Query) fail(format string, args ...any) {
 	}
 }
 
-// plan binds the query and its aggregates to the schema.
+// plan binds a query that reads records.
 func (q *Query) plan(aggs []Agg) (*plan, error) {
+	if q.err == nil && (q.join != nil || q.having.n != nil) {
+		return nil, fmt.Errorf("%w: AsOf and Having apply only to Run", ErrInvalid)
+	}
+	return q.bind(aggs, false)
+}
+
+// bind binds the query and its aggregates to the schema.
+func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32)}
+	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread}
+	p.binder = binder{scope: Scope{Schema: q.s, Join: q.join}, nulls: q.nulls}
 	var err error
-	if p.where, err = bindPred(q.s, q.pred); err != nil {
+	if p.where, err = q.pred.node().bind(&p.binder, false); err != nil {
 		return nil, err
 	}
 	if q.session != nil {
@@ -188,22 +198,11 @@ func (q *Query) plan(aggs []Agg) (*plan, error) {
 	if q.top > 0 && q.topBy >= len(aggs) {
 		return nil, fmt.Errorf("%w: there is no aggregate %d to take the top of", ErrInvalid, q.topBy)
 	}
-	return p, p.bindAggs(aggs)
-}
-
-// Run scans the records and returns the aggregates: one row without By and
-// Every, else a row for each group that has records, by key. It returns early if
-// ctx ends.
-func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
-	p, g, stats, err := q.collect(ctx, aggs)
-	if err != nil {
-		return nil, err
+	if err = p.bindAggs(aggs, q.having); err == nil && q.join != nil {
+		p.join, err = q.bindJoin(p)
 	}
-	extra, err := q.extras(ctx, g, aggs)
-	if err != nil {
-		return nil, err
-	}
-	return q.result(p, g, extra, stats)
+	p.complete()
+	return p, err
 }
 
 // Stats are what a query has read.
@@ -217,9 +216,14 @@ type Stats struct {
 	//
 	// Deprecated: Use Missing.
 	Gone []stream.DroppedError `json:"-"`
+	// Unmatched counts the selected records for which an as-of join found no match.
+	Unmatched int64 `json:",omitempty"`
 }
 
 func (q *Query) workersFor(parts []part) int {
+	if q.join != nil {
+		return 1
+	}
 	n := q.workers
 	if n <= 0 {
 		n = runtime.GOMAXPROCS(0)

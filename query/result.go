@@ -1,8 +1,12 @@
 package query
 
 import (
-	"cmp"
+	"context"
+	"fmt"
 	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
 )
 
 // A Result is a table of exact values: a row for each group, its key first. Any
@@ -15,60 +19,110 @@ type Result struct {
 	Keys  int
 	Stats Stats
 
-	p     *plan
-	g     *groups
-	extra [][]Value // of each aggregate, by group; nil where the groups have it
-	rows  []int
+	p    *plan
+	g    *groups
+	rows []uint32
 }
 
-func (q *Query) result(p *plan, g *groups, extra [][]Value, stats Stats) (*Result, error) {
-	stats.Gone = stats.Missing
-	r := &Result{Stats: stats, p: p, g: g, extra: extra}
-	r.Columns = make([]Column, 0, g.width+len(p.aggs))
+func (p *plan) keyColumns() []Column {
+	columns := make([]Column, 0, 1+len(p.keys)+len(p.aggs))
 	if p.cut != nil {
 		t := columnAt(p.s, colTime)
-		r.Columns = append(r.Columns, Column{Name: t.name, Kind: t.kind, Time: true})
+		columns = append(columns, Column{Name: t.name, Kind: t.kind, Time: true})
 	}
 	for _, k := range p.keys {
-		r.Columns = append(r.Columns, Column{Name: k.name, Kind: k.kind, Scale: k.scale, Time: k.id == colTime})
+		columns = append(columns, Column{Name: k.name, Kind: k.kind, Scale: k.scale, Time: k.id == colTime})
 	}
-	r.Keys = len(r.Columns)
-	for _, a := range p.aggs {
-		r.Columns = append(r.Columns, a.col)
+	return columns
+}
+
+// result chooses and orders the rows. The plan's first selected aggregates are its columns.
+func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats) (*Result, error) {
+	stats.Gone = stats.Missing
+	r := &Result{Columns: g.p.keyColumns(), Keys: g.p.width, Stats: stats, p: g.p, g: g}
+	var signed []bool
+	for _, c := range r.Columns {
+		signed = append(signed, c.Kind.Signed())
 	}
-	r.rows = g.sorted()
-	if q.top > 0 {
-		r.rows = r.largest(q.top, q.topBy)
+	for i := range selected {
+		r.Columns = append(r.Columns, g.p.aggs[i].col)
+	}
+	g.table.FreeIndex()
+	err := r.choose(ctx, selected)
+	switch {
+	case err != nil:
+	case q.top > 0:
+		err = r.keepLargest(q.top, q.topBy, signed)
+	default:
+		err = g.table.Sort(r.rows, signed)
+	}
+	if err != nil {
+		return nil, err
 	}
 	return r, nil
 }
 
-// agg returns the value of an aggregate in a group.
-func (r *Result) agg(group, k int) Value {
-	if r.extra != nil && r.extra[k] != nil {
-		return r.extra[k][group]
+// choose lists the groups that pass having. It also tries their formulas, because At cannot fail.
+func (r *Result) choose(ctx context.Context, selected int) error {
+	rows, err := budget.Make[uint32](r.g.mem, r.g.table.Len())
+	r.rows = rows[:0]
+	c := calculation{r: r}
+	for next := uint32(0); next < r.g.len() && err == nil; {
+		ids := rows[len(r.rows):][:min(keytable.Batch, r.g.len()-next)]
+		for i := range ids {
+			ids[i] = next
+			next++
+		}
+		if r.p.having != nil {
+			ids = c.filter(r.p.having, ids)
+		}
+		for k := range selected {
+			for i := 0; r.p.aggs[k].fn == fnFormula && i < len(ids); i++ {
+				c.group = ids[i]
+				c.aggregate(k)
+			}
+		}
+		if r.rows, err = rows[:len(r.rows)+len(ids)], ctx.Err(); c.overflow {
+			err = fmt.Errorf("%w: use round on the operands", ErrOverflow)
+		}
 	}
-	return r.p.aggs[k].value(r.g.at(group))
+	return err
 }
 
-// largest returns the n rows whose value of aggregate k is largest, of equal ones the
-// earlier ones.
-func (r *Result) largest(n, k int) []int {
+// keepLargest keeps the n rows whose aggregate k is largest; of equal ones, those with lower keys.
+func (r *Result) keepLargest(n, k int, signed []bool) error {
 	type entry struct {
-		at int // in rows
-		v  Value
+		group uint32
+		v     Value
 	}
-	best := top[entry]{n: n, cmp: func(x, y entry) int {
-		return cmp.Or(y.v.Cmp(x.v), cmp.Compare(x.at, y.at))
+	items, err := budget.Make[entry](r.g.mem, min(n, len(r.rows)))
+	if err != nil {
+		return err
+	}
+	best := top[entry]{n: n, items: items[:0], cmp: func(x, y entry) int {
+		if c := y.v.Cmp(x.v); c != 0 {
+			return c
+		}
+		return r.g.table.Compare(x.group, y.group, signed)
 	}}
-	for at, row := range r.rows {
-		best.add(entry{at, r.agg(row, k)})
+	c := calculation{r: r}
+	var values [keytable.Batch]int64
+	for ids := range slices.Chunk(r.rows, len(values)) {
+		least, quick := int64(0), false
+		if len(best.items) == n && r.p.aggs[k].integers(r.g, ids, values[:]) {
+			least, quick = best.items[0].v.Int64()
+		}
+		for i, id := range ids {
+			if c.group = id; !quick || values[i] >= least {
+				best.add(entry{id, c.aggregate(k)})
+			}
+		}
 	}
-	var rows []int
+	r.rows = r.rows[:0]
 	for _, e := range best.sorted() {
-		rows = append(rows, r.rows[e.at])
+		r.rows = append(r.rows, e.group)
 	}
-	return rows
+	return nil
 }
 
 // Len returns the number of rows.
@@ -76,11 +130,19 @@ func (r *Result) Len() int { return len(r.rows) }
 
 // At returns the value in a row and a column, both from 0. It panics outside.
 func (r *Result) At(row, column int) Value {
-	i := r.rows[row]
-	if column >= r.Keys {
-		return r.agg(i, column-r.Keys)
+	const ahead = 64
+	if column == 0 && row%ahead == 0 { // rows are usually read in order, but lie scattered
+		r.g.prefetch(r.rows[row:min(row+ahead, len(r.rows))])
 	}
-	word := r.g.key(i)[column]
+	if _ = r.Columns[column]; column < r.Keys {
+		return r.key(r.rows[row], column)
+	}
+	c := calculation{r: r, group: r.rows[row]}
+	return c.aggregate(column - r.Keys)
+}
+
+func (r *Result) key(group uint32, column int) Value {
+	word := r.g.table.Key(group)[column]
 	if r.p.cut != nil && column == 0 {
 		from, _ := r.p.cut.bounds(int64(word))
 		return intValue(int192Of(from), 0)

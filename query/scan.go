@@ -14,7 +14,7 @@ func (w *worker) scan(pt *part) (read bool, err error) {
 	if !w.enter(pt) {
 		return false, nil
 	}
-	if w.groups.width == 0 && w.left == always && pt.whole() {
+	if w.p.width == 0 && !w.p.general && w.left == always && pt.whole() {
 		if done, err := w.fromBounds(); done || err != nil {
 			return false, err
 		}
@@ -56,7 +56,7 @@ func (w *worker) scanRecords() error {
 	case w.lo == w.hi:
 	case w.p.cut != nil:
 		err = w.intervals(w.lo, w.hi, w.left, w.part.sorted())
-	case len(w.p.keys) > 0:
+	case len(w.p.keys) > 0 || w.p.general:
 		err = w.direct.add(w.lo, w.hi, w.left, 0)
 	default:
 		err = w.single(w.lo, w.hi, w.left, nil)
@@ -96,7 +96,7 @@ func (w *worker) intervals(lo, hi int, t *tree, sorted bool) error {
 			continue
 		}
 		var err error
-		if len(w.p.keys) > 0 {
+		if len(w.p.keys) > 0 || w.p.general {
 			err = w.direct.add(lo, end, t, n)
 		} else {
 			w.key[0] = uint64(n)

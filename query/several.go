@@ -40,41 +40,6 @@ func (q *Query) placed(d *stream.DroppedError) *stream.DroppedError {
 // snapshots, so it can't be found by number.
 var errSpread = errors.New("query: a group is in several snapshots")
 
-// collect makes the groups of all snapshots.
-func (q *Query) collect(ctx context.Context, aggs []Agg) (*plan, *groups, Stats, error) {
-	for {
-		p, err := q.plan(aggs)
-		if err != nil {
-			return nil, nil, Stats{}, err
-		}
-		if q.several == nil {
-			g, stats, err := q.execute(ctx, p)
-			return p, g, stats, err
-		}
-		g, stats, err := q.executeAll(ctx, p)
-		if err != errSpread {
-			return p, g, stats, err
-		}
-		aggs = byTime(aggs)
-	}
-}
-
-// byTime returns the aggregates with the first and the last record taken by ts.
-func byTime(aggs []Agg) []Agg {
-	out := make([]Agg, len(aggs))
-	for i, a := range aggs {
-		name := a.String()
-		switch a.fn {
-		case fnFirst:
-			a.fn, a.name = fnEarliest, name
-		case fnLast:
-			a.fn, a.name = fnLatest, name
-		}
-		out[i] = a
-	}
-	return out
-}
-
 // executeAll is execute for several snapshots.
 func (q *Query) executeAll(ctx context.Context, p *plan) (*groups, Stats, error) {
 	if len(p.keys) == 0 && p.ordered() { // a group is all there is
@@ -83,13 +48,12 @@ func (q *Query) executeAll(ctx context.Context, p *plan) (*groups, Stats, error)
 	var all *groups
 	var stats Stats
 	for i := range q.several {
-		one := q.of(i)
-		one.missing = nil // named at the end, once
-		g, s, err := one.execute(ctx, p)
+		g, s, err := q.of(i).execute(ctx, p)
 		if err != nil {
 			return nil, stats, err
 		}
 		stats.Read += s.Read
+		stats.Unmatched += s.Unmatched
 		stats.Skipped += s.Skipped
 		stats.Missing = append(stats.Missing, s.Missing...)
 		g.numberAs(uint64(i))
@@ -97,11 +61,6 @@ func (q *Query) executeAll(ctx context.Context, p *plan) (*groups, Stats, error)
 			all = g
 		} else if err := all.addStream(g); err != nil {
 			return nil, stats, err
-		}
-	}
-	if q.missing != nil {
-		for i := range stats.Missing {
-			q.missing(&stats.Missing[i])
 		}
 	}
 	return all, stats, nil
@@ -124,9 +83,9 @@ func (g *groups) numberAs(n uint64) {
 		if x.op != accEarliest && x.op != accLatest {
 			continue
 		}
-		for i := range g.n {
-			if slots := g.at(i); slots[0] != (int192{}) {
-				slots[k][2] = n
+		for id := range g.len() {
+			if g.words(id, x.count)[0] > 0 {
+				g.words(id, k)[2] = n
 			}
 		}
 	}
@@ -134,12 +93,10 @@ func (g *groups) numberAs(n uint64) {
 
 // addStream merges the groups of the next snapshot.
 func (g *groups) addStream(o *groups) error {
-	if g.p.ordered() {
-		for i := range o.n {
-			if _, ok := g.lookup(o.key(i)); ok {
-				return errSpread
-			}
-		}
+	apart := g.len() + o.len()
+	err := g.addAll(o)
+	if err == nil && g.p.ordered() && g.len() < apart {
+		return errSpread
 	}
-	return g.addAll(o)
+	return err
 }

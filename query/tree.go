@@ -2,6 +2,7 @@ package query
 
 import (
 	"slices"
+	"sync"
 
 	"example.com/ledger/schema"
 )
@@ -17,6 +18,9 @@ type tree struct {
 	kind schema.Kind
 	set  set
 	rest set // of the domain, if it has fewer spans than set; else nil
+
+	members func() *members // of a set with more than spansMax spans
+	test    *test           // of opTest
 }
 
 // always and never are the trees of what needs no read of a record.
@@ -34,6 +38,9 @@ func leaf(col int, kind schema.Kind, x set) *tree {
 		return never
 	}
 	t := &tree{op: opIn, col: col, kind: kind, set: x}
+	if len(x) > spansMax {
+		t.members = sync.OnceValue(func() *members { return newMembers(x, kind) })
+	}
 	if len(x) > 1 {
 		if rest := x.not(domain(kind)); len(rest) < len(x) {
 			t.rest = rest
@@ -113,10 +120,25 @@ func (t *tree) columns(cols []int) []int {
 	if t.op == opIn {
 		return addColumn(cols, t.col)
 	}
+	if t.op == opTest {
+		return t.test.term.columns(cols)
+	}
 	for _, k := range t.kids {
 		cols = k.columns(cols)
 	}
 	return cols
+}
+
+// window returns how many records to evaluate t for at a time.
+func (t *tree) window() int {
+	if t.op == opTest || t.members != nil {
+		return windowComputed
+	}
+	n := blockColumns
+	for _, k := range t.kids {
+		n = min(n, k.window())
+	}
+	return n
 }
 
 func addColumn(cols []int, c int) []int {
@@ -143,7 +165,7 @@ func (t *tree) under(known func(col int) (span, bool)) *tree {
 			return never
 		}
 		if len(t.set) > spansMax { // only a few of many spans are of this part's values
-			if x := t.set.and(set{b}); len(x) < len(t.set) {
+			if x := t.set.and(set{b}); len(x) <= spansMax || len(x) < len(t.set) && t.members() == nil {
 				return leaf(t.col, t.kind, x)
 			}
 		}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"math"
 	"math/big"
 	"strconv"
@@ -93,6 +94,9 @@ func (v Value) Cmp(o Value) int {
 		return 0
 	case v.den == o.den && v.scale == o.scale:
 		return v.num.cmp(o.num)
+	case v.scale == o.scale:
+		a, b := rational{v.num, cmp.Or(v.den, int192{1})}, rational{o.num, cmp.Or(o.den, int192{1})}
+		return a.compare(&b)
 	}
 	return v.Rat().Cmp(o.Rat())
 }
@@ -113,12 +117,13 @@ func (v Value) append(b []byte, scale uint8) []byte {
 		return b
 	}
 	if v.den == (int192{}) {
-		if n, ok := v.num.int64(); ok && scale <= schema.ScaleMax {
-			return schema.AppendDecimal(b, n, scale)
-		}
-		return appendBig(b, v.num.big(), scale)
+		return v.num.appendDecimal(b, scale)
 	}
 	more := v.digits - v.scale
+	if productFits(&v.num, &powersOfTen[more]) {
+		n := v.num.times(powersOfTen[more]).rounded(v.den)
+		return n.appendDecimal(b, scale+more)
+	}
 	return appendBig(b, v.round(more), scale+more)
 }
 

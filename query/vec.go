@@ -44,31 +44,13 @@ func (b *block) widen(v vec, scratch *[]uint64) []uint64 {
 		return words[uint64](v)
 	}
 	w := b.scratch(scratch, v.n)
-	switch v.kind {
-	case schema.U8:
-		for i, x := range words[uint8](v) {
-			w[i] = uint64(x)
-		}
-	case schema.I8:
-		for i, x := range words[uint8](v) {
-			w[i] = uint64(int8(x))
-		}
-	case schema.U16:
-		for i, x := range words[uint16](v) {
-			w[i] = uint64(x)
-		}
-	case schema.I16:
-		for i, x := range words[uint16](v) {
-			w[i] = uint64(int16(x))
-		}
-	case schema.U32:
-		for i, x := range words[uint32](v) {
-			w[i] = uint64(x)
-		}
+	switch v.kind.Size() {
+	case 1:
+		kernel.Widen(w, words[uint8](v), v.kind.Signed())
+	case 2:
+		kernel.Widen(w, words[uint16](v), v.kind.Signed())
 	default:
-		for i, x := range words[uint32](v) {
-			w[i] = uint64(int32(x))
-		}
+		kernel.Widen(w, words[uint32](v), v.kind.Signed())
 	}
 	return w
 }

@@ -11,7 +11,7 @@ import (
 type worker struct {
 	cursor
 	p      *plan
-	groups groups
+	groups *groups  // nil unless it aggregates
 	slots  []int192 // of a run
 	key    []uint64
 	hash   hashAggregation
@@ -25,8 +25,8 @@ func newWorker() *worker {
 	w := &worker{}
 	w.init()
 	w.scanOpen = w.scanRecords
-	w.hash.c, w.hash.groups = &w.cursor, &w.groups
-	w.direct.c, w.direct.groups, w.direct.hash = &w.cursor, &w.groups, &w.hash
+	w.hash.c = &w.cursor
+	w.direct.c, w.direct.hash = &w.cursor, &w.hash
 	return w
 }
 
@@ -35,15 +35,15 @@ func (w *worker) reset(ctx context.Context, p *plan) {
 	w.p = p
 	w.cursor.reset(ctx, p.s, p.where)
 	w.b.mid, w.b.over = p.mid, false
-	w.groups.reset(p)
+	if p.mem != nil {
+		w.groups = newGroups(p)
+	}
+	w.hash.groups, w.direct.groups = w.groups, w.groups
 	w.slots = append(w.slots[:0], p.init...)
-	w.key = slices.Grow(w.key[:0], w.groups.width)[:w.groups.width]
+	w.key = slices.Grow(w.key[:0], p.width)[:p.width]
 	w.hash.reset(p)
 	w.direct.reset(p)
 }
-
-// groupsKept is the number of groups whose memory a worker keeps for the next query.
-const groupsKept = 1 << 14
 
 // finish puts the worker back into the pool.
 func (w *worker) finish() {
@@ -51,8 +51,6 @@ func (w *worker) finish() {
 	w.cursor.clear()
 	w.p, w.hash.p, w.direct.p = nil, nil, nil
 	clear(w.parts)
-	if w.groups.p = nil; w.groups.n > groupsKept {
-		w.groups = groups{}
-	}
+	w.groups, w.hash.groups, w.direct.groups, w.hash.join = nil, nil, nil, nil
 	workerPool.Put(w)
 }

@@ -1,10 +1,14 @@
 package report
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"math"
+	"strings"
 
 	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 )
 
@@ -22,11 +26,18 @@ var aggregateQuery = Definition{
   stddev(px) distinct(sym)            standard deviation, different values
   vwap(px,qty)                        average price, weighted with the quantity
   notional(px,qty)                    sum of the products
+  median(px) quantile(px,0.99)        exact, with linear interpolation
+  twap(px)                            weighted with the time to the next record
+
+Arithmetic works within and between aggregates: + - * / % & |, abs(x),
+round(x, decimals) and if(condition, a, b). --having filters the rows.
 
 "as" names a column: 'sum(qty) as volume'. Results are exact; averages are
 rounded once, when they are printed, to four decimals more than their field has.
 What nothing can be said of, such as the smallest of no records, is empty, null
 in JSON.
+
+` + asOfHelp + `
 
 ` + intervalHelp + `
 
@@ -42,55 +53,81 @@ With --raw-values numbers are printed as they are stored.
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym
   ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
   ledgerctl query data/fills -s 'min(px), max(px)' --every 1h --since 2026-10-12
-  ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'`,
-	Params: groupParams(
+  ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'
+  ledgerctl query data/fills -s 'sum(px*qty) / count()' --by sym --having 'count() > 100'
+  ledgerctl query data/fills --asof q=data/quotes --on sym -s 'avg(px - q.bid_px)'`,
+	Params: append(groupParams(
 		Param{Name: "select", Shorthand: "s", Type: Expression, Default: "count()",
 			Help: "these `aggregates`, with commas between them",
 			Suggest: []string{"count()", "sum(", "min(", "max(", "first(", "last(", "avg(", "vwap(", "notional(",
-				"earliest(", "latest(", "stddev(", "distinct("}},
+				"earliest(", "latest(", "stddev(", "distinct(", "median(", "quantile(", "twap("}},
+		Param{Name: "having", Type: Expression, Help: "only rows for which this `condition` on aggregates holds"},
 		Param{Name: "top", Type: Integer, check: between(1, math.MaxInt32),
 			Help: "only the `n` rows whose first aggregate is largest, largest first"},
-	),
+	), asOfParams...),
 	check: func(a Args) error {
 		if a.has("top") && !a.has("by") && !a.has("every") {
 			return invalid("--top of a single row: add --by or --every")
 		}
-		return checkIntervals(a)
+		return cmp.Or(checkAsOf(a), checkIntervals(a))
 	},
 	run: aggregate,
 }
 
-func aggregate(ctx context.Context, x *execution) error {
-	aggs, err := query.ParseSelect(x.schema, x.args["select"])
-	if err != nil {
-		return inParam("select", err)
-	}
-	keys, err := x.keys()
-	if err != nil {
-		return err
+// parseAggregates reads the arguments select and having.
+func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having query.GroupFilter, _ error) {
+	scope, codes := x.scope(ctx)
+	aggs, err := scope.ParseSelect(x.args["select"])
+	if err = codes.failure("select", err); err != nil {
+		return nil, having, err
 	}
 	var names []string
 	if x.args.has("every") {
 		names = append(names, "ts")
 	}
-	for _, k := range keys {
-		names = append(names, k.Field.Name)
+	for _, name := range x.args.list("by") {
+		names = append(names, strings.TrimSpace(name))
 	}
 	for _, agg := range aggs {
 		names = append(names, agg.String())
 	}
-	if err := checkDistinct(names); err != nil {
+	having, err = scope.ParseHaving(x.args["having"], aggs...)
+	return aggs, having, cmp.Or(checkDistinct(names), codes.failure("having", err))
+}
+
+func aggregate(ctx context.Context, x *execution) error {
+	if err := x.bindAsOf(ctx); err != nil {
+		return err
+	}
+	aggs, having, err := parseAggregates(ctx, x)
+	if err != nil {
+		return err
+	}
+	keys, err := x.keys()
+	if err != nil {
 		return err
 	}
 	q, err := x.grouped(ctx, keys)
 	if err != nil {
 		return err
 	}
-	result, err := q.Top(int(x.args.number("top")), 0).Run(ctx, aggs...)
-	if err != nil {
-		return err
+	if x.joined != nil {
+		q.AsOf(x.joined.Join)
 	}
-	columns, err := printing.QueryColumns(x.schema, keys, aggs, result)
+	if x.args.has("top") || x.args.has("having") { // most groups do not become rows
+		q.MaxGroups(math.MaxInt32)
+	}
+	result, err := q.Having(having).Top(int(x.args.number("top")), 0).Run(ctx, aggs...)
+	switch {
+	case err != nil:
+		return err
+	case x.o.MaxGroups > 0 && result.Len() > x.o.MaxGroups:
+		return fmt.Errorf("%w: more than %d", query.ErrTooMany, x.o.MaxGroups)
+	case result.Stats.Unmatched > 0:
+		x.note("no match in %s for %s", x.joined.Name, units.Plural(uint64(result.Stats.Unmatched), "record"))
+	}
+	x.noteAmendments(ctx)
+	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
 		return err
 	}
@@ -99,4 +136,29 @@ func aggregate(ctx context.Context, x *execution) error {
 		return err
 	}
 	return p.Query(result, len(keys), x.w.Write)
+}
+
+func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,
+	result *query.Result) ([]printing.ResultColumn, error) {
+	columns := make([]printing.ResultColumn, len(result.Columns))
+	for i, c := range result.Columns {
+		columns[i].Column = c
+	}
+	for i, k := range keys {
+		columns[result.Keys-len(keys)+i].Fields = []printing.Column{k}
+	}
+	for i, agg := range aggs {
+		c := &columns[result.Keys+i]
+		c.Count = agg.Counts()
+		for _, name := range agg.Factors() {
+			s, inner := x.schemaOf(name)
+			fields, err := printing.Columns(s, []string{inner}, false)
+			if err != nil {
+				return nil, err
+			}
+			fields[0].Field.Name = name
+			c.Fields = append(c.Fields, fields[0])
+		}
+	}
+	return columns, nil
 }

@@ -17,7 +17,9 @@ const ConditionHelp = `A condition compares fields, seq and ts with values: == !
 compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
 && ts >= 10m'. The fields side and kind compare with names: 'side == "buy"'. A
 dictionary field compares with quoted strings, by == != and in: 'sym in
-["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.`
+["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.
+Both sides may use fields and + - * / % & |: 'taker_acct == maker_acct',
+'ts - venue_ts > 5ms', 'flags & 512 != 0'.`
 
 // A Condition selects records by their values and their time.
 type Condition struct {
@@ -31,27 +33,24 @@ type Condition struct {
 // that AllowUnknown applied, so the condition must be bound again for later records.
 func (c Condition) Bind(ctx context.Context, s *schema.Schema,
 	load func(context.Context) (*dictionary.Dictionary, error)) (_ query.Pred, unknown bool, err error) {
-	holds := query.And()
 	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: c.AllowUnknown}
-	if c.Where != "" {
-		holds, err = query.ParseWhereTexts(s, c.Where, codes)
-		if codes.err != nil {
-			return holds, false, fmt.Errorf("%w: %w", ErrDictionary, codes.err)
-		}
-		if err == nil {
-			_, err = query.NewFilter(s, holds)
-		}
-		if err != nil {
-			return holds, false, inParam("where", err)
-		}
+	holds, err := c.bind(query.Scope{Schema: s, Texts: codes}, codes)
+	if err == nil {
+		_, err = query.NewFilter(s, holds)
+		err = codes.failure("where", err)
 	}
+	return holds, codes.unknown, err
+}
+
+func (c Condition) bind(scope query.Scope, codes *lazyDictionary) (query.Pred, error) {
+	holds, err := scope.ParseWhere(c.Where)
 	if c.Since != nil {
 		holds = query.And(query.Ge("ts", *c.Since), holds)
 	}
 	if c.Until != nil {
 		holds = query.And(query.Lt("ts", *c.Until), holds)
 	}
-	return holds, codes.unknown, nil
+	return holds, codes.failure("where", err)
 }
 
 // Condition returns the condition of the arguments where, since and until.
@@ -94,10 +93,9 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 				return r, err
 			}
 			args[p.Name] = absolute(*ts, unit)
+		} else if p.Name == "where" {
+			args[p.Name] = ResolveWhere(args[p.Name], unit)
 		}
-	}
-	if args.has("where") {
-		args["where"] = ResolveWhere(args["where"], unit)
 	}
 	return Request{r.Name, args}, nil
 }
@@ -109,6 +107,29 @@ type lazyDictionary struct {
 	err                   error
 	allowUnknown, unknown bool
 }
+
+// failure returns the error of parsing a parameter, which may be the dictionary's.
+func (l *lazyDictionary) failure(param string, err error) error {
+	switch {
+	case l.err != nil:
+		return fmt.Errorf("%w: %w", ErrDictionary, l.err)
+	case err != nil:
+		return inParam(param, err)
+	}
+	return nil
+}
+
+// Len implements query.Dictionary. What is derived from it does not hold for later strings.
+func (l *lazyDictionary) Len(field string) int {
+	if !l.Has(field) {
+		return 0
+	}
+	l.unknown = l.allowUnknown
+	return l.d.Len(field)
+}
+
+// Text implements query.Dictionary.
+func (l *lazyDictionary) Text(field string, code uint64) (string, bool) { return l.d.Text(field, code) }
 
 // Has implements query.Texts. Package query interprets quoted sides, kinds and times itself.
 func (l *lazyDictionary) Has(field string) bool {

@@ -38,8 +38,8 @@ func inParam(name string, err error) error {
 	}
 	column, rest := 1+utf8.RuneCountInString(syntax.Text[:syntax.Pos]), syntax.Text[syntax.Pos:]
 	message := fmt.Sprintf("--%s: column %d: %s", name, column, syntax.Msg)
-	if rest != "" && (strings.Contains("*/+-%", rest[:1]) || strings.HasPrefix(syntax.Msg, "expected one of")) {
-		message += "; for expressions, joins and other aggregates export to Parquet, which DuckDB reads"
+	if rest != "" && strings.HasPrefix(syntax.Msg, "expected one of") && !strings.Contains(syntax.Msg, "each record") {
+		message += "; for other aggregates export to Parquet, which DuckDB reads"
 	}
 	return &ArgumentError{Message: message, Text: syntax.Text, Pos: syntax.Pos}
 }

@@ -30,6 +30,7 @@ type execution struct {
 	view    *View
 	schema  *schema.Schema
 
+	joined *joined    // may be nil
 	holds  query.Pred // the condition, set by selection
 	gaps   []Gap      // all so far
 	events []Event    // not yet written
@@ -93,6 +94,16 @@ func (x *execution) bounds() (from, to stream.Seq) {
 	return from, to
 }
 
+// scope returns the names that the query's expressions may use.
+func (x *execution) scope(ctx context.Context) (query.Scope, *lazyDictionary) {
+	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary}
+	scope := query.Scope{Schema: x.schema, Texts: codes}
+	if x.joined != nil {
+		scope.Join = &x.joined.Join
+	}
+	return scope, codes
+}
+
 // selection returns a query over the records that the range arguments select.
 func (x *execution) selection(ctx context.Context) (*query.Query, error) {
 	c, err := x.args.Condition(x.schema.Unit())
@@ -100,7 +111,7 @@ func (x *execution) selection(ctx context.Context) (*query.Query, error) {
 		err = x.view.CheckSequenceRange()
 	}
 	if err == nil {
-		x.holds, _, err = c.Bind(ctx, x.schema, x.source.Dictionary)
+		x.holds, err = c.bind(x.scope(ctx))
 	}
 	if err != nil {
 		return nil, err
@@ -173,6 +184,9 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 	var texts *printing.Texts
 	if !x.args.flag("raw") {
 		d, err := x.source.Dictionary(x.request)
+		if err == nil && x.joined != nil {
+			d, err = x.joined.withStrings(d, columns)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
 		}

@@ -78,12 +78,15 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	for _, k := range keys {
 		q.By(k.Field.Name)
 	}
-	nulls, err := printing.ParseNulls(x.schema, x.args.list("null"))
-	if err != nil {
-		return nil, inParam("null", err)
-	}
-	for field, value := range nulls {
-		q.Null(field, value)
+	for _, item := range x.args.list("null") {
+		s, inner := x.schemaOf(item)
+		nulls, err := printing.ParseNulls(s, []string{inner})
+		if err != nil {
+			return nil, inParam("null", err)
+		}
+		for field, value := range nulls {
+			q.Null(strings.TrimSuffix(item, inner)+field, value)
+		}
 	}
 	interval := parsed(x.args["every"], units.ParseInterval)
 	interval.Zone = parsed(x.args["tz"], units.ParseZone)

@@ -37,6 +37,8 @@ type Param struct {
 	Shorthand  string // of the flag
 	Positional bool   // an argument of the command instead of a flag
 
+	Aliased bool // a Stream whose value starts with a name for it: see SplitStream
+
 	check func(string) error
 }
 

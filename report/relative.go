@@ -10,15 +10,18 @@ import (
 
 const (
 	quotedPattern = `"[^"]*"|'[^']*'`
-	valuePattern  = `(?:` + quotedPattern + `|(?i:now)\s*-[\wµ]+|[\wµ.:+-]+)`
+	valuePattern  = `(?:` + quotedPattern + `|(?i:now)\s*-\s*[\wµ]+|[\wµ.:+-]+)`
 )
 
 var (
 	// timeComparison also matches strings, so that it never matches inside one.
-	timeComparison = regexp.MustCompile(quotedPattern + `|\bts\b\s*(?i:not\s+)?(?:[<>=!]+\s*` + valuePattern +
-		`|(?i:between)\s*` + valuePattern + `\s*(?i:and)\s*` + valuePattern + `|(?i:in)\s*\[[^\]]*\])`)
+	// It includes adjacent operators: in arithmetic, 1m is a duration.
+	timeComparison = regexp.MustCompile(quotedPattern + `|&&|\|\||(?:[-+*/%&|.]\s*)?` +
+		`\bts\b\s*(?i:not\s+)?(?:[<>=!]+\s*` + valuePattern +
+		`|(?i:between)\s*` + valuePattern + `\s*(?i:and)\s*` + valuePattern + `|(?i:in)\s*\[[^\]]*\])` +
+		`(?:\s*[-+*/%])?`)
 	timeValue    = regexp.MustCompile(valuePattern)
-	relativeTime = regexp.MustCompile(`^["']?(?:((?i:now))\s*(-[\wµ]+)?|((?:\d+[wdhm])+))["']?$`)
+	relativeTime = regexp.MustCompile(`^["']?(?:((?i:now))\s*(-\s*[\wµ]+)?|((?:\d+[wdhm])+))["']?$`)
 )
 
 // ResolveWhere replaces the relative times in a condition with absolute ones. A condition that is
@@ -30,14 +33,14 @@ func ResolveWhere(where string, unit schema.Unit) string {
 		if m == nil {
 			return value
 		}
-		ts, err := query.ParseBound(unit, strings.ToLower(m[1])+m[2]+m[3])
+		ts, err := query.ParseBound(unit, strings.ToLower(m[1])+strings.Join(strings.Fields(m[2]), "")+m[3])
 		if err != nil {
 			return value
 		}
 		return `"` + absolute(ts, unit) + `"`
 	}
 	return timeComparison.ReplaceAllStringFunc(where, func(text string) string {
-		if !strings.HasPrefix(text, "ts") {
+		if !strings.HasPrefix(text, "ts") || strings.ContainsAny(text[len(text)-1:], "-+*/%") {
 			return text
 		}
 		return timeValue.ReplaceAllStringFunc(text, resolve)

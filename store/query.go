@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"example.com/ledger/report"
 )
@@ -38,8 +39,13 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 	}
 	executor, remote := s.Source().(Executor)
 	given := map[string]*Stream{}
+	definition, _ := r.Definition() // Resolve has checked it
 	for param, other := range o.Streams {
-		r.Args[param], given[other.Name()] = other.Name(), other
+		prefix := ""
+		if at := slices.IndexFunc(definition.Params, func(p report.Param) bool { return p.Name == param }); at >= 0 {
+			prefix, _ = definition.Params[at].SplitStream(r.Args[param])
+		}
+		r.Args[param], given[other.Name()] = prefix+other.Name(), other
 		remote = remote && other.store == s.store
 	}
 	if remote {

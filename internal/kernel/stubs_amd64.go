@@ -133,3 +133,53 @@ func addCellsAVX2(cells *uint64, keys *uint16, p *int32, q *int32, n int)
 //
 //go:noescape
 func addCandlesAVX2(prices *uint64, cells *uint64, keys *uint16, p *int32, q *int32, n int)
+
+// widenU8AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenU8AVX2(dst *uint64, src *uint8, n int)
+
+// widenI8AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenI8AVX2(dst *uint64, src *uint8, n int)
+
+// widenU16AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenU16AVX2(dst *uint64, src *uint16, n int)
+
+// widenI16AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenI16AVX2(dst *uint64, src *uint16, n int)
+
+// widenU32AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenU32AVX2(dst *uint64, src *uint32, n int)
+
+// widenI32AVX2 extends values to 64 bits.
+//
+//go:noescape
+func widenI32AVX2(dst *uint64, src *uint32, n int)
+
+// add64AVX2 combines a and b, value by value.
+//
+//go:noescape
+func add64AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// subtract64AVX2 combines a and b, value by value.
+//
+//go:noescape
+func subtract64AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// and64AVX2 combines a and b, value by value.
+//
+//go:noescape
+func and64AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// or64AVX2 combines a and b, value by value.
+//
+//go:noescape
+func or64AVX2(dst *uint64, a *uint64, b *uint64, n int)

@@ -9,7 +9,7 @@ import (
 // current batch.
 const (
 	directPerKey      = 12
-	directPerBatchKey = 256
+	directPerBatchKey = 1024
 )
 
 // An axis is one column of the keys, read as signed numbers.

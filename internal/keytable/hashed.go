@@ -17,6 +17,9 @@ const cachedSlots = 1 << 15
 // seed differs between processes, so that stored keys cannot be chosen to collide.
 var seed = rand.Uint64()
 
+// Hash returns the hash of one word. Its top bits are the best.
+func Hash(key uint64) uint64 { return mix(seed, key) }
+
 func mix(h, key uint64) uint64 {
 	hi, lo := bits.Mul64(h^key, 0xd6e8feb86659fd93)
 	return (hi ^ lo) * 0x9e3779b97f4a7c15

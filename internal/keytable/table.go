@@ -16,10 +16,10 @@ import (
 // Absent is the id that Lookup returns for an unknown key.
 const Absent = math.MaxUint32
 
-const (
-	batch   = 1024
-	keysMax = 1 << 30
-)
+// Batch is the number of keys whose rows stay in the cache and the TLB between two loops.
+const Batch = 256
+
+const keysMax = 1 << 30
 
 // A Table gives ids to keys, counting from 0. It belongs to one goroutine.
 type Table struct {
@@ -68,10 +68,10 @@ func (t *Table) Value(id uint32) []uint64 {
 // Insert sets ids[i] to the id of the key keys[0][i], keys[1][i], and so on, adding those that are
 // new. The order of new ids within a call is unspecified. After an error only Free may be called.
 func (t *Table) Insert(keys [][]uint64, ids []uint32) (err error) {
-	for at := 0; at < len(ids); at += batch {
+	for at := 0; at < len(ids); at += Batch {
 		out := t.load(keys, ids, at)
 		if t.n+len(out) > keysMax {
-			return fmt.Errorf("%w: more than %d", budget.ErrTooMany, keysMax-batch)
+			return fmt.Errorf("%w: more than %d", budget.ErrTooMany, keysMax-Batch)
 		}
 		if t.rows, err = budget.Move(t.mem, t.rows, len(out)*t.Stride()); err != nil {
 			return err
@@ -90,7 +90,7 @@ func (t *Table) Insert(keys [][]uint64, ids []uint32) (err error) {
 
 // Lookup is Insert without adding keys.
 func (t *Table) Lookup(keys [][]uint64, ids []uint32) {
-	for at := 0; at < len(ids); at += batch {
+	for at := 0; at < len(ids); at += Batch {
 		if out := t.load(keys, ids, at); t.slots != nil {
 			t.findHashed(out, false)
 		} else {
@@ -101,7 +101,7 @@ func (t *Table) Lookup(keys [][]uint64, ids []uint32) {
 
 // load makes the keys from at on the current batch, and returns the place for their ids.
 func (t *Table) load(keys [][]uint64, ids []uint32, at int) []uint32 {
-	end := min(at+batch, len(ids))
+	end := min(at+Batch, len(ids))
 	for c := range t.keys {
 		t.keys[c] = keys[c][at:end]
 	}

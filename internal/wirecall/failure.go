@@ -19,6 +19,8 @@ var sentinels = map[string]error{
 	"invalid":         query.ErrInvalid,
 	"incomplete":      query.ErrIncomplete,
 	"too_many":        query.ErrTooMany,
+	"memory":          query.ErrMemory,
+	"memory_busy":     query.ErrMemoryBusy,
 	"state":           report.ErrState,
 	"dictionary":      report.ErrDictionary,
 	"closed_field":    dictionary.ErrClosed,

@@ -35,7 +35,9 @@ var samples = map[string]string{
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
 var recordSamples = map[string]url.Values{
-	"latest":    {"by": {"sym"}, "having": {"qty > 0"}},
+	"latest": {"by": {"sym"}, "having": {"qty > 0"}},
+	"query": {"asof": {"q=trades"}, "on": {"sym"}, "having": {"count() > 0"}, "tolerance": {"1s"},
+		"asof-offset": {"1s"}, "asof-where": {"qty > 0"}, "asof-partial": {"1"}},
 	"gaps":      {"field": {"seq"}},
 	"reconcile": {"right": {"trades"}, "key": {"seq"}},
 }

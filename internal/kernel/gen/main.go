@@ -177,6 +177,7 @@ func main() {
 	}
 	direct(false)
 	direct(true)
+	vectors()
 	Generate()
 }
 

@@ -99,7 +99,8 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	o := store.QueryOptions{Streams: map[string]*store.Stream{}}
 	for _, p := range q.Params {
 		if p.Type == report.Stream && q.args[p.Name] != "" {
-			if o.Streams[p.Name], err = q.open(ctx, q.args[p.Name], store.OpenOptions{}); err != nil {
+			_, name := p.SplitStream(q.args[p.Name])
+			if o.Streams[p.Name], err = q.open(ctx, name, store.OpenOptions{}); err != nil {
 				return err
 			}
 		}
@@ -123,8 +124,12 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 // explain adds what the user can do about a query's error.
 func (q *queryCommand) explain(err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
+	case dropped && errors.Is(err, query.ErrIncomplete) && q.args["asof"] != "":
+		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
+	case errors.Is(err, query.ErrMemory):
+		return &hintedError{err, "raise --memory, shorten the range, or group by fewer fields"}
 	case errors.Is(err, query.ErrTooMany):
 		return &hintedError{errors.New(strings.TrimPrefix(err.Error(), "query: ")),
 			"make intervals longer, ranges shorter, or group by fewer fields"}

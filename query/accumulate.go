@@ -1,0 +1,194 @@
+package query
+
+import (
+	"example.com/ledger/internal/kernel"
+)
+
+const (
+	// wordAddendMax is the magnitude above which a sum would overflow its word too often.
+	wordAddendMax = 1 << 57
+	// addendMax leaves room in 192 bits for the sum of 2^40 computed values.
+	addendMax = 1 << 150
+)
+
+// A batch is the selected records of a window with their groups.
+type batch struct {
+	ids  []uint32
+	same bool     // all ids are equal
+	sel  []uint32 // positions in the window; nil for all
+	from int      // the first of the selected records; 0 if there are terms
+	kept []uint32 // which of the selected records are not null; nil for all
+}
+
+// A lane is one accumulator of all groups: the words of group id start at rows[id*stride].
+type lane struct {
+	rows   []uint64
+	stride int
+}
+
+func (g *groups) lane(acc int) lane { return lane{g.table.Rows()[g.p.offsets[acc]:], g.table.Stride()} }
+
+// accumulate adds a batch to every accumulator.
+func (h *hashAggregation) accumulate(all batch) error {
+	for i := range h.p.accumulators {
+		x := &h.p.accumulators[i]
+		var a, b vector
+		switch {
+		case x.input > 0, i == 0 && h.p.uncounted:
+			continue
+		case x.op == accDot:
+			a, b = h.addends(x.a, all, 0), h.addends(x.b, all, 1)
+		case x.op == accSum:
+			a = h.addends(x.a, all, 0)
+		case x.op != accCount:
+			a.narrow = h.column(x.a, all)
+		}
+		if err := h.update(i, all, a, b); err != nil {
+			return err
+		}
+	}
+	for _, in := range h.p.inputs {
+		valid, v := h.evaluate(in.terms, all)
+		for _, i := range in.accumulators {
+			if x := &h.p.accumulators[i]; len(valid.ids) > 0 {
+				if err := h.update(i, valid, v[x.a], v[x.b]); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (h *hashAggregation) column(col int, of batch) []uint64 {
+	return h.c.b.packed64(col, of.sel)[of.from:][:len(of.ids)]
+}
+
+func (h *hashAggregation) addends(col int, of batch, register int) vector {
+	b, kind := h.c.b, h.c.b.col(col).kind
+	return b.register(register).fromBits(h.column(col, of), kind, float64(magnitude(h.c.bound(col), kind.Signed())))
+}
+
+// evaluate computes one or two terms, and removes the records where either is null.
+func (h *hashAggregation) evaluate(terms [2]*term, all batch) (batch, [2]vector) {
+	b := h.c.b
+	v := [2]vector{b.compute(terms[0], all.sel, 0), b.compute(terms[1], all.sel, 1)}
+	null := b.register(0).either(v[0].null, v[1].null)
+	if null == nil {
+		return all, v
+	}
+	kept, n := sized(&h.kept, len(null)), 0
+	for i, isNull := range null {
+		kept[n] = uint32(i)
+		n += int(bit(!isNull))
+	}
+	if n == len(null) {
+		return all, v
+	}
+	all.kept, all.ids = kept[:n], gatherInto(&h.keptIDs, all.ids, kept[:n])
+	for i := range v {
+		r := b.register(i)
+		v[i] = vector{narrow: gatherInto(&r.narrow, v[i].narrow, all.kept),
+			wide: gatherInto(&r.wide, v[i].wide, all.kept), max: v[i].max}
+	}
+	return all, v
+}
+
+// times returns the timestamps of a batch.
+func (h *hashAggregation) times(of batch) []uint64 {
+	return gatherInto(&h.c.b.register(3).narrow, h.c.b.packed64(colTime, of.sel)[of.from:], of.kept)
+}
+
+// update adds a batch to one accumulator. Records are ordered by the window's first sequence
+// number, and within the window by arrival.
+func (h *hashAggregation) update(acc int, of batch, a, b vector) error {
+	x, l, scratch := &h.p.accumulators[acc], h.groups.lane(acc), h.c.b.register(2)
+	seq := h.c.b.g.SeqAt(h.c.b.lo)
+	switch {
+	case x.op == accCount && of.same:
+		l.rows[int(of.ids[0])*l.stride] += uint64(len(of.ids))
+	case x.op == accCount:
+		l.count(of.ids)
+	case x.op == accSum:
+		return h.sum(acc, of, a)
+	case x.op == accDot:
+		return h.dot(acc, of, a, b)
+	case x.wide && a.narrow == nil:
+		l.wideExtreme(of.ids, a.wide, x.op == accMin)
+	case x.wide:
+		if of.same {
+			of.ids, a.narrow = of.ids[:1], h.extreme(a.narrow, true, x.op)
+		}
+		l.narrowIntoWide(of.ids, a.narrow, x.op == accMin)
+	case x.op == accMin || x.op == accMax:
+		values, signed := scratch.word(a, 0), x.input > 0 || h.c.b.col(x.a).kind.Signed()
+		if of.same {
+			of.ids, values = of.ids[:1], h.extreme(values, signed, x.op)
+		}
+		l.extreme(of.ids, values, order(0, signed), x.op == accMin)
+	case x.op == accFirst || x.op == accLast:
+		l.bySequence(of.ids, scratch.word(a, x.word), seq, x.op == accFirst)
+	default:
+		l.byTime(of.ids, scratch.word(a, x.word), h.times(of), seq, x.op == accEarliest)
+	}
+	return nil
+}
+
+// extreme returns the smallest or the largest of values, as a slice of one.
+func (h *hashAggregation) extreme(values []uint64, signed bool, op accumulatorOp) []uint64 {
+	h.extremes[0], h.extremes[1] = kernel.MinMax(values, signed)
+	return h.extremes[bit(op == accMax):][:1]
+}
+
+func (h *hashAggregation) sum(acc int, of batch, v vector) error {
+	g, n := h.groups, float64(len(of.ids))
+	if v.max > addendMax || v.narrow != nil && v.max*n >= narrowMax {
+		v.measure()
+	}
+	switch {
+	case v.max > addendMax:
+		return ErrOverflow
+	case v.narrow != nil && of.same && v.max*n < narrowMax:
+		return g.addTo(of.ids[0], acc, new(int192Of(kernel.Sum(v.narrow, true))))
+	case v.narrow != nil && v.max <= wordAddendMax:
+		for i, l := 0, g.lane(acc); ; i++ {
+			if i += l.add(of.ids[i:], v.narrow[i:]); i == len(of.ids) {
+				return nil
+			}
+			if err := g.addTo(of.ids[i], acc, new(v.at(i))); err != nil {
+				return err
+			}
+		}
+	}
+	excess, err := g.excessOf(acc)
+	if err != nil {
+		return err
+	}
+	for i, x := range v.narrow {
+		excess[of.ids[i]].addInt(int64(x))
+	}
+	for i, x := range v.wide {
+		excess[of.ids[i]].add(x)
+	}
+	return nil
+}
+
+func (h *hashAggregation) dot(acc int, of batch, a, b vector) error {
+	narrow := a.narrow != nil && b.narrow != nil
+	if a.max*b.max > addendMax || narrow && a.max*b.max > wordAddendMax {
+		a.measure()
+		b.measure()
+	}
+	if a.max*b.max > addendMax {
+		return ErrOverflow
+	}
+	if !narrow || a.max*b.max <= wordAddendMax {
+		a.null, b.null = nil, nil
+		return h.sum(acc, of, h.c.b.register(2).operate('*', a, b, h.c.b.register(3)))
+	}
+	excess, err := h.groups.excessOf(acc)
+	if err == nil {
+		addProducts(excess, of.ids, a.narrow, b.narrow)
+	}
+	return err
+}

@@ -1,0 +1,213 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/stream"
+)
+
+// A Join pairs each record with the last record of another stream at or before its time. Of equal
+// times, the later record is the last. Without a match, the other stream's fields are null.
+type Join struct {
+	// Name prefixes the other stream's fields: "q" for q.bid.
+	Name string
+	// Right selects the other stream's records. A gap after its oldest record could hide the correct
+	// match, and is ErrIncomplete unless Right has OnMissing.
+	Right *Query
+	// On lists the fields that must be equal: "sym", or "sym=instrument" if the names differ.
+	On []string
+	// Texts and RightTexts let dictionary fields match by their strings. Without them codes are compared.
+	Texts, RightTexts Dictionary
+	// Offset is added to a record's time before the search. A positive one gives a markout.
+	Offset time.Duration
+	// Tolerance, if not nil, is how much older than that time a match may be.
+	Tolerance *time.Duration
+}
+
+// AsOf joins another stream for Run. Parse text that uses its fields with a Scope.
+//
+// While both streams are in time order, the join keeps one record per key. Otherwise it keeps the
+// needed fields of all right records, within the memory budget.
+func (q *Query) AsOf(j Join) *Query {
+	toks, err := lex(j.Name)
+	switch {
+	case q.join != nil:
+		q.fail("a query has at most one as-of join")
+	case err != nil || toks[0].kind != tokWord || toks[0].text != j.Name || strings.Contains(j.Name, "."):
+		q.fail("%s cannot name a joined stream: use a word such as q", quote(j.Name))
+	case j.Right == nil || j.Right.reverse || j.Right.limit > 0 || j.Right.last > 0:
+		q.fail("an as-of join needs a right query without Reverse, Limit and Last")
+	case j.Tolerance != nil && *j.Tolerance < 0:
+		q.fail("a tolerance of %v", *j.Tolerance)
+	default:
+		q.join, q.err = &j, cmp.Or(q.err, j.Right.err)
+	}
+	return q
+}
+
+// A joinKey is one pair of fields that must be equal.
+type joinKey struct {
+	left  int
+	codes translation // from right to left
+	mixed bool        // one is signed and one is not, so equal bits can be different values
+}
+
+// A joinPlan is a Join bound to both schemas. Times are compared in the finer of their units.
+type joinPlan struct {
+	right           Query
+	keys            []joinKey
+	fields          []string // to read: ts, the keys, then the values
+	leftBy, rightBy int64    // factors to the common unit
+	offset          int64
+	tolerance       uint64
+	gaps            []stream.DroppedError
+	settled         bool // the first pass is over, and a new gap would change the matches
+	strict          bool // gaps are errors
+
+	index *joinIndex // nil while the streams are merged
+}
+
+func (j *joinPlan) values() int { return len(j.fields) - 1 - len(j.keys) }
+
+func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
+	j := &joinPlan{right: *q.join.Right, fields: []string{"ts"}, strict: q.join.Right.missing == nil}
+	lo, hi, errLeft := timesOf(q.snapshots())
+	first, last, err := timesOf(j.right.snapshots())
+	if err = cmp.Or(errLeft, err); err != nil {
+		return nil, err
+	}
+	for _, pair := range q.join.On {
+		if err := j.bindKey(q, pair, lo > hi || first > last); err != nil {
+			return nil, err
+		}
+	}
+	j.fields = append(j.fields, p.binder.joined...)
+	per := max(q.s.Unit().PerSecond(), j.right.s.Unit().PerSecond())
+	tick := time.Second / time.Duration(per)
+	j.leftBy, j.rightBy = per/q.s.Unit().PerSecond(), per/j.right.s.Unit().PerSecond()
+	if j.offset, j.tolerance = int64(q.join.Offset/tick), math.MaxUint64; q.join.Offset%tick != 0 {
+		return nil, badAt(0, "the as-of offset %v is finer than the times of both streams", q.join.Offset)
+	}
+	if lo <= hi && !(convertible(lo, j.leftBy, j.offset) && convertible(hi, j.leftBy, j.offset)) ||
+		first <= last && !convertible(first, j.rightBy, 0) {
+		return nil, badAt(0, "the joined times do not fit 64 bits in steps of %v", tick)
+	}
+	if times, ok := p.where.conjunct(colTime); ok {
+		lo, hi = max(lo, int64(order(times.hull().lo, true))), min(hi, int64(order(times.hull().hi, true)))
+	}
+	j.right.Where(Le("ts", floorDiv(clamp(hi, j.leftBy, j.offset), j.rightBy)))
+	if q.join.Tolerance != nil {
+		j.tolerance = uint64(*q.join.Tolerance / tick)
+		j.right.Where(Ge("ts", clamp(clamp(lo, j.leftBy, j.offset), 1, -int64(j.tolerance))/j.rightBy))
+	}
+	return j, nil
+}
+
+func convertible(ts, by, offset int64) bool { return clamp(ts, by, offset) == ts*by+offset }
+
+// bindKey adds a pair of fields. An empty stream has no strings yet, and matches any field.
+func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
+	name, other, _ := strings.Cut(pair, "=")
+	left, err := lookup(q.s, strings.TrimSpace(name), 0)
+	if err != nil {
+		return err
+	}
+	right, err := lookup(j.right.s, strings.TrimPrefix(strings.TrimSpace(cmp.Or(other, name)), q.join.Name+"."), 0)
+	if err != nil {
+		return fmt.Errorf("%w, in the joined stream", err)
+	}
+	if left.scale != right.scale || left.unit != right.unit {
+		return badAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
+	}
+	key := joinKey{left: left.id, mixed: left.kind.Signed() != right.kind.Signed()}
+	if !empty {
+		key.codes, err = translate(scopedField{right, true, q.join.RightTexts}, scopedField{left, false, q.join.Texts}, 0)
+	}
+	j.keys, j.fields = append(j.keys, key), append(j.fields, right.name)
+	return err
+}
+
+// A rightBatch is records of the right stream, with times in the common unit.
+type rightBatch struct {
+	times  []int64
+	ids    []uint32 // of the keys; keytable.Absent if no left key can be equal
+	values [][]int64
+
+	keys      [][]uint64 // scratch
+	unmatched []int      // scratch
+}
+
+// read yields the right records, and numbers their keys in table.
+func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*rightBatch, error] {
+	return func(yield func(*rightBatch, error) bool) {
+		b := &rightBatch{keys: make([][]uint64, len(j.keys)), values: make([][]int64, j.values())}
+		var failure error
+		right := j.right
+		right.missing = func(d *stream.DroppedError) { failure = cmp.Or(failure, j.gap(*d)) }
+		for rows, err := range right.Rows(ctx, j.fields...) {
+			if failure = cmp.Or(failure, err); failure != nil {
+				break
+			}
+			if !yield(b, j.convert(b, rows, table)) {
+				return
+			}
+		}
+		if failure != nil {
+			yield(nil, failure)
+		}
+	}
+}
+
+func (j *joinPlan) gap(d stream.DroppedError) error {
+	switch d.Reason += ", in the joined stream"; {
+	case j.strict:
+		return incomplete(&d)
+	case slices.Contains(j.gaps, d):
+	case j.settled:
+		return errChanged
+	default:
+		j.gaps = append(j.gaps, d)
+	}
+	return nil
+}
+
+func (j *joinPlan) convert(b *rightBatch, rows *Rows, table *keytable.Table) error {
+	n := rows.Len()
+	b.times, b.ids = append(b.times[:0], rows.Bits(0)...), sized(&b.ids, n)
+	for i := 0; j.rightBy > 1 && i < n; i++ {
+		b.times[i] *= j.rightBy
+	}
+	for c := range b.values {
+		b.values[c] = rows.Bits(1 + len(j.keys) + c)
+	}
+	b.unmatched = b.unmatched[:0]
+	for c, key := range j.keys {
+		b.keys[c] = sized(&b.keys[c], n)
+		column := b.keys[c]
+		if copy(signed64(column), rows.Bits(1+c)); key.codes == nil && !key.mixed {
+			continue
+		}
+		for i, x := range column {
+			if column[i] = key.codes.of(x); key.unmatched(int64(x)) {
+				column[i], b.unmatched = 0, append(b.unmatched, i) // 0 keeps the keys close together
+			}
+		}
+	}
+	err := table.Insert(b.keys, b.ids)
+	for _, i := range b.unmatched {
+		b.ids[i] = keytable.Absent
+	}
+	return err
+}
+
+func (k *joinKey) unmatched(right int64) bool {
+	return k.mixed && right < 0 || uint64(right) < uint64(len(k.codes)) && k.codes[right] == noCode
+}

@@ -1,0 +1,153 @@
+package query
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
+)
+
+// A valueSet holds one group's values as distances from the smallest: in a bitmap if they lie close
+// together, and otherwise in a hash table. There, 0 marks a free slot.
+type valueSet struct {
+	least uint64
+	words []uint64
+	n     uint32 // of the hash table
+	shift uint8  // turns a hash into a slot; 0 for a bitmap
+}
+
+// initialSlots limits the first hash table of a group. The first tables share one array.
+const initialSlots = 64
+
+// A distinctCount is the sets of all groups.
+type distinctCount struct {
+	sets    []valueSet
+	mem     *Budget
+	hashed  bool   // any of them
+	touched uint64 // keeps prefetching loads from being optimised away
+}
+
+func (r *revisit) distinct() error {
+	d, err := r.newSets()
+	if err != nil {
+		return err
+	}
+	err = r.scanWords(func(ids []uint32, values, _ []uint64) error {
+		if !d.hashed {
+			d.mark(ids, values)
+			return nil
+		}
+		for at := 0; at < len(ids); at += keytable.Batch {
+			if err := d.insert(ids[at:min(len(ids), at+keytable.Batch)], values[at:]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	for id := range d.sets {
+		s := &d.sets[id]
+		count := int64(s.n)
+		for i := 0; s.shift == 0 && i < len(s.words); i++ {
+			count += int64(bits.OnesCount64(s.words[i]))
+		}
+		r.a.values[id] = intValue(int192Of(count), 0)
+	}
+	return err
+}
+
+func (r *revisit) newSets() (d *distinctCount, err error) {
+	d = &distinctCount{mem: r.mem}
+	if d.sets, err = budget.Make[valueSet](r.mem, r.g.table.Len()); err != nil {
+		return nil, err
+	}
+	total, room := uint64(0), min(uint64(r.mem.Limit())/32, math.MaxInt32)
+	for id := range r.g.len() {
+		count, least, spread := r.extent(id)
+		s, size := &d.sets[id], spread[0]/64+1
+		if size > 1 && (size > count || total+size > room) {
+			size = min(initialSlots, uint64(1)<<bits.Len64(count+count/3))
+			s.shift, d.hashed = uint8(bits.LeadingZeros64(size-1)), true
+		}
+		s.least, s.n, total = least[0], uint32(size), total+size
+	}
+	words, err := budget.Make[uint64](r.mem, int(min(total, math.MaxInt)))
+	for id := 0; id < len(d.sets) && err == nil; id++ {
+		s := &d.sets[id]
+		s.words, words, s.n = words[:s.n:s.n], words[s.n:], uint32(bit(s.shift > 0))
+	}
+	return d, err
+}
+
+//go:noinline
+func (d *distinctCount) mark(ids []uint32, values []uint64) {
+	sets := d.sets
+	for i, x := range values[:len(ids)] {
+		s := &sets[ids[i]]
+		s.mark(x - s.least)
+	}
+}
+
+func (s *valueSet) mark(offset uint64) {
+	if offset/64 < uint64(len(s.words)) {
+		s.words[offset/64] |= 1 << (offset % 64)
+	}
+}
+
+func (s *valueSet) slot(offset, hash uint64) *uint64 {
+	words, at := s.words, hash>>(s.shift&63)
+	for words[at] != offset && words[at] != 0 {
+		at = (at + 1) & uint64(len(words)-1)
+	}
+	return &words[at]
+}
+
+func (d *distinctCount) insert(ids []uint32, values []uint64) error {
+	var hashes [keytable.Batch]uint64
+	sets, touched := d.sets, uint64(0)
+	for i, id := range ids {
+		hashes[i] = keytable.Hash(values[i] - sets[id].least)
+	}
+	for i, id := range ids {
+		if s := &sets[id]; s.shift > 0 {
+			touched += s.words[hashes[i]>>(s.shift&63)]
+		}
+	}
+	d.touched = touched
+	for i, id := range ids {
+		s := &sets[id]
+		offset := values[i] - s.least
+		if s.shift == 0 {
+			s.mark(offset)
+		} else if slot := s.slot(offset, hashes[i]); *slot != offset {
+			*slot = offset
+			if s.n++; int(s.n) > len(s.words)/2 && (len(s.words) >= initialSlots || int(s.n) == len(s.words)) {
+				if err := d.grow(s); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (d *distinctCount) grow(s *valueSet) (err error) {
+	if s.n >= 1<<30 {
+		return fmt.Errorf("%w: more than %d different values", ErrTooMany, 1<<30)
+	}
+	old := s.words
+	if s.words, err = budget.Make[uint64](d.mem, 2*len(old)); err != nil {
+		return err
+	}
+	s.shift--
+	for _, offset := range old {
+		if offset != 0 {
+			*s.slot(offset, keytable.Hash(offset)) = offset
+		}
+	}
+	if len(old) > initialSlots {
+		budget.Free(d.mem, old)
+	}
+	return nil
+}

@@ -1,0 +1,218 @@
+package query
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+)
+
+// ErrOverflow means that an exact result has too many digits. It wraps ErrInvalid.
+var ErrOverflow = fmt.Errorf("%w: the exact value has too many digits", ErrInvalid)
+
+// A rational is num / den. den is above 0, or 0 for null. Both have at most bitsMax bits.
+type rational struct{ num, den int192 }
+
+func (r *rational) isNull() bool { return r.den[0]|r.den[1]|r.den[2] == 0 }
+
+func (r *rational) big() *big.Rat { return new(big.Rat).SetFrac(r.num.big(), r.den.big()) }
+
+func (r *rational) compare(o *rational) int {
+	switch {
+	case r.den == o.den:
+		return r.num.cmp(o.num)
+	case productFits(&r.num, &o.den) && productFits(&o.num, &r.den):
+		return r.num.times(o.den).cmp(o.num.times(r.den))
+	}
+	return r.big().Cmp(o.big())
+}
+
+// A formula is an expression or a condition that is bound to the groups of a query.
+type formula struct {
+	op   operator
+	a, b *formula
+	k    rational // of xNumber
+	// index is the aggregate of xAggregate, or the key of xField.
+	index int
+	codes translation
+	cond  *groupTest
+	precision
+}
+
+// A groupTest is a bound GroupFilter without negations.
+type groupTest struct {
+	op          op
+	opposite    bool
+	left, right *formula
+	kids        []*groupTest
+}
+
+func (p *plan) bindFormula(e *expr) (f *formula, err error) {
+	if e == nil {
+		return &formula{op: xNumber, k: rational{den: int192{1}}}, nil
+	}
+	f = &formula{op: e.op, codes: e.codes}
+	switch e.op {
+	case xAggregate:
+		a, err := p.bindAgg(*e.agg)
+		p.aggs = append(p.aggs, a)
+		f.index, f.precision = len(p.aggs)-1, a.precision
+		return f, err
+	case xField:
+		keys := p.keyColumns()
+		if f.index = slices.IndexFunc(keys, func(c Column) bool { return c.Name == e.tok.text }); f.index < 0 {
+			return nil, badAt(e.tok.pos, "%s is neither grouped by nor inside an aggregate", e.tok.text)
+		}
+		f.precision = exactly(keys[f.index].Scale)
+		return f, nil
+	case xNumber:
+		f.k = rational{e.value.num, powersOfTen[e.value.scale]}
+	case xIf:
+		f.cond, err = p.bindGroupTest(e.cond, false)
+	}
+	if err == nil {
+		f.a, f.b, err = p.bindFormulas(e.a, e.b)
+	}
+	if err == nil {
+		f.precision, err = precisionOf(e, f.a.precision, f.b.precision)
+	}
+	return f, err
+}
+
+func (p *plan) bindFormulas(x, y *expr) (a, b *formula, err error) {
+	if p.formulas++; p.formulas > 10*operandsMax {
+		return nil, nil, badAt(0, "more than %d operations per group", 10*operandsMax)
+	}
+	if a, err = p.bindFormula(x); err == nil {
+		b, err = p.bindFormula(y)
+	}
+	return a, b, err
+}
+
+func (p *plan) bindGroupTest(n *node, opposite bool) (t *groupTest, err error) {
+	if n.op == opNot {
+		return p.bindGroupTest(n.kids[0], !opposite)
+	}
+	t = &groupTest{op: n.op, opposite: opposite, kids: make([]*groupTest, len(n.kids))}
+	if n.left != nil {
+		t.left, t.right, err = p.bindFormulas(n.left, n.right)
+	}
+	for i := 0; i < len(n.kids) && err == nil; i++ {
+		t.kids[i], err = p.bindGroupTest(n.kids[i], opposite)
+	}
+	return t, err
+}
+
+// A calculation evaluates formulas for one group.
+type calculation struct {
+	r        *Result
+	group    uint32
+	overflow bool
+}
+
+func (c *calculation) holds(t *groupTest) bool {
+	if t.left == nil {
+		decisive := (t.op == opOr) != t.opposite
+		return slices.ContainsFunc(t.kids, func(k *groupTest) bool { return c.holds(k) == decisive }) == decisive
+	}
+	a, b := c.eval(t.left), c.eval(t.right)
+	if t.op == opNull {
+		return a.isNull() != t.opposite
+	}
+	return !a.isNull() && !b.isNull() && t.op.holds(a.compare(&b)) != t.opposite
+}
+
+// aggregate returns the value of the plan's aggregate k.
+func (c *calculation) aggregate(k int) Value {
+	a := &c.r.p.aggs[k]
+	if a.fn != fnFormula {
+		return a.value(c.r.g, c.group)
+	}
+	x := c.shifted(c.eval(a.formula), a.scale)
+	switch {
+	case x.isNull():
+		return Value{scale: a.scale, digits: a.digits}
+	case a.digits == a.scale:
+		return intValue(x.num.rounded(x.den), a.scale)
+	}
+	return quotient(x.num, x.den, a.scale, a.digits)
+}
+
+func (c *calculation) shifted(x rational, decimals uint8) rational {
+	return c.operate('*', x, rational{powersOfTen[decimals], int192{1}})
+}
+
+func (c *calculation) exact(v Value) rational {
+	switch {
+	case !v.set:
+		return rational{}
+	case v.den == int192{}:
+		return rational{v.num, powersOfTen[v.scale]}
+	}
+	return c.operate('*', rational{v.num, v.den}, rational{int192{1}, powersOfTen[v.scale]})
+}
+
+func (c *calculation) eval(f *formula) rational {
+	switch f.op {
+	case xNumber:
+		return f.k
+	case xAggregate:
+		return c.exact(c.aggregate(f.index))
+	case xField:
+		return c.exact(c.r.key(c.group, f.index))
+	case xIf:
+		if c.holds(f.cond) {
+			return c.eval(f.a)
+		}
+		return c.eval(f.b)
+	}
+	x := c.eval(f.a)
+	switch f.op {
+	case xRecode:
+		x.num[0] = f.codes.of(x.num[0])
+	case xNegate, xAbs:
+		x.num, _ = f.op.apply(x.num, x.num)
+	case xRound:
+		if x = c.shifted(x, f.scale); !x.isNull() {
+			x = rational{x.num.rounded(x.den), powersOfTen[f.scale]}
+		}
+	default:
+		x = c.operate(f.op, x, c.eval(f.b))
+	}
+	return x
+}
+
+func (c *calculation) operate(o operator, x, y rational) rational {
+	if x.isNull() || y.isNull() || (o == '/' || o == '%') && y.num.sign() == 0 {
+		return rational{}
+	}
+	if o == '/' {
+		o, y = '*', rational{y.den.times(int192Of(int64(y.num.sign()))), y.num.absolute()}
+	}
+	switch {
+	case !productFits(&x.den, &y.den):
+	case o == '*' && productFits(&x.num, &y.num):
+		return rational{x.num.times(y.num), x.den.times(y.den)}
+	case o != '*' && productFits(&x.num, &y.den) && productFits(&y.num, &x.den):
+		num, _ := o.apply(x.num.times(y.den), y.num.times(x.den))
+		return rational{num, x.den.times(y.den)}
+	}
+	return c.reduced(o, x.big(), y.big())
+}
+
+// reduced is operate for results that fit only in lowest terms, if at all.
+func (c *calculation) reduced(o operator, x, y *big.Rat) rational {
+	switch o {
+	case '+':
+		x.Add(x, y)
+	case '-':
+		x.Sub(x, y)
+	case '*':
+		x.Mul(x, y)
+	default:
+		c.overflow = true
+	}
+	if c.overflow = c.overflow || max(x.Num().BitLen(), x.Denom().BitLen()) > bitsMax; c.overflow {
+		return rational{}
+	}
+	return rational{int192Big(x.Num()), int192Big(x.Denom())}
+}

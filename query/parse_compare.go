@@ -1,0 +1,291 @@
+package query
+
+import (
+	"slices"
+	"strings"
+
+	"example.com/ledger/shapes"
+)
+
+// opensOperand reports whether the next bracket holds arithmetic rather than a condition.
+func (p *parser) opensOperand() bool {
+	depth := 0
+	for i, t := range p.toks[p.at:] {
+		if t.is("(") {
+			depth++
+		} else if t.is(")") {
+			depth--
+		}
+		if depth == 0 {
+			return p.toks[p.at+i+1].followsOperand()
+		}
+	}
+	return false
+}
+
+func (t token) followsOperand() bool {
+	_, arithmetic := t.binary()
+	_, compares := comparisons[t.text]
+	return arithmetic || compares && t.kind == tokSign || t.is("=") ||
+		slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.word)
+}
+
+func (p *parser) comparison() (*node, error) {
+	left, err := p.subject("a field")
+	if err != nil {
+		return nil, err
+	}
+	if left.op == xNumber {
+		return nil, badAt(left.tok.pos, "expected a field, found the value %v: write the field first", left.tok)
+	}
+	c := &comparand{parser: p, left: left, name: left.format(0)}
+	negate, err := c.read()
+	if err != nil {
+		return nil, err
+	}
+	n, err := c.node()
+	if err == nil && !p.grouped {
+		_, err = n.bind(&binder{scope: p.scope, parsing: true}, false)
+	}
+	if negate {
+		n = &node{op: opNot, kids: []*node{n}}
+	}
+	return n, err
+}
+
+// A comparand reads what follows the left side of a comparison.
+type comparand struct {
+	*parser
+	left  *expr
+	name  string
+	op    op
+	right []*expr // literals by themselves have no value yet: their meaning depends on left
+}
+
+func (e *expr) unresolved() bool { return e.op == xNumber && !e.value.set }
+
+func (c *comparand) read() (negate bool, err error) {
+	o := c.next()
+	isNull := o.word("is")
+	if isNull {
+		o = c.next()
+	}
+	if negate = o.word("not"); negate {
+		o = c.next()
+	}
+	switch known, ok := comparisons[o.text]; {
+	case isNull && o.word("null"):
+		c.op = opNull
+	case isNull:
+		err = badAt(o.pos, "expected null after is, found %v", o)
+	case o.word("in"):
+		c.op, err = opIn, c.list()
+	case o.word("between"):
+		c.op, err = opBetween, c.bounds()
+	case negate:
+		err = badAt(o.pos, "expected in or between after not, found %v", o)
+	case o.is("="):
+		err = badAt(o.pos, `"=" is no comparison: write "=="`)
+	case !ok || o.kind != tokSign:
+		err = badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
+	default:
+		c.op, err = known, c.value()
+	}
+	return negate, err
+}
+
+// sourceOf returns the field of which e is one value.
+func (c *comparand) sourceOf(e *expr) (scopedField, bool) {
+	if e.source() == "" {
+		return scopedField{}, false
+	}
+	f, err := c.scope.field(e.source(), 0)
+	return f, err == nil
+}
+
+func (c *comparand) value() error {
+	t := c.peek()
+	f, _ := c.sourceOf(c.left)
+	_, more := c.peekSecond().binary()
+	switch {
+	case f.id == colTime && t.word("now"):
+		t.kind, t.text = tokValue, "now"
+		if c.next(); c.take("-") {
+			t.text += "-" + c.next().text
+		} else if more && c.peek().text[0] == '-' {
+			t.text += c.next().text
+		}
+	case !more && (t.kind == tokValue || t.kind == tokString):
+		c.next()
+	default:
+		return c.computed(f)
+	}
+	c.right = append(c.right, &expr{op: xNumber, tok: t})
+	return nil
+}
+
+// computed reads a right side that is more than a literal.
+func (c *comparand) computed(f scopedField) error {
+	t, from := c.peek(), c.at
+	e, err := c.expression("a value for " + c.name)
+	unknownWord := err != nil && t.kind == tokWord && c.at == from+1 && !c.peek().is("(") &&
+		!strings.Contains(t.text, ".")
+	switch {
+	case unknownWord && f.hasTexts():
+		return badAt(t.pos, "expected a value for %s, found %v: texts are written in quotes", c.name, t)
+	case unknownWord:
+		return badAt(t.pos, "expected a value for %s, found %v", c.name, t)
+	case err != nil:
+		return err
+	case e.op == xNumber: // in brackets
+		e.value = Value{}
+	case f.id == colTime && e.constant() && !startsWithDate(t.text): // such as 01/05/2026
+		return badAt(t.pos, "%s is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z", quote(e.format(0)))
+	}
+	c.right = append(c.right, e)
+	return nil
+}
+
+func (c *comparand) bounds() error {
+	if err := c.value(); err != nil {
+		return err
+	}
+	if t := c.next(); !t.word("and") {
+		return badAt(t.pos, "expected and between the bounds of %s, found %v", c.name, t)
+	}
+	return c.value()
+}
+
+func (c *comparand) list() error {
+	err := c.want("[", "before the values of "+c.name)
+	for err == nil && !c.take("]") {
+		if len(c.right) > 0 {
+			err = c.want(",", "or \"]\" after a value of "+c.name)
+		}
+		if err == nil {
+			err = c.value()
+		}
+	}
+	return err
+}
+
+// node returns the comparison. That of a field with literals can use the segments' bounds.
+func (c *comparand) node() (*node, error) {
+	if c.op == opNull {
+		return &node{op: opNull, left: c.left, pos: c.left.tok.pos}, nil
+	}
+	if n, err := c.withLiterals(c.op, c.right); n != nil || err != nil {
+		return n, err
+	}
+	all := &node{op: opOr}
+	for i, right := range c.right {
+		o := c.op
+		switch o {
+		case opIn:
+			o = opEq
+		case opBetween:
+			all.op, o = opAnd, []op{opGe, opLe}[i]
+		}
+		n, err := c.withLiterals(o, c.right[i:i+1])
+		if n == nil && err == nil {
+			n = &node{op: o, left: c.left, pos: c.left.tok.pos}
+			n.right, err = c.resolve(right)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all.kids = append(all.kids, n)
+	}
+	if len(all.kids) == 1 {
+		return all.kids[0], nil
+	}
+	return all, nil
+}
+
+// withLiterals returns nil unless a field of the stream is compared with literals only.
+func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
+	f, ok := c.sourceOf(c.left)
+	if !ok || f.joined || c.grouped || slices.ContainsFunc(right, func(e *expr) bool { return !e.unresolved() }) {
+		return nil, nil
+	}
+	n := &node{op: o, field: f.name, pos: c.left.tok.pos}
+	for _, e := range right {
+		l, err := c.literal(f, e.tok)
+		if err != nil {
+			return nil, err
+		}
+		n.vals = append(n.vals, l)
+	}
+	return n, nil
+}
+
+// literal replaces a dictionary string with its code.
+func (c *comparand) literal(f scopedField, t token) (literal, error) {
+	l := literal{form: formText, text: t.text, pos: t.pos}
+	if t.kind != tokString || !f.hasTexts() {
+		return l, nil
+	}
+	if code, ok := f.texts.Number(f.name, t.text); ok {
+		return literal{mag: code, pos: t.pos}, c.checkUnordered(t.pos)
+	}
+	if _, _, _, msg := readDecimal(t.text, 0); msg != "" {
+		return l, badAt(t.pos, "%s has no text %v", c.name, t)
+	}
+	return l, nil
+}
+
+func (c *comparand) checkUnordered(pos int) error {
+	if c.op != opEq && c.op != opNe && c.op != opIn {
+		return badAt(pos, "texts of %s have no order: compare them with ==, != or in", c.name)
+	}
+	return nil
+}
+
+// resolve returns the right side in the terms of the left one.
+func (c *comparand) resolve(e *expr) (*expr, error) {
+	f, isField := c.sourceOf(c.left)
+	if other, ok := c.sourceOf(e); ok && isField && c.left.source() != e.source() {
+		return c.recoded(e, other, f)
+	}
+	if !e.unresolved() {
+		return e, nil
+	}
+	l, err := c.literal(f, e.tok)
+	code, named := shapes.CodeOf(f.name, l.text)
+	switch {
+	case err != nil:
+		return nil, err
+	case l.form == formInt:
+		e.value = intValue(int192{l.mag}, 0)
+	case named:
+		e.value = intValue(int192{code}, 0)
+	case f.id == colTime:
+		if _, relative := ago(l.text); !relative {
+			if _, msg := readTime(l.text, c.scope.Schema.Unit(), false); msg != "" {
+				return nil, badAt(l.pos, "%s", msg)
+			}
+		}
+		ts, err := ParseBound(c.scope.Schema.Unit(), l.text)
+		e.value = intValue(int192Of(ts), 0)
+		return e, err
+	default:
+		return c.number(e.tok)
+	}
+	return e, nil
+}
+
+// recoded makes two dictionary fields compare by their strings.
+func (c *comparand) recoded(e *expr, from, to scopedField) (_ *expr, err error) {
+	pair := [2]string{e.source(), c.left.source()}
+	codes := c.translations[pair]
+	if codes == nil {
+		if codes, err = translate(from, to, e.tok.pos); codes == nil {
+			return e, err
+		}
+		if c.translations == nil {
+			c.translations = map[[2]string]translation{}
+		}
+		c.translations[pair] = codes
+	}
+	return &expr{op: xRecode, a: e, codes: codes, tok: e.tok}, c.checkUnordered(e.tok.pos)
+}

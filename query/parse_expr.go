@@ -1,0 +1,194 @@
+package query
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.com/ledger/schema"
+)
+
+// operandsMax limits the operands of arithmetic in one text, and the operations of one term.
+const operandsMax = 1000
+
+// binary returns the operator that a token starts after an operand: in px-1 the token is "-1".
+func (t token) binary() (operator, bool) {
+	if t.kind == tokValue || t.kind == tokSign && len(t.text) == 1 {
+		o := operator(t.text[0])
+		return o, o.precedence() < xField.precedence()
+	}
+	return 0, false
+}
+
+// nest counts a level of recursion. The caller decrements depth afterwards.
+func (p *parser) nest() error {
+	if p.depth++; p.depth > depthMax {
+		return badAt(p.peek().pos, "nested deeper than %d", depthMax)
+	}
+	return nil
+}
+
+// expression reads arithmetic. expected describes its first operand, for an error.
+func (p *parser) expression(expected string) (*expr, error) { return p.operation(1, expected) }
+
+// subject is expression where a number by itself may be the name of a field.
+func (p *parser) subject(expected string) (*expr, error) {
+	t := p.peek()
+	if _, more := p.peekSecond().binary(); !more && t.kind == tokValue && p.isName(t) {
+		return fieldExpr(p.next().text, t.pos), nil
+	}
+	return p.expression(expected)
+}
+
+func (p *parser) operation(precedence int, expected string) (*expr, error) {
+	left, err := p.operand(expected)
+	for err == nil {
+		t := p.peek()
+		o, ok := t.binary()
+		if !ok || o.precedence() < precedence {
+			break
+		}
+		if p.operands++; p.operands > operandsMax {
+			return nil, badAt(t.pos, "more than %d operations", operandsMax)
+		}
+		if t.kind == tokValue {
+			p.toks[p.at] = token{tokValue, t.text[1:], t.pos + 1}
+		} else {
+			p.next()
+		}
+		left = &expr{op: o, a: left, tok: t}
+		left.b, err = p.operation(o.precedence()+1, "a field or a number after "+string(rune(o)))
+	}
+	return left, err
+}
+
+func (p *parser) isName(t token) bool {
+	_, ok := p.scope.Schema.Index(t.text)
+	return ok
+}
+
+func (p *parser) operand(expected string) (*expr, error) {
+	t := p.next()
+	if t.is("(") || t.is("-") || t.kind == tokWord && p.peek().is("(") {
+		defer func() { p.depth-- }()
+		if err := p.nest(); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case t.is("("):
+		e, err := p.expression(expected)
+		return e, cmp.Or(err, p.want(")", "to close the bracket"))
+	case t.is("-"):
+		e, err := p.operand(expected)
+		return &expr{op: xNegate, a: e, tok: t}, err
+	case t.kind == tokWord && p.peek().is("("):
+		return p.call(t)
+	case t.kind == tokWord, t.kind == tokValue && !digits(t.text) && p.isName(t):
+		return p.name(t)
+	case t.kind == tokValue, t.kind == tokString:
+		return p.number(t)
+	}
+	return nil, badAt(t.pos, "expected %s, found %v", expected, t)
+}
+
+// name resolves a word without brackets after it.
+func (p *parser) name(t token) (*expr, error) {
+	_, err := p.scope.field(t.text, t.pos)
+	if !p.grouped {
+		return fieldExpr(t.text, t.pos), err
+	}
+	if at := slices.IndexFunc(p.selected, func(a Agg) bool { return a.name == t.text }); at >= 0 {
+		return &expr{op: xAggregate, agg: new(p.selected[at]), tok: t}, nil
+	}
+	if err != nil || t.word("count") {
+		return p.aggregate(t)
+	}
+	return fieldExpr(t.text, t.pos), nil
+}
+
+// call reads a function, from its opening bracket on.
+func (p *parser) call(t token) (_ *expr, err error) {
+	o, scalar := map[string]operator{"abs": xAbs, "round": xRound, "if": xIf}[strings.ToLower(t.text)]
+	switch {
+	case !scalar && p.grouped:
+		return p.aggregate(t)
+	case !scalar && slices.ContainsFunc(fnNames[:], t.word):
+		return nil, badAt(t.pos, "%s is an aggregate, but the value of one record is needed here; "+
+			"conditions on aggregates belong in having", t.text)
+	case !scalar:
+		return nil, badAt(t.pos, "there is no function %v; there are abs, round and if", t)
+	}
+	p.next()
+	e := &expr{op: o, tok: t}
+	if o == xIf {
+		e.cond, err = p.or()
+		err = cmp.Or(err, p.want(",", "after the condition of if"))
+	}
+	if err == nil {
+		e.a, err = p.expression("a value for " + t.text)
+	}
+	switch {
+	case err != nil:
+	case o == xIf:
+		if err = p.want(",", "and a second value for if"); err == nil {
+			e.b, err = p.expression("a second value for if")
+		}
+	case o == xRound && p.take(","):
+		count := p.next()
+		n, bad := strconv.ParseUint(count.text, 10, 8)
+		if e.digits = uint8(n); bad != nil || n > schema.ScaleMax {
+			err = badAt(count.pos, "expected 0 to %d decimals, found %v", schema.ScaleMax, count)
+		}
+	}
+	return e, cmp.Or(err, p.want(")", "after the arguments of "+t.text))
+}
+
+// number reads a literal in arithmetic. Durations and dates become counts of the stream's unit.
+func (p *parser) number(t token) (*expr, error) {
+	e, text, unit := &expr{op: xNumber, tok: t}, strings.TrimPrefix(t.text, "+"), p.scope.Schema.Unit()
+	magnitude, negative := strings.CutPrefix(text, "-")
+	duration, isDuration := ago("now-" + magnitude)
+	if d, err := time.ParseDuration(magnitude); err == nil && !isDuration {
+		duration, isDuration = d, true
+	}
+	if v, err := ParseValue(text); err == nil && v.set {
+		e.value = v
+	} else if n, ok := readHex(text); ok {
+		e.value = intValue(int192{n}, 0)
+	} else if isDuration {
+		if negative {
+			duration = -duration
+		}
+		e.value = durationValue(duration, unit)
+	} else if ts, err := ParseTime(unit, text); err == nil {
+		e.value = intValue(int192Of(ts), 0)
+	} else {
+		return nil, badAt(t.pos, "%v is not a number, a duration or a time", t)
+	}
+	return e, nil
+}
+
+func readHex(text string) (uint64, bool) {
+	hex, ok := strings.CutPrefix(text, "0x")
+	if !ok {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(hex, 16, 64)
+	return n, err == nil
+}
+
+// durationValue returns d in a unit, with as few decimals as it needs.
+func durationValue(d time.Duration, u schema.Unit) Value {
+	scale := uint8(0)
+	for per := u.PerSecond(); per < int64(time.Second); per *= 10 {
+		if d%10 == 0 {
+			d /= 10
+		} else {
+			scale++
+		}
+	}
+	return intValue(int192Of(int64(d)), scale)
+}

@@ -1,0 +1,114 @@
+package query
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+)
+
+// ParseSelect reads a list of aggregates, and of arithmetic on them:
+//
+//	count(), sum(qty) as volume, quantile(ts - venue_ts, 0.99), sum(px*qty) / count()
+//
+// The error is a *SyntaxError. See docs/queries.md for the functions and operators.
+func ParseSelect(s *schema.Schema, text string) ([]Agg, error) {
+	return Scope{Schema: s}.ParseSelect(text)
+}
+
+func anAggregate() string { return "one of " + strings.Join(fnNames[:], " ") }
+
+// since returns the text from a position to the next token, with single spaces.
+func (p *parser) since(pos int) string {
+	return strings.Join(strings.Fields(p.text[pos:p.peek().pos]), " ")
+}
+
+func (p *parser) selectList() (list []Agg, _ error) {
+	p.grouped = true
+	for {
+		pos := p.peek().pos
+		e, err := p.expression(anAggregate())
+		if err != nil {
+			return nil, err
+		}
+		if !e.hasAggregate() {
+			return nil, badAt(pos, "expected %s, found %s: for the value of each record, "+
+				"group by seq and select first(%s)", anAggregate(), quote(p.since(pos)), p.since(pos))
+		}
+		a := Agg{fn: fnFormula, a: p.since(pos), x: e, pos: pos}
+		if e.op == xAggregate {
+			a = *e.agg
+		}
+		if p.peek().word("as") {
+			p.next()
+			t := p.next()
+			if t.kind != tokWord && t.kind != tokString || t.text == "" {
+				return nil, badAt(t.pos, "expected a name after as, found %v", t)
+			}
+			a.name = t.text
+		}
+		list = append(list, a)
+		if t := p.next(); t.kind == tokEnd {
+			return list, nil
+		} else if !t.is(",") {
+			return nil, badAt(t.pos, "expected a comma, found %v", t)
+		}
+	}
+}
+
+func (e *expr) hasAggregate() bool {
+	return e != nil && (e.op == xAggregate || e.op == xIf || e.a.hasAggregate() || e.b.hasAggregate())
+}
+
+// aggregate reads the arguments of the function that t names.
+func (p *parser) aggregate(t token) (*expr, error) {
+	at := slices.IndexFunc(fnNames[:], t.word)
+	if at < 0 {
+		return nil, badAt(t.pos, "expected %s, found %v", anAggregate(), t)
+	}
+	a := &Agg{fn: fn(at), pos: t.pos}
+	p.grouped = false
+	err := p.arguments(a, fnNames[at])
+	if p.grouped = true; err == nil { // report mistakes with their place in the text
+		_, err = (&plan{s: p.scope.Schema, binder: binder{scope: p.scope, parsing: true}}).bindAgg(*a)
+	}
+	return &expr{op: xAggregate, agg: a, tok: t}, err
+}
+
+func (p *parser) arguments(a *Agg, name string) (err error) {
+	if a.fn == fnCount && !p.peek().is("(") {
+		return nil
+	}
+	if err := p.want("(", "after "+name); err != nil {
+		return err
+	}
+	if a.fn == fnCount && (p.take("*") || p.peek().is(")") || p.peek().kind == tokEnd) {
+		return p.want(")", "after count(")
+	}
+	a.posA = p.peek().pos
+	a.a, a.x, err = p.argument(name)
+	switch {
+	case err != nil:
+	case a.fn == fnQuantile:
+		err = p.want(",", "and a level such as 0.99 for quantile")
+		t := p.next()
+		a.b, a.posB = t.text, t.pos
+	case a.fn.fields() == 2:
+		if err = p.want(",", "and a second field for "+name); err == nil {
+			a.posB = p.peek().pos
+			a.b, a.y, err = p.argument(name)
+		}
+	}
+	return cmp.Or(err, p.want(")", "after the fields of "+name))
+}
+
+// argument returns a field's name, or an expression and its text.
+func (p *parser) argument(function string) (string, *expr, error) {
+	pos := p.peek().pos
+	e, err := p.subject("a field for " + function)
+	if err == nil && e.op == xField {
+		return e.tok.text, nil, nil
+	}
+	return p.since(pos), e, err
+}

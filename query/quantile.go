@@ -1,0 +1,219 @@
+package query
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+)
+
+// A quantile is found by narrowing a range of values with one histogram per pass, until few enough
+// values are left to sort. Memory depends on the groups, not on the records.
+const (
+	histogramCells = 1 << 20 // of all groups, unless each would get fewer than bucketsMin
+	bucketsMin     = 32
+	bucketsMax     = 1 << 16
+)
+
+// A searchStep is what the next pass does with the values in a group's range.
+type searchStep uint8
+
+const (
+	searchDone    searchStep = iota
+	searchCount              // counts them by bucket
+	searchCollect            // stores them
+	searchSplit              // finds the nearest ones on both sides of the range's empty middle
+)
+
+// A rankSearch looks for the value of one rank in a group, and for the next value if it is needed.
+type rankSearch struct {
+	base, spread uint64 // the range that holds them
+	at           uint32 // in cells
+	shift        uint8  // turns an offset into a bucket
+	step         searchStep
+	both         bool
+	rank, count  uint64 // within the range
+}
+
+type quantileSearch struct {
+	*revisit
+	agg    *boundAgg
+	groups []rankSearch
+	cells  []uint64
+	open   int // groups that are not done
+}
+
+// rank returns the rank of the value at or below the quantile, and the weight of the next value.
+func (a *boundAgg) rank(count uint64) (rank, weight uint64) {
+	hi, lo := bits.Mul64(count-1, a.level.num[0])
+	return bits.Div64(hi, lo, a.level.den[0])
+}
+
+func (a *boundAgg) interpolate(lower, upper int192, weight uint64) Value {
+	sum := lower.times(int192{a.level.den[0] - weight})
+	sum.add(upper.times(int192{weight}))
+	return quotient(sum, a.level.den, a.scale, a.digits)
+}
+
+func (r *revisit) quantiles(aggs []*boundAgg) error {
+	var searches []*quantileSearch
+	for _, a := range aggs {
+		s := &quantileSearch{revisit: r, agg: a}
+		if err := s.start(); err != nil {
+			return err
+		}
+		searches = append(searches, s)
+	}
+	for {
+		searches = slices.DeleteFunc(searches, func(s *quantileSearch) bool { return s.open == 0 })
+		if len(searches) == 0 {
+			return nil
+		}
+		for _, s := range searches {
+			if err := s.allocate(); err != nil {
+				return err
+			}
+		}
+		err := r.scanWords(func(ids []uint32, values, _ []uint64) error {
+			for _, s := range searches {
+				s.add(ids, values)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		for _, s := range searches {
+			s.advance()
+		}
+	}
+}
+
+func (s *quantileSearch) start() (err error) {
+	if s.groups, err = budget.Make[rankSearch](s.mem, s.g.table.Len()); err != nil {
+		return err
+	}
+	for id := range s.g.len() {
+		count, least, spread := s.extent(id)
+		if count == 0 {
+			s.agg.values[id] = Value{scale: s.agg.scale, digits: s.agg.digits}
+			continue
+		}
+		rank, weight := s.agg.rank(count)
+		s.groups[id] = rankSearch{base: least[0], spread: spread[0], step: searchCount, both: weight > 0,
+			rank: rank, count: count}
+		if s.open++; spread[0] == 0 {
+			s.finish(id, 0, 0)
+		}
+	}
+	return nil
+}
+
+// allocate chooses each group's step and gives it cells.
+func (s *quantileSearch) allocate() (err error) {
+	share := min(histogramCells, s.mem.Limit()/128) / int64(s.open)
+	length := bits.Len64(uint64(min(max(share, bucketsMin), bucketsMax))) - 1
+	total := uint64(0)
+	for i := range s.groups {
+		g := &s.groups[i]
+		g.at = uint32(total)
+		switch g.step {
+		case searchSplit:
+			total += 2
+		case searchCount:
+			// Beyond the cache, a larger histogram costs more than a second pass.
+			wanted := max(bits.Len64(g.count)/2+1, bits.Len(uint(max(bucketsMax/s.open, bucketsMin)))-1)
+			g.shift = uint8(max(0, bits.Len64(g.spread)-min(length, wanted)))
+			if g.count <= g.spread>>g.shift || g.count <= bucketsMin {
+				g.step, total = searchCollect, total+g.count
+			} else {
+				total += g.spread>>g.shift + 1
+			}
+		}
+	}
+	if total > math.MaxInt32 {
+		return fmt.Errorf("%w: %d groups for a quantile", ErrTooMany, len(s.groups))
+	}
+	s.cells, err = budget.Make[uint64](s.mem, int(total))
+	return err
+}
+
+//go:noinline
+func (s *quantileSearch) add(ids []uint32, values []uint64) {
+	groups, cells := s.groups, s.cells
+	if g := groups[0]; len(groups) == 1 && g.step == searchCount {
+		for _, x := range values {
+			if x -= g.base; x <= g.spread {
+				cells[x>>(g.shift&63)]++
+			}
+		}
+		return
+	}
+	for i, x := range values[:len(ids)] {
+		g := &groups[ids[i]]
+		if x -= g.base; x > g.spread {
+			continue
+		}
+		switch g.step {
+		case searchCount:
+			cells[uint64(g.at)+x>>(g.shift&63)]++
+		case searchCollect:
+			cells[g.at] = x
+			g.at++
+		case searchSplit:
+			if x>>g.shift == 0 {
+				cells[g.at] = max(cells[g.at], x)
+			} else {
+				cells[g.at+1] = max(cells[g.at+1], ^x)
+			}
+		}
+	}
+}
+
+// advance reads the cells after a pass.
+func (s *quantileSearch) advance() {
+	for id := range uint32(len(s.groups)) {
+		switch g := &s.groups[id]; g.step {
+		case searchSplit:
+			s.finish(id, s.cells[g.at], ^s.cells[g.at+1])
+		case searchCollect:
+			values := s.cells[uint64(g.at)-g.count : g.at]
+			slices.Sort(values)
+			s.finish(id, values[g.rank], values[g.rank+bit(g.both)])
+		case searchCount:
+			if g.narrow(s.cells[g.at:]); g.shift == 0 {
+				s.finish(id, 0, g.spread)
+			}
+		}
+	}
+	budget.Free(s.mem, s.cells)
+}
+
+// narrow reduces the range to the buckets that hold the wanted values.
+func (g *rankSearch) narrow(counts []uint64) {
+	first := uint64(0)
+	for ; g.rank >= counts[first]; first++ {
+		g.rank -= counts[first]
+	}
+	last := first
+	if g.count = counts[first]; g.both && g.rank+1 == g.count {
+		g.step = searchSplit
+		last += 1 + uint64(slices.IndexFunc(counts[first+1:], func(n uint64) bool { return n > 0 }))
+	}
+	g.base, g.spread = g.base+first<<g.shift, min(g.spread, (last+1)<<g.shift-1)-first<<g.shift
+}
+
+// finish sets a group's result from two offsets in its range.
+func (s *quantileSearch) finish(id uint32, lower, upper uint64) {
+	g := &s.groups[id]
+	least := s.a.extreme(s.g, id, 0)
+	a, b := int192{g.base + lower - least[0]}, int192{g.base + upper - least[0]}
+	a.add(least)
+	b.add(least)
+	_, weight := s.agg.rank(s.g.words(id, s.a.count)[0])
+	s.agg.values[id] = s.agg.interpolate(a, b, weight)
+	g.step, g.spread = searchDone, 0
+	s.open--
+}

@@ -1,0 +1,197 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/schema"
+)
+
+// Distinct counts, quantiles and TWAP read the records again after the first pass has found each
+// group's count, minimum and maximum. With those, they need little memory per record.
+
+// errChanged means that two passes saw different records, because retention ran in between.
+var errChanged = fmt.Errorf("%w: records were dropped during the query; run it again", ErrIncomplete)
+
+// A visitor receives a window's records in a further pass. It may read mapped memory.
+type visitor func(h *hashAggregation, all batch) error
+
+// A revisit computes aggregates of one term.
+type revisit struct {
+	ctx   context.Context
+	q     *Query
+	g     *groups
+	a     *boundAgg
+	mem   *Budget
+	total uint64 // the number of values
+}
+
+// sharedPass is the number of quantiles of one term that are searched for together.
+const sharedPass = 4
+
+// revisit sets the values of the aggregates that need further passes.
+func (q *Query) revisit(ctx context.Context, g *groups) error {
+	var pending []*boundAgg
+	for i := range g.p.aggs {
+		if a := &g.p.aggs[i]; a.term != nil {
+			pending = append(pending, a)
+		}
+	}
+	var different []*boundAgg
+	for _, a := range pending { // first, so that too many are refused at once
+		at := slices.IndexFunc(different, func(b *boundAgg) bool {
+			return a.fn == b.fn && a.level == b.level && a.precision == b.precision && a.term.equal(b.term)
+		})
+		if at >= 0 {
+			a.values = different[at].values
+			continue
+		}
+		var err error
+		if a.values, err = budget.Make[Value](g.mem, g.table.Len()); err != nil {
+			return err
+		}
+		different = append(different, a)
+	}
+	for len(different) > 0 {
+		a, n := different[0], 1
+		for n < min(len(different), sharedPass) && a.ranks() && different[n].ranks() && a.term.equal(different[n].term) {
+			n++
+		}
+		r := &revisit{ctx: ctx, q: q, g: g, a: a, mem: g.mem.Step()}
+		if err := r.run(different[:n]); err != nil {
+			return err
+		}
+		r.mem.Reset()
+		different = different[n:]
+	}
+	return nil
+}
+
+func (a *boundAgg) ranks() bool { return a.fn == fnMedian || a.fn == fnQuantile }
+
+// extent returns a group's number of values, the smallest, and the distance to the largest.
+func (r *revisit) extent(id uint32) (count uint64, least, spread int192) {
+	if count = r.g.words(id, r.a.count)[0]; count > 0 {
+		least, spread = r.a.extreme(r.g, id, 0), r.a.extreme(r.g, id, 1)
+		spread.add(least.neg())
+	}
+	return count, least, spread
+}
+
+func (r *revisit) run(aggs []*boundAgg) error {
+	narrow := true // the lowest word identifies a value within its group
+	for id := range r.g.len() {
+		count, least, spread := r.extent(id)
+		if r.total += count; r.a.wide && r.a.fn != fnDistinct && max(least.length(), spread.length()) > 125 {
+			return ErrOverflow
+		}
+		narrow = narrow && spread[1]|spread[2] == 0
+	}
+	switch {
+	case narrow && r.a.fn == fnDistinct:
+		return r.distinct()
+	case narrow && r.a.ranks():
+		return r.quantiles(aggs)
+	case narrow:
+		if err := r.twap(); err != errUnordered {
+			return err
+		}
+	}
+	return r.bySorting(aggs)
+}
+
+// scan calls f with the values of t that are not null. times is set only for TWAP.
+func (r *revisit) scan(t *term, f func(ids []uint32, v vector, times []uint64) error) error {
+	p, seen := *r.g.p, uint64(0)
+	p.general, p.known, p.cols = true, r.g, t.columns(p.groupColumns())
+	if r.a.fn == fnTWAP {
+		p.cols = addColumn(p.cols, colTime)
+	}
+	p.visit = func(h *hashAggregation, all batch) error {
+		valid, v := h.evaluate([2]*term{t}, all)
+		if seen += uint64(len(valid.ids)); r.a.fn == fnTWAP {
+			return f(valid.ids, v[0], h.times(valid))
+		}
+		return f(valid.ids, v[0], nil)
+	}
+	for i := range r.q.snapshots() {
+		one := *r.q
+		if r.q.several != nil {
+			one = *r.q.of(i)
+		}
+		one.workers, one.missing = 1, nil
+		if _, _, err := one.execute(r.ctx, &p); err != nil {
+			return err
+		}
+	}
+	if seen != r.total {
+		return errChanged
+	}
+	return nil
+}
+
+// scanWords is scan for the lowest word of each value.
+func (r *revisit) scanWords(f func(ids []uint32, values, times []uint64) error) error {
+	t, scratch := *r.a.term, new(register)
+	if t.kind == schema.U64 {
+		t.kind = schema.I64 // or it would be widened first
+	}
+	return r.scan(&t, func(ids []uint32, v vector, times []uint64) error { return f(ids, scratch.word(v, 0), times) })
+}
+
+// A sample is one record's value.
+type sample struct {
+	value   int192
+	ts      int64
+	arrival int
+}
+
+// bySorting keeps all values in memory. It handles values that are more than 64 bits apart, and
+// TWAP over unordered times.
+func (r *revisit) bySorting(aggs []*boundAgg) error {
+	samples, errSamples := budget.Make[sample](r.mem, int(min(r.total, math.MaxInt)))
+	next, err := budget.Make[int](r.mem, r.g.table.Len()+1)
+	if err = cmp.Or(errSamples, err); err != nil {
+		return err
+	}
+	for id := range r.g.len() {
+		next[id+1] = next[id] + int(r.g.words(id, r.a.count)[0])
+	}
+	err = r.scan(r.a.term, func(ids []uint32, v vector, times []uint64) error {
+		for i, id := range ids {
+			s := &samples[next[id]]
+			if s.value, s.arrival = v.at(i), next[id]; times != nil {
+				s.ts = int64(times[i])
+			}
+			next[id]++
+		}
+		return nil
+	})
+	for id, from := 0, 0; id < r.g.table.Len() && err == nil; id, from = id+1, next[id] {
+		for _, a := range aggs {
+			a.values[id] = a.ofSamples(samples[from:next[id]])
+		}
+		err = r.ctx.Err()
+	}
+	return err
+}
+
+func (a *boundAgg) ofSamples(s []sample) Value {
+	if a.fn == fnTWAP {
+		return a.twapOf(s)
+	}
+	slices.SortFunc(s, func(x, y sample) int { return x.value.cmp(y.value) })
+	switch {
+	case a.fn == fnDistinct:
+		different := slices.CompactFunc(s, func(x, y sample) bool { return x.value == y.value })
+		return intValue(int192Of(int64(len(different))), 0)
+	case len(s) == 0:
+		return Value{scale: a.scale, digits: a.digits}
+	}
+	rank, weight := a.rank(uint64(len(s)))
+	return a.interpolate(s[rank].value, s[rank+bit(weight > 0)].value, weight)
+}

@@ -1,0 +1,91 @@
+package query
+
+import (
+	"context"
+	"errors"
+)
+
+// Having keeps the groups for which f holds. It applies before Top. Further calls narrow it more.
+func (q *Query) Having(f GroupFilter) *Query {
+	if f.n != nil {
+		q.having = And(q.having, Pred(f))
+	}
+	return q
+}
+
+// Run scans the records and returns the aggregates: one row without By and
+// Every, else a row for each group that has records, by key. It returns early if
+// ctx ends.
+func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
+	run := attempt{Query: *q}
+	run.missing = nil // reported once, below
+	for changes := 0; ; {
+		mem := q.memory()
+		r, err := run.run(ctx, mem, aggs)
+		if err == nil {
+			q.reportGaps(r)
+			return r, nil
+		}
+		switch mem.Reset(); {
+		case err == errSpread:
+			run.spread = true
+		case err == errUnordered && !run.indexed:
+			run.indexed = true
+		case errors.Is(err, errParallel):
+			run.workers = 1
+		case err == errChanged && changes < changesMax:
+			changes++
+		default:
+			return nil, err
+		}
+	}
+}
+
+// changesMax is how often a query starts again after retention ran between its passes.
+const changesMax = 3
+
+// errParallel means that the workers' tables did not fit the budget, whereas a single one might.
+var errParallel = errors.New("query: the tables of several workers exceed the memory budget")
+
+// An attempt is a query with what earlier attempts have found out about its records.
+type attempt struct {
+	Query
+	spread  bool // a group is in several snapshots, so first and last go by time
+	indexed bool // the joined streams are not in time order
+}
+
+func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, error) {
+	p, err := q.bind(aggs, q.spread)
+	if err != nil {
+		return nil, err
+	}
+	if p.mem = mem; q.indexed {
+		if err := p.join.buildIndex(ctx, mem); err != nil {
+			return nil, err
+		}
+	}
+	execute := q.execute
+	if q.several != nil {
+		execute = q.executeAll
+	}
+	g, stats, err := execute(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	if p.join != nil {
+		p.join.settled = true
+	}
+	if err := q.revisit(ctx, g); err != nil {
+		return nil, err
+	}
+	return q.result(ctx, g, len(aggs), stats)
+}
+
+func (q *Query) reportGaps(r *Result) {
+	for i := 0; q.missing != nil && i < len(r.Stats.Missing); i++ {
+		q.missing(&r.Stats.Missing[i])
+	}
+	for i := 0; q.join != nil && i < len(r.p.join.gaps); i++ {
+		q.join.Right.missing(&r.p.join.gaps[i])
+	}
+}

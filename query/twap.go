@@ -1,0 +1,68 @@
+package query
+
+import (
+	"cmp"
+	"errors"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+)
+
+// errUnordered ends a pass that needs ascending timestamps. The caller then sorts.
+var errUnordered = errors.New("query: timestamps decrease")
+
+// A timeWeighted sums a group's values, less the smallest, times how long each one held.
+type timeWeighted struct {
+	least, value uint64
+	first, last  int64
+	hi, lo       uint64
+	started      bool
+}
+
+func (r *revisit) twap() error {
+	sums, err := budget.Make[timeWeighted](r.mem, r.g.table.Len())
+	if err != nil {
+		return err
+	}
+	for id := range r.g.len() {
+		sums[id].least = r.a.extreme(r.g, id, 0)[0]
+	}
+	err = r.scanWords(func(ids []uint32, values, times []uint64) error {
+		for i, id := range ids {
+			s, ts := &sums[id], int64(times[i])
+			if !s.started {
+				s.started, s.first = true, ts
+			} else if ts < s.last {
+				return errUnordered
+			}
+			hi, lo := bits.Mul64(s.value, uint64(ts-s.last))
+			lo, carry := bits.Add64(s.lo, lo, 0)
+			s.hi, s.lo, s.value, s.last = s.hi+hi+carry, lo, values[i]-s.least, ts
+		}
+		return nil
+	})
+	for id, s := range sums {
+		sum, duration := int192{s.lo, s.hi}, int192{uint64(s.last - s.first)}
+		if s.started && s.first == s.last {
+			sum, duration = int192{s.value}, int192{1}
+		}
+		sum.add(r.a.extreme(r.g, uint32(id), 0).times(duration))
+		r.a.values[id] = quotient(sum, duration, r.a.scale, r.a.digits)
+	}
+	return err
+}
+
+func (a *boundAgg) twapOf(s []sample) Value {
+	slices.SortFunc(s, func(x, y sample) int { return cmp.Or(cmp.Compare(x.ts, y.ts), x.arrival-y.arrival) })
+	var sum, duration int192
+	for i := 1; i < len(s); i++ {
+		held := int192{uint64(s[i].ts - s[i-1].ts)}
+		sum.add(s[i-1].value.times(held))
+		duration.add(held)
+	}
+	if len(s) > 0 && duration.sign() == 0 {
+		sum, duration = s[len(s)-1].value, int192{1}
+	}
+	return quotient(sum, duration, a.scale, a.digits)
+}

@@ -1,0 +1,251 @@
+package query
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+
+	"example.com/ledger/internal/kernel"
+	"example.com/ledger/schema"
+)
+
+// windowComputed is the number of records scanned at a time for terms and for the group table, so
+// that intermediate values stay in a core's own cache.
+const windowComputed = 2048
+
+// A vector holds a term's values for the selected records of a window. It has 64 bits per value
+// whenever the window's values allow.
+type vector struct {
+	narrow []uint64 // as int64; nil if wide
+	wide   []int192
+	null   []bool  // nil if no value is null
+	max    float64 // no magnitude is larger
+}
+
+// A register is scratch memory for one vector.
+type register struct {
+	narrow []uint64
+	wide   []int192
+	null   []bool
+}
+
+// sized returns n items of a scratch slice, with undefined contents.
+func sized[T any](scratch *[]T, n int) []T {
+	if cap(*scratch) < n {
+		*scratch = make([]T, max(n, 2*cap(*scratch)))
+	}
+	return (*scratch)[:n]
+}
+
+func (b *block) register(depth int) *register {
+	for len(b.registers) <= depth {
+		b.registers = append(b.registers, new(register))
+	}
+	return b.registers[depth]
+}
+
+func (v *vector) len() int { return len(v.narrow) + len(v.wide) }
+
+func (v *vector) at(i int) int192 {
+	if v.narrow != nil {
+		return int192Of(int64(v.narrow[i]))
+	}
+	return v.wide[i]
+}
+
+// measure lowers max to what the values need.
+func (v *vector) measure() {
+	v.max = 0
+	if len(v.narrow) > 0 {
+		lo, hi := kernel.MinMax(v.narrow, true)
+		v.max = max(-float64(int64(lo)), float64(int64(hi)))
+	}
+	for _, x := range v.wide {
+		v.max = max(v.max, x.approximate())
+	}
+}
+
+// widened returns the values with 192 bits.
+func (r *register) widened(v vector) []int192 {
+	if v.narrow == nil {
+		return v.wide
+	}
+	out := sized(&r.wide, len(v.narrow))
+	for i, x := range v.narrow {
+		sign, w := uint64(int64(x)>>63), &out[i]
+		w[0], w[1], w[2] = x, sign, sign
+	}
+	return out
+}
+
+// word returns one of the three words of each value.
+func (r *register) word(v vector, word int) []uint64 {
+	if v.narrow != nil && word == 0 {
+		return v.narrow
+	}
+	out := sized(&r.narrow, v.len())
+	for i := range out {
+		out[i] = v.at(i)[word]
+	}
+	return out
+}
+
+// fromBits returns a field's values, which are at most limit in magnitude.
+func (r *register) fromBits(values []uint64, kind schema.Kind, limit float64) vector {
+	if kind == schema.U64 && limit >= narrowMax {
+		_, hi := kernel.MinMax(values, false)
+		if limit = float64(hi); hi > math.MaxInt64 {
+			out := sized(&r.wide, len(values))
+			for i, x := range values {
+				out[i] = int192{x}
+			}
+			return vector{wide: out, max: limit}
+		}
+	}
+	return vector{narrow: values, max: limit}
+}
+
+// nulls returns a copy of null, which may be nil, that can be changed.
+func (r *register) nulls(null []bool, n int) []bool {
+	out := sized(&r.null, n)
+	clear(out[copy(out, null):])
+	return out
+}
+
+// either returns which values are null in a or b.
+func (r *register) either(a, b []bool) []bool {
+	if b == nil {
+		return a
+	}
+	out := r.nulls(a, len(b))
+	for i, null := range b {
+		out[i] = out[i] || null
+	}
+	return out
+}
+
+func fillWith[T any](s []T, x T) []T {
+	s[0] = x
+	for n := 1; n < len(s); n *= 2 {
+		copy(s[n:], s[:n])
+	}
+	return s
+}
+
+// gatherInto returns the items at the ascending positions sel, or all if that is nil.
+func gatherInto[T any](scratch *[]T, items []T, sel []uint32) []T {
+	if sel == nil || items == nil {
+		return items
+	}
+	out := sized(scratch, len(sel))
+	for i, at := range sel {
+		out[i] = items[at]
+	}
+	return out
+}
+
+// compute evaluates t for the positions sel, or for the whole window; neither is empty. It may
+// overwrite the registers and masks from depth on.
+func (b *block) compute(t *term, sel []uint32, depth int) vector {
+	if t == nil {
+		return vector{}
+	}
+	r, n := b.register(depth), cmp.Or(len(sel), b.n)
+	switch {
+	case t.op == xField || t.op == xJoined:
+		return b.fieldVector(t, sel, r)
+	case t.op == xNumber && t.narrow():
+		return vector{narrow: fillWith(sized(&r.narrow, n), t.k[0]), max: t.max}
+	case t.op == xNumber:
+		return vector{wide: fillWith(sized(&r.wide, n), t.k), max: t.max}
+	}
+	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
+	switch t.op {
+	case xIf:
+		mask := b.maskAt(depth + 2)
+		b.evalInto(t.cond, mask, nil, depth+3)
+		return r.choose(mask, sel, x, y, b.register(depth+1))
+	case xRecode:
+		codes := sized(&r.narrow, n)
+		for i, code := range r.word(x, 0) {
+			codes[i] = t.codes.of(code)
+		}
+		out := r.fromBits(codes, t.a.kind, t.max)
+		out.null = x.null
+		return out
+	}
+	return r.operate(t.op, x, y, b.register(depth+1))
+}
+
+func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
+	var values []uint64
+	var null []bool
+	if t.op == xJoined {
+		values, null = gatherInto(&r.narrow, b.matches.values[t.col], sel), gatherInto(&r.null, b.matches.null, sel)
+	} else {
+		values = b.packed64(t.col, sel)
+	}
+	if t.null != nil {
+		null = r.nulls(null, len(values))
+		for i, x := range values {
+			null[i] = null[i] || int64(x) == *t.null
+		}
+	}
+	v := r.fromBits(values, t.kind, t.max)
+	v.null = null
+	return v
+}
+
+// testInto sets the bits of the window's records for which t holds.
+func (b *block) testInto(t *test, m []uint64, depth int) {
+	v := b.compute(t.term, nil, depth)
+	k, fits := t.k.int64()
+	if v.narrow != nil && fits && k > math.MinInt64 && k < math.MaxInt64 {
+		t.compareNarrow(m, v.narrow, k)
+	} else {
+		t.compareWide(m, b.register(depth).widened(v))
+	}
+	for i, null := range v.null {
+		if null && t.null {
+			m[i/64] |= 1 << (i % 64)
+		} else if null {
+			m[i/64] &^= 1 << (i % 64)
+		}
+	}
+}
+
+// compareNarrow uses one range, which wraps around for "not equal".
+func (t *test) compareNarrow(m, values []uint64, k int64) {
+	starts, ends := [3]int64{math.MinInt64, k, k + 1}, [3]int64{k - 1, k, math.MaxInt64}
+	first, last := 0, 2
+	for i, holds := range t.holds {
+		if holds && !t.holds[(i+2)%3] {
+			first = i
+		}
+		if holds && !t.holds[(i+1)%3] {
+			last = i
+		}
+	}
+	if clear(m); t.holds[first] {
+		kernel.InRange(m, values, uint64(starts[first]), uint64(ends[last]-starts[first]))
+	}
+}
+
+func (t *test) compareWide(m []uint64, values []int192) {
+	clear(m)
+	outcomes := bit(t.holds[2]) | bit(t.holds[0])<<1 | bit(t.holds[1])<<2
+	for i := range values {
+		x := &values[i]
+		d0, below := bits.Sub64(x[0], t.k[0], 0)
+		d1, below := bits.Sub64(x[1], t.k[1], below)
+		d2, below := bits.Sub64(x[2]^1<<63, t.k[2]^1<<63, below)
+		m[uint(i)/64] |= outcomes >> ((below + 2*bit(d0|d1|d2 == 0)) & 3) & 1 << (uint(i) % 64)
+	}
+}
+
+func bit(set bool) uint64 {
+	if set {
+		return 1
+	}
+	return 0
+}

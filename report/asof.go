@@ -1,0 +1,155 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+const asOfHelp = `--asof q=STREAM pairs each record with the last record of that stream at or
+before its time, whose fields are then q.bid_px and so on. Without a match they
+are null: aggregates skip them, and comparisons with them do not hold.`
+
+// asOfParams are the parameters of an as-of join. The others need the first.
+var asOfParams = []Param{
+	{Name: "asof", Type: Stream, Aliased: true, Help: "join the last earlier record of this `name=stream`"},
+	{Name: "on", Type: Fields, Help: "the `fields` that joined records share, as in sym or sym=instrument"},
+	{Name: "tolerance", check: parsedBy(parseSpan), Help: "a match is at most this `duration` older"},
+	{Name: "asof-offset", check: parsedBy(parseShift), Help: "match this `duration` later, as in 5s or -1ms"},
+	{Name: "asof-where", Type: Expression, Help: "join only records for which this `condition` holds"},
+	{Name: "asof-partial", Type: Bool, Help: "accept gaps in the joined stream, and report them"},
+}
+
+var streamAlias = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+
+// SplitStream splits the value of a Stream parameter into a prefix such as "q=", and the stream.
+func (p Param) SplitStream(value string) (prefix, stream string) {
+	if p.Aliased {
+		prefix = streamAlias.FindString(value)
+	}
+	return prefix, value[len(prefix):]
+}
+
+func parseSpan(text string) (time.Duration, error) {
+	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
+		return d, nil
+	}
+	return units.ParseDuration(text)
+}
+
+func parseShift(text string) (time.Duration, error) {
+	magnitude, earlier := strings.CutPrefix(text, "-")
+	d, err := parseSpan(magnitude)
+	if earlier {
+		d = -d
+	}
+	return d, err
+}
+
+func checkAsOf(a Args) error {
+	if prefix, name := asOfParams[0].SplitStream(a["asof"]); a.has("asof") && (prefix == "" || name == "") {
+		return invalid("--asof: give the stream a name, as in --asof q=quotes")
+	}
+	for _, p := range asOfParams {
+		if a.has(p.Name) && !a.has("asof") && (p.Type != Bool || a.flag(p.Name)) {
+			return invalid("--%s needs --asof", p.Name)
+		}
+	}
+	return nil
+}
+
+// A joined is the right side of an as-of join.
+type joined struct {
+	query.Join
+	schema     *schema.Schema
+	dictionary *dictionary.Dictionary
+}
+
+// bindAsOf opens the joined stream, if there is one.
+func (x *execution) bindAsOf(ctx context.Context) error {
+	if !x.args.has("asof") {
+		return nil
+	}
+	prefix, name := asOfParams[0].SplitStream(x.args["asof"])
+	source, view, err := x.openOther(ctx, "asof", name)
+	if err != nil {
+		return err
+	}
+	left, errLeft := x.source.Dictionary(ctx)
+	right, err := source.Dictionary(ctx)
+	if err = cmp.Or(errLeft, err); err != nil {
+		return fmt.Errorf("%w: %w", ErrDictionary, err)
+	}
+	j := &joined{schema: view.Snapshots[0].Schema(), dictionary: right}
+	holds, err := query.ParseWhereTexts(j.schema, x.args["asof-where"], right)
+	if err != nil {
+		return inParam("asof-where", err)
+	}
+	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
+		On: x.args.list("on"), Texts: left, RightTexts: right, Offset: parsed(x.args["asof-offset"], parseShift)}
+	if x.args.has("tolerance") {
+		j.Tolerance = new(parsed(x.args["tolerance"], parseSpan))
+	}
+	if x.args.flag("asof-partial") {
+		j.Right.OnMissing(x.missing)
+	}
+	if _, symbols := j.schema.Index("sym"); symbols && x.hasField("sym") && !x.args.has("on") {
+		x.note("records are joined whatever their symbols; --on sym matches them")
+	}
+	x.joined = j
+	return nil
+}
+
+// schemaOf returns the schema that has a field, and the field's name there.
+func (x *execution) schemaOf(field string) (*schema.Schema, string) {
+	if x.joined != nil && strings.HasPrefix(field, x.joined.Name+".") {
+		return x.joined.schema, field[len(x.joined.Name)+1:]
+	}
+	return x.schema, field
+}
+
+// withStrings returns a copy of d that also has the strings of the joined fields in columns.
+func (j *joined) withStrings(d *dictionary.Dictionary, columns []printing.ResultColumn) (*dictionary.Dictionary, error) {
+	for _, c := range columns {
+		for _, f := range c.Fields {
+			inner, ok := strings.CutPrefix(f.Field.Name, j.Name+".")
+			if !ok || !j.dictionary.Has(inner) || d.Has(f.Field.Name) {
+				continue
+			}
+			entries := make([]dictionary.Entry, j.dictionary.Len(inner))
+			for i := range entries {
+				entries[i] = j.dictionary.Entry(inner, uint64(i+1))
+			}
+			d = d.Clone()
+			if err := d.SetEntries(f.Field.Name, entries); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return d, nil
+}
+
+// openOther opens the stream that a parameter names. release closes its view.
+func (x *execution) openOther(ctx context.Context, param, name string) (Source, *View, error) {
+	if x.o.Open == nil {
+		return nil, nil, invalid("%s: no other stream is available here", param)
+	}
+	source, err := x.o.Open(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := source.View(ctx)
+	if err == nil {
+		x.cleanup = append(x.cleanup, v.Close)
+	}
+	return source, v, err
+}
