@@ -54,8 +54,8 @@ With --raw-values numbers are printed as they are stored.
   ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
   ledgerctl query data/fills -s 'min(px), max(px)' --every 1h --since 2026-10-12
   ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'
-  ledgerctl query data/fills -s 'sum(px*qty) / count()' --by sym --having 'count() > 100'
-  ledgerctl query data/fills --asof q=data/quotes --on sym -s 'avg(px - q.bid_px)'`,
+  ledgerctl query data/fills -s 'sum(px*qty)' --by sym --having 'count() > 100'
+  ledgerctl query fills --asof q=quotes --on sym -s 'avg(px - q.bid_px)'`,
 	Params: append(groupParams(
 		Param{Name: "select", Shorthand: "s", Type: Expression, Default: "count()",
 			Help: "these `aggregates`, with commas between them",

@@ -186,7 +186,7 @@ func TestAggregates(t *testing.T) {
 	for _, path := range []string{
 		"candles",
 		"candles?every=1m&price=cost",
-		"query?select=median(px)",
+		"query?select=mode(px)",
 		"query?where=px%3E",
 		"query?by=sym&every=-1s",
 		"query?where=" + strings.Repeat("(", 40),

@@ -49,9 +49,7 @@ func TestWayOut(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"query", "s", "--select", "sum(px*qty)"}, "DuckDB"},
-		{[]string{"query", "s", "--select", "median(px)"}, "DuckDB"},
-		{[]string{"query", "s", "--where", "px*qty > 3"}, "DuckDB"},
+		{[]string{"query", "s", "--select", "mode(px)"}, "DuckDB"},
 		{[]string{"positions", "s"}, "no fill names an account in taker_acct"},
 	} {
 		if _, _, errs := command(t, c.args...); !strings.Contains(errs, c.want) {

@@ -7,7 +7,7 @@ import (
 
 const (
 	spreadSelect = "sum(px-fee),median(qty),twap(order)"
-	spreadArgs   = "by=sym&where=order%3Eside&having=sym!=%27S2%27&select=" + spreadSelect
+	spreadArgs   = "by=sym&where=order>side&having=sym!='S2'&select=" + spreadSelect
 	asOfArgs     = "asof=q=s&on=sym&asof-offset=-1ms&tolerance=8s&select=sum(q.qty),last(q.sym)&by=sym"
 	asOfFlags    = " --on sym --asof-offset -1ms --tolerance 8s --select sum(q.qty),last(q.sym) --by sym"
 )
