@@ -15,8 +15,8 @@ type Resets uint8
 
 const (
 	// ResetsAuto takes a number for a reset if it is less than half of the highest so far and fills
-	// no gap. If the numbers jump from that lower half back to the highest or beyond, they were a
-	// retransmission instead.
+	// no gap. If the numbers jump from that lower half, or from below the lowest, back to the highest
+	// or beyond, they were a retransmission instead.
 	ResetsAuto Resets = iota
 	// ResetsNever takes every lower number for a late arrival or a duplicate.
 	ResetsNever

@@ -124,7 +124,9 @@ type venueFeed struct {
 
 // provisional reports whether the numbers since the last reset could still be a retransmission.
 func (f *venueFeed) provisional(rule Resets) bool {
-	return rule == ResetsAuto && f.before != nil && belowHalf(f.highest().Number, f.before.highest().Number)
+	n := f.highest().Number
+	return rule == ResetsAuto && f.before != nil &&
+		(belowHalf(n, f.before.highest().Number) || n < f.before.lowest().Number)
 }
 
 func belowHalf(n, of uint64) bool { return n < of && n < of-n }

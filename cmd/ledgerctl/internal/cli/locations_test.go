@@ -83,7 +83,7 @@ func TestEveryFlagIsClassified(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create p --shape fill --capacity 8 --partitions 2 --key sym")
 	required := map[string]string{"create": "--shape fill", "alter": "--capacity 8", "candles": "--every 1m",
-		"positions": "memory --taker taker --maker maker",
+		"positions": "--taker taker --maker maker",
 		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts",
 		"latest":    "--by sym", "gaps": "--field sym"}
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}

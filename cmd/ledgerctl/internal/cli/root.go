@@ -39,7 +39,8 @@ or where it is on a server by ledger://HOST:PORT/NAME or https://HOST:PORT/NAME.
 Data goes to standard output, everything else to standard error. Listings are
 tables on a terminal and CSV in a pipe; --format chooses.
 
-Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 damage found, 4 streams differ.`,
+Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 damage found.
+reconcile exits with 4 if the streams differ.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z --limit 10
