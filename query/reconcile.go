@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 
 	"example.com/ledger/internal/keytable"
@@ -45,7 +44,8 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 	if err != nil {
 		return nil, err
 	}
-	c := &reconciler{mem: left.memory(), keys: len(o.Keys), tuples: make([][]uint64, len(pairs)+1)}
+	c := &reconciler{mem: left.memory(), keys: len(o.Keys)}
+	c.counts = keytable.New(len(pairs)+1, []uint64{0}, c.mem)
 	c.left, c.right = newReconcileSide(left, 1, ""), newReconcileSide(right, -1, ", of the right stream")
 	for _, pair := range pairs {
 		if err := c.bind(pair, o); err != nil {
@@ -103,10 +103,7 @@ type reconciler struct {
 	keys        int
 	counts      *keytable.Table
 	open        int // tuples whose count is not 0
-
-	tuples [][]uint64 // the current batch, by column
-	ids    [rowsWindow]uint32
-	failed [rowsWindow]uint64
+	ids         [rowsWindow]uint32
 }
 
 // A reconcileSide is one of the two streams.
@@ -120,10 +117,13 @@ type reconcileSide struct {
 	converted  [][]uint64
 	records    int64    // read in the first pass
 	surplus    []uint64 // the records without an equal counterpart, the last one first
+
+	tuples [][]uint64 // the current batch, by column
+	failed [rowsWindow]uint64
 }
 
 func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
-	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place}
+	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1)}
 	if q.missing != nil {
 		reported := map[stream.DroppedError]bool{} // both passes find them
 		s.q.missing = func(d *stream.DroppedError) {
@@ -168,18 +168,19 @@ func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
 func (s *reconcileSide) addField(f comparedField, convert fieldConverter) {
 	s.names, s.fields = append(s.names, f.Name), append(s.fields, f)
 	s.converters, s.converted = append(s.converters, convert), append(s.converted, nil)
+	s.tuples = append(s.tuples, nil)
 }
 
-// load sets c.tuples to those of the rows.
-func (c *reconciler) load(s *reconcileSide, rows *Rows) {
-	failed := c.failed[:rows.n]
+// load sets s.tuples to those of the rows.
+func (s *reconcileSide) load(rows *Rows) {
+	failed := s.failed[:rows.n]
 	clear(failed)
-	c.tuples[len(s.fields)] = failed
+	s.tuples[len(s.fields)] = failed
 	for column, convert := range s.converters {
-		if c.tuples[column] = rows.keyWords(column); convert == nil {
+		if s.tuples[column] = rows.keyWords(column); convert == nil {
 			continue
 		}
-		out := append(s.converted[column][:0], c.tuples[column]...)
+		out := append(s.converted[column][:0], s.tuples[column]...)
 		for i, word := range out {
 			if converted, ok := convert(word); ok {
 				out[i] = converted
@@ -187,50 +188,21 @@ func (c *reconciler) load(s *reconcileSide, rows *Rows) {
 				failed[i] |= 1 << column
 			}
 		}
-		s.converted[column], c.tuples[column] = out, out
+		s.converted[column], s.tuples[column] = out, out
 	}
 }
 
-// balance is the first pass. It reads the streams in step, so that most counts soon return to 0.
-func (c *reconciler) balance(ctx context.Context) error {
-	type input struct {
-		*reconcileSide
-		next func() (*Rows, error, bool)
+// count moves a reader's next n tuples to the table.
+func (c *reconciler) count(s tupleReader, n int) error {
+	if n == 0 {
+		return nil
 	}
-	var inputs []input
-	for _, s := range []*reconcileSide{c.left, c.right} {
-		next, stop := iter.Pull2(s.q.Rows(ctx, s.names...))
-		defer stop()
-		inputs = append(inputs, input{s, next})
-	}
-	c.counts = keytable.New(len(c.tuples), []uint64{0}, c.mem)
-	for len(inputs) > 0 {
-		if inputs[0].records > inputs[len(inputs)-1].records {
-			slices.Reverse(inputs)
-		}
-		rows, err, ok := inputs[0].next()
-		if !ok {
-			inputs = inputs[1:]
-			continue
-		}
-		if err == nil {
-			err = c.count(inputs[0].reconcileSide, rows)
-		}
-		if err != nil {
-			return inputs[0].failure(err)
-		}
-	}
-	return c.compact()
-}
-
-func (c *reconciler) count(s *reconcileSide, rows *Rows) error {
-	c.load(s, rows)
-	ids := c.ids[:rows.n]
-	if err := c.counts.Insert(c.tuples, ids); err != nil {
+	ids := c.ids[:n]
+	if err := c.counts.Insert(s.tuples, ids); err != nil {
 		return err
 	}
-	s.records += int64(rows.n)
-	counts, stride := c.counts.Rows()[len(c.tuples):], c.counts.Stride()
+	s.skip(n)
+	counts, stride := c.counts.Rows()[len(s.tuples):], c.counts.Stride()
 	for _, id := range ids {
 		count := &counts[int(id)*stride]
 		if *count == 0 {
@@ -248,7 +220,7 @@ func (c *reconciler) count(s *reconcileSide, rows *Rows) error {
 
 // compact removes the tuples whose count is 0, if they are the majority.
 func (c *reconciler) compact() error {
-	old, width := c.counts, len(c.tuples)
+	old, width := c.counts, len(c.left.tuples)
 	if old.Len() <= 2*c.open {
 		return nil
 	}

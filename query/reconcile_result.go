@@ -168,8 +168,8 @@ func (c *reconciler) collect(ctx context.Context, s *reconcileSide, queues *keyt
 }
 
 func (c *reconciler) keepSurplus(s *reconcileSide, rows *Rows) (err error) {
-	c.load(s, rows)
-	c.counts.Lookup(c.tuples, c.ids[:rows.n])
+	s.load(rows)
+	c.counts.Lookup(s.tuples, c.ids[:rows.n])
 	for i, id := range c.ids[:rows.n] {
 		if id == keytable.Absent || int64(c.counts.Value(id)[0])*s.sign <= 0 {
 			continue
