@@ -141,7 +141,7 @@ func (x *execution) writeRecords(p *printing.Records, records *query.LatestRecor
 		for i := range n {
 			rows, at[i], partitions[i] = append(rows, records.Record(from+i)...), uint32(i), records.Stream(from+i)
 		}
-		if err := p.Print(segment.FromRecords(x.schema, rows), at[:n], partitions, x.w.Write); err != nil {
+		if err := p.Print(segment.FromRecords(x.schema, rows), at[:n], partitions, x.w); err != nil {
 			return err
 		}
 	}

@@ -57,6 +57,20 @@ func (c *csvWriter) Write(r *Row) error {
 	return err
 }
 
+// A CSVWriter also accepts lines that are already CSV.
+type CSVWriter interface {
+	WriteLines(lines []byte) error
+}
+
+// WriteLines implements CSVWriter.
+func (c *csvWriter) WriteLines(lines []byte) error {
+	err := c.header()
+	if err == nil {
+		_, err = c.w.Write(lines)
+	}
+	return err
+}
+
 func (c *csvWriter) Flush() error { return c.header() }
 func (c *csvWriter) Close() error { return c.header() }
 
@@ -64,16 +78,18 @@ func (c *csvWriter) Close() error { return c.header() }
 func (c *csvWriter) verbatim(r *Row) bool {
 	columns := c.columns
 	for i := range columns {
-		if columns[i].Kind == Text && needsQuotes(r.Cell(i)) {
+		if columns[i].Kind == Text && NeedsQuotes(r.Cell(i)) {
 			return false
 		}
 	}
 	return len(columns) > 0
 }
 
-// needsQuotes includes cells that begin or end with a blank, because some readers trim them.
-func needsQuotes(cell []byte) bool {
-	for i, c := range cell {
+// NeedsQuotes reports whether CSV must quote a cell. That includes cells that begin or end with a
+// blank, because some readers trim them.
+func NeedsQuotes[T string | []byte](cell T) bool {
+	for i := range len(cell) {
+		c := cell[i]
 		if c <= ',' && (c == ',' || c == '"' || c == '\r' || c == '\n' || blank(c) && (i == 0 || i == len(cell)-1)) {
 			return true
 		}
@@ -83,7 +99,7 @@ func needsQuotes(cell []byte) bool {
 
 // appendCSV puts quotes around a cell that needs them.
 func appendCSV(line, cell []byte) []byte {
-	if !needsQuotes(cell) {
+	if !NeedsQuotes(cell) {
 		return append(line, cell...)
 	}
 	line = append(line, '"')

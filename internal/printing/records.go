@@ -12,7 +12,6 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/columns"
-	"example.com/ledger/internal/digits"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/units"
@@ -80,6 +79,10 @@ func (c Column) head(raw bool) listing.Column {
 // batchRecords is the number of records that are decoded at a time: one packed block.
 const batchRecords = packed.Block
 
+// sheetLines is the number of records that are formatted at a time. A sheet has a fixed space for
+// each line and is filled column by column, which avoids choosing a format for every value.
+const sheetLines = 64
+
 // Records prints records of one schema.
 type Records struct {
 	cells []cell
@@ -92,18 +95,9 @@ type Records struct {
 	reader columns.Reader
 	row    listing.Row
 	ends   []int
-}
-
-// A cell prints the values of one column.
-type cell struct {
-	Column
-	values   []int64 // of the batch
-	plain    bool    // every value is printed as a number with the field's scale
-	unsigned bool
-	trimmed  bool // to the symbol's decimals
-	null     *int64
-	clock    *units.Clock // nil unless the values are printed as times
-	names    names
+	sheet  []byte
+	starts [sheetLines]uint32 // of the lines in the sheet
+	lines  []byte
 }
 
 // RecordOptions select what is printed of records.
@@ -144,7 +138,6 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 		if head.Kind == listing.Time {
 			c.clock = units.NewClock(s.Unit())
 		}
-		c.plain = c.null == nil && c.clock == nil
 		r.cells, r.heads = append(r.cells, c), append(r.heads, head)
 	}
 	return r, nil
@@ -160,33 +153,38 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 	for i := range r.cells {
 		c := &r.cells[i]
 		if c.names = nil; texts.has(c.Column) {
-			r.heads[i].Kind, c.names, c.plain = listing.Text, texts.names(c.Field.Name), false
+			r.heads[i].Kind, c.names = listing.Text, texts.names(c.Field.Name)
 		}
 		c.trimmed = c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
 			r.symbol >= 0 && texts.Has(dictionary.SymbolField)
 		if c.trimmed {
-			r.symbols, c.plain = texts.names(dictionary.SymbolField), false
+			r.symbols = texts.names(dictionary.SymbolField)
 		}
 	}
 }
 
-// Print calls write with a row for each record of g at the given positions; the
-// row is valid during the call. The columns are checked when they are first
-// touched; a caller that isn't sure of the file guards it.
-func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, write func(*listing.Row) error) error {
-	for from := 0; from < len(at); from += batchRecords {
+// A RowWriter receives rows, which are valid during the call.
+type RowWriter interface {
+	Write(*listing.Row) error
+}
+
+// Print writes a row for each record of g at the given positions. The columns are
+// checked when they are first touched; a caller that isn't sure of the file guards it.
+func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowWriter) (err error) {
+	for from := 0; from < len(at) && err == nil; from += batchRecords {
 		batch := at[from:min(from+batchRecords, len(at))]
-		if err := r.load(g, batch, partitions[min(from, len(partitions)):]); err != nil {
-			return err
-		}
-		for k := range batch {
-			r.format(k)
-			if err := write(&r.row); err != nil {
-				return err
+		err = r.load(g, batch, partitions[min(from, len(partitions)):])
+		for first := 0; first < len(batch) && err == nil; first += sheetLines {
+			n := min(sheetLines, len(batch)-first)
+			quoted := r.format(first, first+n)
+			if csv, ok := w.(listing.CSVWriter); ok && !quoted {
+				err = csv.WriteLines(r.join(n))
+			} else {
+				err = r.writeRows(n, w)
 			}
 		}
 	}
-	return nil
+	return err
 }
 
 // load decodes a batch.
@@ -194,10 +192,7 @@ func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	r.reader.Select(g, at)
 	for i := range r.cells {
 		c := &r.cells[i]
-		if cap(c.values) < len(at) { // the odd length keeps the columns in different cache sets
-			c.values = make([]int64, len(at)+1)
-		}
-		if c.values = c.values[:len(at)]; c.Number == columnPartition {
+		if c.values = slices.Grow(c.values[:0], len(at))[:len(at)]; c.Number == columnPartition {
 			for k := range at {
 				c.values[k] = int64(partitions[k])
 			}
@@ -212,47 +207,57 @@ func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	return r.reader.Read(r.codes, r.symbol)
 }
 
-// format sets the row to record k of the batch.
-func (r *Records) format(k int) {
-	var symbol *dictionary.Entry
-	if r.symbols != nil {
-		symbol = r.symbols.entry(uint64(r.codes[k]))
+// format fills the sheet with the batch's records [from, to), and reports whether CSV must quote a cell.
+func (r *Records) format(from, to int) (quoted bool) {
+	width := len(r.cells) * cellSpace
+	for i := range r.cells {
+		if c := &r.cells[i]; c.names != nil {
+			longest, quotes := c.lookUp(c.values[from:to])
+			width, quoted = width+longest, quoted || quotes
+		}
 	}
-	b, n := r.row.Buf[:cap(r.row.Buf)], 0
+	if len(r.sheet) < width*sheetLines {
+		r.sheet = make([]byte, width*sheetLines)
+		for k := range r.starts {
+			r.starts[k] = uint32(k * width)
+		}
+	}
+	var symbols [sheetLines]*dictionary.Entry
+	for k := from; r.symbols != nil && k < to; k++ {
+		symbols[k-from] = r.symbols.entry(uint64(r.codes[k]))
+	}
+	starts := &r.starts
 	for i := range r.cells {
 		c := &r.cells[i]
-		if v := c.values[k]; c.plain && v >= 0 && n+digits.Space <= len(b) {
-			n += digits.Put((*[digits.Space]byte)(b[n:n+digits.Space]), uint64(v), c.Field.Scale)
-			b[n] = ','
-		} else {
-			b = append(c.append(b[:n], v, symbol), ',')
-			b, n = b[:cap(b)], len(b)-1
-		}
-		r.ends[i] = n
-		n++
+		c.put(r.sheet, starts, c.values[from:to], symbols[:])
+		starts = &c.ends
 	}
-	r.row = listing.RowOf(b[:n], r.ends)
+	return quoted
 }
 
-// append appends a value of a record with the given symbol, which may be nil.
-func (c *cell) append(b []byte, v int64, symbol *dictionary.Entry) []byte {
-	switch {
-	case c.null != nil && v == *c.null:
-		return b
-	case c.clock != nil && (v != 0 || c.Number == ColumnTime):
-		return c.clock.Append(b, v)
-	case c.names != nil:
-		if e := c.names.entry(uint64(v)); e != nil {
-			return append(b, e.Text...)
+// join returns the sheet's first n lines as CSV.
+func (r *Records) join(n int) []byte {
+	lines := r.lines[:0]
+	for k, end := range r.cells[len(r.cells)-1].ends[:n] {
+		lines = append(lines, r.sheet[r.starts[k]:end]...)
+		lines[len(lines)-1] = '\n'
+	}
+	r.lines = lines
+	return lines
+}
+
+// writeRows writes the sheet's first n lines.
+func (r *Records) writeRows(n int, w RowWriter) error {
+	for k, start := range r.starts[:n] {
+		end := start
+		for i := range r.cells {
+			end = r.cells[i].ends[k]
+			r.ends[i] = int(end-start) - 1
+		}
+		r.row = listing.RowOf(r.sheet[start:end], r.ends)
+		if err := w.Write(&r.row); err != nil {
+			return err
 		}
 	}
-	if c.unsigned {
-		b = digits.AppendUint(b, uint64(v), c.Field.Scale)
-	} else {
-		b = digits.AppendInt(b, v, c.Field.Scale)
-	}
-	if c.trimmed {
-		b = trim(b, c.Field.Scale, decimals(&c.Field, symbol))
-	}
-	return b
+	return nil
 }

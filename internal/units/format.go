@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"example.com/ledger/internal/digits"
@@ -46,20 +45,33 @@ func NewClock(u schema.Unit) *Clock {
 // years 0 to 9999, which RFC 3339 can't write, is appended as a number with its
 // unit; ParseTime reads both back. Append may overwrite spare capacity of b.
 func (c *Clock) Append(b []byte, ts int64) []byte {
-	if (ts < c.from || ts >= c.to) && !c.seek(ts) {
-		return append(strconv.AppendInt(b, ts, 10), c.unit.String()...)
+	const space = digits.Space + 1
+	b = slices.Grow(b, space)
+	at := []uint32{0}
+	c.PutEach(b[len(b):len(b)+space], at, []int64{ts})
+	return b[:len(b)+int(at[0])-1]
+}
+
+// PutEach is digits.PutEach for times.
+func (c *Clock) PutEach(buf []byte, at []uint32, times []int64) {
+	at = at[:len(times)]
+	for i, ts := range times {
+		start := int(at[i])
+		if (ts < c.from || ts >= c.to) && !c.seek(ts) {
+			at[i] = uint32(len(append(digits.AppendInt(buf[:start], ts, 0), c.unit.String()+","...)))
+			continue
+		}
+		d, fraction := (*[digits.Space]byte)(buf[start:start+digits.Space]), uint32(ts-c.from)
+		*(*[16]byte)(d[:]), *(*[4]byte)(d[16:]) = [16]byte(c.prefix[:]), [4]byte(c.prefix[16:])
+		if c.digits == 9 {
+			d[20] = '0' + byte(fraction/1e8)
+			binary.LittleEndian.PutUint64(d[21:], digits.Eight(fraction%1e8))
+		} else {
+			binary.LittleEndian.PutUint64(d[20:], digits.Eight(fraction)>>((64-8*c.digits)&63))
+		}
+		n := 20 + c.digits
+		d[n], d[n+1], at[i] = 'Z', ',', uint32(start+n+2)
 	}
-	b = slices.Grow(b, 32)
-	d, fraction, prefix := (*[32]byte)(b[len(b):len(b)+32]), uint32(ts-c.from), c.prefix
-	*(*[24]byte)(d[:]) = prefix
-	if c.digits == 9 {
-		d[20] = '0' + byte(fraction/1e8)
-		binary.LittleEndian.PutUint64(d[21:], digits.Eight(fraction%1e8))
-	} else {
-		binary.LittleEndian.PutUint64(d[20:], digits.Eight(fraction)>>((64-8*c.digits)&63))
-	}
-	d[20+c.digits] = 'Z'
-	return b[:len(b)+21+c.digits]
 }
 
 // seek sets the prefix to the second of ts, and reports whether RFC 3339 can represent it.

@@ -72,7 +72,7 @@ func (t *textSink) write(r store.Records) error {
 			return err
 		}
 	}
-	return t.p.Print(r.Segment, r.At, r.Partitions, t.w.Write)
+	return t.p.Print(r.Segment, r.At, r.Partitions, t.w)
 }
 
 func (t *textSink) close() error { return t.w.Close() }

@@ -61,7 +61,7 @@ func (p *recordPrinter) loadDictionary(ctx context.Context) error {
 }
 
 func (p *recordPrinter) print(r store.Records) error {
-	return disk.Guard(func() error { return p.printer.Print(r.Segment, r.At, r.Partitions, p.Write) })
+	return disk.Guard(func() error { return p.printer.Print(r.Segment, r.At, r.Partitions, p.Writer) })
 }
 
 // printRecords prints a scan. Gaps and corruption are reported, and all other records are printed.
