@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/stream"
 )
 
@@ -14,44 +15,38 @@ type Ranked struct {
 }
 
 // Largest returns the n records with the largest values of a field for which the
-// condition holds, largest first; of equal ones those with the lower number.
+// condition holds, largest first; of equal ones those with the lower number. With
+// several snapshots, equal values are in the order of Rows, and Seq counts within the record's own.
 func (q *Query) Largest(ctx context.Context, n int, field string) ([]Ranked, error) {
-	s, err := q.rowScan(ctx, []string{field})
+	type entry struct{ order, place, seq uint64 }
+	best := top[entry]{n: n, cmp: func(x, y entry) int {
+		return cmp.Or(cmp.Compare(y.order, x.order), cmp.Compare(x.place, y.place))
+	}}
+	var c Column
+	mem, all, place := q.memory(), *q, uint64(0)
+	all.limit, all.last, all.reverse = 0, 0, false
+	for rows, err := range all.Rows(ctx, field) {
+		if err != nil || n <= 0 {
+			return nil, err
+		}
+		if best.items, err = budget.Grow(mem, best.items, min(rows.Len(), n-len(best.items))); err != nil {
+			return nil, err
+		}
+		c = rows.Columns[0]
+		flip := order(0, c.Kind.Signed())
+		for i, word := range rows.keyWords(0) {
+			if len(best.items) < n || word^flip > best.items[0].order {
+				place++
+				best.add(entry{word ^ flip, place, uint64(rows.Seq(i))})
+			}
+		}
+	}
+	out, err := budget.Grow[Ranked](mem, nil, len(best.items))
 	if err != nil {
 		return nil, err
 	}
-	defer s.w.finish()
-	if n <= 0 {
-		return nil, nil
-	}
-	c := s.out.Columns[0]
-	isSigned := c.Kind.Signed()
-	type entry struct{ order, seq uint64 }
-	best := top[entry]{n: n, cmp: func(x, y entry) int {
-		return cmp.Or(cmp.Compare(y.order, x.order), cmp.Compare(x.seq, y.seq))
-	}}
-	take := func(sel []uint32, _ int) {
-		b := s.w.b
-		consider := func(i int, bits uint64) {
-			best.add(entry{order(bits, isSigned), b.g.SeqAt(b.lo + i)})
-		}
-		v := b.values64(s.out.ids[0])
-		if sel == nil {
-			for i, x := range v {
-				consider(i, x)
-			}
-		}
-		for _, i := range sel {
-			consider(int(i), v[i])
-		}
-	}
-	from, to := s.p.seqs()
-	if err := s.walk(from, to, false, s.out.ids, take, func() bool { return true }); err != nil {
-		return nil, err
-	}
-	var out []Ranked
 	for _, e := range best.sorted() {
-		out = append(out, Ranked{stream.Seq(e.seq), fieldValue(order(e.order, isSigned), c.Kind, c.Scale)})
+		out = append(out, Ranked{stream.Seq(e.seq), fieldValue(order(e.order, c.Kind.Signed()), c.Kind, c.Scale)})
 	}
 	return out, nil
 }
