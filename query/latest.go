@@ -20,6 +20,8 @@ type LatestOptions struct {
 	ByTime bool
 	// Having filters the chosen records, whereas Where filters the candidates.
 	Having Pred
+	// Fields, if not nil, are all that the caller needs besides seq and ts. The others may be 0.
+	Fields []string
 	// PartitionKey is the field that routes records to the query's snapshots. If it is one of Keys,
 	// the last snapshot that has a key wins, because keys move only to new partitions. Otherwise
 	// several snapshots are always ordered as with ByTime.
@@ -38,7 +40,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if len(o.Keys) == 0 {
 		return nil, fmt.Errorf("%w: the latest records need a key", ErrInvalid)
 	}
-	having, err := NewFilter(q.s, o.Having)
+	fetch, err := newRecordFetch(q.s, o)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +60,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 		}
 		r.Positions[i] = source.v.Position(min(source.v.End(), end))
 	}
-	if err := r.load(ctx, sources, l.table, having, mem); err != nil {
+	if err := r.load(ctx, sources, l.table, fetch, mem); err != nil {
 		return nil, err
 	}
 	return r, r.arrange(q, mem)

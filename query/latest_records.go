@@ -45,7 +45,7 @@ func (r *LatestRecords) record(at recordIndex) []byte {
 }
 
 // load reads the records that a search has chosen, and frees its table.
-func (r *LatestRecords) load(ctx context.Context, sources []*Query, chosen *keytable.Table, having *Filter,
+func (r *LatestRecords) load(ctx context.Context, sources []*Query, chosen *keytable.Table, f *recordFetch,
 	mem *Budget) (err error) {
 	chosen.FreeIndex()
 	seqs := make([][]uint64, len(sources))
@@ -62,7 +62,7 @@ func (r *LatestRecords) load(ctx context.Context, sources []*Query, chosen *keyt
 	chosen.Free()
 	for i, source := range sources {
 		sortDistinct(seqs[i], mem)
-		f := &recordFetch{q: source, having: having}
+		f.q, f.rows = source, nil
 		if err := f.run(ctx, seqs[i], mem); err != nil {
 			return err
 		}
@@ -138,11 +138,29 @@ const fetchBatch = 512
 type recordFetch struct {
 	q      *Query
 	having *Filter
+	ids    []int // of the columns to read: seq, then stored ones
 	rows   []byte
 
 	reader columns.Reader
 	at     [fetchBatch]uint32
 	values [fetchBatch]int64
+}
+
+func newRecordFetch(s *schema.Schema, o LatestOptions) (*recordFetch, error) {
+	having, err := NewFilter(s, o.Having)
+	for i := 0; i < len(o.Fields) && err == nil; i++ {
+		_, err = lookup(s, o.Fields[i], 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	f := &recordFetch{having: having, ids: []int{colSeq, colTime}}
+	for id, field := range s.Fields() {
+		if o.Fields == nil || !having.All() || slices.Contains(o.Fields, field.Name) {
+			f.ids = append(f.ids, id)
+		}
+	}
+	return f, nil
 }
 
 // run reads the records with the given ascending sequence numbers.
@@ -181,11 +199,7 @@ func (f *recordFetch) part(ctx context.Context, pt stream.Part, seqs []uint64) e
 	}
 	defer pt.Release()
 	if pt.Remote() {
-		all := []int{colTime}
-		for field := range f.q.s.NumFields() {
-			all = append(all, field)
-		}
-		g.Ahead(all)
+		g.Ahead(f.ids[1:])
 	}
 	for batch := range slices.Chunk(seqs, fetchBatch) {
 		if err := ctx.Err(); err != nil {
@@ -206,7 +220,7 @@ func (f *recordFetch) part(ctx context.Context, pt stream.Part, seqs []uint64) e
 func (f *recordFetch) batch(n int) error {
 	s, width := f.q.s, f.q.s.Width()
 	rows := f.rows[len(f.rows) : len(f.rows)+n*width]
-	for id := colSeq; id < s.NumFields(); id++ {
+	for _, id := range f.ids {
 		if err := f.reader.Read(f.values[:n], id); err != nil {
 			return err
 		}
@@ -216,8 +230,12 @@ func (f *recordFetch) batch(n int) error {
 		}
 		storeColumn(rows[offset:], width, columnAt(s, id).kind.Size(), f.values[:n])
 	}
+	if f.having.All() {
+		f.rows = f.rows[:len(f.rows)+len(rows)]
+		return nil
+	}
 	for record := range slices.Chunk(rows, width) {
-		if f.having.All() || f.having.Match(record) {
+		if f.having.Match(record) {
 			f.rows = append(f.rows, record...)
 		}
 	}

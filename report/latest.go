@@ -83,6 +83,7 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	o.Fields = p.Fields()
 	if o.Having, _, err = (Condition{Where: x.args["having"]}).Bind(ctx, x.schema, x.source.Dictionary); err != nil {
 		return blame("having", err)
 	}

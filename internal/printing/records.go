@@ -146,6 +146,20 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 // Head returns the columns of the listing.
 func (r *Records) Head() []listing.Column { return r.heads }
 
+// Fields returns the names of the fields that Print reads, which is never nil.
+func (r *Records) Fields() []string {
+	fields := []string{}
+	for i := range r.cells {
+		if c := &r.cells[i]; c.Number >= 0 {
+			fields = append(fields, c.Field.Name)
+		}
+	}
+	if r.symbols != nil {
+		fields = append(fields, dictionary.SymbolField)
+	}
+	return fields
+}
+
 // SetDictionary sets the dictionary for the next records. If a field has gained its first strings,
 // the kind of its column changes in the slice that Head returned.
 func (r *Records) SetDictionary(d *dictionary.Dictionary) {
