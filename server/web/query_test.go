@@ -140,3 +140,26 @@ func TestQueryWarnings(t *testing.T) {
 	b.shows(".warn + .warn", `a "quoted" note, é 😀`)
 	b.check("query-warnings")
 }
+
+func TestQueryAsOfAndHaving(t *testing.T) {
+	const second = int64(time.Second)
+	root := t.TempDir()
+	create(t, filepath.Join(root, "trades"), "trade", []shapes.Trade{
+		{TS: begin + second, Sym: 1, Px: 105}, {TS: begin + 4*second, Sym: 2, Px: 220},
+	}, "A", "B")
+	create(t, filepath.Join(root, "quotes"), "quote", []shapes.Quote{
+		{TS: begin, Sym: 2, BidPx: 100}, {TS: begin, Sym: 1, BidPx: 200}, {TS: begin + 5*second, Sym: 2, BidPx: 107},
+	}, "B", "A")
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/trades/query?select=max(px-q.bid_px)&by=sym&asof=q%3Dquotes&on=sym", formReady)
+	b.shows(".rows td", "A|5|B|20")
+	b.submit("having", "max(px) > 200")
+	b.shows(".rows td", "B|20")
+	b.submit("having", "", "asof-offset", "5s")
+	b.shows(".rows td", "A|-2|B|20")
+	b.submit("tolerance", "2s")
+	b.shows(".bars .num:not(:empty)", "-2")
+	b.check("query-asof")
+	b.submit("having", "max(price) > 1")
+	b.shows(".notice mark", "price")
+}

@@ -4,6 +4,7 @@ package web
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -106,4 +107,24 @@ func TestTimeInput(t *testing.T) {
 			t.Errorf("%s is %s, want %s", text, got, want)
 		}
 	}
+}
+
+// TestTapeAfterBust checks that a live chart removes a trade from a candle before the last one.
+func TestTapeAfterBust(t *testing.T) {
+	root := t.TempDir()
+	trades := []shapes.Trade{
+		{TS: begin, Trade: 1, Px: 100, Qty: 3}, {TS: begin, Trade: 2, Px: 100, Qty: 4},
+		{TS: begin + 5e9, Trade: 3, Px: 101, Qty: 9},
+	}
+	create(t, filepath.Join(root, "trades"), "trade", trades)
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/trades", tapeReady)
+	b.mentions(".legend", "Vol 9 ")
+	for i := range trades {
+		trades[i].TS, trades[i].Flags = begin+9e9, shapes.FlagBust
+	}
+	busts, err := binary.Append(nil, binary.LittleEndian, trades[1:])
+	must(t, err)
+	b.site.append(t, "trades", busts)
+	b.mentions(".legend", "Vol 3 ")
 }
