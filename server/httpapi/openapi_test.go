@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"mime"
 	"net/http"
 	"net/url"
@@ -25,7 +27,19 @@ var samples = map[string]string{
 	"at": "3", "levels": "5", "partial": "1", "fills": "trades",
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
+	"amendments": "ignore", "ticks": "2", "volume": "2",
 	"taker": "order", "maker": "order", "memory": "64MiB",
+	"reverse": "1", "field": "seq", "resets": "never", "right": "trades", "key": "seq", "compare": "px",
+	"ignore": "qty", "right_where": "qty > 0",
+}
+
+// recordSamples replace samples, and are always sent, for the resources that have them.
+var recordSamples = map[string]url.Values{
+	"latest": {"by": {"sym"}, "having": {"qty > 0"}},
+	"query": {"asof": {"q=trades"}, "on": {"sym"}, "having": {"count() > 0"}, "tolerance": {"1s"},
+		"asof-offset": {"1s"}, "asof-where": {"qty > 0"}, "asof-partial": {"1"}},
+	"gaps":      {"field": {"seq"}},
+	"reconcile": {"right": {"trades"}, "key": {"seq"}},
 }
 
 // TestDescription: the API does what its description has, and nothing else: each
@@ -72,9 +86,13 @@ func (a *api) operation(doc object, method, path string, op object) {
 		body, header = oneTrade, []string{"Content-Type", "text/csv"}
 	}
 	a.refused(http.StatusBadRequest, "invalid", method, path+"?no_such=1", body, header...)
-	base := url.Values{}
+	base, own := url.Values{}, recordSamples[path[strings.LastIndex(path, "/")+1:]]
+	maps.Copy(base, own)
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
+	}
+	if strings.HasSuffix(path, "/bars") {
+		base.Set("ticks", "2")
 	}
 	if strings.HasSuffix(path, "/candles") {
 		base.Set("every", "1m")
@@ -85,8 +103,8 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if p["in"] != "query" || name == "next" { // TestRecordsJSON has next
 			continue
 		}
-		values := url.Values{name: {samples[name]}}
-		if samples[name] == "" {
+		values := url.Values{name: {cmp.Or(own.Get(name), samples[name])}}
+		if values.Get(name) == "" {
 			a.t.Errorf("the parameter %s has no sample", name)
 		}
 		if name == "top" {
@@ -99,7 +117,7 @@ func (a *api) operation(doc object, method, path string, op object) {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {
-			if k != name {
+			if k != name && name != "volume" { // volume replaces ticks
 				values[k] = v
 			}
 		}

@@ -23,6 +23,7 @@ const (
 	exitFailed = 1
 	exitUsage  = 2 // of the command: flags, arguments, values of either
 	exitDamage = 3 // found by any verb that meets it
+	exitDiffer = 4 // reconcile found differences
 )
 
 // A usageError is the caller's mistake.
@@ -63,6 +64,8 @@ func (a *app) exit(cmd *cobra.Command, err error) int {
 		return exitOK
 	case errors.Is(err, errDamage):
 		return exitDamage
+	case errors.Is(err, errDiffer):
+		return exitDiffer
 	case errors.Is(err, errShown):
 		return exitFailed
 	case errors.Is(err, errUsageShown):

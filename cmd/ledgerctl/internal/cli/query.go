@@ -28,6 +28,7 @@ type queryCommand struct {
 	plot   bool
 
 	stateIn, stateOut string // the files of the Input and Output parameters
+	differs           bool   // reconcile has found a difference
 }
 
 func newQueries(a *app) (commands []*cobra.Command) {
@@ -36,7 +37,7 @@ func newQueries(a *app) (commands []*cobra.Command) {
 		cmd := a.verb(&cobra.Command{
 			Use: d.Name + " " + d.Usage, Short: d.Summary, Long: d.Help, Example: d.Example,
 			Args: q.takeArguments, ValidArgsFunction: directories(len(q.positional()) == 0),
-		}, q.run)
+		}, func(ctx context.Context, args []string) error { return q.verdict(q.run(ctx, args)) })
 		q.args = addParams(cmd, d.Params)
 		cmd.Flags().StringVarP(&q.output, "output", "o", "",
 			"write to this `file`, whose name ends in .csv, .json or .jsonl")
@@ -98,7 +99,8 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	o := store.QueryOptions{Streams: map[string]*store.Stream{}}
 	for _, p := range q.Params {
 		if p.Type == report.Stream && q.args[p.Name] != "" {
-			if o.Streams[p.Name], err = q.open(ctx, q.args[p.Name], store.OpenOptions{}); err != nil {
+			_, name := p.SplitStream(q.args[p.Name])
+			if o.Streams[p.Name], err = q.open(ctx, name, store.OpenOptions{}); err != nil {
 				return err
 			}
 		}
@@ -122,8 +124,12 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 // explain adds what the user can do about a query's error.
 func (q *queryCommand) explain(err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
+	case dropped && errors.Is(err, query.ErrIncomplete) && q.args["asof"] != "":
+		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
+	case errors.Is(err, query.ErrMemory):
+		return &hintedError{err, "raise --memory, shorten the range, or group by fewer fields"}
 	case errors.Is(err, query.ErrTooMany):
 		return &hintedError{errors.New(strings.TrimPrefix(err.Error(), "query: ")),
 			"make intervals longer, ranges shorter, or group by fewer fields"}
@@ -147,6 +153,9 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
 	} else {
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
+	}
+	if w.q.Name == "reconcile" {
+		w.Writer = differenceListing{w.Writer, &w.q.differs}
 	}
 	return nil
 }
