@@ -83,6 +83,7 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	o.Fields = p.Fields()
 	if o.Having, _, err = (Condition{Where: x.args["having"]}).Bind(ctx, x.schema, x.source.Dictionary); err != nil {
 		return blame("having", err)
 	}
@@ -141,7 +142,7 @@ func (x *execution) writeRecords(p *printing.Records, records *query.LatestRecor
 		for i := range n {
 			rows, at[i], partitions[i] = append(rows, records.Record(from+i)...), uint32(i), records.Stream(from+i)
 		}
-		if err := p.Print(segment.FromRecords(x.schema, rows), at[:n], partitions, x.w.Write); err != nil {
+		if err := p.Print(segment.FromRecords(x.schema, rows), at[:n], partitions, x.w); err != nil {
 			return err
 		}
 	}
