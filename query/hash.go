@@ -93,7 +93,6 @@ const cachedWords = 1 << 15
 func (h *hashAggregation) inPieces(piece batch, count int) (err error) {
 	for ; piece.from < count && err == nil; piece.from += len(piece.ids) {
 		if piece.ids, err = h.find(min(keytable.Batch, count-piece.from)); err == nil {
-			h.groups.prefetch(piece.ids)
 			err = h.accumulate(piece)
 		}
 		for c := range h.keys {

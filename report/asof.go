@@ -24,9 +24,12 @@ var asOfParams = []Param{
 	{Name: "asof", Type: Stream, Aliased: true, Help: "join the last earlier record of this `name=stream`"},
 	{Name: "on", Type: Fields, Help: "the `fields` that joined records share, as in sym or sym=instrument"},
 	{Name: "tolerance", check: parsedBy(parseSpan), Help: "a match is at most this `duration` older"},
-	{Name: "asof-offset", check: parsedBy(parseShift), Help: "match this `duration` later, as in 5s or -1ms"},
-	{Name: "asof-where", Type: Expression, Help: "join only records for which this `condition` holds"},
-	{Name: "asof-partial", Type: Bool, Help: "accept gaps in the joined stream, and report them"},
+	{Name: "asof_offset", Flag: "asof-offset", check: parsedBy(parseShift),
+		Help: "match this `duration` later, as in 5s or -1ms"},
+	{Name: "asof_where", Flag: "asof-where", Type: Expression,
+		Help: "join only records for which this `condition` holds"},
+	{Name: "asof_partial", Flag: "asof-partial", Type: Bool,
+		Help: "accept gaps in the joined stream, and report them"},
 }
 
 var streamAlias = regexp.MustCompile(`^[A-Za-z_]\w*=`)
@@ -61,7 +64,7 @@ func checkAsOf(a Args) error {
 	}
 	for _, p := range asOfParams {
 		if a.has(p.Name) && !a.has("asof") && (p.Type != Bool || a.flag(p.Name)) {
-			return invalid("--%s needs --asof", p.Name)
+			return invalid("--%s needs --asof", cmp.Or(p.Flag, p.Name))
 		}
 	}
 	return nil
@@ -90,16 +93,16 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
 	j := &joined{schema: view.Snapshots[0].Schema(), dictionary: right}
-	holds, err := query.ParseWhereTexts(j.schema, x.args["asof-where"], right)
+	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], right)
 	if err != nil {
 		return inParam("asof-where", err)
 	}
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
-		On: x.args.list("on"), Texts: left, RightTexts: right, Offset: parsed(x.args["asof-offset"], parseShift)}
+		On: x.args.list("on"), Texts: left, RightTexts: right, Offset: parsed(x.args["asof_offset"], parseShift)}
 	if x.args.has("tolerance") {
 		j.Tolerance = new(parsed(x.args["tolerance"], parseSpan))
 	}
-	if x.args.flag("asof-partial") {
+	if x.args.flag("asof_partial") {
 		j.Right.OnMissing(x.missing)
 	}
 	if _, symbols := j.schema.Index("sym"); symbols && x.hasField("sym") && !x.args.has("on") {

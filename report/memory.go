@@ -2,23 +2,14 @@ package report
 
 import (
 	"cmp"
-	"errors"
 
 	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 )
 
 // memoryParam is a parameter of every query.
-var memoryParam = Param{Name: "memory", check: checkMemory,
+var memoryParam = Param{Name: "memory", check: parsedBy(units.ParseMemory),
 	Help: "fail if the query needs more than this `size` of memory (4GiB; a server has its own limit)"}
-
-func checkMemory(text string) error {
-	size, err := units.ParseSize(text)
-	if err == nil && size < 1<<20 {
-		return errors.New("want at least 1MiB")
-	}
-	return err
-}
 
 // newBudget returns the memory budget of a request. Its argument can only lower the limit of o.
 func newBudget(a Args, o Options) *query.Budget {

@@ -21,6 +21,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -49,6 +50,9 @@ type RegistryOptions struct {
 	// value not at all.
 	LockTimeout time.Duration
 	Logger      *slog.Logger // nil discards
+	// QueryMemory is the memory budget of one query, in bytes: 0 means 128 MiB. TotalQueryMemory is
+	// that of all queries, including results that are being sent: 0 means twice QueryMemory.
+	QueryMemory, TotalQueryMemory int64
 }
 
 const (
@@ -78,6 +82,7 @@ type Registry struct {
 	producers producers
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
+	memory    *query.Budget
 	books     report.BookCache
 	creating  sync.Mutex // so that the second of two clients gets ErrExists, not ErrLocked
 	verifying sync.Mutex // held by the one verification that runs
@@ -101,6 +106,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("ledger: %s is not a directory", root)
 	}
+	if err := o.setQueryMemory(); err != nil {
+		return nil, err
+	}
 	if o.IdleTimeout == 0 {
 		o.IdleTimeout = idleTimeoutDefault
 	}
@@ -117,7 +125,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 		o.Stream.Tier = tier.Attend(tier.Options{Logger: o.Logger})
 	}
 	return &Registry{
-		root: root, o: o, log: o.Logger, began: time.Now(),
+		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open,
 		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),

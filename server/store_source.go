@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/follow"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // A source reads a driver's stream, or only one of its partitions, within the server's limits.
@@ -99,8 +102,13 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}
-	return report.Run(ctx, s, r, w, report.Options{Open: s.open, MaxGroups: groupsMax, Books: &s.d.r.books,
-		Admit: s.d.r.scans.admission(s.d.who.Name(), r.Follows())})
+	err = report.Run(ctx, s, r, w, report.Options{Open: s.open, MaxGroups: groupsMax, Books: &s.d.r.books,
+		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),
+		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory})
+	if errors.Is(err, query.ErrMemoryBusy) {
+		return fmt.Errorf("%w: %w", wire.ErrOverloaded, err)
+	}
+	return err
 }
 
 func (s source) open(ctx context.Context, name string) (report.Source, error) {

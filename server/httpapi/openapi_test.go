@@ -37,7 +37,7 @@ var samples = map[string]string{
 var recordSamples = map[string]url.Values{
 	"latest": {"by": {"sym"}, "having": {"qty > 0"}},
 	"query": {"asof": {"q=trades"}, "on": {"sym"}, "having": {"count() > 0"}, "tolerance": {"1s"},
-		"asof-offset": {"1s"}, "asof-where": {"qty > 0"}, "asof-partial": {"1"}},
+		"asof_offset": {"1s"}, "asof_where": {"qty > 0"}, "asof_partial": {"1"}},
 	"gaps":      {"field": {"seq"}},
 	"reconcile": {"right": {"trades"}, "key": {"seq"}},
 }

@@ -52,6 +52,7 @@ var classes = []struct {
 	{server.ErrReadOnly, http.StatusForbidden, "read_only"},
 	{server.ErrScanTime, http.StatusServiceUnavailable, "scan_time"},
 	{server.ErrScanQueue, http.StatusTooManyRequests, "too_many_scans"},
+	{query.ErrMemoryBusy, http.StatusTooManyRequests, "query_memory"},
 	{server.ErrVerifying, http.StatusTooManyRequests, "verifying"},
 	{server.ErrExpression, http.StatusBadRequest, "invalid"},
 	{store.ErrPartial, http.StatusConflict, "partial"},

@@ -155,7 +155,7 @@ func TestQueryAsOfAndHaving(t *testing.T) {
 	b.shows(".rows td", "A|5|B|20")
 	b.submit("having", "max(px) > 200")
 	b.shows(".rows td", "B|20")
-	b.submit("having", "", "asof-offset", "5s")
+	b.submit("having", "", "asof_offset", "5s")
 	b.shows(".rows td", "A|-2|B|20")
 	b.submit("tolerance", "2s")
 	b.shows(".bars .num:not(:empty)", "-2")

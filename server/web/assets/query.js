@@ -21,7 +21,7 @@ const advanced = [
   ['asof', 'As-of join', 'q=quotes'],
   ['on', 'Join on', 'sym'],
   ['tolerance', 'Tolerance', '1s'],
-  ['asof-offset', 'As-of offset', '5s'],
+  ['asof_offset', 'As-of offset', '5s'],
   ['from', 'From sequence number', '0'],
   ['to', 'To (exclusive)', '1000'],
   ['tz', 'Time zone of intervals', 'America/New_York'],

@@ -34,6 +34,10 @@ func (f *flagValue[T]) Set(s string) error {
 
 func (f *flagValue[T]) set() bool { return f.text != "" }
 
+func memoryFlag() *flagValue[int64] {
+	return &flagValue[int64]{name: "size", parse: units.ParseMemory}
+}
+
 func sizeFlag() *flagValue[int64] {
 	return &flagValue[int64]{name: "size", parse: units.ParseSize}
 }

@@ -52,7 +52,7 @@ var flagClasses = map[string]string{
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
-		"election-timeout drain-delay drain-timeout log config/ check" + nodeFlagNames,
+		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,

@@ -37,6 +37,8 @@ type serveFlags struct {
 
 	drainDelay *flagValue[time.Duration]
 	drainTime  *flagValue[time.Duration]
+	memory     *flagValue[int64] // of one query
+	allMemory  *flagValue[int64] // of all queries
 	logFormat  string
 }
 
@@ -101,6 +103,9 @@ the environment, and that before the file.`,
 	f.node.addServe(flags)
 	flags.Var(f.drainDelay, "drain-delay", "go on for so long after a signal, not ready (0)")
 	flags.Var(f.drainTime, "drain-timeout", "answer taken requests for so long (10s)")
+	f.memory, f.allMemory = memoryFlag(), memoryFlag()
+	flags.Var(f.memory, "query-memory", "the memory budget of one query (128MiB)")
+	flags.Var(f.allMemory, "total-query-memory", "the budget of all queries (twice that)")
 	flags.StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
 	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "`file` of settings")
 	flags.BoolVar(&f.check, "check", false, "check the settings and end")
@@ -181,6 +186,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 		return nil, err
 	}
 	s.registry, err = server.OpenRegistry(root, server.RegistryOptions{ReadOnly: f.readOnly, Node: s.node, Logger: s.log,
+		QueryMemory: f.memory.v, TotalQueryMemory: f.allMemory.v,
 		Stream: stream.OpenOptions{Control: control.Serve,
 			Tier: tier.Serve(tier.Options{Logger: s.log})}})
 	if err != nil && s.node != nil {

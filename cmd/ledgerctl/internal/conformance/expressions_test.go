@@ -8,7 +8,7 @@ import (
 const (
 	spreadSelect = "sum(px-fee),median(qty),twap(order)"
 	spreadArgs   = "by=sym&where=order>side&having=sym!='S2'&select=" + spreadSelect
-	asOfArgs     = "asof=q=s&on=sym&asof-offset=-1ms&tolerance=8s&select=sum(q.qty),last(q.sym)&by=sym"
+	asOfArgs     = "asof=q=s&on=sym&asof_offset=-1ms&tolerance=8s&select=sum(q.qty),last(q.sym)&by=sym"
 	asOfFlags    = " --on sym --asof-offset -1ms --tolerance 8s --select sum(q.qty),last(q.sym) --by sym"
 )
 
@@ -24,7 +24,7 @@ var expressions = []operation{
 				previousOfSymbol(c, r)
 			}
 		}},
-	{name: "asof-partial", group: queryGroup, http: get("/query?asof-partial=1&" + asOfArgs), check: previousOfSymbol},
+	{name: "asof_partial", group: queryGroup, http: get("/query?asof_partial=1&" + asOfArgs), check: previousOfSymbol},
 }
 
 func spreads(rs []record) table {
