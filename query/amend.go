@@ -103,6 +103,9 @@ type tradeRecord struct {
 // amend returns the changes that amendments make to the records of q, of which the caller needs the
 // named fields. q must come from oneBudget.
 func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string, open *Opening) (*tradeEdits, error) {
+	if q.join != nil || q.having.n != nil {
+		return nil, fmt.Errorf("%w: AsOf and Having apply only to Run", ErrInvalid)
+	}
 	a := &amender{q: q, opening: open, edits: new(tradeEdits)}
 	if o != nil {
 		a.o = *o
@@ -135,7 +138,7 @@ func (q *Query) recordPlan() (*plan, error) {
 		return nil, q.err
 	}
 	plain := From(q.snapshots()...)
-	plain.pred, plain.session = q.pred, q.session
+	plain.pred, plain.session, plain.nulls = q.pred, q.session, q.nulls
 	return plain.plan(nil)
 }
 

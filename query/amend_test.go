@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.com/ledger/schema"
@@ -104,14 +105,15 @@ func TestAmendmentsAgainstRewrittenStream(t *testing.T) {
 	for seed := range rng(6) {
 		stored, rewritten := amendedTrades(seed, 1+int(seed%3))
 		amended, plain := tradeQuery(t, stored...), tradeQuery(t, rewritten...)
-		for _, where := range []string{"ts >= 0", "venue_ts > 3", "sym == 1", "ts between 700 and 1100", "flags == 0"} {
+		for _, where := range []string{"ts >= 0", "venue_ts > 3", "sym == 1", "ts between 700 and 1100",
+			"flags & 768 == 0 && venue_ts + maker_acct > sym + 3"} {
 			p, err := ParseWhere(shapes.TradeSchema(), where)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for name, run := range amendableQueries(t.Context()) {
-				got, err := run(amended().Where(p))
-				want, wantErr := run(plain().Where(p))
+				got, err := run(amended().Null("venue_ts", 7).Where(p))
+				want, wantErr := run(plain().Null("venue_ts", 7).Where(p))
 				if err = errors.Join(err, wantErr); err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
 					t.Fatalf("seed %d, %s where %s: %v\n got %v\nwant %v", seed, name, where, err, got, want)
 				}
@@ -177,5 +179,15 @@ func TestTradingQueriesKeepToBudget(t *testing.T) {
 	_, err := From(typedSnapshot(t, shapes.OrderSchema(), orders)).MaxMemory(100_000).Books(t.Context(), BookOptions{})
 	if !errors.Is(err, ErrMemory) {
 		t.Errorf("book: %v", err)
+	}
+}
+
+func TestTradingQueriesRefuseJoins(t *testing.T) {
+	q := tradeQuery(t, []shapes.Trade{{Qty: 1}})
+	for name, run := range amendableQueries(t.Context()) {
+		_, err := run(q().AsOf(Join{Name: "q", Right: q()}))
+		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "only to Run") {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -62,6 +62,9 @@ func (r *bookReplay) terms(n *node) (terms []string) {
 	if text, ok := canonicalText(r.q.s, t); ok {
 		return []string{text}
 	}
+	if len(r.q.nulls) > 0 { // they change the value of an expression
+		return []string{fmt.Sprintf("(%v, nulls %v)", Pred{n}, r.q.nulls)}
+	}
 	return []string{"(" + Pred{n}.String() + ")"}
 }
 
