@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -207,13 +208,13 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 	if len(amendments) == 0 {
 		return nil
 	}
-	stored := trade != nil && a.filter.Match(trade.rec)
+	stored := trade != nil && a.filter.selects(trade.rec)
 	selected, current := stored, []byte(nil)
 	for i := range amendments {
 		r := &amendments[i]
 		m := Amendment{Stream: r.stream, Seq: r.seq, Time: schema.Time(r.rec), Trade: a.tradeID(r),
 			Bust: r.flags&shapes.FlagBust != 0, Matched: trade != nil, Ambiguous: ambiguous}
-		if m.Selected = a.filter.Match(r.rec); m.Selected {
+		if m.Selected = a.filter.selects(r.rec); m.Selected {
 			a.edits.add(r.stream, tradeEdit{seq: r.seq})
 		}
 		if current = nil; trade != nil {
@@ -221,7 +222,7 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 			schema.PutSeq(r.rec, uint64(trade.seq))
 			schema.PutTime(r.rec, m.TradeTime)
 			r.rec[a.q.s.Offset(a.flags)+1] &^= amendmentBits >> 8
-			if !m.Bust && a.filter.Match(r.rec) {
+			if !m.Bust && a.filter.selects(r.rec) {
 				current = r.rec
 			}
 			m.Selected, selected = selected || current != nil, current != nil
@@ -259,4 +260,11 @@ func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
 		}
 	}
 	return nil
+}
+
+// selects is Match with the evaluator of scans, which knows the query's nulls.
+func (f *Filter) selects(rec []byte) bool {
+	g := segment.FromRows(f.s, uint64(storedBits(f.s, rec, colSeq)), rec)
+	found, _ := f.Select(nil, g) // only files can fail
+	return len(found) > 0
 }

@@ -146,7 +146,7 @@ func (e *tradeEdits) widen(q *Query) (*Query, error) {
 			if seq < v.Oldest() || seq >= v.End() {
 				continue
 			}
-			if rec, err := v.Get(nil, seq); err == nil && !e.filter.Match(rec) {
+			if rec, err := v.Get(nil, seq); err == nil && !e.filter.selects(rec) {
 				e.add(i, tradeEdit{seq: seq})
 			} else if err != nil && !errors.Is(err, stream.ErrDropped) {
 				return nil, err
