@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/streamcopy"
 	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -120,7 +121,11 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 				return problem
 			})
 	}
-	if d.to = &to; scan.From != nil || from > span.Next.Seq {
+	// A later record can bust or correct a trade within the times.
+	if !query.ApplyAmendments.Applies(s.d.schema) {
+		d.to = &to
+	}
+	if scan.From != nil || from > span.Next.Seq {
 		d.from, r.Args = min(from, to), maps.Clone(r.Args)
 		r.Args["from"] = strconv.FormatUint(uint64(from), 10)
 	}
