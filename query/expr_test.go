@@ -90,6 +90,9 @@ func checkColumns(t *testing.T, got *Result, groups []*naiveGroup, columns ...mo
 				t.Fatalf("row %d: %s is %v, but Int64s has %d", row, column.text, v, stored[0])
 			}
 			digits := int(got.Columns[got.Keys+k].Scale)
+			if got.Rounded(stored[:], row, got.Keys+k) && intValue(int192Of(stored[0]), uint8(digits)).String() != v.String() {
+				t.Fatalf("row %d: %s is %v, but Rounded has %d", row, column.text, v, stored[0])
+			}
 			if v.IsNull() != (want == nil) ||
 				want != nil && (v.Rat().Cmp(want) != 0 || v.String() != roundHalfEven(want, digits)) {
 				t.Fatalf("row %d: %s is %v (%v), want %v", row, column.text, v, v.Rat(), want)
@@ -223,6 +226,7 @@ func TestExpressionTexts(t *testing.T) {
 		{"sum(qty), sum(qty) / sum(side)", "qty / side is null", "", "6,"},
 		{"sum(qty) as v", "", `v > 9.5 && max(ts) < 1h && last(side) == "buy"`, "10"},
 		{"sum(qty) as v", "", "v is null", ""},
+		{"avg(qty)", "", "avg(qty) > 3.3333 && avg(px) < 2.166667 && sum(qty) >= 10", "3.3333"},
 		{"sum(px / qty)", "", "", "round(px / qty, 8)"},
 		{"sum(px & 1)", "", "", "needs whole numbers"},
 		{"sum(sum(px))", "", "", "belong in having"},

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/schema"
 )
 
 // A Result is a table of exact values: a row for each group, its key first. Any
@@ -77,9 +78,8 @@ func (r *Result) choose(ctx context.Context, selected int) error {
 			ids = c.filter(r.p.having, ids)
 		}
 		for k := range selected {
-			for i := 0; r.p.aggs[k].fn == fnFormula && i < len(ids); i++ {
-				c.group = ids[i]
-				c.aggregate(k)
+			if r.p.aggs[k].fn == fnFormula {
+				c.try(k, ids)
 			}
 		}
 		if r.rows, err = rows[:len(r.rows)+len(ids)], ctx.Err(); c.overflow {
@@ -87,6 +87,16 @@ func (r *Result) choose(ctx context.Context, selected int) error {
 		}
 	}
 	return err
+}
+
+// try sets overflow if a formula has no exact value for one of the groups.
+func (c *calculation) try(k int, ids []uint32) {
+	if a := &c.r.p.aggs[k]; a.digits <= schema.ScaleMax && a.rounded(c.r.g, ids, make([]int64, len(ids))) {
+		return
+	}
+	for _, c.group = range ids {
+		c.aggregate(k)
+	}
 }
 
 // keepLargest keeps the n rows whose aggregate k is largest; of equal ones, those with lower keys.
@@ -109,8 +119,9 @@ func (r *Result) keepLargest(n, k int, signed []bool) error {
 	var values [keytable.Batch]int64
 	for ids := range slices.Chunk(r.rows, len(values)) {
 		least, quick := int64(0), false
-		if len(best.items) == n && r.p.aggs[k].integers(r.g, ids, values[:]) {
-			least, quick = best.items[0].v.Int64()
+		if len(best.items) == n && r.p.aggs[k].rounded(r.g, []uint32{best.items[0].group}, values[:]) {
+			least = values[0]
+			quick = r.p.aggs[k].rounded(r.g, ids, values[:])
 		}
 		for i, id := range ids {
 			if c.group = id; !quick || values[i] >= least {

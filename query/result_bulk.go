@@ -1,7 +1,11 @@
 package query
 
 import (
+	"math"
+	"slices"
+
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/schema"
 )
 
 // Int64s is a faster At for many rows. It fills dst with a column's stored values from a row on,
@@ -24,6 +28,79 @@ func (r *Result) Int64s(dst []int64, row, column int) bool {
 	return c.Kind.Signed() || !negative
 }
 
+// Rounded is Int64s that also accepts quotients. They are rounded to the column's Scale, as for printing.
+func (r *Result) Rounded(dst []int64, row, column int) bool {
+	if column < r.Keys {
+		return r.Int64s(dst, row, column)
+	}
+	for ids := range slices.Chunk(r.rows[row:row+len(dst)], keytable.Batch) {
+		if !r.p.aggs[column-r.Keys].rounded(r.g, ids, dst) {
+			return false
+		}
+		dst = dst[len(ids):]
+	}
+	return true
+}
+
+// rounded is Rounded for at most keytable.Batch groups.
+func (a *boundAgg) rounded(g *groups, ids []uint32, dst []int64) bool {
+	var divisors [keytable.Batch]int64
+	shift := a.digits - a.scale
+	switch f := a.formula; {
+	case shift == 0:
+		return a.integers(g, ids, dst)
+	case a.divisor != int192{}:
+		return false
+	case a.fn == fnAvg && g.readSums(a.from[0], ids, dst):
+		g.readSums(a.count, ids, divisors[:])
+	case a.fn == fnVWAP && g.readSums(a.from[0], ids, dst) && g.readSums(a.from[1], ids, divisors[:]):
+	case f != nil && f.op == '/' && f.a.integers(g, ids, dst) && f.b.integers(g, ids, divisors[:]):
+		shift = a.digits + f.b.scale - f.a.scale
+	default:
+		return false
+	}
+	if shift > schema.ScaleMax {
+		return false
+	}
+	factor := int64(powersOfTen[shift][0])
+	limit := math.MaxInt64 / factor
+	for i, x := range dst[:len(ids)] {
+		if divisors[i] <= 0 || x > limit || x < -limit {
+			return false
+		}
+		dst[i] = roundedQuotient(x*factor, divisors[i])
+	}
+	return true
+}
+
+func (f *formula) integers(g *groups, ids []uint32, dst []int64) bool {
+	if f.op == xAggregate {
+		return g.p.aggs[f.index].integers(g, ids, dst)
+	}
+	if f.op != '+' && f.op != '-' || f.a.scale != f.b.scale || len(ids) > keytable.Batch {
+		return false
+	}
+	other, sign := make([]int64, len(ids)), 1-2*int64(bit(f.op == '-'))
+	ok := f.a.integers(g, ids, dst) && f.b.integers(g, ids, other)
+	for i, y := range other {
+		ok = ok && max(dst[i], y) < 1<<62 && min(dst[i], y) > -1<<62
+		dst[i] += sign * y
+	}
+	return ok
+}
+
+// readSums reports whether the sums or counts fit int64, and copies them if so.
+func (g *groups) readSums(acc int, ids []uint32, dst []int64) bool {
+	g.lane(acc).read(ids, dst, 0)
+	for i := 0; g.excess[acc] != nil && i < len(ids); i++ {
+		var fits bool
+		if dst[i], fits = g.total(ids[i], acc).int64(); !fits {
+			return false
+		}
+	}
+	return true
+}
+
 // integers is Int64s for groups.
 func (a *boundAgg) integers(g *groups, ids []uint32, dst []int64) bool {
 	switch {
@@ -32,8 +109,14 @@ func (a *boundAgg) integers(g *groups, ids []uint32, dst []int64) bool {
 	case a.digits != a.scale:
 		return false
 	case a.fn == fnSum || a.fn == fnNotional:
-		g.lane(a.from[0]).read(ids, dst, 0)
-		return g.excess[a.from[0]] == nil
+		return g.readSums(a.from[0], ids, dst)
+	case a.fn == fnFormula:
+		return a.formula.integers(g, ids, dst)
+	case a.fn == fnDistinct:
+		for i, id := range ids {
+			dst[i] = int64(a.values[id].num[0])
+		}
+		return true
 	case oneValue[a.fn] == 0 || a.wide || a.count > 0 || g.p.width == 0:
 		return false
 	}
@@ -63,10 +146,14 @@ func (c *calculation) filter(t *groupTest, ids []uint32) []uint32 {
 	}
 	var values [keytable.Batch]int64
 	n := uint64(0)
-	if limit, ok := t.limit(); ok && c.r.p.aggs[t.left.index].integers(c.r.g, ids, values[:]) {
+	if limit, ok := t.limit(); ok && c.r.p.aggs[t.left.index].rounded(c.r.g, ids, values[:]) {
 		keep := [3]bool{t.op.holds(-1), t.op.holds(0), t.op.holds(1)}
 		for i, id := range ids {
-			ids[n] = id
+			ids[n], c.group = id, id
+			if t.left.digits > t.left.scale && values[i] == limit { // rounding may hide a difference
+				n += bit(c.holds(t))
+				continue
+			}
 			n += bit(keep[bit(values[i] >= limit)+bit(values[i] > limit)] != t.opposite)
 		}
 		return ids[:n]
@@ -78,12 +165,12 @@ func (c *calculation) filter(t *groupTest, ids []uint32) []uint32 {
 	return ids[:n]
 }
 
-// limit returns the stored value that t compares an aggregate with, if that is what it does.
+// limit returns the rounded value that t compares an aggregate with, if that is what it does.
 func (t *groupTest) limit() (int64, bool) {
 	if t.left == nil || t.op == opNull || t.left.op != xAggregate || t.right.op != xNumber {
 		return 0, false
 	}
-	stored, exact := intValue(t.right.k.num, t.right.scale).scaled(t.left.scale)
+	stored, exact := intValue(t.right.k.num, t.right.scale).scaled(t.left.digits)
 	limit, fits := stored.int64()
 	return limit, exact && fits
 }
