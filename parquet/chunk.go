@@ -103,11 +103,10 @@ func (c *chunk) addEncoding(page format.PageType, encoding format.Encoding, page
 // bounds returns the lowest and the highest of the column's values [from, to).
 func (e *encoder) bounds(c *column, from, to int, indexed bool) (low, high int64) {
 	values := c.values[from:to]
-	switch {
-	case indexed:
-		lo, hi := kernel.MinMax(e.dictionary.indexes[from:to], false)
-		return e.dictionary.entries[lo], e.dictionary.entries[hi]
-	case c.text != nil:
+	if c.text != nil {
+		if indexed {
+			values = e.dictionary.distinct(from, to)
+		}
 		return slices.MinFunc(values, c.compare), slices.MaxFunc(values, c.compare)
 	}
 	lo, hi := kernel.MinMax(asWords(values), c.Field.Kind.Signed())
@@ -119,7 +118,7 @@ func (e *encoder) dictionaryPage(out *chunk, c *column) (bool, error) {
 	if c.directEncoding() != format.DeltaBinaryPacked {
 		limit = groupRecords / 2
 	}
-	if ok, err := e.dictionary.build(c, limit); !ok || len(c.values) == 0 {
+	if ok, err := e.dictionary.build(c, limit); !ok || err != nil || len(c.values) == 0 {
 		return false, err
 	}
 	e.levels, e.body = e.levels[:0], e.body[:0]

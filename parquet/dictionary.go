@@ -1,7 +1,6 @@
 package parquet
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"unsafe"
@@ -10,12 +9,14 @@ import (
 	"example.com/ledger/internal/keytable"
 )
 
-// A dictionary has the distinct values of a column chunk, in the order of the column's type. That
-// order makes the file reproducible, and lets the bounds of strings be found from their indexes.
+// unsortedMax is the size up to which a dictionary is in the order of first occurrence. Frequent
+// values then have low indexes, which compress well. A larger dictionary gains more from being sorted.
+const unsortedMax = 1 << 12
+
+// A dictionary has the distinct values of a column chunk.
 type dictionary struct {
 	entries []int64
 	indexes []uint32 // of the chunk's values
-	ranks   []uint32 // by id
 }
 
 func asWords(values []int64) []uint64 {
@@ -34,23 +35,41 @@ func (d *dictionary) build(c *column, limit int) (bool, error) {
 			return false, err
 		}
 	}
-	ids, err := table.Sorted([]bool{c.Field.Kind.Signed()})
-	if err != nil {
-		return false, err
+	return true, d.renumber(table, c.Field.Kind.Signed())
+}
+
+// renumber replaces the table's ids, whose order is not reproducible, by indexes of entries.
+func (d *dictionary) renumber(table *keytable.Table, signed bool) (err error) {
+	order := d.indexes
+	if table.Len() > unsortedMax {
+		if order, err = table.Sorted([]bool{signed}); err != nil {
+			return err
+		}
 	}
-	values := table.Rows()
-	if c.text != nil {
-		slices.SortFunc(ids, func(a, b uint32) int {
-			return cmp.Or(c.compare(int64(values[a]), int64(values[b])), cmp.Compare(values[a], values[b]))
-		})
-	}
-	d.entries, d.ranks = d.entries[:0], slices.Grow(d.ranks[:0], len(ids))[:len(ids)]
-	indexes, ranks := d.indexes, d.ranks
-	for rank, id := range ids {
-		d.entries, ranks[id] = append(d.entries, int64(values[id])), uint32(rank)
+	d.entries = d.entries[:0]
+	indexes, ranks := d.indexes, make([]uint32, table.Len()) // index+1
+	for i := 0; len(d.entries) < len(ranks); i++ {
+		if id := order[i]; ranks[id] == 0 {
+			d.entries = append(d.entries, int64(table.Key(id)[0]))
+			ranks[id] = uint32(len(d.entries))
+		}
 	}
 	for i, id := range indexes {
-		indexes[i] = ranks[id]
+		indexes[i] = ranks[id] - 1
 	}
-	return true, nil
+	return nil
+}
+
+// distinct returns the entries that the chunk's values [from, to) use.
+func (d *dictionary) distinct(from, to int) (values []int64) {
+	used := make([]bool, len(d.entries))
+	for _, index := range d.indexes[from:to] {
+		used[index] = true
+	}
+	for index, v := range d.entries {
+		if used[index] {
+			values = append(values, v)
+		}
+	}
+	return values
 }
