@@ -101,6 +101,7 @@ type latestSearch struct {
 	table  *keytable.Table
 	keys   [][]uint64
 	ids    [rowsWindow]uint32
+	seen   seenKeys
 }
 
 // scan searches one snapshot, and returns the end of the query's range.
@@ -120,7 +121,7 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 		return stream.Seq(to), err
 	}
 	w := &walk{parts: readable, reverse: true, window: rowsWindow, cols: s.out.ids, missing: q.miss}
-	failed := s.w.each(w, s.take, func() bool {
+	failed := s.w.each(w, func(sel []uint32, n int) { l.take(s, sel, n) }, func() bool {
 		if err = l.add(&s.out, snapshot); err == nil && l.table.Len() > q.groups {
 			err = fmt.Errorf("%w: more than %d keys", ErrTooMany, q.groups)
 		}
@@ -160,8 +161,25 @@ func (l *latestSearch) possibleKeys(s *rowScan) int {
 	return int(total)
 }
 
+// take copies the selected records of the scan's window, except some that cannot win.
+func (l *latestSearch) take(s *rowScan, sel []uint32, n int) {
+	if len(l.fields) == 1 && l.seen.useful() {
+		fresh := l.seen.filter(s.w.b.packed(s.out.ids[0], sel))
+		for i := 0; sel != nil && i < len(fresh); i++ {
+			fresh[i] = sel[fresh[i]]
+		}
+		sel, n = fresh, len(fresh)
+	}
+	if s.out.n = 0; n > 0 {
+		s.take(sel, n)
+	}
+}
+
 // add considers records that precede all those seen so far.
 func (l *latestSearch) add(rows *Rows, snapshot uint64) error {
+	if rows.n == 0 {
+		return nil
+	}
 	for c := range l.keys {
 		l.keys[c] = rows.keyWords(c)
 	}

@@ -71,6 +71,23 @@ func TestLatestByMatchesModel(t *testing.T) {
 	}
 }
 
+func TestLatestByDistantKeys(t *testing.T) {
+	var records []keyedRecord
+	for i := range int64(5000) {
+		records = append(records, keyedRecord{0, i % 7, (i%7 - 3) << 21})
+	}
+	v := largeKeyed.snapshot(t, records)
+	o := LatestOptions{Keys: []string{"n"}, Having: orPanic(ParseWhere(v.Schema(), "seq + key != 4999 + 1"))}
+	r := orPanic(From(v).LatestBy(t.Context(), o))
+	var got []uint64
+	for i := range r.Len() {
+		got = append(got, schema.Seq(r.Record(i)))
+	}
+	if want := []uint64{4993, 4994, 4995, 4996, 4997, 4998}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestLatestByNeedsEveryRecord(t *testing.T) {
 	v := smallKeyed.snapshot(t, []keyedRecord{{1, 1, 0}, {1, 2, 0}, {-1, 1, 0}, {-1, 3, 0}, {1, 2, 0}})
 	o, reported := LatestOptions{Keys: []string{"key"}}, 0
