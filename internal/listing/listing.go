@@ -86,8 +86,8 @@ type Row struct {
 	ends []int // a comma follows each cell, so that most rows are already a line of CSV
 }
 
-// RowOf returns the row whose cells end at the given offsets of buf, where there must be commas.
-func RowOf(buf []byte, ends []int) Row { return Row{buf, ends} }
+// SetRow makes r the row whose cells end at the given offsets of buf, where there must be commas.
+func SetRow(r *Row, buf []byte, ends []int) { r.Buf, r.ends = buf, ends }
 
 // Reset drops all cells.
 func (r *Row) Reset() { r.Buf, r.ends = r.Buf[:0], r.ends[:0] }

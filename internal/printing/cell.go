@@ -10,16 +10,17 @@ import (
 // cellSpace is the room for a number or a time, and its comma.
 const cellSpace = digits.Space + 2
 
-// A cell prints the values of one column of records.
+// A cell prints the values of one column.
 type cell struct {
 	Column
 	unsigned bool
-	trimmed  bool // to the symbol's decimals
+	factors  []Column // if set, values are trimmed to the symbol's decimals of these fields
 	null     *int64
 	clock    *units.Clock // nil unless the values are printed as times
 	names    names
 
 	values  []int64                       // of the batch
+	printed [][]byte                      // if not empty, replaces values
 	entries [sheetLines]*dictionary.Entry // of the sheet, if the column has names
 	ends    [sheetLines]uint32            // of the column's cells in the sheet, after the comma
 }
@@ -36,11 +37,15 @@ func (c *cell) lookUp(values []int64) (longest int, quoted bool) {
 	return longest, quoted
 }
 
-// put stores each value and a comma at sheet[starts[k]:], and sets c.ends.
-func (c *cell) put(sheet []byte, starts *[sheetLines]uint32, values []int64, symbols []*dictionary.Entry) {
+// put stores each of the values [from, to) and a comma at sheet[starts[k]:], and sets c.ends.
+func (c *cell) put(sheet []byte, starts *[sheetLines]uint32, from, to int, symbols []*dictionary.Entry) {
 	c.ends = *starts
-	ends := c.ends[:len(values)]
+	ends, values := c.ends[:to-from], c.values[from:to]
 	switch {
+	case len(c.printed) > 0:
+		for k, text := range c.printed[from:to] {
+			ends[k] = uint32(len(append(append(sheet[:ends[k]], text...), ',')))
+		}
 	case c.clock != nil:
 		c.clock.PutEach(sheet, ends, values)
 		for k := 0; c.Number != ColumnTime && k < len(values); k++ {
@@ -58,8 +63,8 @@ func (c *cell) put(sheet []byte, starts *[sheetLines]uint32, values []int64, sym
 		}
 	default:
 		digits.PutEach(sheet, ends, values, c.Field.Scale, c.unsigned)
-		for k := 0; c.trimmed && k < len(values); k++ {
-			ends[k] = uint32(len(append(trim(sheet[:ends[k]-1], c.Field.Scale, decimals(&c.Field, symbols[k])), ',')))
+		for k := 0; c.factors != nil && k < len(values); k++ {
+			ends[k] = uint32(len(append(trim(sheet[:ends[k]-1], c.Field.Scale, decimals(c.factors, symbols[k])), ',')))
 		}
 	}
 	for k := 0; c.null != nil && k < len(values); k++ {

@@ -79,25 +79,12 @@ func (c Column) head(raw bool) listing.Column {
 // batchRecords is the number of records that are decoded at a time: one packed block.
 const batchRecords = packed.Block
 
-// sheetLines is the number of records that are formatted at a time. A sheet has a fixed space for
-// each line and is filled column by column, which avoids choosing a format for every value.
-const sheetLines = 64
-
 // Records prints records of one schema.
 type Records struct {
-	cells []cell
-	heads []listing.Column
-
-	symbols names   // nil unless a column's decimals depend on the symbol
-	codes   []int64 // the batch's symbols
-	symbol  int     // the symbol's field; −1 if there is none
-
+	sheet
+	heads  []listing.Column
+	symbol int // the symbol's field; −1 if there is none
 	reader columns.Reader
-	row    listing.Row
-	ends   []int
-	sheet  []byte
-	starts [sheetLines]uint32 // of the lines in the sheet
-	lines  []byte
 }
 
 // RecordOptions select what is printed of records.
@@ -125,7 +112,7 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("--null: %w", err)
 	}
-	r := &Records{symbol: -1, ends: make([]int, len(chosen))}
+	r := &Records{symbol: -1}
 	if field, ok := s.Index(dictionary.SymbolField); ok {
 		r.symbol = field
 	}
@@ -169,10 +156,10 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 		if c.names = nil; texts.has(c.Column) {
 			r.heads[i].Kind, c.names = listing.Text, texts.names(c.Field.Name)
 		}
-		c.trimmed = c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
+		trimmed := c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
 			r.symbol >= 0 && texts.Has(dictionary.SymbolField)
-		if c.trimmed {
-			r.symbols = texts.names(dictionary.SymbolField)
+		if c.factors = nil; trimmed {
+			r.symbols, c.factors = texts.names(dictionary.SymbolField), []Column{c.Column}
 		}
 	}
 }
@@ -194,7 +181,7 @@ func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowW
 			if csv, ok := w.(listing.CSVWriter); ok && !quoted {
 				err = csv.WriteLines(r.join(n))
 			} else {
-				err = r.writeRows(n, w)
+				err = r.writeRows(n, w.Write)
 			}
 		}
 	}
@@ -219,59 +206,4 @@ func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	}
 	r.codes = slices.Grow(r.codes[:0], len(at))[:len(at)]
 	return r.reader.Read(r.codes, r.symbol)
-}
-
-// format fills the sheet with the batch's records [from, to), and reports whether CSV must quote a cell.
-func (r *Records) format(from, to int) (quoted bool) {
-	width := len(r.cells) * cellSpace
-	for i := range r.cells {
-		if c := &r.cells[i]; c.names != nil {
-			longest, quotes := c.lookUp(c.values[from:to])
-			width, quoted = width+longest, quoted || quotes
-		}
-	}
-	if len(r.sheet) < width*sheetLines {
-		r.sheet = make([]byte, width*sheetLines)
-		for k := range r.starts {
-			r.starts[k] = uint32(k * width)
-		}
-	}
-	var symbols [sheetLines]*dictionary.Entry
-	for k := from; r.symbols != nil && k < to; k++ {
-		symbols[k-from] = r.symbols.entry(uint64(r.codes[k]))
-	}
-	starts := &r.starts
-	for i := range r.cells {
-		c := &r.cells[i]
-		c.put(r.sheet, starts, c.values[from:to], symbols[:])
-		starts = &c.ends
-	}
-	return quoted
-}
-
-// join returns the sheet's first n lines as CSV.
-func (r *Records) join(n int) []byte {
-	lines := r.lines[:0]
-	for k, end := range r.cells[len(r.cells)-1].ends[:n] {
-		lines = append(lines, r.sheet[r.starts[k]:end]...)
-		lines[len(lines)-1] = '\n'
-	}
-	r.lines = lines
-	return lines
-}
-
-// writeRows writes the sheet's first n lines.
-func (r *Records) writeRows(n int, w RowWriter) error {
-	for k, start := range r.starts[:n] {
-		end := start
-		for i := range r.cells {
-			end = r.cells[i].ends[k]
-			r.ends[i] = int(end-start) - 1
-		}
-		r.row = listing.RowOf(r.sheet[start:end], r.ends)
-		if err := w.Write(&r.row); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -124,23 +124,6 @@ func (r *Results) named(c ResultColumn) bool {
 	return c.Kind != 0 && len(c.Fields) == 1 && r.texts.has(c.Fields[0])
 }
 
-// Query calls write with each row of a result that has keys grouping columns; the
-// row is valid during the call.
-func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) error) error {
-	for i := range res.Len() {
-		r.Begin(func(key int) query.Value { return res.At(i, res.Keys-keys+key) })
-		for c := range r.columns {
-			v := res.At(i, c)
-			r.Row.Buf = r.appendValue(r.Row.Buf, c, &v)
-			r.Row.End()
-		}
-		if err := r.End(write); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Candles calls write with a row for each candle, which is valid during the call.
 func (r *Results) Candles(list []query.Candle, write func(*listing.Row) error) error {
 	for _, c := range list {
@@ -238,10 +221,5 @@ func (r *Results) Decimals(column int, given uint8) uint8 {
 	if !r.oneSymbol || len(c.Fields) == 0 || r.texts == nil {
 		return given
 	}
-	var n uint8
-	symbol := r.symbols.entry(r.symbol)
-	for i := range c.Fields {
-		n += decimals(&c.Fields[i].Field, symbol)
-	}
-	return n
+	return decimals(c.Fields, r.symbols.entry(r.symbol))
 }

@@ -8,7 +8,6 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
 )
 
 // Texts are what numbers in a stream's records stand for, and the decimals that
@@ -45,16 +44,19 @@ func bySymbol(field string) bool {
 	return field == dictionary.PriceField || field == dictionary.QuantityField
 }
 
-// decimals returns how many a field's values have in records of a symbol, which may be nil.
-func decimals(f *schema.Field, symbol *dictionary.Entry) uint8 {
-	switch {
-	case symbol == nil:
-	case f.Name == dictionary.PriceField:
-		return min(symbol.PxScale, f.Scale)
-	case f.Name == dictionary.QuantityField:
-		return min(symbol.QtyScale, f.Scale)
+// decimals returns how many a product of fields has in records of a symbol, which may be nil.
+func decimals(factors []Column, symbol *dictionary.Entry) (n uint8) {
+	for i := range factors {
+		switch f := &factors[i].Field; {
+		case symbol != nil && f.Name == dictionary.PriceField:
+			n += min(symbol.PxScale, f.Scale)
+		case symbol != nil && f.Name == dictionary.QuantityField:
+			n += min(symbol.QtyScale, f.Scale)
+		default:
+			n += f.Scale
+		}
 	}
-	return f.Scale
+	return n
 }
 
 // trim cuts zeros off the number at the end of b, which has that many decimals,
