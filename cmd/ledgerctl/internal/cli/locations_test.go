@@ -35,7 +35,7 @@ var flagClasses = map[string]string{
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
-	"query":     "memory select top having asof/ on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
+	"query":     "memory select top having asof on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
 	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
 	"positions": "memory amendments method taker maker opening/ save/ partial output/" + rangeFlagNames,
@@ -52,7 +52,7 @@ var flagClasses = map[string]string{
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
-		"election-timeout drain-delay drain-timeout log config/ check" + nodeFlagNames,
+		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
