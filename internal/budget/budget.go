@@ -5,6 +5,7 @@ package budget
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 )
 
@@ -29,8 +30,9 @@ type Budget struct {
 	limit  int64
 	shared bool
 
-	mu   sync.Mutex
-	used int64
+	mu      sync.Mutex
+	used    int64
+	garbage int64 // released since the last collection that this budget forced
 }
 
 // New returns a budget within parent, which may be nil.
@@ -71,8 +73,22 @@ func (b *Budget) Reserve(bytes int64) error {
 			return err
 		}
 	}
-	b.used += bytes
+	if b.used += bytes; b.shared {
+		b.collect()
+	}
 	return nil
+}
+
+// garbageMin is the least amount of released memory that is worth a collection.
+const garbageMin = 32 << 20
+
+// collect frees released tables before new ones take their place in the budget. The runtime by
+// itself would let the heap grow to twice its peak. Other reservations wait meanwhile.
+func (b *Budget) collect() {
+	if b.garbage > max(b.limit-b.used, b.limit/8, garbageMin) {
+		b.garbage = 0
+		runtime.GC()
+	}
 }
 
 // Release returns bytes to the budget, at most those that are reserved.
@@ -80,6 +96,7 @@ func (b *Budget) Release(bytes int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	bytes = min(bytes, b.used)
+	b.garbage += bytes
 	if b.used -= bytes; b.parent != nil {
 		b.parent.Release(bytes)
 	}
