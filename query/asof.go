@@ -69,7 +69,7 @@ type joinPlan struct {
 	offset          int64
 	tolerance       uint64
 	gaps            []stream.DroppedError
-	settled         bool // the first pass is over, and a new gap would change the matches
+	settled         bool // all records were read once, and a new gap would change the matches
 	strict          bool // gaps are errors
 
 	index *joinIndex // nil while the streams are merged
@@ -96,7 +96,7 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 	if j.offset, j.tolerance = int64(q.join.Offset/tick), math.MaxUint64; q.join.Offset%tick != 0 {
 		return nil, badAt(0, "the as-of offset %v is finer than the times of both streams", q.join.Offset)
 	}
-	if lo <= hi && !(convertible(lo, j.leftBy, j.offset) && convertible(hi, j.leftBy, j.offset)) ||
+	if lo <= hi && (!convertible(lo, j.leftBy, j.offset) || !convertible(hi, j.leftBy, j.offset)) ||
 		first <= last && !convertible(first, j.rightBy, 0) {
 		return nil, badAt(0, "the joined times do not fit 64 bits in steps of %v", tick)
 	}
@@ -108,7 +108,14 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 		j.tolerance = uint64(*q.join.Tolerance / tick)
 		j.right.Where(Ge("ts", clamp(clamp(lo, j.leftBy, j.offset), 1, -int64(j.tolerance))/j.rightBy))
 	}
-	return j, nil
+	return j, j.right.bindOnce()
+}
+
+// bindOnce fixes the relative times of the condition, so that every pass selects the same records.
+func (q *Query) bindOnce() error {
+	t, err := q.pred.node().bind(&binder{scope: Scope{Schema: q.s}, nulls: q.nulls}, false)
+	q.pred = Pred{&node{op: opTest, bound: t}}
+	return err
 }
 
 func convertible(ts, by, offset int64) bool { return clamp(ts, by, offset) == ts*by+offset }
@@ -126,6 +133,11 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	}
 	if left.scale != right.scale || left.unit != right.unit {
 		return badAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
+	}
+	for i, key := range j.keys {
+		if key.left == left.id && j.fields[1+i] == right.name {
+			return badAt(0, "%s is matched twice", left.name)
+		}
 	}
 	key := joinKey{left: left.id, mixed: left.kind.Signed() != right.kind.Signed()}
 	if !empty {
@@ -153,14 +165,17 @@ func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*r
 		right := j.right
 		right.missing = func(d *stream.DroppedError) { failure = cmp.Or(failure, j.gap(*d)) }
 		for rows, err := range right.Rows(ctx, j.fields...) {
-			if failure = cmp.Or(failure, err); failure != nil {
+			if failure == nil && err != nil {
+				failure = fmt.Errorf("%w, in the joined stream", err)
+			}
+			if failure != nil {
 				break
 			}
 			if !yield(b, j.convert(b, rows, table)) {
 				return
 			}
 		}
-		if failure != nil {
+		if j.settled = true; failure != nil {
 			yield(nil, failure)
 		}
 	}

@@ -37,7 +37,7 @@ func TestFieldsCompareByName(t *testing.T) {
 	if got := resultText(From(v).Where(p).Run(t.Context(), Sum("px"))); err != nil || got != "0.06" {
 		t.Errorf("got %s, %v", got, err)
 	}
-	for _, text := range []string{"qty < sym", "sym == px"} {
+	for _, text := range []string{"qty < sym", "sym == px", "if(px > 0, qty, sym) == 1", "if(px > 0, qty, 0) == sym"} {
 		if _, err := ParseWhereTexts(fillLike, text, texts); !isInvalid(err) {
 			t.Errorf("%s: %v", text, err)
 		}

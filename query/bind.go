@@ -9,6 +9,9 @@ func bindPred(s *schema.Schema, p Pred) (*tree, error) {
 
 // bind returns the tree of n, or of its opposite.
 func (n *node) bind(b *binder, opposite bool) (*tree, error) {
+	if n.bound != nil {
+		return n.bound, nil
+	}
 	switch n.op {
 	case opNot:
 		return n.kids[0].bind(b, !opposite)

@@ -21,7 +21,8 @@ var (
 // A Budget accounts for memory. Used returns the bytes in use and Reset releases them.
 type Budget = budget.Budget
 
-// SharedBudget returns a budget for all queries of a process. Pass it to NewBudget.
+// SharedBudget returns a budget for all queries of a process. Pass it to NewBudget. It runs the
+// garbage collector when live and released tables together exceed it.
 func SharedBudget(bytes int64) *Budget { return budget.Shared(bytes) }
 
 // NewBudget returns the budget of one request. shared may be nil.

@@ -248,7 +248,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		return c.recoded(e, other, f)
 	}
 	if !e.unresolved() {
-		return e, nil
+		return e, c.checkCodes(c.left, e, e.tok.pos)
 	}
 	l, err := c.literal(f, e.tok)
 	code, named := shapes.CodeOf(f.name, l.text)
@@ -268,6 +268,8 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		ts, err := ParseBound(c.scope.Schema.Unit(), l.text)
 		e.value = intValue(int192Of(ts), 0)
 		return e, err
+	case e.isDuration() && !c.left.mayBeTime():
+		return nil, badAt(l.pos, "%v is a duration, but %s is not: write the number in full", e.tok, c.name)
 	default:
 		return c.number(e.tok)
 	}

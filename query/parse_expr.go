@@ -136,6 +136,9 @@ func (p *parser) call(t token) (_ *expr, err error) {
 		if err = p.want(",", "and a second value for if"); err == nil {
 			e.b, err = p.expression("a second value for if")
 		}
+		if err == nil {
+			err = p.checkCodes(e.a, e.b, t.pos)
+		}
 	case o == xRound && p.take(","):
 		count := p.next()
 		n, bad := strconv.ParseUint(count.text, 10, 8)
@@ -149,19 +152,11 @@ func (p *parser) call(t token) (_ *expr, err error) {
 // number reads a literal in arithmetic. Durations and dates become counts of the stream's unit.
 func (p *parser) number(t token) (*expr, error) {
 	e, text, unit := &expr{op: xNumber, tok: t}, strings.TrimPrefix(t.text, "+"), p.scope.Schema.Unit()
-	magnitude, negative := strings.CutPrefix(text, "-")
-	duration, isDuration := ago("now-" + magnitude)
-	if d, err := time.ParseDuration(magnitude); err == nil && !isDuration {
-		duration, isDuration = d, true
-	}
 	if v, err := ParseValue(text); err == nil && v.set {
 		e.value = v
 	} else if n, ok := readHex(text); ok {
 		e.value = intValue(int192{n}, 0)
-	} else if isDuration {
-		if negative {
-			duration = -duration
-		}
+	} else if duration, ok := readDuration(text); ok {
 		e.value = durationValue(duration, unit)
 	} else if ts, err := ParseTime(unit, text); err == nil {
 		e.value = intValue(int192Of(ts), 0)
@@ -169,6 +164,19 @@ func (p *parser) number(t token) (*expr, error) {
 		return nil, badAt(t.pos, "%v is not a number, a duration or a time", t)
 	}
 	return e, nil
+}
+
+// readDuration reads a signed duration, which must have a unit.
+func readDuration(text string) (time.Duration, bool) {
+	if d, err := time.ParseDuration(text); err == nil {
+		return d, isLetter(text[len(text)-1])
+	}
+	magnitude, negative := strings.CutPrefix(text, "-")
+	d, ok := ago("now-" + magnitude)
+	if negative {
+		d = -d
+	}
+	return d, ok
 }
 
 func readHex(text string) (uint64, bool) {

@@ -53,6 +53,7 @@ type node struct {
 	pos   int
 
 	left, right *expr // of a comparison, instead of field and vals
+	bound       *tree // instead of everything else; such a node is never negated or printed
 }
 
 // A literal is a value not yet bound to a field.

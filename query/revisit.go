@@ -124,9 +124,11 @@ func (r *revisit) scan(t *term, f func(ids []uint32, v vector, times []uint64) e
 			one = *r.q.of(i)
 		}
 		one.workers, one.missing = 1, nil
+		p.mem = r.mem.Step()
 		if _, _, err := one.execute(r.ctx, &p); err != nil {
 			return err
 		}
+		p.mem.Reset()
 	}
 	if seen != r.total {
 		return errChanged

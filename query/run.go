@@ -72,9 +72,6 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 	if err != nil {
 		return nil, err
 	}
-	if p.join != nil {
-		p.join.settled = true
-	}
 	if err := q.revisit(ctx, g); err != nil {
 		return nil, err
 	}

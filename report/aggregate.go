@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 )
 
@@ -124,7 +123,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	case x.o.MaxGroups > 0 && result.Len() > x.o.MaxGroups:
 		return fmt.Errorf("%w: more than %d", query.ErrTooMany, x.o.MaxGroups)
 	case result.Stats.Unmatched > 0:
-		x.note("no match in %s for %s", x.joined.Name, units.Plural(uint64(result.Stats.Unmatched), "record"))
+		x.noteUnmatched(result.Stats.Unmatched)
 	}
 	x.noteAmendments(ctx)
 	columns, err := aggregateColumns(x, keys, aggs, result)

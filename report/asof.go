@@ -75,6 +75,16 @@ type joined struct {
 	query.Join
 	schema     *schema.Schema
 	dictionary *dictionary.Dictionary
+	trimmed    bool // its oldest records were dropped
+}
+
+// noteUnmatched reports records without a match.
+func (x *execution) noteUnmatched(n int64) {
+	reason := ""
+	if x.joined.trimmed {
+		reason = "; its oldest records were dropped"
+	}
+	x.note("no match in %s for %s%s", x.joined.Name, units.Plural(uint64(n), "record"), reason)
 }
 
 // bindAsOf opens the joined stream, if there is one.
@@ -108,6 +118,9 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if _, symbols := j.schema.Index("sym"); symbols && x.hasField("sym") && !x.args.has("on") {
 		x.note("records are joined whatever their symbols; --on sym matches them")
 	}
+	for i := range view.Snapshots {
+		j.trimmed = j.trimmed || view.Start(i) > 0
+	}
 	x.joined = j
 	return nil
 }
@@ -121,7 +134,8 @@ func (x *execution) schemaOf(field string) (*schema.Schema, string) {
 }
 
 // withStrings returns a copy of d that also has the strings of the joined fields in columns.
-func (j *joined) withStrings(d *dictionary.Dictionary, columns []printing.ResultColumn) (*dictionary.Dictionary, error) {
+func (j *joined) withStrings(d *dictionary.Dictionary,
+	columns []printing.ResultColumn) (*dictionary.Dictionary, error) {
 	for _, c := range columns {
 		for _, f := range c.Fields {
 			inner, ok := strings.CutPrefix(f.Field.Name, j.Name+".")

@@ -93,8 +93,10 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 				return r, err
 			}
 			args[p.Name] = absolute(*ts, unit)
-		} else if p.Name == "where" {
+		} else if p.Name == "where" || p.Name == "having" {
 			args[p.Name] = ResolveWhere(args[p.Name], unit)
+		} else if p.Type == Expression && p.Name != "select" { // whose text names the columns
+			args[p.Name] = ResolveWhere(args[p.Name], schema.Millisecond) // which any other stream can express
 		}
 	}
 	return Request{r.Name, args}, nil
