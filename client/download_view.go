@@ -24,10 +24,28 @@ type download struct {
 	source
 	from stream.Seq
 	to   *stream.Seq
+	// amended means that the query needs the earlier trades that busts and corrections refer to.
+	amended bool
 }
 
 // View implements report.Source.
 func (d download) View(ctx context.Context) (*report.View, error) {
+	v, err := d.copyRange(ctx)
+	if err != nil || !d.amended || d.from == 0 {
+		return v, err
+	}
+	found, err := query.From(v.Snapshots...).HasAmendments(ctx)
+	if err == nil && !found {
+		return v, nil
+	}
+	if v.Close(); err != nil {
+		return nil, err
+	}
+	d.from = 0
+	return d.copyRange(ctx)
+}
+
+func (d download) copyRange(ctx context.Context) (*report.View, error) {
 	parts := []source{d.source}
 	if d.set {
 		if err := d.d.Refresh(ctx); err != nil {
@@ -99,7 +117,10 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 		return d, err
 	}
 	d.to = scan.To
-	if slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == "partial" }) {
+	takes := func(name string) bool {
+		return slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == name })
+	}
+	if takes("partial") {
 		return d, nil // the result depends on all earlier records
 	}
 	h, err := s.openHandle(ctx)
@@ -121,8 +142,8 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 				return problem
 			})
 	}
-	// A later record can bust or correct a trade within the times.
-	if !query.ApplyAmendments.Applies(s.d.schema) {
+	d.amended = takes("amendments") && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
+	if !d.amended { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to
 	}
 	if scan.From != nil || from > span.Next.Seq {

@@ -44,6 +44,10 @@ func New(id [16]byte, s *schema.Schema, from stream.Seq) (*Copy, error) {
 
 // Add takes the next step of an unfiltered scan. Any problem other than a gap is returned.
 func (c *Copy) Add(step store.Records, problem error) (err error) {
+	if len(step.Cursor) == 1 && step.Cursor[0].Next.Lineage != 0 {
+		// A scan does not tell where its lineage began, so no record of the copy counts as replaced.
+		c.drops.Lineages = []metafile.Lineage{{ID: step.Cursor[0].Next.Lineage, From: uint64(step.Cursor[0].End)}}
+	}
 	if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
 		c.drop(gap.From, gap.To, gap.Reason)
 		return c.seal(len(c.rows))
