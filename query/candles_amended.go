@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"math/big"
 	"slices"
 
 	"example.com/ledger/schema"
@@ -81,7 +80,7 @@ func (q *Query) amendedCandles(ctx context.Context, o CandleOptions, e *tradeEdi
 	list := func(yield func(Candle) bool) {
 		for c := range merged {
 			if scale := c.Open.scale; o.Quantity != "" {
-				c.VWAP = quotient(c.notional, timesWord(c.Volume.num, prices), scale, scale+moreDigits)
+				c.VWAP = quotient(c.notional, c.Volume.num.times(int192{prices}), scale, scale+moreDigits)
 			}
 			if !yield(c.Candle) {
 				return
@@ -117,7 +116,7 @@ func (q *Query) candleParts(ctx context.Context, o CandleOptions, e *tradeEdits,
 		}
 		if o.Quantity != "" {
 			c.Volume = q.recordQuantity(rec, o.Quantity)
-			c.notional = int192Big(new(big.Int).Mul(px.num.big(), c.Volume.num.big()))
+			c.notional = px.num.times(c.Volume.num)
 		}
 		c.Keys, c.Count, c.last = q.recordKeys(rec), 1, c.first
 		c.Open, c.High, c.Low, c.Close = px, px, px, px

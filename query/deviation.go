@@ -26,15 +26,10 @@ func narrowDeviation(n uint64, sum, squares int192, more uint64) (root uint64, o
 	if n > math.MaxUint32 || squares[2] != 0 {
 		return 0, false
 	}
-	if sum.sign() < 0 {
-		sum = sum.neg()
-	}
 	// sum² <= n*squares < 2^160, which leaves room for the factor below.
-	square, upper := timesWord(sum, sum[0]), timesWord(sum, sum[1])
-	square.add(int192{0, upper[0], upper[1]})
-	num, den := timesWord(squares, n), n*(n-1)
-	num.add(square.neg())
-	if num = timesWord(num, 4*more*more); num[2] >= den {
+	num, den := squares.times(int192{n}), n*(n-1)
+	num.add(sum.times(sum).neg())
+	if num = num.times(int192{4 * more * more}); num[2] >= den {
 		return 0, false
 	}
 	hi, rest := bits.Div64(num[2], num[1], den)
@@ -61,14 +56,6 @@ func squareRoot(hi, lo uint64) (root uint64, exact bool) {
 			return root, h == hi && l == lo
 		}
 	}
-}
-
-// timesWord returns the low 192 bits of a product.
-func timesWord(x int192, y uint64) int192 {
-	h0, l0 := bits.Mul64(x[0], y)
-	h1, l1 := bits.Mul64(x[1], y)
-	l1, carry := bits.Add64(l1, h0, 0)
-	return int192{l0, l1, x[2]*y + h1 + carry}
 }
 
 // wideDeviation is deviation for numbers of any size.

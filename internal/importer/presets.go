@@ -13,7 +13,7 @@ import (
 const (
 	// KindFilled: Qty of the resting Order traded at Px; the Reduce that takes it
 	// off the book follows as a message of its own. DBN's F.
-	KindFilled = 129
+	KindFilled = shapes.KindFilled
 	// KindNone: nothing happened to the book; the flags are what it is for. DBN's N.
 	KindNone = 130
 )
