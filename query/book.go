@@ -55,6 +55,9 @@ type BookOptions struct {
 	// Amendments selects whether flags marks busts and corrections. Those of an execution leave
 	// the book unchanged.
 	Amendments AmendmentMode
+	// Dictionary is needed if order ids are strings, to match the field prior with Order. Load it
+	// after taking the snapshots.
+	Dictionary Dictionary
 }
 
 // A BookLevel is what rests at one price.
@@ -157,6 +160,7 @@ type bookReplay struct {
 	index      idTable[*bookState] // by instrument
 	recent     [1024]*bookState    // a cache of index
 	zeros      []int64
+	priorCodes translation // to order ids
 
 	// For checkpoints.
 	scope            bookScope
@@ -211,6 +215,9 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	r.px, r.qty = px.scale, qty.scale
 	r.instrument = q.optional(&r.fields, o.Instrument, "sym")
 	r.prior = q.optional(&r.fields, "", "prior")
+	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, "prior", r.fields[2]); err != nil {
+		return nil, err
+	}
 	_, asked := q.s.Index("client")
 	_, traded := q.s.Index("trade")
 	r.rules = bookRules{left: o.Left, quotes: yield != nil,
@@ -277,7 +284,7 @@ func (r *bookReplay) add(rows *Rows) error {
 		}
 		s.pending = s.pending[:len(s.pending)+1]
 		rec := &s.pending[len(s.pending)-1]
-		rec.id, rec.prior, rec.px, rec.qty = uint64(id[i]), uint64(prior[i]), px[i], qty[i]
+		rec.id, rec.prior, rec.px, rec.qty = uint64(id[i]), r.priorCodes.of(uint64(prior[i])), px[i], qty[i]
 		rec.kind, rec.side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
 		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
 			rec.kind = 0

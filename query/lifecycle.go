@@ -26,6 +26,11 @@ type LifecycleOptions struct {
 	OnMissing func(*stream.DroppedError)
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
+	// The dictionaries of the two streams are needed if order ids are strings, because each field
+	// numbers its strings separately. The argument order is a code of the first of OrderFields.
+	OrderDictionary, FillDictionary Dictionary
+	// Name, if not empty, is the order's id as a string. It replaces the argument order.
+	Name string
 }
 
 // An Event is one record in the life of an order.
@@ -77,13 +82,14 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if _, ok := orders.s.Index("trade"); !ok && fills != nil { // ApplyAmendments refers to the fills then
 		ofOrders.Amendments = nil
 	}
-	asked, err := events(ctx, orders, order, of, ofOrders, false)
+	id := o.orderID(of[0], order)
+	asked, err := events(ctx, orders, id.in(o.OrderDictionary, of), ofOrders, false)
 	if err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	var done []Event
 	if fills != nil {
-		if done, err = events(ctx, fills, order, ff, o, true); err != nil {
+		if done, err = events(ctx, fills, id.in(o.FillDictionary, ff), o, true); err != nil {
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}
@@ -128,16 +134,10 @@ func mergeEvents(orders *schema.Schema, asked, done []Event) []Event {
 }
 
 // events returns the records of one stream that name the order.
-func events(
-	ctx context.Context, q *Query, order uint64, fields []string, o LifecycleOptions, fill bool,
-) ([]Event, error) {
-	var named []Pred
-	for _, name := range fields {
-		named = append(named, Eq(name, order))
-	}
+func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill bool) ([]Event, error) {
 	var out []Event
 	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
-	history := q.oneBudget().Where(Or(named...)).OnMissing(o.OnMissing).withHistory()
+	history := q.oneBudget().Where(named).OnMissing(o.OnMissing).withHistory()
 	var whole []string
 	for _, f := range q.s.Fields() {
 		whole = append(whole, f.Name)
@@ -149,7 +149,7 @@ func events(
 	err = edits.replay(ctx, history, []string{px, qty}, func(r *tradeRun) error {
 		for i := range r.cols[0] {
 			if len(out) == eventsMax {
-				return fmt.Errorf("%w: more than %d records of order %d", ErrTooMany, eventsMax, order)
+				return fmt.Errorf("%w: more than %d records of the order", ErrTooMany, eventsMax)
 			}
 			rec, err := r.record(i)
 			if err == nil { // an event is kept here and in the merged list

@@ -52,6 +52,9 @@ func (q *Query) goOn(o *Opening) error {
 // open begins with the positions of an Opening.
 func (a *accounts) open(o *Opening) error {
 	for _, p := range o.Positions {
+		if a.makerOnly(p.Account) { // the taker's field may have the name by now
+			p.Account = a.makerCodes.of(p.Account - MakerAccounts)
+		}
 		ids, err := a.find([]uint64{p.Account}, []uint64{p.Instrument})
 		if err != nil {
 			return err

@@ -40,6 +40,10 @@ type PositionOptions struct {
 	Lots bool
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
+	// Dictionary is needed if accounts are strings, because each field numbers its strings separately.
+	// Position.Account is then a code of the taker's field, or above MakerAccounts. Load the
+	// dictionary after taking the snapshots.
+	Dictionary Dictionary
 }
 
 // A Position is what an account has of an instrument, and what it has earned.
@@ -102,6 +106,11 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		method: o.Method, limit: q.groups, instrument: instrument, maker: maker,
 		px: px.scale, qty: qty.scale, mem: q.budget, keys: keytable.New(2, nil, q.budget),
 	}
+	if maker >= 0 {
+		if a.makerCodes, err = mergeCodes(a.mem, o.Dictionary, fields[maker], fields[3]); err != nil {
+			return nil, err
+		}
+	}
 	all := q.withHistory()
 	if o.Opening != nil {
 		if err := all.goOn(o.Opening); err != nil {
@@ -145,6 +154,8 @@ type accounts struct {
 	keys       *keytable.Table // numbers the pairs of account and instrument
 	shards     []holdingShard
 	legs       legBatch
+	makerCodes translation // to accounts; nil unless makers are strings
+	makers     []int64     // of the current run
 }
 
 const legsMax = 512
@@ -159,6 +170,10 @@ type legBatch struct {
 
 func (a *accounts) add(r *tradeRun) error {
 	px, qty, side, b := r.cols[0], r.cols[1], r.cols[2], &a.legs
+	makers, err := a.makersOf(r)
+	if err != nil {
+		return err
+	}
 	for i := range px {
 		if qty[i] < 0 || px[i] < 0 && !r.rows.Columns[0].Kind.Signed() {
 			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.seq(i),
@@ -172,8 +187,8 @@ func (a *accounts) add(r *tradeRun) error {
 			instrument = r.cols[a.instrument][i]
 		}
 		b.add(r.cols[3][i], instrument, px[i], signed)
-		if a.maker >= 0 {
-			b.add(r.cols[a.maker][i], instrument, px[i], -signed)
+		if makers != nil {
+			b.add(makers[i], instrument, px[i], -signed)
 		}
 		if b.n >= legsMax-1 {
 			if err := a.flush(); err != nil {

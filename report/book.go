@@ -73,7 +73,10 @@ func book(ctx context.Context, x *execution) (err error) {
 	}
 	x.noteUnusualCodes(ctx)
 	o.Amendments = amendmentModes[x.args["amendments"]]
-	if x.args.has("opening") {
+	if x.hasField("prior") {
+		o.Dictionary, err = x.idStrings(ctx, x.source)
+	}
+	if err == nil && x.args.has("opening") {
 		o.From, err = query.ParseBookCheckpoint([]byte(x.args["opening"]), x.memory)
 	}
 	if err == nil && x.args.flag("quotes") {

@@ -15,7 +15,7 @@ var lifecycleQuery = Definition{
 	Usage:   "ORDERS [FILLS] ORDER [flags]",
 	Summary: "Print what happened to one order",
 	Help: `Print all records about one order, by time: those of the stream ORDERS whose
-field order is the number ORDER, and those of the stream FILLS that name it as
+field order is the id ORDER, and those of the stream FILLS that name it as
 taker or maker. filled is the quantity of its fills up to there. If FILLS has
 none, it counts the executions in ORDERS, hidden ones included.
 
@@ -27,35 +27,41 @@ none, it counts the executions in ORDERS, hidden ones included.
 	Path: "/orders/{order}",
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
-		{Name: "order", Type: Integer, Positional: true, Help: "the order's number"},
+		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
 		amendmentsParam, partialParam, rawParam,
 	},
 	check: func(a Args) error {
-		switch {
-		case !a.has("order"):
+		if !a.has("order") {
 			return invalid("which order? name a stream of orders, one of fills if there is one, and the order's number")
-		case checkSequence(a["order"]) != nil:
-			return invalid("%.40q is no order's number, which is a whole number from 0", a["order"])
 		}
 		return nil
 	},
 	run: lifecycle,
 }
 
-// otherView returns a view of the stream that a Stream parameter names. release closes it.
-func (x *execution) otherView(ctx context.Context, param string) (*View, error) {
-	if x.o.Open == nil {
-		return nil, invalid("%s: no other stream is available here", param)
+// orderName returns the argument order if it is a string in one of the dictionaries. Otherwise it
+// must be a number. With the argument raw, a number is always the stored value.
+func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
+	id := x.args["order"]
+	numeric := checkSequence(id) == nil
+	_, known := o.OrderDictionary.Number("order", id)
+	for _, field := range []string{"taker", "maker", "taker_order", "maker_order"} {
+		if !known && o.FillDictionary != nil {
+			_, known = o.FillDictionary.Number(field, id)
+		}
 	}
-	source, err := x.o.Open(ctx, x.args[param])
-	if err != nil {
-		return nil, err
+	switch {
+	case numeric && (!known || x.args.flag("raw")):
+		if name, ok := o.OrderDictionary.Text("order", x.args.number("order")); ok && !x.args.flag("raw") {
+			x.note("no order has the id %s; it is the code of order %q", id, name)
+		}
+		return "", nil
+	case known:
+		return id, nil
+	case o.OrderDictionary.Has("order"):
+		return "", invalid("no order has the id %.40q", id)
 	}
-	v, err := source.View(ctx)
-	if err == nil {
-		x.cleanup = append(x.cleanup, v.Close)
-	}
-	return v, err
+	return "", invalid("%.40q is no order's number, which is a whole number from 0", id)
 }
 
 func lifecycle(ctx context.Context, x *execution) error {
@@ -72,12 +78,21 @@ func lifecycle(ctx context.Context, x *execution) error {
 	var fills *query.Query
 	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
 	if x.args.has("fills") {
-		v, err := x.otherView(ctx, "fills")
+		source, v, err := x.openOther(ctx, "fills", x.args["fills"])
+		if err == nil {
+			o.FillDictionary, err = x.idStrings(ctx, source)
+		}
 		if err != nil {
 			return err
 		}
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		amendments.schema = v.Snapshots[0].Schema()
+	}
+	if o.OrderDictionary, err = x.idStrings(ctx, x.source); err != nil {
+		return err
+	}
+	if o.Name, err = x.orderName(o); err != nil {
+		return err
 	}
 	events, err := query.Lifecycle(ctx, x.from(x.view), fills, x.args.number("order"), o)
 	if err != nil {

@@ -1,21 +1,17 @@
 package report
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/query"
-	"example.com/ledger/stream"
 )
 
 var positionsQuery = Definition{
@@ -59,56 +55,16 @@ record busts or corrects a trade that the file includes.`,
 	run: positions,
 }
 
-// ErrState means that the value of an Input parameter does not belong to this stream and request.
-var ErrState = errors.New("the saved state")
-
-// savedPositions is the stored form of the query's state.
-type savedPositions struct {
-	Version int    `json:"version"`
-	Stream  string `json:"stream"` // the ID in hex
-	Method  string `json:"method"`
-	Where   string `json:"where"`
-	// Amended means that busts and corrections were applied.
-	Amended bool `json:"amended,omitempty"`
-	query.Opening
-}
-
-// opening decodes a state that was saved for the same stream, method and condition as s.
-func (s savedPositions) opening(state string) (*savedPositions, error) {
-	var got savedPositions
-	switch err := json.Unmarshal([]byte(state), &got); {
-	case err != nil:
-		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
-	case got.Version != s.Version:
-		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
-	case got.Stream != s.Stream:
-		return nil, fmt.Errorf("%w has the positions of another stream", ErrState)
-	case got.Method != s.Method:
-		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
-	case got.Where != s.Where:
-		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
-			ErrState, got.Where)
-	}
-	return &got, nil
-}
-
-// ends returns the first sequence number of each partition that an opening does not include.
-func ends(o *query.Opening) []stream.Seq {
-	if len(o.Seqs) > 0 {
-		return o.Seqs
-	}
-	return []stream.Seq{o.Seq}
-}
-
-func computePositions(ctx context.Context, x *execution) (list iter.Seq[query.Position], err error) {
+func computePositions(ctx context.Context, x *execution, names accountNames) (list iter.Seq[query.Position], err error) {
 	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
-		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"]}
+		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"], Accounts: []string{names.taker, names.maker}}
 	_, to := x.bounds()
 	saved.Seqs = x.view.Ends()
 	if saved.Seqs[0] = min(saved.Seqs[0], to); !x.view.Partitioned {
 		saved.Seq, saved.Seqs = saved.Seqs[0], nil
 	}
-	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save")}
+	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save"),
+		Dictionary: names}
 	if saved.Method == "average" {
 		o.Method, o.Lots = query.AverageCost, false
 	}
@@ -119,9 +75,14 @@ func computePositions(ctx context.Context, x *execution) (list iter.Seq[query.Po
 	amendments := x.newAmendmentLog()
 	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amendments.Mode.Applies(x.schema)
 	if x.args.has("opening") {
-		if o.Opening, err = loadOpening(ctx, x, saved); err != nil {
+		opening, err := loadOpening(x, saved)
+		if err == nil {
+			err = opening.checkRules(ctx, x, o, names)
+		}
+		if err != nil {
 			return nil, err
 		}
+		o.Opening = &opening.Opening
 	}
 	if list, err = q.PositionsSeq(ctx, o); errors.Is(err, query.ErrOpeningAmended) {
 		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
@@ -129,63 +90,11 @@ func computePositions(ctx context.Context, x *execution) (list iter.Seq[query.Po
 	} else if err != nil {
 		return nil, err
 	}
+	x.noteUnnamedMakers(ctx, names, o.Opening)
 	if amendments.note(ctx, q); x.args.flag("save") {
 		err = savePositions(x, saved, list)
 	}
 	return list, err
-}
-
-// decodedSize estimates the memory that a byte of saved positions takes once it is decoded.
-const decodedSize = 4
-
-// loadOpening decodes the argument opening, and checks it against the state that the query would save.
-func loadOpening(ctx context.Context, x *execution, now savedPositions) (*query.Opening, error) {
-	if err := x.memory.Reserve(decodedSize * int64(len(x.args["opening"]))); err != nil {
-		return nil, err
-	}
-	saved, err := now.opening(x.args["opening"])
-	if err != nil {
-		return nil, err
-	}
-	had := ends(&saved.Opening)
-	for i, end := range ends(&now.Opening)[:min(len(had), len(x.view.Snapshots))] {
-		// On a lagging follower or an older copy, a state saved now would count records twice later.
-		if had[i] > end {
-			return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
-		}
-		if saved.Amended == now.Amended {
-			continue
-		}
-		if found, err := query.From(x.view.Snapshots[i]).Seqs(0, had[i]).HasAmendments(ctx); err != nil {
-			return nil, err
-		} else if found {
-			return nil, fmt.Errorf("%w treats busts and corrections differently; change --amendments, or save "+
-				"the positions again without --opening", ErrState)
-		}
-	}
-	return &saved.Opening, nil
-}
-
-// savePositions encodes one position at a time, because the text is smaller than the values.
-func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
-	saved.Positions = []query.Position{}
-	state, err := json.Marshal(saved)
-	if err != nil {
-		return err
-	}
-	state = bytes.TrimSuffix(state, []byte("]}"))
-	for p := range list {
-		text, err := json.Marshal(p)
-		if err == nil {
-			state, err = budget.Grow(x.memory, state, len(text)+len("]}\n"))
-		}
-		if err != nil {
-			return err
-		}
-		state = append(append(state, text...), ',')
-	}
-	x.events = append(x.events, Event{State: append(bytes.TrimSuffix(state, []byte(",")), "]}\n"...)})
-	return nil
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -200,7 +109,12 @@ func positions(ctx context.Context, x *execution) error {
 	}
 	symbol, keys := x.symbolColumn()
 	x.noteUnusualCodes(ctx)
-	list, err := computePositions(ctx, x)
+	names, err := x.accountNames(ctx)
+	if err != nil {
+		return err
+	}
+	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
+	list, err := computePositions(ctx, x, names)
 	if err != nil {
 		return err
 	}
@@ -219,7 +133,11 @@ func positions(ctx context.Context, x *execution) error {
 	for position := range list {
 		sym := printing.Whole(position.Instrument)
 		p.Begin(func(int) query.Value { return sym })
-		p.Cell(printing.Whole(position.Account))
+		if name, ok := names.makerOnly(position.Account); ok && !x.args.flag("raw") {
+			p.Row.Text(name)
+		} else {
+			p.Cell(printing.Whole(position.Account))
+		}
 		if symbol != nil {
 			p.Cell(sym)
 		}

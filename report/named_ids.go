@@ -1,0 +1,70 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/query"
+)
+
+// idStrings returns the dictionary by which accounts or orders in different fields are matched.
+// With the argument raw, an unreadable dictionary counts as empty.
+func (x *execution) idStrings(ctx context.Context, source Source) (*dictionary.Dictionary, error) {
+	d, err := source.Dictionary(ctx)
+	if err != nil && x.args.flag("raw") {
+		x.note("ids are matched by number, which is wrong if they are strings: %v", err)
+		return dictionary.New(x.view.ID), nil
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
+	}
+	return d, nil
+}
+
+// accountNames are the strings of the two fields that hold accounts.
+type accountNames struct {
+	*dictionary.Dictionary
+	taker, maker string
+}
+
+func (x *execution) accountNames(ctx context.Context) (accountNames, error) {
+	d, err := x.idStrings(ctx, x.source)
+	return accountNames{d, x.args["taker"], cmp.Or(x.args["maker"], "maker_acct")}, err
+}
+
+// makerOnly returns the name of an account that only the maker's field has.
+func (n accountNames) makerOnly(account uint64) (string, bool) {
+	if account <= query.MakerAccounts {
+		return "", false
+	}
+	return n.Text(n.maker, account-query.MakerAccounts)
+}
+
+// conflict reports whether a position's account is the code of another name in the maker's field.
+func (n accountNames) conflict(p query.Position) bool {
+	maker, named := n.Text(n.maker, p.Account)
+	taker, _ := n.Text(n.taker, p.Account)
+	return named && maker != taker
+}
+
+// noteUnnamedMakers warns if makers without a string are booked under the names of takers.
+func (x *execution) noteUnnamedMakers(ctx context.Context, n accountNames, o *query.Opening) {
+	if !x.hasField(n.maker) || n.Len(n.maker) >= n.Len(n.taker) {
+		return
+	}
+	for i, snap := range x.view.Snapshots {
+		from, to := x.bounds()
+		if o != nil && i < len(ends(o)) {
+			from = ends(o)[i]
+		}
+		unnamed := query.And(x.holds, query.Gt(n.maker, n.Len(n.maker)), query.Le(n.maker, n.Len(n.taker)))
+		for rows, err := range query.From(snap).Seqs(from, to).Where(unnamed).Limit(1).Rows(ctx, n.maker) {
+			if err == nil { // the positions have read the same records
+				x.note("%s holds numbers without a name, such as %v; they count as the accounts with these codes in %s",
+					n.maker, rows.At(0, 0), n.taker)
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package report
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"reflect"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// ErrState means that the value of an Input parameter does not belong to this stream and request.
+var ErrState = errors.New("the saved state")
+
+// savedPositions is the stored form of the query's state.
+type savedPositions struct {
+	Version int    `json:"version"`
+	Stream  string `json:"stream"` // the ID in hex
+	Method  string `json:"method"`
+	Where   string `json:"where"`
+	// Amended means that busts and corrections were applied.
+	Amended bool `json:"amended,omitempty"`
+	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
+	Accounts []string `json:"accounts,omitempty"`
+	query.Opening
+}
+
+// opening decodes a state that was saved for the same stream, method and condition as s.
+func (s savedPositions) opening(state string) (*savedPositions, error) {
+	var got savedPositions
+	switch err := json.Unmarshal([]byte(state), &got); {
+	case err != nil:
+		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
+	case got.Version != s.Version:
+		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
+	case got.Stream != s.Stream:
+		return nil, fmt.Errorf("%w has the positions of another stream", ErrState)
+	case got.Method != s.Method:
+		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
+	case got.Accounts != nil && !slices.Equal(got.Accounts, s.Accounts):
+		return nil, fmt.Errorf("%w has the positions of another --taker or --maker: %.40q", ErrState, got.Accounts)
+	case got.Where != s.Where:
+		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
+			ErrState, got.Where)
+	}
+	return &got, nil
+}
+
+// ends returns the first sequence number of each partition that an opening does not include.
+func ends(o *query.Opening) []stream.Seq {
+	if len(o.Seqs) > 0 {
+		return o.Seqs
+	}
+	return []stream.Seq{o.Seq}
+}
+
+// decodedSize estimates the memory that a byte of saved positions takes once it is decoded.
+const decodedSize = 4
+
+// loadOpening decodes the argument opening, and checks it against the state that the query would save.
+func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
+	if err := x.memory.Reserve(decodedSize * int64(len(x.args["opening"]))); err != nil {
+		return nil, err
+	}
+	saved, err := now.opening(x.args["opening"])
+	if err != nil {
+		return nil, err
+	}
+	had := ends(&saved.Opening)
+	for i, end := range ends(&now.Opening)[:min(len(had), len(x.view.Snapshots))] {
+		// On a lagging follower or an older copy, a state saved now would count records twice later.
+		if had[i] > end {
+			return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
+		}
+	}
+	return saved, nil
+}
+
+// checkRules refuses positions that were saved under other rules than o, if that changed them.
+func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.PositionOptions, n accountNames) error {
+	o.Amendments, o.Lots = &query.AmendmentOptions{Mode: o.Amendments.Mode}, o.Method == query.FIFO
+	was, problem := o, "treats busts and corrections differently; change --amendments, or"
+	was.Amendments = &query.AmendmentOptions{Mode: query.IgnoreAmendments}
+	if s.Amended {
+		was.Amendments.Mode = query.ApplyAmendments
+	}
+	byCode := s.Accounts == nil && slices.ContainsFunc(s.Positions, n.conflict)
+	if byCode {
+		was.Dictionary, problem = nil, "may have makers under the names of takers;"
+	}
+	had := ends(&s.Opening)
+	for i, snap := range x.view.Snapshots[:min(len(had), len(x.view.Snapshots))] {
+		mem, missing := x.memory.Step(), false
+		q := query.From(snap).Within(mem).Seqs(0, had[i]).Where(x.holds).
+			OnMissing(func(*stream.DroppedError) { missing = true })
+		differ, err := byCode, error(nil)
+		if !differ && s.Amended != o.Amendments.Mode.Applies(x.schema) {
+			differ, err = q.HasAmendments(ctx)
+		}
+		if differ {
+			differ, err = positionsDiffer(ctx, q, was, o)
+		}
+		switch mem.Reset(); {
+		case err != nil:
+			return err
+		case differ:
+			return fmt.Errorf("%w %s save the positions again without --opening", ErrState, problem)
+		case byCode && missing && !x.args.flag("partial"):
+			return fmt.Errorf("%w %s its records were dropped, and --partial accepts it unchecked", ErrState, problem)
+		}
+	}
+	return nil
+}
+
+func positionsDiffer(ctx context.Context, q *query.Query, a, b query.PositionOptions) (bool, error) {
+	first, err := q.Positions(ctx, a)
+	if err != nil {
+		return false, err
+	}
+	second, err := q.Positions(ctx, b)
+	return !reflect.DeepEqual(first, second), err
+}
+
+// savePositions encodes one position at a time, because the text is smaller than the values.
+func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
+	saved.Positions = []query.Position{}
+	state, err := json.Marshal(saved)
+	if err != nil {
+		return err
+	}
+	state = bytes.TrimSuffix(state, []byte("]}"))
+	for p := range list {
+		text, err := json.Marshal(p)
+		if err == nil {
+			state, err = budget.Grow(x.memory, state, len(text)+len("]}\n"))
+		}
+		if err != nil {
+			return err
+		}
+		state = append(append(state, text...), ',')
+	}
+	x.events = append(x.events, Event{State: append(bytes.TrimSuffix(state, []byte(",")), "]}\n"...)})
+	return nil
+}
