@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"math/big"
 	"math/bits"
 )
@@ -8,13 +9,13 @@ import (
 // A holding is one account's position in one instrument. Its realised profit is the cost of the
 // open quantity minus paid. It fills two cache lines.
 type holding struct {
-	lots     lotQueue // FIFO: all of one direction
+	lots     lotQueue // FIFO
 	quantity int192
 	paid     int192         // for all purchases, minus the proceeds of all sales
 	cost     int192         // of the open quantity; with FIFO, 0 until the replay ends
 	traded   [2]tradedTotal // by shapes.Side
 	trades   int64
-	_        int64
+	closed   int64 // FIFO: the quantity that is still to be removed from the oldest lots
 }
 
 // A tradedTotal is a sum of quantities in 128 bits.
@@ -42,15 +43,16 @@ func (h *holding) count(px, qty int64) {
 	t.lo, t.hi = lo, t.hi+carry
 }
 
-// tradeLots closes the oldest opposite lots and opens a lot with the rest.
-func (h *holding) tradeLots(pool *lotPool, px, qty int64) {
-	left := max(qty, -qty)
-	if int64(h.quantity[2])^qty < 0 {
-		left = pool.take(&h.lots, left)
+// split returns how much of a trade closes the position, and how much opens a lot.
+func (h *holding) split(qty int64) (closes, opens int64) {
+	size, sign := (qty^qty>>63)-qty>>63, uint64(int64(h.quantity[2])>>63)
+	held := (h.quantity[0] ^ sign) - sign
+	if (h.quantity[0]^sign)>>63|(h.quantity[1]^sign)|(h.quantity[2]^sign) != 0 {
+		held = math.MaxInt64
 	}
-	if left > 0 {
-		pool.push(&h.lots, px, left)
-	}
+	excess, less := bits.Sub64(held, uint64(size), 0) // min would compile to a branch
+	closes = int64((uint64(size) + excess&-less) & (sign ^ uint64(qty>>63)))
+	return closes, size - closes
 }
 
 // tradeAverage updates the cost of the open quantity.

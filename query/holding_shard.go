@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/budget"
@@ -43,22 +44,52 @@ func (s *holdingShard) book(mem *Budget, m CostMethod) error {
 	if len(s.pending) >= shardHoldings {
 		s.prefetch()
 	}
-	for legs := range slices.Chunk(s.pending, 64) {
+	for legs := range slices.Chunk(s.pending, 128) {
 		if err := s.lots.reserve(mem, len(legs)); err != nil {
 			return err
 		}
+		if m == FIFO {
+			s.bookFIFO(legs)
+			continue
+		}
 		for _, l := range legs {
 			h := &s.holdings[l.holding%shardHoldings]
-			if m == FIFO {
-				h.tradeLots(&s.lots, l.px, l.qty)
-			} else {
-				h.tradeAverage(l.px, l.qty)
-			}
+			h.tradeAverage(l.px, l.qty)
 			h.count(l.px, l.qty)
 		}
 	}
 	s.pending = s.pending[:0]
 	return nil
+}
+
+// bookFIFO overwrites legs with the lots that they open. Whether a trade opens or closes is
+// unpredictable, so the loop does not branch on it.
+func (s *holdingShard) bookFIFO(legs []pendingLeg) {
+	n := uint64(0)
+	for _, l := range legs {
+		h := &s.holdings[l.holding%shardHoldings]
+		closes, opens := h.split(l.qty)
+		if closes > math.MaxInt64-h.closed {
+			s.openLots(legs[:n])
+			h.closed, n = s.lots.take(&h.lots, h.closed), 0
+		}
+		h.closed += closes
+		h.count(l.px, l.qty)
+		legs[n] = pendingLeg{l.px, opens, l.holding}
+		n += bit(opens > 0)
+	}
+	s.openLots(legs[:n])
+}
+
+// openLots adds lots. It removes a holding's closed lots only when its last chunk is full.
+func (s *holdingShard) openLots(lots []pendingLeg) {
+	for _, l := range lots {
+		h := &s.holdings[l.holding%shardHoldings]
+		if endsChunk(h.lots.tail) {
+			h.closed = s.lots.take(&h.lots, h.closed)
+		}
+		s.lots.push(&h.lots, l.px, l.qty)
+	}
 }
 
 // prefetch reads the shard in sequence, which is much faster than in the order of the trades.
@@ -89,6 +120,7 @@ func (s *holdingShard) finish(mem *Budget, m CostMethod, withLots bool) error {
 	lots := int64(0)
 	for i := range s.holdings {
 		h := &s.holdings[i]
+		h.closed = s.lots.take(&h.lots, h.closed)
 		for l := range s.lots.all(h.lots) {
 			addSignedProduct(&h.cost, l.px, int64(h.quantity.sign())*l.qty)
 			lots++

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-
-	"example.com/ledger/internal/budget"
 )
 
 // A lot is a quantity at one price; the holding knows its direction.
@@ -18,9 +16,12 @@ type lotQueue struct{ head, tail uint32 }
 // lot: its px is the index of the next chunk.
 const chunkLots = 4
 
+// pageLots is the number of slots by which a pool grows. Pages never move, so growth leaves no garbage.
+const pageLots = 512
+
 // A lotPool stores queues as linked chunks. Chunk 0 is unused.
 type lotPool struct {
-	slots []lot
+	pages []*[pageLots]lot
 	used  uint32 // index of the highest chunk
 	free  uint32 // index of the first free chunk, or 0
 }
@@ -28,21 +29,19 @@ type lotPool struct {
 // reserve makes room for n calls of push.
 func (p *lotPool) reserve(mem *Budget, n int) error {
 	need := int64(p.used) + int64(n+1)*chunkLots
-	if need <= int64(len(p.slots)) {
-		return nil
-	}
-	if need += need / 2; need > math.MaxInt32 {
+	if need > math.MaxInt32 {
 		return fmt.Errorf("%w: more than %d open lots", ErrTooMany, p.used)
 	}
-	slots, err := budget.Make[lot](mem, int(need))
-	if err == nil {
-		mem.Release(int64(copy(slots, p.slots)) * footprint[lot]())
-		p.slots = slots
+	for int64(len(p.pages))*pageLots < need {
+		if err := mem.Reserve(pageLots * footprint[lot]()); err != nil {
+			return err
+		}
+		p.pages = append(p.pages, new([pageLots]lot))
 	}
-	return err
+	return nil
 }
 
-func (p *lotPool) at(i uint32) *lot { return &p.slots[i] }
+func (p *lotPool) at(i uint32) *lot { return &p.pages[i/pageLots][i%pageLots] }
 
 func (p *lotPool) link(i uint32) *int64 { return &p.at(i | (chunkLots - 1)).px }
 

@@ -240,17 +240,29 @@ func (a *accounts) flush() error {
 	if err != nil {
 		return err
 	}
-	for i, id := range ids {
-		s := &a.shards[id/shardHoldings]
-		if len(s.pending) == cap(s.pending) {
-			if err := s.makeRoom(a.mem, a.method, len(a.shards)); err != nil {
-				return err
-			}
+	for i := b.scatter(a.shards, 0); i < b.n; i = b.scatter(a.shards, i) {
+		if err := a.shards[ids[i]/shardHoldings].makeRoom(a.mem, a.method, len(a.shards)); err != nil {
+			return err
 		}
-		s.pending = append(s.pending, pendingLeg{b.px[i], b.qty[i], id % shardHoldings})
 	}
 	b.n = 0
 	return nil
+}
+
+// scatter appends the legs from i on to their shards, and returns the first one whose shard is full.
+//
+//go:noinline
+func (b *legBatch) scatter(shards []holdingShard, i int) int {
+	for ; i < b.n; i++ {
+		s := &shards[b.ids[i]/shardHoldings]
+		n := len(s.pending)
+		if n == cap(s.pending) {
+			break
+		}
+		s.pending = s.pending[:n+1]
+		s.pending[n] = pendingLeg{b.px[i], b.qty[i], b.ids[i] % shardHoldings}
+	}
+	return i
 }
 
 func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {

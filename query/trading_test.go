@@ -223,3 +223,18 @@ func TestPositionsOfManyAccounts(t *testing.T) {
 		}
 	}
 }
+
+func TestFIFOClosesMoreThan64Bits(t *testing.T) {
+	const most = math.MaxInt64
+	var s holdingShard
+	s.holdings = new([shardHoldings]holding)
+	for i, qty := range []int64{most, most, most, -most, -most, -5, -most, -most, -most, most, most} {
+		s.pending = append(s.pending, pendingLeg{px: int64(i), qty: qty})
+	}
+	err := s.finish(NewBudget(nil, 1<<20), FIFO, false)
+	h := &s.holdings[0]
+	lots := slices.Collect(s.lots.all(h.lots))
+	if err != nil || !slices.Equal(lots, []lot{{8, 5}}) || h.cost != int192Of(-40) {
+		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.big(), err)
+	}
+}
