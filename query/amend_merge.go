@@ -35,7 +35,20 @@ func (e *tradeEdits) unchanged(q *Query) []*Query {
 // A sortedSource has n rows in the order of their keys.
 type sortedSource[T any] struct {
 	n    int
-	read func(i int, row *T)
+	open func() rowReader[T] // for each loop over the rows
+}
+
+type rowReader[T any] = func(i int, row *T)
+
+// resultSource converts the rows of a result.
+func resultSource[T any](r *Result, convert func(*cellReader, *T)) sortedSource[T] {
+	return sortedSource[T]{r.Len(), func() rowReader[T] {
+		cells := newCellReader(r)
+		return func(i int, row *T) {
+			cells.seek(i)
+			convert(cells, row)
+		}
+	}}
 }
 
 // correctedSource returns a row for each corrected trade.
@@ -54,16 +67,18 @@ func correctedSource[T any](q *Query, e *tradeEdits, compare func(a, b *T) int,
 		}
 	}
 	slices.SortFunc(rows, compare)
-	return sortedSource[T]{len(rows), func(i int, row *T) { *row = *rows[i] }}, nil
+	read := func(i int, row *T) { *row = *rows[i] }
+	return sortedSource[T]{len(rows), func() rowReader[T] { return read }}, nil
 }
 
 // mergeSources yields the rows of all sources in order, and adds up those with equal keys.
 func mergeSources[T any](sources []sortedSource[T], compare func(a, b *T) int, add func(sum, row *T)) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		heads, at := make([]T, len(sources)), make([]int, len(sources))
+		read := make([]rowReader[T], len(sources))
 		for i, s := range sources {
-			if s.n > 0 {
-				s.read(0, &heads[i])
+			if read[i] = s.open(); s.n > 0 {
+				read[i](0, &heads[i])
 			}
 		}
 		var sum T
@@ -83,22 +98,10 @@ func mergeSources[T any](sources []sortedSource[T], compare func(a, b *T) int, a
 				sum = heads[least]
 			}
 			if at[least]++; at[least] < sources[least].n {
-				sources[least].read(at[least], &heads[least])
+				read[least](at[least], &heads[least])
 			}
 		}
 	}
-}
-
-// cellsOf returns the columns [from, to) of a row.
-func cellsOf(r *Result, row, from, to int) []Value {
-	if from == to {
-		return nil
-	}
-	cells := make([]Value, to-from)
-	for i := range cells {
-		cells[i] = r.At(row, from+i)
-	}
-	return cells
 }
 
 // storedBits returns a column of a record in row form, as Rows.Bits does.

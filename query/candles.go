@@ -147,8 +147,10 @@ func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Ca
 	}
 	return func(yield func(Candle) bool) {
 		var c Candle
+		cells := newCellReader(r)
 		for i := range r.Len() {
-			if c.read(r, i, o.Quantity != ""); !yield(c) {
+			cells.seek(i)
+			if c.read(cells, o.Quantity != ""); !yield(c) {
 				return
 			}
 		}
@@ -156,15 +158,14 @@ func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Ca
 }
 
 // read sets c to a row of a result of CandleOptions.aggs.
-func (c *Candle) read(r *Result, row int, volume bool) {
-	c.Start, _ = r.At(row, 0).Int64()
-	c.Keys = cellsOf(r, row, 1, r.Keys)
+func (c *Candle) read(r *cellReader, volume bool) {
+	c.Start, c.Keys, c.Count = r.word(0), r.cells(1, r.Keys), r.word(r.Keys+4)
 	for k, v := range []*Value{&c.Open, &c.High, &c.Low, &c.Close} {
-		*v = r.At(row, r.Keys+k)
+		r.read(v, r.Keys+k)
 	}
-	c.Count, _ = r.At(row, r.Keys+4).Int64()
 	if volume {
-		c.Volume, c.VWAP = r.At(row, r.Keys+5), r.At(row, r.Keys+6)
+		r.read(&c.Volume, r.Keys+5)
+		r.read(&c.VWAP, r.Keys+6)
 	}
 }
 

@@ -143,19 +143,19 @@ func (q *Query) candleSource(ctx context.Context, o CandleOptions, snapshot int)
 	if err != nil {
 		return sortedSource[candlePart]{}, err
 	}
-	return sortedSource[candlePart]{r.Len(), func(row int, c *candlePart) {
-		c.read(r, row, o.Quantity != "")
+	return resultSource(r, func(r *cellReader, c *candlePart) {
+		c.read(r, o.Quantity != "")
 		c.notional = int192{}
 		for k := notionals; k < places; k++ {
-			c.notional.add(r.At(row, r.Keys+k).num)
+			c.notional.add(r.At(r.row, r.Keys+k).num)
 		}
 		for k, p := range []*tradePlace{&c.first, &c.last} {
 			p.stream = snapshot
-			if p.seq, _ = r.At(row, r.Keys+places+k).Uint64(); o.ByTime {
-				p.ts, _ = r.At(row, r.Keys+places+2+k).Int64()
+			if p.seq = uint64(r.word(r.Keys + places + k)); o.ByTime {
+				p.ts = r.word(r.Keys + places + 2 + k)
 			}
 		}
-	}}, nil
+	}), nil
 }
 
 // topCandles applies Top to merged candles that have a number of aggregates.

@@ -79,17 +79,19 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 		if err != nil {
 			return nil, err
 		}
-		sources = append(sources, sortedSource[Level]{r.Len(), func(i int, l *Level) {
-			l.Keys, l.Price, l.Volume = cellsOf(r, i, 0, keys), stepOf(r.At(i, keys), tick, c), r.At(i, r.Keys)
-			if l.Count, _ = r.At(i, r.Keys+1).Int64(); o.Side != "" {
-				l.setSide(r.At(i, keys+1))
+		sources = append(sources, resultSource(r, func(r *cellReader, l *Level) {
+			r.read(&l.Price, keys)
+			r.read(&l.Volume, r.Keys)
+			l.Keys, l.Count, l.Price = r.cells(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
+			if o.Side != "" {
+				l.setSide(r.word(keys + 1))
 			}
-		}})
+		}))
 	}
 	corrected, err := correctedSource(sub, edits, compareLevelKeys, func(_ int, rec []byte, l *Level) {
 		l.Keys, l.Price = q.recordKeys(rec), stepOf(q.recordField(rec, px), tick, c)
 		if l.Volume, l.Count = q.recordQuantity(rec, qty), 1; o.Side != "" {
-			l.setSide(q.recordField(rec, o.Side))
+			l.setSide(int64(q.recordField(rec, o.Side).num[0]))
 		}
 	})
 	if err != nil {
@@ -99,13 +101,13 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 }
 
 // setSide attributes the level's volume to a side.
-func (l *Level) setSide(side Value) {
+func (l *Level) setSide(side int64) {
 	l.Buy = intValue(int192{}, l.Volume.scale)
 	l.Sell = l.Buy
-	switch side.num {
-	case int192{0}:
+	switch side {
+	case 0:
 		l.Buy = l.Volume
-	case int192{1}:
+	case 1:
 		l.Sell = l.Volume
 	}
 }
