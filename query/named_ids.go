@@ -18,11 +18,15 @@ func mergeCodes(mem *Budget, d Dictionary, from, to string) (translation, error)
 		return nil, nil
 	}
 	codes, err := budget.Make[uint64](mem, 1+d.Len(from))
+	find := d.Number // never an unused code, which a later string would get
+	if !d.Has(to) {
+		find = func(field, id string) (uint64, bool) { return codeOfID(nil, field, id) }
+	}
 	for code := range uint64(len(codes)) {
 		text, ok := d.Text(from, code)
 		if !ok {
 			codes[code] = code
-		} else if codes[code], ok = codeOfID(d, to, text); !ok {
+		} else if codes[code], ok = find(to, text); !ok {
 			codes[code] = MakerAccounts + code
 		}
 	}

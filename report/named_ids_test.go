@@ -79,12 +79,12 @@ func wantCells(t *testing.T, table *Table, from, to int, want string) {
 const accountFields = "taker_acct maker_acct qty trade flags px side"
 
 func TestPositionsOfNamedAccounts(t *testing.T) {
-	j := newNamedJournal(t, accountFields, "ann bob 1", "cy ann 2", "cy dee 4")
+	j := newNamedJournal(t, accountFields, "ann bob 1", "cy ann 2", "cy '3 4")
 	first := j.run(t, "positions", Args{"save": "1"}, Options{})
-	wantCells(t, first, 0, 2, "[[ann -1] [cy 6] [bob -1] [dee -4]]")
+	wantCells(t, first, 0, 2, "[[ann -1] [cy 6] [bob -1] [3 -4]]")
 	j.add(t, "eve 0 8", "bob cy 16")
 	for _, args := range []Args{{}, {"opening": string(first.State)}} {
-		wantCells(t, j.run(t, "positions", args, Options{}), 0, 2, "[[ann -1] [cy -10] [eve 8] [bob 15] [dee -4]]")
+		wantCells(t, j.run(t, "positions", args, Options{}), 0, 2, "[[ann -1] [cy -10] [eve 8] [bob 15] [3 -4]]")
 	}
 	other := Request{"positions", Args{"opening": string(first.State), "taker": "trade"}}
 	if err := Run(t.Context(), j, other, new(Table), Options{}); !errors.Is(err, ErrState) {

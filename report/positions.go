@@ -55,7 +55,7 @@ record busts or corrects a trade that the file includes.`,
 	run: positions,
 }
 
-func computePositions(ctx context.Context, x *execution, names accountNames) (list iter.Seq[query.Position], err error) {
+func computePositions(ctx context.Context, x *execution, names accountNames) (iter.Seq[query.Position], error) {
 	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
 		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"], Accounts: []string{names.taker, names.maker}}
 	_, to := x.bounds()
@@ -84,7 +84,8 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (li
 		}
 		o.Opening = &opening.Opening
 	}
-	if list, err = q.PositionsSeq(ctx, o); errors.Is(err, query.ErrOpeningAmended) {
+	list, err := q.PositionsSeq(ctx, o)
+	if errors.Is(err, query.ErrOpeningAmended) {
 		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
 			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
 	} else if err != nil {
