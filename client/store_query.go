@@ -7,24 +7,34 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"
 )
+
+// busyTries limits the attempts while a server's query memory is in use. A client that has stopped
+// reading can hold it indefinitely.
+const busyTries = 10
 
 // Query implements store.Executor.
 func (s source) Query(ctx context.Context, r report.Request, w report.Writer) error {
 	q := &remoteQuery{request: r, w: w, follows: r.Follows(), seen: map[string]bool{}}
 	return s.d.whileOpen(ctx, func(ctx context.Context) error {
+		busy := 0
 		err := s.d.client.retry(ctx, func(l *link) (bool, error) {
 			call, before := s.read(wirecall.OpQuery), q.delivered
 			call.Query, q.held = q.request, nil
 			err := l.invoke(ctx, call, q.receive)
 			if err != nil && q.delivered > 0 && !q.follows && !errors.As(err, new(finalError)) {
 				err = finalError{fmt.Errorf("the result is incomplete: %w", err)}
+			} else if !q.follows && errors.Is(err, query.ErrMemoryBusy) {
+				if busy++; busy == busyTries {
+					err = finalError{err}
+				}
 			}
 			return q.delivered > before, err
 		})
-		if q.delivered > 0 || q.follows || !beyondServer(err) {
+		if q.delivered > 0 || q.follows || !beyondServer(err) && busy < busyTries {
 			return err
 		}
 		if !errors.Is(err, errLegacy) {

@@ -141,7 +141,8 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	}
 	key := joinKey{left: left.id, mixed: left.kind.Signed() != right.kind.Signed()}
 	if !empty {
-		key.codes, err = translate(scopedField{right, true, q.join.RightTexts}, scopedField{left, false, q.join.Texts}, 0)
+		key.codes, err = translate(scopedField{right, true, q.join.RightTexts},
+			scopedField{left, false, q.join.Texts}, 0)
 	}
 	j.keys, j.fields = append(j.keys, key), append(j.fields, right.name)
 	return err

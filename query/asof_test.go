@@ -53,7 +53,8 @@ type joinSide struct {
 
 func randomSide(t *testing.T, r *rand.Rand, n int) (side joinSide) {
 	unit, back := pickOne(r, schema.Microsecond, schema.Millisecond), pickOne[int64](r, 0, 0, 4)
-	s := mustSchema(schema.New(unit, schema.Field{Name: "id", Kind: schema.I32}, schema.Field{Name: "sym", Kind: schema.U8}))
+	s := mustSchema(schema.New(unit, schema.Field{Name: "id", Kind: schema.I32},
+		schema.Field{Name: "sym", Kind: schema.U8}))
 	side.tick = 1e9 / unit.PerSecond()
 	parts := make([][][]int64, 1+r.IntN(2))
 	for i := range int64(n) {
@@ -62,7 +63,8 @@ func randomSide(t *testing.T, r *rand.Rand, n int) (side joinSide) {
 			ts = 0 // the only record that is out of order comes last
 		}
 		rec := []int64{ts / side.tick, i, 1 + r.Int64N(3)}
-		side.records, parts[int(rec[2])%len(parts)] = append(side.records, rec), append(parts[int(rec[2])%len(parts)], rec)
+		at := int(rec[2]) % len(parts)
+		side.records, parts[at] = append(side.records, rec), append(parts[at], rec)
 	}
 	var snapshots []*stream.Snapshot
 	for _, part := range parts {

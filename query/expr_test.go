@@ -22,7 +22,8 @@ var expressionSeeds = flag.Uint64("expressions", 24, "the number of streams for 
 
 // beyondLimits reports whether an error is one of the documented refusals.
 func beyondLimits(err error) bool {
-	return err != nil && regexp.MustCompile("191 bits|cannot be exact|too many digits|40 decimals").MatchString(err.Error())
+	return err != nil &&
+		regexp.MustCompile("191 bits|cannot be exact|too many digits|40 decimals").MatchString(err.Error())
 }
 
 func randomStream(t *testing.T, r *rand.Rand, n int) ([]byte, *stream.Snapshot) {
@@ -37,7 +38,9 @@ func randomStream(t *testing.T, r *rand.Rand, n int) ([]byte, *stream.Snapshot) 
 }
 
 func recordModeller(r *rand.Rand, withNull bool) modeller[[]byte] {
-	return modeller[[]byte]{r, func() modelValue[[]byte] { return modelField(pickOne(r, names(allKinds)...), withNull) }}
+	return modeller[[]byte]{r, func() modelValue[[]byte] {
+		return modelField(pickOne(r, names(allKinds)...), withNull)
+	}}
 }
 
 func TestConditionsAgainstModel(t *testing.T) {
@@ -90,7 +93,8 @@ func checkColumns(t *testing.T, got *Result, groups []*naiveGroup, columns ...mo
 				t.Fatalf("row %d: %s is %v, but Int64s has %d", row, column.text, v, stored[0])
 			}
 			digits := int(got.Columns[got.Keys+k].Scale)
-			if got.Rounded(stored[:], row, got.Keys+k) && intValue(int192Of(stored[0]), uint8(digits)).String() != v.String() {
+			if got.Rounded(stored[:], row, got.Keys+k) &&
+				intValue(int192Of(stored[0]), uint8(digits)).String() != v.String() {
 				t.Fatalf("row %d: %s is %v, but Rounded has %d", row, column.text, v, stored[0])
 			}
 			if v.IsNull() != (want == nil) ||
@@ -123,7 +127,8 @@ func TestExpressionsAgainstModel(t *testing.T) {
 			kept := slices.DeleteFunc(slices.Collect(slices.Chunk(recs, allKinds.Width())),
 				func(rec []byte) bool { return where.of(rec) < 1 })
 			want := naiveRun(allKinds, slices.Concat(kept...), Pred{}, q.by, 0)
-			checkColumns(t, got, slices.DeleteFunc(want, func(g *naiveGroup) bool { return having.of(g.recs) < 1 }), x, y)
+			checkColumns(t, got,
+				slices.DeleteFunc(want, func(g *naiveGroup) bool { return having.of(g.recs) < 1 }), x, y)
 		}
 	}
 	if answered < 8**expressionSeeds {
@@ -164,7 +169,8 @@ func TestManyGroups(t *testing.T) {
 	if got := resultText(From(v).Run(t.Context(), Distinct("qty"))); got != fmt.Sprint(len(sum)) {
 		t.Errorf("%s different keys, want %d", got, len(sum))
 	}
-	want := slices.DeleteFunc(slices.Sorted(maps.Keys(sum)), func(k int64) bool { return latest[k] < 20 || sum[k] == 150 })
+	want := slices.DeleteFunc(slices.Sorted(maps.Keys(sum)),
+		func(k int64) bool { return latest[k] < 20 || sum[k] == 150 })
 	slices.SortStableFunc(want, func(a, b int64) int { return cmp.Compare(sum[b], sum[a]) })
 	for workers := 1; workers < 3; workers++ {
 		q := From(v).By("qty").Top(600, 0).Workers(workers)
@@ -185,7 +191,8 @@ func TestLongLists(t *testing.T) {
 			for range 40 {
 				values = append(values, naiveValue(allKinds, recs[r.IntN(300)*allKinds.Width():], field).String())
 			}
-			From(v).Where(pickOne(r, In(field, values...), Not(In(field, values...)))).compare(t, recs, []Agg{Sum("seq")})
+			in := In(field, values...)
+			From(v).Where(pickOne(r, in, Not(in))).compare(t, recs, []Agg{Sum("seq")})
 		}
 	}
 }
@@ -252,17 +259,25 @@ func TestExpressionTexts(t *testing.T) {
 // FuzzExpressions runs whatever the parser accepts.
 func FuzzExpressions(f *testing.F) {
 	for _, text := range []string{"px * qty > 1m", "if(sym in [1, side], -px, abs(qty % 3)) / 2", "ts-1h <= ts|0x4",
-		"round(sum(px) / count, 3)", "quantile(px,0.1) is not null", "q.px - px", "twap(q.ts) between 1 and sym"} {
+		"round(sum(px) / count, 3)", "quantile(px,0.1) is not null", "q.px - px", "twap(q.ts) between 1 and sym",
+		"(ts) in [now - 1s, ('1m'), 1m + qty] or ts between 1h and now"} {
 		f.Add(text)
 	}
-	v, done := snapshot(f, fillLike, makeRows(fillLike, 0, 70, "mixed", "jitter", 1), stream.Options{Capacity: 99}, false)
+	v, done := snapshot(f, fillLike, makeRows(fillLike, 0, 70, "mixed", "jitter", 1),
+		stream.Options{Capacity: 99}, false)
 	f.Cleanup(done)
 	f.Fuzz(func(t *testing.T, text string) {
+		resolved := ResolveTimes(text, fillLike.Unit())
+		_, before := ParseWhere(fillLike, text)
+		if _, after := ParseWhere(fillLike, resolved); before == nil && after != nil {
+			t.Fatalf("%q became %q: %v", text, resolved, after)
+		}
 		for _, c := range [][3]string{{text}, {"count", text}, {"count", "", text},
 			{fmt.Sprintf("sum(%s), median(%[1]s), last(%[1]s)", text)}} {
 			r, err := runText(From(v).By("sym").AsOf(Join{Name: "q", Right: From(v)}), c[0], c[1], c[2])
 			e, syntax := errors.AsType[*SyntaxError](err)
-			if got := resultText(r, err); err != nil && !isInvalid(err) || syntax && (e.Pos < 0 || e.Pos > len(e.Text)) {
+			if got := resultText(r, err); err != nil && !isInvalid(err) ||
+				syntax && (e.Pos < 0 || e.Pos > len(e.Text)) {
 				t.Fatalf("%q: %s", c, got)
 			}
 		}

@@ -8,7 +8,8 @@ import (
 )
 
 func TestMemoryBudget(t *testing.T) {
-	v, done := snapshot(t, allKinds, makeRows(allKinds, 0, 5000, "any", "jitter", 1), stream.Options{Capacity: 500}, false)
+	v, done := snapshot(t, allKinds, makeRows(allKinds, 0, 5000, "any", "jitter", 1),
+		stream.Options{Capacity: 500}, false)
 	defer done()
 	for selected, q := range map[string]*Query{
 		"sum(px)": From(v).By("h"), "distinct(h)": From(v), "twap(px)": From(v), "median(g + h)": From(v),

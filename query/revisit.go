@@ -58,7 +58,8 @@ func (q *Query) revisit(ctx context.Context, g *groups) error {
 	}
 	for len(different) > 0 {
 		a, n := different[0], 1
-		for n < min(len(different), sharedPass) && a.ranks() && different[n].ranks() && a.term.equal(different[n].term) {
+		for n < min(len(different), sharedPass) && a.ranks() && different[n].ranks() &&
+			a.term.equal(different[n].term) {
 			n++
 		}
 		r := &revisit{ctx: ctx, q: q, g: g, a: a, mem: g.mem.Step()}

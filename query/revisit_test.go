@@ -31,7 +31,8 @@ func TestPassesReleaseMemory(t *testing.T) {
 	var used [2]int64
 	for i, n := range []int{2, 20} {
 		b := NewBudget(nil, 1<<20)
-		if _, err := From(slices.Repeat([]*stream.Snapshot{v}, n)...).Within(b).Run(t.Context(), TWAP("px")); err != nil {
+		q := From(slices.Repeat([]*stream.Snapshot{v}, n)...).Within(b)
+		if _, err := q.Run(t.Context(), TWAP("px")); err != nil {
 			t.Fatal(err)
 		}
 		used[i] = b.Used()

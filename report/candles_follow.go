@@ -33,6 +33,7 @@ func (c *candleRun) follow(ctx context.Context) error {
 	}
 	for {
 		pending, err := f.round(ctx)
+		c.memory.Reset() // the next record may be hours away
 		if err == nil {
 			err = follow.Sleep(c.request, pause)
 		}

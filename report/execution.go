@@ -54,7 +54,6 @@ func (x *execution) yieldSlot() {
 
 // acquire takes a scan slot and a view, and returns the context to scan under.
 func (x *execution) acquire() (_ context.Context, err error) {
-	x.memory.Reset() // a following query has written its previous round
 	if err := x.admit(); err != nil {
 		return nil, err
 	}
