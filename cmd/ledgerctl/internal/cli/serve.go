@@ -103,9 +103,7 @@ the environment, and that before the file.`,
 	f.node.addServe(flags)
 	flags.Var(f.drainDelay, "drain-delay", "go on for so long after a signal, not ready (0)")
 	flags.Var(f.drainTime, "drain-timeout", "answer taken requests for so long (10s)")
-	f.memory, f.allMemory = memoryFlag(), memoryFlag()
-	flags.Var(f.memory, "query-memory", "the memory budget of one query (128MiB)")
-	flags.Var(f.allMemory, "total-query-memory", "the budget of all queries (twice that)")
+	f.addMemory(cmd)
 	flags.StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
 	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "`file` of settings")
 	flags.BoolVar(&f.check, "check", false, "check the settings and end")
@@ -113,6 +111,12 @@ the environment, and that before the file.`,
 	cmd.MarkFlagsRequiredTogether("cert", "key")
 	complete(cmd, "log", "text", "json")
 	return cmd
+}
+
+func (f *serveFlags) addMemory(cmd *cobra.Command) {
+	f.memory, f.allMemory = memoryFlag(), memoryFlag()
+	cmd.Flags().Var(f.memory, "query-memory", "the memory budget of one query (128MiB)")
+	cmd.Flags().Var(f.allMemory, "total-query-memory", "the budget of all queries (twice that)")
 }
 
 // A service is what serve runs.
