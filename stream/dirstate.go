@@ -44,6 +44,9 @@ type dirState struct {
 	alone    bool    // the caller has the stream's lock
 	unread   []error // of files that could not be read, where the caller isn't alone
 	dropsErr error   // of drops.json, in the same case
+
+	keepJournals bool   // disables recycle
+	spare        []byte // a recycled buffer for the next journal
 }
 
 // openFiles are segments that were opened by their headers, by name.
@@ -100,13 +103,20 @@ func readDrops(fsys disk.FS, dir string, id [16]byte) (metafile.Drops, error) {
 // can't be read ends its scan. A reader goes on with the others. A writer calls release when it
 // has done what the plan says.
 func scanDir(fsys disk.FS, dir string, alone bool, known openFiles) (*dirState, error) {
-	d := &dirState{info: Info{Dir: dir}, alone: alone}
+	d, err := scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, alone: alone, keepJournals: alone}, known)
+	if err == nil && !alone && d.needsRecycled() {
+		return scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, keepJournals: true}, known)
+	}
+	return d, err
+}
+
+func scanDirOnce(fsys disk.FS, d *dirState, known openFiles) (*dirState, error) {
 	var outline sync.WaitGroup
 	var outlined error
-	if alone { // nothing changes: the order is free
+	if d.alone { // nothing changes: the order is free
 		outline.Go(func() { outlined = d.readOutline(fsys) })
 	}
-	info, err := readInfo(fsys, dir)
+	info, err := readInfo(fsys, d.info.Dir)
 	outline.Wait()
 	if err = cmp.Or(err, outlined); err != nil {
 		return nil, err

@@ -77,6 +77,7 @@ func (d *dirState) readFrames(fsys disk.FS) error {
 		if err := d.readWhole(fsys, n); err != nil {
 			return err
 		}
+		d.recycle(n)
 	}
 	return nil
 }
@@ -100,7 +101,7 @@ func (d *dirState) readWhole(fsys disk.FS, n int) error {
 func (d *dirState) readJournal(fsys disk.FS, n int) ([]byte, error) {
 	path := d.journalPath(n)
 	if !d.alone || !disk.Coherent || disk.Shared(fsys, path) {
-		return streamdir.Read(fsys, path, streamdir.JournalMax())
+		return d.copyJournal(fsys, n)
 	}
 	m, err := streamdir.Map(fsys, path, streamdir.JournalMax())
 	if m == nil {
@@ -159,7 +160,7 @@ func (d *dirState) scan() error {
 		}
 		s, err := f.scan, error(nil)
 		if !need[n] {
-			f.data = f.data[:journal.FramesAt:journal.FramesAt]
+			s, f.data = nil, f.data[:journal.FramesAt:journal.FramesAt]
 		}
 		if s == nil {
 			s, err = d.scanFrames(n, f.data, f.header)

@@ -319,7 +319,11 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	}
 	for i, l := range p.Live {
 		// Without drops.json an older journal may still have what retention dropped.
-		rows, ok := p.Rows(nil, l.First, l.End)
+		room := int(l.End - l.First)
+		if i == len(p.Live)-1 && !damaged {
+			room = max(room, d.info.Capacity) // for follow; untouched pages cost no memory
+		}
+		rows, ok := p.Rows(make([]byte, 0, room*d.info.Schema.Width()), l.First, l.End)
 		if !ok || d.dropsErr != nil && i < len(p.Live)-1 {
 			continue
 		}
@@ -371,7 +375,7 @@ func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
 		return // then every refresh is a scan
 	}
 	n := len(m.rows)
-	m.rows = append(m.rows, make([]byte, max(0, d.info.Capacity*d.info.Schema.Width()-n))...)
+	m.rows = m.rows[:cap(m.rows)]
 	r.ahead = follow{f: f, mem: m, n: n}
 }
 

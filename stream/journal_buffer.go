@@ -1,0 +1,62 @@
+package stream
+
+import (
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/streamdir"
+)
+
+// copyJournal reads a whole journal, into the spare buffer if there is one.
+func (d *dirState) copyJournal(fsys disk.FS, n int) ([]byte, error) {
+	if size := d.sizes[n]; size > 0 && size <= min(streamdir.JournalMax(), math.MaxInt) {
+		buf := d.spare
+		if d.spare = nil; int64(len(buf)) != size {
+			buf = make([]byte, size)
+			disk.Populate(buf)
+		}
+		if got, now, err := disk.ReadHead(fsys, d.journalPath(n), buf); err != nil || now == size {
+			return buf[:got:got], err
+		}
+	}
+	// The file is too large, or its size has changed since its header was read.
+	return streamdir.Read(fsys, d.journalPath(n), streamdir.JournalMax())
+}
+
+// recycle scans a journal that a reader has just copied. If sealed files hold all its records, only
+// the result of the scan is kept and the next journal reuses the buffer: faulting in new memory
+// takes longer than the scan.
+func (d *dirState) recycle(n int) {
+	f := &d.journals[n]
+	if d.keepJournals || !d.owns(f) {
+		return
+	}
+	s, err := d.scanFrames(n, f.data, f.header)
+	if err != nil {
+		return // dirState.scan reports it
+	}
+	f.scan = s
+	if len(s.Trailing) == 0 && d.isSealed(s.Header.First, s.End) {
+		d.spare, f.data = f.data, slices.Clone(f.data[:journal.FramesAt])
+		s.Data, s.Exts = nil, nil
+	}
+}
+
+// isSealed reports whether the headers of sealed files claim every record of [from, to).
+func (d *dirState) isSealed(from, to uint64) bool {
+	for _, f := range d.files {
+		if h := f.Header(); h.First <= from && from < h.End() {
+			from = h.End()
+		}
+	}
+	return from >= to
+}
+
+// needsRecycled reports whether the plan takes records from a recycled buffer. That happens when
+// a sealed file turns out to be corrupt or disappears during the scan.
+func (d *dirState) needsRecycled() bool {
+	return slices.ContainsFunc(d.plan.Pieces, func(p journal.Piece) bool { return p.Scan.Data == nil }) ||
+		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
+}

@@ -1,0 +1,40 @@
+package stream
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/segment"
+)
+
+func TestReaderRereadsRecycledJournal(t *testing.T) {
+	d, s := onSim(t, Os, 4)
+	put(t, s, 4, 2)
+	quiet(t, s)
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	check := func(when string, wantRecycled bool) {
+		state := must[*dirState](t)(scanDir(d.FS(), "/s", false, nil))
+		got := slices.ContainsFunc(state.scans, func(s *journal.Scan) bool { return s.End == 4 && s.Data == nil })
+		if got != wantRecycled {
+			t.Fatalf("%s: recycled is %v, want %v", when, got, wantRecycled)
+		}
+		r := must[*Reader](t)(OpenReaderOn(d.FS(), "/s"))
+		sees(t, r, 0, 6, when)
+		if err := r.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	check("intact segment", true)
+
+	f := must[disk.File](t)(d.FS().OpenRW("/s/" + segment.Name(0)))
+	_, err := f.WriteAt([]byte("corrupt"), segment.HeaderSize)
+	if err = errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	check("corrupt segment", false)
+}
