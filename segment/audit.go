@@ -60,6 +60,8 @@ type audit struct {
 	f    *File
 	v    *view
 	errs []error
+
+	unpacked []byte // scratch space for one column at a time
 }
 
 func (a *audit) add(err error) {
@@ -125,7 +127,11 @@ func (a *audit) column(c int, want ColumnInfo) error {
 		return err
 	}
 	if p := v.column(c); p != nil {
-		values = alignedBytes(int(v.geo.Count) * kind.Size())
+		size := int(v.geo.Count) * kind.Size()
+		if len(a.unpacked) < size {
+			a.unpacked = alignedBytes(size)
+		}
+		values = a.unpacked[:size]
 		if err := p.audit(values); err != nil {
 			err.Offset += v.geo.Column[c]
 			return err

@@ -85,7 +85,7 @@ func (v *view) checkRecords() error {
 	if h.Legacy && h.CRC == 0 {
 		return nil
 	}
-	if sum := crc32.ChecksumIEEE(v.data[HeaderSize:v.geo.Footer]); sum != h.CRC {
+	if sum := checksum(v.data[HeaderSize:v.geo.Footer]); sum != h.CRC {
 		return corrupt(HeaderSize, "records", "crc %08x, want %08x", sum, h.CRC)
 	}
 	return nil
@@ -93,7 +93,7 @@ func (v *view) checkRecords() error {
 
 // checkValues compares the bytes of column c with their CRC.
 func (v *view) checkValues(c int, want uint32) error {
-	if sum := crc32.ChecksumIEEE(v.stored(c)); sum != want {
+	if sum := checksum(v.stored(c)); sum != want {
 		return corrupt(v.geo.Column[c], v.columnName(c), "crc %08x, want %08x", sum, want)
 	}
 	return nil

@@ -1,0 +1,33 @@
+//go:build !purego
+
+package segment
+
+import (
+	"github.com/klauspost/crc32"
+	"golang.org/x/sys/cpu"
+)
+
+const foldSize = 128
+
+// Package crc32 uses wide carry-less multiplication only together with AVX-512.
+var canFold = cpu.X86.HasAVX2 && !cpu.X86.HasAVX512VPCLMULQDQ && hasVPCLMULQDQ()
+
+// checksum returns the IEEE CRC-32 of b.
+func checksum(b []byte) uint32 {
+	if !canFold || len(b) < 8*foldSize {
+		return crc32.ChecksumIEEE(b)
+	}
+	var folded [foldSize]byte
+	n := len(b) &^ (foldSize - 1)
+	fold(&folded, b[:n])
+	// The initial value is already part of folded, so start with an empty register.
+	return crc32.Update(crc32.Update(^uint32(0), crc32.IEEETable, folded[:]), crc32.IEEETable, b[n:])
+}
+
+// fold reduces b, with its first 32 bits inverted, to a block with the same remainder modulo the
+// CRC polynomial. b must consist of two or more whole blocks.
+//
+//go:noescape
+func fold(to *[foldSize]byte, b []byte)
+
+func hasVPCLMULQDQ() bool
