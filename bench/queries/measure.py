@@ -1,5 +1,6 @@
 """Measure one query on one engine. Each peer is imported only in the process that measures it."""
 
+import json
 import os
 import re
 import subprocess
@@ -49,15 +50,39 @@ def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Co
     return best(runs, out, run)
 
 
-def peak_mib() -> float:
-    return int(Path("/proc/self/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
+def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    env = {**os.environ, "GOMAXPROCS": "1"}
+    with subprocess.Popen([driver], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as child:
+
+        def execute(args: list[str], stdout: str = os.devnull) -> None:
+            assert child.stdin and child.stdout
+            print(json.dumps({"args": args, "stdout": stdout}), file=child.stdin, flush=True)
+            reply = child.stdout.readline()
+            if error := json.loads(reply) if reply else f"{driver} exited":
+                raise RuntimeError(error)
+
+        for table in query.tables:
+            fields = json.loads((data / table / "stream.json").read_text())["schema"]["fields"]
+            for column in used_columns(query, ["ts", *(f["name"] for f in fields)]):
+                # Maps the column and verifies its checksums. Segment bounds cannot answer these.
+                read = ["count()", "--where", "ts & 1 != 0"] if column == "ts" else [f"sum({column})"]
+                execute(["query", str(data / table), "--raw-values", "-s", *read])
+        args = command(driver, query, data, out)[1:]
+        stdout = os.devnull if "{out}" in query.args else str(out)
+        return best(runs, out, lambda: timed(lambda: execute(args, stdout), 0, child.pid))
 
 
-def timed(run: Callable[[], object], interpreter_mib: float) -> Cost:
-    Path("/proc/self/clear_refs").write_text("5")  # resets the peak, which loading may have raised
-    start = time.process_time()
+def peak_mib(pid: int = 0) -> float:
+    return int(Path(f"/proc/{pid or 'self'}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
+
+
+def timed(run: Callable[[], object], interpreter_mib: float, pid: int = 0) -> Cost:
+    """Return what a process, by default this one, uses during run."""
+    clock = ~pid << 3 | 2  # clock_getcpuclockid(3), which Python lacks
+    Path(f"/proc/{pid or 'self'}/clear_refs").write_text("5")  # resets the peak, which loading may have raised
+    start = time.clock_gettime(clock)
     run()
-    return Cost(1000 * (time.process_time() - start), peak_mib() - interpreter_mib)
+    return Cost(1000 * (time.clock_gettime(clock) - start), peak_mib(pid) - interpreter_mib)
 
 
 def used_columns(query: Query, columns: Iterable[str]) -> list[str]:

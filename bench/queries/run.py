@@ -1,6 +1,7 @@
 """Run the same queries on Ledger, DuckDB and Polars, on one thread, and compare the results."""
 
 import argparse
+import filecmp
 import re
 import shlex
 import shutil
@@ -15,7 +16,7 @@ from typing import Any
 import measure
 import summary
 from catalog import QUERIES, Query, aggregate
-from summary import PEERS
+from summary import MODES, PEERS
 
 
 def subset(*allowed: str) -> Callable[[str], list[str]]:
@@ -33,9 +34,11 @@ def options() -> argparse.Namespace:
     add("--only", default=".", help="regular expression that selects queries by name")
     add("--engines", type=subset(*PEERS, "ledger"), default="ledger,duckdb,polars", help="engines to measure")
     add("--layouts", type=subset("columns", "packed", "rows"), default="columns,packed", help="Ledger's layouts")
+    add("--modes", type=subset(*MODES), default="new,warm", help="run Ledger as a new process, a warm one, or both")
     add("--runs", type=int, default=3, help="maximum runs per query and engine; the fastest counts")
     add("--records", type=int, default=10_000_000, help="records per table")
     add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
+    add("--driver", default="bin/querydriver", help="the binary to measure in warm mode")
     add("--data", type=Path, help="keep and reuse the generated data in this directory")
     add("--commands", action="store_true", help="print each ledgerctl command instead of running it")
     o = parser.parse_args()
@@ -51,7 +54,11 @@ def options() -> argparse.Namespace:
         o.layouts = []
     elif not o.commands and not shutil.which(o.ledgerctl):
         parser.error(f"{o.ledgerctl} is not an executable; build it or set --ledgerctl")
-    o.stores = [e for e in o.engines if e in PEERS] + o.layouts
+    elif not o.commands and "warm" in o.modes and not shutil.which(o.driver):
+        parser.error(f"{o.driver} is not an executable; build it, or set --driver or --modes new")
+    o.peers = [e for e in o.engines if e in PEERS]
+    o.variants = [f"{layout}-{mode}" for mode in o.modes for layout in o.layouts]
+    o.stores = o.peers + o.variants
     return o
 
 
@@ -69,8 +76,11 @@ def isolated(module: str, function: str, *args: object) -> Any:
 
 
 def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> measure.Cost:
-    args = query, o.data / store, out, o.runs
-    if store not in PEERS:
+    directory, _, mode = store.partition("-")
+    args = query, o.data / directory, out, o.runs
+    if mode == "warm":
+        return measure.ledger_warm(o.driver, *args)
+    if mode == "new":
         return measure.ledger(o.ledgerctl, *args)
     costs: list[measure.Cost]
     if store == "duckdb":
@@ -79,6 +89,23 @@ def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> me
         engines = ["in-memory"] if query.kind == "export" else ["in-memory", "streaming"]
         costs = [isolated("measure", "polars", *args, engine) for engine in engines]
     return min(costs)
+
+
+def differences(query: Query, files: dict[str, Path]) -> dict[str, str]:
+    """Compare every result with the first. Of Ledger's results, identical files are parsed once."""
+    filecmp.clear_cache()
+    own = [s for s in files if s not in PEERS]
+    copies = [s for s in own[1:] if filecmp.cmp(files[own[0]], files[s], shallow=False)]
+    parsed = {s: (path, () if s in PEERS else query.compared) for s, path in files.items() if s not in copies}
+    if len(parsed) < 2:
+        return {}
+    first, *others = parsed
+    try:
+        found = isolated("compare", "compare", list(parsed.values()))
+    except RuntimeError as err:
+        found = [str(err)] * len(others)
+    errors = {s: f"differs from {first}: {text}" for s, text in zip(others, found, strict=True) if text}
+    return errors | {s: errors[own[0]] for s in copies if own[0] in errors}
 
 
 def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, measure.Cost | None]:
@@ -90,13 +117,7 @@ def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, m
             costs[store] = run_engine(o, query, store, out)
         except RuntimeError as err:
             errors[store] = str(err)
-    if len(costs) > 1:
-        first, *others = costs
-        try:
-            found = isolated("compare", "compare", [(files[s], () if s in PEERS else query.compared) for s in costs])
-        except RuntimeError as err:
-            found = [str(err)] * len(others)
-        errors |= {s: f"differs from {first}: {text}" for s, text in zip(others, found, strict=True) if text}
+    errors |= differences(query, {s: files[s] for s in costs})
     costs |= dict.fromkeys(errors)
     summary.print_row(query, o.stores, costs)
     for store, text in errors.items():
@@ -106,9 +127,9 @@ def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, m
 
 def print_fixed_cost(o: argparse.Namespace, table: str, scratch: Path) -> None:
     empty = aggregate("empty", "count()", where="ts < 0", table=table)
-    for layout in o.layouts:
-        cost = run_engine(o, empty, layout, scratch / "empty.csv")
-        print(f"Ledger's figures include starting and opening {layout}/{table}: {cost.ms:.0f} ms, {cost.mib:.0f} MiB")
+    for variant in o.variants:
+        cost = run_engine(o, empty, variant, scratch / "empty.csv")
+        print(f"Fixed cost included in {variant}, for {table}: {cost.ms:.0f} ms")
 
 
 def print_commands(o: argparse.Namespace) -> None:
@@ -131,13 +152,13 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="ledger-queries-") as scratch:
         o.data = (o.data or Path(scratch)) / str(o.records)
         tables = sorted({table for query in o.queries for table in query.tables})
-        isolated("generate", "generate", o.data, o.records, tables, o.stores, o.ledgerctl)
+        isolated("generate", "generate", o.data, o.records, tables, o.peers + o.layouts, o.ledgerctl)
         print_fixed_cost(o, tables[-1], Path(scratch))
         summary.print_header(o.stores)
         results = {query: run_query(o, query, Path(scratch)) for query in o.queries}
     if len(o.engines) > 1:
-        for layout in o.layouts:
-            summary.print_targets(layout, results)
+        for variant in o.variants:
+            summary.print_targets(variant, results)
     failed = [query.name for query, costs in results.items() if None in costs.values()]
     if failed:
         print(f"\nFailed or different: {', '.join(failed)}")

@@ -8,7 +8,11 @@ from catalog import Query
 from measure import Cost
 
 PEERS = ("duckdb", "polars")
-Results = dict[Query, dict[str, Cost | None]]  # by peer or layout; None if it failed or its result differed
+MODES = {
+    "new": "a new process per query, including start-up, opening and checksums",
+    "warm": "a running process with the columns loaded, like the peers",
+}
+Results = dict[Query, dict[str, Cost | None]]  # by peer or LAYOUT-MODE; None if it failed or its result differed
 
 
 @dataclass(frozen=True)
@@ -34,8 +38,10 @@ TARGETS = [
 
 
 def print_header(stores: list[str]) -> None:
+    for mode, text in MODES.items():
+        print(f"{mode}: Ledger as {text}.")
     print("ms: CPU time. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
-    cells = (f"{s + ' ms':>12}{'MiB':>6}" + ("" if s in PEERS else f"{'xD':>7}{'xP':>7}") for s in stores)
+    cells = (f"{s + ' ms':>16}{'MiB':>6}" + ("" if s in PEERS else f"{'xD':>7}{'xP':>7}") for s in stores)
     print(f"{'query':20}" + "".join(cells), flush=True)
 
 
@@ -43,18 +49,18 @@ def print_row(query: Query, stores: list[str], costs: dict[str, Cost | None]) ->
     line = f"{query.name:20}"
     for store in stores:
         cost = costs.get(store)
-        line += f"{cost.ms:12.0f}{cost.mib:6.0f}" if cost else f"{'FAILED' if store in costs else '-':>12}{'-':>6}"
+        line += f"{cost.ms:16.0f}{cost.mib:6.0f}" if cost else f"{'FAILED' if store in costs else '-':>16}{'-':>6}"
         if store not in PEERS:
             line += "".join(f"{p.ms / cost.ms:7.2f}" if p and cost else f"{'-':>7}" for p in map(costs.get, PEERS))
     print(line, flush=True)
 
 
-def ratios(target: Target, layout: str, results: Results) -> dict[str, float]:
+def ratios(target: Target, variant: str, results: Results) -> dict[str, float]:
     """Return the ratio for each query that the target's peers were given: 0 if any engine failed."""
     found = {}
     for query, costs in results.items():
         if target.kind in ("", query.kind) and all(p in costs for p in target.peers):
-            own, peers = costs[layout], [costs[p] for p in target.peers]
+            own, peers = costs[variant], [costs[p] for p in target.peers]
             found[query.name] = min(target.cost(p) / target.cost(own) if p and own else 0 for p in peers)
     return found
 
@@ -72,11 +78,11 @@ def verdict(target: Target, found: dict[str, float]) -> tuple[str, str]:
     return "met", f"lowest ratio of {len(found)}: {min(found.values()):.2f}"
 
 
-def print_targets(layout: str, results: Results) -> None:
-    print(f"\nLedger, layout {layout}")
+def print_targets(variant: str, results: Results) -> None:
+    print(f"\nLedger, {variant}: {MODES[variant.partition('-')[2]]}")
     for peer in PEERS:
-        if found := [r for r in ratios(Target("", "", (peer,), 1), layout, results).values() if r]:
+        if found := [r for r in ratios(Target("", "", (peer,), 1), variant, results).values() if r]:
             print(f"  geometric mean of {len(found)} queries: {geometric_mean(found):.2f} times as fast as {peer}")
     for target in TARGETS:
-        state, detail = verdict(target, ratios(target, layout, results))
+        state, detail = verdict(target, ratios(target, variant, results))
         print(f"  {state:8}{target.text}" + (f" ({detail})" if detail else ""))

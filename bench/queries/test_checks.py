@@ -3,10 +3,12 @@
 import tempfile
 import unittest
 from pathlib import Path
+from unittest.mock import patch
 
 from catalog import QUERIES
 from compare import compare
 from measure import Cost
+from run import call, differences
 from summary import TARGETS, ratios, verdict
 
 
@@ -27,6 +29,16 @@ class Checks(unittest.TestCase):
                 a.write_text(f"ts\n{want}\n")
                 b.write_text(f"ts\n{got}\n")
                 self.assertEqual(compare([(a, ()), (b, ())]) == [""], equal)
+
+    @patch("run.isolated", call)  # forking after Polars has started threads would deadlock
+    def test_every_wrong_variant_is_reported(self) -> None:
+        for new, warm in [(1, 1), (1, 2), (2, 1), (2, 2)]:
+            with self.subTest(new=new, warm=warm), tempfile.TemporaryDirectory() as scratch:
+                values = {"duckdb": 1, "columns-new": new, "columns-warm": warm}
+                files = {s: Path(scratch, f"{s}.csv") for s in values}
+                for s, value in values.items():
+                    files[s].write_text(f"n\n{value}\n")
+                self.assertEqual(set(differences(QUERIES[0], files)), {s for s in values if values[s] != 1})
 
     def test_target_uses_the_faster_peer(self) -> None:
         for own, want in [(Cost(20, 1), "met"), (Cost(21, 1), "MISSED"), (None, "MISSED")]:

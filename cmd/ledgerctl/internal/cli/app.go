@@ -32,6 +32,7 @@ type app struct {
 	part    *partListing              // where a verb is run for each partition; nil elsewhere
 	stores  map[string]*store.Store   // that the command has opened, by location
 	stale   *flagValue[time.Duration] // --max-staleness
+	shared  bool                      // stores belongs to a Runner and outlives the command
 }
 
 // Main runs the command with the process's arguments and returns its exit code.

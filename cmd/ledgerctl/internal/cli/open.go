@@ -65,6 +65,9 @@ func (a *app) withStream(ctx context.Context, location string, f func(*store.Str
 	if err != nil {
 		return err
 	}
+	if a.shared {
+		return f(s)
+	}
 	// A command reads each segment once, so few need to stay mapped. Buckets and sets read ahead.
 	maps := 64
 	if info, err := stream.ReadInfo(location); err == nil && info.Tier == "" {

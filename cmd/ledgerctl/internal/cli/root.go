@@ -116,6 +116,9 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 		if err := a.checkLocations(cmd, args); err != nil {
 			return err
 		}
+		if a.shared {
+			return run(cmd.Context(), args)
+		}
 		a.stores = map[string]*store.Store{}
 		return cmp.Or(run(cmd.Context(), args), a.closeStores())
 	}
