@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"math/big"
 	"slices"
 
 	"example.com/ledger/schema"
@@ -81,7 +80,7 @@ func (q *Query) amendedCandles(ctx context.Context, o CandleOptions, e *tradeEdi
 	list := func(yield func(Candle) bool) {
 		for c := range merged {
 			if scale := c.Open.scale; o.Quantity != "" {
-				c.VWAP = quotient(c.notional, timesWord(c.Volume.num, prices), scale, scale+moreDigits)
+				c.VWAP = quotient(c.notional, c.Volume.num.times(int192{prices}), scale, scale+moreDigits)
 			}
 			if !yield(c.Candle) {
 				return
@@ -117,7 +116,7 @@ func (q *Query) candleParts(ctx context.Context, o CandleOptions, e *tradeEdits,
 		}
 		if o.Quantity != "" {
 			c.Volume = q.recordQuantity(rec, o.Quantity)
-			c.notional = int192Big(new(big.Int).Mul(px.num.big(), c.Volume.num.big()))
+			c.notional = px.num.times(c.Volume.num)
 		}
 		c.Keys, c.Count, c.last = q.recordKeys(rec), 1, c.first
 		c.Open, c.High, c.Low, c.Close = px, px, px, px
@@ -144,19 +143,19 @@ func (q *Query) candleSource(ctx context.Context, o CandleOptions, snapshot int)
 	if err != nil {
 		return sortedSource[candlePart]{}, err
 	}
-	return sortedSource[candlePart]{r.Len(), func(row int, c *candlePart) {
-		c.read(r, row, o.Quantity != "")
+	return resultSource(r, func(r *cellReader, c *candlePart) {
+		c.read(r, o.Quantity != "")
 		c.notional = int192{}
 		for k := notionals; k < places; k++ {
-			c.notional.add(r.At(row, r.Keys+k).num)
+			c.notional.add(r.At(r.row, r.Keys+k).num)
 		}
 		for k, p := range []*tradePlace{&c.first, &c.last} {
 			p.stream = snapshot
-			if p.seq, _ = r.At(row, r.Keys+places+k).Uint64(); o.ByTime {
-				p.ts, _ = r.At(row, r.Keys+places+2+k).Int64()
+			if p.seq = uint64(r.word(r.Keys + places + k)); o.ByTime {
+				p.ts = r.word(r.Keys + places + 2 + k)
 			}
 		}
-	}}, nil
+	}), nil
 }
 
 // topCandles applies Top to merged candles that have a number of aggregates.
