@@ -12,8 +12,11 @@ import (
 
 func TestReaderRereadsRecycledJournal(t *testing.T) {
 	d, s := onSim(t, Os, 4)
-	put(t, s, 4, 2)
-	quiet(t, s)
+	put(t, s, 6) // one batch, so that the first journal is not reused
+	until(t, "the segment is sealed, without a sync", func() bool {
+		_, err := d.FS().Stat("/s/" + segment.Name(0))
+		return err == nil
+	})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
