@@ -20,13 +20,14 @@ type batch struct {
 	kept []uint32 // which of the selected records are not null; nil for all
 }
 
-// A lane is one accumulator of all groups: the words of group id start at rows[id*stride].
-type lane struct {
-	rows   []uint64
-	stride int
-}
+// A lane is one accumulator of all groups.
+type lane struct{ kernel.Lane }
 
-func (g *groups) lane(acc int) lane { return lane{g.table.Rows()[g.p.offsets[acc]:], g.table.Stride()} }
+func (g *groups) lane(acc int) lane { return g.laneAt(g.p.offsets[acc]) }
+
+func (g *groups) laneAt(word int) lane {
+	return lane{kernel.Lane{Rows: g.table.Rows()[word:], Stride: g.table.Stride()}}
+}
 
 // accumulate adds a batch to every accumulator.
 func (h *hashAggregation) accumulate(all batch) error {
@@ -65,8 +66,8 @@ func (h *hashAggregation) column(col int, of batch) []uint64 {
 }
 
 func (h *hashAggregation) addends(col int, of batch, register int) vector {
-	b, kind := h.c.b, h.c.b.col(col).kind
-	return b.register(register).fromBits(h.column(col, of), kind, float64(magnitude(h.c.bound(col), kind.Signed())))
+	c := h.c.b.col(col)
+	return h.c.b.register(register).fromBits(h.column(col, of), c.kind, c.largest)
 }
 
 // evaluate computes one or two terms, and removes the records where either is null.
@@ -106,9 +107,9 @@ func (h *hashAggregation) update(acc int, of batch, a, b vector) error {
 	seq := h.c.b.g.SeqAt(h.c.b.lo)
 	switch {
 	case x.op == accCount && of.same:
-		l.rows[int(of.ids[0])*l.stride] += uint64(len(of.ids))
+		l.Rows[int(of.ids[0])*l.Stride] += uint64(len(of.ids))
 	case x.op == accCount:
-		l.count(of.ids)
+		l.Count(of.ids)
 	case x.op == accSum:
 		return h.sum(acc, of, a)
 	case x.op == accDot:
@@ -118,6 +119,8 @@ func (h *hashAggregation) update(acc int, of batch, a, b vector) error {
 	case x.wide:
 		if of.same {
 			of.ids, a.narrow = of.ids[:1], h.extreme(a.narrow, true, x.op)
+		} else if a.max < narrowMax && h.groups.table.Len() <= len(of.ids)/4 {
+			of.ids, a.narrow = h.extremesByGroup(of.ids, a.narrow, x.op)
 		}
 		l.narrowIntoWide(of.ids, a.narrow, x.op == accMin)
 	case x.op == accMin || x.op == accMax:
@@ -125,7 +128,7 @@ func (h *hashAggregation) update(acc int, of batch, a, b vector) error {
 		if of.same {
 			of.ids, values = of.ids[:1], h.extreme(values, signed, x.op)
 		}
-		l.extreme(of.ids, values, order(0, signed), x.op == accMin)
+		l.extreme(of.ids, values, order(0, signed), x.op)
 	case x.op == accFirst || x.op == accLast:
 		l.bySequence(of.ids, scratch.word(a, x.word), seq, x.op == accFirst)
 	default:
@@ -140,6 +143,21 @@ func (h *hashAggregation) extreme(values []uint64, signed bool, op accumulatorOp
 	return h.extremes[bit(op == accMax):][:1]
 }
 
+// extremesByGroup reduces values to one for each of their groups. None may be an extreme of int64.
+func (h *hashAggregation) extremesByGroup(ids []uint32, values []uint64, op accumulatorOp) ([]uint32, []uint64) {
+	none := -bit(op == accMin)
+	best := fillWith(sized(&h.best, h.groups.table.Len()), none)
+	lane{kernel.Lane{Rows: best, Stride: 1}}.extreme(ids, values, order(0, true), op)
+	h.bestIDs = h.bestIDs[:0]
+	for id, x := range best {
+		if x != none {
+			best[len(h.bestIDs)] = order(x, true)
+			h.bestIDs = append(h.bestIDs, uint32(id))
+		}
+	}
+	return h.bestIDs, best[:len(h.bestIDs)]
+}
+
 func (h *hashAggregation) sum(acc int, of batch, v vector) error {
 	g, n := h.groups, float64(len(of.ids))
 	if v.max > addendMax || v.narrow != nil && v.max*n >= narrowMax {
@@ -152,7 +170,7 @@ func (h *hashAggregation) sum(acc int, of batch, v vector) error {
 		return g.addTo(of.ids[0], acc, new(int192Of(kernel.Sum(v.narrow, true))))
 	case v.narrow != nil && v.max <= wordAddendMax:
 		for i, l := 0, g.lane(acc); ; i++ {
-			if i += l.add(of.ids[i:], v.narrow[i:]); i == len(of.ids) {
+			if i += l.Add(of.ids[i:], v.narrow[i:]); i == len(of.ids) {
 				return nil
 			}
 			if err := g.addTo(of.ids[i], acc, new(v.at(i))); err != nil {

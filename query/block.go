@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"unsafe"
 
 	"example.com/ledger/internal/packed"
@@ -46,6 +47,7 @@ type buffer struct {
 	kind    schema.Kind
 	from    segment.Values // all of the segment; none of seq
 	stored  []byte         // the same, where they are stored as kernels need them; else nil
+	largest float64        // no magnitude in the segment exceeds it
 	have    state          // what holds for this window
 	values  []uint64       // scratch: the window's values, as stored
 	widened []uint64       // scratch: the same with 64 bits each
@@ -77,7 +79,7 @@ func (b *block) col(id int) *buffer { return &b.cols[id+2] }
 func (b *block) open(g segment.Segment, cols []int) error {
 	b.g, b.size, b.blocks = g, b.most, nil
 	for i := range b.cols {
-		b.cols[i].have = 0
+		b.cols[i].have, b.cols[i].largest = 0, math.Inf(1)
 	}
 	for _, id := range cols {
 		if id == colSeq || id == midColumn(b.s) {

@@ -162,7 +162,14 @@ func (c *cursor) open() error {
 		return nil
 	}
 	c.cols = c.left.columns(c.cols)
-	return c.b.open(c.g, c.cols)
+	if err := c.b.open(c.g, c.cols); err != nil {
+		return err
+	}
+	for _, id := range c.cols {
+		col := c.b.col(id)
+		col.largest = float64(magnitude(c.bound(id), col.kind.Signed()))
+	}
+	return nil
 }
 
 // byTime returns the first of records [lo, hi) of a sorted part whose time has at least

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/kernel"
 	"example.com/ledger/internal/keytable"
 )
 
@@ -23,10 +24,9 @@ const initialSlots = 64
 
 // A distinctCount is the sets of all groups.
 type distinctCount struct {
-	sets    []valueSet
-	mem     *Budget
-	hashed  bool   // any of them
-	touched uint64 // keeps prefetching loads from being optimised away
+	sets   []valueSet
+	mem    *Budget
+	hashed bool // any of them
 }
 
 func (r *revisit) distinct() error {
@@ -67,7 +67,7 @@ func (r *revisit) newSets() (d *distinctCount, err error) {
 		count, least, spread := r.extent(id)
 		s, size := &d.sets[id], spread[0]/64+1
 		if size > 1 && (size > count || total+size > room) {
-			size = min(initialSlots, uint64(1)<<bits.Len64(count+count/3))
+			size = min(initialSlots, max(keytable.BucketSlots, uint64(1)<<bits.Len64(count+count/3)))
 			s.shift, d.hashed = uint8(bits.LeadingZeros64(size-1)), true
 		}
 		s.least, s.n, total = least[0], uint32(size), total+size
@@ -95,32 +95,42 @@ func (s *valueSet) mark(offset uint64) {
 	}
 }
 
-func (s *valueSet) slot(offset, hash uint64) *uint64 {
-	words, at := s.words, hash>>(s.shift&63)
+func (s *valueSet) home(offset uint64) uint64 {
+	return keytable.Home(keytable.Hash(offset), uint(s.shift))
+}
+
+func (s *valueSet) slot(offset uint64) *uint64 {
+	words, at := s.words, s.home(offset)
 	for words[at] != offset && words[at] != 0 {
 		at = (at + 1) & uint64(len(words)-1)
 	}
 	return &words[at]
 }
 
+// emptyBucket stands in for the bucket of a bitmap. Like a table's free slots, it has the offset 0.
+var emptyBucket kernel.Bucket
+
+// insert first looks for all values in their first buckets, where most of them usually are.
 func (d *distinctCount) insert(ids []uint32, values []uint64) error {
-	var hashes [keytable.Batch]uint64
-	sets, touched := d.sets, uint64(0)
-	for i, id := range ids {
-		hashes[i] = keytable.Hash(values[i] - sets[id].least)
-	}
-	for i, id := range ids {
-		if s := &sets[id]; s.shift > 0 {
-			touched += s.words[hashes[i]>>(s.shift&63)]
+	var buckets [keytable.Batch]*kernel.Bucket
+	var distances [keytable.Batch]uint64
+	for i, id := range ids[:len(buckets[:len(ids)])] {
+		s := &d.sets[id]
+		if offset := values[i] - s.least; s.shift > 0 {
+			buckets[i], distances[i] = keytable.BucketAt(s.words, s.home(offset)), offset
+		} else {
+			buckets[i] = &emptyBucket
+			s.mark(offset)
 		}
 	}
-	d.touched = touched
-	for i, id := range ids {
-		s := &sets[id]
+	kernel.Nearest(distances[:len(ids)], buckets[:])
+	for i, distance := range distances[:len(ids)] {
+		if distance == 0 {
+			continue
+		}
+		s := &d.sets[ids[i]]
 		offset := values[i] - s.least
-		if s.shift == 0 {
-			s.mark(offset)
-		} else if slot := s.slot(offset, hashes[i]); *slot != offset {
+		if slot := s.slot(offset); *slot != offset {
 			*slot = offset
 			if s.n++; int(s.n) > len(s.words)/2 && (len(s.words) >= initialSlots || int(s.n) == len(s.words)) {
 				if err := d.grow(s); err != nil {
@@ -143,7 +153,7 @@ func (d *distinctCount) grow(s *valueSet) (err error) {
 	s.shift--
 	for _, offset := range old {
 		if offset != 0 {
-			*s.slot(offset, keytable.Hash(offset)) = offset
+			*s.slot(offset) = offset
 		}
 	}
 	if len(old) > initialSlots {

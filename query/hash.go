@@ -21,6 +21,8 @@ type hashAggregation struct {
 	join          *joiner   // may be nil
 	kept, keptIDs []uint32  // scratch: the records that are not null
 	extremes      [2]uint64 // scratch
+	best          []uint64  // scratch: extremes by group
+	bestIDs       []uint32  // scratch: their groups
 }
 
 // reset gets it ready for a query.
@@ -87,7 +89,7 @@ func (h *hashAggregation) window(sel []uint32, count int, timed bool, n int64) e
 }
 
 // cachedWords is the size up to which all groups stay in a core's own cache.
-const cachedWords = 1 << 15
+const cachedWords = kernel.CachedBytes / 8
 
 // inPieces adds a few records at a time, so that only the first access to a group's row is slow.
 func (h *hashAggregation) inPieces(piece batch, count int) (err error) {

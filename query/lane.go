@@ -6,29 +6,16 @@ import (
 	"example.com/ledger/internal/kernel"
 )
 
+// extreme keeps order numbers, which are the values xor flip.
+func (l lane) extreme(ids []uint32, values []uint64, flip uint64, op accumulatorOp) {
+	if op == accMin {
+		l.Min(ids, values, flip)
+	} else {
+		l.Max(ids, values, flip)
+	}
+}
+
 // The loops below are not inlined, so that their variables stay in registers.
-
-//go:noinline
-func (l lane) count(ids []uint32) {
-	for _, id := range ids {
-		l.rows[int(id)*l.stride]++
-	}
-}
-
-// add returns how many values it has added before a word would overflow.
-//
-//go:noinline
-func (l lane) add(ids []uint32, values []uint64) int {
-	for i, x := range values[:len(ids)] {
-		w := &l.rows[int(ids[i])*l.stride]
-		sum := *w + x
-		if int64((*w^sum)&(x^sum)) < 0 {
-			return i
-		}
-		*w = sum
-	}
-	return len(ids)
-}
 
 //go:noinline
 func addProducts(sums []int192, ids []uint32, a, b []uint64) {
@@ -43,36 +30,19 @@ func addProducts(sums []int192, ids []uint32, a, b []uint64) {
 	}
 }
 
-// extreme keeps order numbers, which are the values xor flip.
-//
-//go:noinline
-func (l lane) extreme(ids []uint32, values []uint64, flip uint64, smallest bool) {
-	if values = values[:len(ids)]; smallest {
-		for i, id := range ids {
-			w := &l.rows[int(id)*l.stride]
-			*w = min(*w, values[i]^flip)
-		}
-		return
-	}
-	for i, id := range ids {
-		w := &l.rows[int(id)*l.stride]
-		*w = max(*w, values[i]^flip)
-	}
-}
-
 //go:noinline
 func (l lane) wideExtreme(ids []uint32, values []int192, smallest bool) {
 	for i, id := range ids {
-		at, x := int(id)*l.stride, &values[i]
-		keepExtreme(l.rows[at:at+3:at+3], x[0], x[1], x[2], smallest)
+		at, x := int(id)*l.Stride, &values[i]
+		keepExtreme(l.Rows[at:at+3:at+3], x[0], x[1], x[2], smallest)
 	}
 }
 
 //go:noinline
 func (l lane) narrowIntoWide(ids []uint32, values []uint64, smallest bool) {
 	for i, x := range values[:len(ids)] {
-		at, sign := int(ids[i])*l.stride, uint64(int64(x)>>63)
-		keepExtreme(l.rows[at:at+3:at+3], x, sign, sign, smallest)
+		at, sign := int(ids[i])*l.Stride, uint64(int64(x)>>63)
+		keepExtreme(l.Rows[at:at+3:at+3], x, sign, sign, smallest)
 	}
 }
 
@@ -85,8 +55,8 @@ func keepExtreme(w []uint64, lo, mid, hi uint64, smallest bool) {
 //go:noinline
 func (l lane) bySequence(ids []uint32, values []uint64, seq uint64, first bool) {
 	for i, x := range values[:len(ids)] {
-		if at := int(ids[i]) * l.stride; seq < l.rows[at+1] == first {
-			l.rows[at], l.rows[at+1] = x, seq
+		if at := int(ids[i]) * l.Stride; seq < l.Rows[at+1] == first {
+			l.Rows[at], l.Rows[at+1] = x, seq
 		}
 	}
 }
@@ -95,8 +65,8 @@ func (l lane) bySequence(ids []uint32, values []uint64, seq uint64, first bool) 
 func (l lane) byTime(ids []uint32, values, times []uint64, seq uint64, earliest bool) {
 	values, times = values[:len(ids)], times[:len(ids)]
 	for i, id := range ids {
-		at, ts := int(id)*l.stride, order(times[i], true)
-		w := l.rows[at : at+3 : at+3]
+		at, ts := int(id)*l.Stride, order(times[i], true)
+		w := l.Rows[at : at+3 : at+3]
 		_, earlier := bits.Sub64(seq, w[2], 0)
 		if _, earlier = bits.Sub64(ts, w[1], earlier); earlier == 1 == earliest {
 			w[0], w[1], w[2] = values[i], ts, seq

@@ -76,40 +76,30 @@ func (d *directAggregation) places(sel []uint32) []uint16 {
 			return words[uint16](v)
 		}
 		out := d.scratch(v.n, b.size)
-		for i, x := range words[uint8](v) {
-			out[i] = uint16(x)
-		}
+		kernel.AppendPlaces(out, words[uint8](v), 0, 0)
 		return out
 	}
 	var out []uint16
 	for i, k := range d.p.keys {
 		v := b.packed(k.id, sel)
-		if i == 0 {
-			out = d.scratch(v.n, b.size)
-			clear(out)
-		}
 		isSigned := k.kind.Signed()
 		base := order(how.lo[i], isSigned) // the bits of the least value
 		size := uint16(how.size[i])        // 0 if all of the table: then there's only one key
+		if i == 0 {
+			out, size = d.scratch(v.n, b.size), 0
+		}
 		switch k.kind.Size() {
 		case 1:
-			addPlaces(out, words[uint8](v), uint8(base), size)
+			kernel.AppendPlaces(out, words[uint8](v), uint8(base), size)
 		case 2:
-			addPlaces(out, words[uint16](v), uint16(base), size)
+			kernel.AppendPlaces(out, words[uint16](v), uint16(base), size)
 		case 4:
-			addPlaces(out, words[uint32](v), uint32(base), size)
+			kernel.AppendPlaces(out, words[uint32](v), uint32(base), size)
 		default:
-			addPlaces(out, words[uint64](v), base, size)
+			kernel.AppendPlaces(out, words[uint64](v), base, size)
 		}
 	}
 	return out
-}
-
-func addPlaces[T kernel.Word](out []uint16, v []T, base T, size uint16) {
-	v = v[:len(out)]
-	for i := range out {
-		out[i] = out[i]*size + uint16(v[i]-base)
-	}
 }
 
 func (d *directAggregation) scratch(n, most int) []uint16 {

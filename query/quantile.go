@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/kernel"
 )
 
 // A quantile is found by narrowing a range of values with one histogram per pass, until few enough
@@ -15,6 +16,7 @@ const (
 	histogramCells = 1 << 20 // of all groups, unless each would get fewer than bucketsMin
 	bucketsMin     = 32
 	bucketsMax     = 1 << 16
+	bucketsCached  = 1 << 12 // of all groups, for the fastest cache
 )
 
 // A searchStep is what the next pass does with the values in a group's range.
@@ -43,6 +45,9 @@ type quantileSearch struct {
 	groups []rankSearch
 	cells  []uint64
 	open   int // groups that are not done
+
+	mask, inside []uint64 // scratch
+	sel          []uint32 // scratch
 }
 
 // rank returns the rank of the value at or below the quantile, and the weight of the next value.
@@ -124,7 +129,7 @@ func (s *quantileSearch) allocate() (err error) {
 			total += 2
 		case searchCount:
 			// Beyond the cache, a larger histogram costs more than a second pass.
-			wanted := max(bits.Len64(g.count)/2+1, bits.Len(uint(max(bucketsMax/s.open, bucketsMin)))-1)
+			wanted := max(bits.Len64(g.count)/2+1, bits.Len(uint(max(bucketsCached/s.open, bucketsMin)))-1)
 			g.shift = uint8(max(0, bits.Len64(g.spread)-min(length, wanted)))
 			if g.count <= g.spread>>g.shift || g.count <= bucketsMin {
 				g.step, total = searchCollect, total+g.count
@@ -140,17 +145,36 @@ func (s *quantileSearch) allocate() (err error) {
 	return err
 }
 
-//go:noinline
+// add counts or collects the values that lie in their groups' ranges.
 func (s *quantileSearch) add(ids []uint32, values []uint64) {
-	groups, cells := s.groups, s.cells
-	if g := groups[0]; len(groups) == 1 && g.step == searchCount {
-		for _, x := range values {
-			if x -= g.base; x <= g.spread {
-				cells[x>>(g.shift&63)]++
-			}
+	g := &s.groups[0]
+	if len(s.groups) == 1 && g.count < s.total/4 {
+		mask := sized(&s.mask, kernel.Words(len(values)))
+		kernel.InRange(mask, values, g.base, g.spread)
+		if s.sel = kernel.Select(s.sel[:0], mask, len(values)); len(s.sel) == 0 {
+			return
 		}
-		return
+		ids, values = ids[:len(s.sel)], gatherInto(&s.inside, values, s.sel)
 	}
+	if len(s.groups) == 1 && g.step == searchCount {
+		histogram(s.cells, values, g.base, g.spread, g.shift)
+	} else {
+		s.addByGroup(ids, values)
+	}
+}
+
+//go:noinline
+func histogram(cells, values []uint64, base, spread uint64, shift uint8) {
+	for _, x := range values {
+		if x -= base; x <= spread {
+			cells[x>>(shift&63)]++
+		}
+	}
+}
+
+//go:noinline
+func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
+	groups, cells := s.groups, s.cells
 	for i, x := range values[:len(ids)] {
 		g := &groups[ids[i]]
 		if x -= g.base; x > g.spread {

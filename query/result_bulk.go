@@ -15,7 +15,7 @@ func (r *Result) Int64s(dst []int64, row, column int) bool {
 	if column >= r.Keys {
 		return r.p.aggs[column-r.Keys].integers(r.g, ids, dst)
 	}
-	negative := lane{r.g.table.Rows()[column:], r.g.table.Stride()}.read(ids, dst, 0)
+	negative := r.g.laneAt(column).read(ids, dst, 0)
 	if r.p.cut != nil && column == 0 {
 		var previous, start int64
 		for i, n := range dst {
@@ -130,7 +130,7 @@ func (a *boundAgg) integers(g *groups, ids []uint32, dst []int64) bool {
 func (l lane) read(ids []uint32, dst []int64, flip uint64) bool {
 	all := int64(0)
 	for i, id := range ids {
-		dst[i] = int64(l.rows[int(id)*l.stride] ^ flip)
+		dst[i] = int64(l.Rows[int(id)*l.Stride] ^ flip)
 		all |= dst[i]
 	}
 	return all < 0

@@ -30,11 +30,24 @@ func (w *worker) scan(pt *part) (read bool, err error) {
 // that is enough.
 func (w *worker) fromBounds() (bool, error) {
 	slots := append(w.slots[:0], w.p.init...)
+	if len(w.stepsLeft(slots)) > 0 {
+		return false, nil
+	}
 	slots[0] = int192Of(int64(w.part.Len()))
+	return true, w.groups.add(nil, slots)
+}
+
+// stepsLeft sets the extremes that a whole part's bounds give, and returns the other steps.
+func (w *worker) stepsLeft(slots []int192) []step {
+	w.steps = w.steps[:0]
 	for _, s := range w.p.steps {
-		z, ok := w.known(s.a)
-		if s.op != stepMinMax || !ok {
-			return false, nil
+		z, ok := span{}, s.op == stepMinMax
+		if ok {
+			z, ok = w.known(s.a)
+		}
+		if !ok {
+			w.steps = append(w.steps, s)
+			continue
 		}
 		if s.x >= 0 {
 			slots[s.x][0] = z.lo
@@ -43,7 +56,7 @@ func (w *worker) fromBounds() (bool, error) {
 			slots[s.y][0] = z.hi
 		}
 	}
-	return true, w.groups.add(nil, slots)
+	return w.steps
 }
 
 // scanRecords opens the acquired part and adds its records.
@@ -69,8 +82,11 @@ func (w *worker) scanRecords() error {
 
 // single adds the records of [lo, hi) to one group.
 func (w *worker) single(lo, hi int, t *tree, key []uint64) error {
-	slots := append(w.slots[:0], w.p.init...)
-	if err := w.plain(lo, hi, t, w.p.steps, slots); err != nil {
+	slots, steps := append(w.slots[:0], w.p.init...), w.p.steps
+	if t == always && w.part.whole() && hi-lo == w.part.Len() {
+		steps = w.stepsLeft(slots)
+	}
+	if err := w.plain(lo, hi, t, steps, slots); err != nil {
 		return err
 	}
 	if slots[0] == (int192{}) {

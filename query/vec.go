@@ -89,13 +89,13 @@ func (b *block) packed(id int, sel []uint32) vec {
 	c.have |= havePacked
 	switch c.kind.Size() {
 	case 1:
-		pack(words[uint8](out), words[uint8](v), sel)
+		kernel.Take(words[uint8](out), words[uint8](v), sel)
 	case 2:
-		pack(words[uint16](out), words[uint16](v), sel)
+		kernel.Take(words[uint16](out), words[uint16](v), sel)
 	case 4:
-		pack(words[uint32](out), words[uint32](v), sel)
+		kernel.Take(words[uint32](out), words[uint32](v), sel)
 	default:
-		pack(words[uint64](out), words[uint64](v), sel)
+		kernel.Take(words[uint64](out), words[uint64](v), sel)
 	}
 	return out
 }
@@ -115,10 +115,4 @@ func (b *block) packed64(id int, sel []uint32) []uint64 {
 		c.have |= havePacked64
 	}
 	return w
-}
-
-func pack[T kernel.Word](dst, src []T, sel []uint32) {
-	for i, k := range sel {
-		dst[i] = src[k]
-	}
 }

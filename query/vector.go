@@ -180,10 +180,11 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 	var values []uint64
 	var null []bool
+	limit := t.max
 	if t.op == xJoined {
 		values, null = gatherInto(&r.narrow, b.matches.values[t.col], sel), gatherInto(&r.null, b.matches.null, sel)
 	} else {
-		values = b.packed64(t.col, sel)
+		values, limit = b.packed64(t.col, sel), min(limit, b.col(t.col).largest)
 	}
 	if t.null != nil {
 		null = r.nulls(null, len(values))
@@ -191,17 +192,20 @@ func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 			null[i] = null[i] || int64(x) == *t.null
 		}
 	}
-	v := r.fromBits(values, t.kind, t.max)
+	v := r.fromBits(values, t.kind, limit)
 	v.null = null
 	return v
 }
 
 // testInto sets the bits of the window's records for which t holds.
 func (b *block) testInto(t *test, m []uint64, depth int) {
+	if b.testCompact(t, m, depth) {
+		return
+	}
 	v := b.compute(t.term, nil, depth)
 	k, fits := t.k.int64()
 	if v.narrow != nil && fits && k > math.MinInt64 && k < math.MaxInt64 {
-		t.compareNarrow(m, v.narrow, k)
+		compareSigned(t, m, v.narrow, uint64(k))
 	} else {
 		t.compareWide(m, b.register(depth).widened(v))
 	}
@@ -214,9 +218,9 @@ func (b *block) testInto(t *test, m []uint64, depth int) {
 	}
 }
 
-// compareNarrow uses one range, which wraps around for "not equal".
-func (t *test) compareNarrow(m, values []uint64, k int64) {
-	starts, ends := [3]int64{math.MinInt64, k, k + 1}, [3]int64{k - 1, k, math.MaxInt64}
+// compareSigned uses one range, which wraps around for "not equal". k must not be an extreme of T.
+func compareSigned[T kernel.Word](t *test, m []uint64, values []T, k T) {
+	starts, ends := [3]T{kernel.Top[T](), k, k + 1}, [3]T{k - 1, k, kernel.Top[T]() - 1}
 	first, last := 0, 2
 	for i, holds := range t.holds {
 		if holds && !t.holds[(i+2)%3] {
@@ -227,7 +231,7 @@ func (t *test) compareNarrow(m, values []uint64, k int64) {
 		}
 	}
 	if clear(m); t.holds[first] {
-		kernel.InRange(m, values, uint64(starts[first]), uint64(ends[last]-starts[first]))
+		kernel.InRange(m, values, starts[first], ends[last]-starts[first])
 	}
 }
 

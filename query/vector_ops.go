@@ -1,6 +1,8 @@
 package query
 
 import (
+	"math"
+
 	"example.com/ledger/internal/kernel"
 )
 
@@ -18,6 +20,9 @@ func (r *register) operate(o operator, x, y vector, other *register) vector {
 		out.null = r.nulls(out.null, n)
 	}
 	switch {
+	case narrow && o == '*' && max(x.max, y.max) <= math.MaxInt32:
+		out.narrow = sized(&r.narrow, n)
+		kernel.MultiplySmall(out.narrow, x.narrow, y.narrow)
 	case narrow && out.max < narrowMax:
 		out.narrow = sized(&r.narrow, n)
 		operateNarrow(o, out, x.narrow, y.narrow)

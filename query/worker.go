@@ -13,6 +13,7 @@ type worker struct {
 	p      *plan
 	groups *groups  // nil unless it aggregates
 	slots  []int192 // of a run
+	steps  []step   // scratch
 	key    []uint64
 	hash   hashAggregation
 	direct directAggregation

@@ -47,7 +47,9 @@ func Count(m []uint64, n int) int {
 
 // Select appends the positions of the bits set among the first n of m to dst.
 func Select(dst []uint32, m []uint64, n int) []uint32 {
-	for i, w := range m[:Words(n)] {
+	dst, done := selectFast(dst, m, n)
+	for i := done / 64; i < Words(n); i++ {
+		w := m[i]
 		if r := n - 64*i; r < 64 {
 			w &= 1<<r - 1
 		}

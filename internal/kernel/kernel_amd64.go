@@ -16,12 +16,14 @@ const chunk = 1 << 18
 
 var useAVX2 atomic.Bool
 
-func init() { useAVX2.Store(cpu.X86.HasAVX2) }
+var canAVX2 = cpu.X86.HasAVX2 && cpu.X86.HasBMI2
+
+func init() { useAVX2.Store(canAVX2) }
 
 // SetFast chooses between assembly and plain Go where the machine has both, and
 // returns whether assembly was in use. It is for tests; what runs meanwhile uses
 // either, with the same result.
-func SetFast(on bool) bool { return useAVX2.Swap(on && cpu.X86.HasAVX2) }
+func SetFast(on bool) bool { return useAVX2.Swap(on && canAVX2) }
 
 // fast returns how many of n values the assembly may have.
 func fast(n int) int {
@@ -175,30 +177,39 @@ func dotSumFast[T uint32 | uint64](a, b []T, mask []uint64) (dot, sum int64) {
 
 // addCellsFast does as many records as assembly can, and returns their number.
 func addCellsFast[T int32 | int64](cells *[TableSize]Pair, keys []uint16, p, q []T) int {
-	n := directFast[T](len(keys))
-	if n > 0 {
-		_, _ = p[n-1], q[n-1]
-		addCellsAVX2((*uint64)(unsafe.Pointer(cells)), &keys[0], (*int32)(unsafe.Pointer(&p[0])),
-			(*int32)(unsafe.Pointer(&q[0])), n)
+	n := directFast(len(keys))
+	if n == 0 {
+		return 0
+	}
+	_, _ = p[n-1], q[n-1]
+	table, x, y := (*uint64)(unsafe.Pointer(cells)), unsafe.Pointer(&p[0]), unsafe.Pointer(&q[0])
+	if unsafe.Sizeof(p[0]) == 4 {
+		addCellsAVX2(table, &keys[0], (*int32)(x), (*int32)(y), n)
+	} else {
+		addCells64AVX2(table, &keys[0], (*int64)(x), (*int64)(y), n)
 	}
 	return n
 }
 
 // addCandlesFast is addCellsFast for candles.
 func addCandlesFast[T int32 | int64](prices *[TableSize]Prices, cells *[TableSize]Pair, keys []uint16, p, q []T) int {
-	n := directFast[T](len(keys))
-	if n > 0 {
-		_, _ = p[n-1], q[n-1]
-		addCandlesAVX2((*uint64)(unsafe.Pointer(prices)), (*uint64)(unsafe.Pointer(cells)), &keys[0],
-			(*int32)(unsafe.Pointer(&p[0])), (*int32)(unsafe.Pointer(&q[0])), n)
+	n := directFast(len(keys))
+	if n == 0 {
+		return 0
+	}
+	_, _ = p[n-1], q[n-1]
+	table, x, y := (*uint64)(unsafe.Pointer(cells)), unsafe.Pointer(&p[0]), unsafe.Pointer(&q[0])
+	if unsafe.Sizeof(p[0]) == 4 {
+		addCandlesAVX2((*uint64)(unsafe.Pointer(prices)), table, &keys[0], (*int32)(x), (*int32)(y), n)
+	} else {
+		addCandles64AVX2((*uint64)(unsafe.Pointer(prices)), table, &keys[0], (*int64)(x), (*int64)(y), n)
 	}
 	return n
 }
 
 // directFast returns how many of n records the assembly may have.
-func directFast[T int32 | int64](n int) int {
-	var z T
-	if !useAVX2.Load() || unsafe.Sizeof(z) != 4 {
+func directFast(n int) int {
+	if !useAVX2.Load() {
 		return 0
 	}
 	return n &^ 15

@@ -27,6 +27,9 @@ func Sum[T Word](src []T, isSigned bool) int64 {
 func SumMasked[T Word](src []T, mask []uint64, isSigned bool) int64 {
 	n := fast(len(src))
 	var s int64
+	if sparse(mask, n) {
+		return sumSparse(src, mask, isSigned)
+	}
 	for off := 0; off < n; off += chunk {
 		s += sumFast(src[off:min(n, off+chunk)], mask[off/64:], isSigned)
 	}

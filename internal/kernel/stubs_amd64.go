@@ -134,6 +134,16 @@ func addCellsAVX2(cells *uint64, keys *uint16, p *int32, q *int32, n int)
 //go:noescape
 func addCandlesAVX2(prices *uint64, cells *uint64, keys *uint16, p *int32, q *int32, n int)
 
+// addCells64AVX2 adds n records to the cells of their keys; n is a multiple of 16.
+//
+//go:noescape
+func addCells64AVX2(cells *uint64, keys *uint16, p *int64, q *int64, n int)
+
+// addCandles64AVX2 adds n records to the cells of their keys; n is a multiple of 16.
+//
+//go:noescape
+func addCandles64AVX2(prices *uint64, cells *uint64, keys *uint16, p *int64, q *int64, n int)
+
 // widenU8AVX2 extends values to 64 bits.
 //
 //go:noescape
@@ -164,22 +174,177 @@ func widenU32AVX2(dst *uint64, src *uint32, n int)
 //go:noescape
 func widenI32AVX2(dst *uint64, src *uint32, n int)
 
-// add64AVX2 combines a and b, value by value.
+// add8AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func add8AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// add16AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func add16AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// add32AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func add32AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// add64AVX2 combines n words of a and b, value by value.
 //
 //go:noescape
 func add64AVX2(dst *uint64, a *uint64, b *uint64, n int)
 
-// subtract64AVX2 combines a and b, value by value.
+// subtract8AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func subtract8AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// subtract16AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func subtract16AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// subtract32AVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func subtract32AVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// subtract64AVX2 combines n words of a and b, value by value.
 //
 //go:noescape
 func subtract64AVX2(dst *uint64, a *uint64, b *uint64, n int)
 
-// and64AVX2 combines a and b, value by value.
+// andAVX2 combines n words of a and b, value by value.
 //
 //go:noescape
-func and64AVX2(dst *uint64, a *uint64, b *uint64, n int)
+func andAVX2(dst *uint64, a *uint64, b *uint64, n int)
 
-// or64AVX2 combines a and b, value by value.
+// orAVX2 combines n words of a and b, value by value.
 //
 //go:noescape
-func or64AVX2(dst *uint64, a *uint64, b *uint64, n int)
+func orAVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// multiplySmallAVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func multiplySmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// appendDigitsAVX2 sets dst[i] to uint32(dst[i])*radix + src[i] - base.
+//
+//go:noescape
+func appendDigitsAVX2(dst *uint64, src *uint64, n int, radix uint64, base uint64)
+
+// appendPlaces8AVX2 sets dst[i] to dst[i]*radix + uint16(src[i]-base).
+//
+//go:noescape
+func appendPlaces8AVX2(dst *uint16, src *uint8, n int, base uint8, radix uint16)
+
+// appendPlaces16AVX2 sets dst[i] to dst[i]*radix + uint16(src[i]-base).
+//
+//go:noescape
+func appendPlaces16AVX2(dst *uint16, src *uint16, n int, base uint16, radix uint16)
+
+// appendPlaces32AVX2 sets dst[i] to dst[i]*radix + uint16(src[i]-base).
+//
+//go:noescape
+func appendPlaces32AVX2(dst *uint16, src *uint32, n int, base uint16, radix uint16)
+
+// appendPlaces64AVX2 sets dst[i] to dst[i]*radix + uint16(src[i]-base).
+//
+//go:noescape
+func appendPlaces64AVX2(dst *uint16, src *uint64, n int, base uint16, radix uint16)
+
+// countRowsNear applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func countRowsNear(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// addRowsNear applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func addRowsNear(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// minRowsNear applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func minRowsNear(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// maxRowsNear applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func maxRowsNear(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// matchRowsNear applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func matchRowsNear(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// lookUpNear sets ids[i] to index[min(at[i]-base, last)]-1, and returns the union of their bits.
+//
+//go:noescape
+func lookUpNear(ids *uint32, index *uint32, last uint64, at *uint64, base uint64, n int) (all uint32)
+
+// countRowsFar applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func countRowsFar(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// addRowsFar applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func addRowsFar(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// minRowsFar applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func minRowsFar(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// maxRowsFar applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func maxRowsFar(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// matchRowsFar applies each value to a word of its id's row, and returns how many it has applied.
+//
+//go:noescape
+func matchRowsFar(rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int)
+
+// lookUpFar sets ids[i] to index[min(at[i]-base, last)]-1, and returns the union of their bits.
+//
+//go:noescape
+func lookUpFar(ids *uint32, index *uint32, last uint64, at *uint64, base uint64, n int) (all uint32)
+
+// take8 sets dst[i] to src[at[i]].
+//
+//go:noescape
+func take8(dst *uint8, src *uint8, at *uint32, n int)
+
+// take16 sets dst[i] to src[at[i]].
+//
+//go:noescape
+func take16(dst *uint16, src *uint16, at *uint32, n int)
+
+// take32 sets dst[i] to src[at[i]].
+//
+//go:noescape
+func take32(dst *uint32, src *uint32, at *uint32, n int)
+
+// take64 sets dst[i] to src[at[i]].
+//
+//go:noescape
+func take64(dst *uint64, src *uint64, at *uint32, n int)
+
+// nearestAhead replaces each value by its least xor with a word of its bucket.
+//
+//go:noescape
+func nearestAhead(values *uint64, buckets **[4]uint64, n int)
+
+// inBitmapAVX2 sets bit i of dst to bit min((src[i]-base)*factor>>shift, last) of bitmap.
+//
+//go:noescape
+func inBitmapAVX2(dst *uint64, src *uint64, n int, bitmap *uint64, base uint64, factor uint64, shift uint64, last uint64)
+
+// selectAVX2 writes the positions of the set bits, and may write eight values beyond them.
+//
+//go:noescape
+func selectAVX2(dst *uint32, bytes *uint64, n int, table *[256]uint64)

@@ -10,7 +10,7 @@ func Widen[T uint8 | uint16 | uint32](dst []uint64, src []T, isSigned bool) {
 }
 
 // Combine sets dst[i] to a[i] op b[i], where op is one of + - & |. dst may be a or b.
-func Combine(op byte, dst, a, b []uint64) {
+func Combine[T Word](op byte, dst, a, b []T) {
 	a, b = a[:len(dst)], b[:len(dst)]
 	for i := combineFast(op, dst, a, b); i < len(dst); i++ {
 		switch op {
@@ -23,5 +23,29 @@ func Combine(op byte, dst, a, b []uint64) {
 		default:
 			dst[i] = a[i] | b[i]
 		}
+	}
+}
+
+// MultiplySmall sets dst[i] to a[i]*b[i], for signed values within the int32 range. dst may be a or b.
+func MultiplySmall(dst, a, b []uint64) {
+	a, b = a[:len(dst)], b[:len(dst)]
+	for i := combineFast('*', dst, a, b); i < len(dst); i++ {
+		dst[i] = a[i] * b[i]
+	}
+}
+
+// AppendDigits sets dst[i] to uint32(dst[i])*radix + src[i] - base.
+func AppendDigits(dst, src []uint64, radix uint32, base uint64) {
+	src = src[:len(dst)]
+	for i := appendDigitsFast(dst, src, radix, base); i < len(dst); i++ {
+		dst[i] = uint64(uint32(dst[i]))*uint64(radix) + src[i] - base
+	}
+}
+
+// AppendPlaces sets dst[i] to dst[i]*radix + uint16(src[i]-base).
+func AppendPlaces[T Word](dst []uint16, src []T, base T, radix uint16) {
+	src = src[:len(dst)]
+	for i := appendPlacesFast(dst, src, base, radix); i < len(dst); i++ {
+		dst[i] = dst[i]*radix + uint16(src[i]-base)
 	}
 }

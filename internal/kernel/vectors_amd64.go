@@ -2,7 +2,10 @@
 
 package kernel
 
-import "unsafe"
+import (
+	"math/bits"
+	"unsafe"
+)
 
 // widenFast does as many values as assembly can, and returns their number.
 func widenFast[T Word](dst []uint64, src []T, isSigned bool) int {
@@ -25,19 +28,55 @@ func widenFast[T Word](dst []uint64, src []T, isSigned bool) int {
 	return n
 }
 
+// Kernels by the logarithm of a value's size.
+var (
+	addKernels      = [...]func(dst, a, b *uint64, n int){add8AVX2, add16AVX2, add32AVX2, add64AVX2}
+	subtractKernels = [...]func(dst, a, b *uint64, n int){subtract8AVX2, subtract16AVX2, subtract32AVX2, subtract64AVX2}
+)
+
 // combineFast does as many values as assembly can, and returns their number.
-func combineFast(op byte, dst, a, b []uint64) int {
-	n := fast(len(dst))
-	switch {
-	case n == 0:
-	case op == '+':
-		add64AVX2(&dst[0], &a[0], &b[0], n)
-	case op == '-':
-		subtract64AVX2(&dst[0], &a[0], &b[0], n)
-	case op == '&':
-		and64AVX2(&dst[0], &a[0], &b[0], n)
+func combineFast[T Word](op byte, dst, a, b []T) int {
+	size := bits.TrailingZeros(uint(unsafe.Sizeof(dst[0])))
+	n := fast(len(dst) << size / 8)
+	if n == 0 {
+		return 0
+	}
+	to, x, y := ptr[uint64](dst), ptr[uint64](a), ptr[uint64](b)
+	switch op {
+	case '+':
+		addKernels[size](to, x, y, n)
+	case '-':
+		subtractKernels[size](to, x, y, n)
+	case '*':
+		multiplySmallAVX2(to, x, y, n)
+	case '&':
+		andAVX2(to, x, y, n)
 	default:
-		or64AVX2(&dst[0], &a[0], &b[0], n)
+		orAVX2(to, x, y, n)
+	}
+	return 8 * n >> size
+}
+
+func appendDigitsFast(dst, src []uint64, radix uint32, base uint64) int {
+	n := fast(len(dst))
+	if n > 0 {
+		appendDigitsAVX2(&dst[0], &src[0], n, uint64(radix), base)
+	}
+	return n
+}
+
+func appendPlacesFast[T Word](dst []uint16, src []T, base T, radix uint16) int {
+	n := fast(len(dst))
+	switch size := unsafe.Sizeof(base); {
+	case n == 0:
+	case size == 1:
+		appendPlaces8AVX2(&dst[0], ptr[uint8](src), n, uint8(base), radix)
+	case size == 2:
+		appendPlaces16AVX2(&dst[0], ptr[uint16](src), n, uint16(base), radix)
+	case size == 4:
+		appendPlaces32AVX2(&dst[0], ptr[uint32](src), n, uint16(base), radix)
+	default:
+		appendPlaces64AVX2(&dst[0], ptr[uint64](src), n, uint16(base), radix)
 	}
 	return n
 }

@@ -32,22 +32,70 @@ func TestWiden(t *testing.T) {
 	checkWiden[uint32, int32](t)
 }
 
-func TestCombine(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 4))
-	for _, n := range vectorLengths {
+func checkCombine[T Word](t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
 		for k, op := range []byte("+-&|") {
 			for target := range 3 { // a, b or another slice
-				v, want := [3][]uint64{}, []uint64{}
-				for range n + 1 {
-					a, b := r.Uint64(), r.Uint64()
-					v[0], v[1], v[2] = append(v[0], a), append(v[1], b), append(v[2], 7)
-					want = append(want, [...]uint64{a + b, a - b, a & b, a | b}[k])
+				v := [3][]T{randomWords[T](r, n+1), randomWords[T](r, n+1), randomWords[T](r, n+1)}
+				want := slices.Clone(v[target])
+				for i := range n {
+					a, b := v[0][i], v[1][i]
+					want[i] = [...]T{a + b, a - b, a & b, a | b}[k]
 				}
-				want[n] = v[target][n]
 				if Combine(op, v[target][:n], v[0], v[1]); !slices.Equal(v[target], want) {
-					t.Errorf("%c of %d into slice %d: wrong values", op, n, target)
+					t.Errorf("%c of %d into %T %d: wrong values", op, n, want, target)
 				}
 			}
 		}
-	}
+		places, src, base, radix := randomWords[uint16](r, n+1), randomWords[T](r, n), T(r.Uint64()), uint16(r.Uint32())
+		want := slices.Clone(places)
+		for i, x := range src {
+			want[i] = want[i]*radix + uint16(x-base)
+		}
+		if AppendPlaces(places[:n], src, base, radix); !slices.Equal(places, want) {
+			t.Errorf("AppendPlaces of %d %T: wrong values", n, src)
+		}
+	})
+}
+
+func TestCombine(t *testing.T) {
+	checkCombine[uint8](t)
+	checkCombine[uint16](t)
+	checkCombine[uint32](t)
+	checkCombine[uint64](t)
+}
+
+func TestProducts(t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		a, b, radix, base := randomWords[uint64](r, n), randomWords[uint64](r, n), r.Uint32(), r.Uint64()
+		products, digits := make([]uint64, n), make([]uint64, n)
+		for i := range n {
+			a[i], b[i] = uint64(int32(a[i])), uint64(int32(b[i]))
+			products[i] = a[i] * b[i]
+			digits[i] = products[i]%(1<<32)*uint64(radix) + b[i] - base
+		}
+		if MultiplySmall(a, a, b); !slices.Equal(a, products) {
+			t.Errorf("MultiplySmall of %d: wrong values", n)
+		}
+		if AppendDigits(a, b, radix, base); !slices.Equal(a, digits) {
+			t.Errorf("AppendDigits of %d: wrong values", n)
+		}
+	})
+}
+
+func TestCellsOfLargeValues(t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		keys, p, q, want := make([]uint16, n), make([]int64, n), make([]int64, n), uint64(0)
+		for i := range n {
+			p[i], q[i] = int64(r.Uint64()), int64(r.Uint64())
+			want += uint64(p[i] * q[i])
+		}
+		cells, prices := new([TableSize]Pair), &[TableSize]Prices{NoPrices}
+		AddCells(cells, keys, p, q)
+		AddCandles(prices, cells, keys, p, q)
+		if got := cells[0].Sum().Lo; got != 2*want ||
+			n > 0 && prices[0] != (Prices{slices.Min(p), slices.Max(p), p[0], p[n-1]}) {
+			t.Errorf("%d records: sum %d, want %d; prices %+v", n, got, 2*want, prices[0])
+		}
+	})
 }

@@ -9,7 +9,7 @@ import (
 // current batch.
 const (
 	directPerKey      = 12
-	directPerBatchKey = 1024
+	directPerBatchKey = 256
 )
 
 // An axis is one column of the keys, read as signed numbers.
@@ -57,7 +57,7 @@ func (t *Table) planDirect(more int) (int, bool) {
 
 func (t *Table) buildDirect(size int) (err error) {
 	t.FreeIndex()
-	if t.direct, err = budget.Make[uint32](t.mem, size); err != nil {
+	if t.direct, err = budget.Make[uint32](t.mem, size+1); err != nil {
 		return err
 	}
 	for id := range uint32(t.n) {
@@ -79,9 +79,7 @@ func (t *Table) positions(check bool) (at []uint64, base uint64) {
 	at = t.scratch
 	clear(at)
 	for c, a := range t.axes {
-		for i, k := range t.keys[c][:len(at)] {
-			at[i] = at[i]*a.size + k - a.base
-		}
+		kernel.AppendDigits(at, t.keys[c], uint32(a.size), a.base)
 	}
 	for c := 0; check && c < t.width; c++ {
 		a := t.axes[c]
@@ -94,30 +92,18 @@ func (t *Table) positions(check bool) (at []uint64, base uint64) {
 	return at, 0
 }
 
-// gather reads ids from the index, and reports whether any is Absent.
-//
-//go:noinline
-func gather(ids, index []uint32, at []uint64, base uint64) bool {
-	seen := uint32(0)
-	for i, p := range at[:len(ids)] {
-		id := uint32(Absent)
-		if p -= base; p < uint64(len(index)) {
-			id = index[p] - 1
-		}
-		ids[i] = id
-		seen |= id
-	}
-	return seen == Absent
-}
-
 func (t *Table) lookupDirect(ids []uint32) {
+	index := t.direct
+	if index == nil {
+		index = []uint32{0}
+	}
 	at, base := t.positions(true)
-	gather(ids, t.direct, at, base)
+	kernel.LookUp(ids, index, at, base)
 }
 
 func (t *Table) insertDirect(ids []uint32) {
 	at, base := t.positions(false)
-	if !gather(ids, t.direct, at, base) {
+	if !kernel.LookUp(ids, t.direct, at, base) {
 		return
 	}
 	for i, id := range ids {

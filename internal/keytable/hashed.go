@@ -4,15 +4,17 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+	"unsafe"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/kernel"
 )
 
 // tagMask selects the half of a slot that holds the hash.
 const tagMask = 0xffffffff << 32
 
 // cachedSlots is the size up to which a table stays in a core's own cache.
-const cachedSlots = 1 << 15
+const cachedSlots = kernel.CachedBytes / 8
 
 // seed differs between processes, so that stored keys cannot be chosen to collide.
 var seed = rand.Uint64()
@@ -23,6 +25,18 @@ func Hash(key uint64) uint64 { return mix(seed, key) }
 func mix(h, key uint64) uint64 {
 	hi, lo := bits.Mul64(h^key, 0xd6e8feb86659fd93)
 	return (hi ^ lo) * 0x9e3779b97f4a7c15
+}
+
+// BucketSlots is the number of slots that are compared at once, without a branch.
+const BucketSlots = uint64(len(kernel.Bucket{}))
+
+// Home returns the slot at which probing starts: the first of a bucket.
+func Home(hash uint64, shift uint) uint64 { return hash >> (shift & 63) &^ (BucketSlots - 1) }
+
+// BucketAt returns the bucket of a slot that Home returned.
+func BucketAt(slots []uint64, home uint64) *kernel.Bucket {
+	_ = slots[home+BucketSlots-1]
+	return (*kernel.Bucket)(unsafe.Pointer(&slots[home]))
 }
 
 // hashCapacity returns how many keys fit. Small tables stay sparse to avoid mispredicted probes.
@@ -46,7 +60,7 @@ func (t *Table) buildHashed(n int) error {
 	}
 	shift := uint(bits.LeadingZeros64(uint64(size - 1)))
 	put := func(slot uint64) {
-		at := slot >> (shift & 63)
+		at := Home(slot, shift)
 		for slots[at] != 0 {
 			at = (at + 1) & uint64(size-1)
 		}
@@ -79,59 +93,74 @@ func (t *Table) hashBatch() {
 			hashes[i] = mix(hashes[i], k)
 		}
 	}
-	if slots, shift := t.slots, t.shift&63; len(slots) > cachedSlots {
-		touched := uint64(0)
-		for _, h := range hashes {
-			touched += slots[h>>shift]
-		}
-		t.touched = touched
-	}
 }
 
-// findHashed takes the first slot with each key's hash, and then compares the keys in a separate
+// findHashed takes a slot with each key's hash, and then compares the keys in a separate
 // loop, whose loads do not depend on one another.
 func (t *Table) findHashed(ids []uint32, insert bool) {
 	t.hashBatch()
-	slots, shift := t.slots, t.shift&63
-	for i, h := range t.scratch[:len(ids)] {
-		at := h >> shift
-		slot := slots[at]
-		for (slot^h)>>32 != 0 && slot != 0 {
-			at = (at + 1) & uint64(len(slots)-1)
-			slot = slots[at]
+	if len(ids) < shortBatch {
+		for i := range ids {
+			ids[i] = t.probe(i, insert)
 		}
-		if slot == 0 && insert {
-			slot = h&tagMask | uint64(t.add(i))
-			slots[at] = slot
-		}
-		ids[i] = uint32(slot) - 1
+		return
+	}
+	if t.searchBuckets(ids) {
+		t.searchSlots(ids, insert)
 	}
 	for c, column := range t.keys {
 		for i := 0; i < len(ids); i++ {
-			if i += matching(t.rows[c:], t.Stride(), ids[i:], column[i:]); i < len(ids) {
+			keys := kernel.Lane{Rows: t.rows[c:], Stride: t.Stride()}
+			if i += keys.Match(ids[i:], column[i:]); i < len(ids) {
 				ids[i] = t.probe(i, insert)
 			}
 		}
 	}
 }
 
-// matching returns how many of the leading ids are Absent or have the expected word in their row.
-//
-//go:noinline
-func matching(rows []uint64, stride int, ids []uint32, want []uint64) int {
-	want = want[:len(ids)]
-	for i, id := range ids {
-		if id != Absent && rows[int(id)*stride] != want[i] {
-			return i
-		}
+// shortBatch is the number of keys below which clearing the scratch arrays costs more than it saves.
+const shortBatch = 32
+
+// searchBuckets finds the hashes that are in their first bucket, and reports whether any is not.
+func (t *Table) searchBuckets(ids []uint32) (missing bool) {
+	var buckets [Batch]*kernel.Bucket
+	var tags [Batch]uint64
+	slots, shift, hashes := t.slots, t.shift, t.scratch[:len(ids)]
+	for i, h := range hashes[:len(buckets[:len(ids)])] {
+		buckets[i], tags[i] = BucketAt(slots, Home(h, shift)), h&tagMask
 	}
-	return len(ids)
+	kernel.Nearest(tags[:len(ids)], buckets[:])
+	all := uint32(0)
+	for i, slot := range tags[:len(ids)] {
+		ids[i] = uint32(min(slot-1, Absent))
+		all |= ids[i]
+	}
+	return all == Absent
 }
 
-// probe finds key i of the batch, after another key had the same hash.
+// searchSlots probes further for the ids that are Absent.
+func (t *Table) searchSlots(ids []uint32, insert bool) {
+	slots := t.slots
+	for i, id := range ids {
+		if id != Absent {
+			continue
+		}
+		h := t.scratch[i]
+		at := Home(h, t.shift)
+		for (slots[at]^h)>>32 != 0 && slots[at] != 0 {
+			at = (at + 1) & uint64(len(slots)-1)
+		}
+		if slots[at] == 0 && insert {
+			slots[at] = h&tagMask | uint64(t.add(i))
+		}
+		ids[i] = uint32(slots[at]) - 1
+	}
+}
+
+// probe finds key i of the batch by comparing whole keys.
 func (t *Table) probe(i int, insert bool) uint32 {
 	h := t.scratch[i]
-	for at := h >> t.shift; ; at = (at + 1) & uint64(len(t.slots)-1) {
+	for at := Home(h, t.shift); ; at = (at + 1) & uint64(len(t.slots)-1) {
 		if t.slots[at] == 0 && insert {
 			t.slots[at] = h&tagMask | uint64(t.add(i))
 		}

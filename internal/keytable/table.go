@@ -17,7 +17,7 @@ import (
 const Absent = math.MaxUint32
 
 // Batch is the number of keys whose rows stay in the cache and the TLB between two loops.
-const Batch = 256
+const Batch = 1024
 
 const keysMax = 1 << 30
 
@@ -30,13 +30,12 @@ type Table struct {
 	n       int
 
 	axes   []axis
-	direct []uint32 // id+1 by position; nil while keys are hashed
+	direct []uint32 // id+1 by position, then a 0; nil while keys are hashed
 	slots  []uint64 // the hash's upper half, and id+1; nil while keys address direct
 	shift  uint     // turns a hash into a position in slots
 
 	keys    [][]uint64 // the current batch
 	scratch []uint64   // its positions or hashes
-	touched uint64     // keeps prefetching loads from being optimised away
 }
 
 // New returns a table for keys of width words. A new key's value is a copy of initial.

@@ -71,16 +71,17 @@ func checkBatch(t *testing.T, table *Table, model map[[3]uint64]uint32, keys [][
 }
 
 func TestKeysWithOneHash(t *testing.T) {
-	keys, rows := make([][]uint64, 2), make([][3]uint64, 40)
+	keys, rows := make([][]uint64, 2), make([][3]uint64, 200)
 	for i := range rows {
-		a := uint64(i % 30)
+		a := uint64(i % 150)
 		rows[i] = [3]uint64{a, mix(seed, a)} // the second word cancels the first
 		keys[0], keys[1] = append(keys[0], a), append(keys[1], rows[i][1])
 	}
 	table, model := New(2, []uint64{7}, budget.New(nil, 1<<20)), map[[3]uint64]uint32{}
 	checkBatch(t, table, model, keys, rows[:10])
+	checkBatch(t, table, model, keys, rows[:shortBatch])
 	checkBatch(t, table, model, keys, rows)
-	if table.Len() != 30 {
-		t.Fatalf("%d keys, want 30", table.Len())
+	if table.Len() != 150 {
+		t.Fatalf("%d keys, want 150", table.Len())
 	}
 }

@@ -21,10 +21,13 @@ const directStep = 16
 
 // direct adds records to the cells of their keys, each with one load, one addition and
 // one store, and for candles to their prices.
-func direct(candles bool) {
-	name, args := "addCells", "cells *uint64, keys *uint16, p, q *int32, n int"
+func direct(candles bool, width int) {
+	name, args := "addCells", fmt.Sprintf("cells *uint64, keys *uint16, p, q *int%d, n int", 8*width)
 	if candles {
 		name, args = "addCandles", "prices, "+args
+	}
+	if width == 8 {
+		name += "64"
 	}
 	TEXT(name+"AVX2", NOSPLIT, "func("+args+")")
 	Pragma("noescape")
@@ -43,20 +46,28 @@ func direct(candles bool) {
 	CMPQ(k.i, k.n)
 	JGE(LabelRef("done"))
 	PREFETCHT0(k.at(keys, 2, ahead))
-	PREFETCHT0(k.at(p, 4, ahead))
-	PREFETCHT0(k.at(q, 4, ahead))
+	for line := 0; line < directStep*width; line += 64 {
+		PREFETCHT0(k.at(p, width, ahead+line))
+		PREFETCHT0(k.at(q, width, ahead+line))
+	}
 	for g := 0; g < directStep; g += 4 {
 		x, y, xy := YMM(), YMM(), YMM()
-		VPMOVSXDQ(k.at(p, 4, 4*g), x)
-		VPMOVSXDQ(k.at(q, 4, 4*g), y)
-		VPMULDQ(x, y, xy)
+		if width == 4 {
+			VPMOVSXDQ(k.at(p, 4, 4*g), x)
+			VPMOVSXDQ(k.at(q, 4, 4*g), y)
+			VPMULDQ(x, y, xy)
+		} else {
+			VMOVDQU(k.at(p, 8, 8*g), x)
+			VMOVDQU(k.at(q, 8, 8*g), y)
+			multiply64(x, y, xy)
+		}
 		for r, add := range additions(y, xy, one) {
 			c := GP64()
 			MOVWQZX(k.at(keys, 2, 2*(g+r)), c)
 			SHLQ(U8(5), c) // Prices have 32 bytes, a Pair has twice that
 			if candles {
 				at := func(off int) Mem { return Mem{Base: prices, Index: c, Scale: 1, Disp: off} }
-				wider = append(wider, price(at, k.at(p, 4, 4*(g+r)), g+r))
+				wider = append(wider, price(at, k.at(p, width, width*(g+r)), g+r))
 			}
 			cell := Mem{Base: cells, Index: c, Scale: 2, Disp: r % 2 * 32}
 			VPADDQ(cell, add, add)
@@ -71,6 +82,19 @@ func direct(candles bool) {
 	for _, f := range wider {
 		f()
 	}
+}
+
+// multiply64 sets xy to the low 64 bits of each product.
+func multiply64(x, y, xy reg.VecVirtual) {
+	a, b := YMM(), YMM()
+	VPSRLQ(U8(32), x, a)
+	VPSRLQ(U8(32), y, b)
+	VPMULUDQ(y, a, a)
+	VPMULUDQ(x, b, b)
+	VPADDQ(a, b, a)
+	VPSLLQ(U8(32), a, a)
+	VPMULUDQ(x, y, xy)
+	VPADDQ(a, xy, xy)
 }
 
 // additions returns what each of four records adds to its cell: (a[i], b[i], 1, 0).
@@ -91,7 +115,11 @@ func additions(a, b, one reg.VecVirtual) (out [4]reg.VecVirtual) {
 func price(at func(off int) Mem, p Mem, r int) func() {
 	outside, inside := fmt.Sprintf("outside%d", r), fmt.Sprintf("inside%d", r)
 	x := GP64()
-	MOVLQSX(p, x)
+	if p.Scale == 4 {
+		MOVLQSX(p, x)
+	} else {
+		MOVQ(p, x)
+	}
 	CMPQ(x, at(offLow))
 	JLT(LabelRef(outside))
 	CMPQ(x, at(offHigh))

@@ -94,6 +94,19 @@ func minMax(bits int, masked bool) {
 	VMOVDQU(symbol(fmt.Sprintf("largest%d", bits), extreme(bits, false)), lo)
 	VMOVDQU(symbol(fmt.Sprintf("smallest%d", bits), extreme(bits, true)), hi)
 	l := newLanes(k, bits)
+	los, his := []reg.VecVirtual{lo}, []reg.VecVirtual{hi}
+	for bits == 64 && !masked && len(los) < 4 { // one chain of comparisons and blends would limit the speed
+		los, his = append(los, YMM()), append(his, YMM())
+		VMOVDQU(lo, los[len(los)-1])
+		VMOVDQU(hi, his[len(his)-1])
+	}
+	widen64 := func(lo, hi, x, y reg.VecVirtual) {
+		c, d := YMM(), YMM()
+		VPCMPGTQ(x, lo, c) // lo > x
+		VPBLENDVB(c, x, lo, lo)
+		VPCMPGTQ(hi, y, d) // y > hi
+		VPBLENDVB(d, y, hi, hi)
+	}
 	k.loop(func() {
 		k.prefetch(src, width)
 		for u := range step * width / 32 {
@@ -118,14 +131,13 @@ func minMax(bits int, masked bool) {
 				VPMINSD(x, lo, lo)
 				VPMAXSD(y, hi, hi)
 			case 64:
-				c, d := YMM(), YMM()
-				VPCMPGTQ(x, lo, c) // lo > x
-				VPBLENDVB(c, x, lo, lo)
-				VPCMPGTQ(hi, y, d) // y > hi
-				VPBLENDVB(d, y, hi, hi)
+				widen64(los[u%len(los)], his[u%len(his)], x, y)
 			}
 		}
 	})
+	for i := 1; i < len(los); i++ {
+		widen64(lo, hi, los[i], his[i])
+	}
 	store(lo, hi)
 }
 

@@ -4,7 +4,7 @@
 //
 // It is a module of its own, so that the engine does not need avo to build.
 //
-// All kernels handle n values, n a multiple of 64, 64 in each turn of the
+// Except for those in rows.go, all kernels handle n values, n a multiple of 64, 64 in each turn of the
 // loop. They may read at most those n values, but they prefetch 4 KiB ahead,
 // which never faults. Results that need a last step over lanes go to out, for
 // Go to finish.
@@ -175,9 +175,14 @@ func main() {
 			dotSum(bits, masked)
 		}
 	}
-	direct(false)
-	direct(true)
+	for _, width := range []int{4, 8} {
+		direct(false, width)
+		direct(true, width)
+	}
 	vectors()
+	rows()
+	inBitmap()
+	selectBits()
 	Generate()
 }
 

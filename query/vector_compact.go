@@ -1,0 +1,61 @@
+package query
+
+import (
+	"unsafe"
+
+	"example.com/ledger/internal/kernel"
+)
+
+// Sums, differences and bit operations are exact modulo any power of two. If a test's fields have the
+// same size and its result fits that size, it therefore needs no wider values.
+
+// testCompact is testInto for such a test. It reports whether t is one, in the open segment.
+func (b *block) testCompact(t *test, m []uint64, depth int) bool {
+	size := 0
+	largest, ok := b.compactBound(t.term, &size)
+	if !ok || size == 0 || size == 8 || max(largest, t.k.approximate()) >= float64(uint64(1)<<(8*size-1)-1) {
+		return false
+	}
+	switch size {
+	case 1:
+		compareSigned(t, m, computeCompact[uint8](b, t.term, depth), uint8(t.k[0]))
+	case 2:
+		compareSigned(t, m, computeCompact[uint16](b, t.term, depth), uint16(t.k[0]))
+	default:
+		compareSigned(t, m, computeCompact[uint32](b, t.term, depth), uint32(t.k[0]))
+	}
+	return true
+}
+
+// compactBound returns the largest magnitude of t, and sets the size of its fields.
+func (b *block) compactBound(t *term, size *int) (largest float64, ok bool) {
+	switch t.op {
+	case xNumber:
+		return t.max, true
+	case xField:
+		if *size == 0 {
+			*size = t.kind.Size()
+		}
+		return min(t.max, b.col(t.col).largest), t.stored() && t.kind.Size() == *size
+	case '+', '-', '&', '|':
+		x, okA := b.compactBound(t.a, size)
+		y, okB := b.compactBound(t.b, size)
+		if t.op == '&' && t.b.op == xNumber && t.b.k.sign() >= 0 {
+			return y, okA && okB
+		}
+		return t.op.bound(x, y), okA && okB
+	}
+	return 0, false
+}
+
+func computeCompact[T kernel.Word](b *block, t *term, depth int) []T {
+	if t.op == xField {
+		return words[T](b.values(t.col))
+	}
+	out := unsafe.Slice((*T)(unsafe.Pointer(&sized(&b.register(depth).narrow, b.n)[0])), b.n)
+	if t.op == xNumber {
+		return fillWith(out, T(t.k[0]))
+	}
+	kernel.Combine(byte(t.op), out, computeCompact[T](b, t.a, depth), computeCompact[T](b, t.b, depth+1))
+	return out
+}
