@@ -45,8 +45,9 @@ type dirState struct {
 	unread   []error // of files that could not be read, where the caller isn't alone
 	dropsErr error   // of drops.json, in the same case
 
-	keepJournals bool   // disables recycle
-	spare        []byte // a recycled buffer for the next journal
+	keepJournals bool               // disables recycle and witnessed
+	skipped      [journal.Ring]bool // journals whose frames were not scanned
+	spare        []byte             // a recycled buffer for the next journal
 }
 
 // openFiles are segments that were opened by their headers, by name.
@@ -104,7 +105,7 @@ func readDrops(fsys disk.FS, dir string, id [16]byte) (metafile.Drops, error) {
 // has done what the plan says.
 func scanDir(fsys disk.FS, dir string, alone bool, known openFiles) (*dirState, error) {
 	d, err := scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, alone: alone, keepJournals: alone}, known)
-	if err == nil && !alone && d.needsRecycled() {
+	if err == nil && !alone && (d.needsRecycled() || d.needsSkipped()) {
 		return scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, keepJournals: true}, known)
 	}
 	return d, err

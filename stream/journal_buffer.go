@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/segment"
 )
 
 // copyJournal reads a whole journal, into the spare buffer if there is one.
@@ -59,4 +60,20 @@ func (d *dirState) isSealed(from, to uint64) bool {
 func (d *dirState) needsRecycled() bool {
 	return slices.ContainsFunc(d.plan.Pieces, func(p journal.Piece) bool { return p.Scan.Data == nil }) ||
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
+}
+
+// witnessed reports whether the cursors page says that a file's records are on disk. Their journal
+// then proves nothing more, and a reader needs it only if checkUnsynced rejects the file.
+func (d *dirState) witnessed(f *segment.File) bool {
+	return !d.keepJournals && f.Header().End() <= d.cursor.Durable
+}
+
+// needsSkipped reports whether a journal was skipped because of a file that is corrupt or has disappeared.
+func (d *dirState) needsSkipped() bool {
+	for n, need := range d.needed() {
+		if need && d.skipped[n] {
+			return true
+		}
+	}
+	return false
 }

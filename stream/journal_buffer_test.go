@@ -10,21 +10,29 @@ import (
 	"example.com/ledger/segment"
 )
 
-func TestReaderRereadsRecycledJournal(t *testing.T) {
+// A reader recycles the journal of a running writer, and skips that of a closed one.
+func TestReaderRereadsJournalOfCorruptSegment(t *testing.T) {
+	t.Run("running", func(t *testing.T) { checkJournalIsReread(t, false) })
+	t.Run("closed", func(t *testing.T) { checkJournalIsReread(t, true) })
+}
+
+func checkJournalIsReread(t *testing.T, closed bool) {
 	d, s := onSim(t, Os, 4)
 	put(t, s, 6) // one batch, so that the first journal is not reused
 	until(t, "the segment is sealed, without a sync", func() bool {
 		_, err := d.FS().Stat("/s/" + segment.Name(0))
 		return err == nil
 	})
-	if err := s.Close(); err != nil {
+	if !closed {
+		defer s.Close()
+	} else if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	check := func(when string, wantRecycled bool) {
+	check := func(when string, wantKept bool) {
 		state := must[*dirState](t)(scanDir(d.FS(), "/s", false, nil))
-		got := slices.ContainsFunc(state.scans, func(s *journal.Scan) bool { return s.End == 4 && s.Data == nil })
-		if got != wantRecycled {
-			t.Fatalf("%s: recycled is %v, want %v", when, got, wantRecycled)
+		first := state.scans[slices.IndexFunc(state.scans, func(s *journal.Scan) bool { return s.Header.First == 0 })]
+		if kept := first.End == 4 && first.Data != nil; kept != wantKept || state.skipped[first.N] != (closed && !kept) {
+			t.Fatalf("%s: kept is %v, skipped is %v", when, kept, state.skipped[first.N])
 		}
 		r := must[*Reader](t)(OpenReaderOn(d.FS(), "/s"))
 		sees(t, r, 0, 6, when)
@@ -32,12 +40,12 @@ func TestReaderRereadsRecycledJournal(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check("intact segment", true)
+	check("intact segment", false)
 
 	f := must[disk.File](t)(d.FS().OpenRW("/s/" + segment.Name(0)))
 	_, err := f.WriteAt([]byte("corrupt"), segment.HeaderSize)
 	if err = errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	check("corrupt segment", false)
+	check("corrupt segment", true)
 }

@@ -71,7 +71,7 @@ func (d *dirState) scanNewest(fsys disk.FS) error {
 func (d *dirState) readFrames(fsys disk.FS) error {
 	need := d.needed()
 	for n := range journal.Ring {
-		if !need[n] || d.journals[n].scan != nil {
+		if d.skipped[n] = !need[n]; !need[n] || d.journals[n].scan != nil {
 			continue
 		}
 		if err := d.readWhole(fsys, n); err != nil {
@@ -129,7 +129,7 @@ func (d *dirState) journalPath(n int) string { return filepath.Join(d.info.Dir, 
 func (d *dirState) needed() (need [journal.Ring]bool) {
 	var known []journal.Range
 	for _, f := range d.files {
-		if f.Header().Flags&segment.FlagDurable != 0 {
+		if f.Header().Flags&segment.FlagDurable != 0 || d.witnessed(f) {
 			known = append(known, journal.Range{From: f.Header().First, To: f.Header().End()})
 		}
 	}
@@ -160,7 +160,7 @@ func (d *dirState) scan() error {
 		}
 		s, err := f.scan, error(nil)
 		if !need[n] {
-			s, f.data = nil, f.data[:journal.FramesAt:journal.FramesAt]
+			s, f.data, d.skipped[n] = nil, f.data[:journal.FramesAt:journal.FramesAt], true
 		}
 		if s == nil {
 			s, err = d.scanFrames(n, f.data, f.header)

@@ -260,6 +260,8 @@ func (r *scanner) trailing(s *Scan) {
 		}
 		var f Frame
 		h, ok := r.head(off)
+		// A frame without records adds only its watermark, so most need no checksum.
+		ok = ok && (h.records() || h.durable > s.Durable)
 		ok = ok && h.kind <= KindPacked && r.plausible(off, h) && r.sum(off, h)
 		if ok && h.records() {
 			f, ok = r.frame(off, h)

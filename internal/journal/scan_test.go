@@ -340,6 +340,7 @@ func TestScanIsLinear(t *testing.T) {
 				left = min(left/3, capacity-int(i))
 			}
 			binary.LittleEndian.PutUint32(b[4:], uint32(max(left, 0))+kind<<28)
+			binary.LittleEndian.PutUint64(b[8:], 1) // above the scan's watermark
 			binary.LittleEndian.PutUint64(b[16:], 1000+i)
 			l.pos += 24
 		}
