@@ -134,7 +134,7 @@ bench-full: ## the same with all peers, DuckDB among them, and more rounds
 	cd bench && CGO_ENABLED=0 $(GO) run . --full && $(GO) run -tags duckdb . --full
 
 bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
-	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
 	$(PYTHON) -B -m unittest discover -q -s bench/queries
 	$(PYTHON) -B bench/queries/run.py $(ARGS)
 
