@@ -114,7 +114,7 @@ var emptyBucket kernel.Bucket
 func (d *distinctCount) insert(ids []uint32, values []uint64) error {
 	var buckets [keytable.Batch]*kernel.Bucket
 	var distances [keytable.Batch]uint64
-	for i, id := range ids[:len(buckets[:len(ids)])] {
+	for i, id := range ids {
 		s := &d.sets[id]
 		if offset := values[i] - s.least; s.shift > 0 {
 			buckets[i], distances[i] = keytable.BucketAt(s.words, s.home(offset)), offset

@@ -47,23 +47,25 @@ func (c *cursor) step(s step, mask []uint64, slots []int192) {
 	case stepMinMax:
 		c.minMax(s, mask, slots)
 	case stepFirst:
-		i := b.lo
-		if mask != nil {
-			i += firstBit(mask)
-		}
+		i := b.lo + b.endOf(mask, true)
 		if seq := b.g.SeqAt(i); seq < slots[s.x][1] {
 			slots[s.x] = int192{b.at(s.a, i), seq}
 		}
 	case stepLast:
-		i := b.lo + b.n - 1
-		if mask != nil {
-			i = b.lo + lastBit(mask)
-		}
+		i := b.lo + b.endOf(mask, false)
 		if seq := b.g.SeqAt(i); seq >= slots[s.x][1] {
 			slots[s.x] = int192{b.at(s.a, i), seq}
 		}
 	case stepEarliest, stepLatest:
 		best, first := &slots[s.x], b.g.SeqAt(b.lo)
+		if c.part.sorted() {
+			i := b.lo + b.endOf(mask, s.op == stepEarliest)
+			x := int192{b.at(s.a, i), order(b.at(colTime, i), true), b.g.SeqAt(i)}
+			if before(&x, best) == (s.op == stepEarliest) {
+				*best = x
+			}
+			return
+		}
 		v, ts := b.values64(s.a), b.values64(colTime)
 		each(mask, b.n, func(i int) {
 			x := int192{v[i], order(ts[i], true), first + uint64(i)}
@@ -90,6 +92,19 @@ func (c *cursor) minMax(s step, mask []uint64, slots []int192) {
 	if s.y >= 0 {
 		slots[s.y][0] = max(slots[s.y][0], z.hi)
 	}
+}
+
+// endOf returns the first or the last selected position of the window.
+func (b *block) endOf(mask []uint64, first bool) int {
+	switch {
+	case mask == nil && first:
+		return 0
+	case mask == nil:
+		return b.n - 1
+	case first:
+		return firstBit(mask)
+	}
+	return lastBit(mask)
 }
 
 func firstBit(m []uint64) int {
@@ -184,8 +199,21 @@ func (c *cursor) sum(id int, mask []uint64, to *int192) {
 			to.addInt(sumOf(words[uint64](v), mask, isSigned))
 			return
 		}
-		each(mask, v.n, func(i int) { to.add(int192Bits(words[uint64](v)[i], isSigned)) })
+		to.add(c.wideSum(words[uint64](v), mask, isSigned))
 	}
+}
+
+// wideSum adds up values whose sum may exceed 64 bits. The sum of their upper halves and the
+// wrapped sum of the values determine it.
+func (c *cursor) wideSum(values, mask []uint64, isSigned bool) int192 {
+	halves := sized(&c.b.register(0).narrow, len(values))
+	for i, x := range values {
+		halves[i] = order(x, isSigned)>>32 - order(0, isSigned)>>32
+	}
+	upper := sumOf(halves, mask, true)
+	sum := int192Of(upper).times(int192{1 << 32})
+	sum.add(int192{uint64(sumOf(values, mask, true) - upper<<32)})
+	return sum
 }
 
 func sumOf[T kernel.Word](v []T, mask []uint64, isSigned bool) int64 {

@@ -47,7 +47,7 @@ type quantileSearch struct {
 	open   int // groups that are not done
 
 	mask, inside []uint64 // scratch
-	sel          []uint32 // scratch
+	sel, counted []uint32 // scratch
 }
 
 // rank returns the rank of the value at or below the quantile, and the weight of the next value.
@@ -174,7 +174,7 @@ func histogram(cells, values []uint64, base, spread uint64, shift uint8) {
 
 //go:noinline
 func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
-	groups, cells := s.groups, s.cells
+	groups, cells, counted := s.groups, s.cells, sized(&s.counted, len(ids))[:0]
 	for i, x := range values[:len(ids)] {
 		g := &groups[ids[i]]
 		if x -= g.base; x > g.spread {
@@ -182,7 +182,7 @@ func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
 		}
 		switch g.step {
 		case searchCount:
-			cells[uint64(g.at)+x>>(g.shift&63)]++
+			counted = append(counted, g.at+uint32(x>>(g.shift&63)))
 		case searchCollect:
 			cells[g.at] = x
 			g.at++
@@ -194,6 +194,7 @@ func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
 			}
 		}
 	}
+	kernel.Lane{Rows: cells, Stride: 1}.Count(counted)
 }
 
 // advance reads the cells after a pass.

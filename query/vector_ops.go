@@ -62,9 +62,7 @@ func operateNarrow(o operator, v vector, x, y []uint64) {
 			out[i] = -a
 		}
 	case xAbs:
-		for i, a := range x {
-			out[i] = uint64(max(int64(a), -int64(a)))
-		}
+		kernel.Absolute(out, x)
 	case xSign:
 		for i, a := range x {
 			out[i], v.null[i] = uint64(int64(a)>>63|1), v.null[i] || a == 0
@@ -95,9 +93,13 @@ func (r *register) choose(mask []uint64, sel []uint32, x, y vector, other *regis
 	if x.null != nil || y.null != nil {
 		out.null = blend(&r.null, mask, sel, r.nulls(x.null, n), other.nulls(y.null, n))
 	}
-	if x.wide == nil && y.wide == nil {
+	switch narrow := x.wide == nil && y.wide == nil; {
+	case narrow && sel == nil:
+		out.narrow = sized(&r.narrow, n)
+		kernel.Blend(out.narrow, mask, x.narrow, y.narrow)
+	case narrow:
 		out.narrow = blend(&r.narrow, mask, sel, x.narrow, y.narrow)
-	} else {
+	default:
 		out.wide = blend(&r.wide, mask, sel, r.widened(x), other.widened(y))
 	}
 	return out

@@ -23,3 +23,7 @@ func lookUpFast([]uint32, []uint32, []uint64, uint64) (n int, all uint32) { retu
 func takeFast[T Word]([]T, []T, []uint32) int { return 0 }
 
 func nearestFast([]uint64, []*Bucket) int { return 0 }
+
+func absoluteFast([]uint64, []uint64) int { return 0 }
+
+func blendFast([]uint64, []uint64, []uint64, []uint64) int { return 0 }

@@ -229,6 +229,16 @@ func orAVX2(dst *uint64, a *uint64, b *uint64, n int)
 //go:noescape
 func multiplySmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
 
+// absoluteAVX2 combines n words of a and b, value by value.
+//
+//go:noescape
+func absoluteAVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// blendAVX2 takes yes where a bit is set, and no elsewhere.
+//
+//go:noescape
+func blendAVX2(dst *uint64, bits *uint64, yes *uint64, no *uint64, n int)
+
 // appendDigitsAVX2 sets dst[i] to uint32(dst[i])*radix + src[i] - base.
 //
 //go:noescape

@@ -49,3 +49,19 @@ func AppendPlaces[T Word](dst []uint16, src []T, base T, radix uint16) {
 		dst[i] = dst[i]*radix + uint16(src[i]-base)
 	}
 }
+
+// Absolute sets dst[i] to the magnitude of the signed src[i]. dst may be src.
+func Absolute(dst, src []uint64) {
+	src = src[:len(dst)]
+	for i := absoluteFast(dst, src); i < len(dst); i++ {
+		dst[i] = uint64(max(int64(src[i]), -int64(src[i])))
+	}
+}
+
+// Blend sets dst[i] to yes[i] where the mask has bit i, and to no[i] elsewhere. dst may be either.
+func Blend(dst, mask, yes, no []uint64) {
+	mask, yes, no = mask[:Words(len(dst))], yes[:len(dst)], no[:len(dst)]
+	for i := blendFast(dst, mask, yes, no); i < len(dst); i++ {
+		dst[i] = no[i] ^ (no[i]^yes[i])&-(mask[i/64]>>(i%64)&1)
+	}
+}

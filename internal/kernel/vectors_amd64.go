@@ -80,3 +80,19 @@ func appendPlacesFast[T Word](dst []uint16, src []T, base T, radix uint16) int {
 	}
 	return n
 }
+
+func absoluteFast(dst, src []uint64) int {
+	n := fast(len(dst))
+	if n > 0 {
+		absoluteAVX2(&dst[0], &src[0], &src[0], n)
+	}
+	return n
+}
+
+func blendFast(dst, mask, yes, no []uint64) int {
+	n := fast(len(dst))
+	if n > 0 {
+		blendAVX2(&dst[0], &mask[0], &yes[0], &no[0], n)
+	}
+	return n
+}

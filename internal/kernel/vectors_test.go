@@ -83,6 +83,26 @@ func TestProducts(t *testing.T) {
 	})
 }
 
+func TestAbsoluteAndBlend(t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		a, b, mask := randomWords[uint64](r, n), randomWords[uint64](r, n), randomWords[uint64](r, Words(n))
+		clear(mask[:len(mask)/2])
+		want := slices.Clone(b)
+		for i, x := range a {
+			if int64(x) < 0 {
+				x = -x
+			}
+			if mask[i/64]>>(i%64)&1 == 1 {
+				want[i] = x
+			}
+		}
+		Absolute(a, a)
+		if Blend(a, mask, a, b); !slices.Equal(a, want) {
+			t.Errorf("%d values: wrong result", n)
+		}
+	})
+}
+
 func TestCellsOfLargeValues(t *testing.T) {
 	eachForm(func(r *rand.Rand, n int) {
 		keys, p, q, want := make([]uint16, n), make([]int64, n), make([]int64, n), uint64(0)

@@ -126,7 +126,7 @@ func (t *Table) searchBuckets(ids []uint32) (missing bool) {
 	var buckets [Batch]*kernel.Bucket
 	var tags [Batch]uint64
 	slots, shift, hashes := t.slots, t.shift, t.scratch[:len(ids)]
-	for i, h := range hashes[:len(buckets[:len(ids)])] {
+	for i, h := range hashes {
 		buckets[i], tags[i] = BucketAt(slots, Home(h, shift)), h&tagMask
 	}
 	kernel.Nearest(tags[:len(ids)], buckets[:])

@@ -27,6 +27,13 @@ func vectors() {
 	combine("and", func(b, a operand.Op) { build.VPAND(b, a, a) })
 	combine("or", func(b, a operand.Op) { build.VPOR(b, a, a) })
 	combine("multiplySmall", func(b, a operand.Op) { build.VPMULDQ(b, a, a) })
+	combine("absolute", func(_, a operand.Op) {
+		sign := zero()
+		build.VPCMPGTQ(a, sign, sign)
+		build.VPXOR(sign, a, a)
+		build.VPSUBQ(sign, a, a)
+	})
+	blend()
 	appendDigits()
 	for _, bits := range []int{8, 16, 32, 64} {
 		appendPlaces(bits)
@@ -61,6 +68,26 @@ func combine(name string, apply func(b, a operand.Op)) {
 			apply(k.at(b, 8, i*8), v)
 			build.VMOVDQU(v, k.at(dst, 8, i*8))
 		}
+	})
+	build.VZEROUPPER()
+	build.RET()
+}
+
+func blend() {
+	k := begin("blendAVX2", "dst, bits, yes, no *uint64, n int", "takes yes where a bit is set, and no elsewhere.", false)
+	dst, yes, no := pointer("dst"), pointer("yes"), pointer("no")
+	masked := &kernel{mask: pointer("bits")} // k must not skip words without bits
+	l := newLanes(masked, 64)
+	k.loop(func() {
+		k.prefetch(yes, 8)
+		k.prefetch(no, 8)
+		for u := range step / 4 {
+			v := build.YMM()
+			build.VMOVDQU(k.at(no, 8, 32*u), v)
+			build.VPBLENDVB(l.of(u), k.at(yes, 8, 32*u), v, v)
+			build.VMOVDQU(v, k.at(dst, 8, 32*u))
+		}
+		build.ADDQ(operand.U8(8), masked.mask)
 	})
 	build.VZEROUPPER()
 	build.RET()
