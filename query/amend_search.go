@@ -36,7 +36,7 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	from, to := p.seqs()
 	found := errors.New("found")
 	for _, v := range q.snapshots() {
-		err := eachFlagged(ctx, v, p.where, from, to, func(*block, int) error { return found })
+		err := q.eachFlagged(ctx, v, p.where, q.firstAmendment(from), to, func(*block, int) error { return found })
 		if errors.Is(err, found) {
 			return true, nil
 		} else if err != nil {
@@ -61,9 +61,18 @@ func eachWindow(ctx context.Context, s *schema.Schema, list []part, field int, v
 	return cmp.Or(err, failed)
 }
 
-// eachFlagged visits the amendments in [from, to), from the first segment whose times and sequence
-// numbers where allows. row is a position in the block's segment.
-func eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
+// firstAmendment returns the lowest sequence number of an amendment to a trade numbered from or
+// higher. In another snapshot it can have any number.
+func (q *Query) firstAmendment(from uint64) uint64 {
+	if len(q.several) > 1 {
+		return 0
+	}
+	return from
+}
+
+// eachFlagged visits the amendments in [from, to), from the first segment that may follow a trade
+// for which where holds. That trade can be in another snapshot. row is a position in the block's segment.
+func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
 	visit func(b *block, row int) error) error {
 	s := v.Schema()
 	flags, _ := amendmentFlags(s)
@@ -72,10 +81,11 @@ func eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to 
 	for _, p := range parts(nil, v, max(from, uint64(v.Oldest())), to) {
 		if p.err == nil {
 			begun = begun || never != where.under(func(id int) (span, bool) {
-				if id != colTime && id != colSeq {
+				if id != colTime && (id != colSeq || len(q.several) > 1) {
 					return span{}, false
 				}
-				return p.bounds(id, columnAt(s, id).kind)
+				bounds, ok := p.bounds(id, columnAt(s, id).kind)
+				return span{0, bounds.hi}, ok
 			})
 			if !begun || p.Len() == 0 {
 				continue
@@ -115,8 +125,8 @@ func unionOf(v []uint32) (union uint32) {
 func (a *amender) search(ctx context.Context) error {
 	var ids []uint64
 	for i, v := range a.q.snapshots() {
-		from, reader := max(a.from, uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
-		err := eachFlagged(ctx, v, a.filter.t, from, a.to, func(b *block, row int) error {
+		from, reader := max(a.q.firstAmendment(a.from), uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
+		err := a.q.eachFlagged(ctx, v, a.filter.t, from, a.to, func(b *block, row int) error {
 			key, err := reader.key(b, row)
 			if _, known := a.groups[key]; err != nil || known || a.excludes(key) {
 				return err

@@ -149,6 +149,26 @@ func TestAmendmentMatching(t *testing.T) {
 	}
 }
 
+// A key that has moved to a new partition leaves its earlier trades in the old one.
+func TestAmendmentInLaterPartition(t *testing.T) {
+	q := tradeQuery(t,
+		[]shapes.Trade{{TS: 1, Trade: 1, Qty: 3, TakerAcct: 1}, {TS: 2, Trade: 2, Qty: 10, TakerAcct: 1}},
+		[]shapes.Trade{{TS: 50, Trade: 2, Qty: 4, TakerAcct: 1, Flags: shapes.FlagCorrect}})
+	for where, want := range map[string]int64{"ts < 10": 7, "ts == 2": 4, "seq >= 1": 4} {
+		p, err := ParseWhere(shapes.TradeSchema(), where)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := q().Where(p).Positions(t.Context(), PositionOptions{})
+		if err != nil || len(got) != 1 || got[0].Quantity.num != int192Of(want) {
+			t.Errorf("%s: %v, %v, want a quantity of %d", where, got, err, want)
+		}
+		if found, err := q().Where(p).HasAmendments(t.Context()); !found || err != nil {
+			t.Errorf("%s: HasAmendments is %t, %v", where, found, err)
+		}
+	}
+}
+
 func TestAmendmentsOfOtherSchemas(t *testing.T) {
 	s := mustSchema(schema.New(schema.Nanosecond, schema.Field{Name: "px", Kind: schema.I32},
 		schema.Field{Name: "trade", Kind: schema.I16}, schema.Field{Name: "flags", Kind: schema.U16}))
