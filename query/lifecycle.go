@@ -102,9 +102,17 @@ func isExecution(s *schema.Schema, rec []byte) bool {
 	if !ok {
 		return false
 	}
-	_, imported := s.Index("venue_seq")
 	kind := storedBits(s, rec, field)
-	return kind == int64(shapes.Execute) || kind == int64(shapes.Print) || imported && kind == shapes.KindFilled
+	return kind == int64(shapes.Print) || executesResting(s, kind)
+}
+
+// executesResting reports whether a kind is the execution of a resting order.
+func executesResting(s *schema.Schema, kind int64) bool {
+	if kind != shapes.KindFilled {
+		return kind == int64(shapes.Execute)
+	}
+	_, imported := s.Index("venue_seq")
+	return imported
 }
 
 // mergeEvents merges an order's records and its fills by time, and sets Filled.

@@ -16,7 +16,8 @@ type LevelOptions struct {
 	Price    string // "" is "px"
 	Quantity string // "" is "qty"
 	// Side is the field with the taker's side, 0 for buy and 1 for sell, such as
-	// "side"; "" doesn't separate them.
+	// "side"; "" doesn't separate them. In order events (fields kind and order), the
+	// field side of an execution is the resting order's, and the taker has the other one.
 	Side string
 	// Tick joins prices into steps of that many of the field's own units, each
 	// named by its lowest price; 0 and 1 join none.
@@ -67,6 +68,10 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if o.Side != "" {
 		by = append(by, o.Side)
 	}
+	events := o.Side == "side" && hasOrderEvents(q.s)
+	if events {
+		by = append(by, "kind")
+	}
 	sub, keys, tick := q.oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
 	edits, err := sub.amend(ctx, o.Amendments, append([]string{qty}, by...), nil)
@@ -84,14 +89,15 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 			r.read(&l.Volume, r.Keys)
 			l.Keys, l.Count, l.Price = r.cells(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
 			if o.Side != "" {
-				l.setSide(r.word(keys + 1))
+				l.setSide(r.word(keys+1), events && executesResting(q.s, r.word(keys+2)))
 			}
 		}))
 	}
 	corrected, err := correctedSource(sub, edits, compareLevelKeys, func(_ int, rec []byte, l *Level) {
 		l.Keys, l.Price = q.recordKeys(rec), stepOf(q.recordField(rec, px), tick, c)
 		if l.Volume, l.Count = q.recordQuantity(rec, qty), 1; o.Side != "" {
-			l.setSide(int64(q.recordField(rec, o.Side).num[0]))
+			word := func(name string) int64 { return int64(q.recordField(rec, name).num[0]) }
+			l.setSide(word(o.Side), events && executesResting(q.s, word("kind")))
 		}
 	})
 	if err != nil {
@@ -100,8 +106,17 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	return mergeSources(append(sources, corrected), compareLevelKeys, (*Level).add), nil
 }
 
-// setSide attributes the level's volume to a side.
-func (l *Level) setSide(side int64) {
+func hasOrderEvents(s *schema.Schema) bool {
+	_, kind := s.Index("kind")
+	_, order := s.Index("order")
+	return kind && order
+}
+
+// setSide attributes the level's volume to the taker's side. resting means that side is the maker's.
+func (l *Level) setSide(side int64, resting bool) {
+	if resting {
+		side ^= 1
+	}
 	l.Buy = intValue(int192{}, l.Volume.scale)
 	l.Sell = l.Buy
 	switch side {

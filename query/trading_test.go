@@ -238,3 +238,19 @@ func TestFIFOClosesMoreThan64Bits(t *testing.T) {
 		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.big(), err)
 	}
 }
+
+func TestLevelsOfOrderEventsHaveTheTakersSide(t *testing.T) {
+	v := typedSnapshot(t, shapes.OrderEventSchema(), []shapes.OrderEvent{
+		{Kind: shapes.Execute, Side: shapes.Sell, Qty: 1},
+		{Kind: shapes.Print, Side: shapes.Buy, Qty: 2},
+		{Kind: shapes.Execute, Side: shapes.Buy, Qty: 4},
+		{Kind: shapes.Execute, Side: shapes.NoSide, Qty: 8},
+		{Kind: shapes.Execute, Side: shapes.Buy, Qty: 1, Trade: 7},
+		{Kind: shapes.Execute, Side: shapes.Sell, Qty: 16, Trade: 7, Flags: shapes.FlagCorrect},
+		{Kind: shapes.KindFilled, Side: shapes.Buy, Qty: 32},
+	})
+	got, err := From(v).VolumeAtPrice(t.Context(), LevelOptions{Side: "side"})
+	if err != nil || len(got) != 1 || got[0].Buy.num != int192Of(19) || got[0].Sell.num != int192Of(36) {
+		t.Errorf("%v, %v, want 19 bought and 36 sold", got, err)
+	}
+}
