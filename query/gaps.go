@@ -57,6 +57,8 @@ type SequenceGaps struct {
 	List []SequenceGap
 	// Unverified counts the gaps that List omits because dropped records may have had their numbers.
 	Unverified int
+	// Sequences counts the groups that have a number. If it is 0, nothing was checked.
+	Sequences int
 }
 
 // Gaps finds the numbers that are missing from a venue's sequence, separately for each group of By.
@@ -154,7 +156,7 @@ func (s *gapSearch) result() (_ *SequenceGaps, err error) {
 			return nil, err
 		}
 	}
-	r := &SequenceGaps{}
+	r := &SequenceGaps{Sequences: len(s.feeds)}
 	for _, id := range ids {
 		start := len(r.List)
 		if err := s.list(r, s.feeds[id]); err != nil {

@@ -66,7 +66,7 @@ func bars(ctx context.Context, x *execution) error {
 	end.Name = "end_ts"
 	c.columns = append(c.columns, end, countColumn("complete"))
 	o, err := c.barOptions()
-	if err = cmp.Or(err, c.checkColumns()); err != nil {
+	if err = cmp.Or(err, checkDistinctColumns(c.columns)); err != nil {
 		return err
 	}
 	x.noteMixedKinds()

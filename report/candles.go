@@ -112,12 +112,12 @@ func bindCandles(x *execution) (*candleRun, error) {
 		return nil, err
 	}
 	c.columns = printing.CandleColumns(c.keys, price, quantity)
-	return c, c.checkColumns()
+	return c, checkDistinctColumns(c.columns)
 }
 
-func (c *candleRun) checkColumns() error {
+func checkDistinctColumns(columns []printing.ResultColumn) error {
 	var names []string
-	for _, column := range c.columns {
+	for _, column := range columns {
 		names = append(names, column.Name)
 	}
 	return checkDistinct(names)

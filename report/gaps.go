@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -51,12 +52,24 @@ func (x *execution) gapColumns(by []string) ([]printing.ResultColumn, error) {
 	for _, name := range []string{"event", "previous", "next", "missing"} {
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: name == "event"})
 	}
-	return columns, err
+	return columns, cmp.Or(err, checkDistinctColumns(columns))
+}
+
+// checkSequenceField refuses a field of strings, whose codes never have gaps.
+func (x *execution) checkSequenceField(ctx context.Context, field string) error {
+	if _, err := x.columns([]string{"", field}); err != nil || x.args.flag("raw") {
+		return err
+	}
+	// An unreadable dictionary is reported when the result is printed.
+	if d, err := x.source.Dictionary(ctx); err == nil && d.Len(field) > 0 {
+		return invalid("%s holds strings, not a venue's sequence numbers", field)
+	}
+	return nil
 }
 
 func sequenceGaps(ctx context.Context, x *execution) error {
 	by, partitioned := x.args.fieldNames("by"), x.view.Partitioned
-	if _, err := x.columns([]string{"", x.args["field"]}); err != nil {
+	if err := x.checkSequenceField(ctx, x.args["field"]); err != nil {
 		return inParam("field", err)
 	}
 	columns, err := x.gapColumns(by)
@@ -71,6 +84,10 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 		Field: x.args["field"], Resets: resetRules[x.args["resets"]], PartitionKey: x.partitionKey()})
 	if err != nil {
 		return err
+	}
+	if found.Sequences == 0 {
+		x.note("nothing was checked: no selected record has a number above 0 in %s; --field names another field",
+			x.args["field"])
 	}
 	if found.Unverified > 0 {
 		x.note("%s not listed: dropped records may have had those numbers",
