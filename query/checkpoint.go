@@ -30,7 +30,7 @@ func badCheckpoint(format string, args ...any) error {
 // number of queries may use it at the same time. It can be saved and loaded as JSON.
 type BookCheckpoint struct {
 	next   []stream.Position // in each snapshot
-	last   []uint32          // recordBefore of each, or 0
+	last   []uint32          // ChecksumBefore of each, or 0
 	scope  bookScope
 	latest int64                 // the largest ts of its records
 	gaps   []stream.DroppedError // that were skipped
@@ -112,7 +112,7 @@ func (r *bookReplay) finish() {
 	}
 	c := r.checkpoint(r.books)
 	for i, v := range r.q.snapshots() {
-		c.last[i] = recordBefore(v, r.next[i])
+		c.last[i] = ChecksumBefore(v, r.next[i])
 	}
 	r.o.OnEnd(c)
 }
@@ -156,7 +156,7 @@ func (r *bookReplay) accepts(c *BookCheckpoint) error {
 			return badCheckpoint("the stream was rewound: %w", err)
 		case p.Seq > end:
 			return badCheckpoint("it includes records up to %d, but the query ends at %d", p.Seq, end)
-		case c.last[i] != 0 && cmp.Or(recordBefore(snapshots[i], p.Seq), c.last[i]) != c.last[i]:
+		case c.last[i] != 0 && cmp.Or(ChecksumBefore(snapshots[i], p.Seq), c.last[i]) != c.last[i]:
 			return badCheckpoint("the stream was rewound: record %d has changed", p.Seq-1)
 		}
 	}
@@ -175,9 +175,9 @@ func (r *bookReplay) accepts(c *BookCheckpoint) error {
 	return nil
 }
 
-// recordBefore returns a checksum of the record before next, or 0 if it cannot be read. It reveals
-// a rewound history where lineages do not, as in a downloaded copy.
-func recordBefore(v *stream.Snapshot, next stream.Seq) uint32 {
+// ChecksumBefore returns a checksum of the record before next, or 0 if it cannot be read. Saved with
+// a state, it reveals a rewound history where lineages do not, as in a downloaded copy.
+func ChecksumBefore(v *stream.Snapshot, next stream.Seq) uint32 {
 	rec, err := v.Get(nil, next-1)
 	if err != nil {
 		return 0

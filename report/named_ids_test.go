@@ -112,7 +112,8 @@ func TestOlderPositionsLoadIfRight(t *testing.T) {
 		j := newNamedJournal(t, accountFields, c.rows...)
 		byCode := &namedJournal{j.journal, dictionary.New(j.Info().ID)}
 		saved := byCode.run(t, "positions", Args{"save": "1", "where": c.where, "amendments": "ignore"}, Options{})
-		state := regexp.MustCompile(`"accounts":\[.*?\],`).ReplaceAllString(string(saved.State), "")
+		state := regexp.MustCompile(`"(accounts|last)":\[.*?\],|,"checksum":\d+`).
+			ReplaceAllString(string(saved.State), "")
 		j.add(t, "ann cy 8 3")
 		got, args := new(Table), Args{"opening": state, "where": c.where, "amendments": "apply"}
 		if err := Run(t.Context(), j, Request{"positions", args}, got, Options{}); c.want != "" && err == nil {

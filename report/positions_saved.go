@@ -2,10 +2,12 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"iter"
 	"reflect"
 	"slices"
@@ -28,7 +30,42 @@ type savedPositions struct {
 	Amended bool `json:"amended,omitempty"`
 	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
 	Accounts []string `json:"accounts,omitempty"`
+	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
+	Last []uint32 `json:"last,omitempty"`
 	query.Opening
+	// Checksum is a CRC-32 of the other members. Older files lack it.
+	Checksum *uint32 `json:"checksum,omitempty"`
+}
+
+// encode passes the JSON of s without its positions to write, and then that of each in list. It
+// returns their checksum, which does not depend on the layout of a file.
+func (s savedPositions) encode(list iter.Seq[query.Position], write func([]byte) error) (sum uint32, err error) {
+	add := func(v any) error {
+		text, err := json.Marshal(v)
+		if err != nil {
+			return err
+		}
+		sum = crc32.Update(sum, crc32.IEEETable, text)
+		return write(text)
+	}
+	s.Positions, s.Checksum = []query.Position{}, nil
+	if err := add(s); err != nil {
+		return 0, err
+	}
+	for p := range list {
+		if err := add(p); err != nil {
+			return 0, err
+		}
+	}
+	return sum, nil
+}
+
+func (s savedPositions) corrupt() bool {
+	if s.Checksum == nil {
+		return false
+	}
+	sum, err := s.encode(slices.Values(s.Positions), func([]byte) error { return nil })
+	return err != nil || sum != *s.Checksum
 }
 
 // opening decodes a state that was saved for the same stream, method and condition as s.
@@ -39,6 +76,9 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
 	case got.Version != s.Version:
 		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
+	case got.corrupt():
+		return nil, fmt.Errorf("%w is corrupt: its checksum does not match; remove that member if the file "+
+			"was edited on purpose", ErrState)
 	case got.Stream != s.Stream:
 		return nil, fmt.Errorf("%w has the positions of another stream", ErrState)
 	case got.Method != s.Method:
@@ -77,6 +117,11 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 		// On a lagging follower or an older copy, a state saved now would count records twice later.
 		if had[i] > end {
 			return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
+		}
+		if i < len(saved.Last) && saved.Last[i] != 0 &&
+			cmp.Or(query.ChecksumBefore(x.view.Snapshots[i], had[i]), saved.Last[i]) != saved.Last[i] {
+			return nil, fmt.Errorf("%w cannot be used: the stream was rewound: record %d has changed",
+				ErrState, had[i]-1)
 		}
 	}
 	return saved, nil
@@ -129,22 +174,22 @@ func positionsDiffer(ctx context.Context, q *query.Query, a, b query.PositionOpt
 
 // savePositions encodes one position at a time, because the text is smaller than the values.
 func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
-	saved.Positions = []query.Position{}
-	state, err := json.Marshal(saved)
-	if err != nil {
+	for i, end := range ends(&saved.Opening) {
+		saved.Last = append(saved.Last, query.ChecksumBefore(x.view.Snapshots[i], end))
+	}
+	const ending = "],\"checksum\":%d}\n"
+	var state []byte
+	sum, err := saved.encode(list, func(text []byte) (err error) {
+		head := len(state) == 0
+		if state, err = budget.Grow(x.memory, state, len(text)+2*len(ending)); err == nil && head {
+			state = append(state, bytes.TrimSuffix(text, []byte("]}"))...)
+		} else if err == nil {
+			state = append(append(state, text...), ',')
+		}
 		return err
+	})
+	if err == nil {
+		x.events = append(x.events, Event{State: fmt.Appendf(bytes.TrimSuffix(state, []byte(",")), ending, sum)})
 	}
-	state = bytes.TrimSuffix(state, []byte("]}"))
-	for p := range list {
-		text, err := json.Marshal(p)
-		if err == nil {
-			state, err = budget.Grow(x.memory, state, len(text)+len("]}\n"))
-		}
-		if err != nil {
-			return err
-		}
-		state = append(append(state, text...), ',')
-	}
-	x.events = append(x.events, Event{State: append(bytes.TrimSuffix(state, []byte(",")), "]}\n"...)})
-	return nil
+	return err
 }
