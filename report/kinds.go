@@ -10,11 +10,15 @@ import (
 const tradesHelp = `In a stream of a venue's order events, select the trades with --where 'kind in
 ["execute", "print"]'. Executions of hidden orders have the kind print.`
 
-// noteMixedKinds warns that prices of orders and of trades are combined.
+// noteMixedKinds warns if orders count as trades, or if hidden executions are left out.
 func (x *execution) noteMixedKinds() {
-	if x.hasField("kind") && !strings.Contains(x.args["where"], "kind") {
-		x.note(`these are the prices of all kinds of records; ` +
-			`--where 'kind in ["execute", "print"]' takes a venue's trades, hidden ones included`)
+	const advice = `--where 'kind in ["execute", "print"]' takes a venue's trades, hidden ones included`
+	switch where := x.args["where"]; {
+	case !x.hasField("kind"):
+	case !strings.Contains(where, "kind"):
+		x.note("these are the prices of all kinds of records; " + advice)
+	case strings.Contains(where, "execute") && !strings.Contains(where, "print") && !strings.Contains(where, "!"):
+		x.note("the kind execute does not include hidden executions; " + advice)
 	}
 }
 

@@ -110,6 +110,7 @@ func positions(ctx context.Context, x *execution) error {
 	}
 	symbol, keys := x.symbolColumn()
 	x.noteUnusualCodes(ctx)
+	x.noteMixedKinds()
 	names, err := x.accountNames(ctx)
 	if err != nil {
 		return err
