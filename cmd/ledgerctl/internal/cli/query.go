@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -79,16 +80,30 @@ func (q *queryCommand) request() (report.Request, error) {
 		return r, usagef("a chart is no listing: leave out --format or --plot")
 	case q.plot && q.output != "", r.Follows() && (q.plot || q.output != ""):
 		return r, usagef("--plot, --follow and --output cannot be combined")
+	case samePath(q.stateOut, q.output):
+		return r, usagef("--output would overwrite the file of --save: name another file")
 	}
 	for _, p := range q.Params {
 		if p.Type == report.Input && q.args[p.Name] != "" {
-			q.stateIn = q.args[p.Name]
+			if q.stateIn = q.args[p.Name]; samePath(q.stateIn, q.output) {
+				return r, usagef("--output would overwrite the file of --%s: name another file", p.Name)
+			}
 			state, err := os.ReadFile(q.stateIn)
 			q.args[p.Name] = string(state) + "\n" // an empty file is not an absent argument
 			return r, err
 		}
 	}
 	return r, nil
+}
+
+// samePath reports whether two flags name one file, which need not exist.
+func samePath(a, b string) bool {
+	if a == "" || b == "" || filepath.Base(a) != filepath.Base(b) {
+		return false
+	}
+	dirA, errA := os.Stat(filepath.Dir(a))
+	dirB, errB := os.Stat(filepath.Dir(b))
+	return errA == nil && errB == nil && os.SameFile(dirA, dirB)
 }
 
 func (q *queryCommand) run(ctx context.Context, args []string) error {
