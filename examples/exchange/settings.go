@@ -27,7 +27,7 @@ type settings struct {
 	keep      int
 	quiet     bool
 
-	day time.Time // midnight of date in tz
+	day time.Time // noon of date in tz, because daylight saving can skip midnight
 }
 
 // The generator's day, unless --date says another.
@@ -89,7 +89,7 @@ func (s *settings) check(given func(flag string) bool) error {
 	}
 	if zone, err := time.LoadLocation(s.tz); err != nil {
 		bad("--tz: %w", err)
-	} else if s.day, err = time.ParseInLocation(time.DateOnly, s.date, zone); err != nil {
+	} else if s.day, err = time.ParseInLocation(time.DateTime, s.date+" 12:00:00", zone); err != nil {
 		bad("--date %q: want YYYY-MM-DD", s.date)
 	}
 	return errors.Join(errs...)

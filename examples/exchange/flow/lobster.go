@@ -42,7 +42,7 @@ type Lobster struct {
 	row      int
 }
 
-// NewLobster reads a file of the day on which midnight was, with the times of day
+// NewLobster reads a file of the date that day has, with the times of day
 // in its location. Hours count as the clock on the wall shows them: 34200 is 09:30
 // on each day of the year.
 func NewLobster(r io.Reader, day time.Time) *Lobster {
