@@ -99,7 +99,7 @@ func (r *response) finish(value any, err error) (wire.Message, error) {
 
 func (r *response) failure(err error) *wirecall.Failure {
 	f := wirecall.NewFailure(err, r.redact)
-	if f != nil {
+	if f != nil && !errors.As(err, new(ownLimitError)) {
 		f.Limit = errors.Is(err, query.ErrTooMany) || errors.Is(err, ErrScanTime) || errors.Is(err, ErrExpression)
 	}
 	return f

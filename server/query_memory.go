@@ -2,9 +2,14 @@ package server
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/units"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // queryMemoryDefault lets a node with 1 GiB survive its queries: together they get twice this, and
@@ -23,4 +28,24 @@ func (o *RegistryOptions) setQueryMemory() error {
 			stream.ErrOption, o.QueryMemory, o.TotalQueryMemory)
 	}
 	return nil
+}
+
+// An ownLimitError means that a query exceeded the budget that its request set. It would also fail on
+// downloaded records.
+type ownLimitError struct{ error }
+
+// Unwrap returns the cause.
+func (e ownLimitError) Unwrap() error { return e.error }
+
+// memoryFailure marks a query's error so that a client knows whether to retry, download or give up.
+func (r *Registry) memoryFailure(args report.Args, err error) error {
+	if errors.Is(err, query.ErrMemoryBusy) {
+		return fmt.Errorf("%w: %w", wire.ErrOverloaded, err)
+	}
+	if errors.Is(err, query.ErrMemory) {
+		if own, unset := units.ParseMemory(args["memory"]); unset == nil && own <= r.o.QueryMemory {
+			return ownLimitError{err}
+		}
+	}
+	return err
 }

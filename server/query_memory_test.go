@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
@@ -65,4 +66,23 @@ func TestQueryWhileMemoryIsBusy(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOwnMemoryLimitDoesNotDownload(t *testing.T) {
+	ctx, notes := bounded(t), 0
+	_, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret")})
+	c, err := client.Dial(ctx, address, client.Options{Token: "secret", OnNote: func(string) { notes++ }})
+	check(t, err)
+	defer func() { check(t, c.Close()) }()
+	a, err := c.Store().Open(ctx, "a", store.OpenOptions{})
+	check(t, err)
+	defer func() { check(t, a.Close()) }()
+	for first := 3; first < 40_000; first += 4000 {
+		_, err = a.Append(ctx, rows(a.Schema(), first, 4000))
+		check(t, err)
+	}
+	_, err = a.Query(ctx, "query", report.Args{"by": "seq", "select": "stddev(px)", "memory": "1MiB"})
+	if wantError(t, "query", err, query.ErrMemory); notes > 0 {
+		t.Error("the client downloaded the records")
+	}
 }

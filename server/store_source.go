@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/follow"
-	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A source reads a driver's stream, or only one of its partitions, within the server's limits.
@@ -102,19 +99,9 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}
-	err = report.Run(ctx, s, r, w, report.Options{Open: s.open, MaxGroups: groupsMax, Books: &s.d.r.books,
+	others := &otherStreams{Writer: w, d: s.d}
+	err = report.Run(ctx, s, r, others, report.Options{Open: others.open, MaxGroups: groupsMax, Books: &s.d.r.books,
 		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),
 		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory})
-	if errors.Is(err, query.ErrMemoryBusy) {
-		return fmt.Errorf("%w: %w", wire.ErrOverloaded, err)
-	}
-	return err
-}
-
-func (s source) open(ctx context.Context, name string) (report.Source, error) {
-	other, err := store.New(s.d.backend).Open(ctx, name, store.OpenOptions{})
-	if err != nil {
-		return nil, err
-	}
-	return other.Source(), nil
+	return s.d.r.memoryFailure(r.Args, err)
 }
