@@ -60,6 +60,7 @@ type Handler struct {
 	routes   []route
 	sessions *sessions
 	tails    atomic.Int32
+	sending  downloads
 
 	ctx   context.Context // ends with Close
 	close context.CancelFunc

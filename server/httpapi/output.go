@@ -33,7 +33,8 @@ type output struct {
 	gaps   []stream.DroppedError
 	listed int // gaps that the header has
 
-	trailers bool // may follow the body
+	trailers bool   // may follow the body
+	onSend   func() // is called before the first part is sent; may be nil
 }
 
 // newOutput reads the parameters format, gaps, partial and follow. Call done afterwards.
@@ -91,6 +92,10 @@ func (o *output) flush() error {
 		if o.trailers { // without this, a short response gets a Content-Length and loses its trailers
 			o.w.Header().Set("Trailer", headerNext)
 		}
+	}
+	if o.onSend != nil && !o.begun && o.buf.Len() > 0 {
+		o.onSend()
+		o.onSend = nil
 	}
 	if o.follow && !o.begun { // the client sees that it is connected
 		o.live, o.begun = true, true

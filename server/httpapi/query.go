@@ -72,11 +72,11 @@ func (c *call) query(d report.Definition) error {
 	if err := c.applyHTTPRules(r.Args); err != nil {
 		return err
 	}
-	out, err := c.newOutput()
+	out, err := c.newDownload()
 	if err != nil {
 		return err
 	}
-	defer out.done()
+	defer func() { out.done() }()
 	w := &resultWriter{output: out}
 	if err := c.stream.QueryWith(out.ctx, r, w, store.QueryOptions{}); err != nil {
 		return err
@@ -120,7 +120,17 @@ func (w *resultWriter) Event(e report.Event) error {
 	return nil
 }
 
-var flagName = regexp.MustCompile(`(^| )--([a-z])`)
+var flagName = regexp.MustCompile(`(^| )--[a-z][a-z-]*`)
 
 // withoutDashes turns the flags that a message names into parameters.
-func withoutDashes(message string) string { return flagName.ReplaceAllString(message, "$1$2") }
+func withoutDashes(message string) string {
+	return flagName.ReplaceAllStringFunc(message, func(match string) string {
+		space, flag, _ := strings.Cut(match, "--")
+		for _, d := range report.Definitions() {
+			if at := slices.IndexFunc(d.Params, func(p report.Param) bool { return p.Flag == flag }); at >= 0 {
+				return space + d.Params[at].Name
+			}
+		}
+		return space + flag
+	})
+}

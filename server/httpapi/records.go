@@ -21,11 +21,11 @@ const lastMax = 100_000
 
 // records answers with the records of a range.
 func (c *call) records() error {
-	out, err := c.newOutput()
+	out, err := c.newDownload()
 	if err != nil {
 		return err
 	}
-	defer out.done()
+	defer func() { out.done() }()
 	out.trailers = out.format != typeJSON
 	p := &page{output: out}
 	if err := p.parse(); err != nil {
