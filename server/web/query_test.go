@@ -162,4 +162,18 @@ func TestQueryAsOfAndHaving(t *testing.T) {
 	b.check("query-asof")
 	b.submit("having", "max(price) > 1")
 	b.shows(".notice mark", "price")
+	b.submit("having", "", "asof_where", "ask > 1")
+	b.wait(`document.activeElement.matches('#asof_where[aria-invalid]')`)
+}
+
+// TestQueryLinkParameters checks that no parameter of a link is ignored.
+func TestQueryLinkParameters(t *testing.T) {
+	b := open(t, browser(t), twins(t), 1280)
+	b.goTo("#/fills/query?select=count(),first(side)&session=09:31-09:32", formReady)
+	b.shows(".rows td", "600|buy")
+	b.submit("since", "25:00")
+	b.wait(`document.activeElement.matches('#since[aria-invalid]')`)
+	b.goTo("#/fills/query?wehre=qty<0", formReady)
+	b.mentions(".notice", "wehre")
+	b.goTo("#/fills/tape?at=soon", `document.activeElement.matches('#at[aria-invalid]')`)
 }

@@ -1,6 +1,7 @@
 // Inputs whose values are kept in the URL, and the errors and warnings that a request returns.
 
 import { group, h, notice } from './dom.js';
+import { toUTC } from './time.js';
 
 // input returns a text input with the value that the URL has for its name.
 export const input = (name, params, placeholder) =>
@@ -10,6 +11,15 @@ export const field = (label, control, size = '') => h('label', { class: size }, 
 
 // values returns the inputs of a form that are not blank.
 export const values = (form) => Object.fromEntries([...new FormData(form)].filter(([, v]) => v.trim()));
+
+// timeOf is toUTC for the text of an input. Its error names the input.
+export function timeOf(name, text, near) {
+  try {
+    return toUTC(text, near);
+  } catch (err) {
+    throw Object.assign(err, { input: name });
+  }
+}
 
 // remember puts parameters in the URL and the history without reloading the screen.
 export function remember(params) {
@@ -25,7 +35,7 @@ export function clearError(form) {
 // explain returns a notice for an error, and marks the input and the position that the error names.
 export function explain(err, form) {
   const box = notice(err.status || err instanceof RangeError ? err.message : `Request failed: ${err.message}`, true);
-  const [, name, column] = err.message.match(/^([a-z-]+): (?:column (\d+):)?/) ?? [];
+  const [, name = err.input, column] = err.message.match(/^([a-z_]+): (?:column (\d+):)?/) ?? [];
   const control = name && form.elements.namedItem(name);
   if (!control) return box;
   control.setAttribute('aria-invalid', 'true');

@@ -2,9 +2,8 @@
 
 import { get, streamPath } from './api.js';
 import { h } from './dom.js';
-import { clearError, explain, field, input, remember, values, warnings } from './form.js';
+import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
 import { showResult } from './result.js';
-import { toUTC } from './time.js';
 
 // Each input is a parameter, its label, an example and its size.
 const basic = [
@@ -22,9 +21,13 @@ const advanced = [
   ['on', 'Join on', 'sym'],
   ['tolerance', 'Tolerance', '1s'],
   ['asof_offset', 'As-of offset', '5s'],
+  ['asof_where', 'As-of where', 'level == 0'],
+  ['asof_partial', 'Accept as-of gaps', 'true'],
   ['from', 'From sequence number', '0'],
   ['to', 'To (exclusive)', '1000'],
   ['tz', 'Time zone of intervals', 'America/New_York'],
+  ['offset', 'Day starts after', '17h'],
+  ['session', 'Session', '09:30-16:00'],
   ['null', 'Null value', 'px=0'],
 ];
 
@@ -71,7 +74,9 @@ export async function show(main, { name, facts, params, signal, failed }) {
     const start = performance.now();
     try {
       const args = { select: 'count()', ...values(form) };
-      for (const end of ['since', 'until']) args[end] &&= toUTC(args[end], facts.max_ts);
+      const unknown = [...params.keys()].find((key) => key !== 'chart' && !form.elements.namedItem(key));
+      if (unknown && !submitted) throw new RangeError(`The link has a parameter that this screen lacks: ${unknown}`);
+      for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
       const share = (column) => {
         chart = column;
         remember({ ...args, ...(chart && { chart }) });

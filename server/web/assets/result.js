@@ -10,6 +10,9 @@ const pageRows = 200;
 
 const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
 
+// coded returns side or kind if a column holds one value of that field.
+const coded = (column) => column.match(/^(?:first|last|earliest|latest|min|max)\((side|kind)\)$/)?.[1];
+
 function pagedTable(columns, rows, text) {
   const { box, body } = table('Result', columns, [], 'rows');
   const position = h('span', { id: 'position', role: 'status' });
@@ -45,9 +48,9 @@ export async function showResult(output, rows, { name, args, chart, onChart, sig
   const names = Object.keys(rows[0]);
   const by = (args.by ?? '').split(',').map((key) => key.trim()).filter(Boolean);
   const keys = args.every ? ['ts', ...by] : by;
-  const numeric = names.filter((n) => !keys.includes(n) && rows.every((r) => isNumber(r[n] ?? 0)));
+  const numeric = names.filter((n) => !keys.includes(n) && !coded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
   const columns = names.map((n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' }));
-  const text = (r, n) => (by.includes(n) ? named(n, r[n]) : String(r[n] ?? ''));
+  const text = (r, n) => named(by.includes(n) ? n : coded(n), r[n]);
   const { box, pager } = pagedTable(columns, rows, text);
   const save = () => download(`${name}.csv`, [names, ...rows.map((r) => names.map((n) => text(r, n)))]);
   const tools = [pager, button('csv', 'Download CSV', save), button('share', 'Copy link', copyLink)];

@@ -3,8 +3,8 @@
 import { get, streamPath, tail } from './api.js';
 import { amends, executions, named } from './codes.js';
 import { appendCommand, empty, h, row, table } from './dom.js';
-import { clearError, explain, field, input, remember, values, warnings } from './form.js';
-import { clock, full, toUTC } from './time.js';
+import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
+import { clock, full } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 
 const lines = 100; // of the tape
@@ -117,7 +117,7 @@ class Screen {
     for (const step of this.steps) step.hidden = !args.at;
     this.tape.table.box.classList.toggle('one', Boolean(args.symbol));
     try {
-      args.at &&= toUTC(args.at, this.around ?? this.facts.max_ts);
+      args.at &&= timeOf('at', args.at, this.around ?? this.facts.max_ts);
       if (submitted) remember({ ...(this.symbol.isConnected && { symbol: '' }), ...args });
       // An empty range checks the filter alone, so that an error's position refers to what the user typed.
       if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns' }, signal);
@@ -128,6 +128,7 @@ class Screen {
       if (err.status === 401) return this.failed(err);
       this.body.hidden = this.steps[0].disabled = this.steps[1].disabled = true;
       this.tape.replace([]);
+      if (err.message.startsWith('since: ')) Object.assign(err, { input: 'at', message: err.message.slice(7) });
       this.messages.replaceChildren(explain(err, this.form));
     }
   }
