@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
@@ -133,26 +134,16 @@ func (x *execution) schemaOf(field string) (*schema.Schema, string) {
 	return x.schema, field
 }
 
-// withStrings returns a copy of d that also has the strings of the joined fields in columns.
-func (j *joined) withStrings(d *dictionary.Dictionary,
-	columns []printing.ResultColumn) (*dictionary.Dictionary, error) {
+// withStrings returns a view of d that also has the strings of the joined fields in columns.
+func (j *joined) withStrings(d *dictionary.Dictionary, columns []printing.ResultColumn) *dictionary.Dictionary {
 	for _, c := range columns {
 		for _, f := range c.Fields {
-			inner, ok := strings.CutPrefix(f.Field.Name, j.Name+".")
-			if !ok || !j.dictionary.Has(inner) || d.Has(f.Field.Name) {
-				continue
-			}
-			entries := make([]dictionary.Entry, j.dictionary.Len(inner))
-			for i := range entries {
-				entries[i] = j.dictionary.Entry(inner, uint64(i+1))
-			}
-			d = d.Clone()
-			if err := d.SetEntries(f.Field.Name, entries); err != nil {
-				return nil, err
+			if inner, ok := strings.CutPrefix(f.Field.Name, j.Name+"."); ok && j.dictionary.Has(inner) {
+				d = dictionary.Internal(access.Key{}).WithField(d, f.Field.Name, j.dictionary, inner)
 			}
 		}
 	}
-	return d, nil
+	return d
 }
 
 // openOther opens the stream that a parameter names. release closes its view.

@@ -184,7 +184,7 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 	if !x.args.flag("raw") {
 		d, err := x.source.Dictionary(x.request)
 		if err == nil && x.joined != nil {
-			d, err = x.joined.withStrings(d, columns)
+			d = x.joined.withStrings(d, columns)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
@@ -196,9 +196,18 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 	return p, nil
 }
 
+// Printing takes buffers for each column, which a slow client keeps alive. Wide results pay for them.
+const (
+	columnBytes = 24 << 10
+	freeColumns = 32
+)
+
 // begin ends the scan and starts the output.
 func (x *execution) begin(columns []printing.ResultColumn, keys []printing.Column) (*printing.Results, error) {
 	p, err := x.printer(columns, keys)
+	if err == nil {
+		err = x.memory.Reserve(int64(max(0, len(columns)-freeColumns)) * columnBytes)
+	}
 	x.release()
 	if err == nil {
 		err = x.writeEvents()

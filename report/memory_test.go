@@ -2,9 +2,14 @@ package report
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 	"testing"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -25,5 +30,37 @@ func TestIdleFollowerHoldsNoMemory(t *testing.T) {
 	if err := Run(t.Context(), j, r, new(Table), Options{SharedMemory: j.shared}); fmt.Sprint(err) !=
 		"waiting with 0 bytes" {
 		t.Error(err)
+	}
+}
+
+func TestWideResultsAreCharged(t *testing.T) {
+	j := newJournal(t, 4)
+	for columns, want := range map[int]error{freeColumns: nil, 200: query.ErrMemory} {
+		var list []string
+		for i := range columns {
+			list = append(list, fmt.Sprint("count() as c", i))
+		}
+		r := Request{"query", Args{"select": strings.Join(list, ",")}}
+		if err := Run(t.Context(), j, r, new(Table), Options{MaxMemory: 1 << 20}); !errors.Is(err, want) {
+			t.Errorf("%d columns: got %v, want %v", columns, err, want)
+		}
+	}
+}
+
+func TestJoinedStringsAreNotCopied(t *testing.T) {
+	d, entries := dictionary.New([16]byte{}), make([]dictionary.Entry, 20_000)
+	for i := range entries {
+		entries[i].Text = strconv.Itoa(i)
+	}
+	if err := d.SetEntries("sym", entries); err != nil {
+		t.Fatal(err)
+	}
+	j := &joined{Join: query.Join{Name: "q"}, dictionary: d}
+	columns := []printing.ResultColumn{{Fields: make([]printing.Column, 1)}}
+	columns[0].Fields[0].Field.Name = "q.sym"
+	var both *dictionary.Dictionary
+	allocations := testing.AllocsPerRun(1, func() { both = j.withStrings(d, columns) })
+	if text, _ := both.Text("q.sym", 8); text != "7" || d.Has("q.sym") || allocations > 20 {
+		t.Errorf("code 8 is %q, after %v allocations", text, allocations)
 	}
 }

@@ -95,18 +95,10 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 
 // comparedStreams prepares both sides. A string in a shared condition must be known to one of them.
 func (x *execution) comparedStreams(ctx context.Context) (left, right *comparedStream, err error) {
-	if x.o.Open == nil {
-		return nil, nil, invalid("right: no other stream is available here")
-	}
-	source, err := x.o.Open(ctx, x.args["right"])
+	source, v, err := x.openOther(ctx, "right", x.args["right"])
 	if err != nil {
 		return nil, nil, err
 	}
-	v, err := source.View(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	x.cleanup = append(x.cleanup, v.Close)
 	c, param := Condition{Where: x.args["where"], AllowUnknown: !x.args.has("right_where")}, "where (right stream)"
 	if left, err = x.compared(ctx, "left", x.source, x.view, c); err != nil {
 		return nil, nil, err
@@ -118,9 +110,21 @@ func (x *execution) comparedStreams(ctx context.Context) (left, right *comparedS
 	return left, right, blame(param, err)
 }
 
+// checkKeyNames refuses keys whose columns would share a name with another column of the result.
+func checkKeyNames(keys []query.FieldPair) error {
+	names := []string{"difference", "left_seq", "right_seq", "field", "left_value", "right_value"}
+	for _, key := range keys {
+		if slices.Contains(names, key.Left) {
+			return invalid("--key: the result would have two columns called %q", key.Left)
+		}
+		names = append(names, key.Left)
+	}
+	return nil
+}
+
 func reconcile(ctx context.Context, x *execution) error {
 	left, right, err := x.comparedStreams(ctx)
-	if err != nil {
+	if err = cmp.Or(err, checkKeyNames(x.args.fieldPairs("key"))); err != nil {
 		return err
 	}
 	r, err := query.Reconcile(ctx, left.query, right.query, query.ReconcileOptions{

@@ -14,3 +14,11 @@ func TestReconcileNeedsBothStreams(t *testing.T) {
 		}
 	}
 }
+
+func TestReconcileRefusesRepeatedKey(t *testing.T) {
+	a, grant := serveAsDesk(t)
+	grant("read trades")
+	if res := a.do(http.MethodGet, tradesURL+"/reconcile?key=ts,ts&right=trades", ""); res.StatusCode != 400 {
+		t.Errorf("got %s", res.Status)
+	}
+}
