@@ -131,7 +131,7 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	if err != nil {
 		return fmt.Errorf("%w, in the joined stream", err)
 	}
-	if left.scale != right.scale || left.unit != right.unit {
+	if left.scale != right.scale || left.unit+right.unit != 0 && q.s.Unit() != j.right.s.Unit() {
 		return badAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
 	}
 	for i, key := range j.keys {

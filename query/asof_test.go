@@ -104,3 +104,26 @@ func TestAsOfAgainstModel(t *testing.T) {
 		}
 	}
 }
+
+func TestAsOfConvertsEveryTime(t *testing.T) {
+	timed := func(unit schema.Unit, second int64) *Query {
+		s := mustSchema(schema.New(unit, schema.Field{Name: "recv_ts", Kind: schema.I64},
+			schema.Field{Name: "venue_ts", Kind: schema.U32}))
+		return From(numbered(t, s, 2, []int64{second * unit.PerSecond(), second * unit.PerSecond(), 7}))
+	}
+	joined := func(on ...string) *Query {
+		return timed(schema.Microsecond, 3).AsOf(Join{Name: "q", Right: timed(schema.Millisecond, 2), On: on})
+	}
+	got := resultText(runText(joined(), "min(recv_ts - q.recv_ts), max(q.venue_ts)", "q.recv_ts == 2s", ""))
+	if got != "1000000,7" {
+		t.Errorf("got %s", got)
+	}
+	if _, err := runText(joined("recv_ts"), "count", "", ""); !isInvalid(err) {
+		t.Errorf("keys in different units: %v", err)
+	}
+	for _, c := range [][2]string{{"q.recv_ts > 10m", ""}, {"", "max(recv_ts) > 1h"}} {
+		if _, err := runText(joined(), "count", c[0], c[1]); !isInvalid(err) {
+			t.Errorf("%q: %v", c, err)
+		}
+	}
+}

@@ -48,7 +48,7 @@ func (b *binder) fieldTerm(f scopedField, name string) *term {
 
 // otherUnit reports whether f is a time of the joined stream that has to be converted.
 func (b *binder) otherUnit(f scopedField) bool {
-	return f.joined && (f.id == colTime || f.name == "venue_ts") && b.scope.Join.Right.s.Unit() != b.scope.Schema.Unit()
+	return f.unit != 0 && f.unit != b.scope.Schema.Unit()
 }
 
 func (b *binder) field(t token) (amount, error) {
@@ -58,7 +58,7 @@ func (b *binder) field(t token) (amount, error) {
 	}
 	x := decimalAmount(b.fieldTerm(f, t.text), f.scale)
 	if b.otherUnit(f) {
-		tick := durationValue(time.Second/time.Duration(b.scope.Join.Right.s.Unit().PerSecond()), b.scope.Schema.Unit())
+		tick := durationValue(time.Second/time.Duration(f.unit.PerSecond()), b.scope.Schema.Unit())
 		x.factor, x.precision = x.factor.Mul(x.factor, tick.Rat()), exactly(f.scale+tick.scale)
 	}
 	return x, nil

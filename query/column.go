@@ -21,7 +21,7 @@ type column struct {
 	name  string
 	kind  schema.Kind
 	scale uint8
-	unit  schema.Unit // of ts
+	unit  schema.Unit // of ts and other times; else 0
 }
 
 // lookup finds the column of a name.
@@ -51,7 +51,11 @@ func columnAt(s *schema.Schema, id int) column {
 		return column{id: id, name: "mid", kind: schema.I64}
 	}
 	f := s.Field(id)
-	return column{id: id, name: f.Name, kind: f.Kind, scale: f.Scale}
+	c := column{id: id, name: f.Name, kind: f.Kind, scale: f.Scale}
+	if f.IsTime() {
+		c.unit = s.Unit()
+	}
+	return c
 }
 
 func fieldNames(s *schema.Schema) string {

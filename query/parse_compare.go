@@ -252,6 +252,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 	}
 	l, err := c.literal(f, e.tok)
 	code, named := shapes.CodeOf(f.name, l.text)
+	_, relative := ago(l.text)
 	switch {
 	case err != nil:
 		return nil, err
@@ -260,7 +261,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 	case named:
 		e.value = intValue(int192{code}, 0)
 	case f.id == colTime:
-		if _, relative := ago(l.text); !relative {
+		if !relative {
 			if _, msg := readTime(l.text, c.scope.Schema.Unit(), false); msg != "" {
 				return nil, badAt(l.pos, "%s", msg)
 			}
@@ -268,6 +269,8 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		ts, err := ParseBound(c.scope.Schema.Unit(), l.text)
 		e.value = intValue(int192Of(ts), 0)
 		return e, err
+	case f.unit != 0 && relative:
+		return nil, badAt(l.pos, "only ts compares with a relative time: give %s an absolute one", c.name)
 	case e.isDuration() && !c.left.mayBeTime():
 		return nil, badAt(l.pos, "%v is a duration, but %s is not: write the number in full", e.tok, c.name)
 	default:
