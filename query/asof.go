@@ -20,9 +20,11 @@ type Join struct {
 	// Name prefixes the other stream's fields: "q" for q.bid.
 	Name string
 	// Right selects the other stream's records. A gap after its oldest record could hide the correct
-	// match, and is ErrIncomplete unless Right has OnMissing.
+	// match, and is ErrIncomplete unless Right has OnMissing. Null("bid", 0) on Right has the same
+	// effect as Null("q.bid", 0) on the left query.
 	Right *Query
 	// On lists the fields that must be equal: "sym", or "sym=instrument" if the names differ.
+	// A null matches nothing.
 	On []string
 	// Texts and RightTexts let dictionary fields match by their strings. Without them codes are compared.
 	Texts, RightTexts Dictionary
@@ -58,6 +60,7 @@ type joinKey struct {
 	left  int
 	codes translation // from right to left
 	mixed bool        // one is signed and one is not, so equal bits can be different values
+	null  *int64      // the left value that matches nothing
 }
 
 // A joinPlan is a Join bound to both schemas. Times are compared in the finer of their units.
@@ -79,6 +82,11 @@ func (j *joinPlan) values() int { return len(j.fields) - 1 - len(j.keys) }
 
 func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 	j := &joinPlan{right: *q.join.Right, fields: []string{"ts"}, strict: q.join.Right.missing == nil}
+	for name, stored := range q.nulls {
+		if field, joined := strings.CutPrefix(name, q.join.Name+"."); joined {
+			j.right.Null(field, stored)
+		}
+	}
 	lo, hi, errLeft := timesOf(q.snapshots())
 	first, last, err := timesOf(j.right.snapshots())
 	if err = cmp.Or(errLeft, err); err != nil {
@@ -140,6 +148,12 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 		}
 	}
 	key := joinKey{left: left.id, mixed: left.kind.Signed() != right.kind.Signed()}
+	if null, ok := q.nulls[left.name]; ok {
+		key.null = &null
+	}
+	if _, ok := j.right.nulls[right.name]; ok {
+		j.right.Where(j.right.notNull(right.name))
+	}
 	if !empty {
 		key.codes, err = translate(scopedField{right, true, q.join.RightTexts},
 			scopedField{left, false, q.join.Texts}, 0)
@@ -208,11 +222,11 @@ func (j *joinPlan) convert(b *rightBatch, rows *Rows, table *keytable.Table) err
 	for c, key := range j.keys {
 		b.keys[c] = sized(&b.keys[c], n)
 		column := b.keys[c]
-		if copy(signed64(column), rows.Bits(1+c)); key.codes == nil && !key.mixed {
+		if copy(signed64(column), rows.Bits(1+c)); key.codes == nil && !key.mixed && key.null == nil {
 			continue
 		}
 		for i, x := range column {
-			if column[i] = key.codes.of(x); key.unmatched(int64(x)) {
+			if column[i] = key.codes.of(x); key.unmatched(x, column[i]) {
 				column[i], b.unmatched = 0, append(b.unmatched, i) // 0 keeps the keys close together
 			}
 		}
@@ -224,6 +238,8 @@ func (j *joinPlan) convert(b *rightBatch, rows *Rows, table *keytable.Table) err
 	return err
 }
 
-func (k *joinKey) unmatched(right int64) bool {
-	return k.mixed && right < 0 || uint64(right) < uint64(len(k.codes)) && k.codes[right] == noCode
+// unmatched reports whether a right key, which is translated to left, is equal to no left one.
+func (k *joinKey) unmatched(right, left uint64) bool {
+	return k.mixed && int64(right) < 0 || right < uint64(len(k.codes)) && left == noCode ||
+		k.null != nil && int64(left) == *k.null
 }

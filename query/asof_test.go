@@ -127,3 +127,31 @@ func TestAsOfConvertsEveryTime(t *testing.T) {
 		}
 	}
 }
+
+func TestNullsInJoinsAndGroups(t *testing.T) {
+	v := numbered(t, fillLike, 2, []int64{1, 100, 1, 0}, []int64{2, 300, 2, 1}, []int64{3, 0, 4, 1})
+	join := func(right *Query, on ...string) *Query { return From(v).AsOf(Join{Name: "q", Right: right, On: on}) }
+	priced, err := ParseWhere(fillLike, "px - 5 < 0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct {
+		q                      *Query
+		selected, having, want string
+	}{
+		{join(From(v).Null("px", 0)), "count(q.px)", "", "2"},
+		{join(From(v).Where(priced)).Null("q.px", 0), "sum(q.qty)", "", "5"},
+		{join(From(v), "sym").Null("sym", 0), "sum(q.qty)", "", "6"},
+		{join(From(v), "sym").Null("q.sym", 1), "sum(q.qty)", "", "1"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty)", "sym is null", "0,1"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty)", "sym + 1 > 0", "1,6"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty) + sym", "sym == 0", "0,"},
+	} {
+		if got := resultText(runText(c.q, c.selected, "", c.having)); got != c.want {
+			t.Errorf("case %d: got %s, want %s", i, got, c.want)
+		}
+	}
+	if _, err := runText(From(v).By("sym"), "count", "", "sym is null"); !isInvalid(err) {
+		t.Errorf("a key without a null: %v", err)
+	}
+}

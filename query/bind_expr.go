@@ -34,7 +34,11 @@ func decimalAmount(t *term, scale uint8) amount {
 // fieldTerm returns the stored values of a field.
 func (b *binder) fieldTerm(f scopedField, name string) *term {
 	t := columnTerm(f.column)
-	if null, ok := b.nulls[name]; ok {
+	null, ok := b.nulls[name]
+	if !ok && f.joined {
+		null, ok = b.scope.Join.Right.nulls[f.name]
+	}
+	if ok {
 		t.null, t.nullable = new(null), true
 	}
 	if f.joined {
@@ -170,7 +174,7 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 		return nil, err
 	}
 	if n.op == opNull && !x.num.nullable && !b.parsing {
-		return nil, badAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
+		return nil, n.neverNull()
 	}
 	t := &test{term: x.num, null: n.op == opNull && !opposite}
 	for i := range t.holds {
@@ -186,4 +190,8 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 		return nil, badAt(n.pos, "the conditions need more than %d operations per record", workMax)
 	}
 	return &tree{op: opTest, test: t}, t.term.check(n.pos)
+}
+
+func (n *node) neverNull() error {
+	return badAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
 }

@@ -33,6 +33,7 @@ type formula struct {
 	k    rational // of xNumber
 	// index is the aggregate of xAggregate, or the key of xField.
 	index int
+	null  *int64 // the value of that key that means null
 	codes translation
 	cond  *groupTest
 	precision
@@ -63,6 +64,9 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 			return nil, badAt(e.tok.pos, "%s is neither grouped by nor inside an aggregate", e.tok.text)
 		}
 		f.precision = exactly(keys[f.index].Scale)
+		if null, ok := p.binder.nulls[e.tok.text]; ok {
+			f.null = &null
+		}
 		return f, nil
 	case xNumber:
 		f.k = rational{e.value.num, powersOfTen[e.value.scale]}
@@ -95,6 +99,13 @@ func (p *plan) bindGroupTest(n *node, opposite bool) (t *groupTest, err error) {
 	t = &groupTest{op: n.op, opposite: opposite, kids: make([]*groupTest, len(n.kids))}
 	if n.left != nil {
 		t.left, t.right, err = p.bindFormulas(n.left, n.right)
+	}
+	switch {
+	case err != nil || n.left == nil || n.left.op != xField:
+	case n.op == opNull && t.left.null == nil:
+		err = n.neverNull()
+	case n.op != opNull && n.right.op == xNumber: // tests the stored value, as a condition on records does
+		t.left.null = nil
 	}
 	for i := 0; i < len(n.kids) && err == nil; i++ {
 		t.kids[i], err = p.bindGroupTest(n.kids[i], opposite)
@@ -158,6 +169,9 @@ func (c *calculation) eval(f *formula) rational {
 	case xAggregate:
 		return c.exact(c.aggregate(f.index))
 	case xField:
+		if f.null != nil && int64(c.r.g.table.Key(c.group)[f.index]) == *f.null {
+			return rational{}
+		}
 		return c.exact(c.r.key(c.group, f.index))
 	case xIf:
 		if c.holds(f.cond) {
