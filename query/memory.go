@@ -19,10 +19,10 @@ var (
 )
 
 // A Budget accounts for memory. Used returns the bytes in use and Reset releases them.
+// The outermost budget runs the garbage collector when live and released tables together exceed it.
 type Budget = budget.Budget
 
-// SharedBudget returns a budget for all queries of a process. Pass it to NewBudget. It runs the
-// garbage collector when live and released tables together exceed it.
+// SharedBudget returns a budget for all queries of a process. Pass it to NewBudget.
 func SharedBudget(bytes int64) *Budget { return budget.Shared(bytes) }
 
 // NewBudget returns the budget of one request. shared may be nil.

@@ -73,7 +73,7 @@ func (b *Budget) Reserve(bytes int64) error {
 			return err
 		}
 	}
-	if b.used += bytes; b.shared {
+	if b.used += bytes; b.parent == nil {
 		b.collect()
 	}
 	return nil

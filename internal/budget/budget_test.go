@@ -29,10 +29,14 @@ func TestMoveLargeSlice(t *testing.T) {
 	}
 }
 
-func TestSharedBudgetCollectsGarbage(t *testing.T) {
+func TestOutermostBudgetCollectsGarbage(t *testing.T) {
+	checkCollections(t, New(Shared(256<<20), 128<<20))
+	checkCollections(t, New(nil, 256<<20).Step())
+}
+
+func checkCollections(t *testing.T, request *Budget) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	request := New(Shared(256<<20), 128<<20)
 	for range 5 { // the third and the fifth do not fit beside the released ones
 		if err := request.Reserve(100 << 20); err != nil {
 			t.Fatal(err)
