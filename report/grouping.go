@@ -78,14 +78,17 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	for _, k := range keys {
 		q.By(k.Field.Name)
 	}
+	declared := map[string][]string{} // by the prefix of the stream
 	for _, item := range x.args.list("null") {
 		s, inner := x.schemaOf(item)
-		nulls, err := printing.ParseNulls(s, []string{inner})
+		prefix := strings.TrimSuffix(item, inner)
+		declared[prefix] = append(declared[prefix], inner)
+		nulls, err := printing.ParseNulls(s, declared[prefix])
 		if err != nil {
 			return nil, inParam("null", err)
 		}
 		for field, value := range nulls {
-			q.Null(strings.TrimSuffix(item, inner)+field, value)
+			q.Null(prefix+field, value)
 		}
 	}
 	interval := parsed(x.args["every"], units.ParseInterval)

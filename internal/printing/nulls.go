@@ -20,6 +20,9 @@ func ParseNulls(s *schema.Schema, items []string) (map[string]int64, error) {
 		if err != nil {
 			return nil, err
 		}
+		if earlier, ok := nulls[name]; ok && earlier != stored {
+			return nil, fmt.Errorf("%s has two null values; a field can have only one", name)
+		}
 		nulls[name] = stored
 	}
 	return nulls, nil
