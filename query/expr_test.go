@@ -71,6 +71,9 @@ func TestConditionsAgainstModel(t *testing.T) {
 
 func runText(q *Query, selected, where, having string) (*Result, error) {
 	scope := Scope{Schema: q.s, Join: q.join}
+	if q.join != nil {
+		scope.Texts = q.join.Texts
+	}
 	aggs, errSelect := scope.ParseSelect(selected)
 	p, errWhere := scope.ParseWhere(where)
 	f, errHaving := scope.ParseHaving(having, aggs...)
@@ -260,12 +263,14 @@ func TestExpressionTexts(t *testing.T) {
 func FuzzExpressions(f *testing.F) {
 	for _, text := range []string{"px * qty > 1m", "if(sym in [1, side], -px, abs(qty % 3)) / 2", "ts-1h <= ts|0x4",
 		"round(sum(px) / count, 3)", "quantile(px,0.1) is not null", "q.px - px", "twap(q.ts) between 1 and sym",
-		"(ts) in [now - 1s, ('1m'), 1m + qty] or ts between 1h and now"} {
+		"(ts) in [now - 1s, ('1m'), 1m + qty] or ts between 1h and now", `sym in ["a", q.sym]`,
+		"sum(qty) as v, if(sym is null, 0, vwap(px, q.qty)) - stddev(seq) * distinct(ts)"} {
 		f.Add(text)
 	}
 	v, done := snapshot(f, fillLike, makeRows(fillLike, 0, 70, "mixed", "jitter", 1),
 		stream.Options{Capacity: 99}, false)
 	f.Cleanup(done)
+	join := Join{Name: "q", Right: From(v), Texts: wordLists{"sym": {"a", "b"}}, RightTexts: wordLists{"sym": {"b"}}}
 	f.Fuzz(func(t *testing.T, text string) {
 		resolved := ResolveTimes(text, fillLike.Unit())
 		_, before := ParseWhere(fillLike, text)
@@ -274,7 +279,7 @@ func FuzzExpressions(f *testing.F) {
 		}
 		for _, c := range [][3]string{{text}, {"count", text}, {"count", "", text},
 			{fmt.Sprintf("sum(%s), median(%[1]s), last(%[1]s)", text)}} {
-			r, err := runText(From(v).By("sym").AsOf(Join{Name: "q", Right: From(v)}), c[0], c[1], c[2])
+			r, err := runText(From(v).By("sym").Null("sym", 1).Null("q.qty", 0).AsOf(join), c[0], c[1], c[2])
 			e, syntax := errors.AsType[*SyntaxError](err)
 			if got := resultText(r, err); err != nil && !isInvalid(err) ||
 				syntax && (e.Pos < 0 || e.Pos > len(e.Text)) {
