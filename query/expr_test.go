@@ -237,6 +237,7 @@ func TestExpressionTexts(t *testing.T) {
 		{"sum(qty) as v", "", `v > 9.5 && max(ts) < 1h && last(side) == "buy"`, "10"},
 		{"sum(qty) as v", "", "v is null", ""},
 		{"avg(qty)", "", "avg(qty) > 3.3333 && avg(px) < 2.166667 && sum(qty) >= 10", "3.3333"},
+		{"stddev(qty) * 10000, round(stddev(qty), 16)", "", "stddev(qty) < 2.08167", "20816.6600,2.0816659994661327"},
 		{"sum(px / qty)", "", "", "round(px / qty, 8)"},
 		{"sum(px * qty) as v", "", "v > 1.5m", "write the number in full"},
 		{"count()", "px * qty > 1m", "", "write the number in full"},

@@ -57,6 +57,7 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 		a, err := p.bindAgg(*e.agg)
 		p.aggs = append(p.aggs, a)
 		f.index, f.precision = len(p.aggs)-1, a.precision
+		p.refineRoot(f, a.scale+rootDigits)
 		return f, err
 	case xField:
 		keys := p.keyColumns()
@@ -79,7 +80,21 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 	if err == nil {
 		f.precision, err = precisionOf(e, f.a.precision, f.b.precision)
 	}
+	if err == nil && e.op == xRound {
+		p.refineRoot(f.a, e.digits)
+	}
 	return f, err
+}
+
+// rootDigits is how many decimals more than its argument a standard deviation has as an operand.
+// It cannot be exact, and further digits would make products overflow.
+const rootDigits = 12
+
+// refineRoot makes f have at least that many decimals, if it is a standard deviation.
+func (p *plan) refineRoot(f *formula, digits uint8) {
+	if f.op == xAggregate && p.aggs[f.index].fn == fnStddev {
+		p.aggs[f.index].digits = max(p.aggs[f.index].digits, digits)
+	}
 }
 
 func (p *plan) bindFormulas(x, y *expr) (a, b *formula, err error) {
