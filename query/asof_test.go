@@ -104,3 +104,54 @@ func TestAsOfAgainstModel(t *testing.T) {
 		}
 	}
 }
+
+func TestAsOfConvertsEveryTime(t *testing.T) {
+	timed := func(unit schema.Unit, second int64) *Query {
+		s := mustSchema(schema.New(unit, schema.Field{Name: "recv_ts", Kind: schema.I64},
+			schema.Field{Name: "venue_ts", Kind: schema.U32}))
+		return From(numbered(t, s, 2, []int64{second * unit.PerSecond(), second * unit.PerSecond(), 7}))
+	}
+	joined := func(on ...string) *Query {
+		return timed(schema.Microsecond, 3).AsOf(Join{Name: "q", Right: timed(schema.Millisecond, 2), On: on})
+	}
+	got := resultText(runText(joined(), "min(recv_ts - q.recv_ts), max(q.venue_ts)", "q.recv_ts == 2s", ""))
+	if got != "1000000,7" {
+		t.Errorf("got %s", got)
+	}
+	if _, err := runText(joined("recv_ts"), "count", "", ""); !isInvalid(err) {
+		t.Errorf("keys in different units: %v", err)
+	}
+	for _, c := range [][2]string{{"q.recv_ts > 10m", ""}, {"", "max(recv_ts) > 1h"}} {
+		if _, err := runText(joined(), "count", c[0], c[1]); !isInvalid(err) {
+			t.Errorf("%q: %v", c, err)
+		}
+	}
+}
+
+func TestNullsInJoinsAndGroups(t *testing.T) {
+	v := numbered(t, fillLike, 2, []int64{1, 100, 1, 0}, []int64{2, 300, 2, 1}, []int64{3, 0, 4, 1})
+	join := func(right *Query, on ...string) *Query { return From(v).AsOf(Join{Name: "q", Right: right, On: on}) }
+	priced, err := ParseWhere(fillLike, "px - 5 < 0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct {
+		q                      *Query
+		selected, having, want string
+	}{
+		{join(From(v).Null("px", 0)), "count(q.px)", "", "2"},
+		{join(From(v).Where(priced)).Null("q.px", 0), "sum(q.qty)", "", "5"},
+		{join(From(v), "sym").Null("sym", 0), "sum(q.qty)", "", "6"},
+		{join(From(v), "sym").Null("q.sym", 1), "sum(q.qty)", "", "1"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty)", "sym is null", "0,1"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty)", "sym + 1 > 0", "1,6"},
+		{From(v).By("sym").Null("sym", 0), "sum(qty) + sym", "sym == 0", "0,"},
+	} {
+		if got := resultText(runText(c.q, c.selected, "", c.having)); got != c.want {
+			t.Errorf("case %d: got %s, want %s", i, got, c.want)
+		}
+	}
+	if _, err := runText(From(v).By("sym"), "count", "", "sym is null"); !isInvalid(err) {
+		t.Errorf("a key without a null: %v", err)
+	}
+}

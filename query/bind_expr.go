@@ -34,7 +34,11 @@ func decimalAmount(t *term, scale uint8) amount {
 // fieldTerm returns the stored values of a field.
 func (b *binder) fieldTerm(f scopedField, name string) *term {
 	t := columnTerm(f.column)
-	if null, ok := b.nulls[name]; ok {
+	null, ok := b.nulls[name]
+	if !ok && f.joined {
+		null, ok = b.scope.Join.Right.nulls[f.name]
+	}
+	if ok {
 		t.null, t.nullable = new(null), true
 	}
 	if f.joined {
@@ -48,7 +52,7 @@ func (b *binder) fieldTerm(f scopedField, name string) *term {
 
 // otherUnit reports whether f is a time of the joined stream that has to be converted.
 func (b *binder) otherUnit(f scopedField) bool {
-	return f.joined && (f.id == colTime || f.name == "venue_ts") && b.scope.Join.Right.s.Unit() != b.scope.Schema.Unit()
+	return f.unit != 0 && f.unit != b.scope.Schema.Unit()
 }
 
 func (b *binder) field(t token) (amount, error) {
@@ -58,7 +62,7 @@ func (b *binder) field(t token) (amount, error) {
 	}
 	x := decimalAmount(b.fieldTerm(f, t.text), f.scale)
 	if b.otherUnit(f) {
-		tick := durationValue(time.Second/time.Duration(b.scope.Join.Right.s.Unit().PerSecond()), b.scope.Schema.Unit())
+		tick := durationValue(time.Second/time.Duration(f.unit.PerSecond()), b.scope.Schema.Unit())
 		x.factor, x.precision = x.factor.Mul(x.factor, tick.Rat()), exactly(f.scale+tick.scale)
 	}
 	return x, nil
@@ -170,7 +174,7 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 		return nil, err
 	}
 	if n.op == opNull && !x.num.nullable && !b.parsing {
-		return nil, badAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
+		return nil, n.neverNull()
 	}
 	t := &test{term: x.num, null: n.op == opNull && !opposite}
 	for i := range t.holds {
@@ -186,4 +190,8 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 		return nil, badAt(n.pos, "the conditions need more than %d operations per record", workMax)
 	}
 	return &tree{op: opTest, test: t}, t.term.check(n.pos)
+}
+
+func (n *node) neverNull() error {
+	return badAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
 }

@@ -71,6 +71,9 @@ func TestConditionsAgainstModel(t *testing.T) {
 
 func runText(q *Query, selected, where, having string) (*Result, error) {
 	scope := Scope{Schema: q.s, Join: q.join}
+	if q.join != nil {
+		scope.Texts = q.join.Texts
+	}
 	aggs, errSelect := scope.ParseSelect(selected)
 	p, errWhere := scope.ParseWhere(where)
 	f, errHaving := scope.ParseHaving(having, aggs...)
@@ -234,6 +237,7 @@ func TestExpressionTexts(t *testing.T) {
 		{"sum(qty) as v", "", `v > 9.5 && max(ts) < 1h && last(side) == "buy"`, "10"},
 		{"sum(qty) as v", "", "v is null", ""},
 		{"avg(qty)", "", "avg(qty) > 3.3333 && avg(px) < 2.166667 && sum(qty) >= 10", "3.3333"},
+		{"stddev(qty) * 10000, round(stddev(qty), 16)", "", "stddev(qty) < 2.08167", "20816.6600,2.0816659994661327"},
 		{"sum(px / qty)", "", "", "round(px / qty, 8)"},
 		{"sum(px * qty) as v", "", "v > 1.5m", "write the number in full"},
 		{"count()", "px * qty > 1m", "", "write the number in full"},
@@ -260,12 +264,14 @@ func TestExpressionTexts(t *testing.T) {
 func FuzzExpressions(f *testing.F) {
 	for _, text := range []string{"px * qty > 1m", "if(sym in [1, side], -px, abs(qty % 3)) / 2", "ts-1h <= ts|0x4",
 		"round(sum(px) / count, 3)", "quantile(px,0.1) is not null", "q.px - px", "twap(q.ts) between 1 and sym",
-		"(ts) in [now - 1s, ('1m'), 1m + qty] or ts between 1h and now"} {
+		"(ts) in [now - 1s, ('1m'), 1m + qty] or ts between 1h and now", `sym in ["a", q.sym]`,
+		"sum(qty) as v, if(sym is null, 0, vwap(px, q.qty)) - stddev(seq) * distinct(ts)"} {
 		f.Add(text)
 	}
 	v, done := snapshot(f, fillLike, makeRows(fillLike, 0, 70, "mixed", "jitter", 1),
 		stream.Options{Capacity: 99}, false)
 	f.Cleanup(done)
+	join := Join{Name: "q", Right: From(v), Texts: wordLists{"sym": {"a", "b"}}, RightTexts: wordLists{"sym": {"b"}}}
 	f.Fuzz(func(t *testing.T, text string) {
 		resolved := ResolveTimes(text, fillLike.Unit())
 		_, before := ParseWhere(fillLike, text)
@@ -274,7 +280,7 @@ func FuzzExpressions(f *testing.F) {
 		}
 		for _, c := range [][3]string{{text}, {"count", text}, {"count", "", text},
 			{fmt.Sprintf("sum(%s), median(%[1]s), last(%[1]s)", text)}} {
-			r, err := runText(From(v).By("sym").AsOf(Join{Name: "q", Right: From(v)}), c[0], c[1], c[2])
+			r, err := runText(From(v).By("sym").Null("sym", 1).Null("q.qty", 0).AsOf(join), c[0], c[1], c[2])
 			e, syntax := errors.AsType[*SyntaxError](err)
 			if got := resultText(r, err); err != nil && !isInvalid(err) ||
 				syntax && (e.Pos < 0 || e.Pos > len(e.Text)) {
