@@ -125,7 +125,7 @@ soak: ## the four programs of examples/desk for TIME=1h, killed at random and ch
 
 fuzz: ## every fuzz target for a while: TIME=10s each
 	@for p in $$($(GO) list ./...); do for f in $$($(GO) test -list '^Fuzz' $$p | grep ^Fuzz); do \
-		echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) $$p || exit 1; done; done
+		echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; done; done
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .

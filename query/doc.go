@@ -1,6 +1,7 @@
 // Package query asks questions of a stream's records: conditions on any field,
 // aggregates, groups by fields and by intervals of time, candles, positions,
-// volume at price, and the records themselves, in either direction.
+// volume at price, and the records themselves, in either direction. It also has
+// expressions, the as-of join, latest records by key and reconciliation.
 //
 //	where, err := query.ParseWhere(v.Schema(), "sym == 3 && px >= 64000.00")
 //	res, err := query.From(v).Where(where).By("sym").Every(time.Minute).

@@ -3,6 +3,7 @@ package query
 import (
 	"math/bits"
 	"strings"
+	"time"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -45,7 +46,7 @@ func (l literal) bind(c column) (number, error) {
 	case formInt:
 		return place(l.neg, l.mag, c.kind), nil
 	case formTime:
-		if c.id != colTime {
+		if c.unit == 0 {
 			return number{}, badAt(l.pos, "%s is no time", c.name)
 		}
 		return placeTime(l.at, c.unit, l.pos)
@@ -54,6 +55,8 @@ func (l literal) bind(c column) (number, error) {
 		if t, ok := timeAgo(l.text, c.unit); ok {
 			return t, nil
 		}
+	}
+	if c.id == colTime || c.unit != 0 && isDate(l.text) {
 		t, msg := readTime(l.text, c.unit, false)
 		if msg != "" {
 			return number{}, badAt(l.pos, "%s", msg)
@@ -77,6 +80,9 @@ func (l literal) bind(c column) (number, error) {
 	}
 	return place(neg, mag, c.kind), nil
 }
+
+// isDate reports whether s begins with a calendar date.
+func isDate(s string) bool { return hasForm(s[:min(len(s), len(time.DateOnly))], "0000-00-00") }
 
 // readDecimal reads a decimal times 10^scale. over means that it is more than a
 // uint64. msg is what is wrong, if anything is.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"strconv"
 	"strings"
 
@@ -47,6 +48,10 @@ func (v paramValue) Set(text string) error {
 	case report.Expression:
 		if text == "" && v.Default != "" { // an empty value would select the default
 			text = " "
+		}
+	case report.Stream:
+		if v.Aliased && v.args[v.Name] != "" {
+			return errors.New("a query has at most one as-of join")
 		}
 	case report.Fields:
 		text = strings.Trim(v.args[v.Name]+","+text, ",")

@@ -111,16 +111,17 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	o := store.QueryOptions{Streams: map[string]*store.Stream{}}
+	o, names := store.QueryOptions{Streams: map[string]*store.Stream{}}, []string{args[0]}
 	for _, p := range q.Params {
 		if p.Type == report.Stream && q.args[p.Name] != "" {
 			_, name := p.SplitStream(q.args[p.Name])
+			names = append(names, name)
 			if o.Streams[p.Name], err = q.open(ctx, name, store.OpenOptions{}); err != nil {
 				return err
 			}
 		}
 	}
-	return q.explain(q.withStream(ctx, args[0], func(s *store.Stream) error {
+	return q.explain(names, q.withStream(ctx, args[0], func(s *store.Stream) error {
 		return q.toFile(q.output, &q.listFlags, func(to *app) error {
 			w := &resultWriter{q: q, to: to, bar: q.progress("records", 1, true)}
 			defer w.bar.end()
@@ -136,13 +137,15 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	}))
 }
 
-// explain adds what the user can do about a query's error.
-func (q *queryCommand) explain(err error) error {
+// explain adds what the user can do about the error of a query on the named streams.
+func (q *queryCommand) explain(names []string, err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.args["asof"] != "":
 		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
+	case len(names) > 1 && errors.Is(err, stream.ErrCorrupt):
+		return &hintedError{err, "ledgerctl verify " + strings.Join(names, " ") + " lists the problems"}
 	case errors.Is(err, query.ErrMemory):
 		return &hintedError{err, "raise --memory, shorten the range, or group by fewer fields"}
 	case errors.Is(err, query.ErrTooMany):
