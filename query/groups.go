@@ -16,7 +16,7 @@ type groups struct {
 	p      *plan
 	mem    *Budget
 	table  *keytable.Table
-	excess [][]int192 // by accumulator, then by group; may be shorter than the table
+	excess [][]int192 // by accumulator, then by group; may be nil, or shorter than the table
 	keys   [][]uint64 // scratch
 	ids    []uint32   // scratch
 }
@@ -24,7 +24,7 @@ type groups struct {
 func newGroups(p *plan) *groups {
 	mem := p.mem.Step()
 	return &groups{p: p, mem: mem, table: keytable.New(p.width, p.initialRow, mem),
-		excess: make([][]int192, len(p.accumulators)), keys: make([][]uint64, p.width)}
+		keys: make([][]uint64, p.width)}
 }
 
 func (g *groups) len() uint32 { return uint32(g.table.Len()) }
@@ -36,7 +36,7 @@ func (g *groups) words(id uint32, acc int) []uint64 {
 
 // total returns the value of a sum.
 func (g *groups) total(id uint32, acc int) (sum int192) {
-	if int(id) < len(g.excess[acc]) {
+	if g.excess != nil && int(id) < len(g.excess[acc]) {
 		sum = g.excess[acc][id]
 	}
 	sum.addInt(int64(g.words(id, acc)[0]))
@@ -45,6 +45,9 @@ func (g *groups) total(id uint32, acc int) (sum int192) {
 
 // excessOf returns a sum's excess with room for every group.
 func (g *groups) excessOf(acc int) ([]int192, error) {
+	if g.excess == nil {
+		g.excess = make([][]int192, len(g.p.accumulators))
+	}
 	all, err := budget.Move(g.mem, g.excess[acc], g.table.Len()-len(g.excess[acc]))
 	if err == nil {
 		g.excess[acc] = all[:g.table.Len()]
@@ -97,6 +100,9 @@ func (g *groups) findQueued(n int) ([]uint32, error) {
 
 // add merges accumulators into those of a key.
 func (g *groups) add(key []uint64, slots []int192) error {
+	if g.p.width == 0 && g.len() == 1 {
+		return g.merge(0, slots)
+	}
 	g.queue(key)
 	ids, err := g.findQueued(1)
 	if err != nil {

@@ -54,7 +54,7 @@ func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats
 	case err != nil:
 	case q.top > 0:
 		err = r.keepLargest(q.top, q.topBy, signed)
-	default:
+	case len(r.rows) > 1:
 		err = g.table.Sort(r.rows, signed)
 	}
 	if err != nil {

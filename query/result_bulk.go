@@ -92,7 +92,7 @@ func (f *formula) integers(g *groups, ids []uint32, dst []int64) bool {
 // readSums reports whether the sums or counts fit int64, and copies them if so.
 func (g *groups) readSums(acc int, ids []uint32, dst []int64) bool {
 	g.lane(acc).read(ids, dst, 0)
-	for i := 0; g.excess[acc] != nil && i < len(ids); i++ {
+	for i := 0; g.excess != nil && g.excess[acc] != nil && i < len(ids); i++ {
 		var fits bool
 		if dst[i], fits = g.total(ids[i], acc).int64(); !fits {
 			return false

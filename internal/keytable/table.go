@@ -67,6 +67,9 @@ func (t *Table) Value(id uint32) []uint64 {
 // Insert sets ids[i] to the id of the key keys[0][i], keys[1][i], and so on, adding those that are
 // new. The order of new ids within a call is unspecified. After an error only Free may be called.
 func (t *Table) Insert(keys [][]uint64, ids []uint32) (err error) {
+	if t.width == 0 && len(ids) > 0 {
+		return t.insertEmpty(ids)
+	}
 	for at := 0; at < len(ids); at += Batch {
 		out := t.load(keys, ids, at)
 		if t.n+len(out) > keysMax {
@@ -87,8 +90,23 @@ func (t *Table) Insert(keys [][]uint64, ids []uint32) (err error) {
 	return nil
 }
 
+// insertEmpty is Insert for keys without columns, which are all equal and need no index.
+func (t *Table) insertEmpty(ids []uint32) (err error) {
+	if clear(ids); t.n == 0 {
+		if t.rows, err = budget.Make[uint64](t.mem, len(t.initial)); err == nil {
+			t.n = 1
+			copy(t.rows, t.initial)
+		}
+	}
+	return err
+}
+
 // Lookup is Insert without adding keys.
 func (t *Table) Lookup(keys [][]uint64, ids []uint32) {
+	if t.width == 0 && t.n > 0 {
+		clear(ids)
+		return
+	}
 	for at := 0; at < len(ids); at += Batch {
 		if out := t.load(keys, ids, at); t.slots != nil {
 			t.findHashed(out, false)
