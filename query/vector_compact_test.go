@@ -32,7 +32,8 @@ func TestComparisonsOfFieldsOfOneSize(t *testing.T) {
 					putBits(s, rec, f, uint64(values[i][f]))
 				}
 			}
-			v, done := snapshot(t, s, recs, stream.Options{Capacity: n, Layout: pickOne(r, segment.Columns, segment.Packed)}, true)
+			layout := pickOne(r, segment.Columns, segment.Packed)
+			v, done := snapshot(t, s, recs, stream.Options{Capacity: n, Layout: layout}, true)
 			for text, holds := range map[string]func(x, y int64) bool{
 				"x == y":                         func(x, y int64) bool { return x == y },
 				"x < y":                          func(x, y int64) bool { return x < y },

@@ -84,9 +84,11 @@ func farName(name string, far bool) string {
 }
 
 func updateRows(name string, far bool, apply update) {
-	k := begin(farName(name+"Rows", far), "rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int",
+	k := begin(farName(name+"Rows", far),
+		"rows *uint64, stride int, ids *uint32, values *uint64, flip uint64, n int) (done int",
 		"applies each value to a word of its id's row, and returns how many it has applied.", false)
-	table, stride, ids, values, flip := pointer("rows"), pointer("stride"), pointer("ids"), pointer("values"), pointer("flip")
+	table, stride := pointer("rows"), pointer("stride")
+	ids, values, flip := pointer("ids"), pointer("values"), pointer("flip")
 	word := func(u int) operand.Mem {
 		id := build.GP64()
 		build.MOVLQZX(k.at(ids, 4, 4*u), id)
