@@ -36,6 +36,7 @@ type appends struct {
 	tries  int   // how often in a row the server could not take the first one
 	pause  bool  // run waits before they are sent again
 	moved  error // the link's node doesn't lead: run goes to another one
+	renew  bool  // the server has forgotten the producer: run takes a new id
 
 	base uint64 // the producer's number of the first that may not be appended
 	next uint64 // of the next one to be sent
@@ -210,7 +211,8 @@ func (s *Stream) withdraw(p *Pending) bool {
 	if i < a.sent || p.unknown {
 		return false
 	}
-	s.finish(i, 0, context.Canceled)
+	s.refused(i, context.Canceled)
+	s.awaken()
 	return true
 }
 
@@ -303,6 +305,9 @@ func (s *Stream) failed(i int, err error) {
 	case errors.Is(err, ErrFateUnknown) || p.unknown && later:
 		a.pause = true
 		a.kept++
+	case errors.Is(err, stream.ErrProducerUnknown) && s.random && a.certain() && a.tries < renewalsMax:
+		a.pause, a.renew = true, true
+		a.kept++
 	case errors.Is(err, stream.ErrProducerWindow): // it is there, but where is forgotten
 		a.base++
 		p.unknown = false
@@ -314,13 +319,21 @@ func (s *Stream) failed(i int, err error) {
 				next.shifted = next.given
 			}
 		}
-		s.finish(i, 0, err)
+		s.refused(i, err)
 	default:
-		if p.unknown { // its number may be used or not: nothing more can follow it
+		if p.unknown || errors.Is(err, wire.ErrFenced) { // if its number may be used, nothing can follow it
 			a.fail = err
 		}
-		s.finish(i, 0, err)
+		s.refused(i, err)
 	}
+}
+
+// refused ends an append that is not sent again. appends.mu must be held.
+func (s *Stream) refused(i int, err error) {
+	if s.ordered {
+		s.appends.fail = err
+	}
+	s.finish(i, 0, err)
 }
 
 // granted goes on sending when the server takes more. The caller kicks the link.
@@ -382,6 +395,7 @@ func (s *Stream) run() {
 			l, moved := a.link, a.moved
 			a.moved = nil
 			a.mu.Unlock()
+			s.renewProducer()
 			if moved != nil && l != nil {
 				s.client.leave(l, moved)
 				paused, try = false, min(try, electionTries) // the first time the leader may be known

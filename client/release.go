@@ -9,6 +9,11 @@ const abandonedMax = 512
 func (s *Stream) release() {
 	s.cancel()
 	s.abandon(ErrClosed)
+	s.dropHandle()
+}
+
+// dropHandle frees the stream's handle on the current link.
+func (s *Stream) dropHandle() {
 	s.opening <- struct{}{}
 	defer func() { <-s.opening }()
 	s.client.mu.Lock()

@@ -27,7 +27,9 @@ type Stream struct {
 	producer stream.ProducerID
 	instance [16]byte
 	takeover bool // of the first open; later ones are by the same instance
-	fresh    bool // the producer's id was made for this Stream
+	fresh    bool // the producer had sent no batch when it was opened
+	random   bool // the producer's id was made for this Stream, and may be replaced
+	ordered  bool
 	repeat   bool
 	stale    *time.Duration // as in StreamOptions
 
@@ -55,9 +57,16 @@ type StreamOptions struct {
 	// again what it doesn't know to be appended, appends that once: Stream.Newest tells
 	// the number of its last batch. Zero means a random one for each Open.
 	Producer stream.ProducerID
-	// Takeover takes the id from another program that is connected. Its appends fail
-	// with wire.ErrFenced from then on. Without it Open fails with wire.ErrProducerBusy.
+	// Takeover fences every earlier instance that used the id, connected or not: its appends fail
+	// with wire.ErrFenced from then on, also after a restart or failover of the server. Without it
+	// Open fails with wire.ErrProducerBusy while another instance is connected.
 	Takeover bool
+	// NewProducer declares that Producer has never sent a batch, so that it is not mistaken for a
+	// forgotten one. Set it only on the first run with that id: see stream.Stream.BeginProducer.
+	NewProducer bool
+	// StopOnError makes the first refused append final: later ones fail with the same error. Without
+	// it the next batch takes the refused one's number. Set it if the program resumes from Newest.
+	StopOnError bool
 	// Repeat begins with the producer's newest batch, if there is one, and not after it: the
 	// program sends that first, as it was. Append returns where it is or, for other records,
 	// stream.ErrProducer. So a program that doesn't know what it had sent can find out.
@@ -93,7 +102,12 @@ func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*S
 		}
 		o.ID = probe.ID()
 	}
-	return c.open(ctx, name, o, false)
+	s, err := c.open(ctx, name, o, false)
+	if err == nil && o.NewProducer && s.Newest() == 0 { // the server has recorded the instance by now
+		s.dropHandle()
+		s.fresh = true
+	}
+	return s, err
 }
 
 // open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used.
@@ -101,7 +115,8 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 	s := &Stream{
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
-		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
+		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh, random: fresh,
+		ordered: o.StopOnError,
 	}
 	_, _ = rand.Read(s.instance[:])
 	s.ctx, s.cancel = context.WithCancel(c.ctx)
@@ -175,7 +190,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		defer stop()
 	}
 	open := &wire.Open{Producer: s.producer, Instance: s.instance,
-		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.schema == nil, Name: s.name}
+		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name}
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}

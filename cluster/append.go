@@ -31,6 +31,12 @@ type AppendOptions struct {
 	// Stream, if it isn't zero, is the stream's id: another one that has its name by now gets nothing,
 	// and the error is stream.ErrStreamChanged.
 	Stream [16]byte
+	// NewProducer declares that Producer has never sent a batch: see stream.AppendOptions. It needs
+	// format level 5.
+	NewProducer bool
+	// Session, if not nil, is the session of Producer that sends the batch. After a takeover by
+	// another instance the error is ErrFenced.
+	Session *Session
 }
 
 // Append appends a batch of complete records to a stream and returns their numbers, [first,
@@ -57,7 +63,7 @@ func (n *Node) append(ctx context.Context, name string, recs []byte, o AppendOpt
 		return 0, 0, err
 	}
 	c, err := st.batch(recs, o)
-	if err = errors.Join(err, n.room()); err != nil {
+	if err = errors.Join(err, n.room(), n.identify(ctx, &c, o)); err != nil {
 		return 0, 0, err
 	}
 	n.pack(&c, st.width)

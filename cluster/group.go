@@ -44,6 +44,9 @@ func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Re
 		if have := len(b.Records) / st.width; err == nil && b.Count != 0 && uint64(b.Count) != uint64(have) {
 			err = fmt.Errorf("%w: %d records were announced, and %d came", stream.ErrBatchSize, b.Count, have)
 		}
+		if err == nil {
+			err = n.identify(ctx, &c, b.AppendOptions)
+		}
 		if err != nil {
 			results[i].Err = err
 			continue

@@ -30,6 +30,8 @@ type question struct {
 
 	Number uint32        `json:"number,omitempty"` // opSums: of the stream
 	Report *state.Report `json:"report,omitempty"`
+
+	Session *sessionQuestion `json:"session,omitempty"` // opSession
 }
 
 const (
@@ -110,6 +112,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return nil
 	case opMove:
 		return n.moved(ctx, r.Member)
+	case opSession:
+		return n.serveSession(ctx, from.Node, r.Number, r.Session, w)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

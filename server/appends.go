@@ -226,6 +226,9 @@ func (o *opened) submit(h *Handle, w *stream.Stream, r *request,
 		}
 		defer o.seat.appending.Unlock()
 		with.Producer, with.Number = o.seat.key.id, r.m.Number
+		if err := o.seat.local.prepare(w, &with); err != nil {
+			return 0, false, err
+		}
 		before = w.Cursors().Appended
 	}
 	if err := h.checkRouting(w, r.m.Rows, with); err != nil {

@@ -151,10 +151,13 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest uint64, err error) {
 	if !o.mayAppend() {
 		o.unseated = fmt.Errorf("%w: %s was opened without the append role: open it again", ErrAccess, o.name)
-	} else if o.seat, err = o.conn.server.registry.producers.take(o, m); err != nil {
+	} else if o.seat, err = o.conn.server.registry.producers.take(ctx, o, h, m); err != nil {
 		return 0, err
 	}
 	if h.registry.o.Node != nil {
+		if o.seat != nil {
+			return o.seat.replicated.Newest(), nil
+		}
 		if m.Fresh {
 			return 0, nil
 		}
@@ -167,9 +170,6 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 	p, err := w.Producer(m.Producer)
 	switch {
 	case errors.Is(err, stream.ErrProducerUnknown):
-		if m.Fresh && o.seat != nil {
-			w.BeginProducer(m.Producer)
-		}
 		return 0, nil
 	case err == nil && w.Info().Durability == stream.Commit:
 		err = w.WaitDurable(ctx, p.End)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -15,6 +16,9 @@ type producers struct {
 	mu     sync.Mutex
 	by     map[producerKey]*seat
 	guests map[producerKey]*guests
+
+	opening map[producerKey]chan struct{} // a handle is taking the seat; closed when it is done
+	owners  sync.Map                      // by *entry: see ownersOf
 }
 
 // guests are appends under a producer's id that no connection has.
@@ -34,6 +38,10 @@ type producerKey struct {
 type seat struct {
 	producers *producers
 	key       producerKey
+	active    func() bool // the owner's principal still has the append role
+
+	replicated *cluster.Session // in a cluster
+	local      localSession     // otherwise
 
 	appending sync.Mutex // held by the owner while it appends
 
@@ -46,32 +54,60 @@ type seat struct {
 // take gives the seat to a handle. A live one of the same instance is an older
 // connection of the same program and gives way; one of another instance does so
 // only for a takeover, or if its principal has lost the append role.
-func (p *producers) take(o *opened, m *wire.Open) (*seat, error) {
+func (p *producers) take(ctx context.Context, o *opened, h *Handle, m *wire.Open) (*seat, error) {
 	key := producerKey{o.name, o.id, m.Producer}
-	p.mu.Lock()
-	old := p.by[key]
-	if old != nil && old.instance != m.Instance && !m.Takeover && old.owner.mayAppend() {
-		p.mu.Unlock()
-		return nil, fmt.Errorf("%w: %x on %s", wire.ErrProducerBusy, m.Producer, m.Name)
+	old, done, err := p.reserve(ctx, key)
+	if err != nil {
+		return nil, err
 	}
-	next := &seat{producers: p, key: key, owner: o, instance: m.Instance}
+	defer done()
+	next := &seat{producers: p, key: key, active: o.mayAppend, owner: o, instance: m.Instance}
+	if err := next.openSession(ctx, h, m, old); err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
 	if old != nil {
 		old.owner, old.final = nil, old.instance != m.Instance
 	}
-	if p.by == nil {
-		p.by = make(map[producerKey]*seat)
-	}
 	p.by[key] = next
-	busy := p.guests[key]
 	p.mu.Unlock()
-	if busy != nil {
-		<-busy.gone
-	}
 	if old != nil { // what it is appending comes before all that the new one does
 		old.appending.Lock()
 		defer old.appending.Unlock()
 	}
 	return next, nil
+}
+
+// reserve waits until no other handle is taking the seat and no guest is appending, and keeps both
+// out until done is called. It returns the current seat, if there is one.
+func (p *producers) reserve(ctx context.Context, key producerKey) (current *seat, done func(), err error) {
+	mine := make(chan struct{})
+	p.mu.Lock()
+	for p.opening[key] != nil {
+		other := p.opening[key]
+		p.mu.Unlock()
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return nil, nil, ctx.Err()
+		}
+		p.mu.Lock()
+	}
+	if p.by == nil {
+		p.by, p.opening = make(map[producerKey]*seat), make(map[producerKey]chan struct{})
+	}
+	p.opening[key] = mine
+	current, busy := p.by[key], p.guests[key]
+	p.mu.Unlock()
+	if busy != nil {
+		<-busy.gone
+	}
+	return current, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.opening, key)
+		close(mine)
+	}, nil
 }
 
 // visit lets somebody append under the id of a producer that no connection has, until he
@@ -83,7 +119,7 @@ func (p *producers) visit(key producerKey) (leave func(), err error) {
 		old.owner, old.final = nil, true
 		delete(p.by, key)
 	}
-	if p.by[key] != nil {
+	if p.by[key] != nil || p.opening[key] != nil {
 		return nil, fmt.Errorf("%w: %x on %s", wire.ErrProducerBusy, key.id, key.stream)
 	}
 	g := p.guests[key]
@@ -126,6 +162,9 @@ func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions
 	if err == nil {
 		err = cmp.Or(h.registry.checkIdentity(h.entry), h.checkRouting(w, recs, o))
 	}
+	if err == nil && o.Number == 1 { // it may evict a producer that was connected before a restart
+		_, err = h.registry.producers.ownersOf(h, w)
+	}
 	if err != nil {
 		return 0, 0, err
 	}
@@ -151,6 +190,7 @@ func (s *seat) begin(o *opened) error {
 
 // leave gives the seat up.
 func (s *seat) leave(o *opened) {
+	s.closeSession()
 	s.producers.mu.Lock()
 	defer s.producers.mu.Unlock()
 	if s.owner == o {

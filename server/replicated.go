@@ -163,7 +163,7 @@ func (o *opened) appendChain(node *cluster.Node, group []*request, answers []wir
 			b.At = (*stream.Seq)(&r.m.Want)
 		}
 		if r.m.Number > 0 {
-			b.Producer, b.Number = o.seat.key.id, r.m.Number
+			b.Producer, b.Number, b.Session = o.seat.key.id, r.m.Number, o.seat.replicated
 		}
 		batches = append(batches, b)
 	}
@@ -216,7 +216,8 @@ func (o *opened) refuse(r *request, err error, answers []wire.Message, i int) {
 func (h *Handle) appendByNode(ctx context.Context, recs []byte,
 	o stream.AppendOptions) (first, end stream.Seq, err error) {
 	first, end, err = h.registry.o.Node.AppendWith(ctx, h.Name(), recs,
-		cluster.AppendOptions{Producer: o.Producer, Number: o.Number, At: o.At, Stream: h.entry.id})
+		cluster.AppendOptions{Producer: o.Producer, Number: o.Number, At: o.At, Stream: h.entry.id,
+			NewProducer: o.NewProducer})
 	return first, end, fromCluster(err)
 }
 

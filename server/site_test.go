@@ -59,7 +59,11 @@ func startSite(t *testing.T, root string, clustered bool) *site {
 	s := &site{t: t, root: root, address: l.Addr().String()}
 	var err error
 	if clustered {
-		s.node, err = cluster.Create(root, cluster.Options{Listener: listenLocal(t), Service: s.address})
+		begin := cluster.Create
+		if _, err := os.Stat(filepath.Join(root, ".cluster")); err == nil {
+			begin = cluster.Open
+		}
+		s.node, err = begin(root, cluster.Options{Listener: listenLocal(t), Service: s.address})
 		check(t, err)
 		_, err = s.node.Lead(bounded(t))
 		check(t, err)

@@ -51,6 +51,9 @@ type AppendOptions struct {
 	// AppendOnce.
 	Producer ProducerID
 	Number   uint64
+	// NewProducer declares that Producer has never sent a batch, so that batch 1 is not mistaken for
+	// that of a forgotten producer: see BeginProducer.
+	NewProducer bool
 	// At, if not nil, is the number that the first record must get: see AppendAt. A
 	// numbered batch that was appended before is answered first, wherever it is.
 	At *Seq
@@ -70,6 +73,9 @@ func (s *Stream) AppendWith(recs []byte, o AppendOptions) (first, end Seq, err e
 	if o.Number != 0 {
 		if e, err = s.entryOf(o, recs); err != nil {
 			return 0, 0, err
+		}
+		if o.NewProducer && o.Number == 1 {
+			s.BeginProducer(o.Producer)
 		}
 	}
 	if o.Async {

@@ -187,8 +187,13 @@ func (s *Stream) recallProducers(d *dirState) error {
 	lost := d.lostRanges()
 	gone := func(b producer.Batch) bool { return b.End() > d.plan.Stop || overlaps(lost, b.First, b.End()) }
 	t.Cut(d.plan.Next, gone)
+	if _, err := s.fsys.Stat(filepath.Join(s.dir, metafile.OwnersFile)); err == nil {
+		t.Protect(func(producer.ID) bool { return true }) // a server may have held any of them
+	}
 	t.Replay(extensions(d.scans), gone)
 	s.producers, s.savedProducers = *t.Clone(), t
+	s.producers.Protect(s.heldProducers.has)
+	s.savedProducers.Protect(s.heldProducers.has)
 	if known {
 		return s.noteNumbered()
 	}

@@ -84,6 +84,7 @@ type Stream struct {
 
 	producers      producer.Table
 	savedProducers *producer.Table // what their file has; the sealer's
+	heldProducers  heldProducers
 
 	group  group
 	ring   ring

@@ -95,6 +95,7 @@ const (
 	FileConsumer   = "consumer"   // a named consumer's position
 	FileDictionary = "dictionary" // what numbers in records stand for
 	FileImports    = "imports"    // how far imports have come
+	FileOwners     = "owners"     // which instances of producers are fenced
 )
 
 // ErrUnknown: a file is of none of the kinds that a stream is made of.
@@ -145,7 +146,7 @@ func inspectOn(fsys disk.FS, path string) (*FileMap, error) {
 		if b, err = src.all(producer.SizeMax); err == nil {
 			l.Ranges = describeProducers(b)
 		}
-	case FileConsumer, FileDictionary, FileImports:
+	case FileConsumer, FileDictionary, FileImports, FileOwners:
 		var b []byte
 		if b, err = src.all(metafile.SidecarMax); err == nil {
 			l.Ranges = describeSidecar(l.Kind, path, b)

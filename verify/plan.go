@@ -135,6 +135,7 @@ var without = map[string]string{
 	metafile.ProducersFile:  "a producer's batch that is sent again is refused, and not appended twice",
 	metafile.DictionaryFile: "records keep their numbers, and nothing says what they stand for: put a copy back if there is one",
 	metafile.ImportsFile:    "a file that is imported again is appended again, from its beginning",
+	metafile.OwnersFile:     "a producer instance that was taken over can connect again",
 }
 
 // sidecars plans to set aside those that are damaged or another stream's.

@@ -20,6 +20,8 @@ func sidecarKind(path string) string {
 		return FileDictionary
 	case base == metafile.ImportsFile:
 		return FileImports
+	case base == metafile.OwnersFile:
+		return FileOwners
 	case filepath.Base(filepath.Dir(path)) == metafile.Consumers && strings.HasSuffix(base, ".json"):
 		return FileConsumer
 	}
@@ -31,6 +33,8 @@ func sidecarKindOf(head string) string {
 	switch {
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"imports"`):
 		return FileImports
+	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"owners"`):
+		return FileOwners
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"fields"`):
 		return FileDictionary
 	case strings.Contains(head, `"name"`) && strings.Contains(head, `"position"`):
@@ -57,12 +61,16 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 		Stream  string
 		Fields  map[string][]json.RawMessage // a text for each number from 1
 		Imports []struct{ Records, Done uint64 }
+		Owners  producer.SavedOwners
 	}
 	if err := metafile.DecodeSidecar(path, b, &m); err != nil {
 		return "", err
 	}
 	if _, err := metafile.ParseID(m.Stream); err != nil {
 		return "", err
+	}
+	if kind == FileOwners {
+		return fmt.Sprintf("fenced instances of producers: %d", m.Owners.FencedCount()), nil
 	}
 	if kind == FileImports {
 		open := 0

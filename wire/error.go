@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/producer"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -31,9 +32,9 @@ var (
 	// not come. Sent again under the same producer's number it is appended once.
 	ErrFateUnknown = errors.New("ledger: whether the batch was appended is not known")
 	// ErrProducerBusy: another live instance sends under the producer's id.
-	ErrProducerBusy = errors.New("ledger: another program is using this producer's id")
+	ErrProducerBusy = producer.ErrBusy
 	// ErrFenced: another instance has taken the producer's id over. It is final.
-	ErrFenced = errors.New("ledger: another program has taken over this producer's id")
+	ErrFenced = producer.ErrFenced
 	// ErrNotLeader: the server belongs to a cluster that another one of its nodes leads.
 	// Nothing was done. It comes in a *LeaderError.
 	ErrNotLeader = errors.New("ledger: another node of the cluster takes appends")

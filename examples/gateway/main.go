@@ -82,7 +82,8 @@ func connect(ctx context.Context, address, name string, id uint32) (*client.Stre
 	for {
 		c, err := client.Dial(ctx, address, client.Options{Token: os.Getenv("LEDGER_TOKEN")})
 		if err == nil {
-			s, err := c.OpenWith(ctx, name, client.StreamOptions{Schema: Orders(), Producer: producer, Takeover: true})
+			s, err := c.OpenWith(ctx, name, client.StreamOptions{Schema: Orders(), Producer: producer, Takeover: true,
+				StopOnError: true}) // so that order n is always batch n
 			if err != nil {
 				_ = c.Close()
 			}

@@ -13,6 +13,7 @@ import (
 const (
 	DictionaryFile = "dictionary.json" // what numbers in records stand for
 	ImportsFile    = "imports.json"    // how far imports have come
+	OwnersFile     = "owners.json"     // which instances of producers a server has fenced
 )
 
 // SidecarMax bounds a sidecar, in bytes.
@@ -28,7 +29,9 @@ const (
 )
 
 // Sidecar reports whether a file next to a stream is one of them, by its name.
-func Sidecar(name string) bool { return name == DictionaryFile || name == ImportsFile }
+func Sidecar(name string) bool {
+	return name == DictionaryFile || name == ImportsFile || name == OwnersFile
+}
 
 // EncodeSidecar returns v, which must be a struct with members, as a sidecar. It has its
 // checksum where stream.json has it.

@@ -2,7 +2,6 @@ package producer
 
 import (
 	"errors"
-	"math"
 	"slices"
 )
 
@@ -34,6 +33,7 @@ type Table struct {
 	begun     map[ID]struct{} // new ones that the filter takes for forgotten
 	saved     uint64          // batches that begin below are in the file that it was read from
 	changed   bool            // since it was read, or Saved
+	held      func(ID) bool   // see Protect; may be nil
 }
 
 // A state is what is known of one producer.
@@ -114,9 +114,7 @@ func (t *Table) Add(e Entry) {
 		if t.by == nil {
 			t.by = make(map[ID]*state)
 		}
-		if len(t.by) >= ProducersMax {
-			t.forgetOldest()
-		}
+		t.makeRoom()
 		p = new(state)
 		t.by[e.ID] = p
 		delete(t.begun, e.ID)
@@ -141,17 +139,6 @@ func (t *Table) Clone() *Table {
 
 // window is how many answers are remembered for each producer.
 func (t *Table) window() int { return min(WindowMax, max(windowMin, answersMax/max(1, len(t.by)))) }
-
-func (t *Table) forgetOldest() {
-	var oldest ID
-	last := uint64(math.MaxUint64)
-	for id, p := range t.by {
-		if p.last < last || p.last == last && slices.Compare(id[:], oldest[:]) < 0 {
-			oldest, last = id, p.last
-		}
-	}
-	t.forget(oldest)
-}
 
 func (t *Table) forget(id ID) {
 	delete(t.by, id)

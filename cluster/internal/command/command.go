@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+
+	"example.com/ledger/internal/producer"
 )
 
 // An entry, little-endian:
@@ -17,12 +19,14 @@ import (
 //	0  8  clock: Unix nanoseconds at the leader that proposed it
 //	8     commands, each:
 //	      0  1   kind
-//	      1  1   flags: 1 a producer's number, 2 the first record's number, 4 packed
+//	      1  1   flags: 1 a producer's number, 2 the first record's number, 4 packed, 8 a session,
+//	             16 the producer is new
 //	      2  2   zero
 //	      4  4   stream, by its number in the log's state
 //	      8  4   length of the body, bytes
 //	     12      with flag 1: producer 16, number 8, sum of the records 8
 //	             with flag 2: number that the first record must get 8
+//	             with flag 8: the producer's instance 16, node 8, token 8
 //	             body
 const (
 	// EntryHead is the length of what comes before an entry's first command.
@@ -32,6 +36,8 @@ const (
 	flagNumbered = 1
 	flagAt       = 2
 	flagPacked   = 4 // since format level 3
+	flagSession  = 8 // since format level 5, as is the next
+	flagNew      = 16
 )
 
 // A Kind is what a command does. Kinds are on disk: never renumber one.
@@ -72,8 +78,12 @@ const (
 	RemoveSet Kind = 16
 	// Intern is Learn that also applies the Details of its body.
 	Intern Kind = 17
+	// Claim makes a session the owner of a producer: its body is the JSON of a state.Claim.
+	Claim Kind = 18
+	// Release ends sessions of producers: its body is the JSON of a state.Release.
+	Release Kind = 19
 
-	kindMax = Intern
+	kindMax = Release
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.
@@ -90,6 +100,9 @@ type Command struct {
 	HasAt    bool
 	Packed   bool   // the body is records as packed.Rows has them
 	Body     []byte // valid as long as the entry's bytes; not to be changed
+
+	Session producer.Session // that sends a numbered batch; its Node is 0 for none
+	New     bool             // the producer has never sent a batch
 }
 
 // Size is the length of the command in an entry.
@@ -100,6 +113,9 @@ func (c Command) Size() int {
 	}
 	if c.HasAt {
 		n += 8
+	}
+	if c.Session.Node != 0 {
+		n += 32
 	}
 	return n
 }
@@ -116,6 +132,12 @@ func (c Command) Append(b []byte) []byte {
 	if c.Packed {
 		flags |= flagPacked
 	}
+	if c.Session.Node != 0 {
+		flags |= flagSession
+	}
+	if c.New {
+		flags |= flagNew
+	}
 	b = append(b, byte(c.Kind), flags, 0, 0)
 	b = binary.LittleEndian.AppendUint32(b, c.Stream)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.Body)))
@@ -126,6 +148,11 @@ func (c Command) Append(b []byte) []byte {
 	}
 	if c.HasAt {
 		b = binary.LittleEndian.AppendUint64(b, c.At)
+	}
+	if c.Session.Node != 0 {
+		b = append(b, c.Session.Instance[:]...)
+		b = binary.LittleEndian.AppendUint64(b, c.Session.Node)
+		b = binary.LittleEndian.AppendUint64(b, c.Session.Token)
 	}
 	return append(b, c.Body...)
 }
@@ -174,10 +201,10 @@ func decode(b []byte) (c Command, n int, err error) {
 	switch {
 	case c.Kind == 0 || c.Kind > kindMax:
 		return c, 0, fmt.Errorf("kind %d", c.Kind)
-	case flags&^(flagNumbered|flagAt|flagPacked) != 0 || b[2] != 0 || b[3] != 0:
+	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew) != 0 || b[2] != 0 || b[3] != 0:
 		return c, 0, errors.New("unknown flags")
 	}
-	c.Packed = flags&flagPacked != 0
+	c.Packed, c.New = flags&flagPacked != 0, flags&flagNew != 0
 	n = headSize
 	if flags&flagNumbered != 0 {
 		if len(b) < n+32 {
@@ -196,6 +223,16 @@ func decode(b []byte) (c Command, n int, err error) {
 		}
 		c.HasAt, c.At = true, binary.LittleEndian.Uint64(b[n:])
 		n += 8
+	}
+	if flags&flagSession != 0 {
+		if len(b) < n+32 {
+			return c, 0, errShort
+		}
+		c.Session = producer.Session{Instance: producer.Instance(b[n:]),
+			Node: binary.LittleEndian.Uint64(b[n+16:]), Token: binary.LittleEndian.Uint64(b[n+24:])}
+		if n += 32; c.Session.Node == 0 {
+			return c, 0, errors.New("a session's node is 0")
+		}
 	}
 	if size > uint64(len(b)-n) {
 		return c, 0, errShort

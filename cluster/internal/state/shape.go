@@ -14,7 +14,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelSets
+const LevelMax = LevelSessions
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -28,6 +28,20 @@ const LevelRows = 3
 
 // LevelSets adds partition sets and command.Intern.
 const LevelSets = 4
+
+// LevelSessions adds producer sessions: command.Claim, command.Release, and an append's Session and New.
+const LevelSessions = 5
+
+// levelOf returns the format level below which a command is refused.
+func levelOf(c command.Command) uint32 {
+	switch {
+	case c.Kind >= command.Claim || c.Session.Node != 0 || c.New:
+		return LevelSessions
+	case c.Kind >= command.CreateSet:
+		return LevelSets
+	}
+	return 0
+}
 
 // ErrLevel: a member's release doesn't know the format level.
 var ErrLevel = errors.New("state: a node's release doesn't know the format level")

@@ -60,6 +60,7 @@ type Stream struct {
 	sums
 
 	producers producer.Table
+	owners    producer.Owners
 	id        [16]byte
 	set       *Set // nil unless the stream is a partition
 	partition int
@@ -125,8 +126,8 @@ func (s *State) Tick(clock int64) { s.Clock = max(s.Clock, clock) }
 
 // Do carries out a command.
 func (s *State) Do(c command.Command) Outcome {
-	if c.Kind >= command.CreateSet && s.Level < LevelSets {
-		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: command %d needs level %d", ErrLevel, c.Kind, LevelSets)}
+	if level := levelOf(c); s.Level < level {
+		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: command %d needs level %d", ErrLevel, c.Kind, level)}
 	}
 	switch c.Kind {
 	case command.CreateSet:
@@ -183,6 +184,10 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		o = st.Group()[0].learn(c)
 	case command.GrowSet:
 		o = s.grow(st, c.Body)
+	case command.Claim:
+		o = st.claim(c.Body)
+	case command.Release:
+		o.Err = st.release(s.Members, c.Body)
 	case command.Sums:
 		o.Err = st.report(s.Members, c.Body)
 	case command.Remove, command.RemoveSet:
@@ -199,6 +204,7 @@ func (s *State) remove(target *Stream, kind command.Kind) error {
 	}
 	for _, st := range target.Group() {
 		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
+		st.owners = producer.Owners{}
 		delete(s.byName, st.Name)
 	}
 	return nil
@@ -243,7 +249,7 @@ func (s *Stream) append(c command.Command) Outcome {
 	}
 	e := producer.Entry{ID: c.Producer, Batch: producer.Batch{Number: c.Number, First: s.Next, Count: n, Sum: c.Sum}}
 	if c.Number != 0 {
-		old, again, newest, err := s.producers.Check(e)
+		old, again, newest, err := s.checkProducer(c, e)
 		if again || err != nil {
 			return Outcome{First: old.First, End: old.End(), Again: again, Newest: newest, Err: err}
 		}
@@ -255,7 +261,7 @@ func (s *Stream) append(c command.Command) Outcome {
 		return Outcome{First: s.Next, Err: ErrMismatch}
 	}
 	if c.Number != 0 {
-		s.producers.Add(e)
+		s.addBatch(e)
 	}
 	s.Next += n
 	return Outcome{First: e.First, End: s.Next}
@@ -349,6 +355,8 @@ type savedStream struct {
 	Stream
 	Producers []byte `json:"producers,omitempty"`
 	Sums      []byte `json:"sums,omitempty"`
+
+	Owners producer.SavedOwners `json:"owners,omitzero"`
 }
 
 const version = 1
@@ -359,7 +367,7 @@ func (s *State) Encode() ([]byte, error) {
 		Streams: make([]savedStream, len(s.streams)), Sets: s.sets}
 	for i, st := range s.streams {
 		out.Streams[i].Stream, out.Streams[i].Sums = *st, st.encode()
-		out.Streams[i].Producers = st.ProducersFile()
+		out.Streams[i].Producers, out.Streams[i].Owners = st.ProducersFile(), st.owners.Save()
 	}
 	return metafile.EncodeSidecar(out)
 }
@@ -388,6 +396,11 @@ func Decode(path string, b []byte) (*State, error) {
 			}
 			st.producers = *t
 		}
+		owners, err := in.Streams[i].Owners.Load()
+		if err != nil {
+			return nil, fmt.Errorf("%s: stream %s: %w: %w", path, st.Name, errBad, err)
+		}
+		st.owners = *owners
 	}
 	s.sets = in.Sets
 	if err := s.linkAll(); err != nil {

@@ -1,0 +1,83 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/producer"
+	"example.com/ledger/server"
+	"example.com/ledger/stream"
+)
+
+func TestForgottenRandomProducerIsReplaced(t *testing.T) {
+	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
+	c := h.dial(Options{})
+	random := open(t, c, "a")
+	named, err := c.OpenWith(t.Context(), "a", StreamOptions{Producer: stream.ProducerID{1}})
+	for _, s := range []*Stream{random, named} {
+		if err == nil {
+			_, _, err = s.Append(t.Context(), rows(s.Schema(), 0, 1))
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.stop(context.Background())
+	var table producer.Table
+	table.ForgetAll()
+	path := filepath.Join(h.root, "a", metafile.ProducersFile)
+	if err := os.WriteFile(path, table.Encode(random.ID(), 2), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	if _, err := random.Cursors(t.Context()); err != nil { // so that no batch goes to the old connection
+		t.Fatal(err)
+	}
+	if _, _, err := named.Append(t.Context(), rows(named.Schema(), 9, 1)); !errors.Is(err, stream.ErrProducerUnknown) {
+		t.Errorf("a named producer got %v, want ErrProducerUnknown", err)
+	}
+	var sent []*Pending
+	for i := range 3 {
+		p, err := random.AppendAsync(t.Context(), rows(random.Schema(), i, 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		sent = append(sent, p)
+	}
+	var got []stream.Seq
+	for _, p := range sent {
+		first, _, err := p.Wait(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, first)
+	}
+	if !slices.Equal(got, []stream.Seq{2, 3, 4}) {
+		t.Errorf("the batches are at %v, want 2, 3 and 4", got)
+	}
+}
+
+func TestStopOnError(t *testing.T) {
+	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
+	s, err := h.dial(Options{}).OpenWith(t.Context(), "a", StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	refused, err := s.submit(t.Context(), 7, rows(s.Schema(), 0, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, next := s.Append(t.Context(), rows(s.Schema(), 1, 1))
+	_, _, err = refused.Wait(t.Context())
+	if !errors.Is(err, stream.ErrSeqMismatch) || !errors.Is(next, stream.ErrSeqMismatch) {
+		t.Errorf("got %v and %v, want ErrSeqMismatch for both", err, next)
+	}
+	if now, err := s.Cursors(t.Context()); err != nil || now.Published != 0 {
+		t.Errorf("%d records, %v; want none", now.Published, err)
+	}
+}

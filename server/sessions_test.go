@@ -1,0 +1,172 @@
+package server
+
+import (
+	"encoding/binary"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/client"
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/producer"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+	"example.com/ledger/wire"
+)
+
+// restart returns a new server on the site's directory.
+func (s *site) restart() *site {
+	s.stop()
+	return startSite(s.t, s.root, s.node != nil)
+}
+
+func (r *raw) openAs(id stream.ProducerID, instance byte, takeover bool) (o wire.Opened, err error) {
+	r.t.Helper()
+	err = r.want(r.ask(&wire.Open{Name: "a", Producer: id, Instance: [16]byte{instance}, Takeover: takeover}), &o)
+	return o, err
+}
+
+func oneRecord(handle uint32, number uint64) *wire.AppendRecords {
+	return &wire.AppendRecords{Handle: handle, Number: number, Want: wire.AnySeq, Count: 1,
+		Rows: rows(shapes.FillSchema(), 0, 1)}
+}
+
+// crowd has more short-lived clients append than a stream remembers.
+func (s *site) crowd() {
+	const each = 256
+	for round := range uint64(stream.ProducersMax/each + 2) {
+		c := s.raw("ops")
+		var handles []uint32
+		for i := range uint64(each) {
+			id := stream.ProducerID{15: 1}
+			binary.LittleEndian.PutUint64(id[:], round*each+i)
+			handles = append(handles, c.open(&wire.Open{Name: "a", Producer: id, Fresh: true}).Handle)
+		}
+		for _, handle := range handles {
+			c.ask(oneRecord(handle, 1))
+		}
+		for range handles {
+			if h, _, err := c.next(); err != nil || h.Type != wire.TypeAppended {
+				s.t.Fatalf("a new client got %v, %v", h.Type, err)
+			}
+		}
+		check(s.t, c.Close())
+	}
+}
+
+func TestTakeoverSurvivesRestart(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		_, err := s.raw("ops").openAs(gatewayID, 1, false)
+		check(t, err)
+		s = s.restart() // the old gateway is not connected during the takeover
+		_, err = s.raw("ops").openAs(gatewayID, 2, true)
+		check(t, err)
+		for range 2 {
+			for _, takeover := range []bool{false, true} {
+				_, err = s.raw("ops").openAs(gatewayID, 1, takeover)
+				wantError(t, "the old gateway", err, wire.ErrFenced)
+			}
+			s = s.restart()
+		}
+		c := s.raw("ops")
+		standby, err := c.openAs(gatewayID, 2, false)
+		check(t, err)
+		check(t, c.want(c.ask(oneRecord(standby.Handle, 1)), &wire.Appended{}))
+	})
+}
+
+func TestRefusedZombieDoesNotDisturbOwner(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		old := s.open("ops", "a", client.StreamOptions{Producer: gatewayID})
+		check(t, appendRecord(bounded(t), old))
+		standby := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
+		s.disconnect() // the old gateway is the first to return
+		wantError(t, "the old gateway", appendRecord(bounded(t), old), wire.ErrFenced)
+		check(t, appendRecord(bounded(t), standby))
+	})
+}
+
+func TestConnectedProducerIsKept(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		c := s.raw("ops")
+		named, err := c.openAs(gatewayID, 1, false)
+		check(t, err)
+		random := c.open(&wire.Open{Name: "a", Producer: stream.ProducerID{2}, Fresh: true})
+		for number := uint64(1); number <= 2; number++ {
+			for _, handle := range []uint32{named.Handle, random.Handle} {
+				check(t, c.want(c.ask(oneRecord(handle, number)), &wire.Appended{}))
+			}
+			if number == 1 {
+				s.crowd()
+			}
+		}
+	})
+}
+
+func TestQuietProducerSurvivesRestart(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
+		s.crowd()
+		s = s.restart()
+		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{})))
+		if n := s.open("ops", "a", client.StreamOptions{Producer: gatewayID}).Newest(); n != 1 {
+			t.Errorf("the gateway's newest batch is %d, want 1", n)
+		}
+	})
+}
+
+// forgetAll makes the stream take every unknown producer for a forgotten one.
+func forgetAll(t *testing.T, dir string) {
+	r, err := stream.OpenReader(dir)
+	check(t, err)
+	var table producer.Table
+	table.ForgetAll()
+	check(t, errors.Join(os.WriteFile(filepath.Join(dir, metafile.ProducersFile), table.Encode(r.Info().ID, 1<<40), 0o644),
+		r.Close()))
+}
+
+func TestNewProducerIsNotForgotten(t *testing.T) {
+	for _, clustered := range []bool{false, true} {
+		root := newRoot(t, "a")
+		forgetAll(t, filepath.Join(root, "a"))
+		s := startSite(t, root, clustered)
+		undeclared := s.open("ops", "a", client.StreamOptions{Producer: stream.ProducerID{3}})
+		wantError(t, "an undeclared producer", appendRecord(bounded(t), undeclared), stream.ErrProducerUnknown)
+		declared := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, NewProducer: true})
+		random := s.open("ops", "a", client.StreamOptions{})
+		s.disconnect() // before their first batch
+		for _, st := range []*client.Stream{declared, random} {
+			_, err := st.Cursors(bounded(t))
+			check(t, errors.Join(err, appendRecord(bounded(t), st), appendRecord(bounded(t), st)))
+		}
+		if clustered {
+			_, _, err := s.node.AppendWith(bounded(t), "a", rows(shapes.FillSchema(), 0, 1),
+				cluster.AppendOptions{Producer: stream.ProducerID{4}, Number: 1, NewProducer: true})
+			check(t, err)
+		}
+	}
+}
+
+func TestDamagedOwnersFile(t *testing.T) {
+	s := startSite(t, newRoot(t, "a"), false)
+	s.open("ops", "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
+	s.stop()
+	dir := filepath.Join(s.root, "a")
+	problems := func() int {
+		report, err := verify.Stream(t.Context(), dir)
+		check(t, err)
+		return len(report.Problems) + len(report.Notes)
+	}
+	if n := problems(); n != 0 {
+		t.Fatalf("%d findings in an intact stream", n)
+	}
+	check(t, os.WriteFile(filepath.Join(dir, metafile.OwnersFile), []byte("{}"), 0o644))
+	if problems() == 0 {
+		t.Error("verify misses the corruption")
+	}
+	s = s.restart()
+	check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
+}
