@@ -25,18 +25,14 @@ func (c *Client) ClusterID() string { return c.o.Cluster }
 // checkCluster asks a new connection for its cluster, before anything else is sent. The first
 // connection, which Dial makes, decides the Client's cluster unless the options name one.
 func (c *Client) checkCluster(ctx context.Context, l *link) error {
-	var m wire.Stats
-	if err := l.call(ctx, &wire.Stats{JSON: []byte(wire.IdentityOnly)}, &m); err != nil {
-		return err
-	}
-	f, err := figuresOf(m)
+	now, err := l.identity(ctx)
 	if err != nil {
 		return err
 	}
-	id := ""
-	if f.Cluster != nil {
-		id = f.Cluster.ID
+	if now != nil {
+		l.node = *now
 	}
+	id := l.node.ID
 	if !c.pinned {
 		c.o.Cluster, c.pinned = id, true
 	}
@@ -45,6 +41,16 @@ func (c *Client) checkCluster(ctx context.Context, l *link) error {
 			describeCluster(id), describeCluster(c.o.Cluster))
 	}
 	return nil
+}
+
+// identity asks the link's node for its view of the cluster. It is nil for a standalone server.
+func (l *link) identity(ctx context.Context) (*wire.Cluster, error) {
+	var m wire.Stats
+	if err := l.call(ctx, &wire.Stats{JSON: []byte(wire.IdentityOnly)}, &m); err != nil {
+		return nil, err
+	}
+	f, err := figuresOf(m)
+	return f.Cluster, err
 }
 
 func describeCluster(id string) string {

@@ -23,6 +23,9 @@ type link struct {
 	in      *framing.Reader
 	out     *framing.Writer
 	welcome wire.Welcome
+	node    wire.Cluster // what the server said of itself when the link was made
+
+	watchdog watchdog
 
 	abandoned atomic.Int32 // handles that a legacy server cannot release
 
@@ -51,12 +54,6 @@ const nodeTimeout = 2 * time.Second
 
 // connect makes a connection to the next endpoint and introduces the client.
 func (c *Client) connect(ctx context.Context) (*link, error) {
-	timeout := c.o.DeadTimeout
-	if len(c.endpoints) > 1 {
-		timeout = min(timeout, nodeTimeout)
-	}
-	ctx, stop := context.WithTimeout(ctx, timeout)
-	defer stop()
 	c.mu.Lock()
 	at := c.endpoints[c.next]
 	if c.hint != nil {
@@ -65,6 +62,16 @@ func (c *Client) connect(ctx context.Context) (*link, error) {
 		c.next = (c.next + 1) % len(c.endpoints) // for when this link breaks
 	}
 	c.mu.Unlock()
+	return c.connectTo(ctx, at)
+}
+
+func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
+	timeout := c.o.DeadTimeout
+	if len(c.endpoints) > 1 {
+		timeout = min(timeout, nodeTimeout)
+	}
+	ctx, stop := context.WithTimeout(ctx, timeout)
+	defer stop()
 	conn, err := c.o.Dial(ctx, at.network, at.address)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
@@ -152,6 +159,7 @@ func (l *link) askFrame(frame []byte, t wire.Type, r receiver) (uint64, error) {
 	}
 	l.last++
 	l.waiting[l.last] = r
+	l.expect(l.last)
 	wire.Seal(frame, t, l.last)
 	l.out.PutFrame(frame)
 	return l.last, nil
@@ -169,6 +177,9 @@ func (l *link) ask(m wire.Message, r receiver) (uint64, error) {
 	}
 	l.last++
 	l.waiting[l.last] = r
+	if call, ok := m.(*wire.Call); ok && len(call.Rows) > 0 {
+		l.expect(l.last)
+	}
 	l.out.Put(l.last, m) // under mu: requests rise on the wire
 	return l.last, nil
 }
@@ -234,6 +245,7 @@ func (l *link) take(h wire.Header, body []byte) error {
 	}
 	done, err := r.receive(l, h, body)
 	if done {
+		l.watchdog.answered(h.Request)
 		l.mu.Lock()
 		delete(l.waiting, h.Request)
 		l.mu.Unlock()
