@@ -63,7 +63,7 @@ func (n *Node) append(ctx context.Context, name string, recs []byte, o AppendOpt
 		return 0, 0, err
 	}
 	c, err := st.batch(recs, o)
-	if err = errors.Join(err, n.room(), n.identify(ctx, &c, o)); err != nil {
+	if err = errors.Join(err, n.room(), n.identify(ctx, st, &c, o)); err != nil {
 		return 0, 0, err
 	}
 	n.pack(&c, st.width)

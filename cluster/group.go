@@ -45,7 +45,7 @@ func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Re
 			err = fmt.Errorf("%w: %d records were announced, and %d came", stream.ErrBatchSize, b.Count, have)
 		}
 		if err == nil {
-			err = n.identify(ctx, &c, b.AppendOptions)
+			err = n.identify(ctx, st, &c, b.AppendOptions)
 		}
 		if err != nil {
 			results[i].Err = err

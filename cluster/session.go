@@ -44,26 +44,21 @@ type Session struct {
 	key    sessionKey
 	id     producer.Session
 	newest uint64
-	logged atomic.Bool // the log may name it as an owner
-	fenced atomic.Bool // by a takeover on this node
+	logged atomic.Uint32 // the stream's number, once the log may name the session as an owner
+	fenced atomic.Bool   // by a takeover on this node
 }
 
 // OpenSession opens a producer's session on any node. Close it. Errors: ErrProducerBusy, ErrFenced,
 // stream.ErrNotFound, stream.ErrStreamChanged, ctx's; ErrNotLeader for a takeover below format level 5.
 func (p Pinned) OpenSession(ctx context.Context, o SessionOptions) (*Session, error) {
-	e, err := p.n.current(ctx)
-	if err != nil {
-		return nil, err
+	if p.id == [16]byte{} {
+		l, err := p.listed(ctx)
+		if err != nil {
+			return nil, err
+		}
+		p.id = l.id
 	}
-	l := e.catalog.find(p.name)
-	if l == nil {
-		return nil, missing(p.name, e.catalog.lookup(p.name) != nil)
-	}
-	if err := p.check(l.id); err != nil {
-		return nil, err
-	}
-	p.id = l.id
-	s := &Session{n: p.n, o: o, key: sessionKey{l.number, producer.ID(o.Producer)}}
+	s := &Session{n: p.n, o: o, key: sessionKey{p.id, producer.ID(o.Producer)}}
 	if err := s.open(ctx, p); err != nil {
 		s.Close()
 		if errors.Is(err, ErrFenced) || errors.Is(err, ErrProducerBusy) {
@@ -72,6 +67,28 @@ func (p Pinned) OpenSession(ctx context.Context, o SessionOptions) (*Session, er
 		return nil, err
 	}
 	return s, nil
+}
+
+// listed looks the stream up. The node catches up before it reports that there is no such stream.
+func (p Pinned) listed(ctx context.Context) (*listed, error) {
+	for caughtUp := false; ; caughtUp = true {
+		e, err := p.n.current(ctx)
+		if err != nil {
+			return nil, err
+		}
+		l := e.catalog.find(p.name)
+		if l == nil {
+			err = missing(p.name, e.catalog.lookup(p.name) != nil)
+		} else {
+			err = p.check(l.id)
+		}
+		if err == nil || caughtUp {
+			return l, err
+		}
+		if err := p.n.Barrier(ctx); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // Newest returns the number of the producer's newest batch when the session was opened.
@@ -93,15 +110,19 @@ func (s *Session) open(ctx context.Context, p Pinned) error {
 	if s.n.level.Load() < state.LevelSessions {
 		return s.openLocal(ctx, p.name, rivals)
 	}
+	l, err := p.listed(ctx)
+	if err != nil {
+		return err
+	}
 	for {
-		if err := s.claim(ctx, p, rivals); !errors.Is(err, state.ErrOwnerChanged) {
+		if err := s.claim(ctx, p, l.number, rivals); !errors.Is(err, state.ErrOwnerChanged) {
 			return err
 		}
 	}
 }
 
 // claim makes the session the producer's owner in the replicated state.
-func (s *Session) claim(ctx context.Context, p Pinned, rivals []*Session) (err error) {
+func (s *Session) claim(ctx context.Context, p Pinned, number uint32, rivals []*Session) (err error) {
 	x := state.Claim{Producer: s.key.producer, Session: s.id, Takeover: s.o.Takeover}
 	if !s.o.Takeover {
 		if x.Idle, err = s.idleOwner(ctx, p, rivals); err != nil {
@@ -111,8 +132,8 @@ func (s *Session) claim(ctx context.Context, p Pinned, rivals []*Session) (err e
 	for _, r := range rivals[:min(len(rivals), othersMax)] {
 		x.Others = append(x.Others, r.id.Instance)
 	}
-	s.logged.Store(true)
-	s.newest, err = s.n.submitSession(ctx, s.key.stream, sessionQuestion{Claim: &x})
+	s.logged.Store(number)
+	s.newest, err = s.n.submitSession(ctx, number, sessionQuestion{Claim: &x})
 	return err
 }
 
@@ -174,7 +195,7 @@ func busy(rivals []*Session) error {
 }
 
 // identify adds to a numbered append who sends it.
-func (n *Node) identify(ctx context.Context, c *command.Command, o AppendOptions) error {
+func (n *Node) identify(ctx context.Context, l *listed, c *command.Command, o AppendOptions) error {
 	s := o.Session
 	switch {
 	case c.Number == 0:
@@ -188,12 +209,12 @@ func (n *Node) identify(ctx context.Context, c *command.Command, o AppendOptions
 	switch {
 	case s == nil:
 		return nil
-	case s.n != n || s.key != sessionKey{c.Stream, c.Producer}:
+	case s.n != n || s.key != sessionKey{l.id, c.Producer}:
 		return fmt.Errorf("%w: the session belongs to another node, stream or producer", stream.ErrOption)
 	case s.fenced.Load():
 		return ErrFenced
 	case n.level.Load() >= state.LevelSessions:
-		s.logged.Store(true)
+		s.logged.Store(c.Stream)
 		c.Session, c.New = s.id, c.New || s.o.New && c.Number == 1
 	}
 	return nil

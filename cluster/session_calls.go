@@ -27,6 +27,7 @@ type sessionQuestion struct {
 
 // An activeQuery asks whether an instance is connected to the node.
 type activeQuery struct {
+	Stream   [16]byte          `json:"stream"`
 	Producer producer.ID       `json:"producer"`
 	Instance producer.Instance `json:"instance"`
 }
@@ -65,7 +66,7 @@ func (n *Node) submitSession(ctx context.Context, number uint32, q sessionQuesti
 // activeAt reports whether an instance is connected to another node. If that node does not respond
 // within an election timeout, its clients count as disconnected.
 func (n *Node) activeAt(ctx context.Context, node uint64, key sessionKey, instance producer.Instance) bool {
-	a, err := n.askSession(ctx, node, key.stream, sessionQuestion{Active: &activeQuery{key.producer, instance}})
+	a, err := n.askSession(ctx, node, 0, sessionQuestion{Active: &activeQuery{key.stream, key.producer, instance}})
 	return err == nil && a.Active
 }
 
@@ -95,7 +96,7 @@ func (n *Node) serveSession(ctx context.Context, from uint64, number uint32, q *
 	case q == nil:
 		err = errors.New("a session request without content")
 	case q.Active != nil:
-		a.Active = n.hasActive(sessionKey{number, q.Active.Producer}, q.Active.Instance)
+		a.Active = n.hasActive(sessionKey{q.Active.Stream, q.Active.Producer}, q.Active.Instance)
 	case q.Claim != nil && q.Claim.Session.Node == from, q.Claim == nil && q.Release != nil && q.Release.Node == from:
 		a, err = n.logSession(ctx, number, *q)
 	default:

@@ -16,7 +16,7 @@ const (
 )
 
 type sessionKey struct {
-	stream   uint32
+	stream   [16]byte
 	producer producer.ID
 }
 
@@ -61,16 +61,18 @@ func (n *Node) endSession(s *Session) {
 	t := &n.sessions
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.open[s.key] = slices.DeleteFunc(t.open[s.key], func(x *Session) bool { return x == s }); len(t.open[s.key]) == 0 {
+	t.open[s.key] = slices.DeleteFunc(t.open[s.key], func(x *Session) bool { return x == s })
+	if len(t.open[s.key]) == 0 {
 		delete(t.open, s.key)
 	}
-	if !s.logged.Swap(false) {
+	number := s.logged.Swap(0)
+	if number == 0 {
 		return
 	}
 	if t.ended == nil {
 		t.ended = make(map[uint32][]state.Session)
 	}
-	t.ended[s.key.stream] = append(t.ended[s.key.stream], state.Session{Producer: s.key.producer, Token: s.id.Token})
+	t.ended[number] = append(t.ended[number], state.Session{Producer: s.key.producer, Token: s.id.Token})
 	if !t.releasing {
 		t.releasing = true
 		go n.releaseSessions()

@@ -25,6 +25,7 @@ type traffic struct {
 	began     time.Time
 	ctx       context.Context // ends when nobody waits for answers any more
 	stop      chan struct{}
+	stopping  sync.Once
 	work      sync.WaitGroup
 	clients   []*client.Client
 	producers []*producer
@@ -203,7 +204,7 @@ func (l *traffic) pause(to *tally, fault time.Duration) {
 // end lets every producer get its last answer, and ends.
 func (l *traffic) end() {
 	l.t.Helper()
-	close(l.stop)
+	l.stopping.Do(func() { close(l.stop) })
 	late := unless(patience/2, func() {
 		l.t.Error("appends are not answered")
 		for _, c := range l.clients {
