@@ -104,7 +104,9 @@ func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string,
 		return err
 	}
 	defer f.Close()
-	_, err = io.Copy(w, io.NewSectionReader(f, 0, s.Size()))
+	b := copyBuffers.Get().(*[copyBytes]byte)
+	defer copyBuffers.Put(b)
+	_, err = io.CopyBuffer(w, io.NewSectionReader(f, 0, s.Size()), b[:])
 	return err
 }
 
@@ -189,6 +191,7 @@ func (f *fetcher) files(ctx context.Context, m Manifest) error {
 			return err
 		}
 	}
+	var missing []ManifestFile
 	for _, x := range m.Files {
 		if _, ok := segment.ParseName(x.Name); !ok || x.Size < headBytes || len(x.Head) != headBytes {
 			return fmt.Errorf("a manifest with the file %q", x.Name)
@@ -196,30 +199,12 @@ func (f *fetcher) files(ctx context.Context, m Manifest) error {
 		if err := f.agreed(x); err != nil {
 			return err
 		}
-		path := filepath.Join(dir, x.Name)
-		if f.has(ctx, path, x) {
-			continue
+		if !f.has(ctx, filepath.Join(dir, x.Name), x) {
+			missing = append(missing, x)
 		}
-		tmp := path + disk.TempSuffix
-		err := disk.Make(f.fsys, tmp, true, func(to disk.File) error {
-			w := &fileWriter{f: to, limit: x.Size}
-			if err := f.from.File(ctx, f.want.Name, x.Name, w); err != nil {
-				return err
-			}
-			if w.at != x.Size {
-				return fmt.Errorf("%s has %d bytes, and %d arrived", x.Name, x.Size, w.at)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		if err := f.check(ctx, tmp, x); err != nil {
-			return fmt.Errorf("as it arrived: %w", err)
-		}
-		if err := f.fsys.Rename(tmp, path); err != nil {
-			return err
-		}
+	}
+	if err := f.downloadAll(ctx, dir, missing); err != nil {
+		return err
 	}
 	return f.fsys.SyncDir(dir)
 }
