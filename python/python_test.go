@@ -1,0 +1,129 @@
+//go:build unix
+
+// Package python has no Go code but this test, which runs the tests of the Python package against ledgerctl.
+// PYTHON names the interpreter; the default is python3.
+package python
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+var interpreter = cmp.Or(os.Getenv("PYTHON"), "python3")
+
+// python runs the interpreter. A timeout also ends the servers that it has started.
+func python(t *testing.T, dir string, env []string, args ...string) (string, error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, interpreter, append([]string{"-B"}, args...)...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// require skips the test unless Python is recent enough and has the modules.
+func require(t *testing.T, modules ...string) {
+	t.Helper()
+	const check = `import sys, importlib.util
+if sys.version_info < (3, 10): sys.exit("it is older than 3.10")
+for name in sys.argv[1:]:
+    if not importlib.util.find_spec(name): sys.exit(name + " is not installed")`
+	if out, err := python(t, ".", nil, append([]string{"-c", check}, modules...)...); err != nil {
+		t.Skipf("%s: %s", interpreter, cmp.Or(strings.TrimSpace(out), err.Error()))
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// copyFiles copies a file or directory of the repository. Reading it here also invalidates Go's test cache.
+func copyFiles(t *testing.T, root, name string) {
+	t.Helper()
+	repository := os.DirFS("..")
+	check(t, fs.WalkDir(repository, name, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(repository, path)
+		check(t, err)
+		check(t, os.MkdirAll(filepath.Dir(filepath.Join(root, path)), 0o700))
+		return os.WriteFile(filepath.Join(root, path), content, 0o600)
+	}))
+}
+
+func TestPackage(t *testing.T) {
+	require(t)
+	root := t.TempDir()
+	for _, name := range []string{"python/src", "python/tests", "docs/python.md"} {
+		copyFiles(t, root, name)
+	}
+	program := filepath.Join(root, "ledgerctl")
+	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", program, "../cmd/ledgerctl")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	env := []string{"LEDGERCTL=" + program, "PYTHONPATH=" + filepath.Join(root, "python", "src")}
+	needs := map[string][]string{"test_arrow": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"}}
+	files, err := filepath.Glob("tests/test_*.py")
+	check(t, err)
+	for _, file := range files {
+		module := strings.TrimSuffix(filepath.Base(file), ".py")
+		t.Run(module, func(t *testing.T) {
+			t.Parallel()
+			require(t, needs[module]...)
+			out, err := python(t, filepath.Join(root, "python", "tests"), env, "-m", "unittest", "-v", module)
+			if t.Log(out); err != nil || strings.Contains(out, "Ran 0 tests") {
+				t.Errorf("the tests failed or are missing: %v", err)
+			}
+		})
+	}
+}
+
+// TestInstall installs the package with pip, and uses it from a copy of ledger.py outside a clone.
+func TestInstall(t *testing.T) {
+	require(t, "pip", "setuptools")
+	const canBuild = `import setuptools, importlib.util as u
+version = tuple(int(n) for n in setuptools.__version__.split(".")[:2])
+assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
+	if _, err := python(t, ".", nil, "-c", canBuild); err != nil {
+		t.Skip("setuptools is too old to build a wheel")
+	}
+	clone, site, elsewhere := t.TempDir(), t.TempDir(), t.TempDir()
+	copyFiles(t, clone, "python/pyproject.toml")
+	copyFiles(t, clone, "python/src")
+	copyFiles(t, elsewhere, "examples/python/ledger.py")
+	elsewhere = filepath.Join(elsewhere, "examples", "python")
+
+	// -S hides all other installed packages.
+	out, err := python(t, elsewhere, []string{"PYTHONPATH="}, "-S", "ledger.py")
+	if err == nil || !strings.Contains(out, "pip install") || strings.Contains(out, "Traceback") {
+		t.Errorf("a copy of ledger.py without the package: %v: %s", err, out)
+	}
+	out, err = python(t, clone, nil, "-m", "pip", "install", "--no-build-isolation", "--no-index", "--no-cache-dir",
+		"--disable-pip-version-check", "--target", site, "./python")
+	if err != nil {
+		t.Fatalf("pip: %v: %s", err, out)
+	}
+	out, err = python(t, elsewhere, []string{"PYTHONPATH=" + site}, "-S", "-c",
+		"import ledger, ledger_client; print(ledger.Stream.__module__, ledger_client.connect.__name__)")
+	if err != nil || out != "ledger_client.legacy connect\n" {
+		t.Errorf("importing the installed package: %v: %s", err, out)
+	}
+	_, err = os.Stat(filepath.Join(site, "ledger_client", "py.typed"))
+	check(t, err)
+}

@@ -1,0 +1,64 @@
+"""Client for Ledger servers and clusters. The guide is docs/python.md in the repository.
+
+Client, Stream, Producer and Consumer are thread safe. A Reader belongs to one thread, but any thread may close it.
+"""
+
+from ._client import Client, connect
+from ._consumer import Consumer
+from ._errors import (
+    AbortedError,
+    AccessError,
+    ConsumerChangedError,
+    FencedError,
+    GapError,
+    LedgerError,
+    NotFoundError,
+    NotLeaderError,
+    OutcomeUnknownError,
+    PartialAppendError,
+    ProducerBusyError,
+    ProtocolError,
+    RewoundError,
+    ServerError,
+    StreamChangedError,
+    UnavailableError,
+    UnsupportedError,
+)
+from ._pipeline import PendingAppend
+from ._producer import Producer
+from ._query import QueryResult
+from ._reader import Reader
+from ._schema import Field, Schema
+from ._stream import Stream
+from ._time import Timestamp
+
+__all__ = [
+    "AbortedError",
+    "AccessError",
+    "Client",
+    "Consumer",
+    "ConsumerChangedError",
+    "FencedError",
+    "Field",
+    "GapError",
+    "LedgerError",
+    "NotFoundError",
+    "NotLeaderError",
+    "OutcomeUnknownError",
+    "PartialAppendError",
+    "PendingAppend",
+    "Producer",
+    "ProducerBusyError",
+    "ProtocolError",
+    "QueryResult",
+    "Reader",
+    "RewoundError",
+    "Schema",
+    "ServerError",
+    "Stream",
+    "StreamChangedError",
+    "Timestamp",
+    "UnavailableError",
+    "UnsupportedError",
+    "connect",
+]

@@ -1,0 +1,87 @@
+"""Arrow tables. pyarrow is imported on first use."""
+
+import importlib
+from collections.abc import Sequence
+from decimal import Decimal
+from typing import Any, Literal
+
+from ._dictionary import Dictionary
+from ._scan import Step
+from ._schema import Field, Schema
+from ._target import Target
+from ._time import NANOSECONDS, epoch_ns
+
+_DIGITS = {"i8": 3, "u8": 3, "i16": 5, "u16": 5, "i32": 10, "u32": 10, "i64": 19, "u64": 20}
+_UNSIGNED: dict[int, Literal["B", "H", "I", "Q"]] = {1: "B", 2: "H", 4: "I", 8: "Q"}
+
+
+def load() -> Any:
+    try:
+        importlib.import_module("pyarrow.compute")
+        return importlib.import_module("pyarrow")
+    except ImportError as e:
+        raise ImportError("Arrow tables need pyarrow: pip install pyarrow") from e
+
+
+def _integer_type(field: Field) -> Any:
+    return getattr(load(), ("uint" if field.kind[0] == "u" else "int") + field.kind[1:])()
+
+
+def field_type(field: Field, unit: str) -> Any:
+    """Returns the type that the server's Arrow output has for a field without strings."""
+    if field.is_time:
+        return load().timestamp(unit, "UTC")
+    if field.scale:
+        return load().decimal128(max(_DIGITS[field.kind], field.scale), field.scale)
+    return _integer_type(field)
+
+
+def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
+    pa, schema = load(), target.schema
+    rows = memoryview(b"".join(step.rows for step in steps))
+    fields, arrays = [], []
+    if target.parts:
+        fields.append(pa.field("partition", pa.uint16(), nullable=False))
+        arrays.append(pa.array([p for step in steps for p in step.partitions], pa.uint16()))
+    for field, offset in zip(schema.columns, schema.offsets, strict=True):
+        data = rows.cast(_UNSIGNED[field.size])[offset // field.size :: schema.record.size // field.size].tobytes()
+        array = pa.Array.from_buffers(_integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
+        if field.name in nulls:
+            is_null = pa.compute.equal(array, pa.scalar(nulls[field.name], array.type))
+            array = pa.compute.if_else(is_null, pa.scalar(None, array.type), array)
+        if not raw:
+            array = _typed(array, field, schema.unit, dictionary.texts.get(field.name))
+        fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
+        arrays.append(array)
+    return pa.Table.from_arrays(arrays, schema=pa.schema(fields, {"ledger.schema": str(schema)}))
+
+
+def _typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
+    pa = load()
+    if field.scale:
+        unscaled = stored.cast(pa.decimal128(38, 0))
+        return pa.Array.from_buffers(field_type(field, unit), len(stored), unscaled.buffers())
+    if texts:
+        codes = stored.dictionary_encode()
+        names = [texts[n - 1] if 0 < n <= len(texts) else str(n) for n in codes.dictionary.to_pylist()]
+        return pa.array(names, pa.string()).take(codes.indices)
+    return stored.view(field_type(field, unit))
+
+
+def result_column(values: Sequence[Any], kind: type, field: Field | None, schema: Schema) -> Any:
+    """Converts a column of a query. field is the stream's field that holds all its values, if there is one."""
+    pa = load()
+    if kind in (str, bool):
+        return pa.array(values, pa.string() if kind is str else pa.bool_())
+    if field:
+        return pa.array(values, field_type(field, schema.unit))
+    if kind is int:
+        return pa.array(values, pa.int64())
+    if kind is Decimal:
+        shapes = [v.as_tuple() for v in values if v is not None]
+        scale = max((-s.exponent for s in shapes), default=0)
+        digits = max((len(s.digits) + s.exponent for s in shapes), default=0) + scale
+        return pa.array(values, pa.decimal128(38, scale) if max(digits, scale) <= 38 else pa.decimal256(76, scale))
+    times = [None if v is None else epoch_ns(v) for v in values]
+    unit = "ns" if any(t and t % NANOSECONDS[schema.unit] for t in times) else schema.unit
+    return pa.array([t and t // NANOSECONDS[unit] for t in times], pa.timestamp(unit, "UTC"))

@@ -1,0 +1,82 @@
+"""The Call request and the items of its response."""
+
+import json
+import math
+import struct
+from collections.abc import Generator
+from enum import IntEnum
+from typing import Any
+
+from ._connection import Connection
+from ._errors import ProtocolError, UnsupportedError, from_failure
+from ._wire import BODY_MAX, CREDIT, HAS_CALLS, HEADER, Type
+
+
+class Item(IntEnum):
+    IDLE = 0  # not sent by servers: nothing has arrived for a moment
+    VALUE = 1
+    FAILURE = 2
+    STEP = 3
+    PROBLEM = 4
+    COLUMNS = 5
+    ROW = 6
+    EVENT = 7
+
+
+def has_calls(c: Connection) -> bool:
+    return bool(c.flags & HAS_CALLS)
+
+
+def to_json(value: object) -> bytes:
+    """Raises ValueError for a lone surrogate, which the server would replace."""
+    text = json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode()
+    if len(text) > BODY_MAX - 8:
+        raise ValueError(f"the request has {len(text)} bytes, and the limit is 8 MiB")
+    return text
+
+
+def staleness(seconds: float | None) -> dict[str, int]:
+    return {} if seconds is None else {"max_staleness_ns": int(seconds * 1e9)}
+
+
+def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
+    """Yields the kind and the content of each item. A failure item is raised."""
+    if not has_calls(c):
+        raise UnsupportedError(f"{c.address} is too old for {call['op']!r}: upgrade the server")
+    text = to_json(call)
+    request = c.start(Type.CALL, struct.pack("<I", len(text)) + text)
+    pending, used, last = bytearray(), 0, False
+    try:
+        while not last:
+            frame = c.receive(request)
+            if frame is None:
+                yield Item.IDLE, b""
+                continue
+            body = c.body_of(frame, Type.RESULT)
+            last = bool(body[0] & 1)
+            pending += memoryview(body)[4:]
+            used += HEADER.size + 4 + len(body)
+            if used >= CREDIT // 4 and not last:
+                c.grant(request, used)
+                used = 0
+            while len(pending) >= 5 and len(pending) >= (end := 5 + int.from_bytes(pending[1:5], "little")):
+                kind, content = pending[0], bytes(pending[5:end])
+                del pending[:end]
+                if kind == Item.FAILURE:
+                    raise from_failure(json.loads(content))
+                yield kind, content
+        if pending:
+            raise ProtocolError(f"{c.address}: the response ends within an item")
+    finally:
+        c.finish(request, cancel=not last)
+
+
+def value(c: Connection, call: dict[str, Any], deadline: float = math.inf) -> Any:
+    """Returns the result of an operation that has one value."""
+    result = None
+    for kind, content in items(c, call):
+        if kind == Item.VALUE:
+            result = json.loads(content)
+        elif kind == Item.IDLE:
+            c.check_deadline(deadline)
+    return result

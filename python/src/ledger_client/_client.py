@@ -1,0 +1,80 @@
+"""The entry point."""
+
+import json
+import ssl
+from collections.abc import Iterable, Sequence
+
+from ._address import Path, parse_addresses, tls_context
+from ._session import Nodes
+from ._stream import Stream
+from ._target import describe
+from ._wire import STALENESS_MAX_MS, Type
+
+_TOKEN_MAX = 4096 - 10  # Hello is limited to 4 KiB
+
+
+class Client:
+    """The connections to one server or cluster. Create it with connect. It is thread safe."""
+
+    def __init__(self, nodes: Nodes) -> None:
+        self._nodes = nodes
+
+    @property
+    def cluster_id(self) -> str | None:
+        """The ID of the cluster, or None for a standalone server."""
+        return self._nodes.cluster_id
+
+    def streams(self) -> list[str]:
+        """Returns the names of the streams that the credential may use."""
+        stats = self._nodes.run(lambda c, deadline: c.ask(Type.STATS, bytes(4), Type.STATS, deadline))
+        return list(json.loads(stats[4:]).get("streams") or ())
+
+    def stream(self, name: str, *, schema: str | None = None, learn: Iterable[str] = ()) -> Stream:
+        """Opens a stream, a partition set, or a partition such as "fills@3".
+
+        schema, such as "ns px:i64:2 qty:u32", is checked against the stream's. learn names the fields that take
+        new strings, besides sym and those that already have strings.
+        """
+        nodes = self._nodes
+        target = nodes.run(lambda c, deadline: describe(c, name, None, nodes.max_staleness, deadline))
+        target.check_schema(schema)
+        return Stream(nodes, target, learn)
+
+    def close(self) -> None:
+        """Closes all connections. Calls in other threads fail. Flush producers first."""
+        self._nodes.close()
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def connect(
+    addresses: str | Sequence[str],
+    *,
+    token: str = "",
+    tls: bool | ssl.SSLContext | None = None,
+    ca: Path | None = None,
+    cert: Path | None = None,
+    key: Path | None = None,
+    timeout: float | None = 30,
+    max_staleness: float | None = 0,
+) -> Client:
+    """Connects to a server, or to a cluster given the addresses of all its nodes. It fails if none responds.
+
+    ca, cert and key are PEM files, and imply TLS. tls=True uses the system's certificate authorities.
+    timeout is how many seconds an operation retries without progress; None retries without limit.
+    max_staleness, in seconds, bounds the age of cluster reads. 0 is linearizable, and None accepts any age.
+    """
+    if timeout is not None and not timeout > 0:
+        raise ValueError(f"timeout must be positive or None, got {timeout}")
+    if max_staleness is not None and not 0 <= max_staleness * 1000 <= STALENESS_MAX_MS:
+        raise ValueError(f"max_staleness must be from 0 to {STALENESS_MAX_MS // 1000} or None, got {max_staleness}")
+    if len(token.encode()) > _TOKEN_MAX:
+        raise ValueError(f"the token is longer than {_TOKEN_MAX} bytes")
+    nodes = Nodes(parse_addresses(addresses), token, tls_context(tls, ca, cert, key), timeout, max_staleness)
+    with nodes.borrow() as session:
+        session.connection()
+    return Client(nodes)

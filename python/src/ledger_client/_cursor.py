@@ -1,0 +1,39 @@
+"""The position of a read in each partition."""
+
+import json
+from typing import Any, NamedTuple
+
+from ._wire import ANY
+
+
+class Span(NamedTuple):
+    stream: bytes
+    lineage: int
+    next: int
+    end: int  # exclusive
+
+
+Cursor = tuple[Span, ...]
+
+
+def cursor_to_json(cursor: Cursor) -> list[dict[str, Any]]:
+    return [{"next": {"Stream": list(s.stream), "Lineage": s.lineage, "Seq": s.next}, "end": s.end} for s in cursor]
+
+
+def cursor_from_json(spans: list[dict[str, Any]]) -> Cursor:
+    return tuple(Span(bytes(s["next"]["Stream"]), s["next"]["Lineage"], s["next"]["Seq"], s["end"]) for s in spans)
+
+
+def format_cursor(cursor: Cursor) -> str:
+    """Returns the JSON form of store.Cursor."""
+    return json.dumps(cursor_to_json(cursor), separators=(",", ":"))
+
+
+def parse_cursor(text: str | bytes) -> Cursor:
+    try:
+        cursor = cursor_from_json(json.loads(text))
+        if cursor and all(len(s.stream) == 16 and all(0 <= n <= ANY for n in s[1:]) for s in cursor):
+            return cursor
+    except (ValueError, TypeError, KeyError):
+        pass
+    raise ValueError(f"resume is not a cursor: {text!r:.80}")

@@ -1,0 +1,42 @@
+"""The strings, such as symbols, that the codes in a stream's fields stand for."""
+
+import json
+import struct
+from typing import Any
+
+from . import _call
+from ._connection import Connection
+from ._errors import ProtocolError
+from ._target import Target, shared_handle
+from ._wire import Type
+
+
+class Dictionary:
+    """An immutable snapshot. Code n of a field is texts[field][n - 1]."""
+
+    def __init__(self, tag: str = "", fields: dict[str, list[dict[str, Any]]] | None = None) -> None:
+        self.tag = tag
+        fields = fields or {}
+        self.texts = {name: [e["text"] for e in entries] for name, entries in fields.items() if entries}
+        self.ticks: dict[int, str] = {i + 1: e["tick"] for i, e in enumerate(fields.get("sym") or ()) if e.get("tick")}
+
+
+def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
+    """Returns the node's dictionary, which is known itself if nothing has changed."""
+    if not _call.has_calls(c):
+        stats = c.ask(Type.STATS, struct.pack("<I", shared_handle(c, target, deadline)), Type.STATS, deadline)
+        return Dictionary("", json.loads(stats[4:]).get("texts"))
+    got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
+    return known if got["tag"] == known.tag else Dictionary(got["tag"], got.get("fields"))
+
+
+def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:
+    """Returns the codes of strings, and durably assigns codes to new ones."""
+    if _call.has_calls(c):
+        codes = _call.value(c, target.call("intern", field=field, entries=[{"text": t} for t in texts]), deadline)
+    else:
+        body = struct.pack("<I", shared_handle(c, target, deadline)) + _call.to_json({"field": field, "texts": texts})
+        codes = json.loads(c.ask(Type.LEARN, body, Type.LEARN, deadline)[4:])["numbers"]
+    if len(codes) != len(texts):
+        raise ProtocolError(f"{c.address} returned {len(codes)} codes for {len(texts)} strings")
+    return dict(zip(texts, codes, strict=True))

@@ -1,0 +1,144 @@
+"""Validation of records, and their conversion to stored integers."""
+
+import threading
+from collections.abc import Iterable, Mapping, Sequence
+from decimal import Decimal
+from fractions import Fraction
+from functools import partial
+from typing import Any
+
+from . import _dictionary
+from ._connection import Connection
+from ._dictionary import Dictionary
+from ._schema import Field
+from ._session import Nodes
+from ._target import Target
+from ._values import to_decimal, to_integer
+
+Record = Mapping[str, Any] | Sequence[Any]
+
+# The codes of package shapes, which apply unless the field has a dictionary.
+_KINDS = "limit reduce cancel ioc print market halt resume replace fok post-only execute clear"
+NAMED_CODES = {
+    "side": {"buy": 0, "sell": 1, "none": 2},
+    "kind": {name: code for code, name in enumerate(_KINDS.split(), 1)},
+}
+
+
+class Encoder:
+    """Caches the stream's dictionary. It is thread safe."""
+
+    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
+        self._nodes, self._target, self._schema = nodes, target, target.schema
+        self.learn = frozenset([learn] if isinstance(learn, str) else learn)
+        for name in self.learn:
+            field = self._schema.columns[self._schema.index(name)]
+            if field.scale or field.is_time or name == "seq":
+                raise ValueError(f"{field} cannot hold strings")
+        self._lock = threading.Lock()
+        self._dictionary: Dictionary | None = None
+        self._codes: dict[str, dict[str, int]] = {}
+
+    def encode(self, records: Iterable[Record], raw: bool, limit: int) -> list[list[int]]:
+        """Returns ts and the fields of each record. New strings are stored only if all records are valid."""
+        if isinstance(records, Mapping):
+            raise TypeError("expected a list of records, got one mapping")
+        rows = []
+        for i, record in enumerate(records):
+            if i == limit:
+                raise ValueError(f"a batch for {self._target.name} may have at most {limit} records")
+            rows.append(self._values(i, record))
+        self._nodes.check()
+        with self._lock:
+            if not raw and rows and (self._dictionary is None or self._has_unknown_field(rows)):
+                self._refresh()
+            new: dict[str, dict[str, None]] = {}
+            for i, row in enumerate(rows):
+                self._convert(i, row, raw, new)
+            for name, texts in new.items():
+                self._codes.setdefault(name, {}).update(self._nodes.run(partial(self._intern, name, list(texts))))
+                at = self._schema.index(name) - 1
+                for row in rows:
+                    if isinstance(row[at], str):
+                        row[at] = self._codes[name][row[at]]
+            if not raw:
+                self._check_ticks(rows)
+        return rows
+
+    def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
+        return _dictionary.intern(c, self._target, name, texts, deadline)
+
+    def _refresh(self) -> None:
+        known = self._dictionary or Dictionary()
+        self._dictionary = self._nodes.run(lambda c, deadline: _dictionary.fetch(c, self._target, known, 0, deadline))
+        for name, texts in self._dictionary.texts.items():
+            self._codes.setdefault(name, {}).update((text, code) for code, text in enumerate(texts, 1))
+
+    def _has_unknown_field(self, rows: list[list[Any]]) -> bool:
+        """Reports whether a string would be refused, although another client may have added it meanwhile."""
+        return any(
+            isinstance(row[at], str) and row[at] not in self._known(f.name)
+            for at, f in enumerate(self._schema.fields, 1)
+            if not f.scale and not self._learns(f.name)
+            for row in rows
+        )
+
+    def _known(self, name: str) -> dict[str, int]:
+        return self._codes.get(name) or ({} if name in self.learn else NAMED_CODES.get(name, {}))
+
+    def _learns(self, name: str) -> bool:
+        return name in self.learn or name == "sym" or name in self._codes and name not in NAMED_CODES
+
+    def _values(self, i: int, record: Record) -> list[Any]:
+        names = self._schema.names[1:]
+        if isinstance(record, Mapping):
+            for name in record:
+                if name not in names and name not in ("seq", "partition"):
+                    raise ValueError(f"record {i}: no field {name!r}; {self._target.name} has {', '.join(names)}")
+            if missing := [name for name in names if name not in record]:
+                raise ValueError(f"record {i} lacks {', '.join(missing)}")
+            return [record[name] for name in names]
+        if not isinstance(record, Sequence) or isinstance(record, (str, bytes, bytearray)):
+            raise TypeError(f"record {i}: expected a mapping or a tuple, got {type(record).__name__}")
+        if len(record) != len(names):
+            raise ValueError(f"record {i} has {len(record)} values, expected {len(names)}: {', '.join(names)}")
+        return list(record)
+
+    def _convert(self, i: int, row: list[Any], raw: bool, new: dict[str, dict[str, None]]) -> None:
+        for at, field in enumerate(self._schema.columns[1:]):
+            try:
+                if raw:
+                    row[at] = to_integer(row[at], field, self._schema.unit, raw)
+                elif isinstance(stored := self._stored(row[at], field), str):
+                    new.setdefault(field.name, {})[stored] = None
+                else:
+                    row[at] = stored
+            except (TypeError, ValueError) as e:
+                kind = TypeError if isinstance(e, TypeError) else ValueError
+                raise kind(f"record {i}, field {field.name}: {e}") from None
+
+    def _stored(self, value: Any, field: Field) -> int | str:
+        """Returns a string if it still needs a code."""
+        name = field.name
+        strings = name in self._codes or name in self.learn
+        if value is None and (strings or name == "sym" or field.is_time and name != "ts"):
+            return 0
+        if isinstance(value, str) and not field.scale and not field.is_time:
+            code = self._known(name).get(value)
+            if code is None and not self._learns(name):
+                raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
+            return value if code is None else code
+        if strings and name not in NAMED_CODES:
+            raise TypeError(f"expected a string, got {type(value).__name__}; to append codes, use raw=True")
+        return to_integer(value, field, self._schema.unit)
+
+    def _check_ticks(self, rows: list[list[int]]) -> None:
+        if not self._dictionary or not self._dictionary.ticks or "px" not in self._schema.names:
+            return
+        sym, px = self._schema.index("sym") - 1, self._schema.index("px") - 1
+        scale = self._schema.columns[px + 1].scale
+        for i, row in enumerate(rows):
+            tick = self._dictionary.ticks.get(row[sym])
+            if tick and Fraction(row[px], 10**scale) % Fraction(Decimal(tick)):
+                price = to_decimal(row[px], scale)
+                raise ValueError(f"record {i}, field px: {price} is not a multiple of the symbol's tick, {tick}")

@@ -1,0 +1,67 @@
+"""Producers with their own connection, for pipelining, restarts and takeovers."""
+
+from collections.abc import Iterable
+
+from ._encoder import Encoder, Record
+from ._pipeline import PendingAppend, Pipeline
+from ._wire import ANY
+
+
+def check_sequence(name: str, value: int | None) -> None:
+    if value is not None and not (isinstance(value, int) and 0 <= value < ANY):
+        raise ValueError(f"{name} must be an int from 0 to 2**64 - 2, got {value!r}")
+
+
+class Producer:
+    """Appends numbered batches to one stream or partition. Create it with Stream.producer.
+
+    It is thread safe: calls take turns. When a batch fails, all batches submitted after it fail too, and the
+    call that notices raises an error. Unless that error is final, the next batch takes the failed batch's number.
+    """
+
+    def __init__(self, pipeline: Pipeline, encoder: Encoder) -> None:
+        self._pipeline, self._encoder = pipeline, encoder
+
+    @property
+    def id(self) -> bytes:
+        """The producer ID."""
+        return self._pipeline.producer
+
+    @property
+    def last_batch(self) -> int:
+        """The number of the last acknowledged batch, including those of earlier runs. Numbers start at 1."""
+        return self._pipeline.newest
+
+    def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
+        """Appends one batch and returns its sequence numbers. See Stream.append."""
+        with self._pipeline.lock:
+            return self.submit(records, at=at, raw=raw).result()
+
+    def submit(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> PendingAppend:
+        """Sends a batch without waiting for its acknowledgement. An empty batch takes no number."""
+        check_sequence("at", at)
+        return self._pipeline.submit(self._encoder.encode(records, raw, self._pipeline.target.batch_max), at)
+
+    def flush(self) -> None:
+        """Waits until all submitted batches are acknowledged, or raises the first failure.
+
+        After an OutcomeUnknownError that a timeout caused, the batches are still queued, and flush retries them.
+        """
+        self._pipeline.flush()
+
+    def close(self) -> None:
+        """Flushes and releases the producer ID."""
+        try:
+            if self._pipeline.queue:
+                self.flush()
+        finally:
+            self._pipeline.close()
+
+    def __enter__(self) -> "Producer":
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind is None:
+            self.close()
+        else:
+            self._pipeline.close()

@@ -1,0 +1,164 @@
+"""The iterator over the records of a read or a tail."""
+
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any
+
+from . import _arrow
+from ._cursor import format_cursor
+from ._errors import GapError, LedgerError, UnsupportedError
+from ._scan import Pause, Scan, Step, Steps
+from ._session import Nodes
+from ._time import from_stored
+from ._values import to_decimal
+
+if TYPE_CHECKING:
+    import pyarrow
+
+
+class Reader:
+    """Yields each record as a dict of seq, ts and the fields, and for a set also partition.
+
+    After a GapError or a RewoundError, iteration may continue. Any other error is raised again by later calls.
+    One thread may iterate. Any thread may call close.
+    """
+
+    def __init__(
+        self,
+        nodes: Nodes,
+        scan: Scan,
+        nulls: dict[str, int],
+        on_gap: Callable[[GapError], object] | None,
+        idle_timeout: float | None = None,
+    ) -> None:
+        self._scan, self._schema, self._nulls = scan, scan.target.schema, nulls
+        self._raw, self._on_gap, self._idle_timeout = not scan.with_dictionary, on_gap, idle_timeout
+        if scan.target.parts and "partition" in self._schema.names:
+            scan.target.require_single("reading a field named partition")
+        self._steps = _steps(nodes, scan)
+        self._lock = threading.Lock()  # held while _steps runs
+        self._closed = False
+        self._failure: BaseException | None = None
+        self._step = Step(())
+        self._index = 0  # of the next record in _step
+        while not self._step.cursor and (step := next(self._steps, None)) is not None:  # this fixes the start
+            if isinstance(step, Step):
+                self._step = step
+
+    def __iter__(self) -> "Reader":
+        return self
+
+    def __next__(self) -> dict[str, Any]:
+        if not self._advance():
+            raise StopIteration
+        step, layout = self._step, self._schema.record
+        record: dict[str, Any] = {"partition": step.partitions[self._index]} if step.partitions else {}
+        record.update(zip(self._schema.names, layout.unpack_from(step.rows, self._index * layout.size), strict=True))
+        if self._nulls or not self._raw:
+            self._decode(record)
+        self._index += 1
+        return record
+
+    @property
+    def cursor(self) -> str:
+        """The position after the records returned so far. Pass it as resume to Stream.read or Stream.tail."""
+        step, layout = self._step, self._schema.record
+        spans = list(step.cursor)
+        for i in reversed(range(self._index, len(step.rows) // layout.size)):
+            partition = step.partitions[i] if step.partitions else 0
+            spans[partition] = spans[partition]._replace(next=layout.unpack_from(step.rows, i * layout.size)[0])
+        return format_cursor(tuple(spans))
+
+    def to_arrow(self) -> "pyarrow.Table":
+        """Returns the remaining records as a table, with the types of the server's Arrow output."""
+        if self._scan.follow and self._idle_timeout is None:
+            raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
+        _arrow.load()
+        steps = list(self._remaining())
+        return self._table(steps)
+
+    def arrow_batches(self) -> Iterator["pyarrow.RecordBatch"]:
+        """Yields the remaining records in batches, as they arrive."""
+        _arrow.load()
+        for step in self._remaining():
+            yield from self._table([step]).to_batches()
+
+    def close(self) -> None:
+        """Ends the iteration, also in another thread."""
+        self._closed = True
+        if self._lock.acquire(blocking=False):  # otherwise the iterating thread cleans up
+            try:
+                self._steps.close()
+            finally:
+                self._lock.release()
+
+    def __enter__(self) -> "Reader":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _table(self, steps: list[Step]) -> "pyarrow.Table":
+        return _arrow.records_table(self._scan.target, steps, self._scan.dictionary, self._nulls, self._raw)
+
+    def _remaining(self) -> Iterator[Step]:
+        width = self._schema.record.size
+        while self._advance():
+            step, start = self._step, self._index
+            self._index = len(step.rows) // width
+            yield step._replace(rows=step.rows[start * width :], partitions=step.partitions[start:])
+
+    def _advance(self) -> bool:
+        """Makes a record available, and reports whether there is one."""
+        idle_since = time.monotonic()
+        while not self._closed:
+            if problem := self._step.problem:
+                self._step = self._step._replace(problem=None)
+                if not isinstance(problem, GapError) or self._on_gap is None:
+                    raise problem
+                self._on_gap(problem)
+            if self._index * self._schema.record.size < len(self._step.rows):
+                return True
+            step = self._pull()
+            if step is None:
+                break
+            if isinstance(step, Step):
+                self._step, self._index = step, 0
+            elif step is Pause.RECONNECTING:
+                idle_since = time.monotonic()
+            elif self._idle_timeout is not None and time.monotonic() - idle_since >= self._idle_timeout:
+                break
+        self.close()
+        return False
+
+    def _pull(self) -> Step | Pause | None:
+        if self._failure:  # a finished generator would look like the end of the stream
+            raise self._failure
+        with self._lock:
+            try:
+                return next(self._steps, None)
+            except BaseException as e:
+                self._failure = e if isinstance(e, Exception) else LedgerError("the read was interrupted")
+                raise
+
+    def _decode(self, record: dict[str, Any]) -> None:
+        texts = self._scan.dictionary.texts
+        for field in self._schema.columns[1:]:
+            name = field.name
+            stored = record[name]
+            if self._nulls.get(name) == stored:
+                record[name] = None
+            elif self._raw:
+                continue
+            elif field.scale:
+                record[name] = to_decimal(stored, field.scale)
+            elif name in texts:
+                record[name] = texts[name][stored - 1] if 0 < stored <= len(texts[name]) else stored or None
+            elif field.is_time:
+                record[name] = from_stored(stored, self._schema.unit) if stored or name == "ts" else None
+
+
+def _steps(nodes: Nodes, scan: Scan) -> Steps:
+    with nodes.borrow() as session:
+        yield from scan.steps(session)

@@ -1,0 +1,174 @@
+"""Reads and tails that continue across reconnects, as a series of encoded steps."""
+
+import contextlib
+import json
+import struct
+import time
+from collections.abc import Generator
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any, NamedTuple
+
+from . import _call, _dictionary
+from ._call import Item
+from ._connection import Connection
+from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json
+from ._dictionary import Dictionary
+from ._errors import GapError, LedgerError, RewoundError, ServerError, UnsupportedError, code_of, from_failure
+from ._session import Retry, Session
+from ._target import Opened, Target, describe, open_handle, release_handle
+from ._wire import ANY, CREDIT, HEADER, Code, Type
+
+_PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
+
+
+class Step(NamedTuple):
+    """Records, a problem after which the scan continues, or only a new cursor."""
+
+    cursor: Cursor  # after this step
+    rows: bytes = b""
+    partitions: tuple[int, ...] = ()  # of each record, for a set
+    problem: ServerError | None = None
+
+
+class Pause(Enum):
+    """Returns control to the caller while no step is available."""
+
+    IDLE = 1
+    RECONNECTING = 2
+
+
+Steps = Generator[Step | Pause, None, None]
+
+
+@dataclass
+class Scan:
+    target: Target
+    follow: bool
+    start: int | None = None
+    end: int | None = None
+    last: int | None = None
+    filters: dict[str, Any] = field(default_factory=dict)  # where, since and until
+    cursor: Cursor = ()
+    by_handle: bool = False  # use Read and Tail even if the server has Call
+    with_dictionary: bool = False
+    dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
+
+    def steps(self, session: Session) -> Steps:
+        retry = Retry(session)
+        while True:
+            try:
+                c = session.connection()
+                with contextlib.closing(self._attempt(c, session, retry)) as steps:
+                    for step in steps:
+                        suspended = time.monotonic()
+                        yield step
+                        retry.deadline += time.monotonic() - suspended  # the caller's time does not count
+                return
+            except LedgerError as e:
+                lagging = code_of(e) == Code.RANGE and self.cursor and len(session.nodes.addresses) > 1
+                if not lagging and not session.is_transient(e):
+                    raise
+                retry.pause(e)
+            yield Pause.RECONNECTING
+
+    def _attempt(self, c: Connection, session: Session, retry: Retry) -> Steps:
+        nodes = session.nodes
+        source = self._by_call if _call.has_calls(c) and not self.by_handle else self._by_handle
+        # A node that is cut off keeps its connections, and would look like a stream without new records.
+        probes = self.follow and nodes.cluster_id and (len(nodes.addresses) > 1 or nodes.max_staleness is not None)
+        quiet_since, first = time.monotonic(), True
+        with contextlib.closing(source(c, nodes.max_staleness, retry)) as steps:
+            for step in steps:
+                if isinstance(step, Pause):
+                    if not first and not probes:
+                        retry.progress()
+                    elif probes and time.monotonic() - quiet_since >= _PROBE_SECONDS:
+                        self._probe(c, max(nodes.max_staleness or 0, _PROBE_SECONDS))
+                        retry.progress()
+                        quiet_since = time.monotonic()
+                    yield step
+                    continue
+                if self.with_dictionary and (step.rows or first):  # a node stores a string before its records
+                    deadline = time.monotonic() + nodes.timeout
+                    self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
+                advanced, self.cursor, first = step.cursor != self.cursor, step.cursor, False
+                if advanced:
+                    retry.progress()
+                    quiet_since = time.monotonic()
+                yield step
+
+    def _probe(self, c: Connection, max_staleness: float) -> None:
+        describe(c, self.target.name, self.target.id, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
+
+    def _by_call(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
+        request = {**self.filters, "follow": self.follow}
+        if self.cursor and self.cursor[0].lineage == ANY:  # from a server without Call
+            request |= {"from": self.cursor[0].next, "to": None if self.follow else self.cursor[0].end}
+        elif self.cursor:
+            request["resume"] = cursor_to_json(self.cursor)
+        else:
+            request |= {"from": self.start, "to": self.end, "last": self.last}
+        with contextlib.closing(_call.items(c, self.target.call("scan", max_staleness, scan=request))) as items:
+            for kind, content in items:
+                if kind == Item.IDLE:
+                    yield Pause.IDLE
+                elif kind == Item.STEP:
+                    yield _decode_step(content)
+                elif kind == Item.PROBLEM:
+                    problem = json.loads(content)
+                    yield Step(cursor_from_json(problem["cursor"]), problem=from_failure(problem["failure"]))
+
+    def _by_handle(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
+        """Uses Read and Tail, for servers without Call."""
+        if self.filters:
+            raise UnsupportedError(f"{c.address} is too old for where, since and until: upgrade the server")
+        opened = open_handle(c, self.target.name, retry.deadline, stream_id=self.target.id, max_staleness=max_staleness)
+        try:
+            yield from self._ranges(c, opened)
+        finally:
+            release_handle(c, opened.handle)
+
+    def _ranges(self, c: Connection, opened: Opened) -> Steps:
+        if self.cursor:
+            span = self.cursor[0]
+        else:
+            end = opened.published if self.end is None else min(self.end, opened.published)
+            start = opened.oldest if self.start is None else self.start
+            span = Span(self.target.id, ANY, start if self.last is None else max(start, end - self.last), end)
+        yield Step((span,))
+        while self.follow or span.next < span.end:
+            try:
+                yield from self._records(c, opened.handle, span)
+                return
+            except (GapError, RewoundError) as e:
+                span = self.cursor[0]
+                rewound = isinstance(e, RewoundError)
+                span = span._replace(next=e.a, lineage=ANY) if rewound else span._replace(next=max(span.next, e.b))
+                yield Step((span,), problem=e)
+
+    def _records(self, c: Connection, handle: int, span: Span) -> Steps:
+        kind, end = (Type.TAIL, ANY) if self.follow else (Type.READ, span.end)
+        request = c.start(kind, struct.pack("<I4xQQQ", handle, span.next, end, span.lineage))
+        used = 0
+        try:
+            while (frame := c.receive(request)) is None or frame.type != Type.END:
+                if frame is None:
+                    yield Pause.IDLE
+                    continue
+                body = c.body_of(frame, Type.RECORDS)
+                count, first, lineage = struct.unpack_from("<IQ16xQ", body)
+                used += HEADER.size + 4 + len(body)
+                if used >= CREDIT // 4:
+                    c.grant(request, used)
+                    used = 0
+                yield Step((span._replace(lineage=lineage, next=first + count),), body[36:])
+        finally:
+            c.finish(request, cancel=True)
+
+
+def _decode_step(content: bytes) -> Step:
+    spans, indexes = struct.unpack_from("<II", content)
+    at = 8 + 40 * spans
+    cursor = tuple(map(Span._make, struct.iter_unpack("<16sQQQ", content[8:at])))
+    return Step(cursor, content[at + 2 * indexes :], struct.unpack_from(f"<{indexes}H", content, at))

@@ -1,0 +1,220 @@
+"""The choice of a node, the cluster's identity, and retries."""
+
+import contextlib
+import json
+import math
+import os
+import random
+import ssl
+import threading
+import time
+import weakref
+from collections.abc import Callable, Iterator
+from typing import TypeVar
+
+from ._address import Address
+from ._connection import Connection
+from ._errors import (
+    ConnectionLostError,
+    LedgerError,
+    NotLeaderError,
+    ProtocolError,
+    ServerError,
+    StreamChangedError,
+    UnavailableError,
+    code_of,
+)
+from ._wire import DEAD_SECONDS, Code, Type
+
+T = TypeVar("T")
+
+_IDLE_MAX = 4  # sessions
+_FAILOVER_SECONDS = 2.0  # of silence, before a client with several addresses tries the next one
+_TRANSIENT = (
+    Code.CHECKSUM,
+    Code.OVERLOADED,
+    Code.SHUTDOWN,
+    Code.ABORTED,
+    Code.NO_HANDLE,
+    Code.NOT_LEADER,
+    Code.DIVERGED,
+    Code.STALE,
+    Code.CLOSED,
+)
+
+
+class Nodes:
+    """The settings and sessions of one client. It is thread safe."""
+
+    def __init__(
+        self,
+        addresses: list[Address],
+        token: str,
+        tls: ssl.SSLContext | None = None,
+        timeout: float | None = None,
+        max_staleness: float | None = None,
+    ) -> None:
+        self.addresses, self.max_staleness = addresses, max_staleness
+        self.timeout = math.inf if timeout is None else timeout
+        self.preferred = 0  # the address that last worked
+        self.cluster_id: str | None = None
+        self._token, self._tls = token.encode(), tls
+        self._identity: str | None = None
+        self._pid = os.getpid()
+        self._lock = threading.RLock()
+        self._closed = False
+        self._idle: list[Session] = []
+        self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
+
+    def check(self) -> None:
+        if self._closed:
+            raise LedgerError("the client is closed")
+        if self._pid != os.getpid():
+            raise LedgerError("the client was created before a fork: connect again in this process")
+
+    def close(self) -> None:
+        self._closed = True
+        if self._pid == os.getpid():
+            with self._lock:
+                connections = list(self._connections)
+            for connection in connections:
+                connection.close()
+
+    def connect(self, index: int, patience: float) -> Connection:
+        """Returns a connection to a node of the cluster that was reached first."""
+        c = Connection(self.addresses[index], self._tls, patience)
+        try:
+            c.hello(self._token)
+            stats = c.ask(Type.STATS, bytes(4) + b'{"only":"identity"}', Type.STATS, time.monotonic() + DEAD_SECONDS)
+            cluster_id = (json.loads(stats[4:]).get("cluster") or {}).get("id")
+            # Two standalone servers never share a history, even if one is a backup of the other.
+            identity = f"cluster {cluster_id}" if cluster_id else f"the standalone server {c.address}"
+            with self._lock:
+                self.check()
+                if self._identity not in (None, identity):
+                    text = f"{c.address} belongs to {identity}, but this client belongs to {self._identity}"
+                    raise StreamChangedError(Code.CHANGED, text)
+                self._identity, self.cluster_id, self.preferred = identity, cluster_id, index
+                self._connections.add(c)
+        except BaseException:
+            c.close()
+            raise
+        return c
+
+    @contextlib.contextmanager
+    def borrow(self) -> Iterator["Session"]:
+        self.check()
+        with self._lock:
+            session = self._idle.pop() if self._idle else Session(self)
+        try:
+            yield session
+        finally:
+            with self._lock:
+                if len(self._idle) < _IDLE_MAX:
+                    self._idle.append(session)
+                else:
+                    session.disconnect()
+
+    def run(self, attempt: Callable[[Connection, float], T]) -> T:
+        """Repeats an idempotent operation, which receives its deadline, until it succeeds or fails permanently."""
+        with self.borrow() as session:
+            retry = Retry(session)
+            while True:
+                try:
+                    return attempt(session.connection(), retry.deadline)
+                except LedgerError as e:
+                    if not session.is_transient(e):
+                        raise
+                    retry.pause(e)
+
+
+class Session:
+    """At most one connection at a time, which moves between nodes. It is not thread safe."""
+
+    def __init__(self, nodes: Nodes) -> None:
+        self.nodes = nodes
+        self._index = nodes.preferred
+        self._current: Connection | None = None
+        self._patience = _FAILOVER_SECONDS if len(nodes.addresses) > 1 else DEAD_SECONDS
+
+    def connection(self) -> Connection:
+        """Returns the current connection, or tries each address once."""
+        self.nodes.check()
+        if self._current and self._current.alive():
+            return self._current
+        self.disconnect()
+        failures: list[LedgerError] = []
+        for _ in self.nodes.addresses:
+            try:
+                self._current = self.nodes.connect(self._index, self._patience)
+                return self._current
+            except (StreamChangedError, ProtocolError) as e:
+                failures.append(e)
+            except LedgerError as e:
+                if not self.is_transient(e):
+                    raise
+                failures.append(e)
+            self._advance()
+        if len(failures) == 1 or not any(self.is_transient(e) for e in failures):
+            raise failures[0]
+        self._wait_longer()
+        raise ConnectionLostError("no node is reachable: " + "; ".join(map(str, failures)))
+
+    def disconnect(self) -> None:
+        if self._current:
+            self._current.close()
+            self._current = None
+
+    def is_transient(self, error: LedgerError) -> bool:
+        if isinstance(error, NotLeaderError) and error.text and len(self.nodes.addresses) == 1:
+            return False
+        if isinstance(error, ServerError):
+            return error.code in _TRANSIENT or error.unknown or "memory_busy" in error.kinds
+        return isinstance(error, ConnectionLostError)
+
+    def leave(self, error: LedgerError) -> None:
+        """Moves to the leader if the error names one of the client's addresses, or else to the next node."""
+        if self._current and self._current.timed_out:
+            self._wait_longer()
+        self.disconnect()
+        known = [str(address) for address in self.nodes.addresses]
+        if isinstance(error, NotLeaderError) and error.text in known and error.text != known[self._index]:
+            self._index = known.index(error.text)
+        else:
+            self._advance()
+
+    def _advance(self) -> None:
+        self._index = (self._index + 1) % len(self.nodes.addresses)
+
+    def _wait_longer(self) -> None:
+        """A slow network must not make every node look dead for ever."""
+        self._patience = min(self._patience * 1.5, DEAD_SECONDS)
+
+    def reset_patience(self) -> None:
+        if len(self.nodes.addresses) > 1:
+            self._patience = _FAILOVER_SECONDS
+
+
+class Retry:
+    """The backoff and the deadline of one operation. Progress restarts both."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._tries = 0
+        self.deadline = time.monotonic() + session.nodes.timeout
+
+    def progress(self) -> None:
+        self._tries = 0
+        self.deadline = time.monotonic() + self._session.nodes.timeout
+        self._session.reset_patience()
+
+    def pause(self, error: LedgerError) -> None:
+        """Prepares the next attempt, or raises UnavailableError."""
+        nodes = self._session.nodes
+        if code_of(error) != Code.ABORTED or self._tries:
+            self._session.leave(error)
+        if time.monotonic() >= self.deadline:
+            raise UnavailableError(f"gave up after {nodes.timeout:g} s: {error}") from error
+        if self._tries:
+            time.sleep(min(0.005 * 2 ** min(self._tries, 6), 0.2) * random.uniform(0.5, 1))
+        self._tries += 1

@@ -1,0 +1,191 @@
+"""The operations on an open stream."""
+
+import uuid
+from collections.abc import Callable, Iterable, Mapping
+from datetime import datetime
+from typing import Any
+
+from . import _query
+from ._consumer import Consumer
+from ._cursor import parse_cursor
+from ._encoder import Encoder, Record
+from ._errors import GapError, StreamChangedError, UnsupportedError
+from ._pipeline import Pipeline
+from ._producer import Producer, check_sequence
+from ._query import QueryResult
+from ._reader import Reader
+from ._scan import Scan
+from ._session import Nodes, Session
+from ._target import Target, describe
+from ._values import stored_nulls, to_integer
+from ._wire import Code
+from ._writer import Writer
+
+
+class Stream:
+    """A stream, a partition set or one partition. Open it with Client.stream. It is thread safe."""
+
+    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
+        self.name, self.id, self.schema = target.name, target.id, target.schema
+        self.batch_max = target.batch_max  # the most records in one append
+        self._nodes, self._target = nodes, target
+        self._encoder = Encoder(nodes, target, learn)
+        self._writer = Writer(nodes)
+
+    def partition_count(self) -> int:
+        """Returns the current number of partitions of a set, or 0."""
+        return len(self._reopen().parts)
+
+    def partition(self, index: int) -> "Stream":
+        """Opens one partition of a set."""
+        parts = self._target.parts if index < len(self._target.parts) else self._reopen().parts
+        if not 0 <= index < len(parts):
+            raise ValueError(f"{self.name} has {len(parts)} partitions, and none has index {index}")
+        return Stream(self._nodes, parts[index], self._encoder.learn)
+
+    def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
+        """Appends one batch atomically and exactly once, and returns its sequence numbers.
+
+        A record is a mapping, or a tuple of ts and the fields. With raw, the values are the stored integers.
+        With at, the batch is refused unless its first record gets that sequence number.
+        After any error but OutcomeUnknownError, the batch was not appended.
+        """
+        if self._target.parts:
+            raise UnsupportedError(
+                f"{self.name} is a partition set, where a batch is not atomic: use append_by_key() or partition(i)"
+            )
+        check_sequence("at", at)
+        return self._writer.append(self._target, self._encoder.encode(records, raw, self.batch_max), at)
+
+    def append_by_key(self, records: Iterable[Record], *, raw: bool = False) -> dict[int, range]:
+        """Appends each record to its key's partition, and returns the sequence numbers by partition.
+
+        It is atomic within each partition. PartialAppendError tells which records remain.
+        """
+        if not self._target.key:
+            reason = "is routed by a Go function: use partition(i)" if self._target.parts else "is not a partition set"
+            raise UnsupportedError(f"{self.name} {reason}")
+        rows = self._encoder.encode(records, raw, self.batch_max)
+        return self._writer.append_by_key(self._target, rows, self._reopen)
+
+    def flush(self) -> None:
+        """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""
+        self._writer.flush()
+
+    def producer(self, id: bytes | uuid.UUID | None = None, *, takeover: bool = False, new: bool = False) -> Producer:
+        """Opens a producer, with a random ID unless 16 bytes are given.
+
+        takeover fences another instance that uses the ID. new promises that the ID has never been used.
+        """
+        self._target.require_single("a producer")
+        key = id.bytes if isinstance(id, uuid.UUID) else id
+        if key is not None and (not isinstance(key, bytes) or len(key) != 16 or not any(key)):
+            raise ValueError(f"a producer ID is a UUID or 16 bytes that are not all zero, got {id!r}")
+        if takeover and (key is None or new):
+            raise ValueError("takeover needs the ID of an existing producer")
+        pipeline = Pipeline(Session(self._nodes), self._target, key, takeover, new)
+        try:
+            pipeline.claim()
+        except BaseException:
+            pipeline.close()
+            raise
+        return Producer(pipeline, self._encoder)
+
+    def consumer(self, name: str) -> Consumer:
+        """Returns the consumer of that name. Without the admin role, the name must start with "PRINCIPAL."."""
+        self._target.require_single("a consumer")
+        return Consumer(self, self._nodes, self._target, name)
+
+    def read(
+        self,
+        start: int | None = None,
+        end: int | None = None,
+        *,
+        since: datetime | int | None = None,
+        until: datetime | int | None = None,
+        where: str | None = None,
+        last: int | None = None,
+        resume: str | bytes | None = None,
+        raw: bool = False,
+        nulls: Mapping[str, Any] | None = None,
+        on_gap: Callable[[GapError], object] | None = None,
+    ) -> Reader:
+        """Reads the records in [start, end) and [since, until) that match where. The default is all that exist.
+
+        last keeps only that many of the newest. resume is a Reader.cursor, in place of start, end and last.
+        raw returns the stored integers. nulls names the value that means null, by field.
+        on_gap receives each GapError, which is otherwise raised.
+        """
+        scan = self._scan(False, start, end, last, resume, raw, since=since, until=until, where=where)
+        return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
+
+    def tail(
+        self,
+        start: int | None = None,
+        *,
+        since: datetime | int | None = None,
+        where: str | None = None,
+        last: int | None = None,
+        resume: str | bytes | None = None,
+        raw: bool = False,
+        nulls: Mapping[str, Any] | None = None,
+        on_gap: Callable[[GapError], object] | None = None,
+        idle_timeout: float | None = None,
+    ) -> Reader:
+        """Is like read, but then waits for new records. last=0 returns only those appended after this call.
+
+        It ends when it is closed, or after idle_timeout seconds without a record.
+        """
+        scan = self._scan(True, start, None, last, resume, raw, since=since, where=where)
+        return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, idle_timeout)
+
+    def query(
+        self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
+    ) -> QueryResult:
+        """Runs a query, such as "query", "candles" or "latest", on the server.
+
+        The arguments are the parameters of the HTTP API; write from_ for from. If dropped records are missing
+        from the result, it raises GapError, unless on_gap or partial is given.
+        """
+        args = {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}
+        follow, raw, partial = (args.get(flag) in ("true", "1") for flag in ("follow", "raw", "partial"))
+        if follow:
+            raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
+        call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
+        result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
+        for gap in result.gaps:
+            if on_gap:
+                on_gap(gap)
+            elif not partial:
+                raise gap
+        return result
+
+    def _reopen(self) -> Target:
+        self._target = self._nodes.run(lambda c, deadline: describe(c, self.name, self.id, 0, deadline))
+        return self._target
+
+    def _scan(
+        self,
+        follow: bool,
+        start: int | None,
+        end: int | None,
+        last: int | None,
+        resume: str | bytes | None,
+        raw: bool,
+        **filters: Any,
+    ) -> Scan:
+        for name, number in (("start", start), ("end", end), ("last", last)):
+            check_sequence(name, number)
+            if number is not None and resume is not None:
+                raise ValueError(f"resume has its own range and cannot be combined with {name}")
+        if start is not None or end is not None:
+            self._target.require_single("a range of sequence numbers")
+        if start is not None and end is not None and start > end:
+            raise ValueError(f"start {start} is greater than end {end}")
+        filters = {name: value for name, value in filters.items() if value is not None}
+        for name in filters.keys() & {"since", "until"}:
+            filters[name] = to_integer(filters[name], self.schema.columns[1], self.schema.unit)
+        cursor = () if resume is None else parse_cursor(resume)
+        if cursor and cursor[0].stream != (self._target.parts or (self._target,))[0].id:
+            raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")
+        return Scan(self._target, follow, start, end, last, filters, cursor, with_dictionary=not raw)

@@ -1,0 +1,116 @@
+"""Exact conversion between datetimes and stored times."""
+
+import re
+from datetime import datetime, timedelta, timezone
+from typing import Any, SupportsIndex
+
+NANOSECONDS = {"ns": 1, "us": 1000, "ms": 1_000_000}
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_MICROSECOND = timedelta(microseconds=1)
+_RFC3339 = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)")
+
+
+def epoch_ns(value: datetime) -> int:
+    """Includes the nanosecond attribute of Timestamp and of pandas.Timestamp."""
+    if value.tzinfo is None or value.utcoffset() is None:
+        raise ValueError(f"{value!r} has no time zone")
+    nanosecond: int = getattr(value, "nanosecond", 0)
+    return datetime.__sub__(value, _EPOCH) // _MICROSECOND * 1000 + nanosecond
+
+
+class Timestamp(datetime):
+    """A datetime with nanoseconds.
+
+    Comparisons, isoformat, astimezone, pickling and adding a timedelta respect them. Other methods of datetime,
+    including the difference of two times, work in microseconds: use epoch_ns for exact arithmetic.
+    """
+
+    nanosecond: int = 0  # 0 to 999, in addition to microsecond
+
+    @classmethod
+    def from_epoch_ns(cls, ns: int) -> "Timestamp":
+        """Returns the time in UTC that is ns nanoseconds after the start of 1970."""
+        return cls._of(_EPOCH + timedelta(microseconds=ns // 1000), ns % 1000)
+
+    @classmethod
+    def _of(cls, t: datetime, nanosecond: int) -> "Timestamp":
+        result = cls(t.year, t.month, t.day, t.hour, t.minute, t.second, t.microsecond, t.tzinfo, fold=t.fold)
+        result.nanosecond = nanosecond
+        return result
+
+    @property
+    def epoch_ns(self) -> int:
+        """Nanoseconds since the start of 1970."""
+        return epoch_ns(self)
+
+    def isoformat(self, sep: str = "T", timespec: str = "auto") -> str:
+        if timespec != "auto" or not self.nanosecond:
+            return super().isoformat(sep, timespec)
+        text = super().isoformat(sep, "microseconds")
+        return f"{text[:26]}{self.nanosecond:03}{text[26:]}"
+
+    def astimezone(self, tz: Any = None) -> "Timestamp":
+        return self._of(super().astimezone(tz), self.nanosecond)
+
+    def __repr__(self) -> str:
+        return f"<Timestamp {self.isoformat()}>"
+
+    def __reduce_ex__(self, protocol: SupportsIndex) -> tuple[Any, ...]:
+        return (*super().__reduce_ex__(protocol)[:2], {"nanosecond": self.nanosecond})
+
+    def __add__(self, other: timedelta) -> "Timestamp":
+        if not isinstance(other, timedelta):
+            return NotImplemented
+        return self._of(super().__add__(other), self.nanosecond)
+
+    __radd__ = __add__
+
+    def __sub__(self, other: Any) -> Any:
+        return self + -other if isinstance(other, timedelta) else super().__sub__(other)
+
+    def __hash__(self) -> int:
+        return super().__hash__()
+
+    def _tie(self, other: object) -> int:
+        """Orders two times within the same microsecond. Otherwise it returns 0."""
+        return self.nanosecond - getattr(other, "nanosecond", 0) if super().__eq__(other) is True else 0
+
+    def __eq__(self, other: object) -> bool:
+        return False if self._tie(other) else super().__eq__(other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __lt__(self, other: Any) -> bool:
+        return tie < 0 if (tie := self._tie(other)) else super().__lt__(other)
+
+    def __le__(self, other: Any) -> bool:
+        return tie < 0 if (tie := self._tie(other)) else super().__le__(other)
+
+    def __gt__(self, other: Any) -> bool:
+        return tie > 0 if (tie := self._tie(other)) else super().__gt__(other)
+
+    def __ge__(self, other: Any) -> bool:
+        return tie > 0 if (tie := self._tie(other)) else super().__ge__(other)
+
+
+def to_stored(value: datetime, unit: str) -> int:
+    count, rest = divmod(epoch_ns(value), NANOSECONDS[unit])
+    if rest:
+        raise ValueError(f"{value.isoformat()} is more precise than the stream's unit, {unit}")
+    return count
+
+
+def from_stored(count: int, unit: str) -> Timestamp:
+    try:
+        return Timestamp.from_epoch_ns(count * NANOSECONDS[unit])
+    except OverflowError:
+        raise ValueError(f"{count} {unit} is outside the range of datetime: read with raw=True") from None
+
+
+def parse_rfc3339(text: str) -> Timestamp:
+    match = _RFC3339.fullmatch(text)
+    if not match:
+        raise ValueError(f"{text!r} is not a time that datetime can hold: query with raw=True")
+    seconds = datetime.fromisoformat(match[1] + match[3].replace("Z", "+00:00"))
+    return Timestamp.from_epoch_ns(epoch_ns(seconds) + int((match[2] or "").ljust(9, "0")))

@@ -1,0 +1,49 @@
+"""Addresses, credentials, TLS and the identity of a server."""
+
+import shutil
+import subprocess
+import unittest
+
+from harness import ServerTest, free_address
+
+import ledger_client as lc
+
+
+class ConnectTest(ServerTest):
+    def test_addresses(self) -> None:
+        name = self.create().name
+        self.assertIn(name, self.connect(f"ledger://{free_address()},{self.addresses()}").streams())
+        self.assertRaises(lc.UnavailableError, self.connect, free_address())
+        self.assertRaises(lc.LedgerError, self.connect, self.servers[0].http)
+        for address in ("http://127.0.0.1:1", "127.0.0.1:x", "127.0.0.1:1/fills", " "):
+            self.assertRaises(ValueError, self.connect, address)
+
+    def test_errors(self) -> None:
+        self.assertRaises(lc.AccessError, self.connect, token="wrong")
+        client, name = self.connect(), self.create().name
+        self.assertRaises(lc.NotFoundError, client.stream, "absent")
+        self.assertRaises(ValueError, client.stream, name, schema="ns id:u64:2")
+        tail = client.stream(name).tail()
+        client.close()
+        self.assertRaisesRegex(lc.LedgerError, "closed", next, tail)
+
+    @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
+    def test_client_certificate(self) -> None:
+        for name, alternative in (("server", "IP:127.0.0.1"), ("client", "URI:ledger:gateway")):
+            command = (
+                f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN={name} "
+                f"-keyout {name}.key -out {name}.pem -addext subjectAltName={alternative}"
+            )
+            subprocess.run(command.split(), cwd=self.home, check=True, capture_output=True)
+        server = self.add_server()
+        self.servers.remove(server)
+        self.ctl("create", str(server.dir / "secret"), "--field=id:u64")
+        server.flags = ["--cert=server.pem", "--key=server.key", "--client-ca=client.pem"]
+        server.start()
+        files = {"ca": self.home / "server.pem", "cert": self.home / "client.pem", "key": self.home / "client.key"}
+        stream = self.connect(server.wire, token="", **files).stream("secret")
+        self.assertRaises(lc.AccessError, stream.append, [(1, 1)])
+        self.connect(server.wire, ca=files["ca"]).stream("secret").append([(1, 1)] * 50000, raw=True)
+        self.assertEqual(sum(r["id"] for r in stream.read(raw=True)), 50000)
+        self.assertRaisesRegex(lc.UnavailableError, "certificate", self.connect, server.wire, tls=True)
+        self.assertRaises(lc.LedgerError, self.connect, server.wire)

@@ -1,0 +1,121 @@
+"""Reads, tails, consumers and queries."""
+
+import itertools
+import threading
+from datetime import datetime, timedelta, timezone
+from decimal import Decimal
+from unittest import mock
+
+from harness import ServerTest
+
+import ledger_client as lc
+
+
+class ReadTest(ServerTest):
+    def filled(self, count: int) -> lc.Stream:
+        s = self.create("id:u64", "--capacity=1024")
+        for start in range(0, count, 1024):
+            s.append((i, i) for i in range(start, min(count, start + 1024)))
+        return s
+
+    def with_gap(self) -> lc.Stream:
+        s = self.filled(2100)
+        self.ctl("seal", self.url(s.name))
+        self.ctl("retain", self.url(s.name), "--before-seq=1024", "--yes")
+        return s
+
+    def test_ranges(self) -> None:
+        s = self.filled(10)
+        for reader, want in (
+            (s.read(2, 4), [2, 3]),
+            (s.read(0, 0), []),
+            (s.read(50), []),
+            (s.read(last=2), [8, 9]),
+            (s.read(since=lc.Timestamp.from_epoch_ns(3), until=6, where="id != 4"), [3, 5]),
+            (s.tail(8, idle_timeout=0), [8, 9]),
+        ):
+            self.assertEqual([r["id"] for r in itertools.islice(reader, len(want) or 1)], want)
+        self.assertRaisesRegex(lc.ServerError, "nope", s.read, where="nope > 1")
+        self.assertRaises(ValueError, s.read, -1)
+        self.assertRaises(ValueError, s.read, resume="[]")
+        self.assertRaises(lc.StreamChangedError, self.create().read, resume=s.read().cursor)
+
+    def test_gaps_are_errors(self) -> None:
+        s = self.with_gap()
+        reader = s.read(5)
+        with self.assertRaises(lc.GapError) as caught:
+            next(reader)
+        self.assertEqual((caught.exception.missing, next(reader)["id"]), (range(5, 1024), 1024))
+        self.assertEqual(next(s.read())["id"], 1024)
+        gaps: list[lc.GapError] = []
+        self.assertEqual(next(s.tail(0, on_gap=gaps.append))["id"], 1024)
+        self.assertRaises(lc.GapError, s.query, from_=0)
+        self.assertEqual(s.query(from_=0, on_gap=gaps.append).rows, [(1076,)])
+        self.assertEqual([g.missing for g in gaps], [range(1024)] * 2)
+
+    def test_server_without_calls(self) -> None:
+        s = self.with_gap()
+        symbols = self.create("sym:u8")
+        with mock.patch("ledger_client._call.has_calls", return_value=False):
+            old = self.connect().stream(s.name)
+            self.assertRaises(lc.GapError, list, old.read(0))
+            self.assertEqual([r["id"] for r in old.read(0, 1026, on_gap=id)], [1024, 1025])
+            self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.query)
+            self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.read, where="id > 1")
+            with symbols.tail() as tail:
+                symbols.append([(1, "A")])
+                self.assertEqual(next(tail)["sym"], "A")
+
+    def test_tail_survives_a_restart(self) -> None:
+        s = self.filled(3)
+        with s.tail(1) as tail:
+            self.assertEqual(next(tail)["id"], 1)
+            self.servers[0].kill()
+            self.servers[0].start()
+            s.append([(3, 3)])
+            self.assertEqual([next(tail)["id"], next(tail)["id"]], [2, 3])
+
+    def test_failure_is_not_the_end(self) -> None:
+        s = self.filled(1)
+        proxy = self.proxy(self.addresses())
+        client = self.connect(proxy.address)
+        tail = client.stream(s.name).tail(1)
+        client._nodes.timeout = 0.1
+        s.append([(1, 1)])
+        next(tail)
+        proxy.close()
+        self.assertRaises(lc.UnavailableError, next, tail)
+        self.assertRaises(lc.UnavailableError, next, tail)
+
+    def test_close_from_another_thread(self) -> None:
+        tail = self.create().tail()
+        threading.Timer(0.05, tail.close).start()
+        self.assertEqual(list(tail), [])
+
+    def test_consumer(self) -> None:
+        s = self.filled(5)
+        mine = self.connect(token="desk").stream(s.name).consumer("desk.risk")
+        self.assertEqual(mine.position(), 0)
+        mine.commit(3)
+        self.assertEqual(next(mine.tail())["id"], 3)
+        s.consumer("desk.risk").reset(1)
+        self.assertRaises(lc.ConsumerChangedError, mine.commit, 4)
+        self.assertEqual(mine.position(), 1)
+        self.assertRaises(lc.AccessError, mine.hold, 10)
+        s.consumer("desk.risk").remove()
+        self.assertRaises(lc.ConsumerChangedError, mine.commit, 4)
+
+    def test_query(self) -> None:
+        s = self.create("sym:u8 px:i64:2 qty:u32")
+        noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
+        long = "B" * 200
+        s.append([(noon, "A", "1.10", 1), (noon + timedelta(seconds=90), "A", "2.30", 3), (noon, long, 0, 1)])
+        result = s.query(select=["count()", "vwap(px,qty)"], by="sym", null={"px": 0})
+        self.assertEqual(result.rows, [("A", 2, Decimal(2)), (long, 1, None)])
+        candles = s.query("candles", every=timedelta(minutes=1), since=noon + timedelta(seconds=1), tz="Asia/Tokyo")
+        self.assertEqual([row[:2] for row in candles.rows], [(noon + timedelta(minutes=1), Decimal("2.30"))])
+        latest = s.query("latest", by="sym", save=True)
+        s.append([(noon, "C", 1, 1)])
+        self.assertEqual(next(s.tail(resume=latest.state))["sym"], "C")
+        self.assertRaisesRegex(lc.ServerError, "colour", s.query, colour="red")
+        self.assertRaises(lc.UnsupportedError, s.query, "candles", follow=True)
