@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	_ "example.com/ledger/server" // a change to the server invalidates cached results
 )
 
 var interpreter = cmp.Or(os.Getenv("PYTHON"), "python3")

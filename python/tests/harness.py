@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import itertools
 import os
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -118,12 +119,27 @@ class ServerTest(unittest.TestCase):
     def ctl(cls, *args: str, stdin: str = "") -> str:
         env = {**os.environ, "LEDGER_TOKEN_FILE": str(cls.home / "token")}
         command = [os.environ["LEDGERCTL"], *args]
-        done = subprocess.run(command, env=env, input=stdin, capture_output=True, text=True, timeout=PATIENCE)
+        done = subprocess.run(
+            command, env=env, input=stdin, capture_output=True, text=True, timeout=PATIENCE, check=False
+        )
         assert done.returncode == 0, f"{args}: {done.stderr}"
         return done.stdout
 
+    @classmethod
+    def certificate(cls, name: str, alternative: str = "IP:127.0.0.1") -> None:
+        """Writes NAME.key and NAME.pem, a certificate that is its own authority."""
+        if not shutil.which("openssl"):
+            raise unittest.SkipTest("openssl is not installed")
+        command = (
+            f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN={name} "
+            f"-keyout {name}.key -out {name}.pem -addext subjectAltName={alternative}"
+        )
+        subprocess.run(command.split(), cwd=cls.home, check=True, capture_output=True)
+
     def connect(self, addresses: str | None = None, **options: Any) -> ledger_client.Client:
-        client = ledger_client.connect(addresses or self.addresses(), **{"token": "ops", "timeout": PATIENCE, **options})
+        client = ledger_client.connect(
+            addresses or self.addresses(), **{"token": "ops", "timeout": PATIENCE, **options}
+        )
         self.addCleanup(client.close)
         return client
 

@@ -3,9 +3,8 @@
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import ServerTest
-
 import ledger_client as lc
+from harness import ServerTest
 
 
 def ids(stream: lc.Stream) -> list[int]:

@@ -3,6 +3,7 @@
 from decimal import Decimal
 
 import pyarrow
+
 from harness import ServerTest
 
 

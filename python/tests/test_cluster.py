@@ -7,20 +7,21 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from harness import PATIENCE, Server, ServerTest, until
-
 import ledger_client as lc
+from harness import PATIENCE, Server, ServerTest, until
 from ledger_client import legacy
 
 
-class ClusterTest(ServerTest):
+class Cluster(ServerTest):
+    node_flags: tuple[str, ...] = ()
+
     @classmethod
     def start_servers(cls) -> None:
         for _ in range(3):
             s = cls.add_server()
             how = ["create"] if s is cls.servers[0] else ["join", "--member", cls.servers[0].node]
-            cls.ctl("cluster", how[0], str(s.dir), "--node", s.node, *how[1:])
-            s.flags = ["--node", s.node]
+            cls.ctl("cluster", how[0], str(s.dir), "--node", s.node, *how[1:], *cls.node_flags)
+            s.flags = ["--node", s.node, *cls.node_flags]
             s.start()
 
     def setUp(self) -> None:
@@ -46,6 +47,8 @@ class ClusterTest(ServerTest):
         until(found)
         return leaders + [s for s in self.servers if s not in leaders]
 
+
+class ClusterTest(Cluster):
     def test_leader_is_killed(self) -> None:
         name, count = self.create("id:u64 sym:u16").name, 900
         nodes = self.leader_first()
@@ -90,7 +93,7 @@ class ClusterTest(ServerTest):
         with legacy.Stream("127.0.0.1", int(follower.wire.split(":")[1]), "ops", name, os.urandom(16)) as old:
             self.assertEqual(list(old.read()), [(0, 1, 5)])
 
-    def test_tail_notices_that_its_node_is_cut_off(self) -> None:
+    def test_tail_fails_without_a_quorum(self) -> None:
         s = self.create()
         client = self.connect(self.servers[0].wire)
         with mock.patch("ledger_client._scan._PROBE_SECONDS", 0.5), client.stream(s.name).tail() as tail:
@@ -100,3 +103,29 @@ class ClusterTest(ServerTest):
             self.servers[1].kill()
             self.servers[2].kill()
             self.assertRaises(lc.UnavailableError, next, tail)
+
+
+class CutOffTest(Cluster):
+    """Cuts a node off by restarting the others with a different certificate authority."""
+
+    @classmethod
+    def authority(cls, name: str) -> tuple[str, ...]:
+        cls.certificate(name)
+        path = cls.home / name
+        return f"--node-ca={path}.pem", f"--node-cert={path}.pem", f"--node-key={path}.key"
+
+    @classmethod
+    def start_servers(cls) -> None:
+        cls.node_flags = cls.authority("a")
+        super().start_servers()
+
+    def test_tail_moves_on(self) -> None:
+        name, others, flags = self.create().name, self.servers[1:], self.authority("b")
+        with self.connect().stream(name).tail(idle_timeout=PATIENCE) as tail:
+            for s in others:
+                s.kill()
+            for s in others:
+                s.flags = ["--node", s.node, *flags]
+                s.start()
+            self.connect(",".join(s.wire for s in others)).stream(name).append([(1, 7)])
+            self.assertEqual(next(tail)["id"], 7)

@@ -1,12 +1,7 @@
 """Addresses, credentials, TLS and the identity of a server."""
 
-import shutil
-import subprocess
-import unittest
-
-from harness import ServerTest, free_address
-
 import ledger_client as lc
+from harness import ServerTest, free_address
 
 
 class ConnectTest(ServerTest):
@@ -27,14 +22,9 @@ class ConnectTest(ServerTest):
         client.close()
         self.assertRaisesRegex(lc.LedgerError, "closed", next, tail)
 
-    @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
     def test_client_certificate(self) -> None:
-        for name, alternative in (("server", "IP:127.0.0.1"), ("client", "URI:ledger:gateway")):
-            command = (
-                f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN={name} "
-                f"-keyout {name}.key -out {name}.pem -addext subjectAltName={alternative}"
-            )
-            subprocess.run(command.split(), cwd=self.home, check=True, capture_output=True)
+        self.certificate("server")
+        self.certificate("client", "URI:ledger:gateway")
         server = self.add_server()
         self.servers.remove(server)
         self.ctl("create", str(server.dir / "secret"), "--field=id:u64")

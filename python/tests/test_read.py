@@ -6,9 +6,8 @@ from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from unittest import mock
 
-from harness import ServerTest
-
 import ledger_client as lc
+from harness import ServerTest
 
 
 class ReadTest(ServerTest):
@@ -18,11 +17,12 @@ class ReadTest(ServerTest):
             s.append((i, i) for i in range(start, min(count, start + 1024)))
         return s
 
-    def with_gap(self) -> lc.Stream:
+    def with_gap(self) -> tuple[lc.Stream, int]:
+        """Also returns the oldest record that retention has left."""
         s = self.filled(2100)
         self.ctl("seal", self.url(s.name))
         self.ctl("retain", self.url(s.name), "--before-seq=1024", "--yes")
-        return s
+        return s, int(self.ctl("dump", self.url(s.name), "--columns=seq", "--limit=1").split()[-1])
 
     def test_ranges(self) -> None:
         s = self.filled(10)
@@ -41,25 +41,25 @@ class ReadTest(ServerTest):
         self.assertRaises(lc.StreamChangedError, self.create().read, resume=s.read().cursor)
 
     def test_gaps_are_errors(self) -> None:
-        s = self.with_gap()
+        s, oldest = self.with_gap()
         reader = s.read(5)
         with self.assertRaises(lc.GapError) as caught:
             next(reader)
-        self.assertEqual((caught.exception.missing, next(reader)["id"]), (range(5, 1024), 1024))
-        self.assertEqual(next(s.read())["id"], 1024)
+        self.assertEqual((caught.exception.missing, next(reader)["id"]), (range(5, oldest), oldest))
+        self.assertEqual(next(s.read())["id"], oldest)
         gaps: list[lc.GapError] = []
-        self.assertEqual(next(s.tail(0, on_gap=gaps.append))["id"], 1024)
+        self.assertEqual(next(s.tail(0, on_gap=gaps.append))["id"], oldest)
         self.assertRaises(lc.GapError, s.query, from_=0)
-        self.assertEqual(s.query(from_=0, on_gap=gaps.append).rows, [(1076,)])
-        self.assertEqual([g.missing for g in gaps], [range(1024)] * 2)
+        self.assertEqual(s.query(from_=0, on_gap=gaps.append).rows, [(2100 - oldest,)])
+        self.assertEqual([g.missing for g in gaps], [range(oldest)] * 2)
 
     def test_server_without_calls(self) -> None:
-        s = self.with_gap()
+        s, oldest = self.with_gap()
         symbols = self.create("sym:u8")
         with mock.patch("ledger_client._call.has_calls", return_value=False):
             old = self.connect().stream(s.name)
             self.assertRaises(lc.GapError, list, old.read(0))
-            self.assertEqual([r["id"] for r in old.read(0, 1026, on_gap=id)], [1024, 1025])
+            self.assertEqual([r["id"] for r in old.read(0, oldest + 2, on_gap=id)], [oldest, oldest + 1])
             self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.query)
             self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.read, where="id > 1")
             with symbols.tail() as tail:
@@ -86,6 +86,10 @@ class ReadTest(ServerTest):
         proxy.close()
         self.assertRaises(lc.UnavailableError, next, tail)
         self.assertRaises(lc.UnavailableError, next, tail)
+
+    def test_idle_timeout_waits_for_existing_records(self) -> None:
+        s = self.filled(3000)
+        self.assertEqual([r["id"] for r in s.tail(where="id % 1000 == 999", idle_timeout=0)], [999, 1999, 2999])
 
     def test_close_from_another_thread(self) -> None:
         tail = self.create().tail()

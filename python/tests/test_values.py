@@ -8,7 +8,6 @@ from decimal import Decimal
 from typing import Any
 
 from harness import ServerTest
-
 from ledger_client import GapError, Timestamp
 
 NOON = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
@@ -24,9 +23,7 @@ class ValuesTest(ServerTest):
             s.append([first, (-1, 127, 0.1, None, 0, NOON, "none")])
             got = list(s.read())
         self.assertEqual(got[0], {"seq": 0, **first})
-        self.assertEqual(
-            list(got[1].values()), [1, Timestamp.from_epoch_ns(-1), 127, Decimal("0.1"), None, 0, NOON, 2]
-        )
+        self.assertEqual(list(got[1].values()), [1, Timestamp.from_epoch_ns(-1), 127, Decimal("0.1"), None, 0, NOON, 2])
         s.append(got)
         self.assertEqual(
             self.ctl("dump", self.url(s.name), "--from=2", "--to=3", "--format=csv", "--columns=ts,px,sym,big"),
@@ -45,9 +42,8 @@ class ValuesTest(ServerTest):
         }
         for name, values in bad.items():
             for value in values:
-                with self.subTest(name=name, value=value):
-                    with self.assertRaisesRegex((ValueError, TypeError), f"record 1, field {name}"):
-                        s.append([good, {**good, name: value}])
+                with self.assertRaisesRegex((ValueError, TypeError), f"record 1, field {name}", msg=repr(value)):
+                    s.append([good, {**good, name: value}])
         shapes: list[Any] = [good, [{**good, "extra": 1}], [{"ts": 1}], [(1, 2)], ["abcde"], [good] * (s.batch_max + 1)]
         for records in shapes:
             self.assertRaises((ValueError, TypeError), s.append, records)
@@ -63,6 +59,12 @@ class ValuesTest(ServerTest):
             self.connect().stream(s.name, learn=["account"]).append([(1, "alice")])
             s.append([(1, "bob"), (1, "alice")])
             self.assertEqual([next(tail)["account"] for _ in range(3)], ["alice", "bob", "alice"])
+
+    def test_codes_from_before_the_dictionary(self) -> None:
+        s = self.create("sym:u16")
+        s.append([(1, 1)])
+        s.append([(2, "A")])
+        self.assertEqual([r["sym"] for r in s.read()], [1, "A"])
 
     def test_tick(self) -> None:
         s = self.create("sym:u16 px:i64:2")

@@ -20,6 +20,13 @@ class Dictionary:
         self.texts = {name: [e["text"] for e in entries] for name, entries in fields.items() if entries}
         self.ticks: dict[int, str] = {i + 1: e["tick"] for i, e in enumerate(fields.get("sym") or ()) if e.get("tick")}
 
+    def decode(self, field: str, code: int) -> str | int | None:
+        """Returns None for 0, and the code itself if it has no string or only reserves the code."""
+        texts = self.texts[field]
+        if not 0 < code <= len(texts):
+            return code or None
+        return code if texts[code - 1].rstrip("'") == f"(reserved code {code})" else texts[code - 1]
+
 
 def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
     """Returns the node's dictionary, which is known itself if nothing has changed."""

@@ -55,14 +55,14 @@ class Encoder:
             new: dict[str, dict[str, None]] = {}
             for i, row in enumerate(rows):
                 self._convert(i, row, raw, new)
+            if not raw:
+                self._check_ticks(rows)
             for name, texts in new.items():
                 self._codes.setdefault(name, {}).update(self._nodes.run(partial(self._intern, name, list(texts))))
                 at = self._schema.index(name) - 1
                 for row in rows:
                     if isinstance(row[at], str):
                         row[at] = self._codes[name][row[at]]
-            if not raw:
-                self._check_ticks(rows)
         return rows
 
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:

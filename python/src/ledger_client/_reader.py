@@ -111,7 +111,7 @@ class Reader:
 
     def _advance(self) -> bool:
         """Makes a record available, and reports whether there is one."""
-        idle_since = time.monotonic()
+        idle_since, connected = time.monotonic(), True
         while not self._closed:
             if problem := self._step.problem:
                 self._step = self._step._replace(problem=None)
@@ -124,13 +124,19 @@ class Reader:
             if step is None:
                 break
             if isinstance(step, Step):
-                self._step, self._index = step, 0
+                self._step, self._index, connected = step, 0, True
+                if step.rows or step.problem:
+                    continue
             elif step is Pause.RECONNECTING:
-                idle_since = time.monotonic()
-            elif self._idle_timeout is not None and time.monotonic() - idle_since >= self._idle_timeout:
+                connected = False
+            if connected and self._is_idle(time.monotonic() - idle_since):
                 break
         self.close()
         return False
+
+    def _is_idle(self, waited: float) -> bool:
+        caught_up = all(span.next >= span.end for span in self._step.cursor)
+        return caught_up and self._idle_timeout is not None and waited >= self._idle_timeout
 
     def _pull(self) -> Step | Pause | None:
         if self._failure:  # a finished generator would look like the end of the stream
@@ -143,7 +149,7 @@ class Reader:
                 raise
 
     def _decode(self, record: dict[str, Any]) -> None:
-        texts = self._scan.dictionary.texts
+        dictionary = self._scan.dictionary
         for field in self._schema.columns[1:]:
             name = field.name
             stored = record[name]
@@ -153,8 +159,8 @@ class Reader:
                 continue
             elif field.scale:
                 record[name] = to_decimal(stored, field.scale)
-            elif name in texts:
-                record[name] = texts[name][stored - 1] if 0 < stored <= len(texts[name]) else stored or None
+            elif name in dictionary.texts:
+                record[name] = dictionary.decode(name, stored)
             elif field.is_time:
                 record[name] = from_stored(stored, self._schema.unit) if stored or name == "ts" else None
 
