@@ -36,6 +36,9 @@ archives:
       - CHANGELOG.md
       - docs/*.* # README.md links to them
       - docs/**/*
+      - python/pyproject.toml # pip install ./python works in the unpacked archive
+      - python/src/ledger_client/*.py
+      - python/src/ledger_client/py.typed
 
 checksum:
   name_template: checksums.txt

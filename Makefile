@@ -1,7 +1,7 @@
 # Everything here needs Go and the module proxy, no more. `make help` lists it.
 
 GO ?= go
-# For bench-queries: Python 3.10 or later with bench/queries/requirements.txt installed.
+# Python 3.10 or later, for test-python and bench-queries. The latter needs bench/queries/requirements.txt.
 PYTHON ?= python3
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
@@ -26,10 +26,30 @@ KILL   ?= $(if $(INPUT),40000,200000)
 FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
-.PHONY: lint-scripts bench-queries
+.PHONY: lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
+
+# race-quick omits packages that have no concurrency of their own or that test other programs.
+RACE_OMIT = cluster/internal/sim cmd/ledgerctl/internal/compat examples/python examples/reader internal/faults \
+	internal/kernel internal/mutants internal/packed internal/tidy migrate parquet python schema
+# The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
+EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
+	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure
+# race-quick also omits query models, and commands whose concurrent parts have tests in their own packages.
+RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
+	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestScripts TestMigrationPage \
+	TestHTTPPage TestImportKilled TestImportOfFilesInterrupted TestAppendKilled TestRoundTrip \
+	TestConformance//plain TestConformance//tiered
+# test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
+WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
+	./internal/budget ./internal/digits ./internal/disk ./internal/framing ./internal/journal ./internal/kernel \
+	./internal/keytable ./internal/metafile ./internal/packed ./internal/producer ./internal/units ./internal/wirecall \
+	./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
+PLATFORMS = darwin/arm64 windows/amd64 linux/386
+# A pattern for -skip that matches exactly the given tests.
+exactly = $$(printf '^%s$$\n' $(1) | paste -sd '|' -)
 
 help: ## list the targets
-	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
+	@grep -E '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@mkdir -p data bin && rm -rf $(DEMO)
@@ -74,6 +94,19 @@ test: ## all tests
 race: ## all tests under the race detector, whose processes sleep for a second at their end unless told not to
 	GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -timeout 30m ./...
 
+race-quick: ## the same without exhaustive and sequential tests
+	GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -vet=off -timeout 30m -skip "$(call exactly,$(RACE_SKIP))" \
+		$(filter-out $(addprefix example.com/ledger/,$(RACE_OMIT)),$(shell $(GO) list ./...))
+
+test-32: ## all tests as 32-bit programs; needs Linux on x86
+	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -timeout 20m ./...
+
+test-32-quick: ## the same for storage, queries and encodings
+	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -vet=off -timeout 20m -skip "$(call exactly,$(EXHAUSTIVE))" $(WORD_SIZE)
+
+test-python: ## the Python package against real servers; all of it needs pyarrow, pandas, polars and pip in PYTHON
+	PYTHON=$(PYTHON) $(GOTEST) -count 1 -v ./python ./examples/python
+
 vet: ## vet and gofmt
 	$(GO) vet ./...
 	$(GO) vet -tags faultfs ./internal/faults/...
@@ -93,9 +126,10 @@ compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: 
 	.ci/compat $(RELEASE) $(ONLY)
 
 cross: ## vet, tests included, for other systems and machines
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
-	GOOS=windows GOARCH=amd64 $(GO) vet ./...
-	GOOS=linux GOARCH=386 $(GO) vet ./...
+	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
+
+cross-quick: ## only type-check for them, which compiles nothing
+	$(GO) test ./internal/tidy -count 1 -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
 	$(GO) test ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
