@@ -47,6 +47,9 @@ class ReadTest(ServerTest):
             next(reader)
         self.assertEqual((caught.exception.missing, next(reader)["id"]), (range(5, oldest), oldest))
         self.assertEqual(next(s.read())["id"], oldest)
+        self.assertEqual(next(s.consumer("new").tail())["id"], oldest)
+        s.consumer("slow").commit(0)
+        self.assertRaises(lc.GapError, next, s.consumer("slow").tail())
         gaps: list[lc.GapError] = []
         self.assertEqual(next(s.tail(0, on_gap=gaps.append))["id"], oldest)
         self.assertRaises(lc.GapError, s.query, from_=0)

@@ -35,6 +35,7 @@ class Consumer:
         self._stream, self._nodes, self._target = stream, nodes, target
         self._lock = threading.Lock()
         self._moves = ANY  # how often the position had been reset, by the last response
+        self._absent = False  # the last response said that there is no such consumer
 
     def position(self) -> int:
         """Returns the sequence number of the first record that has not been committed."""
@@ -49,8 +50,9 @@ class Consumer:
         on_gap: Callable[[GapError], object] | None = None,
         idle_timeout: float | None = None,
     ) -> Reader:
-        """Follows the stream from the position. It commits nothing. See Stream.tail."""
-        resume = format_cursor((self._do(_Action.POSITION, 0),))
+        """Follows the stream from the position, or for a new consumer from the oldest record. It commits nothing."""
+        span = self._do(_Action.POSITION, 0)
+        resume = None if self._absent else format_cursor((span,))
         return self._stream.tail(
             resume=resume, where=where, raw=raw, nulls=nulls, on_gap=on_gap, idle_timeout=idle_timeout
         )
@@ -84,4 +86,5 @@ class Consumer:
             position, published, lineage = struct.unpack_from("<QQ8xQ", body)
             if len(body) >= 40:
                 (self._moves,) = struct.unpack_from("<Q", body, 32)
+                self._absent = self._moves == ANY and position == 0
         return Span(self._target.id, lineage, position, published)

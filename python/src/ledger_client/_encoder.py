@@ -17,6 +17,8 @@ from ._values import to_decimal, to_integer
 
 Record = Mapping[str, Any] | Sequence[Any]
 
+_STRING_MAX = 256  # bytes
+
 # The codes of package shapes, which apply unless the field has a dictionary.
 _KINDS = "limit reduce cancel ioc print market halt resume replace fok post-only execute clear"
 NAMED_CODES = {
@@ -127,6 +129,8 @@ class Encoder:
             code = self._known(name).get(value)
             if code is None and not self._learns(name):
                 raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
+            if code is None and not 0 < len(value.encode()) <= _STRING_MAX:
+                raise ValueError(f"a string must have 1 to {_STRING_MAX} bytes, got {value!r:.40}")
             return value if code is None else code
         if strings and name not in NAMED_CODES:
             raise TypeError(f"expected a string, got {type(value).__name__}; to append codes, use raw=True")
