@@ -19,6 +19,7 @@ ledger_client: pip install PATH_TO_CLONE/python
 """
 
 import os
+import struct
 import sys
 
 _source = os.path.normpath(os.path.join(os.path.realpath(__file__), "..", "..", "..", "python", "src"))
@@ -26,7 +27,7 @@ if os.path.isfile(os.path.join(_source, "ledger_client", "legacy.py")):
     sys.path.insert(0, _source)
 
 try:
-    from ledger_client.legacy import ANY, Lost, Refused, Stream, main
+    from ledger_client.legacy import ANY, Lost, Refused, Stream, main  # noqa: F401
 except ModuleNotFoundError as e:
     _advice = (
         "ledger.py needs the package ledger_client. Install it from a clone of the Ledger repository: "
@@ -39,8 +40,12 @@ except ModuleNotFoundError as e:
 # Values of Refused.code.
 SHUTDOWN, ABORTED, REWOUND, CHANGED, DROPPED, WINDOW, CLOSED = 7, 8, 14, 15, 32, 46, 49
 
-__all__ = ["ANY", "Lost", "Refused", "Stream", "main"]
-__all__ += ["ABORTED", "CHANGED", "CLOSED", "DROPPED", "REWOUND", "SHUTDOWN", "WINDOW"]
+# Deprecated: constants of the protocol (docs/wire.md), kept for programs that import them.
+HELLO, WELCOME, OPEN, OPENED, APPEND, APPENDED = 1, 2, 3, 4, 5, 6
+READ, TAIL, RECORDS, END, CANCEL, GRANT, PING, PONG, GOAWAY, ERROR = range(8, 18)
+HEADER = struct.Struct("<IBBHQ")
+CREDIT, UNANSWERED, DEAD = 1 << 20, 256, 15
+KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 
 if __name__ == "__main__":
     if len(sys.argv) < 4 or sys.argv[3] not in ("append", "dump", "tail"):
