@@ -56,6 +56,12 @@ type Core struct {
 	ticks    int
 	silent   int            // ticks since the leader was heard, while this node isn't healthy
 	heard    map[uint64]int // in which tick each node was last; raft itself forgets every ElectionTicks
+	answered map[uint64]int // the same for answers, which prove that messages pass in both directions
+
+	acknowledged Position // by this node, according to the last heartbeat that was ahead of its commit index
+	required     Position // a committed entry that another node has named in an election
+	firstCommit  uint64   // the commit index on disk when the core was made
+	leaderCommit uint64   // the highest commit index that a leader has mentioned
 
 	changed        uint64 // index of the last change of the membership that was applied
 	proposedChange uint64
@@ -82,21 +88,21 @@ func New(config Config, log Log, checkpoint Checkpoint) (c *Core, err error) {
 	}
 	c = &Core{config: config, node: node, storage: s, applied: checkpoint.Index, heard: make(map[uint64]int),
 		floor: s.floor(), last: log.LastIndex(), changed: checkpoint.Changed,
-		joint: len(checkpoint.Conf.GetVotersOutgoing()) > 0}
+		joint: len(checkpoint.Conf.GetVotersOutgoing()) > 0, answered: make(map[uint64]int),
+		firstCommit: node.BasicStatus().GetCommit()}
 	if c.floor != (Position{}) {
-		c.nextTerm()
+		c.termAfter(node.BasicStatus().GetTerm())
 	}
 	c.lead = c.leadership()
 	c.ledTerm = c.lead.Term
 	return c, nil
 }
 
-// nextTerm goes on to the next term, without campaigning. A leader whose term goes on believes
+// termAfter goes on to the next term, without campaigning. A leader whose term goes on believes
 // that this node has what it acknowledged, and never sends it again; the next one asks.
-func (c *Core) nextTerm() {
-	term := c.node.BasicStatus().GetTerm() + 1
+func (c *Core) termAfter(term uint64) {
 	c.ignore(c.node.Step(&pb.Message{Type: pb.MsgTransferLeader.Enum(), From: new(c.config.ID),
-		To: new(c.config.ID), Term: new(term)}))
+		To: new(c.config.ID), Term: new(term + 1)}))
 }
 
 // Step takes in what happened, in the order of Input's fields, and returns what is to be
@@ -121,6 +127,9 @@ func (c *Core) Step(in Input) (out Output, err error) {
 		c.storage.setCheckpoint(*in.Checkpoint)
 	}
 	for _, m := range in.Messages {
+		if err := c.checkFork(m); err != nil {
+			return Output{}, err
+		}
 		c.receive(m, &out)
 	}
 	for _, r := range in.Reports {
@@ -231,27 +240,24 @@ func (c *Core) receive(m *pb.Message, out *Output) {
 	if m.GetTo() != c.config.ID || raft.IsLocalMsgTarget(m.GetFrom()) {
 		return
 	}
-	c.heard[m.GetFrom()] = c.ticks
-	if t := m.GetType(); t == pb.MsgApp || t == pb.MsgHeartbeat || t == pb.MsgSnap {
-		c.silent = 0
-	}
+	c.observe(m)
 	switch m.GetType() {
 	case pb.MsgVote, pb.MsgPreVote:
-		if !c.healthy() && (Position{m.GetLogTerm(), m.GetIndex()}).below(c.floor) {
+		if !c.checkElection(m, out) {
 			return
 		}
 	case pb.MsgVoteResp, pb.MsgPreVoteResp:
 		c.refused = c.refused || m.GetReject()
+		if !c.checkElection(m, out) {
+			return
+		}
 	case pb.MsgTimeoutNow:
 		if !c.healthy() {
 			return
 		}
 	case pb.MsgHeartbeat:
-		if m.GetCommit() > c.last {
-			c.collect(out)
-		}
-		if m.GetCommit() > c.last && m.GetTerm() >= c.node.BasicStatus().GetTerm() {
-			return // one of an earlier term is answered with this one
+		if !c.checkHeartbeat(m, out) {
+			return
 		}
 	case pb.MsgReadIndex:
 		if !c.ownApplied() { // a new leader doesn't know yet what is committed
@@ -264,6 +270,20 @@ func (c *Core) receive(m *pb.Message, out *Output) {
 		return
 	}
 	c.ignore(c.node.Step(m))
+}
+
+// observe notes what a message says about its sender and about the cluster's progress.
+func (c *Core) observe(m *pb.Message) {
+	c.heard[m.GetFrom()] = c.ticks
+	switch m.GetType() {
+	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
+		c.silent = 0
+		c.leaderCommit = max(c.leaderCommit, m.GetCommit(), m.GetSnapshot().GetMetadata().GetIndex())
+	case pb.MsgAppResp, pb.MsgHeartbeatResp, pb.MsgVoteResp:
+		if !m.GetReject() {
+			c.answered[m.GetFrom()] = c.ticks
+		}
+	}
 }
 
 // offered decides on another node's checkpoint. The leader doesn't know where this node is: if
@@ -296,6 +316,7 @@ func (c *Core) finished(w Write, out *Output) error {
 	for _, m := range w.responses {
 		if m.GetTo() != c.config.ID {
 			out.Messages = append(out.Messages, m)
+			c.checkRejection(m, out)
 			continue
 		}
 		c.ignore(c.node.Step(m))
@@ -308,6 +329,7 @@ func (c *Core) report(r Report) {
 	switch r.Kind {
 	case Gone:
 		delete(c.heard, r.Node)
+		delete(c.answered, r.Node)
 		fallthrough
 	case Unreachable:
 		c.node.ReportUnreachable(r.Node)

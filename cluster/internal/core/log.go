@@ -43,6 +43,8 @@ type Log interface {
 	// or take the place of all from the first one's index on. With sync, all that was
 	// appended is on disk when it returns; without, it may be.
 	Append(state *pb.HardState, entries []*pb.Entry, sync bool) error
+	// Lose makes Lost return p until the log reaches it. That is on disk when Lose returns.
+	Lose(p Position) error
 	// Cut lets the log begin after index, which is at most LastIndex. It may keep more on
 	// disk, and needn't sync.
 	Cut(index uint64) error

@@ -49,6 +49,12 @@ func (m *memoryLog) LastIndex() uint64        { defer m.lock()(); return m.now.l
 func (m *memoryLog) Lost() Position           { defer m.lock()(); return m.lost }
 func (m *memoryLog) Close() error             { return nil }
 
+func (m *memoryLog) Lose(p Position) error {
+	defer m.lock()()
+	m.lost = p
+	return nil
+}
+
 func (m *memoryLog) Term(i uint64) (uint64, error) {
 	defer m.lock()()
 	s := m.now

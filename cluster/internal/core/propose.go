@@ -102,7 +102,7 @@ func (c *Core) Members() []Member {
 
 // active reports whether a node was heard of late: heartbeats are answered many times in that.
 func (c *Core) active(id uint64) bool {
-	at, ok := c.heard[id]
+	at, ok := c.answered[id]
 	return ok && c.ticks-at <= c.config.ElectionTicks
 }
 
@@ -126,7 +126,7 @@ func (c *Core) Quorum() bool {
 func (c *Core) Status() Status {
 	s := c.node.BasicStatus()
 	return Status{Leadership: c.lead, Commit: s.GetCommit(), Applied: c.applied, Last: c.last,
-		LastTerm: c.storage.last().Term, Healthy: c.healthy()}
+		LastTerm: c.storage.last().Term, Healthy: c.healthy(), Known: max(s.GetCommit(), c.leaderCommit)}
 }
 
 // A Status is how far a node is.
@@ -136,6 +136,7 @@ type Status struct {
 	Applied uint64
 	Last    uint64
 
+	Known    uint64 // the highest commit index that this node has heard of; it may be beyond Last
 	LastTerm uint64 // of the log's last entry
 	Healthy  bool   // false while the log lacks entries that this node may have acknowledged
 }

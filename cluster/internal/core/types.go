@@ -39,6 +39,7 @@ type Output struct {
 	Reads      []Read        // in any order, in this step or a later one; may never come
 	Leadership *Leadership   // nil if it is as it was
 	Snapshot   *Offer        // this node lacks what the others' logs don't have any more
+	RolledBack *Position     // this node has just found that it acknowledged entries up to here, and lacks them
 }
 
 // A Write is for the log.
@@ -47,6 +48,7 @@ type Write struct {
 	Entries   []*pb.Entry   // replace all from the first one's index on; not to be changed
 	Sync      bool          // be on disk before Written
 	Cut       uint64        // not 0: entries up to here are not needed any more
+	Lost      Position      // not zero: for Log.Lose
 
 	id        uint64
 	responses []*pb.Message
@@ -54,6 +56,9 @@ type Write struct {
 
 // Do carries the write out.
 func (w Write) Do(log Log) error {
+	if w.Lost != (Position{}) {
+		return log.Lose(w.Lost)
+	}
 	if w.HardState != nil || len(w.Entries) > 0 || w.Sync {
 		if err := log.Append(w.HardState, w.Entries, w.Sync); err != nil {
 			return err
