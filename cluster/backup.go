@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -29,32 +31,90 @@ type BackupReport struct {
 	// Skipped names the streams and sets in the node's directory that the cluster does not replicate.
 	// The backup does not contain them.
 	Skipped []string
+	// Complete is true if the backup has everything that was acknowledged before it began. That is not
+	// known for a stopped node, unless it is the only voter, nor with BackupOptions.Stale.
+	Complete bool
+	// Unconfirmed counts the last entries of a stopped node's log that are in the backup although the
+	// node had not recorded their commit. They may or may not have been acknowledged.
+	Unconfirmed uint64
 }
 
+// BackupOptions configure BackupWith. Zero values are defaults.
+type BackupOptions struct {
+	// Wait is how long a running node may take to catch up and write a checkpoint: 15 seconds.
+	Wait time.Duration
+	// Stale copies the last checkpoint without asking the node or reading its log. It needs neither a
+	// quorum nor write access to root, but the backup may lack acknowledged records.
+	Stale bool
+}
+
+const backupWaitDefault = 15 * time.Second
+
 // Backup copies all streams of the node in root, as they were at one entry of the cluster's log, to
-// the directory dest. The node may be running: Backup asks it nothing, and goes by its last
-// checkpoint, which is 30 seconds old at most unless more than Options.CheckpointBytes arrive in
-// that time. A later Backup to the same place brings what is new; Create refuses the directory if
-// one was interrupted there.
+// the directory dest. A later Backup to the same place brings what is new; Create refuses the
+// directory if one was interrupted there.
+//
+// A running node, leader or follower, first confirms with a quorum that it has everything that was
+// acknowledged before the call; if it cannot, the error is ErrStale. Asking it needs write access to
+// root. Of a stopped node Backup copies all that its log has: see BackupReport.Complete.
 //
 // The copies are ordinary streams, with their consumers, producers and dictionaries. Create makes a
 // new cluster of them. A stream that the cluster has removed stays in an older copy. Errors:
 // ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound.
 func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
+	return BackupWith(ctx, root, dest, BackupOptions{})
+}
+
+// BackupWith is Backup with options. Errors besides: ErrOption.
+func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (r BackupReport, err error) {
+	if o.Wait < 0 {
+		return r, fmt.Errorf("%w: Wait %v", ErrOption, o.Wait)
+	}
 	fsys := disk.OS()
 	id, err := readIdentity(fsys, root)
 	if err != nil {
-		return BackupReport{}, err
+		return r, err
+	}
+	scratch := filepath.Join(dest, replayDir)
+	from, err := o.source(ctx, fsys, root, scratch, id)
+	if err == nil && from.state.Index == 0 {
+		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
+	}
+	if err == nil {
+		r, err = from.copyTo(ctx, fsys, dest, id.Node)
+		r.Skipped = unreplicated(fsys, root)
+	}
+	if from.root == scratch {
+		err = errors.Join(err, os.RemoveAll(scratch))
+	}
+	return r, err
+}
+
+// source decides what is copied.
+func (o BackupOptions) source(ctx context.Context, fsys disk.FS, root, scratch string,
+	id identity) (backupSource, error) {
+	if !o.Stale {
+		lock, err := awaitCheckpoint(ctx, fsys, root, cmp.Or(o.Wait, backupWaitDefault))
+		if err != nil {
+			return backupSource{}, err
+		}
+		if lock != nil {
+			defer func() { _ = lock.Close() }()
+			return stoppedSource(ctx, fsys, root, scratch, id)
+		}
 	}
 	s, err := readCheckpoint(fsys, root)
+	return backupSource{root: root, state: s, complete: !o.Stale}, err
+}
+
+func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, node uint64) (BackupReport, error) {
+	s := from.state
+	end, err := beginBackup(fsys, dest, s, node)
 	if err != nil {
 		return BackupReport{}, err
 	}
-	end, err := beginBackup(fsys, dest, s, id.Node)
-	if err != nil {
-		return BackupReport{}, err
-	}
-	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport)}
+	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
+		Complete: from.complete, Unconfirmed: from.unconfirmed}
 	for _, st := range s.Streams() {
 		if st.Removed {
 			continue
@@ -63,7 +123,7 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 		for i, c := range st.Consumers {
 			consumers[i] = replica.ConsumerFile(st.ID, c)
 		}
-		x, err := backupReplica(ctx, fsys, partition.Path(root, st.Name), partition.Path(dest, st.Name), st.Next,
+		x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
 			st.ProducersFile(), consumers)
 		if err == nil && uint64(x.EndSeq) != st.Next {
 			err = fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
@@ -80,7 +140,6 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 	if err := replica.New(fsys, dest, stream.OpenOptions{}).WriteLayouts(s); err != nil {
 		return r, err
 	}
-	r.Skipped = unreplicated(fsys, root)
 	return r, end()
 }
 

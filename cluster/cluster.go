@@ -33,6 +33,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/stream"
 )
 
@@ -64,6 +65,11 @@ var (
 	ErrLevel = errors.New("cluster: the format is newer than a node's release")
 	// ErrMember: there is no such member, or the change can't be made now.
 	ErrMember = errors.New("cluster: no such change of the members")
+	// ErrTLS: a node's certificate is rejected, or only one of two nodes uses TLS.
+	ErrTLS = transport.ErrTLS
+	// ErrDuplicate: another process is running as this node, so this one has stopped.
+	ErrDuplicate = errors.New("cluster: another process is running as this node; " +
+		"a copy of a node's directory must not run beside the original")
 )
 
 // A LeaderError is ErrNotLeader with the node that leads, as far as this one knows.
@@ -88,14 +94,20 @@ func (e *LeaderError) Unwrap() error { return ErrNotLeader }
 type Options struct {
 	// Listen is the address at which other nodes reach this one: HOST:PORT.
 	Listen string
-	// Advertise is what other nodes are told instead of Listen, where that isn't reachable.
+	// Advertise is what other nodes are told instead of Listen, where that isn't reachable: a wildcard
+	// address, or one behind a port mapping. A host name is resolved for each connection. A node may
+	// be opened with other addresses than before; the others follow.
 	Advertise string
+	// Peers are addresses at which to look for other nodes of the cluster while some are unreachable.
+	// They are needed only when all nodes change address at once: then each node needs the new address
+	// of one common node.
+	Peers []string
 	// Service is where clients reach this node. It is passed on to them: see LeaderError.
 	Service string
 	// Listener is used instead of listening at Listen.
 	Listener net.Listener
 	// TLS is for connections in both directions: it has a certificate, and says whom to
-	// trust. Without it whoever reaches the port can change the streams.
+	// trust. Without it whoever reaches the port can change the streams. See Node.SetTLS.
 	TLS *tls.Config
 
 	// ElectionTimeout is after how long without a word of the node that leads another one tries to,
@@ -178,6 +190,12 @@ func (o Options) validate() error {
 	var errs []error
 	if o.Listen == "" && o.Listener == nil {
 		errs = append(errs, fmt.Errorf("%w: no address to listen at", ErrOption))
+	}
+	if o.Advertise != "" && o.Advertise != o.Listen {
+		errs = append(errs, CheckAddress(o.Advertise))
+	}
+	for _, peer := range o.Peers {
+		errs = append(errs, CheckAddress(peer))
 	}
 	if o.ElectionTimeout < ElectionTimeoutMin || o.ElectionTimeout > ElectionTimeoutMax {
 		errs = append(errs, fmt.Errorf("%w: an election timeout of %v; it is from %v to %v", ErrOption, o.ElectionTimeout,

@@ -244,8 +244,11 @@ func (e *engine) stepLocked(in core.Input) core.Output {
 	}
 	out, err := e.core.Step(in)
 	if err != nil {
-		e.fail(err)
+		e.fail(explainFork(err))
 		return core.Output{}
+	}
+	if out.RolledBack != nil {
+		e.n.rolledBack(*out.RolledBack)
 	}
 	for _, m := range out.Messages {
 		if !moot(m, in.Messages) {

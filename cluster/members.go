@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -14,7 +13,6 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
@@ -23,11 +21,14 @@ import (
 )
 
 // transport is what the node does with what other nodes send.
-func (n *Node) transport(l net.Listener) transport.Config {
+func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 	return transport.Config{
 		Listener: l, TLS: n.o.TLS, MessageBytesMax: messageMax, Receive: n.receive, Serve: n.serve, Dial: n.o.dial,
-		Removed:  func(node uint64) bool { return n.members().Removed(node) },
-		Expelled: func() { n.fail(ErrRemoved) },
+		Removed:   func(node uint64) bool { return n.members().Removed(node) },
+		Expelled:  func() { n.fail(ErrRemoved) },
+		Duplicate: func() { n.fail(ErrDuplicate) },
+		Failed:    n.connectionFailed,
+		Seeds:     seeds,
 		Lost: func(node uint64, refused bool) {
 			n.mu.Lock()
 			e := n.engine
@@ -127,8 +128,8 @@ type JoinOptions struct {
 // fetches what the others have, and votes once it has caught up. If Join fails, or the program
 // ends meanwhile, it can be called again: the node gets one id. With another directory it gets a new
 // one, and the member that was at its address leaves for good: at once or, if that has a vote, when
-// this one votes. Errors: ErrExists, ErrOption, ctx's, and why the last of the members refused, such
-// as ErrMember while another node is up at the address.
+// this one votes. Errors: ErrExists, ErrOption, ErrTLS, ctx's, and why the last of the members
+// refused, such as ErrMember while another node is up at the address.
 func Join(ctx context.Context, root string, j JoinOptions, o Options) (*Node, error) {
 	return joinOn(ctx, disk.OS(), root, j, o)
 }
@@ -142,6 +143,9 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	}
 	if len(j.Members) == 0 {
 		return nil, fmt.Errorf("%w: no member to join", ErrOption)
+	}
+	if err := checkServing(o.TLS, o.address()); err != nil { // no member could reach the node
+		return nil, fmt.Errorf("cluster: join: %w", err)
 	}
 	id, err := readIdentity(fsys, root)
 	if errors.Is(err, ErrNoCluster) {
@@ -159,7 +163,8 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	if err != nil {
 		return nil, err
 	}
-	if o.Listener == nil { // an address that can't be had is no member's
+	id.Address = o.address() // an earlier attempt may have had another one
+	if o.Listener == nil {   // an address that can't be had is no member's
 		o.Advertise = id.Address
 		if o.Listener, err = net.Listen("tcp", o.Listen); err != nil {
 			return nil, fmt.Errorf("cluster: join: %w", err)
@@ -171,6 +176,9 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 		}()
 	}
 	answer, err := askToJoin(ctx, j, id, o)
+	if err == nil {
+		err = savedAddresses{Joined: j.Members}.write(fsys, root)
+	}
 	if err == nil {
 		id.Cluster, id.Node = answer.Cluster, answer.Node
 		err = id.write(fsys, root)
@@ -194,6 +202,7 @@ func checkEmpty(fsys disk.FS, root string) error {
 func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (joined, error) {
 	var last error
 	addresses := j.Members
+	rejecting := make(map[string]bool)
 	for try := 0; ctx.Err() == nil; try++ {
 		address := addresses[try%len(addresses)]
 		a, err := ask[joined](ctx, o, address, question{Op: opJoin,
@@ -209,6 +218,13 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 		case err == nil && a.Leader != "":
 			addresses = append([]string{a.Leader}, j.Members...)
 			try = -1
+		case errors.Is(err, ErrTLS): // retrying does not help, but another member may
+			last = fmt.Errorf("%s: %w", address, err)
+			rejecting[address] = true
+			if !slices.ContainsFunc(addresses, func(a string) bool { return !rejecting[a] }) ||
+				len(addresses) > len(j.Members) && try == 0 { // the leader
+				return joined{}, last
+			}
 		case err != nil:
 			last = err
 		}
@@ -354,36 +370,4 @@ func (n *Node) RemoveMember(ctx context.Context, node uint64) error {
 		return fmt.Errorf("%w: node %d can't be removed here", ErrMember, node)
 	}
 	return n.explain(e.change(ctx, pb.ConfChangeRemoveNode, state.Member{ID: node}))
-}
-
-// move lets the others know where this node is now, if the log has another address.
-func (e *engine) move() {
-	n := e.n
-	m, ok := n.members().Find(n.id.Node)
-	if !ok || m.Address == n.id.Address && m.Service == n.o.Service && m.Knows() == n.o.level {
-		return
-	}
-	m.Address, m.Service, m.Level = n.id.Address, n.o.Service, n.o.level
-	var err error
-	if l := n.Leader(); l.Here {
-		err = n.moved(e.ctx, m)
-	} else if l.Node != 0 {
-		err = n.call(e.ctx, l.Node, question{Op: opMove, Member: m}, io.Discard)
-	}
-	if err != nil && e.ctx.Err() == nil {
-		n.o.Logger.Warn("the others don't know this node's address yet", "err", err)
-	}
-}
-
-// moved logs where a member is.
-func (n *Node) moved(ctx context.Context, m state.Member) error {
-	e, err := n.leading(ctx)
-	if err != nil {
-		return err
-	}
-	b, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return n.simple(ctx, e, "members", command.Command{Kind: command.Member, Body: b})
 }

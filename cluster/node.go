@@ -38,6 +38,8 @@ type Node struct {
 	offers     chan offered
 	membership atomic.Pointer[state.Members]
 	age        age
+	events     events
+	expiry     atomic.Int64 // of the certificate, in Unix seconds; 0 if unknown
 
 	mu     sync.Mutex
 	engine *engine // nil while the node takes over a checkpoint
@@ -107,7 +109,7 @@ func (o Options) address() string {
 // Open goes on with the node in root. When it returns, what its disk has is being applied; the
 // node may not know who leads yet: see Lead and Barrier. Streams that are damaged or gone are
 // fetched from the other nodes first, in the background. Errors: ErrNoCluster, ErrOption,
-// stream.ErrLocked, stream.ErrCorrupt.
+// ErrDuplicate, stream.ErrLocked, stream.ErrCorrupt.
 func Open(root string, o Options) (*Node, error) { return openOn(disk.OS(), root, o) }
 
 func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
@@ -123,16 +125,12 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
 	}
-	if id.Address != o.address() { // it has moved: the others hear of it
-		id.Address = o.address()
-		if err := id.write(fsys, root); err != nil {
-			return nil, errors.Join(err, lock.Close())
-		}
-	}
+	previous := id.Address
+	id.Address = o.address()
 	n := &Node{fsys: fsys, root: root, o: o, lock: lock, id: id, next: make(chan struct{}), roused: make(chan struct{}, 1),
 		offers: make(chan offered, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
-	if err := n.start(); err != nil {
+	if err := n.start(previous); err != nil {
 		n.stop()
 		_ = lock.Close()
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
@@ -141,10 +139,13 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	return n, nil
 }
 
-func (n *Node) start() error {
+func (n *Node) start(previous string) error {
+	saved, err := readAddresses(n.fsys, n.root)
+	if err != nil {
+		return err
+	}
 	l := n.o.Listener
 	if l == nil {
-		var err error
 		if l, err = net.Listen("tcp", n.o.Listen); err != nil {
 			return err
 		}
@@ -153,8 +154,12 @@ func (n *Node) start() error {
 		n.spaces.set(n.id.Node, free)
 	}
 	n.roles.start(n.ctx, &n.done, n.o.OnLeadership)
-	n.net = transport.Start(n.identity(), n.transport(l))
-	e, err := n.newEngine()
+	n.net = transport.Start(n.identity(), n.transport(l, n.seeds(saved)))
+	n.noteExpiry(n.o.TLS)
+	var e *engine
+	if err = n.saveAddresses(previous, saved); err == nil {
+		e, err = n.newEngine()
+	}
 	switch {
 	case err == nil:
 		n.install(e)
@@ -167,6 +172,8 @@ func (n *Node) start() error {
 	n.done.Go(n.tick)
 	n.done.Go(n.takeOvers)
 	n.done.Go(n.keepAge)
+	n.done.Go(n.watch)
+	n.done.Go(n.serveBackups)
 	return nil
 }
 

@@ -58,15 +58,8 @@ func recoverNode(fsys disk.FS, root string, id *identity) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	e := &engine{n: &Node{fsys: fsys, root: root, id: *id, o: Options{CheckpointBytes: math.MaxInt64}.withDefaults()},
-		store: replica.New(fsys, root, stream.OpenOptions{})}
-	e.ctx, e.stop = context.WithCancel(context.Background())
-	defer e.stop()
-	if err = e.openStreams(s); err == nil {
-		e.applier.init(e, s)
-		err = e.applyAll(log)
-	}
-	if err = errors.Join(err, e.store.Close()); err != nil { // which syncs all
+	store, err := replay(fsys, root, *id, s, log)
+	if err != nil {
 		return err
 	}
 	lost := log.Lost() // nobody has them any more
@@ -76,7 +69,7 @@ func recoverNode(fsys disk.FS, root string, id *identity) (err error) {
 			continue
 		}
 		st.ForgetSums()
-		if err := e.store.BeginLineage(st); err != nil {
+		if err := store.BeginLineage(st); err != nil {
 			return err
 		}
 	}
@@ -92,6 +85,21 @@ func recoverNode(fsys disk.FS, root string, id *identity) (err error) {
 		err = writeCheckpoint(fsys, root, b)
 	}
 	return err
+}
+
+// replay applies a whole log to s and to the streams in root, without a running node. The store that it
+// returns is closed, and its streams are synced.
+func replay(fsys disk.FS, root string, id identity, s *state.State, log core.Log) (*replica.Store, error) {
+	e := &engine{n: &Node{fsys: fsys, root: root, id: id, o: Options{CheckpointBytes: math.MaxInt64}.withDefaults()},
+		store: replica.New(fsys, root, stream.OpenOptions{})}
+	e.ctx, e.stop = context.WithCancel(context.Background())
+	defer e.stop()
+	err := e.openStreams(s)
+	if err == nil {
+		e.applier.init(e, s)
+		err = e.applyAll(log)
+	}
+	return e.store, errors.Join(err, e.store.Close())
 }
 
 // applyAll applies what a log has, committed or not.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -30,6 +31,15 @@ type Status struct {
 	Free       int64         // bytes that this node may still write; -1 if that isn't known
 	Full       bool          // and they are less than Options.ReserveBytes
 	Err        error         // why the node has stopped; nil
+
+	// Counts since the node was opened.
+	LeaderChanges uint64 // leaders that it has seen elected
+	PeersLost     uint64 // times that another member became unreachable
+	TLSFailures   uint64 // failed incoming handshakes, and periodic checks that found an outgoing one failed
+	Rollbacks     uint64 // times that it found its directory older than what it had acknowledged
+
+	Refused    error     // why an incoming connection failed in the last ten seconds, if one did
+	CertExpiry time.Time // of Options.TLS's certificate or its authority, whichever is first; zero if unknown
 }
 
 // A MemberStatus is a node of the cluster. Active and Match are known to the leader only.
@@ -45,12 +55,15 @@ type MemberStatus struct {
 	Free    int64  // bytes that it may still write; -1 if that isn't known
 
 	Diverged []string // streams of which it has other records than a majority, by the log
+
+	Connected bool  // this node has a connection to it, or is that node
+	Err       error // why this node's last attempt to connect to it failed; nil while connected
 }
 
 // Status returns what the node knows now. It waits for nothing.
 func (n *Node) Status() Status {
 	n.mu.Lock()
-	e, err := n.engine, n.err
+	e, last, err := n.engine, n.last, n.err
 	if n.closed && err == nil {
 		err = ErrClosed
 	}
@@ -69,14 +82,22 @@ func (n *Node) Status() Status {
 		var diverged []uint32
 		s.Damaged, diverged = e.health.count()
 		s.Diverged = e.catalog.names(diverged)
-		s.Healthy, s.Last, s.LastTerm, s.Commit, s.Applied = c.Healthy, c.Last, c.LastTerm, c.Commit, e.seen.index()
+		s.Healthy, s.Last, s.LastTerm, s.Commit, s.Applied = c.Healthy, c.Last, c.LastTerm, c.Known, e.seen.index()
+	} else if last != nil { // it lags by what it is fetching
+		last.mu.Lock()
+		s.Commit, s.Applied = last.core.Status().Known, last.seen.index()
+		last.mu.Unlock()
 	}
+	n.addEvents(&s)
 	s.Level = max(1, n.level.Load())
 	s.Replaced, s.Scrubbed = n.healed.replaced.Load(), n.healed.scrubbed.Load()
 	m := n.members()
 	for _, x := range m.All {
 		y := MemberStatus{ID: x.ID, Address: x.Address, Service: x.Service, Learner: x.Learner, Free: n.spaces.get(x.ID),
 			Voter: slices.Contains(m.Conf.Voters, x.ID)}
+		link := n.net.Link(x.ID)
+		y.Connected, y.Err = link.Connected || x.ID == n.id.Node, link.Err
+		y.Address = cmp.Or(n.addressOf(x.ID), x.Address)
 		if m.Conf.Joint() { // a majority of the old voters is needed still: the new ones replace nobody yet
 			old := slices.Contains(m.Conf.VotersOutgoing, x.ID)
 			y.Voter, y.Leaving = y.Voter && old, old && !y.Voter
@@ -90,4 +111,13 @@ func (n *Node) Status() Status {
 		s.Members = append(s.Members, y)
 	}
 	return s
+}
+
+func (n *Node) addEvents(s *Status) {
+	v := &n.events
+	s.LeaderChanges, s.PeersLost = v.leaderChanges.Load(), v.peersLost.Load()
+	s.TLSFailures, s.Rollbacks, s.Refused = v.tlsFailures.Load(), v.rollbacks.Load(), v.recentRefusal()
+	if expiry := n.expiry.Load(); expiry != 0 {
+		s.CertExpiry = time.Unix(expiry, 0)
+	}
 }

@@ -57,6 +57,7 @@ func (e *engine) hold(ticks int) bool {
 // and has caught up without it. It waits for that, some time. Errors: ErrNotLeader, ErrMember, ctx's.
 func (n *Node) Drain(ctx context.Context, node uint64) error {
 	for began := time.Now(); ; {
+		committed := n.Status().Commit
 		n.pause(3 * n.o.ElectionTimeout / 2) // a node that has just died counts as up until then
 		if err := ctx.Err(); err != nil {
 			return err
@@ -72,7 +73,7 @@ func (n *Node) Drain(ctx context.Context, node uint64) error {
 		if !slices.Contains(m.Conf.Voters, node) && !m.Conf.Joint() {
 			return nil // nobody waits for it
 		}
-		up, all := e.without(node)
+		up, all := e.without(node, committed)
 		if 2*up > all && !m.Conf.Joint() {
 			break
 		}
@@ -89,8 +90,9 @@ func (n *Node) Drain(ctx context.Context, node uint64) error {
 // drainWait is how long Drain waits for other nodes that lag or have just begun.
 const drainWait = 10 * time.Second
 
-// without returns how many of the voters could go on without a node.
-func (e *engine) without(node uint64) (up, all int) {
+// without returns how many of the voters could go on without a node. They must have acknowledged the
+// entry committed, however few entries they lack.
+func (e *engine) without(node, committed uint64) (up, all int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	commit := e.core.Status().Commit
@@ -99,7 +101,7 @@ func (e *engine) without(node uint64) (up, all int) {
 			continue
 		}
 		all++
-		if m.ID != node && m.Active && ready(m, commit) {
+		if m.ID != node && m.Active && m.Match >= committed && ready(m, commit) {
 			up++
 		}
 	}

@@ -2,8 +2,8 @@ package transport
 
 import (
 	"bufio"
-	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"time"
 
@@ -21,9 +21,6 @@ func (t *Transport) accept() {
 			}
 			pause(t.ctx, retryMin, nil) // out of file descriptors, say
 			continue
-		}
-		if t.config.TLS != nil {
-			c = tls.Server(c, t.config.TLS)
 		}
 		if !t.keep(c) {
 			_ = c.Close()
@@ -57,15 +54,28 @@ func (t *Transport) drop(c net.Conn) {
 	delete(t.conns, c)
 }
 
-func (t *Transport) handle(c net.Conn) {
-	_ = c.SetDeadline(time.Now().Add(helloTimeout))
-	r := bufio.NewReaderSize(c, 256<<10)
+func (t *Transport) handle(raw net.Conn) {
+	_ = raw.SetDeadline(time.Now().Add(helloTimeout))
+	c, r, err := t.greet(raw)
+	if errors.Is(err, ErrTLS) {
+		t.config.Failed(raw.RemoteAddr().String(), true, err)
+		linger(raw)
+	}
 	var h hello
-	if readJSON(r, &h) != nil {
+	if err != nil || readJSON(r, &h) != nil {
 		return
 	}
-	refused := t.refusal(h)
-	if writeJSON(c, answer{Refused: refused}) != nil || refused != "" {
+	a := answer{Refused: t.refusal(h)}
+	switch {
+	case a.Refused == "" && h.Kind == kindProbe:
+		a.Node, a.Peers = t.self, t.connectedPeers()
+	case a.Refused == "":
+		a.Node = t.self
+	case a.Refused == refusedDuplicate:
+		t.config.Failed(raw.RemoteAddr().String(), true,
+			fmt.Errorf("a second process claims to be node %d, at %.100q", h.From.Node, h.From.Address))
+	}
+	if writeJSON(c, a) != nil || a.Refused != "" {
 		return
 	}
 	_ = c.SetDeadline(time.Time{})
@@ -79,7 +89,7 @@ func (t *Transport) handle(c net.Conn) {
 }
 
 func (t *Transport) refusal(h hello) string {
-	self := t.identity()
+	self := t.self
 	joining := h.Kind == kindRequest && h.From.Cluster == ""
 	switch {
 	case h.Version != version:
@@ -88,6 +98,8 @@ func (t *Transport) refusal(h hello) string {
 		return refusedOther
 	case t.config.Removed(h.From.Node):
 		return refusedRemoved
+	case !joining && h.Kind != kindProbe && t.duplicate(h.From):
+		return refusedDuplicate
 	}
 	return ""
 }

@@ -24,6 +24,11 @@ type peer struct {
 	address      string
 	stop         context.CancelFunc
 	data, urgent *queue
+
+	// The state of the urgent connection, under Transport.mu.
+	connected   bool
+	incarnation uint64 // of the process at the other end; 0 if it does not say
+	err         error
 }
 
 func (p *peer) queue(urgent bool) *queue {
@@ -93,10 +98,16 @@ func (q *queue) take() net.Buffers {
 func (t *Transport) send(ctx context.Context, p *peer, q *queue, kind string) {
 	wait := t.retry
 	for ctx.Err() == nil {
-		c, r, err := t.connect(ctx, p.address, p.node, kind)
+		c, err := t.connect(ctx, p.address, p.node, kind)
 		if err != nil {
-			if errors.Is(err, ErrRemoved) {
+			if kind == kindUrgent {
+				t.setLink(p, nil, err)
+			}
+			switch {
+			case errors.Is(err, ErrRemoved):
 				t.config.Expelled()
+			case errors.Is(err, ErrDuplicate):
+				t.config.Duplicate()
 			}
 			if len(q.take()) > 0 || wait == t.retry {
 				t.config.Lost(p.node, errors.Is(err, syscall.ECONNREFUSED))
@@ -109,7 +120,13 @@ func (t *Transport) send(ctx context.Context, p *peer, q *queue, kind string) {
 			continue
 		}
 		wait = t.retry
-		t.write(ctx, c, r, q)
+		if kind == kindUrgent {
+			t.setLink(p, &c.answer.Node, nil)
+		}
+		t.write(ctx, c.Conn, c.r, q)
+		if kind == kindUrgent {
+			t.setLink(p, nil, nil)
+		}
 		t.config.Lost(p.node, false)
 	}
 }

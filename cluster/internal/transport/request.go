@@ -94,7 +94,7 @@ func (t *Transport) Call(ctx context.Context, address string, to uint64, request
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(t.ctx, cancel)()
-	c, r, err := t.connect(ctx, address, to, kindRequest)
+	c, err := t.connect(ctx, address, to, kindRequest)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (t *Transport) Call(ctx context.Context, address string, to uint64, request
 	}
 	for {
 		_ = c.SetReadDeadline(time.Now().Add(answerTimeout))
-		b, err := readFrame(r, pieceBytes)
+		b, err := readFrame(c.r, pieceBytes)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

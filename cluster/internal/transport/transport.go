@@ -21,6 +21,8 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -64,6 +66,12 @@ type Config struct {
 	Lost func(node uint64, refused bool)
 	// Expelled is called when another node says that this one was removed.
 	Expelled func()
+	// Duplicate is called when another node says that a different process is running as this one.
+	Duplicate func()
+	// Failed is called when an incoming connection is refused, or an outgoing one to a seed fails.
+	Failed func(address string, incoming bool, err error)
+	// Seeds are addresses at which to look for nodes that cannot be reached.
+	Seeds []string
 }
 
 // A Transport is a node's end of all connections.
@@ -74,22 +82,31 @@ type Transport struct {
 	done   sync.WaitGroup
 	retry  time.Duration // the first time after which a lost connection is tried again
 
-	mu    sync.Mutex
-	self  Identity
-	peers map[uint64]*peer
-	conns map[net.Conn]bool // accepted
+	self Identity
+	tls  atomic.Pointer[tls.Config]
+
+	mu     sync.Mutex
+	peers  map[uint64]*peer
+	logged map[uint64]string   // addresses from SetPeer
+	heard  map[uint64]Identity // what nodes have said about themselves
+	conns  map[net.Conn]bool   // accepted
 }
 
 // Start listens.
 func Start(self Identity, config Config) *Transport {
 	t := newTransport(self, config)
 	t.done.Go(t.accept)
+	t.done.Go(t.search)
 	return t
 }
 
 func newTransport(self Identity, config Config) *Transport {
 	t := &Transport{config: config, self: self, peers: make(map[uint64]*peer), conns: make(map[net.Conn]bool),
-		retry: retryMin}
+		retry: retryMin, logged: make(map[uint64]string), heard: make(map[uint64]Identity)}
+	t.tls.Store(config.TLS)
+	if t.config.Failed == nil {
+		t.config.Failed = func(string, bool, error) {}
+	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	if t.config.MessageBytesMax == 0 {
 		t.config.MessageBytesMax = 64 << 20
@@ -103,35 +120,30 @@ func newTransport(self Identity, config Config) *Transport {
 	return t
 }
 
-func (t *Transport) identity() Identity {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.self
-}
-
-// learn takes a node's address from itself, as one that has just joined doesn't know the others. One
-// that is back is connected to at once: it hears a leader, and can't catch up, until that has happened.
-func (t *Transport) learn(id Identity) {
-	if id.Address != "" && t.Address(id.Node) == "" {
-		t.SetPeer(id.Node, id.Address)
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if p := t.peers[id.Node]; p != nil {
-		signal(p.data.up)
-		signal(p.urgent.up)
-	}
-}
-
-// SetPeer says where a node is; "" that it isn't one any more.
+// SetPeer says where a node is according to the cluster's log; "" that it isn't one any more. An
+// address that the node has given itself takes precedence.
 func (t *Transport) SetPeer(node uint64, address string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := t.peers[node]
-	if node == t.self.Node || p != nil && p.address == address || t.ctx.Err() != nil {
+	t.logged[node] = address
+	if address == "" {
+		delete(t.logged, node)
+		delete(t.heard, node)
+	}
+	if _, heard := t.heard[node]; heard {
 		return
 	}
-	if p != nil {
+	if p := t.peers[node]; p == nil || p.address != address {
+		t.replacePeer(node, address)
+	}
+}
+
+// replacePeer ends the connections to a node and, unless address is "", opens new ones. Under mu.
+func (t *Transport) replacePeer(node uint64, address string) {
+	if node == t.self.Node || t.ctx.Err() != nil {
+		return
+	}
+	if p := t.peers[node]; p != nil {
 		p.stop()
 		delete(t.peers, node)
 	}
@@ -196,7 +208,7 @@ type hello struct {
 	Version int      `json:"version"`
 	From    Identity `json:"from"`
 	To      uint64   `json:"to"`   // 0: whoever is there
-	Kind    string   `json:"kind"` // kindData, kindUrgent or kindRequest
+	Kind    string   `json:"kind"` // kindData, kindUrgent, kindRequest or kindProbe
 }
 
 const (
@@ -204,16 +216,21 @@ const (
 	kindData    = "data"
 	kindUrgent  = "urgent"
 	kindRequest = "request"
+	kindProbe   = "probe" // ends after the answer
 )
 
 type answer struct {
-	Refused string `json:"refused,omitempty"`
+	Refused string            `json:"refused,omitempty"`
+	Node    Identity          `json:"node,omitzero"`   // who answers
+	Peers   map[uint64]string `json:"peers,omitempty"` // for kindProbe: where it reaches other nodes
 }
 
 const (
-	refusedRemoved = "removed"
-	refusedOther   = "other"
-	refusedVersion = "version"
+	refusedRemoved   = "removed"
+	refusedOther     = "other"
+	refusedVersion   = "version"
+	refusedTLS       = "only one of the nodes uses TLS"
+	refusedDuplicate = "another process is running as this node"
 )
 
 // Times. A connection that is being opened, or is given data, and doesn't get on is dead.
@@ -222,38 +239,50 @@ const (
 	writeTimeout = 10 * time.Second
 )
 
-// connect opens a connection of some kind.
-func (t *Transport) connect(ctx context.Context, address string, to uint64,
-	kind string) (net.Conn, *bufio.Reader, error) {
+// An outgoing connection is one that the other node has accepted.
+type outgoing struct {
+	net.Conn
+	r      *bufio.Reader
+	answer answer
+}
+
+// connect opens a connection of some kind. A host name is resolved each time.
+func (t *Transport) connect(ctx context.Context, address string, to uint64, kind string) (outgoing, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
-	c, err := t.config.Dial(ctx, address)
+	raw, err := t.config.Dial(ctx, address)
 	if err != nil {
-		return nil, nil, err
+		return outgoing{}, err
 	}
-	if t.config.TLS != nil {
-		config := t.config.TLS.Clone()
-		if host, _, err := net.SplitHostPort(address); err == nil && config.ServerName == "" {
-			config.ServerName = host
-		}
-		c = tls.Client(c, config)
-	}
-	_ = c.SetDeadline(time.Now().Add(helloTimeout))
-	r := bufio.NewReaderSize(c, 64<<10)
-	var a answer
-	err = writeJSON(c, hello{Version: version, From: t.identity(), To: to, Kind: kind})
+	keep := context.AfterFunc(ctx, func() { _ = raw.Close() })
+	c := outgoing{Conn: t.secure(raw, address)}
+	c.r = bufio.NewReaderSize(c.Conn, 64<<10)
+	err = handshake(c.Conn)
 	if err == nil {
-		err = readJSON(r, &a)
+		err = explainAlert(c.exchange(hello{Version: version, From: t.self, To: to, Kind: kind}))
 	}
-	if err == nil {
-		err = a.err()
+	switch {
+	case !keep():
+		err = fmt.Errorf("%s does not answer: %w", address, ctx.Err())
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+		err = fmt.Errorf("%s closed the connection; check that it is a node address and that both nodes "+
+			"use TLS or neither: %w", address, err)
 	}
 	if err != nil {
-		_ = c.Close()
-		return nil, nil, err
+		_ = raw.Close()
+		return outgoing{}, err
 	}
-	_ = c.SetDeadline(time.Time{})
-	return c, r, nil
+	return c, nil
+}
+
+func (c *outgoing) exchange(h hello) error {
+	if err := writeJSON(c.Conn, h); err != nil {
+		return err
+	}
+	if err := readJSON(c.r, &c.answer); err != nil {
+		return err
+	}
+	return c.answer.err()
 }
 
 func (a answer) err() error {
@@ -264,6 +293,10 @@ func (a answer) err() error {
 		return ErrRemoved
 	case refusedOther:
 		return ErrOther
+	case refusedTLS:
+		return errPeerTLS
+	case refusedDuplicate:
+		return ErrDuplicate
 	}
 	return fmt.Errorf("transport: refused: %s", a.Refused)
 }

@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/disk"
+)
+
+// A backup asks a running node for a current checkpoint by creating an empty file with this prefix
+// next to the checkpoint. The node removes the file when the checkpoint is on disk. Unlike the
+// node's port this needs no certificate, and unlike a socket it leaves the directory copyable.
+const requestPrefix = "backup-request."
+
+const requestsEvery = 250 * time.Millisecond
+
+// awaitCheckpoint returns when the checkpoint in root has everything that was acknowledged before the
+// call. If the node is not running, it returns the directory's lock instead.
+func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.Duration) (io.Closer, error) {
+	dir := filepath.Join(root, nodeDir)
+	if lock, err := fsys.Lock(dir); !errors.Is(err, disk.ErrLocked) {
+		return lock, err
+	}
+	path := filepath.Join(dir, requestPrefix+randomID())
+	f, err := fsys.Create(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: cannot ask the running node for a checkpoint: %w", ErrStale, err)
+	}
+	defer func() { _ = fsys.Remove(path) }()
+	if err := f.Close(); err != nil {
+		return nil, err
+	}
+	for deadline := time.Now().Add(wait); time.Now().Before(deadline); {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(requestsEvery / 10):
+		}
+		if _, err := fsys.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			return nil, nil
+		}
+		if lock, err := fsys.Lock(dir); !errors.Is(err, disk.ErrLocked) {
+			return lock, err
+		}
+	}
+	return nil, fmt.Errorf("%w: the node in %s did not confirm within %v that it has everything acknowledged: "+
+		"it has no quorum, is still catching up, or runs an older release", ErrStale, root, wait)
+}
+
+// serveBackups answers the requests of backups until the node stops.
+func (n *Node) serveBackups() {
+	dir := filepath.Join(n.root, nodeDir)
+	for n.pause(requestsEvery); n.ctx.Err() == nil; n.pause(requestsEvery) {
+		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
+		var requests []string
+		for _, e := range entries {
+			if strings.HasPrefix(e.Name, requestPrefix) {
+				requests = append(requests, filepath.Join(dir, e.Name))
+			}
+		}
+		if len(requests) == 0 || n.checkpointNow() != nil {
+			continue
+		}
+		for _, path := range requests {
+			_ = n.fsys.Remove(path) // the backup may have given up
+		}
+	}
+}
+
+// checkpointNow returns when a checkpoint on disk has everything that was acknowledged before.
+func (n *Node) checkpointNow() error {
+	e, err := n.current(n.ctx)
+	if err == nil {
+		err = n.Barrier(e.ctx)
+	}
+	if err != nil {
+		return err
+	}
+	want := e.seen.index()
+	for begun := false; e.ctx.Err() == nil; n.pauseIn(e.ctx, requestsEvery/50) {
+		e.mu.Lock()
+		saved := e.core.Checkpoint().Index
+		e.mu.Unlock()
+		if saved >= want {
+			return nil
+		}
+		if begun {
+			continue
+		}
+		l := look{done: make(chan error, 1), f: func(*state.State) error {
+			begun = !e.applier.changing
+			e.applier.checkpoint(true)
+			return nil
+		}}
+		select {
+		case e.looks <- l:
+			<-l.done
+		case <-e.ctx.Done():
+		}
+	}
+	return e.ctx.Err()
+}
