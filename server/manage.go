@@ -24,16 +24,28 @@ func (r *Registry) Cluster() *wire.Cluster {
 	c := &wire.Cluster{ID: s.Cluster, Node: s.Node, Leader: s.Leadership.Node, Term: s.Term, Healthy: s.Healthy,
 		TakingOver: s.TakingOver, Applied: s.Applied, Last: s.Last,
 		LastTerm: s.LastTerm, Committed: s.Commit, Free: s.Free, Full: s.Full, Members: []wire.Member{},
-		Level: s.Level, Diverged: s.Diverged, Damaged: s.Damaged, Replaced: s.Replaced, Scrubbed: s.Scrubbed}
+		Level: s.Level, Diverged: s.Diverged, Damaged: s.Damaged, Replaced: s.Replaced, Scrubbed: s.Scrubbed,
+		LeaderChanges: s.LeaderChanges, PeersLost: s.PeersLost, TLSFailures: s.TLSFailures, Rollbacks: s.Rollbacks,
+		Refused: errorText(s.Refused)}
+	if !s.CertExpiry.IsZero() {
+		c.CertExpiry = s.CertExpiry.Unix()
+	}
 	if c.Staleness = -1; s.Staleness < math.MaxInt64 {
 		c.Staleness = s.Staleness.Milliseconds()
 	}
 	for _, m := range s.Members {
 		c.Members = append(c.Members, wire.Member{ID: m.ID, Address: m.Address, Service: m.Service,
 			Voter: m.Voter, Leaving: m.Leaving, Active: m.Active || m.ID == s.Node, Has: m.Match,
-			Free: m.Free, Diverged: m.Diverged})
+			Free: m.Free, Diverged: m.Diverged, Connected: m.Connected, Error: errorText(m.Err)})
 	}
 	return c
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }
 
 // manage answers a Manage.

@@ -76,6 +76,15 @@ type Cluster struct {
 	Damaged  int      `json:"damaged,omitempty"`  // its sealed files that are to be fetched from another node
 	Replaced uint64   `json:"replaced,omitempty"` // and those that were, since it was started
 	Scrubbed uint64   `json:"scrubbed,omitempty"` // bytes of sealed files read to find such ones
+
+	// Counts since the node was started.
+	LeaderChanges uint64 `json:"leader_changes,omitempty"`
+	PeersLost     uint64 `json:"peers_lost,omitempty"`
+	TLSFailures   uint64 `json:"tls_failures,omitempty"`
+	Rollbacks     uint64 `json:"rollbacks,omitempty"` // it lacked entries that it had acknowledged
+
+	Refused    string `json:"refused,omitempty"`     // why a recent connection to its node address failed
+	CertExpiry int64  `json:"cert_expiry,omitempty"` // of its node certificate, in Unix seconds
 }
 
 // A Member is a node of a cluster. Active and Has are known to the leader only.
@@ -90,6 +99,9 @@ type Member struct {
 	Free    int64  `json:"free"`              // bytes that it may still write; -1: not known
 
 	Diverged []string `json:"diverged,omitempty"` // streams of which it has other records than a majority
+
+	Connected bool   `json:"connected,omitempty"` // the answering node has a connection to it
+	Error     string `json:"error,omitempty"`     // why the answering node cannot connect to it
 }
 
 // Role returns what a member is: leader, voter, leaving or learner.

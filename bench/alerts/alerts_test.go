@@ -119,6 +119,12 @@ var scenarios = []struct {
 	{"consumer without a hold", "", func(s *told, _ int) { s.Consumers[0].Lag, s.Consumers[0].Hold = 81, 0 }},
 	{"no leader", "LedgerNoLeader", func(*told, int) {}},
 	{"a node's disk stands still", "LedgerNodeLags", func(*told, int) {}},
+	{"a peer is down", "LedgerPeerDown", func(*told, int) {}},
+	{"a peer lags", "LedgerPeerLags", func(*told, int) {}},
+	{"elections repeat", "LedgerLeaderFlapping", func(*told, int) {}},
+	{"handshakes fail", "LedgerNodeTLSFailing", func(*told, int) {}},
+	{"a certificate expires", "LedgerNodeCertificateExpires", func(*told, int) {}},
+	{"a node was restored", "LedgerNodeRolledBack", func(*told, int) {}},
 	{"a node differs", "LedgerDiverged", func(*told, int) {}},
 	{"damage that nobody repairs", "LedgerFileDamaged", func(*told, int) {}},
 	{"a node's disk is full", "LedgerNodeFull", func(*told, int) {}},
@@ -157,6 +163,9 @@ func TestAlertsFire(t *testing.T) {
 				if sc.want == of.alert {
 					g.Set(of.ill)
 				}
+				if sc.want == of.alert && of.ill == growing {
+					g.Set(float64(n))
+				}
 				db.scrape(t, g, "here", at)
 			}
 			db.scrape(t, a, "here", at)
@@ -194,7 +203,17 @@ var nodeAlerts = []struct {
 	{"LedgerDiverged", "ledger_cluster_diverged_streams", 0, 1},
 	{"LedgerFileDamaged", "ledger_cluster_damaged_files", 0, 1},
 	{"LedgerNodeFull", "ledger_cluster_full", 0, 1},
+	{"LedgerPeerDown", "ledger_cluster_peer_up", 1, 0},
+	{"LedgerPeerLags", "ledger_cluster_peer_lag_entries", 1000, 1001},
+	{"LedgerLeaderFlapping", "ledger_cluster_leader_changes_total", 9, growing},
+	{"LedgerNodeTLSFailing", "ledger_cluster_tls_failures_total", 9, growing},
+	{"LedgerNodeCertificateExpires", "ledger_cluster_certificate_expiry_timestamp_seconds",
+		1e9 + 15*86400, 1e9 + 13*86400},
+	{"LedgerNodeRolledBack", "ledger_cluster_rollbacks_total", 0, 1},
 }
+
+// growing stands for a counter that rises by one with each scrape.
+const growing = -1
 
 // scraped has the samples of each series, by its labels.
 type scraped map[string]*scrapedSeries

@@ -73,6 +73,57 @@ groups:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind its cluster"
           description: "Its disk stands still, or is slower than what is appended. It can't take over meanwhile."
 
+      - alert: LedgerPeerDown
+        expr: ledger_cluster_peer_up == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach node {{ $labels.peer }}"
+          description: "The cluster tolerates one failure fewer. ledgerctl cluster status and the log give the reason."
+
+      - alert: LedgerPeerLags
+        expr: ledger_cluster_peer_lag_entries > 1000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.peer }} is {{ $value }} entries behind its leader {{ $labels.instance }}"
+          description: "It cannot take over until it has caught up. Check its disk and network."
+
+      - alert: LedgerLeaderFlapping
+        expr: increase(ledger_cluster_leader_changes_total[15m]) > 4
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has seen more than four elections in 15 minutes"
+          description: "Appends pause at each one. Look for overloaded machines, or raise --election-timeout."
+
+      - alert: LedgerNodeTLSFailing
+        expr: increase(ledger_cluster_tls_failures_total[2m]) > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "TLS between {{ $labels.instance }} and another node keeps failing"
+          description: "The logs of both nodes give the reason."
+
+      - alert: LedgerNodeCertificateExpires
+        expr: ledger_cluster_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "The node certificate of {{ $labels.instance }}, or its authority, expires within 14 days"
+          description: "Replace the files and send SIGHUP. After the expiry, new connections between nodes fail."
+
+      - alert: LedgerNodeRolledBack
+        expr: ledger_cluster_rollbacks_total > 0 unless ledger_cluster_rollbacks_total == ledger_cluster_rollbacks_total offset 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} lost entries that it had acknowledged"
+          description: "It was restored from an old image, or its disk loses synced writes. It catches up by itself."
+
       - alert: LedgerDiverged
         expr: ledger_cluster_diverged_streams > 0
         labels:

@@ -26,6 +26,7 @@ type clusterFacts struct {
 	Diverged   []string      `json:"diverged"`         // streams that it doesn't serve
 	Damaged    int           `json:"damaged"`          // files that it is to fetch
 	Members    []memberFacts `json:"members"`
+	Refused    string        `json:"refused,omitempty"` // why a recent connection to its node address failed
 }
 
 type memberFacts struct {
@@ -36,6 +37,7 @@ type memberFacts struct {
 	NodeAddress string  `json:"node_address"`
 	Address     string  `json:"address"`
 	FreeBytes   *int64  `json:"free_bytes,string"` // null if it isn't known
+	Error       string  `json:"error,omitempty"`   // why this node cannot connect to it
 }
 
 var errNoCluster = errors.New("this server is no node of a cluster")
@@ -49,12 +51,12 @@ func (c *call) cluster() error {
 	f := clusterFacts{ID: now.ID, Node: now.Node, Leader: now.Leader, Term: now.Term, Healthy: now.Healthy,
 		TakingOver: now.TakingOver, Applied: now.Applied, Committed: now.Committed,
 		Last: now.Last, LastTerm: now.LastTerm, Diverged: append([]string{}, now.Diverged...),
-		Damaged: now.Damaged, Members: []memberFacts{}}
+		Damaged: now.Damaged, Members: []memberFacts{}, Refused: now.Refused}
 	if now.Staleness >= 0 {
 		f.Staleness = &now.Staleness
 	}
 	for _, m := range now.Members {
-		one := memberFacts{Node: m.ID, Role: now.Role(m), NodeAddress: m.Address, Address: m.Service}
+		one := memberFacts{Node: m.ID, Role: now.Role(m), NodeAddress: m.Address, Address: m.Service, Error: m.Error}
 		state, lag := now.State(m)
 		if one.State = state; state == "up" {
 			one.Lag = &lag

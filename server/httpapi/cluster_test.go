@@ -95,7 +95,8 @@ func TestCluster(t *testing.T) {
 		}
 	}
 	for _, name := range clusterNames(t) {
-		if !strings.Contains(metrics, "\n"+name+" ") {
+		needsPeersOrTLS := strings.Contains(name, "_peer_") || strings.Contains(name, "_certificate_")
+		if !strings.Contains(metrics, "\n"+name+" ") && !needsPeersOrTLS { // see TestPeerMetrics
 			t.Errorf("the alerts or docs/operations.md have %s, which isn't served", name)
 		}
 	}

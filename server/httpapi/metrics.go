@@ -41,7 +41,9 @@ func (c *call) metrics() error {
 		}
 	}
 	registry := prometheus.NewRegistry()
-	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{c.h.registry.Cluster()}))
+	now := c.h.registry.Cluster()
+	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{now}),
+		registry.Register(peerMetrics{now}))
 	if err != nil {
 		return err
 	}
