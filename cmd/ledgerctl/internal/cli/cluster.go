@@ -3,9 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -56,9 +59,12 @@ ledgerctl backup gives an ordinary copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
-		o, err := f.options()
+		o, err := f.newNodeOptions()
 		if err != nil {
 			return err
+		}
+		if err := cluster.CheckTLS(o.TLS, f.address()); err != nil {
+			a.note("ledgerctl: warning: %v", err)
 		}
 		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }
 		n, err := cluster.Create(args[0], o)
@@ -85,7 +91,7 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
     --replace 2`,
 		Args: a.oneStream, ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		o, err := f.options()
+		o, err := f.newNodeOptions()
 		if err != nil {
 			return err
 		}
@@ -93,6 +99,10 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
 			return usagef("--member: which node is to be joined?")
 		}
 		n, err := cluster.Join(ctx, args[0], j, o)
+		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
+			!strings.Contains(err.Error(), own.Error()) {
+			return &hintedError{err, own.Error()}
+		}
 		if err != nil {
 			return err
 		}
@@ -100,7 +110,7 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
 		return n.Close()
 	})
 	f.add(cmd.Flags())
-	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "`addresses` of nodes of the cluster, as their --node")
+	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "`addresses` of nodes of the cluster, as they advertise them")
 	cmd.Flags().BoolVar(&j.Learner, "learner", false, "it is a copy that no append waits for, until members set")
 	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "the `node` whose place it takes once it has caught up")
 	return cmd
@@ -115,7 +125,8 @@ func newClusterStatus(a *app) *cobra.Command {
 		Short: "List a cluster's nodes, and who leads",
 		Long: `List the nodes of a cluster, a row each, as the one that leads sees them;
 without one, as the first that answers does. lag is how many entries of the log
-a node lacks, free_bytes what its disk has left.
+a node lacks, free_bytes what its disk has left. Connection and TLS failures
+between nodes are explained on standard error.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster status ledger://127.0.0.1:7481",
@@ -168,10 +179,31 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 				m.ID, strings.Join(m.Diverged, ", "))
 		}
 	}
+	a.noteConnections(best)
 	if best.Leader == 0 {
 		return errors.New("no node leads: appends wait until a majority is up")
 	}
 	return nil
+}
+
+// noteConnections explains why members are down.
+func (a *app) noteConnections(c *wire.Cluster) {
+	for _, m := range c.Members {
+		if m.Error != "" {
+			a.note("node %d cannot connect to node %d: %s", c.Node, m.ID, printable(m.Error))
+		}
+	}
+	if c.Refused != "" {
+		a.note("node %d reports a failed %s", c.Node, printable(c.Refused))
+	}
+}
+
+// printable quotes text that has control characters: it may come from a stranger's certificate.
+func printable(text string) string {
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		return strconv.Quote(text)
+	}
+	return text
 }
 
 // clusterOfAll asks all servers at once, and returns what the one that leads says, or else the first
@@ -253,12 +285,25 @@ func nodeNumber(args []string) (uint64, error) {
 	return n, nil
 }
 
-// manage has a cluster make a change.
+// manage has a cluster make a change. If servers names only followers, it goes on to their leader.
 func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire.Cluster, error) {
 	at, err := address.Parse(servers)
 	if err != nil {
 		return nil, err
 	}
+	now, err := manageAt(ctx, at, do)
+	leader, ok := errors.AsType[*wire.LeaderError](err)
+	if !ok || leader.Service == "" || slices.Contains(at.Nodes, leader.Service) {
+		return now, err
+	}
+	at.Nodes = append([]string{leader.Service}, at.Nodes...)
+	if now, err = manageAt(ctx, at, do); err != nil {
+		err = fmt.Errorf("the leader is at %s: %w", leader.Service, err)
+	}
+	return now, err
+}
+
+func manageAt(ctx context.Context, at address.Servers, do wire.Change) (*wire.Cluster, error) {
 	c, err := at.Dial(ctx, client.Options{})
 	if err != nil {
 		return nil, err

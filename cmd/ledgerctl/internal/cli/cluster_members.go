@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -157,13 +158,18 @@ can't join any more, nor can a node go back to one.
 }
 
 func newClusterBackup(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
-		Use:   "backup ROOT DEST",
+	var o cluster.BackupOptions
+	wait := durationFlag()
+	cmd := a.verb(&cobra.Command{
+		Use:   "backup ROOT DEST [flags]",
 		Short: "Copy all streams of a node as they were at one moment",
 		Long: `Copy all streams of the cluster's node in ROOT to the directory DEST, as they
 were at one entry of the log: an order and its fill are both there, or
-neither. The node may run. The copy is half a minute old at most when it
-begins; a later run brings what is new.
+neither. A later run brings what is new.
+
+If the node is running, leader or follower, the copy has everything that was
+acknowledged before the command began, or the command fails. If it is stopped,
+the copy has all that the node's log has.
 
 The copies are ordinary streams. To restore a cluster, ledgerctl cluster create
 DEST makes a new one of them; copy DEST first if it is to stay.`,
@@ -178,15 +184,40 @@ DEST makes a new one of them; copy DEST first if it is to stay.`,
 		},
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		r, err := cluster.Backup(ctx, args[0], args[1])
+		if o.Wait = wait.v; wait.set() && o.Wait <= 0 {
+			return usagef("--wait must be longer than 0")
+		}
+		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
+		if errors.Is(err, cluster.ErrStale) && !o.Stale {
+			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
+		}
 		if err != nil {
 			return err
 		}
 		a.note("%s copied to %s as of %s, entry %d of the log", plural(uint64(len(r.Streams)), "stream"), args[1],
 			r.At.Format(time.RFC3339), r.Index)
-		for _, name := range r.Skipped {
-			a.note("ledgerctl: %s is not replicated and was skipped; use ledgerctl backup", name)
-		}
+		a.noteGaps(r, o)
 		return nil
 	})
+	cmd.Flags().Var(wait, "wait", "how long a running node may take to catch up (15s)")
+	cmd.Flags().BoolVar(&o.Stale, "stale", false, "copy the last checkpoint, without asking the node")
+	cmd.MarkFlagsMutuallyExclusive("wait", "stale")
+	return cmd
+}
+
+// noteGaps says what a backup may lack.
+func (a *app) noteGaps(r cluster.BackupReport, o cluster.BackupOptions) {
+	switch {
+	case o.Stale:
+		a.note("ledgerctl: the copy lacks whatever was acknowledged after that checkpoint")
+	case !r.Complete:
+		a.note("ledgerctl: the node is stopped, so the copy lacks whatever other nodes acknowledged without it")
+	}
+	if r.Unconfirmed > 0 {
+		a.note("ledgerctl: the copy includes the log from entry %d on, which may not have been acknowledged",
+			r.Index-r.Unconfirmed+1)
+	}
+	for _, name := range r.Skipped {
+		a.note("ledgerctl: %s is not replicated and was skipped; use ledgerctl backup", name)
+	}
 }

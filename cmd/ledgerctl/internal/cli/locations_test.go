@@ -18,7 +18,7 @@ const (
 	rangeFlagNames   = " from# to# since until where max-staleness" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
-	nodeFlagNames    = " node node-ca/ node-cert/ node-key/"
+	nodeFlagNames    = " node node-advertise node-ca/ node-cert/ node-key/"
 )
 
 // flagClasses classifies every flag. A plain name is carried out wherever its command works.
@@ -51,7 +51,7 @@ var flagClasses = map[string]string{
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
-	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ advertise " +
+	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,
@@ -62,6 +62,8 @@ var flagClasses = map[string]string{
 	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run", "tier adopt": "yes", "tier tables": "records",
 	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
 	"cluster status": "format", "cluster recover": "yes", "bench": "duration format", "man": "dir/",
+
+	"cluster backup": "wait stale",
 }
 
 func eachFlag(parent *cobra.Command, f func(command string, flag *pflag.Flag)) {

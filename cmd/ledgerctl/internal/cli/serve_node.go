@@ -2,12 +2,8 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -20,12 +16,16 @@ import (
 // nodeFlags are how a cluster's node reaches the others.
 type nodeFlags struct {
 	listen, ca, cert, key string
+	advertise             string // to other nodes
 	service               string
+	peers                 []string
+	loaded                nodeTLS
 	election              *flagValue[time.Duration] // nil but for serve
 }
 
 func (f *nodeFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.listen, "node", "", "`address` for the cluster's other nodes: HOST:PORT")
+	flags.StringVar(&f.advertise, "node-advertise", "", "`address` by which other nodes reach this one (--node)")
 	flags.StringVar(&f.ca, "node-ca", "", "`file` of who signs nodes' certificates, and nobody else's")
 	flags.StringVar(&f.cert, "node-cert", "", "`file` of this node's certificate, in PEM")
 	flags.StringVar(&f.key, "node-key", "", "`file` of its key")
@@ -34,6 +34,7 @@ func (f *nodeFlags) add(flags *pflag.FlagSet) {
 // addServe adds what only a node that runs needs.
 func (f *nodeFlags) addServe(flags *pflag.FlagSet) {
 	flags.StringVar(&f.service, "advertise", "", "`address` by which clients reach this node (--wire)")
+	flags.StringSliceVar(&f.peers, "node-peers", nil, "`addresses` of other nodes, after all have moved")
 	f.election = &flagValue[time.Duration]{name: "duration", parse: parseElectionTimeout}
 	flags.Var(f.election, "election-timeout", "another node leads when the one that does is silent for so long (300ms)")
 }
@@ -49,9 +50,12 @@ func parseElectionTimeout(s string) (time.Duration, error) {
 // options checks the flags. Who reaches a node can change its streams, so that an address
 // beyond this machine needs certificates.
 func (f *nodeFlags) options() (cluster.Options, error) {
-	o := cluster.Options{Listen: f.listen, Service: f.service}
+	o := cluster.Options{Listen: f.listen, Advertise: f.advertise, Service: f.service, Peers: f.peers}
 	if f.election != nil {
 		o.ElectionTimeout = f.election.v
+	}
+	if err := f.checkAddresses(); err != nil {
+		return o, err
 	}
 	local, err := address.IsLocal(f.listen)
 	switch {
@@ -65,21 +69,8 @@ func (f *nodeFlags) options() (cluster.Options, error) {
 	case f.ca == "" || f.cert == "" || f.key == "":
 		return o, usagef("--node-ca, --node-cert and --node-key go together")
 	}
-	pem, err := os.ReadFile(f.ca)
-	if err != nil {
-		return o, err
-	}
-	nodes := x509.NewCertPool()
-	if !nodes.AppendCertsFromPEM(pem) {
-		return o, fmt.Errorf("%s has no certificate", f.ca)
-	}
-	own, err := tls.LoadX509KeyPair(f.cert, f.key)
-	if err != nil {
-		return o, fmt.Errorf("certificate: %w", err)
-	}
-	o.TLS = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
-		RootCAs: nodes, ClientCAs: nodes, ClientAuth: tls.RequireAndVerifyClientCert}
-	return o, nil
+	o.TLS, err = f.loadTLS()
+	return o, err
 }
 
 // openNode goes on with the cluster's node in root. It returns nil if there is none.
@@ -87,27 +78,28 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 	address, err := cluster.Address(root)
 	if errors.Is(err, cluster.ErrNoCluster) && s.f.node.listen == "" || s.f.readOnly && err == nil {
 		f := s.f.node
-		if f.listen+f.ca+f.cert+f.key+f.service != "" || f.election != nil && f.election.set() {
+		if f.listen+f.ca+f.cert+f.key+f.service+f.advertise != "" || len(f.peers) > 0 ||
+			f.election != nil && f.election.set() {
 			s.log.Warn("this server is not a cluster node: --node, --node-ca, --node-cert, --node-key, " +
-				"--advertise and --election-timeout do not apply")
+				"--node-advertise, --node-peers, --advertise and --election-timeout do not apply")
 		}
 		return nil, nil
 	}
 	if err != nil {
 		return nil, &hintedError{err, "ledgerctl cluster create begins a cluster, and ledgerctl cluster join adds a node"}
 	}
-	f := s.f.node
-	if f.listen == "" {
-		f.listen = address
-	}
-	if f.service == "" && !off(s.f.wire) && !strings.HasSuffix(s.f.wire, ":0") {
-		f.service = s.f.wire
+	f := &s.f.node
+	if err := f.resume(root, address, s.f.wire); err != nil {
+		return nil, err
 	}
 	o, err := f.options()
 	if err != nil {
 		return nil, err
 	}
 	o.Logger = s.log
+	if f.loaded.problem != nil {
+		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", f.loaded.problem)
+	}
 	if s.f.check {
 		return nil, nil
 	}

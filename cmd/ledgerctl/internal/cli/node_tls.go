@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"slices"
+
+	"example.com/ledger/cluster"
+)
+
+// nodeTLS is what the files of --node-ca, --node-cert and --node-key held when they were read.
+type nodeTLS struct {
+	config  *tls.Config
+	problem error // why other nodes will probably reject the certificate
+}
+
+// loadTLS reads the node's files and keeps them as the ones in use.
+func (f *nodeFlags) loadTLS() (_ *tls.Config, err error) {
+	f.loaded, err = f.readTLS()
+	return f.loaded.config, err
+}
+
+func (f *nodeFlags) readTLS() (nodeTLS, error) {
+	nodes, err := readAuthorities(f.ca)
+	if err != nil {
+		return nodeTLS{}, err
+	}
+	own, err := tls.LoadX509KeyPair(f.cert, f.key)
+	if err != nil {
+		return nodeTLS{}, fmt.Errorf("certificate %s with key %s: %w", f.cert, f.key, err)
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
+		RootCAs: nodes, ClientCAs: nodes, ClientAuth: tls.RequireAndVerifyClientCert}
+	return nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}, nil
+}
+
+// readAuthorities reads a bundle of certificates. It refuses one that is partly damaged, which would
+// silently stop trusting an authority.
+func readAuthorities(path string) (*x509.CertPool, error) {
+	rest, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	pool, begun, found := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN CERTIFICATE-----")), 0
+	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" {
+			pool.AddCert(c)
+			found++
+		}
+	}
+	switch {
+	case found == 0:
+		return nil, fmt.Errorf("%s has no certificate", path)
+	case found < begun:
+		return nil, fmt.Errorf("%s has a damaged certificate", path)
+	}
+	return pool, nil
+}
+
+// reloadNode reads the node's certificate, key and authorities again. After an error the old ones
+// stay in use.
+func (s *service) reloadNode() error {
+	f := &s.f.node
+	if s.node == nil || f.loaded.config == nil {
+		return nil
+	}
+	next, err := f.readTLS()
+	if err == nil && f.loaded.problem == nil {
+		err = next.problem
+	}
+	if err != nil {
+		return fmt.Errorf("the node keeps its old certificate and authorities: %w", err)
+	}
+	if next.problem != nil {
+		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", next.problem)
+	}
+	old, now := f.loaded.config, next.config
+	if old.RootCAs.Equal(now.RootCAs) &&
+		slices.EqualFunc(old.Certificates[0].Certificate, now.Certificates[0].Certificate, bytes.Equal) {
+		return nil // keep the connections
+	}
+	if err := s.node.SetTLS(now); err != nil {
+		return err
+	}
+	f.loaded = next
+	s.log.Info("node certificate and authorities replaced", "expires", s.node.Status().CertExpiry)
+	return nil
+}
