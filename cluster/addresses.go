@@ -123,16 +123,17 @@ func (e *engine) move() {
 	m.Address, m.Service, m.Level = n.id.Address, n.o.Service, n.o.level
 	ctx, cancel := context.WithTimeout(e.ctx, 10*n.o.ElectionTimeout)
 	defer cancel()
+	request := question{Op: opMove, Member: m}
 	var err error
 	switch l := n.Leader(); {
 	case l.Here:
 		err = n.moved(ctx, m)
 	case l.Node != 0:
-		err = n.call(ctx, l.Node, question{Op: opMove, Member: m}, io.Discard)
+		err = n.call(ctx, l.Node, request, io.Discard)
 	case relocated:
 		// A leader of an older release sends to the old address until it is asked, so try everyone.
 		for _, other := range n.members().All {
-			if n.net.Link(other.ID).Connected && n.call(ctx, other.ID, question{Op: opMove, Member: m}, io.Discard) == nil {
+			if n.net.Link(other.ID).Connected && n.call(ctx, other.ID, request, io.Discard) == nil {
 				break
 			}
 		}

@@ -67,7 +67,8 @@ func TestNodeCertificates(t *testing.T) {
 	b := serve("b")
 	leader, follower := strings.TrimSuffix(a.url, "/"), strings.TrimSuffix(b.url, "/")
 	await("node 2 votes", func() bool {
-		return strings.Contains(a.run("", "cluster", "status", leader+","+follower[len("ledger://"):]), "\n2,voter,up,0,")
+		out, _ := ledgerctl(t, "cluster", "status", leader+","+strings.TrimPrefix(follower, "ledger://")).Output()
+		return regexp.MustCompile(`\n2,(voter|leader),up,0,`).Match(out)
 	})
 
 	shell(recipe[1][1])

@@ -152,9 +152,10 @@ func (t *Transport) ask(addresses []string) (told []string) {
 		}
 	}
 	probes.Wait()
-	connected := t.connectedPeers()
+	found := t.connectedPeers()
+	found[t.self.Node] = t.self.Address
 	for _, a := range answers {
-		maps.DeleteFunc(a.Peers, func(node uint64, _ string) bool { return connected[node] != "" || node == t.self.Node })
+		maps.DeleteFunc(a.Peers, func(node uint64, _ string) bool { return found[node] != "" })
 		told = slices.AppendSeq(told, maps.Values(a.Peers))
 	}
 	return told

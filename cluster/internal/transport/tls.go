@@ -41,6 +41,12 @@ func (t *Transport) secure(c net.Conn, address string) net.Conn {
 	if host, _, err := net.SplitHostPort(address); err == nil && config.ServerName == "" {
 		config.ServerName = host
 	}
+	if len(config.Certificates) == 1 && config.GetClientCertificate == nil {
+		// Send it even if the other node trusts other authorities, so that its log names the real fault.
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return &config.Certificates[0], nil
+		}
+	}
 	return tls.Client(c, config)
 }
 
