@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/follow"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -122,20 +123,39 @@ func (e unfitError) Unwrap() error { return e.error }
 // retry repeats an attempt until it succeeds or fails permanently, and changes nodes as needed.
 // An attempt that reports progress resets the backoff.
 func (c *Client) retry(ctx context.Context, attempt func(*link) (progress bool, _ error)) error {
+	if follow.IsPatient(ctx) {
+		return c.retryAs(ctx, &tailRetry{client: c}, attempt)
+	}
+	return c.retryAs(ctx, nil, attempt)
+}
+
+// retryRead is retry for a scan or query of the source, which is a tail if it follows.
+func (s source) retryRead(ctx context.Context, follows bool, attempt func(*link) (progress bool, _ error)) error {
+	c := s.d.client
+	if !follows {
+		return c.retry(ctx, attempt)
+	}
+	defer c.watchNode()()
+	return c.retryAs(ctx, &tailRetry{client: c, bound: s.d.stale}, attempt)
+}
+
+// retryAs is retry with the rules for a tail, unless tail is nil.
+func (c *Client) retryAs(ctx context.Context, tail *tailRetry, attempt func(*link) (progress bool, _ error)) error {
 	for try, refused := 0, 0; ctx.Err() == nil; try++ {
-		l, err := c.live(ctx)
+		l, err := tail.live(ctx, c)
 		if err != nil {
 			return err
 		}
 		progress, err := attempt(l)
 		if progress {
 			try, refused = 0, 0
+			tail.progress()
 		}
 		switch final, isFinal := errors.AsType[finalError](err); {
 		case isFinal:
 			return final.error
 		case errors.Is(err, errLost), errors.Is(err, wire.ErrShutdown), errors.Is(err, wire.ErrOverloaded):
-		case c.leave(l, err):
+		case tail.outlives(l, err), c.leave(l, err):
 			try = min(try, electionTries)
 		case errors.Is(err, wire.ErrStale), errors.Is(err, wire.ErrDiverged), errors.As(err, new(unfitError)):
 			if refused++; refused >= len(c.endpoints) {

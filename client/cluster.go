@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/wire"
 )
 
 // Cluster returns what the node that the client is connected to knows of its cluster, nil if
 // the server is no node of one.
 func (c *Client) Cluster(ctx context.Context) (*wire.Cluster, error) {
-	f, err := c.figures(ctx)
+	f, err := c.nodeFigures(ctx)
 	return f.Cluster, err
 }
 
@@ -37,7 +38,27 @@ type serverFigures struct {
 	Cluster *wire.Cluster `json:"cluster"`
 }
 
-func (c *Client) figures(ctx context.Context) (serverFigures, error) {
+// figures returns figures whose list of streams is not that of a node that is catching up. Stats never
+// waits for a quorum, so the list is first confirmed by a call that does.
+func (c *Client) figures(ctx context.Context) (f serverFigures, err error) {
+	err = c.retry(ctx, func(l *link) (bool, error) {
+		if c.o.Cluster != "" && l.welcome.Calls {
+			if err := l.invoke(ctx, wirecall.Request{Op: wirecall.OpList}, into(nil)); err != nil {
+				return false, err
+			}
+		}
+		var m wire.Stats
+		err := l.call(ctx, &wire.Stats{}, &m)
+		if err == nil {
+			f, err = figuresOf(m)
+		}
+		return false, err
+	})
+	return f, err
+}
+
+// nodeFigures returns what the connected node knows now.
+func (c *Client) nodeFigures(ctx context.Context) (serverFigures, error) {
 	var m wire.Stats
 	if err := c.call(ctx, &m, func(*link) (wire.Message, error) { return &wire.Stats{}, nil }); err != nil {
 		return serverFigures{}, err

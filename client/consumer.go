@@ -4,13 +4,15 @@ import (
 	"context"
 	"sync"
 
+	"example.com/ledger/internal/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
 // A Consumer is a named reader's durable position in a stream, kept by the server. See
 // stream.Consumer. Without the admin role its name begins with that of the credential's
-// principal and a point. Its methods may be called from any number of goroutines.
+// principal and a point. Its methods may be called from any number of goroutines. With several
+// addresses they wait while the cluster has no leader.
 type Consumer struct {
 	stream *Stream
 	name   string
@@ -29,13 +31,21 @@ func (c *Consumer) do(ctx context.Context, a wire.Action, value uint64) (stream.
 	moves := c.moves
 	c.mu.Unlock()
 	var now wire.End
-	err := c.stream.client.call(ctx, &now, func(l *link) (wire.Message, error) {
-		handle, err := c.stream.handle(ctx, l)
+	if len(c.stream.client.endpoints) > 1 {
+		ctx = follow.Patient(ctx)
+	}
+	via := &readHandle{of: c.stream}
+	defer via.release()
+	err := c.stream.client.retry(ctx, func(l *link) (bool, error) {
+		handle, err := via.on(ctx, l)
+		if err != nil {
+			return false, err
+		}
 		m := &wire.Commit{Handle: handle, Action: a, Value: value, Name: c.name}
 		if l.welcome.Moves {
 			m.HasMoves, m.Moves = true, moves
 		}
-		return m, err
+		return false, l.call(ctx, m, &now)
 	})
 	if err != nil {
 		return stream.Position{}, err

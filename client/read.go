@@ -45,6 +45,10 @@ func (s *Stream) Range(ctx context.Context, from, to stream.Seq) iter.Seq2[Batch
 
 // Tail yields the records from number from on, and then new ones as they are published,
 // until ctx ends, with its error, or the loop is left. See Range.
+//
+// In a cluster it outlives elections and any time without a leader, and leaves a node that is cut off
+// for one that is not. With MaxStaleness it also leaves a node that cannot keep the bound. If no node
+// can, it waits and warns through Options.OnNote; with a single address it ends with wire.ErrStale.
 func (s *Stream) Tail(ctx context.Context, from stream.Seq) iter.Seq2[Batch, error] {
 	return s.read(ctx, wire.Read{Follow: true, From: uint64(from), To: wire.AnySeq, Lineage: wire.AnyLineage})
 }
@@ -63,10 +67,17 @@ func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch,
 func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		m, said := m, 0 // each loop over the sequence advances its own copy
+		via := &readHandle{of: s}
+		defer via.release()
+		var tail *tailRetry
+		if m.Follow {
+			tail = &tailRetry{client: s.client, bound: s.stale}
+			defer s.client.watchNode()()
+		}
 		for try := 0; ; try++ {
-			l, err := s.client.live(ctx)
+			l, err := tail.live(ctx, s.client)
 			if err == nil {
-				m.Handle, err = s.handle(ctx, l)
+				m.Handle, err = via.on(ctx, l)
 			}
 			from := m.From
 			if err == nil {
@@ -77,6 +88,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 			}
 			if m.From > from {
 				try, said = 0, 0
+				tail.progress()
 			}
 			var dropped *stream.DroppedError
 			var rewound *stream.RewoundError
@@ -97,7 +109,8 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 					return
 				}
 				continue
-			case l != nil && s.client.tooOld(l, err, &said): // the pause is for all nodes alike
+			case tail.outlives(l, err):
+			case l != nil && s.client.tooOld(l, staleIfDiverged(err), &said): // the pause is for all nodes alike
 			case !errors.Is(err, errLost) && !errors.Is(err, wire.ErrShutdown) &&
 				!errors.Is(err, wire.ErrNoHandle) && !errors.Is(err, stream.ErrClosed) ||
 				s.client.ctx.Err() != nil:
@@ -110,6 +123,14 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 			}
 		}
 	}
+}
+
+// staleIfDiverged lets a read leave a diverged node as it leaves a stale one.
+func staleIfDiverged(err error) error {
+	if errors.Is(err, wire.ErrDiverged) {
+		return errors.Join(wire.ErrStale, err)
+	}
+	return err
 }
 
 // Span returns the smallest range within [from, to) that has all records whose times are in

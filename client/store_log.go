@@ -95,7 +95,12 @@ func (p *part) Segments(ctx context.Context) (list []stream.SegmentInfo, err err
 
 // Imports implements store.Log. A legacy server recognizes imports only by their producer IDs.
 func (p *part) Imports(ctx context.Context) (file []byte, err error) {
-	if err = p.d.do(ctx, p.read(wirecall.OpImports), &file); errors.Is(err, errLegacy) {
+	r := p.read(wirecall.OpImports)
+	if err = p.d.do(ctx, r, &file); errors.Is(err, wire.ErrAccess) {
+		r.Write = true // the append role is enough for a writer
+		err = p.d.do(ctx, r, &file)
+	}
+	if errors.Is(err, errLegacy) {
 		return nil, nil
 	}
 	return file, err

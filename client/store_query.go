@@ -21,7 +21,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	q := &remoteQuery{request: r, w: w, follows: r.Follows(), seen: map[string]bool{}}
 	return s.d.whileOpen(ctx, func(ctx context.Context) error {
 		busy := 0
-		err := s.d.client.retry(ctx, func(l *link) (bool, error) {
+		err := s.retryRead(ctx, q.follows, func(l *link) (bool, error) {
 			call, before := s.read(wirecall.OpQuery), q.delivered
 			call.Query, q.held = q.request, nil
 			err := l.invoke(ctx, call, q.receive)

@@ -57,7 +57,7 @@ func (s source) Scan(ctx context.Context, request store.ScanRequest) iter.Seq2[s
 // scanOnServer keeps r equal to the rest of the scan, so that any server can continue it.
 func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit stepFunc) error {
 	limited := r.Limit > 0
-	return s.d.client.retry(ctx, func(l *link) (progress bool, err error) {
+	return s.retryRead(ctx, r.Follow, func(l *link) (progress bool, err error) {
 		call := s.read(wirecall.OpScan)
 		call.Scan = *r
 		err = l.invoke(ctx, call, func(item wirecall.Item) (err error) {

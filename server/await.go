@@ -59,7 +59,7 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		if err != nil && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return err
+		return fromCluster(err)
 	}
 	return nil
 }

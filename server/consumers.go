@@ -71,7 +71,11 @@ func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position,
 // consumerOfNode is Consumer for a stream of a cluster.
 func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	heard uint64) (p stream.Position, moves uint64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	timeout := replicateTimeout
+	if m.Action == wire.ActionPosition {
+		timeout = leaderTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	c := h.pinned().Consumer(m.Name, heard)
 	switch m.Action {
@@ -93,6 +97,13 @@ func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	}
 	if m.Action == wire.ActionPosition {
 		moves = c.Moves()
+	}
+	switch {
+	case !errors.Is(err, context.DeadlineExceeded):
+	case m.Action == wire.ActionPosition:
+		return p, moves, unconfirmedError{"the position of the consumer " + m.Name}
+	default: // the change may have been made before the quorum was lost
+		return p, moves, fmt.Errorf("%w: no quorum responded in time", wire.ErrFateUnknown)
 	}
 	return p, moves, fromCluster(err)
 }

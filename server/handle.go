@@ -207,10 +207,6 @@ func (r *Registry) outdated(e *entry) bool {
 
 func (r *Registry) openView(e *entry) (View, error) {
 	there, err := r.listed(e.name)
-	if err == nil && !there && r.o.Node != nil && !errors.Is(r.notListed(e.name), errSet) &&
-		r.catchUp() { // another node may have made it just now
-		there, err = r.listed(e.name)
-	}
 	if err != nil {
 		return nil, err
 	}

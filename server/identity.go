@@ -21,8 +21,11 @@ func (r *Registry) AcquireID(ctx context.Context, name string, id [16]byte) (*Ha
 		}
 		h.Release()
 		// A follower may still have the predecessor of the caller's stream.
-		if caughtUp || r.o.Node == nil || !r.catchUp() {
+		if caughtUp || r.o.Node == nil {
 			return nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, h.entry.id, id)
+		}
+		if err := r.confirmName(name); err != nil {
+			return nil, err
 		}
 	}
 }
@@ -68,7 +71,8 @@ func (o *opened) moved() bool {
 func (h *Handle) pinned() cluster.Pinned { return h.registry.o.Node.Pin(h.Name(), h.entry.id) }
 
 // identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves
-// that cluster's records, so it reports that cluster's ID.
+// that cluster's records, so it reports that cluster's ID. The staleness tells a tail whether to
+// look for another node.
 func (s *Server) identity() map[string]any {
 	id := s.cluster
 	if id == "" && s.registry.ReadOnly() {
@@ -77,5 +81,9 @@ func (s *Server) identity() map[string]any {
 	if id == "" {
 		return map[string]any{}
 	}
-	return map[string]any{"cluster": map[string]string{"id": id}}
+	staleness := int64(-1)
+	if age, known := s.registry.Staleness(); known {
+		staleness = age.Milliseconds()
+	}
+	return map[string]any{"cluster": map[string]any{"id": id, "staleness_ms": staleness}}
 }

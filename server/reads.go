@@ -101,6 +101,17 @@ func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Rea
 	if err := o.fresh(ctx); err != nil {
 		return nil, err
 	}
+	if !m.Follow || !o.bounded {
+		return c.sendFrames(ctx, o, id, r, m)
+	}
+	return nil, c.server.registry.whileFresh(ctx, &o.stale, func(ctx context.Context) error {
+		_, err := c.sendFrames(ctx, o, id, r, m) // a tail ends only with an error
+		return err
+	})
+}
+
+// sendFrames is sendRange for a request that has been checked.
+func (c *conn) sendFrames(ctx context.Context, o *opened, id uint64, r *reading, m *wire.Read) (wire.Message, error) {
 	next := stream.Seq(m.From)
 	for {
 		if err := r.await(ctx); err != nil {

@@ -178,12 +178,28 @@ func (r *Registry) listed(name string) (bool, error) {
 // Acquire returns the stream of that name, opened if it is not open yet. Release
 // the Handle when done. Errors: stream.ErrName, stream.ErrNotFound,
 // stream.ErrClosed after Close, the context's, and those of stream.Open and
-// stream.OpenReader; one damaged stream doesn't keep others from being opened.
+// stream.OpenReader; one damaged stream doesn't keep others from being opened. A node
+// returns wire.ErrStale if no quorum confirms that the stream does not exist.
 func (r *Registry) Acquire(ctx context.Context, name string) (*Handle, error) {
 	set, _, _ := partition.SplitName(name)
 	if err := metafile.CheckName(set); err != nil {
 		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
+	h, err := r.acquire(ctx, name)
+	if r.o.Node == nil || !absent(err) {
+		return h, err
+	}
+	if err := r.confirmName(name); err != nil {
+		return nil, err
+	}
+	if h, err = r.acquire(ctx, name); absent(err) { // it may have joined an open from before the confirmation
+		return r.acquire(ctx, name)
+	}
+	return h, err
+}
+
+// acquire is Acquire for what the root has now.
+func (r *Registry) acquire(ctx context.Context, name string) (*Handle, error) {
 	for {
 		e, gone, err := r.use(name)
 		if err != nil {

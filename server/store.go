@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/localstore"
@@ -44,12 +45,12 @@ func (*backend) Close() error { return nil }
 
 // List implements store.Backend.
 func (b *backend) List(context.Context) ([]string, error) {
-	names, err := b.r.Names()
+	names, err := b.r.List(b.who)
 	for i, name := range names {
 		names[i], _, _ = partition.SplitName(name)
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !b.who.May(RoleRead, name) }), err
+	return slices.Compact(names), err
 }
 
 // mayChange checks that the principal can change the stream on this server.
@@ -113,8 +114,10 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	if err != nil {
 		return nil, err
 	}
-	d := &driver{backend: b, name: name}
-	if err := d.Refresh(ctx); err != nil {
+	d := &driver{backend: b, name: name, stale: o.MaxStaleness, write: o.Write}
+	if err := d.Refresh(ctx); absent(err) && d.stale != nil && b.r.besideNode() {
+		return nil, unconfirmedError{"whether the stream " + name + " exists"}
+	} else if err != nil {
 		return nil, err
 	}
 	if o.MaxStaleness != nil && b.r.o.Node == nil { // a read-only server on a node's directory cannot tell
@@ -124,10 +127,12 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 }
 
 // A driver is an open stream or set. It holds no handle between operations, so it survives a
-// reopening of the stream. The staleness bound applies when it is opened.
+// reopening of the stream. The staleness bound applies when it is opened, and while it is followed.
 type driver struct {
 	*backend
-	name string
+	name  string
+	stale *time.Duration
+	write bool
 
 	mu     sync.Mutex
 	layout partition.Layout
@@ -253,8 +258,11 @@ func (r *Registry) OpenID(ctx context.Context, who *Principal, name string, id [
 			s, err = nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, s.ID(), id)
 		}
 		behind := errors.Is(err, stream.ErrStreamChanged) || member && errors.Is(err, stream.ErrNotFound)
-		if !behind || caughtUp || r.o.Node == nil || !r.catchUp() {
+		if !behind || caughtUp || r.o.Node == nil {
 			return s, err
+		}
+		if err := r.confirmName(name); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -76,9 +76,14 @@ func (l *log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) ([]stream.SegmentInfo, error) { return localstore.Segments(h) })
 }
 
-// Imports implements store.Log.
+// Imports implements store.Log. The history has no records, and an import needs it to recognize a file,
+// so the append role is enough if the stream was opened for writing.
 func (l *log) Imports(ctx context.Context) ([]byte, error) {
-	return fetch(ctx, l, RoleRead, func(h *Handle) ([]byte, error) { return localstore.Imports(h.Dir()) })
+	role := RoleRead
+	if l.d.write {
+		role |= RoleAppend
+	}
+	return fetch(ctx, l, role, func(h *Handle) ([]byte, error) { return localstore.Imports(h.Dir()) })
 }
 
 // Append implements store.Log.

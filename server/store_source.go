@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/follow"
@@ -82,8 +83,29 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			yield(store.Records{}, err)
 			return
 		}
-		store.Scan(ctx, s, r, s.d.r.scans.admission(s.d.who.Name(), r.Follow))(yield)
+		err := s.d.r.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
+			for records, err := range store.Scan(ctx, s, r, s.d.r.scans.admission(s.d.who.Name(), r.Follow)) {
+				if records.Cursor == nil && err != nil {
+					return err
+				}
+				if !yield(records, err) {
+					break
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			yield(store.Records{}, err)
+		}
 	}
+}
+
+// bound returns the staleness bound that applies while a scan or query runs.
+func (s source) bound(follows bool) *time.Duration {
+	if !follows {
+		return nil
+	}
+	return s.d.stale
 }
 
 // Query implements store.Executor.
@@ -100,8 +122,11 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 		return err
 	}
 	others := &otherStreams{Writer: w, d: s.d}
-	err = report.Run(ctx, s, r, others, report.Options{Open: others.open, MaxGroups: groupsMax, Books: &s.d.r.books,
+	o := report.Options{Open: others.open, MaxGroups: groupsMax, Books: &s.d.r.books,
 		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),
-		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory})
+		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory}
+	err = s.d.r.whileFresh(ctx, s.bound(r.Follows()), func(ctx context.Context) error {
+		return report.Run(ctx, s, r, others, o)
+	})
 	return s.d.r.memoryFailure(r.Args, err)
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
@@ -57,8 +58,10 @@ type ConsumeOptions struct {
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
 // loop's body returns to ask for the next, so every record is delivered at least once. If someone
 // resets the consumer, the loop continues there. The name is not locked: run one loop per name.
+// While a cluster has no leader, the loop waits for one.
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
+	ctx = follow.Patient(ctx)
 	return func(yield func(Records, error) bool) {
 		err := stream.ErrConsumerMoved
 		for errors.Is(err, stream.ErrConsumerMoved) {

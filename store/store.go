@@ -35,7 +35,8 @@ type OpenOptions struct {
 	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
 	Write bool
 	// MaxStaleness, if not nil, bounds the age of what a cluster's follower returns. With 0, a read
-	// sees all that was acknowledged before it, as it always does at other locations.
+	// sees all that was acknowledged before it, as it always does at other locations. The bound holds
+	// for the whole life of a following scan or query: see client.Stream.Tail.
 	MaxStaleness *time.Duration
 	// KeyFunc routes appends to a set of partitions that was created with one.
 	KeyFunc partition.KeyFunc

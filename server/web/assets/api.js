@@ -120,7 +120,7 @@ export const pause = (ms, signal) =>
     );
   });
 
-// tail calls on with each event of a live tail until the signal: start, records, gap, error.
+// tail calls on with each event of a live tail until the signal: start, records, gap, stale, error.
 // After a break it goes on after the last event that came, without a start; where the
 // stream is another one by then, it starts again.
 export async function tail(name, params, on, signal) {

@@ -181,7 +181,7 @@ class Screen {
         this.replace(rows);
       } else if (kind === 'gap') this.tape.gap(data);
       else if (kind === 'error') this.tape.gap({ reason: data.detail });
-      else if (data.rows.length) {
+      else if (kind === 'records' && data.rows.length) {
         this.arrived();
         this.tape.add(data.rows.filter((r) => !loaded.has(r.partition) || BigInt(r.seq) > loaded.get(r.partition)));
         this.chart?.changed(data.rows.some(amends));

@@ -1,0 +1,71 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// An unconfirmedError is wire.ErrStale in place of a negative result, such as "no stream", that may
+// only mean that this node is behind.
+type unconfirmedError struct{ what string }
+
+func (e unconfirmedError) Error() string {
+	return "ledger: this node is catching up or has no quorum, and cannot confirm " + e.what +
+		": retry, or use another node"
+}
+
+// Unwrap lets errors.Is find wire.ErrStale.
+func (unconfirmedError) Unwrap() error { return wire.ErrStale }
+
+// confirm waits until the node has everything that was acknowledged before the call.
+func (r *Registry) confirm(format string, args ...any) error {
+	if r.catchUp() {
+		return nil
+	}
+	return unconfirmedError{fmt.Sprintf(format, args...)}
+}
+
+// confirmName is confirm for a stream that seems not to exist, or to be a different one.
+func (r *Registry) confirmName(name string) error {
+	return r.confirm("whether the stream %s exists", name)
+}
+
+// absent reports whether err says that the root has no stream and no set of that name.
+func absent(err error) bool { return errors.Is(err, stream.ErrNotFound) && !errors.Is(err, errSet) }
+
+// besideNode reports whether the server reads a node's directory without being that node. It never
+// knows how old the streams are.
+func (r *Registry) besideNode() bool {
+	if r.o.Node != nil {
+		return false
+	}
+	_, err := cluster.ID(r.root)
+	return err == nil
+}
+
+// List returns those of Names that the principal may read. A node returns wire.ErrStale while it is
+// catching up, and in place of an empty list that no quorum confirms. A node that has lost its quorum
+// lists the streams that it has.
+func (r *Registry) List(who *Principal) ([]string, error) {
+	names, err := r.readable(who)
+	if err != nil || r.o.Node == nil {
+		return names, err
+	}
+	if _, known := r.Staleness(); known && len(names) > 0 && !r.o.Node.CatchingUp() {
+		return names, nil
+	}
+	if err := r.confirm("which streams exist"); err != nil {
+		return nil, err
+	}
+	return r.readable(who)
+}
+
+func (r *Registry) readable(who *Principal) ([]string, error) {
+	names, err := r.Names()
+	return slices.DeleteFunc(names, func(name string) bool { return !who.May(RoleRead, name) }), err
+}
