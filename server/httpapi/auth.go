@@ -150,5 +150,5 @@ func (c *call) json(v any) error {
 	}
 	c.begin(typeJSON)
 	c.buf.Write(append(b, '\n'))
-	return c.send()
+	return c.complete()
 }

@@ -30,6 +30,9 @@ type call struct {
 	buf   bytes.Buffer // of the answer, not sent yet
 	begun bool         // part of the answer was sent
 	live  bool         // each part is to reach the client at once
+
+	held   *spool // not nil while an HTTP/1.0 response is held back
+	resets bool   // closing the connection resets it
 }
 
 // run checks a request by its route, then calls the route's function.
@@ -83,10 +86,15 @@ func (c *call) open() error {
 	if c.stream, err = c.h.registry.OpenID(c.r.Context(), c.who.Principal, c.name, id, o); err != nil {
 		return err
 	}
+	c.reportStaleness()
+	return nil
+}
+
+// reportStaleness tells a reader how old a node's response may be.
+func (c *call) reportStaleness() {
 	if age, ok := c.h.registry.Staleness(); ok && c.r.Method == http.MethodGet {
 		c.w.Header().Set("Ledger-Staleness", strconv.FormatFloat(age.Seconds(), 'f', 3, 64))
 	}
-	return nil
 }
 
 // parseParams checks the query string's parameters against those of the route: one
@@ -156,7 +164,15 @@ func (c *call) Write(p []byte) (int, error) { return c.buf.Write(p) }
 // begin sets the answer's type. Nothing is sent yet.
 func (c *call) begin(contentType string) {
 	c.w.Header().Set("Content-Type", contentType)
-	c.live = contentType == typeEvents
+	if contentType == typeEvents {
+		c.goLive()
+	}
+}
+
+// goLive makes each part reach the client at once, also through nginx.
+func (c *call) goLive() {
+	c.live = true
+	c.w.Header().Set("X-Accel-Buffering", "no")
 }
 
 // full reports whether the answer so far is to be sent.
@@ -179,6 +195,11 @@ func (c *call) send() error {
 
 // transmit is send without the access check.
 func (c *call) transmit() error {
+	if c.held != nil {
+		if held, err := c.hold(); held || err != nil {
+			return err
+		}
+	}
 	_ = c.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // a test's recorder has none
 	// The connection may have more requests, whose answers others write.
 	defer func() { _ = c.rc.SetWriteDeadline(time.Time{}) }()

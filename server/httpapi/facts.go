@@ -135,15 +135,13 @@ func quarantined(dir string) int {
 // streams answers with the streams that the caller may read. One that isn't open
 // is read as its writer left it, and stays closed.
 func (c *call) streams() error {
-	names, err := c.h.registry.Names()
+	names, err := c.h.registry.List(c.who.Principal)
 	if err != nil {
 		return err
 	}
+	c.reportStaleness()
 	list, sets := []*facts{}, []string{}
 	for _, name := range names {
-		if !c.who.may(server.RoleRead, name) {
-			continue
-		}
 		f, err := c.h.glimpse(c, name)
 		if errors.Is(err, stream.ErrNotFound) {
 			continue // removed meanwhile

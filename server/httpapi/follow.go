@@ -29,6 +29,9 @@ func (c *call) endless() (ctx context.Context, done func(), err error) {
 // followPeriod is between two parts of an answer that goes on with new records.
 const followPeriod = 20 * time.Millisecond
 
+// followIdle is how long such an answer stays silent. Proxies commonly time out after a minute.
+const followIdle = 25 * time.Second
+
 // follows reads the parameter follow.
 func (c *call) follows(format string) (bool, error) {
 	follow, err := c.bool("follow")

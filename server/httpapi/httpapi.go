@@ -3,7 +3,7 @@
 // appends, a live tail as server-sent events, and what a stream is and holds.
 //
 //	api := httpapi.New(registry, httpapi.Options{Access: access})
-//	srv := &http.Server{Handler: api}
+//	srv := &http.Server{Handler: api, ConnContext: httpapi.ConnContext}
 //	srv.RegisterOnShutdown(api.Close)
 //
 // docs/http.md describes the API for those who use it; GET /api/v1/openapi.json
@@ -39,8 +39,11 @@ type Options struct {
 	// Hosts are the names, without ports, by which clients may reach the server
 	// next to localhost and the loopback addresses. Requests for other hosts are
 	// refused, so that no web site can reach the server through a name of its own
-	// that resolves to it. "*" allows all.
+	// that resolves to it. "*" allows all. Probes and /metrics also accept any IP address.
 	Hosts []string
+	// LeaderURL, if not nil, returns the URL of the HTTP API of the cluster's leader, or "" if that
+	// is not known. A follower passes it on when it refuses a change.
+	LeaderURL func(context.Context) string
 	// Wire, if not nil, is given the connections of clients that ask for the wire protocol
 	// at wire.UpgradePath, such as server.Server.ServeConn.
 	Wire func(net.Conn)
@@ -61,6 +64,9 @@ type Handler struct {
 	sessions *sessions
 	tails    atomic.Int32
 	sending  downloads
+	draining atomic.Bool
+	spooled  atomic.Int64 // bytes in the temporary files of HTTP/1.0 responses
+	spoolMax int64
 
 	ctx   context.Context // ends with Close
 	close context.CancelFunc
@@ -77,7 +83,7 @@ func New(registry *server.Registry, o Options) *Handler {
 	}
 	h := &Handler{
 		registry: registry, o: o, log: o.Logger, mux: http.NewServeMux(), routes: routes(),
-		sessions: newSessions(o.Now),
+		sessions: newSessions(o.Now), spoolMax: spoolMax,
 	}
 	h.ctx, h.close = context.WithCancel(context.Background())
 	for _, rt := range h.routes {
@@ -103,7 +109,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.log.Info("http", "method", r.Method, "path", shorten(r.URL.Path), "status", rec.status,
 			"bytes", rec.bytes, "took", h.o.Now().Sub(began), "principal", rec.principal)
 	}()
-	if err := CheckHost(r, h.o.Hosts); err != nil {
+	if err := CheckHost(r, h.o.Hosts); err != nil && !monitorsByAddress(r) {
 		writeProblem(rec, &statusError{http.StatusMisdirectedRequest, "host", err})
 		return
 	}
@@ -150,7 +156,14 @@ func (h *Handler) noRoute(w http.ResponseWriter, r *http.Request) {
 // serve answers a request that a route matches.
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 	c := &call{h: h, w: w, r: r, rc: http.NewResponseController(w), route: rt, name: r.PathValue("stream")}
+	if !r.ProtoAtLeast(1, 1) {
+		c.held = new(spool)
+		defer func() { h.dropSpool(c.held) }()
+	}
 	err := c.run()
+	if err == nil && c.resets {
+		c.resetOnClose(false)
+	}
 	switch {
 	case err == nil:
 	case c.begun:
@@ -158,20 +171,26 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		if r.Context().Err() == nil {
 			h.log.Warn("http: answer cut", "path", shorten(r.URL.Path), "err", shorten(err.Error()))
 		}
-		panic(http.ErrAbortHandler)
+		c.cut()
 	default:
-		writeProblem(w, h.withoutRoot(err))
+		w.Header().Del("Content-Length")
+		writeProblem(w, h.withoutRoot(c.locateLeader(err)))
 	}
+}
+
+// hostOf returns the host that a request is for, without its port.
+func hostOf(r *http.Request) string {
+	host := r.Host
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	return strings.ToLower(strings.Trim(strings.TrimSuffix(host, "."), "[]"))
 }
 
 // CheckHost returns an error unless the request is for a loopback name or one of
 // hosts.
 func CheckHost(r *http.Request, hosts []string) error {
-	host := r.Host
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	host = strings.ToLower(strings.Trim(strings.TrimSuffix(host, "."), "[]"))
+	host := hostOf(r)
 	if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
 		return nil
 	}

@@ -77,6 +77,9 @@ func operation(rt route) object {
 			},
 		},
 	}
+	if responses, ok := op["responses"].(object); ok && rt.probe {
+		responses["503"], op["description"] = responses["default"], "HEAD returns the same status."
+	}
 	if rt.open {
 		op["security"] = []any{}
 	}
@@ -136,7 +139,7 @@ func schemas() object {
 	}
 	problem := object{
 		"title": text, "status": whole, "detail": text, "code": text, "fate": text,
-		"oldest": exact, "newest": exact, "line": whole,
+		"oldest": exact, "newest": exact, "line": whole, "leader": text, "leader_address": text,
 	}
 	return object{
 		"Any":     object{"type": "object"},

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/metafile"
@@ -35,6 +36,8 @@ type output struct {
 
 	trailers bool   // may follow the body
 	onSend   func() // is called before the first part is sent; may be nil
+
+	active time.Time // when a following response last sent something
 }
 
 // newOutput reads the parameters format, gaps, partial and follow. Call done afterwards.
@@ -98,12 +101,29 @@ func (o *output) flush() error {
 		o.onSend = nil
 	}
 	if o.follow && !o.begun { // the client sees that it is connected
-		o.live, o.begun = true, true
-		if err := o.rc.Flush(); err != nil {
+		o.goLive()
+		if err := o.who.check(o.route.role, o.name); err != nil {
+			return err
+		}
+		if err := o.transmit(); err != nil {
 			return err
 		}
 	}
+	o.keepAlive()
 	return o.send()
+}
+
+// keepAlive adds a space to an idle following response, so that a proxy does not time out. JSON allows
+// it before the next line's object.
+func (o *output) keepAlive() {
+	switch {
+	case !o.follow:
+	case o.buf.Len() > 0 || o.active.IsZero():
+		o.active = time.Now()
+	case time.Since(o.active) > followIdle:
+		o.active = time.Now()
+		o.buf.WriteByte(' ')
+	}
 }
 
 // finish ends the response. next is the cursor of an incomplete one.
@@ -116,7 +136,10 @@ func (o *output) finish(next string) error {
 	if o.begun {
 		o.listGaps(http.TrailerPrefix+headerGaps, o.gaps)
 	}
-	return o.flush()
+	if err := o.flush(); err != nil {
+		return err
+	}
+	return o.complete()
 }
 
 // table responds with the rows that fill writes for each partition. A set gets a column for the

@@ -60,6 +60,7 @@ var classes = []struct {
 	{wire.ErrNotLeader, http.StatusMisdirectedRequest, "not_leader"},
 	{wire.ErrDiverged, http.StatusServiceUnavailable, "diverged"},
 	{wire.ErrStale, http.StatusServiceUnavailable, "stale"},
+	{wire.ErrShutdown, http.StatusServiceUnavailable, "closing"},
 	{wire.ErrFateUnknown, http.StatusServiceUnavailable, "unknown"},
 	{stream.ErrName, http.StatusNotFound, "not_found"},
 	{stream.ErrPoisoned, http.StatusServiceUnavailable, "poisoned"},
@@ -104,6 +105,9 @@ type problem struct {
 	Oldest string `json:"oldest,omitempty"` // of what was dropped: the first number that is there after it
 	Newest string `json:"newest,omitempty"` // of a producer: its newest number
 	Line   int    `json:"line,omitempty"`   // of the request's body
+
+	Leader        string `json:"leader,omitempty"`         // the URL of the leader's HTTP API
+	LeaderAddress string `json:"leader_address,omitempty"` // its address for the wire protocol
 }
 
 func toProblem(err error) problem {
@@ -134,6 +138,12 @@ func toProblem(err error) problem {
 		p.Oldest = strconv.FormatUint(uint64(dropped.To), 10)
 	}
 	p.Title, p.Detail = http.StatusText(p.Status), plain(err)
+	if leader, ok := errors.AsType[*wire.LeaderError](err); ok {
+		p.LeaderAddress = leader.Service
+	}
+	if hint, ok := errors.AsType[*leaderHint](err); ok {
+		p.Leader, p.Detail = hint.url, "this node is not the leader: send the request to "+hint.url
+	}
 	if errors.As(err, new(*report.ArgumentError)) {
 		p.Detail = withoutDashes(p.Detail)
 	}

@@ -21,6 +21,7 @@ type route struct {
 	method, path string
 	summary      string
 	open         bool        // anybody may ask
+	probe        bool        // its status, 200 or 503, is the result
 	role         server.Role // that the caller needs on the stream
 	opens        bool        // the stream is opened for it
 	params       []param
@@ -82,16 +83,13 @@ var rowTypes = []string{typeJSON, typeCSV, typeLines}
 
 // routes are all resources of the API.
 func routes() []route {
-	return slices.Concat(serverRoutes(), recordRoutes(), queryRoutes(), stateRoutes())
+	return slices.Concat(probeRoutes(), serverRoutes(), recordRoutes(), queryRoutes(), stateRoutes())
 }
 
 // serverRoutes are about the server and all streams.
 func serverRoutes() []route {
 	return []route{{
-		method: http.MethodGet, path: "/healthz", summary: "Whether the server is up", open: true,
-		produces: []string{typeJSON}, answer: "Health", serve: (*call).health,
-	}, {
-		method: http.MethodGet, path: "/metrics", summary: "Figures of the open streams, for Prometheus",
+		method: http.MethodGet, path: pathMetrics, summary: "Figures of the open streams, for Prometheus",
 		produces: []string{"text/plain"}, serve: (*call).metrics,
 	}, {
 		method: http.MethodGet, path: pathOpenAPI, summary: "This description", open: true,

@@ -20,6 +20,7 @@ import (
 const (
 	tailPeriod    = 100 * time.Millisecond // between two events of a tail
 	tailHeartbeat = 10 * time.Second       // without one: a comment keeps the connection
+	tailStale     = 3 * time.Second        // staleness above which the client is warned
 	tailRecords   = 10_000                 // of an event at most
 	reasonSkipped = "skipped"              // of a gap that the parameter latest made
 )
@@ -35,6 +36,8 @@ type tail struct {
 	count int
 	last  time.Time // when something was last sent
 	lost  bool      // the client cannot be reached
+
+	warned time.Time // of the last stale event
 }
 
 // tail answers with server-sent events: where it starts, records as they are
@@ -166,6 +169,7 @@ func (t *tail) checkpoint(cursor store.Cursor) error {
 	case time.Since(t.last) > tailHeartbeat:
 		t.buf.WriteString(":\n\n")
 	}
+	t.warnIfStale()
 	t.request.Resume, t.request.From, t.request.Last = slices.Clone(cursor), nil, nil
 	if t.buf.Len() > 0 {
 		t.last = time.Now()
@@ -173,6 +177,16 @@ func (t *tail) checkpoint(cursor store.Cursor) error {
 	err := t.send()
 	t.lost = err != nil
 	return err
+}
+
+// warnIfStale adds an event when the node has lost its quorum or fallen behind. The tail continues,
+// because only the client can find out whether another node has more.
+func (t *tail) warnIfStale() {
+	age, known := t.h.registry.Staleness()
+	if known && age > tailStale && time.Since(t.warned) > tailHeartbeat {
+		t.warned = time.Now()
+		fmt.Fprintf(&t.buf, "event: stale\ndata: {\"staleness_ms\":%d}\n\n", age.Milliseconds())
+	}
 }
 
 // gap adds an event for records that the client doesn't get.
