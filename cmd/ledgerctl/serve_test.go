@@ -31,6 +31,12 @@ type served struct {
 
 func startServe(t *testing.T, root string, flags ...string) *served {
 	t.Helper()
+	return startServeIn(t, t.TempDir(), root, flags...)
+}
+
+// startServeIn is startServe with a given directory for tokens.
+func startServeIn(t *testing.T, tokens, root string, flags ...string) *served {
+	t.Helper()
 	notify, err := os.MkdirTemp("", "n") // short: a socket's path has at most 100 bytes or so
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +48,7 @@ func startServe(t *testing.T, root string, flags ...string) *served {
 	}
 	t.Cleanup(func() { _ = socket.Close() })
 	s := &served{t: t, system: socket, env: append(os.Environ(), "NO_COLOR=1", "XDG_RUNTIME_DIR="+
-		t.TempDir()), drained: make(chan struct{})}
+		tokens), drained: make(chan struct{})}
 	s.cmd = ledgerctl(t, append([]string{"serve", root, "--wire", "127.0.0.1:0", "--http",
 		"127.0.0.1:0"}, flags...)...)
 	s.cmd.Env = append(s.env, "NOTIFY_SOCKET="+socket.LocalAddr().String())

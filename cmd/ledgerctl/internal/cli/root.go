@@ -100,8 +100,12 @@ func flagError(err error) error {
 	}
 	want := "want a whole number"
 	switch {
+	case number.Func == "ParseBool":
+		want = "want true or false"
 	case errors.Is(number.Err, strconv.ErrRange):
 		want = "it is too large"
+	case number.Func == "ParseFloat":
+		want = "want a number"
 	case number.Func == "ParseUint":
 		want += " from 0"
 	}

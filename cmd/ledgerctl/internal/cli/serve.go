@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -53,8 +54,9 @@ until a signal ends it: requests that were taken are answered first. With
 nothing.
 
 Clients need a token. Without --access or --token-file the server makes one, and
-puts it where ledgerctl of the same user finds it. An access file has a line for
-each credential, with the streams that it is for:
+puts it where ledgerctl of the same user finds it; a cluster's nodes on one
+machine share it. An access file has a line for each credential, with the streams
+that it is for:
 
   PRINCIPAL cert|sha256:HEX read,append,admin GLOB...
 
@@ -63,7 +65,7 @@ the certificate and the access file again.
 
 If ROOT is a cluster's node (see ledgerctl help cluster) it takes part in the
 cluster, which appends to its streams. --advertise is what clients are told that
-reach another node.
+reach another node. /healthz, /readyz and /leaderz are probes that need no token.
 
 Every flag can be set in the environment, --drain-delay as LEDGER_DRAIN_DELAY,
 and in the file that --config names, as drain-delay = 5s. A flag comes before
@@ -152,16 +154,19 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	}
 	for _, l := range []struct{ flag, address string }{{"--wire", f.wire}, {"--http", f.http}} {
 		local, err := address.IsLocal(l.address)
-		switch {
+		switch err = cmp.Or(checkAddress(l.address), err); {
 		case off(l.address):
 		case err != nil:
-			return nil, usagef("%s: %w", l.flag, err)
+			return nil, usagef("%s: %w, or none", l.flag, err)
 		case !local && f.noAuth:
 			return nil, usagef("%s %s: --no-auth is for this machine only", l.flag, l.address)
 		case !local && f.cert == "":
 			return nil, usagef("%s %s: other machines can reach it, so it needs --cert and --key",
 				l.flag, l.address)
 		}
+	}
+	if err := checkAdvertised(f.node.service); err != nil {
+		return nil, err
 	}
 	if f.noAuth && !f.readOnly {
 		return nil, usagef("--no-auth needs --read-only")
@@ -204,6 +209,9 @@ func off(address string) bool { return address == "" || address == "none" }
 
 // loadTLS reads the certificate and who signs those of clients.
 func (s *service) loadTLS() error {
+	if (s.f.cert == "") != (s.f.key == "") { // cobra checks only the command line
+		return usagef("--cert and --key go together: want both files, or neither")
+	}
 	if s.f.cert == "" {
 		if s.f.clientCA != "" {
 			return usagef("--client-ca needs --cert and --key")
@@ -226,7 +234,7 @@ func (s *service) loadTLS() error {
 	}
 	s.tls.ClientCAs, s.tls.ClientAuth = x509.NewCertPool(), tls.VerifyClientCertIfGiven
 	if !s.tls.ClientCAs.AppendCertsFromPEM(pem) {
-		return fmt.Errorf("%s has no certificate", s.f.clientCA)
+		return fmt.Errorf("--client-ca: %s has no certificate: want one or more in PEM", s.f.clientCA)
 	}
 	return nil
 }
@@ -234,7 +242,7 @@ func (s *service) loadTLS() error {
 func (s *service) loadCertificate() error {
 	c, err := tls.LoadX509KeyPair(s.f.cert, s.f.key)
 	if err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return fmt.Errorf("certificate: %w; --cert and --key want a certificate and its key in PEM", err)
 	}
 	s.cert.Store(&c)
 	return nil

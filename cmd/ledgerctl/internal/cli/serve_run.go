@@ -28,6 +28,7 @@ type door struct {
 	listener net.Listener
 	serve    func() error // returns when the door is shut
 	shut     func(context.Context) error
+	drain    func() // announces the shutdown to probes
 }
 
 // serve runs the server until ctx ends, then shuts it down in order.
@@ -43,6 +44,9 @@ func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
 		}
 		a.note("ledgerctl: the settings are fine; %s below %s", plural(uint64(len(names)), "stream"), root)
 		return s.closeStreams()
+	}
+	if err := s.shareToken(); err != nil {
+		return errors.Join(err, s.closeStreams())
 	}
 	doors, err := s.open()
 	if err != nil {
@@ -79,6 +83,9 @@ func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
 func (s *service) close(doors []door) error {
 	s.log.Info("shutting down")
 	defer s.forgetTokens()
+	for _, d := range doors {
+		d.drain()
+	}
 	time.Sleep(s.f.drainDelay.v) // until those who send clients here have noticed
 	timeout := drainTimeDefault
 	if s.f.drainTime.set() {
@@ -114,7 +121,7 @@ func (s *service) open() (doors []door, err error) {
 		if err != nil {
 			return doors, err
 		}
-		doors = append(doors, door{"wire", l, func() error { return w.Serve(l) }, w.Shutdown})
+		doors = append(doors, door{"wire", l, func() error { return w.Serve(l) }, w.Shutdown, func() {}})
 	}
 	if !off(s.f.http) {
 		l, err := listen(s.f.http)
@@ -132,7 +139,7 @@ func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 		Wire: w.ServeConn})
 	h := &http.Server{
 		Handler: web.New(api, web.Options{Hosts: s.f.hosts}), TLSConfig: s.tls.Clone(),
-		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute,
+		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, ConnContext: httpapi.ConnContext,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn),
 	}
 	serve := func() error {
@@ -145,7 +152,7 @@ func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 		api.Close() // its live tails would never end
 		return errors.Join(h.Shutdown(ctx), w.Shutdown(ctx))
 	}
-	return door{"http", l, serve, shut}
+	return door{"http", l, serve, shut, api.Drain}
 }
 
 // listen listens on HOST:PORT or unix:PATH. A socket that nobody answers any more is
@@ -190,7 +197,9 @@ func (a *app) announce(s *service, doors []door) error {
 			if err != nil {
 				return err
 			}
-			s.tokenFiles = append(s.tokenFiles, path)
+			if s.node == nil { // a cluster's token outlives the node, and clients look for it by their first address
+				s.tokenFiles = append(s.tokenFiles, path)
+			}
 			header, fragment = fmt.Sprintf(` -H "Authorization: Bearer $(cat '%s')"`, path), "#token="+s.token
 		}
 		if d.name == "wire" {

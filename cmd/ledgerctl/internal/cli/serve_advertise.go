@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+)
+
+// checkAddress accepts HOST:PORT with a valid port, and unix:PATH.
+func checkAddress(text string) error {
+	if path, unix := strings.CutPrefix(text, "unix:"); unix && path != "" {
+		return nil
+	}
+	_, port, err := net.SplitHostPort(text)
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	if err != nil || text == "unix:" {
+		return fmt.Errorf("%q is not an address: want HOST:PORT with a port up to 65535, or unix:PATH", text)
+	}
+	return nil
+}
+
+// anyHost reports whether a host stands for all of the machine's addresses.
+func anyHost(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
+
+// checkAdvertised refuses an --advertise that no client could connect to.
+func checkAdvertised(text string) error {
+	if text == "" || strings.HasPrefix(text, "unix:") || strings.HasPrefix(text, "http://") ||
+		strings.HasPrefix(text, "https://") {
+		return nil
+	}
+	host, port, err := net.SplitHostPort(text)
+	if n, _ := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || anyHost(host) {
+		return usagef("--advertise: clients cannot connect to %q: want HOST:PORT, such as node1:7481", text)
+	}
+	return nil
+}

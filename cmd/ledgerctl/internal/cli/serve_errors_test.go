@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
+	for _, c := range []struct{ name, value, want string }{
+		{"read-only", "yes", "true or false"},
+		{"no-auth", "", "true or false"},
+		{"wire", "7481", "HOST:PORT"},
+		{"http", "127.0.0.1:99999", "up to 65535"},
+		{"advertise", ":7481", "HOST:PORT"},
+		{"log", "xml", "text nor json"},
+		{"drain-delay", "5", "as in 7d"},
+		{"query-memory", "lots", "MiB"},
+		{"election-timeout", "1ms", "20ms"},
+		{"key", "key.pem", "cert"},
+	} {
+		for _, source := range []string{"flag", "file", "environment"} {
+			t.Run(c.name+"/"+source, func(t *testing.T) {
+				w, args := newWorkspace(t), []string{"serve", ".", "--check"}
+				switch source {
+				case "flag":
+					args = append(args, "--"+c.name+"="+c.value)
+				case "file":
+					w.write("config", []byte(c.name+" = "+c.value))
+					args = append(args, "--config", "config")
+				default:
+					t.Setenv("LEDGER_"+strings.ToUpper(strings.ReplaceAll(c.name, "-", "_")), c.value)
+				}
+				if code, _, errs := command(t, args...); code != exitUsage || !strings.Contains(errs, c.want) {
+					t.Errorf("exit code %d: %s", code, errs)
+				}
+			})
+		}
+	}
+}
+
+func TestUnknownSettingListsKnownOnes(t *testing.T) {
+	newWorkspace(t).write("config", []byte("readonly = true"))
+	if _, _, errs := command(t, "serve", ".", "--check", "--config", "config"); !strings.Contains(errs, "read-only") {
+		t.Error(errs)
+	}
+}
