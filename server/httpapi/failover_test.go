@@ -256,7 +256,10 @@ func askEmptyNode(t *testing.T, f *fleet, empty *fleetNode) {
 	for addresses, want := range map[int]error{1: wire.ErrStale, 2: nil} {
 		for _, request := range []func(*client.Client) error{
 			func(c *client.Client) error { _, err := c.Open(f.ctx, "trades"); return err },
-			func(c *client.Client) error { _, err := c.Store().Open(f.ctx, "trades", store.OpenOptions{}); return err },
+			func(c *client.Client) error {
+				_, err := c.Store().Open(f.ctx, "trades", store.OpenOptions{})
+				return err
+			},
 			func(c *client.Client) error { return hasTrades(c.Streams(f.ctx)) },
 			func(c *client.Client) error { return hasTrades(c.Store().List(f.ctx)) },
 		} {
