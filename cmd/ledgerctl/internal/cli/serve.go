@@ -55,8 +55,8 @@ nothing.
 
 Clients need a token. Without --access or --token-file the server makes one, and
 puts it where ledgerctl of the same user finds it; a cluster's nodes on one
-machine share it. An access file has a line for each credential, with the streams
-that it is for:
+machine share it. An access file has a line for each credential, with the
+streams that it is for:
 
   PRINCIPAL cert|sha256:HEX read,append,admin GLOB...
 
