@@ -70,7 +70,8 @@ reach another node. /healthz, /readyz and /leaderz are probes that need no token
 Every flag can be set in the environment, --drain-delay as LEDGER_DRAIN_DELAY,
 and in the file that --config names, as drain-delay = 5s. A flag comes before
 the environment, and that before the file.`,
-		Example: `  ledgerctl serve data
+		Example: `  ledgerctl create data/fills --shape fill
+  ledgerctl serve data
   ledgerctl serve data --read-only --no-auth
   ledgerctl serve data --wire :7481 --cert cert.pem --key key.pem \
     --client-ca ca.pem --access access
@@ -165,7 +166,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 				l.flag, l.address)
 		}
 	}
-	if err := checkAdvertised(f.node.service); err != nil {
+	if err := f.checkNames(); err != nil {
 		return nil, err
 	}
 	if f.noAuth && !f.readOnly {

@@ -9,6 +9,8 @@ func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"read-only", "yes", "true or false"},
 		{"no-auth", "", "true or false"},
+		{"node", "127.0.0.1", "HOST:PORT"},
+		{"host", "ledger.example:443", "without a port"},
 		{"wire", "7481", "HOST:PORT"},
 		{"http", "127.0.0.1:99999", "up to 65535"},
 		{"advertise", ":7481", "HOST:PORT"},

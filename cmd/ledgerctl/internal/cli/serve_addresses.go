@@ -37,3 +37,16 @@ func checkAdvertised(text string) error {
 	}
 	return nil
 }
+
+// checkNames checks --node, --host and --advertise.
+func (f *serveFlags) checkNames() error {
+	if node := f.node.listen; node != "" && (checkAddress(node) != nil || strings.HasPrefix(node, "unix:")) {
+		return usagef("--node: %q is not an address: want HOST:PORT with a port up to 65535", node)
+	}
+	for _, host := range f.hosts {
+		if _, _, err := net.SplitHostPort(host); err == nil || strings.Contains(host, "/") {
+			return usagef("--host: %q would match no request: want a name or IP address without a port, or *", host)
+		}
+	}
+	return checkAdvertised(f.node.service)
+}
