@@ -43,6 +43,13 @@ type serveFlags struct {
 	logFormat  string
 }
 
+const serveExamples = `  ledgerctl create data/fills --shape fill
+  ledgerctl serve data
+  ledgerctl serve data --read-only --no-auth
+  ledgerctl serve data --wire :7481 --cert cert.pem --key key.pem \
+    --client-ca ca.pem --access access
+  ledgerctl serve data --config ledger.conf --check`
+
 func newServe(a *app) *cobra.Command {
 	f := &serveFlags{}
 	cmd := &cobra.Command{
@@ -70,12 +77,7 @@ reach another node. /healthz, /readyz and /leaderz are probes that need no token
 Every flag can be set in the environment, --drain-delay as LEDGER_DRAIN_DELAY,
 and in the file that --config names, as drain-delay = 5s. A flag comes before
 the environment, and that before the file.`,
-		Example: `  ledgerctl create data/fills --shape fill
-  ledgerctl serve data
-  ledgerctl serve data --read-only --no-auth
-  ledgerctl serve data --wire :7481 --cert cert.pem --key key.pem \
-    --client-ca ca.pem --access access
-  ledgerctl serve data --config ledger.conf --check`,
+		Example: serveExamples,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "" {
 				return usagef("which streams? name the directory that has them")
@@ -158,7 +160,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 		switch err = cmp.Or(checkAddress(l.address), err); {
 		case off(l.address):
 		case err != nil:
-			return nil, usagef("%s: %w, or none", l.flag, err)
+			return nil, usagef("%s: %w or none", l.flag, err)
 		case !local && f.noAuth:
 			return nil, usagef("%s %s: --no-auth is for this machine only", l.flag, l.address)
 		case !local && f.cert == "":

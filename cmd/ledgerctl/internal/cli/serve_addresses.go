@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -11,13 +12,15 @@ import (
 func checkAddress(text string) error {
 	if path, unix := strings.CutPrefix(text, "unix:"); unix && path != "" {
 		return nil
+	} else if unix {
+		return errors.New("the path is missing: want HOST:PORT, unix:PATH")
 	}
 	_, port, err := net.SplitHostPort(text)
 	if err == nil {
 		_, err = net.LookupPort("tcp", port)
 	}
-	if err != nil || text == "unix:" {
-		return fmt.Errorf("%q is not an address: want HOST:PORT with a port up to 65535, or unix:PATH", text)
+	if err != nil {
+		return fmt.Errorf("%w: want HOST:PORT with a port up to 65535, unix:PATH", err)
 	}
 	return nil
 }
