@@ -99,6 +99,7 @@ func newFleet(t *testing.T, size int) *fleet {
 		members := f.nodes[0].node.Status().Members
 		return len(members) == size && !slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
 	})
+	must(t, f.nodes[0].node.Barrier(ctx)) // a leader has been elected
 	must(t, f.dial(0, size).Store().Create(ctx, "trades", store.Config{Schema: tradeSchema(t), Capacity: capacity}))
 	return f
 }

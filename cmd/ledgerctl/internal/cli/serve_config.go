@@ -17,13 +17,11 @@ func configure(flags *pflag.FlagSet, path string) error {
 	if err != nil {
 		return err
 	}
-	var known []string
 	flags.VisitAll(func(f *pflag.Flag) {
 		switch f.Name {
 		case "help", "config", "check", "quiet", "no-color":
 			return
 		}
-		known = append(known, f.Name)
 		text, found := file[f.Name]
 		delete(file, f.Name)
 		from := path
@@ -40,7 +38,7 @@ func configure(flags *pflag.FlagSet, path string) error {
 	})
 	for name := range file {
 		if err == nil {
-			err = fmt.Errorf("%s: there is no setting %q: want one of %s", path, name, strings.Join(known, ", "))
+			err = fmt.Errorf("%s: there is no setting %q", path, name)
 		}
 	}
 	return err

@@ -39,10 +39,3 @@ func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
 		}
 	}
 }
-
-func TestUnknownSettingListsKnownOnes(t *testing.T) {
-	newWorkspace(t).write("config", []byte("readonly = true"))
-	if _, _, errs := command(t, "serve", ".", "--check", "--config", "config"); !strings.Contains(errs, "read-only") {
-		t.Error(errs)
-	}
-}
