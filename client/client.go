@@ -72,6 +72,7 @@ type Client struct {
 
 	dialing chan struct{} // taken by who makes a link
 	pinned  bool          // o.Cluster is final; always true once Dial has returned
+	watcher watcher
 
 	mu   sync.Mutex
 	link *link
@@ -131,6 +132,17 @@ func (c *Client) Close() error {
 	}
 	c.work.Wait()
 	return nil
+}
+
+// spawn runs f in a goroutine that Close waits for. It reports false if Close has begun.
+func (c *Client) spawn(f func()) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ctx.Err() != nil {
+		return false
+	}
+	c.work.Go(f)
+	return true
 }
 
 // Delays before the client connects again, and before it sends again what the server

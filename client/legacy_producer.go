@@ -24,7 +24,7 @@ func (p *part) closeProducer() {
 }
 
 // openProducer replaces the part's producer. The caller holds p.busy.
-func (p *part) openProducer(ctx context.Context, id stream.ProducerID) error {
+func (p *part) openProducer(ctx context.Context, id stream.ProducerID, fresh bool) error {
 	p.closeProducer()
 	return p.d.whileOpen(ctx, func(ctx context.Context) error {
 		c, err := Dial(ctx, p.d.client.address, p.d.client.o)
@@ -32,8 +32,9 @@ func (p *part) openProducer(ctx context.Context, id stream.ProducerID) error {
 			return err
 		}
 		for try := 0; ; try++ { // the server may not have noticed the end of the previous connection
-			s, err := c.open(ctx, p.name, StreamOptions{Producer: id, ID: p.id}, false)
+			s, err := c.open(ctx, p.name, StreamOptions{Producer: id, ID: p.id}, fresh)
 			if err == nil {
+				s.random = false
 				p.producer = &legacyProducer{s, context.AfterFunc(p.d.ctx, func() { _ = c.Close() })}
 				return nil
 			}
@@ -46,7 +47,7 @@ func (p *part) openProducer(ctx context.Context, id stream.ProducerID) error {
 
 func (p *part) legacyNewest(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
 	err = p.locked(ctx, func() error {
-		err := p.openProducer(ctx, id)
+		err := p.openProducer(ctx, id, false)
 		if err == nil {
 			newest = p.producer.Newest()
 		}
@@ -57,8 +58,9 @@ func (p *part) legacyNewest(ctx context.Context, id stream.ProducerID) (newest u
 
 func (p *part) legacyAppend(ctx context.Context, rows []byte, o stream.AppendOptions) (done store.Appended, err error) {
 	err = p.locked(ctx, func() (err error) {
-		if p.producer == nil || p.producer.producer != o.Producer {
-			if err := p.openProducer(ctx, o.Producer); err != nil {
+		fresh := o.NewProducer && o.Number == 1
+		if p.producer == nil || p.producer.producer != o.Producer || fresh {
+			if err := p.openProducer(ctx, o.Producer, fresh); err != nil {
 				return err
 			}
 		}

@@ -94,8 +94,10 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 		l.fail(err)
 		return nil, err
 	}
-	c.work.Go(func() { l.out.Run(l.ctx, c.o.PingInterval) })
-	c.work.Go(l.read)
+	if !c.spawn(func() { l.out.Run(l.ctx, c.o.PingInterval) }) || !c.spawn(l.read) {
+		l.fail(ErrClosed)
+		return nil, ErrClosed
+	}
 	if err := c.checkCluster(ctx, l); err != nil {
 		l.fail(err)
 		return nil, err

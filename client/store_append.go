@@ -80,7 +80,7 @@ func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (
 func (p *part) appendNumbered(ctx context.Context, rows []byte,
 	o stream.AppendOptions) (done store.Appended, err error) {
 	r := p.request(wirecall.OpAppend)
-	r.Producer, r.Number, r.At, r.Rows = o.Producer, o.Number, o.At, rows
+	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows
 	unknown, err := p.d.mutate(ctx, r, &done)
 	if errors.Is(err, errLegacy) {
 		done, err = p.legacyAppend(ctx, rows, o)

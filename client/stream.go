@@ -74,7 +74,7 @@ type StreamOptions struct {
 	// MaxStaleness, if not nil, bounds how old what is read may be: a cluster's node that lacks, or
 	// may lack, what was acknowledged longer ago is left for another one, and the error is
 	// wire.ErrStale if all do. With 0 each read sees all that was acknowledged before, which costs the
-	// node a question to a majority. A Tail is bounded at its begin. Without it nodes read what they have.
+	// node a question to a majority. The bound holds for all of a Tail. Without it nodes read what they have.
 	MaxStaleness *time.Duration
 	// Schema, if not nil, is the schema that the program was written for. Any difference in time unit,
 	// field names, kinds or scales is stream.ErrSchemaMismatch. Set it unless records are built from

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"math"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,28 +21,22 @@ const (
 // A watcher moves a client's tails off a node that is cut off or far behind. The node itself cannot
 // tell whether the others have a quorum without it or are down, so the client asks them.
 type watcher struct {
+	mu    sync.Mutex
 	tails int
 	stop  context.CancelFunc
 }
-
-// watchers has an entry for each client with a running tail.
-var watchers = struct {
-	sync.Mutex
-	of map[*Client]*watcher
-}{of: map[*Client]*watcher{}}
 
 // watchNode keeps the client's watcher running until done is called.
 func (c *Client) watchNode() (done func()) {
 	if len(c.endpoints) == 1 || c.o.Cluster == "" {
 		return func() {}
 	}
-	watchers.Lock()
-	defer watchers.Unlock()
-	w := watchers.of[c]
-	if w == nil {
+	w := &c.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.tails == 0 {
 		ctx, stop := context.WithCancel(c.ctx)
-		w = &watcher{stop: stop}
-		watchers.of[c] = w
+		w.stop = stop
 		go func() {
 			for follow.Sleep(ctx, watchEvery) == nil {
 				c.leaveIfCutOff(ctx)
@@ -52,11 +45,10 @@ func (c *Client) watchNode() (done func()) {
 	}
 	w.tails++
 	return func() {
-		watchers.Lock()
-		defer watchers.Unlock()
+		w.mu.Lock()
+		defer w.mu.Unlock()
 		if w.tails--; w.tails == 0 {
 			w.stop()
-			delete(watchers.of, c)
 		}
 	}
 }
@@ -70,8 +62,8 @@ func (c *Client) leaveIfCutOff(ctx context.Context) {
 	if age, err := l.staleness(ctx); err != nil || age <= cutOffAfter {
 		return // a link that does not respond breaks by itself
 	}
-	for i, address := range strings.Split(c.address, ",") {
-		if c.endpoints[i].address == l.at.address || !c.inTouch(ctx, address) {
+	for i, at := range c.endpoints {
+		if at.address == l.at.address || !c.inTouch(ctx, at) {
 			continue
 		}
 		c.mu.Lock()
@@ -86,15 +78,13 @@ func (c *Client) leaveIfCutOff(ctx context.Context) {
 }
 
 // inTouch reports whether the node at an address has recently reached a quorum.
-func (c *Client) inTouch(ctx context.Context, address string) bool {
-	o := c.o
-	o.Logger = nil
-	other, err := Dial(ctx, address, o)
+func (c *Client) inTouch(ctx context.Context, at endpoint) bool {
+	other, err := c.connectTo(ctx, at)
 	if err != nil {
 		return false
 	}
-	defer func() { _ = other.Close() }() // never fails
-	age, err := other.link.staleness(ctx)
+	defer other.fail(context.Canceled)
+	age, err := other.staleness(ctx)
 	return err == nil && age <= inTouchWithin
 }
 
@@ -102,13 +92,9 @@ func (c *Client) inTouch(ctx context.Context, address string) bool {
 func (l *link) staleness(ctx context.Context) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	var m wire.Stats
-	if err := l.call(ctx, &wire.Stats{JSON: []byte(wire.IdentityOnly)}, &m); err != nil {
-		return 0, err
-	}
-	f, err := figuresOf(m)
-	if err != nil || f.Cluster == nil || f.Cluster.Staleness < 0 {
+	now, err := l.identity(ctx)
+	if err != nil || now == nil || now.Staleness < 0 {
 		return math.MaxInt64, err
 	}
-	return time.Duration(f.Cluster.Staleness) * time.Millisecond, nil
+	return time.Duration(now.Staleness) * time.Millisecond, nil
 }

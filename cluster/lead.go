@@ -158,3 +158,6 @@ func (l *Lead) AppendWith(ctx context.Context, name string, recs []byte,
 	o AppendOptions) (first, end stream.Seq, err error) {
 	return l.n.append(ctx, name, recs, o, l.term)
 }
+
+// ID returns this node's ID in its cluster.
+func (n *Node) ID() uint64 { return n.id.Node }

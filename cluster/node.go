@@ -27,12 +27,12 @@ type Node struct {
 	net    *transport.Transport
 	roles  roles
 	spaces spaces
+	urls   urls
+	ctx    context.Context // ends with Close, or a failure
+	stop   context.CancelFunc
+	done   sync.WaitGroup
 
 	sessions sessions
-
-	ctx  context.Context // ends with Close, or a failure
-	stop context.CancelFunc
-	done sync.WaitGroup
 
 	level      atomic.Uint32 // of the format
 	reserving  sync.Mutex    // see learnUnused

@@ -107,6 +107,9 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 			_, err = w.Write(b)
 		}
 		return err
+	case opURL:
+		_, err := io.WriteString(w, n.ownURL())
+		return err
 	case opSpace:
 		n.spaces.set(from.Node, r.Free)
 		return nil

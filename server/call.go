@@ -105,7 +105,8 @@ func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
 	case wirecall.OpImports:
 		return single(s.Imports(ctx))
 	case wirecall.OpAppend:
-		return single(s.AppendWith(ctx, x.Rows, stream.AppendOptions{Producer: x.Producer, Number: x.Number, At: x.At}))
+		o := stream.AppendOptions{Producer: x.Producer, Number: x.Number, NewProducer: x.New, At: x.At}
+		return single(s.AppendWith(ctx, x.Rows, o))
 	case wirecall.OpSync:
 		return nil, s.Sync(ctx)
 	case wirecall.OpProducer:

@@ -71,8 +71,8 @@ func (o *opened) moved() bool {
 func (h *Handle) pinned() cluster.Pinned { return h.registry.o.Node.Pin(h.Name(), h.entry.id) }
 
 // identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves
-// that cluster's records, so it reports that cluster's ID. The staleness tells a tail whether to
-// look for another node.
+// that cluster's records, so it reports that cluster's ID. The staleness and the leader tell a
+// client whether to look for another node.
 func (s *Server) identity() map[string]any {
 	id := s.cluster
 	if id == "" && s.registry.ReadOnly() {
@@ -85,5 +85,11 @@ func (s *Server) identity() map[string]any {
 	if age, known := s.registry.Staleness(); known {
 		staleness = age.Milliseconds()
 	}
-	return map[string]any{"cluster": map[string]any{"id": id, "staleness_ms": staleness}}
+	view := map[string]any{"id": id, "staleness_ms": staleness}
+	if node := s.registry.o.Node; node != nil {
+		l := node.Leader()
+		view["node"], view["leader"], view["term"] = node.ID(), l.Node, l.Term
+		view["members"] = []map[string]any{{"id": l.Node, "service": l.Service}}
+	}
+	return map[string]any{"cluster": view}
 }

@@ -47,7 +47,7 @@ func appendWithoutReadRole(t *testing.T, replicated bool) {
 	defer s.stop()
 	for _, name := range []string{"plain", "set"} {
 		for _, file := range []string{old, fresh, fresh} { // each is appended once
-			s.run("", load(s.url+name, file)...)
+			s.run("", append(load(s.url+name, file), "--durability", "commit")...)
 		}
 		s.run("ts,sym\n3,C\n4,A\n", "append", s.url+name, "--learn", "sym")
 		if got := run(t, "dump", filepath.Join(root, name), "--columns", "sym"); got != "sym\nA\nB\nC\nA\n" {

@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // inspect opens the destination without a lock, and reads its schema, keys and dictionary.
@@ -63,6 +64,10 @@ func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 		return nil
 	}
 	all, err := s.Describe(ctx)
+	if errors.Is(err, wire.ErrAccess) { // the append role does not show settings
+		o.Note(DurabilityNote, o.Stream.Durability, s.Name(), "its own")
+		return nil
+	}
 	if err == nil && all[0].Config.Durability != o.Stream.Durability {
 		o.Note(DurabilityNote, o.Stream.Durability, s.Name(), all[0].Config.Durability)
 	}

@@ -53,6 +53,7 @@ type Request struct {
 	Entries    []dictionary.Entry `json:"entries,omitzero"`
 	Partitions int                `json:"partitions,omitzero"`
 	Producer   stream.ProducerID  `json:"producer,omitzero"`
+	New        bool               `json:"new_producer,omitzero"`
 	Number     uint64             `json:"number,omitzero"`
 	At         *stream.Seq        `json:"at,omitzero"`
 	Policy     retention.Policy   `json:"policy,omitzero"`

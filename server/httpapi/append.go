@@ -106,6 +106,11 @@ func (c *call) appendRows(rows []byte, texts records.Texts) (_ []store.Appended,
 			return nil, err
 		}
 	}
+	if text := c.r.Header.Get("Ledger-New-Producer"); text != "" {
+		if o.NewProducer = text == "true"; !o.NewProducer && text != "false" || o.Number == 0 {
+			return nil, badRequest("Ledger-New-Producer: %.40q: want true or false, with Ledger-Producer", text)
+		}
+	}
 	if text := c.r.Header.Get("Ledger-First"); text != "" {
 		seq, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {

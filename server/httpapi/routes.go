@@ -143,6 +143,7 @@ func recordRoutes() []route {
 		consumes: []string{typeCSV, typeLines, typeRows},
 		headers: []param{
 			{"Ledger-Producer", "string", "UUID/NUMBER: the batch is appended once, however often it is sent"},
+			{"Ledger-New-Producer", "boolean", "the producer has never sent a batch, so it cannot be a forgotten one"},
 			{"Ledger-First", "string", "append only if the first record gets this sequence number"},
 			headerSchema,
 		},

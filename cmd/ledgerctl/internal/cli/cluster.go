@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,9 +31,9 @@ One machine begins the cluster and the others join it, each with an empty
 directory. Then ledgerctl serve runs each node. Streams are made, and appended
 to, through any list of the nodes: the one that leads is found.`,
 		Example: `  ledgerctl cluster create data --node 127.0.0.1:7482
-  ledgerctl serve data
+  ledgerctl serve data &
   ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
-  ledgerctl serve data2 --wire 127.0.0.1:7491 --http none
+  ledgerctl serve data2 --wire 127.0.0.1:7491 --http none &
   ledgerctl create ledger://127.0.0.1:7481,127.0.0.1:7491/orders --shape order
   ledgerctl cluster status ledger://127.0.0.1:7481,127.0.0.1:7491`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -59,11 +60,11 @@ ledgerctl backup gives an ordinary copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
-		o, err := f.newNodeOptions()
+		o, err := f.options()
 		if err != nil {
 			return err
 		}
-		if err := cluster.CheckTLS(o.TLS, f.address()); err != nil {
+		if err := cmp.Or(f.checkReachable(), cluster.CheckTLS(o.TLS, f.address())); err != nil { // until others join
 			a.note("ledgerctl: warning: %v", err)
 		}
 		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }
@@ -91,7 +92,10 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
     --replace 2`,
 		Args: a.oneStream, ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		o, err := f.newNodeOptions()
+		o, err := f.options()
+		if err == nil {
+			err = f.checkReachable()
+		}
 		if err != nil {
 			return err
 		}

@@ -51,7 +51,8 @@ var flagClasses = map[string]string{
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
-	"serve": "wire http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ node-peers advertise " +
+	"serve": "wire http advertise-http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ " +
+		"node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,

@@ -24,15 +24,6 @@ func (f *nodeFlags) checkAddresses() error {
 	return nil
 }
 
-// newNodeOptions is options for a node that has no previous address to fall back on.
-func (f *nodeFlags) newNodeOptions() (cluster.Options, error) {
-	o, err := f.options()
-	if err == nil {
-		err = f.checkReachable()
-	}
-	return o, err
-}
-
 func (f *nodeFlags) checkReachable() error {
 	if _, wild := wildcardPort(f.address()); wild {
 		return usagef("--node %s listens on all interfaces: add --node-advertise HOST:PORT, "+

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/url"
 	"os"
 	"sync/atomic"
 	"time"
@@ -31,6 +32,7 @@ type serveFlags struct {
 	access, tokenFile string
 	noAuth            bool
 	hosts             []string
+	httpURL           *flagValue[*url.URL]
 
 	cert, key, clientCA string
 
@@ -68,11 +70,12 @@ streams that it is for:
   PRINCIPAL cert|sha256:HEX read,append,admin GLOB...
 
 An address that other machines can reach needs --cert and --key. SIGHUP reads
-the certificate and the access file again.
+the certificates, --node-ca and the access file again.
 
 If ROOT is a cluster's node (see ledgerctl help cluster) it takes part in the
-cluster, which appends to its streams. --advertise is what clients are told that
-reach another node. /healthz, /readyz and /leaderz are probes that need no token.
+cluster, which appends to its streams. While it is the leader, followers send
+clients to its --advertise and --advertise-http. /healthz, /readyz and /leaderz
+are probes that need no token.
 
 Every flag can be set in the environment, --drain-delay as LEDGER_DRAIN_DELAY,
 and in the file that --config names, as drain-delay = 5s. A flag comes before
@@ -104,8 +107,7 @@ the environment, and that before the file.`,
 	flags.StringVar(&f.cert, "cert", "", "`file` of the server's certificate, in PEM")
 	flags.StringVar(&f.key, "key", "", "`file` of its key")
 	flags.StringVar(&f.clientCA, "client-ca", "", "`file` of who signs clients' certificates")
-	f.node.add(flags)
-	f.node.addServe(flags)
+	f.addCluster(cmd)
 	flags.Var(f.drainDelay, "drain-delay", "go on for so long after a signal, not ready (0)")
 	flags.Var(f.drainTime, "drain-timeout", "answer taken requests for so long (10s)")
 	f.addMemory(cmd)
@@ -116,6 +118,13 @@ the environment, and that before the file.`,
 	cmd.MarkFlagsRequiredTogether("cert", "key")
 	complete(cmd, "log", "text", "json")
 	return cmd
+}
+
+func (f *serveFlags) addCluster(cmd *cobra.Command) {
+	f.node.add(cmd.Flags())
+	f.node.addServe(cmd.Flags())
+	f.httpURL = &flagValue[*url.URL]{name: "URL", parse: parseHTTPURL}
+	cmd.Flags().Var(f.httpURL, "advertise-http", "where HTTP clients reach this server (--http)")
 }
 
 func (f *serveFlags) addMemory(cmd *cobra.Command) {
@@ -170,6 +179,9 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	}
 	if err := f.checkNames(); err != nil {
 		return nil, err
+	}
+	if f.httpURL.set() && off(f.http) {
+		return nil, usagef("--advertise-http needs an address for --http")
 	}
 	if f.noAuth && !f.readOnly {
 		return nil, usagef("--no-auth needs --read-only")
@@ -260,7 +272,7 @@ func (s *service) reload() {
 	if s.access != nil {
 		err = errors.Join(err, s.access.Reload())
 	}
-	if err != nil {
+	if err = errors.Join(err, s.reloadNode()); err != nil {
 		s.log.Error("not reloaded", "err", err)
 		return
 	}

@@ -14,6 +14,7 @@ func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
 		{"wire", "7481", "HOST:PORT"},
 		{"http", "127.0.0.1:99999", "up to 65535"},
 		{"advertise", ":7481", "HOST:PORT"},
+		{"advertise-http", "node1:7480", "https://"},
 		{"log", "xml", "text nor json"},
 		{"drain-delay", "5", "as in 7d"},
 		{"query-memory", "lots", "MiB"},

@@ -135,10 +135,19 @@ func (s *service) open() (doors []door, err error) {
 
 // httpDoor serves the web view and the HTTP API, and clients of w that reach only this.
 func (s *service) httpDoor(l net.Listener, w *server.Server) door {
-	api := httpapi.New(s.registry, httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log,
-		Wire: w.ServeConn})
+	o := httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log, Wire: w.ServeConn}
+	own := s.httpURL(l)
+	if own != nil {
+		o.Hosts = append(o.Hosts, own.Hostname())
+	}
+	if s.node != nil {
+		if o.LeaderURL = s.node.LeaderURL; own != nil {
+			s.node.SetURL(own.String())
+		}
+	}
+	api := httpapi.New(s.registry, o)
 	h := &http.Server{
-		Handler: web.New(api, web.Options{Hosts: s.f.hosts}), TLSConfig: s.tls.Clone(),
+		Handler: web.New(api, web.Options{Hosts: o.Hosts}), TLSConfig: s.tls.Clone(),
 		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, ConnContext: httpapi.ConnContext,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn),
 	}
