@@ -202,7 +202,9 @@ func (m *meanwhile) join(during func(func() error) error) error {
 		return err
 	}
 	id := n.Status().Node
-	return errors.Join(n.Close(), m.nodes[0].RemoveMember(m.ctx, id), os.RemoveAll(root))
+	err = n.Close()
+	removed := await(m.ctx, func() bool { return m.nodes[0].RemoveMember(m.ctx, id) == nil }) // not during its promotion
+	return errors.Join(err, removed, os.RemoveAll(root))
 }
 
 // catchUp measures how fast a node that is just opened gets what it lacks, and sets it against a

@@ -163,7 +163,7 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		var err error
 		switch c.Kind {
 		case command.Append:
-			err = a.e.store.Append(o.Stream.Number, o.First, a.records(c, o.Stream))
+			err = a.append(c, o)
 		case command.Create, command.CreateSet, command.GrowSet:
 			err = a.create(o.Created)
 		case command.Seal:
@@ -242,13 +242,12 @@ func (a *applier) sidecars(streams []*state.Stream) error {
 	return nil
 }
 
-// records returns those of an append, valid until the next one.
-func (a *applier) records(c command.Command, st *state.Stream) []byte {
+func (a *applier) append(c command.Command, o state.Outcome) error {
 	if !c.Packed {
-		return c.Body
+		return a.e.store.Append(o.Stream.Number, o.First, c.Body)
 	}
-	a.rows = packed.AppendRows(a.rows[:0], c.Body, st.Schema.Width())
-	return a.rows
+	a.rows = packed.AppendRows(a.rows[:0], c.Body, o.Stream.Schema.Width())
+	return a.e.store.AppendOwned(o.Stream.Number, o.First, a.rows)
 }
 
 // reshape deletes the streams that an entry removed, and gives others their new settings. A

@@ -170,14 +170,20 @@ func AppendRows(rows, b []byte, width int) []byte {
 				unpackWords(&values[i], b[:size], uint32(e), int(e>>32))
 				b = b[size:]
 			}
-			for i := range k {
-				v := uint64(values[0][i]) | uint64(values[1][i])<<32
-				binary.LittleEndian.PutUint64(to[i*width+4*w:], v)
-			}
+			put(to[4*w:], &values, k, width)
 		}
 		to, first = to[k*width:], first+uint64(k)
 	}
 	return rows
+}
+
+// put is the inverse of take.
+func put(dst []byte, values *[2][Block]uint32, k, width int) {
+	_ = dst[(k-1)*width+7] // all that is touched below
+	to, high := unsafe.Pointer(unsafe.SliceData(dst)), values[1][:k]
+	for i, low := range values[0][:k] {
+		*(*uint64)(unsafe.Add(to, i*width)) = uint64(low) | uint64(high[i])<<32
+	}
 }
 
 // unpackWords fills dst with values that are packed in b, and with some after them.

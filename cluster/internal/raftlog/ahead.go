@@ -14,18 +14,22 @@ type ahead struct {
 	last uint64     // number of the current file when one was made; a full disk isn't asked all the time
 }
 
+// firstFileBytes bounds the first file of a node that joins. It fetches the streams before it logs
+// anything, and the next file is made ahead from then on.
+const firstFileBytes = 1 << 20
+
 // makeAhead begins to make a file when three quarters of the current one are full and there is no other,
 // nor one that was made before: the log may have gone on in one that became free meanwhile.
 func (l *Log) makeAhead() {
 	now := l.live[len(l.live)-1].number
-	if !l.options.Ahead || l.ahead.made != nil || l.ahead.last == now ||
+	if !l.options.Ahead || l.ahead.made != nil || l.ahead.last == now || l.LastIndex() == 0 ||
 		l.room() > l.fileSectors()/4 || len(l.freeFiles()) > 0 {
 		return
 	}
 	made, n := make(chan *file, 1), l.freeNumber()
 	l.ahead = ahead{made: made, last: now}
 	go func() {
-		f, _ := l.newFile(n) // it is tried again when it is needed
+		f, _ := l.newFile(n, l.fileSectors()) // it is tried again when it is needed
 		made <- f
 	}()
 }
@@ -48,7 +52,11 @@ func (l *Log) makeFile() error {
 	if l.takeAhead() {
 		return nil
 	}
-	f, err := l.newFile(l.freeNumber())
+	sectors := l.fileSectors()
+	if len(l.live) == 0 && l.options.Ahead && l.options.Checkpoint.Index == 0 {
+		sectors = min(sectors, firstFileBytes/sectorSize)
+	}
+	f, err := l.newFile(l.freeNumber(), sectors)
 	if err == nil {
 		l.all = append(l.all, f)
 	}
@@ -62,14 +70,14 @@ func (l *Log) freeNumber() (n int) {
 	return n
 }
 
-func (l *Log) newFile(n int) (*file, error) {
+func (l *Log) newFile(n, sectors int) (*file, error) {
 	path := filepath.Join(l.dir, Name(n))
-	if err := disk.Replace(l.fs, path, disk.Zeros(int64(l.fileSectors())*sectorSize)); err != nil {
+	if err := disk.Replace(l.fs, path, disk.Zeros(int64(sectors)*sectorSize)); err != nil {
 		return nil, err
 	}
 	f, err := l.fs.OpenRW(path)
 	if err != nil {
 		return nil, err
 	}
-	return &file{File: f, n: n, sectors: l.fileSectors()}, nil
+	return &file{File: f, n: n, sectors: sectors}, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	downloadsMax = 4 // files in progress, so that one's sync overlaps with the transfer of others
+	downloadsMax = 8 // files in progress, so that one's sync overlaps with the transfer of others
 	copyBytes    = 256 << 10
 )
 

@@ -232,12 +232,17 @@ func (s *Store) Create(want *state.Stream) error {
 // Append appends the records whose first number is first, as far as the stream doesn't have
 // them. They are not changed. Errors: a *BadError, and those of stream.Append.
 func (s *Store) Append(number uint32, first uint64, recs []byte) error {
+	s.scratch = append(s.scratch[:0], recs...)
+	return s.AppendOwned(number, first, s.scratch)
+}
+
+// AppendOwned is Append for records that may be changed.
+func (s *Store) AppendOwned(number uint32, first uint64, b []byte) error {
 	st := s.Stream(number)
 	if st == nil {
 		return fmt.Errorf("%w: stream %d isn't open", ErrDiverged, number)
 	}
-	s.scratch = append(s.scratch[:0], recs...)
-	b, end, width := s.scratch, uint64(st.Cursors().Appended), st.Schema().Width()
+	end, width := uint64(st.Cursors().Appended), st.Schema().Width()
 	if end > first {
 		have := min(end-first, uint64(len(b)/width))
 		if err := compare(st, first, b[:int(have)*width]); errors.Is(err, ErrDiverged) || errors.Is(err, stream.ErrCorrupt) {

@@ -45,7 +45,10 @@ func writeFrame(w io.Writer, body []byte) error {
 
 // readFrame returns the body of the next frame, which has at most limit bytes. Memory grows
 // with what arrives, not with what is announced.
-func readFrame(r *bufio.Reader, limit int) ([]byte, error) {
+func readFrame(r *bufio.Reader, limit int) ([]byte, error) { return readFrameInto(nil, r, limit) }
+
+// readFrameInto is readFrame with the memory of b, unless that is nil.
+func readFrameInto(b []byte, r *bufio.Reader, limit int) ([]byte, error) {
 	var head [frameHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
@@ -54,7 +57,9 @@ func readFrame(r *bufio.Reader, limit int) ([]byte, error) {
 	if uint64(n) > uint64(limit) {
 		return nil, fmt.Errorf("%w: of %d bytes", errFrame, n)
 	}
-	b := make([]byte, 0, min(int(n), 1<<20))
+	if b = b[:0]; b == nil {
+		b = make([]byte, 0, min(int(n), 1<<20))
+	}
 	for len(b) < int(n) {
 		if len(b) == cap(b) {
 			b = append(b, 0)[:len(b)]

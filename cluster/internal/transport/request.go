@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 )
 
@@ -30,11 +31,12 @@ func (t *Transport) answer(c net.Conn, r *bufio.Reader, from Identity) {
 		if err != nil {
 			return
 		}
-		w := &pieces{c: c}
+		w := &pieces{c: c, buf: pieceBuffers.Get().(*[pieceBytes]byte)[:0]}
 		err = t.config.Serve(t.ctx, from, request, w)
 		if err == nil {
 			err = w.flush()
 		}
+		pieceBuffers.Put((*[pieceBytes]byte)(w.buf[:pieceBytes]))
 		end := []byte{frameEnd}
 		if err != nil {
 			end = append([]byte{frameError}, err.Error()...)
@@ -45,6 +47,8 @@ func (t *Transport) answer(c net.Conn, r *bufio.Reader, from Identity) {
 		}
 	}
 }
+
+var pieceBuffers = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
 // pieces writes an answer's data in frames.
 type pieces struct {
@@ -58,7 +62,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 	n := len(b)
 	for len(b) > 0 && p.err == nil {
 		if len(p.buf) == 0 {
-			p.buf = append(make([]byte, 0, pieceBytes), frameData)
+			p.buf = append(p.buf, frameData)
 		}
 		k := min(len(b), pieceBytes-len(p.buf))
 		p.buf, b = append(p.buf, b[:k]...), b[k:]
@@ -104,9 +108,11 @@ func (t *Transport) Call(ctx context.Context, address string, to uint64, request
 	if err := writeFrame(c, request); err != nil {
 		return err
 	}
+	buffer := pieceBuffers.Get().(*[pieceBytes]byte)
+	defer pieceBuffers.Put(buffer)
 	for {
 		_ = c.SetReadDeadline(time.Now().Add(answerTimeout))
-		b, err := readFrame(c.r, pieceBytes)
+		b, err := readFrameInto(buffer[:], c.r, pieceBytes)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
