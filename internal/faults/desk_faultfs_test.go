@@ -6,10 +6,13 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.com/ledger/client"
 	"example.com/ledger/wire"
@@ -151,6 +154,7 @@ func (g *group) deskFaults(rng *rand.Rand) []func() {
 		func() { g.powerCut(rng) },
 		func() { g.outage(1, time.Second) },
 		func() { g.outage(len(g.machines)/2+1, 3*time.Second) },
+		func() { g.rollBack(rng.IntN(len(g.machines))) },
 	}
 	for _, x := range troubles {
 		if !*full && x.name != "isolated leader, clients on both sides" {
@@ -180,4 +184,21 @@ func (g *group) outage(n int, length time.Duration) {
 	for i := range n {
 		g.after(leader, i).start()
 	}
+}
+
+// rollBack restores a node's directory to what it was a second ago.
+func (g *group) rollBack(i int) {
+	g.t.Log("a node is restored from an old image")
+	m := g.machines[i]
+	image := m.dir() + ".image"
+	m.kill()
+	check(g.t, os.CopyFS(image, os.DirFS(m.dir())))
+	unix.Sync()
+	m.start()
+	g.well()
+	time.Sleep(time.Second)
+	m.kill()
+	check(g.t, errors.Join(os.RemoveAll(m.dir()), os.Rename(image, m.dir())))
+	time.Sleep(time.Second) // if it led, the others elect a successor without it
+	m.start()
 }

@@ -96,6 +96,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"e76a145": {"level 1", "Raft log 1"},
 		"55d127a": {"level 2", "Raft log 1"},
 		"15ac80d": {"level 4", "partitions.json 1"},
+		"84b67b8": {"level 5", "owners.json 1", "addresses.json 1"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {

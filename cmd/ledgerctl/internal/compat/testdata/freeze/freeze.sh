@@ -68,6 +68,11 @@ bucket() {
 }
 node() { killed node node "$1" "${fields[@]}"; }
 sets() { killed sets node "${fields[@]}"; }
+sessions() {
+	create served/fills
+	create node/fills
+	killed sessions
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -93,3 +98,4 @@ freeze e76a145 node columns
 freeze 55d127a node packed
 freeze a7945b9 node packed
 freeze 15ac80d sets
+freeze 84b67b8 sessions
