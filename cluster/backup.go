@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -60,7 +61,8 @@ const backupWaitDefault = 15 * time.Second
 //
 // The copies are ordinary streams, with their consumers, producers and dictionaries. Create makes a
 // new cluster of them. A stream that the cluster has removed stays in an older copy. Errors:
-// ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound.
+// ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound;
+// stream.ErrLocked while another backup to dest runs; stream.ErrExists if dest has newer records or a node.
 func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 	return BackupWith(ctx, root, dest, BackupOptions{})
 }
@@ -75,8 +77,31 @@ func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (r Back
 	if err != nil {
 		return r, err
 	}
+	if err := checkNoNode(dest); err != nil {
+		return r, err
+	}
+	var stopped io.Closer // the lock of a node that is not running
+	if !o.Stale {
+		if stopped, err = awaitCheckpoint(ctx, fsys, root, cmp.Or(o.Wait, backupWaitDefault)); err != nil {
+			return r, err
+		}
+	}
+	lock, err := lockDest(fsys, dest)
+	if err != nil {
+		if stopped != nil {
+			_ = stopped.Close()
+		}
+		return r, err
+	}
+	defer func() { _ = lock.Close() }()
 	scratch := filepath.Join(dest, replayDir)
-	from, err := o.source(ctx, fsys, root, scratch, id)
+	from := backupSource{root: root, complete: !o.Stale}
+	if stopped != nil {
+		from, err = stoppedSource(ctx, fsys, root, scratch, id)
+		_ = stopped.Close()
+	} else {
+		from.state, err = readCheckpoint(fsys, root)
+	}
 	if err == nil && from.state.Index == 0 {
 		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
 	}
@@ -84,27 +109,7 @@ func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (r Back
 		r, err = from.copyTo(ctx, fsys, dest, id.Node)
 		r.Skipped = unreplicated(fsys, root)
 	}
-	if from.root == scratch {
-		err = errors.Join(err, os.RemoveAll(scratch))
-	}
-	return r, err
-}
-
-// source decides what is copied.
-func (o BackupOptions) source(ctx context.Context, fsys disk.FS, root, scratch string,
-	id identity) (backupSource, error) {
-	if !o.Stale {
-		lock, err := awaitCheckpoint(ctx, fsys, root, cmp.Or(o.Wait, backupWaitDefault))
-		if err != nil {
-			return backupSource{}, err
-		}
-		if lock != nil {
-			defer func() { _ = lock.Close() }()
-			return stoppedSource(ctx, fsys, root, scratch, id)
-		}
-	}
-	s, err := readCheckpoint(fsys, root)
-	return backupSource{root: root, state: s, complete: !o.Stale}, err
+	return r, errors.Join(err, os.RemoveAll(scratch))
 }
 
 func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, node uint64) (BackupReport, error) {
@@ -157,11 +162,11 @@ func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end fu
 			return nil, fmt.Errorf("%w: %s has another stream, which the cluster has removed: back up to another directory",
 				stream.ErrExists, partition.Path(dest, st.Name))
 		}
+		if err := checkNotNewer(fsys, dest, st); err != nil {
+			return nil, err
+		}
 	}
 	if err := checkSets(fsys, dest, s); err != nil {
-		return nil, err
-	}
-	if err := makeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
 	}
 	path := filepath.Join(dest, unfinishedFile)
@@ -195,12 +200,14 @@ func checkSets(fsys disk.FS, dest string, s *state.State) error {
 
 // checkFinished returns ErrExists for a directory with a backup that hasn't ended.
 func checkFinished(fsys disk.FS, root string) error {
-	path := filepath.Join(root, unfinishedFile)
-	if _, err := fsys.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
+	for _, name := range []string{unfinishedFile, replayDir} {
+		path := filepath.Join(root, name)
+		if _, err := fsys.Stat(path); err == nil {
+			return fmt.Errorf("%w: a backup to %s hasn't ended, and its streams are of different times: "+
+				"run it again, or remove %s", ErrExists, root, path)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
-	return fmt.Errorf("%w: a backup to %s hasn't ended, and its streams are of different times: run it again, or remove %s",
-		ErrExists, root, path)
+	return nil
 }

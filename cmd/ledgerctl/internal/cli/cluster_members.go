@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -190,6 +191,9 @@ DEST makes a new one of them; copy DEST first if it is to stay.`,
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
+		}
+		if errors.Is(err, stream.ErrExists) { // the usual hint would suggest removing ROOT
+			return &hintedError{err, "the conflict is in " + args[1]}
 		}
 		if err != nil {
 			return err

@@ -1,0 +1,70 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+var openReader = stream.Internal(access.Key{}).OpenReader
+
+// checkNoNode refuses a destination that is the directory of a node.
+func checkNoNode(dest string) error {
+	if _, err := Address(dest); err == nil {
+		return fmt.Errorf("%w: %s is the directory of a cluster node: back up to another directory", stream.ErrExists, dest)
+	}
+	return nil
+}
+
+// lockDest creates a backup's destination and excludes other backups from it. It removes what an
+// interrupted backup of a stopped node left there.
+func lockDest(fsys disk.FS, dest string) (io.Closer, error) {
+	if err := makeDirs(fsys, filepath.Clean(dest)); err != nil {
+		return nil, err
+	}
+	lock, err := fsys.Lock(dest)
+	if errors.Is(err, disk.ErrLocked) {
+		return nil, fmt.Errorf("another backup to %s is running: %w", dest, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(filepath.Join(dest, replayDir)); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
+}
+
+// checkNotNewer refuses a destination whose copy of a stream has more records than the source. A copy
+// that cannot be read passes: copying repairs or reports it.
+func checkNotNewer(fsys disk.FS, dest string, st *state.Stream) error {
+	dir := partition.Path(dest, st.Name)
+	if end := endOfCopy(fsys, dir); !st.Removed && end > st.Next {
+		return fmt.Errorf("%w: %s has records up to %d, and this backup only up to %d: "+
+			"back up a current node, or to another directory", stream.ErrExists, dir, end, st.Next)
+	}
+	return nil
+}
+
+// endOfCopy returns the end of the stream in dir, or 0 if it cannot be read.
+func endOfCopy(fsys disk.FS, dir string) uint64 {
+	r, err := openReader(fsys, dir)
+	if err != nil {
+		return 0
+	}
+	defer func() { _ = r.Close() }()
+	snapshot, err := r.Snapshot()
+	if err != nil {
+		return 0
+	}
+	defer snapshot.Close()
+	return uint64(snapshot.End())
+}
