@@ -42,6 +42,9 @@ func checkServing(config *tls.Config, address string) error {
 	if len(chain) == 0 || config.InsecureSkipVerify {
 		return nil
 	}
+	if len(config.Certificates) > 1 || config.GetCertificate != nil || config.GetConfigForClient != nil {
+		return nil // the node may serve with another certificate
+	}
 	host := config.ServerName
 	if host == "" {
 		host, _, _ = net.SplitHostPort(address)

@@ -158,3 +158,13 @@ func TestLogIsRateLimited(t *testing.T) {
 		t.Errorf("%d lines, want %d", logged, subjectsMax)
 	}
 }
+
+func TestJoinWithSeparateServerCertificate(t *testing.T) {
+	ca := issue(t, nil, nil)
+	server := trusting(issue(t, ca, nil), ca)
+	b := newBenchWith(t, 1, nil, func(o *Options) { o.TLS = server })
+	b.o.TLS = trusting(issue(t, ca, func(c *x509.Certificate) { c.IPAddresses = nil }), ca)
+	b.o.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return server, nil }
+	b.learner()
+	b.await("the leader reaches it", func() bool { return b.nodes[0].Status().Members[1].Active })
+}

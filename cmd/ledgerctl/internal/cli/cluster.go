@@ -64,7 +64,7 @@ ledgerctl backup gives an ordinary copy.`,
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(f.checkReachable(), cluster.CheckTLS(o.TLS, f.address())); err != nil { // until others join
+		if err := cmp.Or(f.checkReachable(), f.loaded.problem, f.loaded.damage); err != nil { // until others join
 			a.note("ledgerctl: warning: %v", err)
 		}
 		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }

@@ -16,6 +16,7 @@ import (
 type nodeTLS struct {
 	config  *tls.Config
 	problem error // why other nodes will probably reject the certificate
+	damage  error // not nil if some of the authorities could not be read
 }
 
 // loadTLS reads the node's files and keeps them as the ones in use.
@@ -25,7 +26,7 @@ func (f *nodeFlags) loadTLS() (_ *tls.Config, err error) {
 }
 
 func (f *nodeFlags) readTLS() (nodeTLS, error) {
-	nodes, err := readAuthorities(f.ca)
+	nodes, whole, err := readAuthorities(f.ca)
 	if err != nil {
 		return nodeTLS{}, err
 	}
@@ -35,15 +36,18 @@ func (f *nodeFlags) readTLS() (nodeTLS, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
 		RootCAs: nodes, ClientCAs: nodes, ClientAuth: tls.RequireAndVerifyClientCert}
-	return nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}, nil
+	read := nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}
+	if !whole {
+		read.damage = fmt.Errorf("%s has a damaged certificate", f.ca)
+	}
+	return read, nil
 }
 
-// readAuthorities reads a bundle of certificates. It refuses one that is partly damaged, which would
-// silently stop trusting an authority.
-func readAuthorities(path string) (*x509.CertPool, error) {
+// readAuthorities reads a bundle of certificates. whole is false if some of them are damaged.
+func readAuthorities(path string) (_ *x509.CertPool, whole bool, _ error) {
 	rest, err := os.ReadFile(path)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	pool, begun, found := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN CERTIFICATE-----")), 0
 	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
@@ -52,13 +56,10 @@ func readAuthorities(path string) (*x509.CertPool, error) {
 			found++
 		}
 	}
-	switch {
-	case found == 0:
-		return nil, fmt.Errorf("%s has no certificate", path)
-	case found < begun:
-		return nil, fmt.Errorf("%s has a damaged certificate", path)
+	if found == 0 {
+		return nil, false, fmt.Errorf("%s has no certificate", path)
 	}
-	return pool, nil
+	return pool, found >= begun, nil
 }
 
 // reloadNode reads the node's certificate, key and authorities again. After an error the old ones
@@ -69,6 +70,9 @@ func (s *service) reloadNode() error {
 		return nil
 	}
 	next, err := f.readTLS()
+	if err == nil {
+		err = next.damage // a half-written bundle must not drop an authority
+	}
 	if err == nil && f.loaded.problem == nil {
 		err = next.problem
 	}

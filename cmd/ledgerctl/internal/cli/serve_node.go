@@ -100,6 +100,9 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 	if f.loaded.problem != nil {
 		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", f.loaded.problem)
 	}
+	if f.loaded.damage != nil {
+		s.log.Warn("the node trusts only some of its authorities", "err", f.loaded.damage)
+	}
 	if s.f.check {
 		return nil, nil
 	}
