@@ -60,6 +60,7 @@ type Core struct {
 
 	acknowledged Position // by this node, according to the last heartbeat that was ahead of its commit index
 	required     Position // a committed entry that another node has named in an election
+	explained    Position // the last required position that was logged
 	firstCommit  uint64   // the commit index on disk when the core was made
 	leaderCommit uint64   // the highest commit index that a leader has mentioned
 

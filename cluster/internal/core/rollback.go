@@ -88,7 +88,15 @@ func (c *Core) checkElection(m *pb.Message, out *Output) bool {
 		if m.GetReject() && c.required.below(at) {
 			c.required = at
 		}
-		return m.GetReject() || !c.storage.last().below(c.required)
+		if m.GetReject() || !c.storage.last().below(c.required) {
+			return true
+		}
+		if c.explained != c.required { // otherwise nothing shows why a quorum elects no leader
+			c.explained = c.required
+			logger{c.config.Logger}.Warningf("this node will not become leader: it lacks entry %d, which another node "+
+				"has committed; if no leader is elected, start the nodes that are down", c.required.Index)
+		}
+		return false
 	}
 	index := max(c.applied, c.firstCommit)
 	if term, err := c.storage.log.Term(index); err == nil && at.below(Position{Term: term, Index: index}) {

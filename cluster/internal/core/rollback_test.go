@@ -89,6 +89,8 @@ func TestCandidateWithoutCommittedEntriesGivesUp(t *testing.T) {
 	veto.From, veto.To = new(uint64(3)), new(uint64(2))
 	for _, told := range []bool{false, true} {
 		g, m := restored(t, 11, 2)
+		warnings := 0
+		m.core.config.Logger = func(string, string) { warnings++ }
 		g.step(m, Input{Campaign: true})
 		g.feed(m, toNode2(pb.MsgPreVoteResp, 1, 3, Position{}, 0))
 		g.feed(m, toNode2(pb.MsgPreVoteResp, 1, 3, Position{}, 0))
@@ -96,6 +98,10 @@ func TestCandidateWithoutCommittedEntriesGivesUp(t *testing.T) {
 			g.feed(m, veto)
 		}
 		g.feed(m, toNode2(pb.MsgVoteResp, 1, 3, Position{}, 0))
+		g.feed(m, toNode2(pb.MsgVoteResp, 1, 3, Position{}, 0))
+		if told != (warnings == 1) {
+			t.Errorf("told of committed entries: %v; %d warnings", told, warnings)
+		}
 		if leads := m.core.Status().Leads; leads == told {
 			t.Errorf("told of committed entries: %v; leads: %v", told, leads)
 		}
