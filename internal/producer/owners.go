@@ -24,6 +24,15 @@ var (
 // An Instance identifies one run of a program that uses a producer's ID.
 type Instance [16]byte
 
+// Anonymous returns the instance of a program that made up its ID for one run: the ID with all bits
+// inverted. Nobody will take such a producer over, so the instance is not remembered after its session.
+func Anonymous(id ID) (instance Instance) {
+	for i, b := range id {
+		instance[i] = ^b
+	}
+	return instance
+}
+
 // A Session is an instance's connection to a server or node.
 type Session struct {
 	Instance Instance
@@ -72,6 +81,9 @@ func (o *Owners) Claim(id ID, s Session, takeover bool, others ...Instance) erro
 	}
 	if old, ok := o.sessions[id]; ok {
 		o.end(id, old)
+		if old.Instance == Anonymous(id) {
+			others = append(slices.Clip(others), old.Instance)
+		}
 	}
 	if o.sessions == nil {
 		o.sessions = make(map[ID]Session)
@@ -124,7 +136,9 @@ func (o *Owners) ReleaseAll(gone func(Session) bool) (ended []ID) {
 
 func (o *Owners) end(id ID, s Session) {
 	delete(o.sessions, id)
-	o.former = remember(o.former, run{id, s.Instance}, formerMax)
+	if s.Instance != Anonymous(id) { // short-lived clients must not displace a disconnected gateway
+		o.former = remember(o.former, run{id, s.Instance}, formerMax)
+	}
 }
 
 // Clone returns an independent copy.

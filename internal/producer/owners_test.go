@@ -102,3 +102,26 @@ func FuzzSavedOwners(f *testing.F) {
 		}
 	})
 }
+
+func TestAnonymousInstancesDisplaceNobody(t *testing.T) {
+	var o Owners
+	visit := func(id ID, instance Instance) {
+		if err := o.Use(id, Session{Instance: instance}); err != nil || !o.Release(id, 0, 0) {
+			t.Fatalf("%x: %v, or it was not released", id, err)
+		}
+	}
+	gateway, anonymous := ID{1}, ID{2}
+	visit(gateway, Instance{9})
+	for i := range formerMax + 1 {
+		id := ID{3, byte(i), byte(i >> 8)}
+		visit(id, Anonymous(id))
+	}
+	if err := o.Use(anonymous, Session{Instance: Anonymous(anonymous)}); err != nil {
+		t.Fatal(err)
+	}
+	for id, old := range map[ID]Instance{gateway: {9}, anonymous: Anonymous(anonymous)} {
+		if err := o.Claim(id, Session{Instance: Instance{8}}, true); err != nil || !o.Fenced(id, old) {
+			t.Errorf("%x: %v, or the takeover did not fence the old instance", id, err)
+		}
+	}
+}
