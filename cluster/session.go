@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/cluster/internal/command"
@@ -99,8 +101,8 @@ func (s *Session) Close() { s.n.endSession(s) }
 
 func (s *Session) open(ctx context.Context, p Pinned) error {
 	rivals := s.n.addSession(s)
-	if s.o.New && !s.o.Takeover {
-		return busy(rivals)
+	if s.o.New && !s.o.Takeover && len(rivals) == 0 { // only the log knows whether a rival is fenced
+		return nil
 	}
 	if s.n.level.Load() < state.LevelSessions { // the node may not have applied the upgrade yet
 		if err := s.n.Barrier(ctx); err != nil {
@@ -124,13 +126,10 @@ func (s *Session) open(ctx context.Context, p Pinned) error {
 // claim makes the session the producer's owner in the replicated state.
 func (s *Session) claim(ctx context.Context, p Pinned, number uint32, rivals []*Session) (err error) {
 	x := state.Claim{Producer: s.key.producer, Session: s.id, Takeover: s.o.Takeover}
-	if !s.o.Takeover {
-		if x.Idle, err = s.idleOwner(ctx, p, rivals); err != nil {
-			return err
-		}
-	}
-	for _, r := range rivals[:min(len(rivals), othersMax)] {
-		x.Others = append(x.Others, r.id.Instance)
+	if s.o.Takeover {
+		x.Others = s.connectedRivals(ctx)
+	} else if x.Idle, err = s.idleOwner(ctx, p, rivals); err != nil {
+		return err
 	}
 	s.logged.Store(number)
 	s.newest, err = s.n.submitSession(ctx, number, sessionQuestion{Claim: &x})
@@ -139,6 +138,22 @@ func (s *Session) claim(ctx context.Context, p Pinned, number uint32, rivals []*
 
 // othersMax bounds state.Claim.Others.
 const othersMax = 16
+
+// connectedRivals returns the producer's other instances on all nodes that respond. The log does not know
+// those that connected below format level 5 or with New, until they append.
+func (s *Session) connectedRivals(ctx context.Context) []producer.Instance {
+	members := s.n.members().All
+	found := make([][]producer.Instance, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		if m.ID != s.id.Node {
+			asking.Go(func() { found[i] = s.n.presenceAt(ctx, m.ID, s.key, s.id.Instance).Others })
+		}
+	}
+	asking.Wait()
+	all := append(s.n.presence(s.key, s.id.Instance).Others, slices.Concat(found...)...)
+	return all[:min(len(all), othersMax)]
+}
 
 // idleOwner returns the producer's owner, if it has one that does not keep this session out.
 func (s *Session) idleOwner(ctx context.Context, p Pinned, rivals []*Session) (producer.Session, error) {
@@ -160,7 +175,7 @@ func (s *Session) idleOwner(ctx context.Context, p Pinned, rivals []*Session) (p
 		err = busy(rivals)
 	}
 	remote := owner.Node != 0 && owner.Node != s.id.Node && owner.Instance != s.id.Instance
-	if err == nil && remote && s.n.activeAt(ctx, owner.Node, s.key, owner.Instance) {
+	if err == nil && remote && s.n.presenceAt(ctx, owner.Node, s.key, owner.Instance).Active {
 		err = ErrProducerBusy
 	}
 	return owner, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/replica"
@@ -36,6 +37,8 @@ type sessionAnswer struct {
 	Newest  uint64 `json:"newest,omitempty"`
 	Active  bool   `json:"active,omitempty"`
 	Refusal int    `json:"refusal,omitempty"` // index in sessionRefusals
+
+	Others []producer.Instance `json:"others,omitempty"` // connected besides the instance of an activeQuery
 }
 
 // sessionRefusals are the final outcomes of a command. Nodes exchange their indexes: only add to the end.
@@ -63,18 +66,24 @@ func (n *Node) submitSession(ctx context.Context, number uint32, q sessionQuesti
 	}
 }
 
-// activeAt reports whether an instance is connected to another node. If that node does not respond
-// within an election timeout, its clients count as disconnected.
-func (n *Node) activeAt(ctx context.Context, node uint64, key sessionKey, instance producer.Instance) bool {
+// presenceTimeout leaves time for the claim within a server's limit for an Open.
+const presenceTimeout = time.Second
+
+// presenceAt is presence on another node. If that does not respond within an election timeout, or
+// presenceTimeout if that is shorter, its clients count as disconnected.
+func (n *Node) presenceAt(ctx context.Context, node uint64, key sessionKey, instance producer.Instance) sessionAnswer {
 	a, err := n.askSession(ctx, node, 0, sessionQuestion{Active: &activeQuery{key.stream, key.producer, instance}})
-	return err == nil && a.Active
+	if err != nil {
+		return sessionAnswer{}
+	}
+	return a
 }
 
 func (n *Node) askSession(ctx context.Context, node uint64, number uint32,
 	q sessionQuestion) (a sessionAnswer, err error) {
-	timeout := n.o.ElectionTimeout
-	if q.Active == nil {
-		timeout *= 4 // includes a commit
+	timeout := 4 * n.o.ElectionTimeout // includes a commit
+	if q.Active != nil {
+		timeout = min(n.o.ElectionTimeout, presenceTimeout)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -96,7 +105,7 @@ func (n *Node) serveSession(ctx context.Context, from uint64, number uint32, q *
 	case q == nil:
 		err = errors.New("a session request without content")
 	case q.Active != nil:
-		a.Active = n.hasActive(sessionKey{q.Active.Stream, q.Active.Producer}, q.Active.Instance)
+		a = n.presence(sessionKey{q.Active.Stream, q.Active.Producer}, q.Active.Instance)
 	case q.Claim != nil && q.Claim.Session.Node == from, q.Claim == nil && q.Release != nil && q.Release.Node == from:
 		a, err = n.logSession(ctx, number, *q)
 	default:

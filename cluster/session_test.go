@@ -165,3 +165,39 @@ func TestTakeoverBelowSessionLevel(t *testing.T) {
 		return err
 	})
 }
+
+func TestTakeoverFencesSessionFromBeforeUpgrade(t *testing.T) {
+	b := sessionBench(t, state.LevelSets)
+	b.o.level = state.LevelMax
+	for i := range b.nodes {
+		b.stop(i)
+		b.start(i)
+	}
+	old, err := b.session(b.nodes[1], 1, false)
+	b.is(err, nil)
+	b.await("the level rises", func() bool {
+		level, err := b.leader().RaiseLevel(b.ctx)
+		return err == nil && level == state.LevelMax
+	})
+	b.await("the takeover fences the old instance", func() (fenced bool) { // not if its node is too slow to respond
+		_, err := b.session(b.nodes[2], 2, true)
+		b.is(err, nil)
+		b.is(b.nodes[2].Barrier(b.ctx), nil)
+		b.is(b.nodes[2].Pin("orders", [16]byte{}).look(b.ctx, func(st *state.Stream) error {
+			fenced = st.Fenced(old.key.producer, old.id.Instance)
+			return nil
+		}), nil)
+		return fenced
+	})
+}
+
+func TestFencedSessionDoesNotExcludeNewProducer(t *testing.T) {
+	b := sessionBench(t, state.LevelMax)
+	_, err := b.session(b.nodes[0], 1, false)
+	b.is(err, nil)
+	_, err = b.session(b.nodes[1], 2, true)
+	b.is(err, nil)
+	_, err = b.nodes[0].Pin("orders", [16]byte{}).OpenSession(b.ctx,
+		SessionOptions{Producer: sessionProducer, Instance: [16]byte{2}, New: true})
+	b.is(err, nil)
+}

@@ -49,12 +49,20 @@ func (n *Node) addSession(s *Session) (rivals []*Session) {
 	return rivals
 }
 
-// hasActive reports whether an instance has a session on this node that keeps others out.
-func (n *Node) hasActive(key sessionKey, instance producer.Instance) bool {
+// presence reports whether an instance has a session on this node that keeps others out, and which other
+// instances have one.
+func (n *Node) presence(key sessionKey, instance producer.Instance) (a sessionAnswer) {
 	n.sessions.mu.Lock()
 	open := slices.Clone(n.sessions.open[key])
 	n.sessions.mu.Unlock()
-	return slices.ContainsFunc(open, func(s *Session) bool { return s.id.Instance == instance && s.active() })
+	for _, s := range open {
+		if s.id.Instance == instance {
+			a.Active = a.Active || s.active()
+		} else if len(a.Others) < othersMax && !slices.Contains(a.Others, s.id.Instance) {
+			a.Others = append(a.Others, s.id.Instance)
+		}
+	}
+	return a
 }
 
 func (n *Node) endSession(s *Session) {
