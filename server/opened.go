@@ -155,7 +155,8 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 		return 0, err
 	}
 	if h.registry.o.Node != nil {
-		if o.seat != nil {
+		// Below format level 5, a displaced instance's last batch may have been logged after the session opened.
+		if o.seat != nil && !o.seat.displaced {
 			return o.seat.replicated.Newest(), nil
 		}
 		if m.Fresh {

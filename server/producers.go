@@ -40,6 +40,8 @@ type seat struct {
 	key       producerKey
 	active    func() bool // the owner's principal still has the append role
 
+	displaced bool // it took the place of another instance's seat
+
 	replicated *cluster.Session // in a cluster
 	local      localSession     // otherwise
 
@@ -67,7 +69,8 @@ func (p *producers) take(ctx context.Context, o *opened, h *Handle, m *wire.Open
 	}
 	p.mu.Lock()
 	if old != nil {
-		old.owner, old.final = nil, old.instance != m.Instance
+		next.displaced = old.instance != m.Instance
+		old.owner, old.final = nil, next.displaced
 	}
 	p.by[key] = next
 	p.mu.Unlock()

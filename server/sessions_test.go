@@ -150,6 +150,15 @@ func TestNewProducerIsNotForgotten(t *testing.T) {
 	}
 }
 
+func TestNewProducerExcludesOthers(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		first := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, NewProducer: true})
+		_, err := s.dial("ops").OpenWith(bounded(t), "a", client.StreamOptions{Producer: gatewayID})
+		wantError(t, "a second instance before the first batch", err, wire.ErrProducerBusy)
+		check(t, appendRecord(bounded(t), first))
+	})
+}
+
 func TestDamagedOwnersFile(t *testing.T) {
 	s := startSite(t, newRoot(t, "a"), false)
 	s.open("ops", "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
