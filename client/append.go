@@ -36,7 +36,9 @@ type appends struct {
 	tries  int   // how often in a row the server could not take the first one
 	pause  bool  // run waits before they are sent again
 	moved  error // the link's node doesn't lead: run goes to another one
-	renew  bool  // the server has forgotten the producer: run takes a new id
+
+	renew    bool // the server does not know the producer: run calls renewProducer
+	renewals int  // for the first batch of the queue
 
 	base uint64 // the producer's number of the first that may not be appended
 	next uint64 // of the next one to be sent
@@ -262,7 +264,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	}
 	if failure == nil {
 		a.base++
-		a.tries = 0
+		a.tries, a.renewals = 0, 0
 		a.queue[i].repeated = appended.Repeated
 		s.finish(i, appended.First, nil)
 		return true, nil
@@ -305,8 +307,9 @@ func (s *Stream) failed(i int, err error) {
 	case errors.Is(err, ErrFateUnknown) || p.unknown && later:
 		a.pause = true
 		a.kept++
-	case errors.Is(err, stream.ErrProducerUnknown) && s.random && a.certain() && a.tries < renewalsMax:
+	case errors.Is(err, stream.ErrProducerUnknown) && s.renewable():
 		a.pause, a.renew = true, true
+		a.renewals++
 		a.kept++
 	case errors.Is(err, stream.ErrProducerWindow): // it is there, but where is forgotten
 		a.base++
@@ -330,6 +333,7 @@ func (s *Stream) failed(i int, err error) {
 
 // refused ends an append that is not sent again. appends.mu must be held.
 func (s *Stream) refused(i int, err error) {
+	s.appends.renewals = 0
 	if s.ordered {
 		s.appends.fail = err
 	}

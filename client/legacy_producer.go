@@ -34,7 +34,6 @@ func (p *part) openProducer(ctx context.Context, id stream.ProducerID, fresh boo
 		for try := 0; ; try++ { // the server may not have noticed the end of the previous connection
 			s, err := c.open(ctx, p.name, StreamOptions{Producer: id, ID: p.id}, fresh)
 			if err == nil {
-				s.random = false
 				p.producer = &legacyProducer{s, context.AfterFunc(p.d.ctx, func() { _ = c.Close() })}
 				return nil
 			}

@@ -27,7 +27,7 @@ type link struct {
 
 	watchdog watchdog
 
-	abandoned atomic.Int32 // handles that a legacy server cannot release
+	abandoned atomic.Int32 // see abandonHandle
 
 	ctx    context.Context // ends when the link breaks
 	cancel context.CancelCauseFunc

@@ -4,11 +4,15 @@ import (
 	"crypto/rand"
 	"slices"
 
-	"example.com/ledger/stream"
+	"example.com/ledger/internal/producer"
 )
 
-// renewalsMax is after how many failed tries in a row a Stream no longer replaces its producer ID.
-const renewalsMax = 32
+// How often a Stream renews its producer for one batch. A cluster below format level 5 ignores that a
+// producer is new, so only another random ID can help there.
+const (
+	renewalsMax     = 32
+	declarationsMax = 2
+)
 
 // certain reports whether none of the queued batches may have been appended by an earlier attempt.
 // mu must be held.
@@ -23,8 +27,22 @@ func (a *appends) untouched() bool {
 	return a.base <= 1 && a.sent == 0 && a.certain()
 }
 
-// renewProducer replaces a random producer ID that the server has forgotten. That is safe only while
-// no queued batch may have been appended under the old one.
+// chooseProducer gives the Stream a random producer ID.
+func (s *Stream) chooseProducer() {
+	_, _ = rand.Read(s.producer[:]) // never fails
+	s.instance = producer.Anonymous(producer.ID(s.producer))
+}
+
+// renewable reports whether renewProducer can help after ErrProducerUnknown. appends.mu must be held.
+func (s *Stream) renewable() bool {
+	a := &s.appends
+	return a.certain() && (s.random && a.renewals < renewalsMax ||
+		s.declared && a.base == 1 && a.renewals < declarationsMax)
+}
+
+// renewProducer replaces a random producer ID that the server does not know, or declares a named one new.
+// That is safe only while no queued batch may have been appended. A named producer is not declared
+// earlier, because such an Open does not register the instance for a later takeover.
 func (s *Stream) renewProducer() {
 	a := &s.appends
 	a.mu.Lock()
@@ -38,15 +56,18 @@ func (s *Stream) renewProducer() {
 	a.mu.Lock()
 	renew := a.sent == 0 && a.certain()
 	if a.renew = a.sent > 0; renew {
-		var id stream.ProducerID
-		_, _ = rand.Read(id[:]) // never fails
-		s.producer, a.base = id, 1
+		a.detach()
+		if s.fresh = true; s.random {
+			s.chooseProducer()
+			a.base = 1
+		}
 	}
 	a.mu.Unlock()
-	if renew { // the handle has the old ID, and reads may be using it
-		s.client.mu.Lock()
-		l := s.client.link
-		s.client.mu.Unlock()
-		l.fail(errLost)
+	if !renew {
+		return
+	}
+	// Reads may be using the handle. Breaking the link would put other streams' appends in doubt.
+	if l, handle := s.takeHandle(); handle != 0 {
+		l.abandonHandle()
 	}
 }

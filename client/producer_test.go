@@ -41,6 +41,10 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 	if _, _, err := named.Append(t.Context(), rows(named.Schema(), 9, 1)); !errors.Is(err, stream.ErrProducerUnknown) {
 		t.Errorf("a named producer got %v, want ErrProducerUnknown", err)
 	}
+	before := must(c.live(t.Context()))
+	random.appends.mu.Lock()
+	random.appends.tries = renewalsMax // as after a long election
+	random.appends.mu.Unlock()
 	var sent []*Pending
 	for i := range 3 {
 		p, err := random.AppendAsync(t.Context(), rows(random.Schema(), i, 1))
@@ -59,6 +63,9 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 	}
 	if !slices.Equal(got, []stream.Seq{2, 3, 4}) {
 		t.Errorf("the batches are at %v, want 2, 3 and 4", got)
+	}
+	if before.broken() {
+		t.Error("the new ID cost the other streams their connection")
 	}
 }
 

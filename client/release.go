@@ -2,34 +2,42 @@ package client
 
 import "example.com/ledger/wire"
 
-// abandonedMax is how many unused handles a connection keeps at a server without wire.Release.
+// abandonedMax is how many unused handles a connection keeps open at the server.
 const abandonedMax = 512
 
 // release ends the stream's appends and frees its handle.
 func (s *Stream) release() {
 	s.cancel()
 	s.abandon(ErrClosed)
-	s.dropHandle()
-}
-
-// dropHandle frees the stream's handle on the current link.
-func (s *Stream) dropHandle() {
 	s.opening <- struct{}{}
 	defer func() { <-s.opening }()
-	s.client.mu.Lock()
-	l := s.client.link
-	s.client.mu.Unlock()
-	l.mu.Lock()
-	handle := l.handles[s]
-	delete(l.handles, s)
-	delete(l.writers, s)
-	l.mu.Unlock()
-	switch {
+	switch l, handle := s.takeHandle(); {
 	case handle == 0:
 	case l.welcome.Calls:
 		l.out.Put(0, &wire.Release{Handle: handle})
 		l.out.Kick()
-	case l.abandoned.Add(1) >= abandonedMax:
+	default:
+		l.abandonHandle()
+	}
+}
+
+// takeHandle removes the stream from the current link, and returns its handle there or 0. The caller
+// holds s.opening.
+func (s *Stream) takeHandle() (*link, uint32) {
+	s.client.mu.Lock()
+	l := s.client.link
+	s.client.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	handle := l.handles[s]
+	delete(l.handles, s)
+	delete(l.writers, s)
+	return l, handle
+}
+
+// abandonHandle counts a handle that stays open at the server until the link ends.
+func (l *link) abandonHandle() {
+	if l.abandoned.Add(1) >= abandonedMax {
 		l.fail(errLost) // running requests continue on the next connection
 	}
 }

@@ -27,7 +27,8 @@ type Stream struct {
 	producer stream.ProducerID
 	instance [16]byte
 	takeover bool // of the first open; later ones are by the same instance
-	fresh    bool // the producer had sent no batch when it was opened
+	fresh    bool // Open declares the producer new until a batch may have been appended
+	declared bool // StreamOptions.NewProducer: fresh is set when the server asks for it
 	random   bool // the producer's id was made for this Stream, and may be replaced
 	ordered  bool
 	repeat   bool
@@ -92,7 +93,6 @@ func (c *Client) Open(ctx context.Context, name string) (*Stream, error) {
 // OpenWith is Open with options.
 func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*Stream, error) {
 	if o.Producer == (stream.ProducerID{}) {
-		_, _ = rand.Read(o.Producer[:]) // never fails
 		return c.open(ctx, name, o, true)
 	}
 	if o.Schema != nil { // a program with the wrong schema must not fence the producer's current owner
@@ -102,23 +102,22 @@ func (c *Client) OpenWith(ctx context.Context, name string, o StreamOptions) (*S
 		}
 		o.ID = probe.ID()
 	}
-	s, err := c.open(ctx, name, o, false)
-	if err == nil && o.NewProducer && s.Newest() == 0 { // the server has recorded the instance by now
-		s.dropHandle()
-		s.fresh = true
-	}
-	return s, err
+	return c.open(ctx, name, o, false)
 }
 
-// open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used.
+// open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used, and is
+// random if o has none.
 func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh bool) (_ *Stream, failure error) {
 	s := &Stream{
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
-		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh, random: fresh,
-		ordered: o.StopOnError,
+		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
+		declared: o.NewProducer, ordered: o.StopOnError,
 	}
 	_, _ = rand.Read(s.instance[:])
+	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {
+		s.chooseProducer()
+	}
 	s.ctx, s.cancel = context.WithCancel(c.ctx)
 	defer func() {
 		if failure != nil {
