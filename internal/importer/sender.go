@@ -51,6 +51,14 @@ type sender struct {
 type progress struct {
 	id     stream.ProducerID
 	newest []uint64
+	// unchecked has, by target, where the newest batch ends if the record there could not be read.
+	unchecked map[int]unreadable
+}
+
+// An unreadable record may be the start of a batch that a restore has cut.
+type unreadable struct {
+	seq stream.Seq
+	err error
 }
 
 func (p progress) begun() bool { return slices.Max(p.newest) > 0 }
@@ -59,7 +67,7 @@ func (p progress) begun() bool { return slices.Max(p.newest) > 0 }
 func (s *sender) history(ctx context.Context, in *input) (whole, deduped progress, err error) {
 	ask := func(prefix string) progress {
 		sum := sha256.Sum256([]byte(prefix + in.sum))
-		p := progress{stream.ProducerID(sum[:16]), make([]uint64, len(s.targets))}
+		p := progress{stream.ProducerID(sum[:16]), make([]uint64, len(s.targets)), make(map[int]unreadable)}
 		for i := 0; i < len(s.targets) && err == nil && !in.once; i++ {
 			p.newest[i], err = s.targets[i].Producer(ctx, p.id)
 		}
@@ -156,7 +164,10 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 // partlyStored reports whether target i has the start of a batch at seq without knowing its number.
 // A restore from a bucket leaves that: it ends with a segment, which may be inside a batch.
 func (s *sender) partlyStored(ctx context.Context, i int, p progress, seq stream.Seq, rows []byte) bool {
-	stored, err := s.targets[i].Get(ctx, seq) // usually there is no such record
+	stored, err := s.targets[i].Get(ctx, seq)              // usually there is no such record
+	if err != nil && !errors.Is(err, stream.ErrNotFound) { // the append role may not read
+		p.unchecked[i] = unreadable{seq, err}
+	}
 	if err != nil || !bytes.Equal(stored[8:], rows[8:s.im.width]) {
 		return false
 	}
@@ -179,13 +190,35 @@ func (s *sender) append(ctx context.Context, i int, rows []byte, o stream.Append
 	return done, err
 }
 
+// appendAfter is append for a batch that may be partly stored from u on, unless u is zero. That is ruled
+// out if the target ends there. Other clients' records look the same, so it only warns.
+func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable, rows []byte,
+	o stream.AppendOptions) ([]store.Appended, error) {
+	at := o
+	if u.err != nil {
+		at.At = &u.seq
+	}
+	done, err := s.append(ctx, i, rows, at)
+	if !errors.Is(err, stream.ErrSeqMismatch) || s.expected != nil {
+		return done, err
+	}
+	s.im.o.Note("%s: continuing an interrupted import; if the stream was restored from a bucket since, up to %d "+
+		"rows may be appended twice. Record %d would show that, but cannot be read: %v",
+		in.name, len(rows)/s.im.width, u.seq, u.err)
+	return s.append(ctx, i, rows, o)
+}
+
 // transfer appends an input's batches, without numbers if p is nil. With extend, they follow the
 // producer's stored batches. Otherwise the stored ones are the input's first, and are skipped.
 func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bool) error {
 	report := &s.im.report
 	put := func(i int, number uint64, rows []byte) error {
 		o, count := stream.AppendOptions{Async: true}, uint64(len(rows)/s.im.width)
+		var u unreadable
 		if p != nil {
+			if number == p.newest[i]+1 {
+				u = p.unchecked[i]
+			}
 			if o.Producer, o.Number = p.id, number; extend {
 				o.Number += p.newest[i]
 			} else if number <= p.newest[i] {
@@ -193,7 +226,7 @@ func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bo
 				return nil
 			}
 		}
-		done, err := s.append(ctx, i, rows, o)
+		done, err := s.appendAfter(ctx, i, in, u, rows, o)
 		if errors.Is(err, stream.ErrProducerUnknown) && (s.im.o.Again || s.im.o.Dedupe) && o.Number == 1 {
 			p = nil // neither depends on what the target has forgotten
 			done, err = s.append(ctx, i, rows, stream.AppendOptions{Async: true})
