@@ -4,7 +4,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import ledger_client as lc
-from harness import ServerTest
+from harness import ServerTest, until
 
 
 def ids(stream: lc.Stream) -> list[int]:
@@ -71,6 +71,49 @@ class AppendTest(ServerTest):
             self.assertRaises(lc.LedgerError, second.append, [(1, 9)])
             new.append([(1, 2)])
         self.assertEqual(ids(s), [0, 1, 2])
+
+    def test_producer_continues_after_a_forgotten_position(self) -> None:
+        s = self.create()
+        for _ in range(159):  # the server will remember the positions of 204 batches per producer
+            with s.producer() as other:
+                other.append([(1, 0)])
+        proxy = self.proxy(self.addresses())
+        with self.connect(proxy.address).stream(s.name).producer() as p:
+            p.append([(1, 0)])
+            proxy.mute = True
+            pending = [p.submit([(1, i)]) for i in range(1, 211)]
+            until(lambda: len(ids(s)) == 370)
+            proxy.cut()
+            proxy.mute = False
+            p.flush()
+            self.assertRaises(lc.OutcomeUnknownError, pending[0].result)
+            self.assertEqual((pending[-1].result().start, p.append([(1, 211)]).start), (369, 370))
+        self.assertEqual(ids(s)[160:], list(range(1, 212)))
+
+    def test_new_producer_is_fenced_after_a_restart(self) -> None:
+        s, name = self.create(), uuid.uuid4()
+        old = s.producer(name, new=True)
+        old.append([(1, 0)])
+        self.servers[0].kill()
+        self.servers[0].start()
+        s.producer(name, takeover=True).close()
+        with self.assertRaises(lc.LedgerError) as caught:
+            old.append([(1, 1)])
+        self.assertIsInstance(getattr(caught.exception, "cause", caught.exception), lc.FencedError)
+        self.assertEqual(ids(s), [0])
+
+    def test_new_producers_are_not_taken_for_forgotten(self) -> None:
+        s, server = self.create(), self.servers[0]
+        s.append([(1, 0)])
+        server.kill()
+        (server.dir / s.name / "producers").write_bytes(b"damaged")  # every unknown ID now counts as forgotten
+        server.start()
+        self.assertRaises(lc.ServerError, s.producer(uuid.uuid4()).append, [(1, 9)])
+        for producer in (s.producer(uuid.uuid4(), new=True), s.producer()):
+            with producer:
+                producer.submit([(1, 1)])
+                producer.submit([(1, 2)])
+        self.assertEqual(ids(s), [0, 1, 2, 1, 2])
 
     def test_replaced_stream(self) -> None:
         s = self.create()

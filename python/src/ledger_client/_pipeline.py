@@ -65,12 +65,17 @@ class Pipeline:
         self, session: Session, target: Target, producer: bytes | None = None, takeover: bool = False, new: bool = False
     ) -> None:
         self.session, self.target = session, target
-        self.producer, self.instance = producer or os.urandom(16), os.urandom(16)
+        self.producer = producer or os.urandom(16)
+        # The inverted ID tells the server that nobody will take the producer over.
+        self.instance = os.urandom(16) if producer else bytes(b ^ 0xFF for b in self.producer)
         self.newest = 0  # the number of the last acknowledged batch
         self.failure: LedgerError | None = None  # ends the pipeline
         self.lock = threading.RLock()
         self.queue: deque[PendingAppend] = deque()
-        self._flags = (TAKEOVER if takeover else 0) | (NEW_PRODUCER if new or not producer else 0)
+        self._takeover, self._new = takeover, new
+        # An Open that declares the producer new does not register the instance for a later takeover. A named
+        # producer therefore waits until the server has refused its first batch.
+        self._declare = not producer
         self._claimed = False
         self._connection: Connection | None = None  # on which _handle is valid
         self._handle = self._chain = 0
@@ -146,6 +151,10 @@ class Pipeline:
         """Batch numbers are consecutive, so no batch can have been appended unless the first one was."""
         return bool(self.queue) and self.queue[0]._doubts > 0
 
+    def _untouched(self) -> bool:
+        """Reports whether no batch of the producer can have been appended."""
+        return self.newest == 0 and not self._in_doubt()
+
     def _step(self, retry: Retry, done: Callable[[], bool]) -> None:
         # Responses that arrived before a connection failed are still read from it.
         c = self._connection if self._connection and self._sent else self._attach(retry.deadline)
@@ -165,26 +174,30 @@ class Pipeline:
         except BaseException:
             self._connection, self._sent = None, 0
             raise
-        self._refused(c, from_frame(frame.body), retry.deadline)
+        error = from_frame(frame.body)
+        self._refused(c, error, retry.deadline)
+        self._recover(error)
+        retry.progress()
 
     def _attach(self, deadline: float) -> Connection:
         c = self.session.connection()
         if c is self._connection:
             return c
         target, producer = self.target, self.producer + self.instance
-        opened = open_handle(c, target.name, deadline, stream_id=target.id, producer=producer, flags=self._flags)
+        flags = TAKEOVER if self._takeover and not self._claimed else 0
+        if self._declare and self._untouched():
+            flags |= NEW_PRODUCER
+        opened = open_handle(c, target.name, deadline, stream_id=target.id, producer=producer, flags=flags)
         if not self._claimed:
             self.newest = opened.newest_batch
         elif opened.newest_batch > self.newest + sum(b._doubts > 0 for b in self.queue):
             raise FencedError(Code.FENCED, f"another instance has appended to {target.name} with this producer ID")
-        self._flags &= ~TAKEOVER
         self._connection, self._handle, self._claimed = c, opened.handle, True
         return c
 
     def _send(self, c: Connection, batch: PendingAppend) -> None:
         at = ANY if batch._at is None else batch._at
         body = struct.pack("<IQQII8x", self._handle, batch.number, at, batch._count, self._chain) + batch._rows
-        self._flags &= ~NEW_PRODUCER
         batch._doubts += 1
         c.credit -= len(body) + 4
         batch._request = c.start(Type.APPEND, body)
@@ -204,7 +217,7 @@ class Pipeline:
         batch._settle(outcome)
 
     def _refused(self, c: Connection, error: ServerError, deadline: float) -> None:
-        """Collects the responses to the rest of the broken chain, and raises the first batch's error."""
+        """Collects the responses to the rest of the broken chain."""
         first, *rest = list(self.queue)[: self._sent]
         self._sent = 0
         self._chain += 1
@@ -222,7 +235,16 @@ class Pipeline:
             except ConnectionLostError:
                 pass
             c.finish(batch._request)
-        raise error
+
+    def _recover(self, error: ServerError) -> None:
+        """Raises the first batch's error, unless the pipeline can continue after it."""
+        if error.code == Code.WINDOW and self.queue[0]._doubts > 1:  # an earlier attempt appended it
+            self.newest = self.queue[0].number
+            self._pop(OutcomeUnknownError(self.target.name, error))
+        elif error.code == Code.FORGOTTEN and self._new and not self._declare and self._untouched():
+            self._declare, self._connection = True, None
+        else:
+            raise error
 
     def _give_up(self, cause: LedgerError, final: bool) -> LedgerError:
         """Fails the queued batches, so that none takes the number of a refused one. Returns the error to raise."""

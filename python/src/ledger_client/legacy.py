@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ._address import Address
-from ._connection import Connection
 from ._errors import (
     ConnectionLostError,
     LedgerError,
@@ -71,13 +70,10 @@ class _Pipeline(Pipeline):
             return error.unknown or error.code in (Code.ABORTED, Code.SHUTDOWN, Code.CLOSED)
         return error.retry and not (isinstance(error, NotLeaderError) and error.text)
 
-    def _refused(self, c: Connection, error: ServerError, deadline: float) -> None:
+    def _recover(self, error: ServerError) -> None:
         self._last_refusal = error
-        try:
-            super()._refused(c, error, deadline)
-        except ServerError:
-            if self._in_doubt() or self._retries(error):
-                raise
+        if self._in_doubt() or self._retries(error):
+            raise error
         self.unreported = self.unreported or error
         self._pop(error)
         for batch in self.queue:
