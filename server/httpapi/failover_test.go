@@ -143,7 +143,8 @@ func TestTailsLeaveCutOffNode(t *testing.T) {
 	victim.peers.setShut(true)
 	f.put(others, 2)
 	f.put(others, 3)
-	expectAll(f, moving, 4)
+	together(func() { expectAll(f, moving, 4) },
+		func() { victim.awaitStatus(pathReady, http.StatusServiceUnavailable) })
 	for _, r := range alone {
 		if err := <-r.ended; !errors.Is(err, wire.ErrStale) {
 			t.Errorf("%s ended with %v", r.name, err)
@@ -154,7 +155,6 @@ func TestTailsLeaveCutOffNode(t *testing.T) {
 		t.Errorf("follow=1 with a bound: %s, %v", lines.Status, err)
 	}
 	awaitLine(t, events, "event: stale")
-	victim.awaitStatus(pathReady, http.StatusServiceUnavailable)
 	victim.awaitStatus(pathHealth, http.StatusOK)
 
 	victim.peers.setShut(false)
@@ -178,10 +178,17 @@ func TestTailsOutliveLostQuorum(t *testing.T) {
 		n.peers.setShut(true)
 		n.clients.setShut(i < 2)
 	}
+	f.nodes[0].awaitStatus(pathLeader, http.StatusServiceUnavailable)
+	checks := []func(){func() {
+		f.nodes[2].refused(http.StatusServiceUnavailable, "stale", http.MethodGet, tradesPath+"/consumers/c", "")
+	}}
 	for _, n := range f.nodes {
-		n.awaitStatus(pathLeader, http.StatusServiceUnavailable)
-		n.awaitStatus(pathReady, http.StatusServiceUnavailable)
+		checks = append(checks, func() {
+			n.awaitStatus(pathReady, http.StatusServiceUnavailable)
+			n.awaitStatus(pathLeader, http.StatusServiceUnavailable)
+		})
 	}
+	together(checks...)
 	for b, err := range late.Tail(f.ctx, 0) {
 		if err != nil || b.First != 0 {
 			t.Fatalf("a tail at the lone survivor got record %d, %v", b.First, err)
@@ -191,7 +198,6 @@ func TestTailsOutliveLostQuorum(t *testing.T) {
 	if list := f.nodes[2].get(pathAPI + "/streams"); !strings.Contains(list, `"trades"`) {
 		t.Errorf("the lone survivor lists %s", list)
 	}
-	f.nodes[2].refused(http.StatusServiceUnavailable, "stale", http.MethodGet, tradesPath+"/consumers/c", "")
 
 	for _, n := range f.nodes {
 		n.peers.setShut(false)
@@ -208,8 +214,7 @@ func TestEmptyNodeDoesNotDenyStreams(t *testing.T) {
 	peers := newGate(t)
 	peers.setShut(true)
 	empty := f.add(peers, true)
-	askEmptyNode(t, f, empty)
-	empty.awaitStatus(pathReady, http.StatusServiceUnavailable)
+	together(func() { askEmptyNode(t, f, empty) }, func() { empty.awaitStatus(pathReady, http.StatusServiceUnavailable) })
 
 	peers.setShut(false)
 	empty.awaitStatus(pathReady, http.StatusOK)

@@ -156,7 +156,18 @@ func (a *api) awaitStatus(path string, want int) {
 	stranger := *a
 	stranger.token = ""
 	eventually(a.t, fmt.Sprintf("%s is %d", path, want), func() bool {
-		return stranger.do(http.MethodGet, path, "").StatusCode == want &&
-			stranger.do(http.MethodHead, path, "").StatusCode == want
+		var get, head int
+		together(func() { get = stranger.do(http.MethodGet, path, "").StatusCode },
+			func() { head = stranger.do(http.MethodHead, path, "").StatusCode })
+		return get == want && head == want
 	})
+}
+
+// together runs checks at once, because each may wait for a quorum.
+func together(checks ...func()) {
+	var all sync.WaitGroup
+	for _, check := range checks {
+		all.Go(check)
+	}
+	all.Wait()
 }

@@ -15,16 +15,20 @@ import (
 
 // HTTP/1.0, which nginx speaks to its upstreams by default, has neither chunks nor trailers: a body
 // without a length ends when the connection closes, whether it is complete or not. So a response is held
-// back until it is complete, and then sent with its length. One that follows a stream, or finds no room,
-// is sent as it comes, and is cut by resetting the connection.
+// back until it is complete, and then sent with its length. One that follows a stream, finds no room, or
+// takes long is sent as it comes, and is cut by resetting the connection.
 
 // spoolMax is the size of all temporary files for such responses together.
 const spoolMax = 1 << 30
 
+// spoolTime is how long a large response is held back. nginx gives up after a minute of silence.
+const spoolTime = 20 * time.Second
+
 // A spool holds the start of a response whose end is in the call's buffer.
 type spool struct {
-	file *os.File // nil while the buffer has everything
-	size int64
+	file  *os.File // nil while the buffer has everything
+	size  int64
+	until time.Time // when a large response is streamed instead
 }
 
 var errNoRoom = &statusError{http.StatusHTTPVersionNotSupported, "http_version", errors.New(
@@ -40,11 +44,13 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 
 // hold keeps the response so far, and reports whether it did. If not, the response is streamed from now on.
 func (c *call) hold() (bool, error) {
-	if !c.live && (!c.full() || c.spill()) {
-		return true, nil
-	}
 	local, _ := c.r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if !c.live && local != nil && local.Network() == "unix" { // it has no reset
+	unix := local != nil && local.Network() == "unix" // it has no reset
+	switch {
+	case c.live:
+	case !c.full(), (unix || time.Now().Before(c.held.until)) && c.spill():
+		return true, nil
+	case unix:
 		return false, errNoRoom
 	}
 	c.resetOnClose(true)

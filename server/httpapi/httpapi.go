@@ -36,7 +36,7 @@ type Options struct {
 	// Authenticate, if not nil, takes the place of Access, for a program that has a
 	// login of its own: it returns who sent the request, or nil.
 	Authenticate func(*http.Request) *server.Principal
-	// Hosts are the names, without ports, by which clients may reach the server
+	// Hosts are the names (ports are ignored) by which clients may reach the server
 	// next to localhost and the loopback addresses. Requests for other hosts are
 	// refused, so that no web site can reach the server through a name of its own
 	// that resolves to it. "*" allows all. Probes and /metrics also accept any IP address.
@@ -65,8 +65,12 @@ type Handler struct {
 	tails    atomic.Int32
 	sending  downloads
 	draining atomic.Bool
-	spooled  atomic.Int64 // bytes in the temporary files of HTTP/1.0 responses
-	spoolMax int64
+
+	spooled   atomic.Int64 // bytes in the temporary files of HTTP/1.0 responses
+	spoolMax  int64
+	spoolTime time.Duration
+
+	followIdle time.Duration
 
 	ctx   context.Context // ends with Close
 	close context.CancelFunc
@@ -83,7 +87,7 @@ func New(registry *server.Registry, o Options) *Handler {
 	}
 	h := &Handler{
 		registry: registry, o: o, log: o.Logger, mux: http.NewServeMux(), routes: routes(),
-		sessions: newSessions(o.Now), spoolMax: spoolMax,
+		sessions: newSessions(o.Now), spoolMax: spoolMax, spoolTime: spoolTime, followIdle: followIdle,
 	}
 	h.ctx, h.close = context.WithCancel(context.Background())
 	for _, rt := range h.routes {
@@ -157,7 +161,7 @@ func (h *Handler) noRoute(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 	c := &call{h: h, w: w, r: r, rc: http.NewResponseController(w), route: rt, name: r.PathValue("stream")}
 	if !r.ProtoAtLeast(1, 1) {
-		c.held = new(spool)
+		c.held = &spool{until: time.Now().Add(h.spoolTime)}
 		defer func() { h.dropSpool(c.held) }()
 	}
 	err := c.run()
@@ -179,8 +183,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 }
 
 // hostOf returns the host that a request is for, without its port.
-func hostOf(r *http.Request) string {
-	host := r.Host
+func hostOf(r *http.Request) string { return bareHost(r.Host) }
+
+func bareHost(host string) string {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -195,7 +200,7 @@ func CheckHost(r *http.Request, hosts []string) error {
 		return nil
 	}
 	if slices.Contains(hosts, "*") ||
-		slices.ContainsFunc(hosts, func(s string) bool { return strings.EqualFold(s, host) }) {
+		slices.ContainsFunc(hosts, func(s string) bool { return bareHost(s) == host }) {
 		return nil
 	}
 	return errors.New("this server doesn't answer to that host name")

@@ -17,6 +17,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/client"
 	"example.com/ledger/server"
@@ -79,11 +80,15 @@ func TestNginxShowsTruncation(t *testing.T) {
 	intact := fmt.Sprintf("%s/records?limit=%d&format=", tradesPath, damaged*capacity)
 	for name, c := range map[string]struct {
 		spool  int64
+		wait   time.Duration
 		secure bool
-	}{"spooled": {spoolMax, false}, "streamed": {0, false}, "overflow with TLS": {chunkBytes * 3 / 2, true}} {
+	}{
+		"spooled": {spoolMax, time.Hour, false}, "streamed": {0, time.Hour, false}, "slow": {spoolMax, 0, false},
+		"overflow with TLS": {chunkBytes * 3 / 2, time.Hour, true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			direct := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
-			direct.h.spoolMax = c.spool
+			direct.h.spoolMax, direct.h.spoolTime = c.spool, c.wait
 			a, _ := behindNginx(t, direct, c.secure)
 			for _, format := range []string{"json", "csv", "jsonl", "arrow", "jsonl&follow=1"} {
 				res := a.do(http.MethodGet, tradesPath+"/records?from=0&limit=0&format="+format, "")
@@ -93,6 +98,9 @@ func TestNginxShowsTruncation(t *testing.T) {
 			}
 			if a.get(intact+"csv") != direct.get(intact+"csv") {
 				t.Error("a complete response differs behind nginx")
+			}
+			if length := a.do(http.MethodGet, intact+"jsonl", "").ContentLength; length >= 0 != (name == "spooled") {
+				t.Errorf("a large response has the length %d", length)
 			}
 			if a.do(http.MethodGet, tradesPath+"/records?limit=1&format=csv", "").Header.Get(headerNext) == "" {
 				t.Errorf("%s is lost", headerNext)

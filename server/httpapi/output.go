@@ -120,7 +120,7 @@ func (o *output) keepAlive() {
 	case !o.follow:
 	case o.buf.Len() > 0 || o.active.IsZero():
 		o.active = time.Now()
-	case time.Since(o.active) > followIdle:
+	case time.Since(o.active) > o.h.followIdle:
 		o.active = time.Now()
 		o.buf.WriteByte(' ')
 	}

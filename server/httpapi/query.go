@@ -2,11 +2,14 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
+	"example.com/ledger/internal/follow"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -78,7 +81,7 @@ func (c *call) query(d report.Definition) error {
 	}
 	defer func() { out.done() }()
 	w := &resultWriter{output: out}
-	if err := c.stream.QueryWith(out.ctx, r, w, store.QueryOptions{}); err != nil {
+	if err := w.run(r); err != nil {
 		return err
 	}
 	if err := w.rows.Close(); err != nil {
@@ -91,16 +94,41 @@ func (c *call) query(d report.Definition) error {
 type resultWriter struct {
 	*output
 	rows listing.Writer
+	mu   sync.Mutex // between the query and its keep-alive
+}
+
+// run runs the query. One that follows reports nothing while it is idle, so a timer keeps it alive.
+func (w *resultWriter) run(r report.Request) error {
+	if w.follow {
+		ctx, stop := context.WithCancel(w.ctx)
+		var timer sync.WaitGroup
+		defer timer.Wait()
+		defer stop()
+		timer.Go(func() {
+			for follow.Sleep(ctx, w.h.followIdle/5) == nil {
+				w.mu.Lock()
+				if w.begun {
+					_ = w.flush() // a lost client or role also ends the query
+				}
+				w.mu.Unlock()
+			}
+		})
+	}
+	return w.stream.QueryWith(w.ctx, r, w, store.QueryOptions{})
 }
 
 // Begin implements report.Writer.
 func (w *resultWriter) Begin(columns []report.Column) (err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.rows, err = w.listing(w.format, columns)
 	return err
 }
 
 // Write implements report.Writer.
 func (w *resultWriter) Write(row *report.Row) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if err := w.rows.Write(row); err != nil || !w.full() {
 		return err
 	}
@@ -109,6 +137,8 @@ func (w *resultWriter) Write(row *report.Row) error {
 
 // Event implements report.Writer.
 func (w *resultWriter) Event(e report.Event) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	switch {
 	case e.Gap != nil:
 		return w.gap(*e.Gap)
