@@ -189,6 +189,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	if err := s.loadTLS(); err != nil {
 		return nil, err
 	}
+	s.warnOfUnusedCredentials()
 	switch {
 	case f.access != "":
 		if s.access, err = server.OpenAccess(f.access); err == nil && s.access.Len() == 0 {

@@ -28,6 +28,12 @@ func checkAddress(text string) error {
 // anyHost reports whether a host stands for all of the machine's addresses.
 func anyHost(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
 
+// validPort reports whether a client can connect to a port.
+func validPort(port string) bool {
+	n, err := strconv.ParseUint(port, 10, 16)
+	return err == nil && n > 0
+}
+
 // checkAdvertised refuses an --advertise that no client could connect to.
 func checkAdvertised(text string) error {
 	if text == "" || strings.HasPrefix(text, "unix:") || strings.HasPrefix(text, "http://") ||
@@ -35,7 +41,7 @@ func checkAdvertised(text string) error {
 		return nil
 	}
 	host, port, err := net.SplitHostPort(text)
-	if n, _ := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || anyHost(host) {
+	if err != nil || !validPort(port) || anyHost(host) {
 		return usagef("--advertise: clients cannot connect to %q: want HOST:PORT, such as node1:7481", text)
 	}
 	return nil
@@ -47,8 +53,8 @@ func (f *serveFlags) checkNames() error {
 		return usagef("--node: %q is not an address: want HOST:PORT with a port up to 65535", node)
 	}
 	for _, host := range f.hosts {
-		if _, _, err := net.SplitHostPort(host); err == nil || strings.Contains(host, "/") {
-			return usagef("--host: %q would match no request: want a name or IP address without a port, or *", host)
+		if strings.Contains(host, "/") || host != "*" && strings.Contains(host, "*") {
+			return usagef("--host: %q would match no request: want a host name, an IP address or *", host)
 		}
 	}
 	return checkAdvertised(f.node.service)

@@ -10,7 +10,10 @@ func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
 		{"read-only", "yes", "true or false"},
 		{"no-auth", "", "true or false"},
 		{"node", "127.0.0.1", "HOST:PORT"},
-		{"host", "ledger.example:443", "without a port"},
+		{"host", "https://ledger.example", "a host name"},
+		{"host", "*.example", "a host name"},
+		{"advertise", "node1:99999", "HOST:PORT"},
+		{"advertise-http", "https://node1:99999", "https://node1:7480"},
 		{"wire", "7481", "HOST:PORT"},
 		{"http", "127.0.0.1:99999", "up to 65535"},
 		{"advertise", ":7481", "HOST:PORT"},
@@ -37,6 +40,18 @@ func TestConfigurationErrorsNameExpectedValue(t *testing.T) {
 					t.Errorf("exit code %d: %s", code, errs)
 				}
 			})
+		}
+	}
+}
+
+func TestConflictingCredentialsWarn(t *testing.T) {
+	for setting, value := range map[string]string{"token-file": "token", "no-auth": "true"} {
+		w := newWorkspace(t)
+		w.write("access", []byte("desk cert read *\n"))
+		w.write("config", []byte(setting+" = "+value))
+		code, _, errs := command(t, "serve", ".", "--check", "--read-only", "--access", "access", "--config", "config")
+		if code != exitOK || !strings.Contains(errs, "ignored="+setting) {
+			t.Errorf("%s: exit code %d: %s", setting, code, errs)
 		}
 	}
 }

@@ -29,3 +29,15 @@ func (s *service) shareToken() error {
 	s.access = server.TokenAccess(s.token)
 	return errors.Join(err, os.Remove(draft))
 }
+
+// warnOfUnusedCredentials reports settings from the environment or a file that exclude each other. They are
+// not refused, because LEDGER_TOKEN_FILE may be set for clients.
+func (s *service) warnOfUnusedCredentials() {
+	const message = "a setting is ignored: want only one of --access, --token-file and --no-auth"
+	if s.f.access != "" && s.f.tokenFile != "" {
+		s.log.Warn(message, "ignored", "token-file")
+	}
+	if s.f.noAuth && s.f.access+s.f.tokenFile != "" {
+		s.log.Warn(message, "ignored", "no-auth")
+	}
+}

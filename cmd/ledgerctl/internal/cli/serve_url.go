@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -14,7 +15,7 @@ const urlMax = 512
 func parseHTTPURL(text string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSuffix(text, "/"))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || anyHost(u.Hostname()) || u.User != nil ||
-		strings.ContainsAny(text, "?#") || len(u.String()) > urlMax {
+		strings.ContainsAny(text, "?#") || len(u.String()) > urlMax || !validPort(cmp.Or(u.Port(), "443")) {
 		return nil, fmt.Errorf("want a URL of at most %d bytes without a query, such as https://node1:7480", urlMax)
 	}
 	return u, nil
