@@ -49,8 +49,8 @@ func (r *Registry) besideNode() bool {
 }
 
 // List returns those of Names that the principal may read. A node returns wire.ErrStale while it is
-// catching up, and in place of an empty list that no quorum confirms. A node that has lost its quorum
-// lists the streams that it has.
+// catching up, and in place of an empty list that no quorum confirms. A node without a leader lists
+// the streams that it has, just as it serves their records.
 func (r *Registry) List(who *Principal) ([]string, error) {
 	names, err := r.readable(who)
 	if err != nil || r.o.Node == nil {
@@ -59,7 +59,7 @@ func (r *Registry) List(who *Principal) ([]string, error) {
 	if _, known := r.Staleness(); known && len(names) > 0 && !r.o.Node.CatchingUp() {
 		return names, nil
 	}
-	if err := r.confirm("which streams exist"); err != nil {
+	if err := r.confirm("which streams exist"); err != nil && (len(names) == 0 || r.o.Node.CatchingUp()) {
 		return nil, err
 	}
 	return r.readable(who)

@@ -151,7 +151,7 @@ func schemas() object {
 		"Cluster": clusterSchema(of, list(ref("Member")), text, exact, yes),
 		"Member": of("node role state lag node_address address free_bytes", object{"node": exact, "role": text,
 			"state": text, "lag": null(exact), "node_address": text, "address": text,
-			"free_bytes": null(exact)}),
+			"free_bytes": null(exact), "error": text}),
 		"Rows": of(
 			"stream id rows gaps next complete",
 			object{
@@ -177,5 +177,6 @@ func clusterSchema(of func(string, object) object, members, text, exact, yes obj
 		"staleness_ms": object{"oneOf": []any{object{"type": "integer"}, object{"type": "null"}}},
 		"diverged":     object{"type": "array", "items": text}, "damaged": object{"type": "integer"},
 		"id": text, "node": exact, "leader": exact, "term": exact, "healthy": yes, "taking_over": yes,
-		"applied": exact, "committed": exact, "last": exact, "last_term": exact, "members": members})
+		"applied": exact, "committed": exact, "last": exact, "last_term": exact, "members": members,
+		"refused": text})
 }

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"net/http"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // limitJSON is how many records an answer in JSON has where no limit is given: who
@@ -101,6 +103,15 @@ func (p *page) start(cursor store.Cursor) error {
 	return err
 }
 
+// staleIfBehind makes the error retryable if another node's cursor is ahead of this node.
+func (p *page) staleIfBehind(err error) error {
+	if p.request.Resume != nil && errors.Is(err, stream.ErrRange) &&
+		errors.Is(p.h.registry.Ready(p.ctx), wire.ErrStale) {
+		return &statusError{http.StatusServiceUnavailable, "stale", err}
+	}
+	return err
+}
+
 // take adds one step of the scan to the response, which is sent at checkpoints.
 func (p *page) take(step store.Records, err error) error {
 	started := p.sink != nil
@@ -108,7 +119,7 @@ func (p *page) take(step store.Records, err error) error {
 	case dropped:
 		return p.gap(report.Gap{DroppedError: *gap})
 	case err != nil:
-		return err
+		return p.staleIfBehind(err)
 	case step.Len() > 0:
 		return disk.Guard(func() error { return p.sink.write(step) })
 	case !started:

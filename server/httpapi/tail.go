@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -183,10 +184,15 @@ func (t *tail) checkpoint(cursor store.Cursor) error {
 // because only the client can find out whether another node has more.
 func (t *tail) warnIfStale() {
 	age, known := t.h.registry.Staleness()
-	if known && age > tailStale && time.Since(t.warned) > tailHeartbeat {
-		t.warned = time.Now()
-		fmt.Fprintf(&t.buf, "event: stale\ndata: {\"staleness_ms\":%d}\n\n", age.Milliseconds())
+	if age <= tailStale || time.Since(t.warned) <= tailHeartbeat {
+		return
 	}
+	ms := "null" // the node has had no quorum since it started
+	if known {
+		ms = strconv.FormatInt(age.Milliseconds(), 10)
+	}
+	t.warned = time.Now()
+	fmt.Fprintf(&t.buf, "event: stale\ndata: {\"staleness_ms\":%s}\n\n", ms)
 }
 
 // gap adds an event for records that the client doesn't get.

@@ -52,16 +52,27 @@ export async function show(main, { signal, address }) {
 
   const sets = h('p', { class: 'tools', id: 'sets' });
   let list;
+  const updateNodes = async () => {
+    if (!nodes) nodes = new (await import('./cluster.js')).Nodes();
+    await nodes.update(signal);
+  };
+  // unconfirmed shows the cluster of a node that cannot list its streams yet.
+  const unconfirmed = async (err) => {
+    await updateNodes();
+    if (signal.aborted || list === false) return;
+    list = false;
+    main.replaceChildren(h('h1', {}, 'Streams'), notice(err.message), nodes.box);
+  };
   await poll(
     2000,
     async () => {
       const answer = await get('streams', {}, signal).catch((err) => {
+        if (err.code === 'stale') return unconfirmed(err);
         if (!list || err.status === 401) throw err;
       });
       if (!answer || signal.aborted) return;
       if (answer.cluster) {
-        if (!nodes) nodes = new (await import('./cluster.js')).Nodes();
-        await nodes.update(signal);
+        await updateNodes();
         if (signal.aborted) return;
       }
       const { streams } = answer;
