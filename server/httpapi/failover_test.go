@@ -214,7 +214,8 @@ func TestEmptyNodeDoesNotDenyStreams(t *testing.T) {
 	peers := newGate(t)
 	peers.setShut(true)
 	empty := f.add(peers, true)
-	together(func() { askEmptyNode(t, f, empty) }, func() { empty.awaitStatus(pathReady, http.StatusServiceUnavailable) })
+	together(func() { askEmptyNode(t, f, empty) },
+		func() { empty.awaitStatus(pathReady, http.StatusServiceUnavailable) })
 
 	peers.setShut(false)
 	empty.awaitStatus(pathReady, http.StatusOK)

@@ -25,7 +25,8 @@ func TestWithoutQuorum(t *testing.T) {
 			shows = `document.querySelector('tbody a')?.textContent === 'fills'`
 		}
 		l, listenErr := net.Listen("tcp", "127.0.0.1:0")
-		err = errors.Join(err, listenErr, nodes[1].Barrier(t.Context()), nodes[1].Close(), nodes[2].Close(), nodes[0].Close())
+		err = errors.Join(err, listenErr, nodes[1].Barrier(t.Context()),
+			nodes[1].Close(), nodes[2].Close(), nodes[0].Close())
 		if err != nil {
 			t.Fatal(err)
 		}
