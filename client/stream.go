@@ -154,7 +154,8 @@ const openTimeout = 2 * nodeTimeout
 // lead, or can't read its own files. What all nodes say, twice, is final.
 func (s *Stream) elsewhere(l *link, err error) bool {
 	var refused *wire.Error
-	if !errors.As(err, &refused) || refused.Code != wire.CodeOther || len(s.client.endpoints) == 1 {
+	if !errors.As(err, &refused) || len(s.client.endpoints) == 1 ||
+		refused.Code != wire.CodeOther && !errors.Is(err, wire.ErrDiverged) {
 		return s.client.leave(l, err)
 	}
 	if s.unfit++; s.unfit >= 2*len(s.client.endpoints) {

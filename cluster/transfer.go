@@ -19,7 +19,7 @@ func (n *Node) Transfer(ctx context.Context, to uint64) error {
 		return err
 	}
 	var tried []uint64
-	for {
+	for again := to != 0; ; again = false { // a node that was just promoted may not know that yet
 		next := e.successor(to, tried)
 		if next == 0 {
 			return fmt.Errorf("%w: no node can take over", ErrMember)
@@ -28,7 +28,9 @@ func (n *Node) Transfer(ctx context.Context, to uint64) error {
 			return err
 		}
 		n.o.Logger.Warn("a node doesn't take over the leadership", "node", next)
-		tried = append(tried, next)
+		if !again {
+			tried = append(tried, next)
+		}
 	}
 }
 

@@ -42,7 +42,11 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 		x.ctx, stop = c.who.While(ctx, RoleRead, x.Name)
 		defer stop()
 	}
-	return x.finish(x.onStore(x.ctx))
+	value, err := x.onStore(x.ctx)
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen || x.Op == wirecall.OpDictionary {
+		err = c.server.registry.readFailure(err)
+	}
+	return x.finish(value, err)
 }
 
 func (x *call) onStore(ctx context.Context) (any, error) {

@@ -123,9 +123,11 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Messa
 	case *wire.Call:
 		return c.call(ctx, id, r, m, release)
 	case *wire.Open:
-		return c.open(ctx, m)
+		answer, err := c.open(ctx, m)
+		return answer, c.server.registry.readFailure(err)
 	case *wire.Read:
-		return c.sendRange(ctx, id, r, m)
+		answer, err := c.sendRange(ctx, id, r, m)
+		return answer, c.server.registry.readFailure(err)
 	case *wire.Wait:
 		return c.await(ctx, m)
 	case *wire.Commit:
