@@ -29,15 +29,15 @@ FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date
 .PHONY: lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
-RACE_OMIT = cluster/internal/sim cmd/ledgerctl/internal/compat examples/python examples/reader internal/faults \
-	internal/kernel internal/mutants internal/packed internal/tidy migrate parquet python schema
+RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
+	internal/faults internal/kernel internal/mutants internal/packed internal/producer internal/tidy migrate parquet \
+	python schema
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure
-# race-quick also omits query models, and commands whose concurrent parts have tests in their own packages.
+# race-quick also omits query models, and variants of concurrent tests that it runs.
 RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
-	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestScripts TestMigrationPage \
-	TestHTTPPage TestImportKilled TestImportOfFilesInterrupted TestAppendKilled TestRoundTrip \
+	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
 	TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
