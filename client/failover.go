@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/wire"
 )
 
-// When appends get no response for suspectAfter, the client asks another node who leads, at growing
+// When appends get no response for suspectAfter, the client asks another node for the leader, at growing
 // intervals. It leaves its node only when a successor is known, so a slow leader loses no clients.
 const (
 	suspectAfter = 200 * time.Millisecond
@@ -68,7 +68,8 @@ func (w *watchdog) stalled() time.Duration {
 // check looks for a new leader while appends are stalled, and schedules itself again while any are pending.
 func (l *link) check() {
 	w := &l.watchdog
-	others := slices.DeleteFunc(slices.Clone(l.client.endpoints), func(e endpoint) bool { return e.address == l.at.address })
+	others := slices.DeleteFunc(slices.Clone(l.client.endpoints),
+		func(e endpoint) bool { return e.address == l.at.address })
 	for try := 0; len(others) > 0 && w.stalled() >= suspectAfter && !l.broken(); try++ {
 		l.probe(others[try%len(others)])
 		if pause(l.ctx, try/len(others)) != nil {
@@ -82,7 +83,7 @@ func (l *link) check() {
 	}
 }
 
-// probe polls one node until appends go on, the link is left, or the node cannot help.
+// probe polls one node until appends continue, the link is left, or the node cannot help.
 func (l *link) probe(at endpoint) {
 	c := l.client
 	other, err := c.connectTo(l.ctx, at)

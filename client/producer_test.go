@@ -71,7 +71,8 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 
 func TestStopOnError(t *testing.T) {
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
-	s, err := h.dial(Options{}).OpenWith(t.Context(), "a", StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true})
+	s, err := h.dial(Options{}).OpenWith(t.Context(), "a",
+		StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,8 @@ var openReader = stream.Internal(access.Key{}).OpenReader
 // checkNoNode refuses a destination that is the directory of a node.
 func checkNoNode(dest string) error {
 	if _, err := Address(dest); err == nil {
-		return fmt.Errorf("%w: %s is the directory of a cluster node: back up to another directory", stream.ErrExists, dest)
+		return fmt.Errorf("%w: %s is the directory of a cluster node: back up to another directory",
+			stream.ErrExists, dest)
 	}
 	return nil
 }

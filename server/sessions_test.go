@@ -124,8 +124,8 @@ func forgetAll(t *testing.T, dir string) {
 	check(t, err)
 	var table producer.Table
 	table.ForgetAll()
-	check(t, errors.Join(os.WriteFile(filepath.Join(dir, metafile.ProducersFile), table.Encode(r.Info().ID, 1<<40), 0o644),
-		r.Close()))
+	check(t, os.WriteFile(filepath.Join(dir, metafile.ProducersFile), table.Encode(r.Info().ID, 1<<40), 0o644))
+	check(t, r.Close())
 }
 
 func TestNewProducerIsNotForgotten(t *testing.T) {

@@ -54,7 +54,8 @@ func appendWithoutReadRole(t *testing.T, replicated bool) {
 			t.Errorf("%s has %q", name, got)
 		}
 		for _, args := range [][]string{{"dump", s.url + name}, {"stat", s.url + name}, {"tail", s.url + name}} {
-			if out, err := ledgerctl(t, args...).CombinedOutput(); err == nil || !strings.Contains(string(out), "denied") {
+			if out, err := ledgerctl(t, args...).CombinedOutput(); err == nil ||
+				!strings.Contains(string(out), "denied") {
 				t.Errorf("%q: %v, %s", args, err, out)
 			}
 		}

@@ -73,7 +73,8 @@ func (w *gateways) check(d *desk) (string, error) {
 		}
 		batch, index := binary.LittleEndian.Uint32(rows[16:]), binary.LittleEndian.Uint16(rows[20:])
 		if uint64(batch) != n || int(index) != owner {
-			return "", fmt.Errorf("batch %d of instance %d is where batch %d of instance %d belongs", batch, index, n, owner)
+			return "", fmt.Errorf("batch %d of instance %d is where batch %d of instance %d belongs",
+				batch, index, n, owner)
 		}
 	}
 	for i, x := range w.instances {
@@ -82,7 +83,8 @@ func (w *gateways) check(d *desk) (string, error) {
 			limit = w.instances[i+1].newest
 		}
 		if x.acknowledged > limit {
-			return "", fmt.Errorf("instance %d had batch %d acknowledged, and its turn ends at %d", i, x.acknowledged, limit)
+			return "", fmt.Errorf("instance %d had batch %d acknowledged, and its turn ends at %d",
+				i, x.acknowledged, limit)
 		}
 		if x.err != nil && (last || !errors.Is(x.err, wire.ErrFenced)) {
 			return "", fmt.Errorf("instance %d of %d: %w", i, len(w.instances), x.err)

@@ -97,7 +97,8 @@ func newFleet(t *testing.T, size int) *fleet {
 	}
 	eventually(t, "all nodes vote", func() bool {
 		members := f.nodes[0].node.Status().Members
-		return len(members) == size && !slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
+		return len(members) == size &&
+			!slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
 	})
 	must(t, f.nodes[0].node.Barrier(ctx)) // a leader has been elected
 	must(t, f.dial(0, size).Store().Create(ctx, "trades", store.Config{Schema: tradeSchema(t), Capacity: capacity}))

@@ -47,7 +47,7 @@ func (t *Transport) setLink(p *peer, to *Identity, err error) {
 	}
 }
 
-// probe asks whoever listens at an address who it is. Releases that do not say yield a zero Identity.
+// probe returns the identity of the node at an address. Releases that do not send one yield a zero Identity.
 func (t *Transport) probe(ctx context.Context, address string, to uint64, timeout time.Duration) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -289,7 +289,7 @@ func nodeNumber(args []string) (uint64, error) {
 	return n, nil
 }
 
-// manage has a cluster make a change. If servers names only followers, it goes on to their leader.
+// manage has a cluster make a change. If servers names only followers, it connects to their leader.
 func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire.Cluster, error) {
 	at, err := address.Parse(servers)
 	if err != nil {
