@@ -16,13 +16,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/internal/storetest"
 )
 
 const (

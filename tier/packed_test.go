@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier/internal/storetest"
 )
 
 // TestPacked: packed segments are uploaded, dropped here, read from the bucket, healed and

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier/internal/storetest"
 )
 
 // newReader opens a stream with what its bucket has.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier/internal/storetest"
 	"example.com/ledger/verify"
 )
 

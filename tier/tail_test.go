@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier/internal/storetest"
 	"example.com/ledger/verify"
 )
 

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/internal/storetest"
 )
 
 var fills = mustSchema()

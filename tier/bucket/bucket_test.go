@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/internal/storetest"
 )
 
 // stores calls f with each kind of Bucket, empty.

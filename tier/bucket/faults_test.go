@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/internal/storetest"
 	"example.com/ledger/verify"
 )
 

@@ -15,12 +15,12 @@ import (
 	icebergio "github.com/apache/iceberg-go/io"
 	"github.com/apache/iceberg-go/table"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/internal/storetest"
 	"example.com/ledger/tier/tables"
 )
 

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
-	"example.com/ledger/tier/internal/storetest"
 	"example.com/ledger/tier/tables"
 	"github.com/parquet-go/parquet-go"
 )
