@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -87,8 +88,9 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 	}
 	p.streams, p.infos = append(p.streams, name), append(p.infos, info)
 	switch {
-	case info.Tier != "":
-		return fmt.Errorf("%w: it has a tier, and a cluster cannot upload to a bucket", stream.ErrOption)
+	case info.Tier != p.infos[0].Tier:
+		return fmt.Errorf("%w: its tier differs from that of partition 0; run ledgerctl tier set on the set",
+			stream.ErrOption)
 	case info.AppendTime:
 		return fmt.Errorf("%w: it uses append time, and a cluster does not set timestamps", stream.ErrOption)
 	case !info.Schema.Equal(p.infos[0].Schema):
@@ -152,6 +154,9 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		Name: name, ID: metafile.FormatID(info.ID), Schema: info.Schema,
 		Capacity: info.Capacity, Layout: info.Layout.String(), First: first},
 		CreatedAt: info.CreatedAt, Next: next, Retention: info.Retention, Producers: producers}
+	if info.Tier != "" {
+		a.Tier = state.Tier{Settings: info.Tier, Generation: 1, Previous: ownerIn(fsys, dir)}
+	}
 	for _, c := range consumers {
 		a.Consumers = append(a.Consumers, state.Consumer{Name: c.Name, Position: uint64(c.Position.Seq),
 			Lineage: c.Position.Lineage, Hold: c.Hold, At: c.At.UnixNano()})
@@ -168,6 +173,16 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		a.Sidecars = append(a.Sidecars, state.Sidecar{Name: name, Content: b})
 	}
 	return to.Adopt(a)
+}
+
+// ownerIn returns the name under which a stream has written to its bucket. Without one the cluster is
+// fenced until it adopts the bucket, as the stream was.
+func ownerIn(fsys disk.FS, dir string) (o archive.Owner) {
+	path := filepath.Join(dir, metafile.Tier, archive.StateFile)
+	if b, err := streamdir.Read(fsys, path, streamdir.SmallMax); err != nil || metafile.DecodeSidecar(path, b, &o) != nil {
+		return archive.Owner{}
+	}
+	return o
 }
 
 // mergeDictionary adds a stream's dictionary; after a crash, some partitions may lack the newest codes.

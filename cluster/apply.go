@@ -171,7 +171,14 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case command.Member:
 			a.e.n.setMembers(a.state.Members)
 		case command.Policy:
-			a.e.store.ShowRetention(o.Stream)
+			a.e.store.ShowSettings(o.Stream)
+			a.e.catalog.add(o.Stream)
+		case command.SetTier:
+			for _, st := range o.Stream.Group() {
+				a.e.store.ShowSettings(st)
+			}
+			a.e.catalog.add(o.Stream.Group()...)
+		case command.Uploaded, command.Expire:
 			a.e.catalog.add(o.Stream)
 		case command.Drop:
 			var d state.Dropped
@@ -179,7 +186,7 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 				err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
 			}
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
-			a.e.store.ShowRetention(o.Stream) // in case the disk was full
+			a.e.store.ShowSettings(o.Stream) // in case the disk was full
 		case command.Alter:
 			if err = a.e.store.Seal(o.Stream.Number, o.First); err == nil {
 				a.altered = append(a.altered, o.Stream) // when the entry is done
@@ -216,7 +223,7 @@ func (a *applier) create(streams []*state.Stream) error {
 		if err := a.e.store.Create(st); err != nil {
 			return err
 		}
-		a.e.store.ShowRetention(st)
+		a.e.store.ShowSettings(st)
 		a.e.watchSet(st)
 		a.e.health.learn(st, a.e.n.id.Node)
 		if len(st.Consumers) > 0 {
@@ -226,7 +233,7 @@ func (a *applier) create(streams []*state.Stream) error {
 	if err := a.sidecars(streams); err != nil {
 		return err
 	}
-	a.e.catalog.add(streams...)
+	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
 	if x := streams[0].Set(); x != nil {
 		return a.e.store.WriteLayout(x)
 	}
@@ -265,6 +272,7 @@ func (a *applier) reshape() error {
 		a.e.catalog.remove(st)
 		a.e.health.forget(st)
 		a.e.unwatchSet(st)
+		_ = a.e.n.buckets.close(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
 		if err == nil {
 			err = a.e.store.Remove(st)
 		}

@@ -54,8 +54,8 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 		"it has no quorum, is still catching up, or runs an older release", ErrStale, root, wait)
 }
 
-// serveBackups answers the requests of backups until the node stops.
-func (n *Node) serveBackups() {
+// serveRequests answers the requests of backups and tier commands until the node stops.
+func (n *Node) serveRequests() {
 	dir := filepath.Join(n.root, nodeDir)
 	for n.pause(requestsEvery); n.ctx.Err() == nil; n.pause(requestsEvery) {
 		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
@@ -64,6 +64,7 @@ func (n *Node) serveBackups() {
 			if strings.HasPrefix(e.Name, requestPrefix) {
 				requests = append(requests, filepath.Join(dir, e.Name))
 			}
+			n.startTierRequest(dir, e.Name)
 		}
 		if len(requests) == 0 || n.checkpointNow() != nil {
 			continue

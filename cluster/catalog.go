@@ -27,6 +27,7 @@ type listed struct {
 	batchMax int
 	schema   *schema.Schema
 	policy   retention.Policy
+	tier     state.Tier
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -37,7 +38,7 @@ func (c *catalog) add(streams ...*state.Stream) {
 	}
 	for _, st := range streams {
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
-			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention}
+			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention, tier: st.Tier}
 	}
 }
 
@@ -56,6 +57,19 @@ func (c *catalog) numbers() []uint32 {
 		all = append(all, l.number)
 	}
 	slices.Sort(all)
+	return all
+}
+
+// tiered returns the streams that have a bucket, by number.
+func (c *catalog) tiered() map[uint32]*listed {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	all := make(map[uint32]*listed)
+	for _, l := range c.byName {
+		if l.tier.Settings != "" {
+			all[l.number] = l
+		}
+	}
 	return all
 }
 

@@ -124,6 +124,10 @@ type Options struct {
 	// node with less lets another one lead. If none has more, appends fail with stream.ErrNoSpace.
 	ReserveBytes int64
 
+	// Tier gives the node access to buckets: pass tier.ServeCluster. Without it the node still votes and
+	// leads, but uploads nothing, drops nothing of a tiered stream, and reads only its disk.
+	Tier Archiver
+
 	Logger       *slog.Logger       // nil discards
 	OnLeadership func(Leadership)   // called in order, in a goroutine of its own
 	OnEvent      func(stream.Event) // of the node's streams; as in stream.OpenOptions
@@ -136,6 +140,8 @@ type Options struct {
 	level       uint32                                                      // the newest format level that it knows; for tests
 	scrubRest   time.Duration                                               // between two rounds; for tests
 	trust       time.Duration                                               // for which a check of a column holds; for tests
+	tierEvery   time.Duration                                               // between two turns of the work on a bucket; for tests
+	tailUnit    time.Duration                                               // a second of the tier's settings; for tests
 	logBytes    int64                                                       // of each file of the log; for tests
 	dial        func(ctx context.Context, address string) (net.Conn, error) // for tests
 }
@@ -174,6 +180,8 @@ func (o Options) withDefaults() Options {
 	if o.scrubRest == 0 {
 		o.scrubRest = scrubRestDefault
 	}
+	o.tierEvery = cmp.Or(o.tierEvery, min(tierEveryMax, o.ElectionTimeout/2*retainEvery))
+	o.tailUnit = cmp.Or(o.tailUnit, time.Second)
 	if o.trust == 0 {
 		o.trust = trustDefault
 	}

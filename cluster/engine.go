@@ -91,6 +91,7 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(func() { e.every(n.o.trust, e.distrust) })
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
 	e.done.Go(e.showLoop)
+	e.done.Go(e.superviseTiers)
 	return e, nil
 }
 
@@ -119,7 +120,7 @@ func (e *engine) openStreams(s *state.State) error {
 			e.health.add(damagedFile{st.Number, first}, differs)
 		}
 		e.shown.set(st)
-		e.store.ShowRetention(st)
+		e.store.ShowSettings(st)
 	}
 	return e.store.WriteLayouts(s)
 }

@@ -137,17 +137,26 @@ func (n *Node) look(ctx context.Context, f func(*state.State) error) error {
 		if err != nil {
 			return err
 		}
-		l := look{f, make(chan error, 1)}
-		select {
-		case e.looks <- l:
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-e.ctx.Done():
-			if err := n.ctx.Err(); err != nil {
-				return errors.Join(ErrClosed, n.Err())
-			}
-			continue // the node takes over a checkpoint
+		if err := e.look(ctx, f); !errors.Is(err, errEngineEnded) {
+			return err
 		}
+		if n.ctx.Err() != nil {
+			return errors.Join(ErrClosed, n.Err())
+		} // else the node takes over a checkpoint
+	}
+}
+
+var errEngineEnded = fmt.Errorf("%w: the node has stopped or is fetching a checkpoint", ErrBusy)
+
+// look is Node.look for this engine only.
+func (e *engine) look(ctx context.Context, f func(*state.State) error) error {
+	l := look{f, make(chan error, 1)}
+	select {
+	case e.looks <- l:
 		return <-l.done
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-e.ctx.Done():
+		return errEngineEnded
 	}
 }

@@ -128,14 +128,19 @@ func (n *Node) Lead(ctx context.Context) (*Lead, error) {
 // watch closes done when the term has ended here.
 func (l *Lead) watch() {
 	defer close(l.done)
+	l.n.awaitTermEnd(l.n.ctx, l.term)
+}
+
+// awaitTermEnd returns when this node does not lead in that term, or ctx ends.
+func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 	for {
-		now, changed := l.n.roles.get()
-		if !now.Here || now.Term != l.term {
+		now, changed := n.roles.get()
+		if !now.Here || now.Term != term {
 			return
 		}
 		select {
 		case <-changed:
-		case <-l.n.ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 	}

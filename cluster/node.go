@@ -51,11 +51,13 @@ type Node struct {
 	roused chan struct{} // holds one: who leads has changed, and with it what the clock is for
 	err    error         // why the node stopped
 	closed bool
+
+	buckets buckets
 }
 
 // Create begins a cluster: this node is its only member. Others come with Join. The directory
 // root is made if it isn't there. Its streams and sets become the cluster's, with their consumers,
-// producers and dictionaries; there is no way back but a Backup. One with a bucket, times of
+// producers and dictionaries; there is no way back but a Backup. One with times of
 // appending, or retention by the time of writing is refused before any is changed. Errors:
 // ErrExists, ErrOption, stream.ErrOption, stream.ErrLocked.
 func Create(root string, o Options) (*Node, error) { return createOn(disk.OS(), root, o) }
@@ -176,7 +178,7 @@ func (n *Node) start(previous string) error {
 	n.done.Go(n.takeOvers)
 	n.done.Go(n.keepAge)
 	n.done.Go(n.watch)
-	n.done.Go(n.serveBackups)
+	n.done.Go(n.serveRequests)
 	return nil
 }
 
@@ -263,5 +265,5 @@ func (n *Node) Close() error {
 	if e != nil {
 		err = errors.Join(err, e.close(true))
 	}
-	return errors.Join(err, n.lock.Close())
+	return errors.Join(err, n.buckets.close(func([16]byte) bool { return true }), n.lock.Close())
 }

@@ -29,13 +29,13 @@ func (n *Node) Streams(ctx context.Context) ([]string, error) {
 }
 
 // Snapshot takes a snapshot of what a stream has on this node: committed records, maybe not the
-// newest ones. See Barrier. Close it. Errors: stream.ErrNotFound.
+// newest ones, and those in its bucket. See Barrier. Close it. Errors: stream.ErrNotFound.
 func (n *Node) Snapshot(ctx context.Context, name string) (*stream.Snapshot, error) {
 	_, st, err := n.open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return st.Snapshot()
+	return st.SnapshotWith(n.readOptions(st))
 }
 
 func (n *Node) open(ctx context.Context, name string) (*engine, *stream.Stream, error) {
@@ -86,7 +86,7 @@ func (p Pinned) Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Batc
 // tail yields what one engine has. It returns where the next one goes on, and whether it does.
 func (n *Node) tail(ctx context.Context, name string, st *stream.Stream, from stream.Seq,
 	yield func(stream.Batch, error) bool) (next stream.Seq, goOn bool) {
-	for b, err := range st.Tail(ctx, from) {
+	for b, err := range st.TailWith(ctx, from, n.readOptions(st)) {
 		if errors.Is(err, stream.ErrClosed) {
 			return from, true
 		}

@@ -64,7 +64,8 @@ func (n *Node) Retention(name string) (retention.Policy, error) {
 }
 
 // Retain drops the sealed segments that a policy chooses, whole, on all nodes, and returns them:
-// see stream.Retain. The leader chooses, by its clock. Errors: those of SetRetention; some
+// see stream.Retain. The leader chooses, by its clock. Of a tiered stream it drops only what the bucket
+// has. Errors: those of SetRetention; some
 // segments may be dropped then.
 func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
 	if err := checkPolicy(p); err != nil {
@@ -98,15 +99,22 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 			return nil
 		})
 	}
-	if err != nil || dryRun {
-		return chosen, err
+	if err == nil && len(chosen) > 0 && l.tier.Settings != "" {
+		chosen, err = e.inBucket(ctx, l, chosen)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if dryRun {
+		return chosen, nil
 	}
 	for i := 0; i < len(chosen); {
 		k := i + 1
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {
 			k++
 		}
-		body, err := json.Marshal(state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason})
+		body, err := json.Marshal(state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason,
+			Tier: l.tier.Active()})
 		if err == nil {
 			err = n.simple(ctx, e, name, command.Command{Kind: command.Drop, Stream: l.number, Body: body})
 		}
@@ -118,7 +126,24 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 	return chosen, nil
 }
 
-// retain applies the standing policies, if this node leads.
+// inBucket returns the chosen segments that both the log and the bucket confirm as uploaded.
+func (e *engine) inBucket(ctx context.Context, l *listed, chosen []retention.Dropped) ([]retention.Dropped, error) {
+	j, err := e.tierJob(l)
+	if err != nil {
+		return nil, err
+	}
+	target := j.target()
+	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > target.Uploaded })
+	if len(chosen) == 0 {
+		return nil, nil
+	}
+	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err != nil {
+		return nil, fmt.Errorf("nothing is dropped that the bucket has not confirmed: %w", err)
+	}
+	return chosen, nil
+}
+
+// retain applies the standing policies, if this node leads. A tiered stream's worker applies its own.
 func (e *engine) retain() {
 	if !e.n.Leader().Here {
 		return
@@ -126,7 +151,7 @@ func (e *engine) retain() {
 	e.catalog.mu.RLock()
 	policies := make(map[string]retention.Policy)
 	for name, l := range e.catalog.byName {
-		if !l.policy.IsZero() {
+		if !l.policy.IsZero() && l.tier.Settings == "" {
 			policies[name] = l.policy
 		}
 	}

@@ -32,6 +32,7 @@ type question struct {
 	Report *state.Report `json:"report,omitempty"`
 
 	Session *sessionQuestion `json:"session,omitempty"` // opSession
+	Tier    *tierQuestion    `json:"tier,omitempty"`    // opTier
 }
 
 const (
@@ -117,6 +118,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.moved(ctx, r.Member)
 	case opSession:
 		return n.serveSession(ctx, from.Node, r.Number, r.Session, w)
+	case opTier:
+		return n.serveTier(ctx, r.Tier, w)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

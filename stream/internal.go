@@ -81,8 +81,8 @@ func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest st
 	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers)
 }
 
-func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, at time.Time) error {
-	return s.dropReplica(from, to, reason, at)
+func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, tiered bool, at time.Time) error {
+	return s.dropReplica(from, to, reason, tiered, at)
 }
 
 func (internalAPI) BetweenSegments(s *Stream) bool {

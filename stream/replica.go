@@ -47,7 +47,7 @@ func (s *Stream) betweenSegments() bool {
 
 // dropReplica drops the sealed segments in [from, to), as the log says at a time. What is gone
 // already stays so.
-func (s *Stream) dropReplica(from, to uint64, reason string, at time.Time) error {
+func (s *Stream) dropReplica(from, to uint64, reason string, tiered bool, at time.Time) error {
 	if err := s.awaitSealer(); err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (s *Stream) dropReplica(from, to uint64, reason string, at time.Time) error
 	if len(chosen) == 0 {
 		return nil
 	}
-	if err := s.drop(chosen, at.UTC()); err != nil {
+	if err := s.drop(chosen, tiered, at.UTC()); err != nil {
 		return err
 	}
 	return s.deleteObsolete()

@@ -139,7 +139,7 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 	if dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
-	if err := s.drop(chosen, at); err != nil {
+	if err := s.drop(chosen, s.Info().Tier != "", at); err != nil {
 		return nil, err
 	}
 	s.emit(Event{Kind: EventRetained, From: Seq(chosen[0].First), To: Seq(chosen[len(chosen)-1].End)})
@@ -190,9 +190,9 @@ func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
 }
 
 // drop names the segments in drops.json and removes them from the current version.
-func (s *Stream) drop(chosen []retention.Dropped, at time.Time) error {
+func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) error {
 	s.mu.Lock()
-	drops, why := s.drops, s.dropReason()
+	drops, why := s.drops, dropReason(tiered)
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {

@@ -100,6 +100,9 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 	if err != nil || len(chosen) == 0 {
 		return nil, err
 	}
+	if s.replica && dryRun { // its cluster asks the bucket
+		return chosen, nil
+	}
 	var sure []retention.Dropped
 	if t := s.tier.Load(); t != nil {
 		if sure, err = (*t).Confirm(chosen); err != nil {
@@ -131,9 +134,9 @@ func (s *Stream) confirmed(chosen, sure []retention.Dropped) []retention.Dropped
 	})
 }
 
-// dropReason begins the reason of what retention drops. Under mu.
-func (s *Stream) dropReason() string {
-	if s.info.Tier != "" {
+// dropReason begins the reason of what retention drops.
+func dropReason(tiered bool) string {
+	if tiered {
 		return metafile.ReasonTiered
 	}
 	return metafile.ReasonRetention

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/stream"
+	"example.com/ledger/internal/archive"
 )
 
 // Adopt makes this copy of the stream the bucket's owner: a restored one, or a backup that goes
@@ -13,23 +13,14 @@ import (
 func (t *Tier) Adopt(ctx context.Context) error {
 	end, err := t.begin(ctx)
 	if err == nil {
-		err = t.adopt(ctx)
+		err = t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
 		end()
 	}
 	return t.failed("adopt", err)
 }
 
-func (t *Tier) adopt(ctx context.Context) error {
-	r, err := stream.OpenReader(t.dir)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	snap, err := r.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer snap.Close()
+// adopt takes the bucket over; with from, only from that owner.
+func (t *Tier) adopt(ctx context.Context, s *source, from *archive.Owner) error {
 	for {
 		base, err := t.refresh(ctx)
 		if err != nil {
@@ -38,23 +29,23 @@ func (t *Tier) adopt(ctx context.Context) error {
 		if base == nil {
 			return fmt.Errorf("%w: the first upload makes this copy its owner", ErrNone)
 		}
-		if t.state.Owner == base.Owner && t.state.Epoch == base.Epoch {
+		if t.owns(t.state, base) || from != nil && *from != (archive.Owner{Owner: base.Owner, Epoch: base.Epoch}) {
 			return nil
 		}
 		t.compared = false
 		t.state.End = 0 // that of the copy before is in the root
-		if err := t.compare(ctx, base, snap); err != nil {
+		if err := t.compare(ctx, base, s.snap); err != nil {
 			return err
 		}
 		next := base.clone()
-		next.Number++
+		next.Number, next.Index = base.Number+1, s.index()
 		next.Owner, next.Epoch, next.Name = newOwner(), base.Epoch+1, t.name()
 		if t.o.Owner != "" {
 			next.Owner = t.o.Owner
 		}
 		// Before the root: whoever dies here is fenced, and adopts again.
-		t.state = State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: base.End}
-		if err := t.state.write(t.fsys, t.dir); err != nil {
+		state := State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: base.End}
+		if err := t.setState(state); err != nil {
 			return err
 		}
 		if err := t.commit(ctx, next); err != errOutrun {

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"context"
-	"fmt"
 
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -18,20 +17,20 @@ func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]reten
 		return nil, t.failed("confirm", err)
 	}
 	defer end()
-	sure, err := t.confirm(ctx, chosen)
+	sure, err := t.confirm(ctx, t.state, chosen)
 	if len(sure) > 0 {
 		t.summarize(ctx, sure)
 	}
 	return sure, t.failed("confirm", err)
 }
 
-func (t *Tier) confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
+func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	root, err := t.refresh(ctx)
 	if err != nil || root == nil {
 		return nil, err
 	}
-	if t.state.Owner != root.Owner || t.state.Epoch != root.Epoch {
-		return nil, fmt.Errorf("%w: root %d is of owner %.8s", ErrFenced, root.Number, root.Owner)
+	if err := t.checkOwner(s, root); err != nil {
+		return nil, err
 	}
 	v := &view{store: t.store, root: root}
 	there := make([]bool, len(chosen))

@@ -3,6 +3,7 @@ package tier
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"example.com/ledger/segment"
@@ -39,6 +40,14 @@ type ExpireReport struct {
 // when the grace is over, the objects, by a later call. Numbers below never come back. Errors:
 // ErrNone, ErrFenced.
 func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error) {
+	if t.replicated() && !o.DryRun {
+		return ExpireReport{}, t.failed("expire", errReplicated)
+	}
+	return t.expireBelow(ctx, o, math.MaxUint64)
+}
+
+// expireBelow is Expire for the segments that end at or below floor.
+func (t *Tier) expireBelow(ctx context.Context, o ExpireOptions, floor uint64) (ExpireReport, error) {
 	var report ExpireReport
 	if o.Grace == 0 {
 		o.Grace = graceDefault
@@ -47,14 +56,14 @@ func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error
 	if err == nil {
 		for err = errOutrun; errors.Is(err, errOutrun); {
 			report = ExpireReport{}
-			err = t.expire(ctx, o, &report)
+			err = t.expire(ctx, o, floor, &report)
 		}
 		end()
 	}
 	return report, t.failed("expire", err)
 }
 
-func (t *Tier) expire(ctx context.Context, o ExpireOptions, report *ExpireReport) error {
+func (t *Tier) expire(ctx context.Context, o ExpireOptions, floor uint64, report *ExpireReport) error {
 	base, err := t.refresh(ctx)
 	if err == nil && base == nil {
 		err = ErrNone
@@ -67,7 +76,7 @@ func (t *Tier) expire(ctx context.Context, o ExpireOptions, report *ExpireReport
 	}
 	next := base.clone()
 	next.Number++
-	forget(next, o.Before, report)
+	forget(next, o.Before, floor, report)
 	for len(next.Tables) > 0 && next.Tables[0].End <= next.Floor {
 		b := next.Tables[0]
 		next.Dying = append(next.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
@@ -87,10 +96,10 @@ func (t *Tier) expire(ctx context.Context, o ExpireOptions, report *ExpireReport
 }
 
 // forget takes the oldest entries out of a root: parts whole, and then entries of its own.
-func forget(r *Root, before int64, report *ExpireReport) {
+func forget(r *Root, before int64, floor uint64, report *ExpireReport) {
 	n := 0
 	for _, p := range r.Parts {
-		if p.MaxTime >= before {
+		if p.MaxTime >= before || p.End > floor {
 			break
 		}
 		// Its segments die with a part: the root need not name them all.
@@ -104,7 +113,7 @@ func forget(r *Root, before int64, report *ExpireReport) {
 	}
 	n = 0
 	for _, e := range r.Entries {
-		if h, err := segment.DecodeHeader(e.Header); err != nil || h.MaxTime >= before {
+		if h, err := segment.DecodeHeader(e.Header); err != nil || h.MaxTime >= before || e.end() > floor {
 			break
 		}
 		r.Dying = append(r.Dying, Doomed{Key: e.key(), SHA256: e.SHA256, Root: r.Number})

@@ -38,11 +38,16 @@ func ownFile(name string) bool {
 type smallFiles struct {
 	content map[string][]byte
 	set     *Membership // nil unless the stream is a partition
+
+	producersAt func(end uint64) ([]byte, error) // their file for a copy that ends there, or nil
 }
 
 // readFiles reads what must not be ahead of the records: how far consumers and imports are.
 func (t *Tier) readFiles() (*smallFiles, error) {
 	f := &smallFiles{content: make(map[string][]byte)}
+	info := t.info
+	info.Dir = t.dir
+	f.producersAt = func(end uint64) ([]byte, error) { return producersUpTo(t.fsys, info, end) }
 	if err := f.read(t, metafile.ImportsFile); err != nil {
 		return nil, err
 	}
@@ -87,10 +92,8 @@ func (f *smallFiles) read(t *Tier, name string) error {
 }
 
 // producers makes the file of producers for a copy of the stream that ends at end.
-func (f *smallFiles) producers(t *Tier, end uint64) error {
-	info := t.info
-	info.Dir = t.dir
-	b, err := producersUpTo(t.fsys, info, end)
+func (f *smallFiles) producers(end uint64) error {
+	b, err := f.producersAt(end)
 	if err != nil {
 		return err
 	}
@@ -118,7 +121,7 @@ func (f *smallFiles) news(r *Root) bool {
 
 // store stores the files that the root before doesn't have, and names them in next.
 func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
-	if err := f.producers(t, next.End); err != nil {
+	if err := f.producers(next.End); err != nil {
 		return err
 	}
 	before := next.Files

@@ -28,7 +28,7 @@ func FuzzRoot(f *testing.F) {
 			return
 		}
 		next := r.clone()
-		forget(next, 1<<62, new(ExpireReport))
+		forget(next, 1<<62, 1<<63, new(ExpireReport))
 		for _, e := range r.Entries {
 			_ = e.key()
 		}

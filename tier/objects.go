@@ -99,8 +99,8 @@ func (t *Tier) CheckOwner(ctx context.Context) error {
 	if err == nil {
 		s, err = readState(t.fsys, t.dir, t.id())
 	}
-	if err == nil && (s.Owner != root.Owner || s.Epoch != root.Epoch) {
-		err = fmt.Errorf("%w: root %d is of owner %.8s", ErrFenced, root.Number, root.Owner)
+	if err == nil {
+		err = t.checkOwner(s, root)
 	}
 	if errors.Is(err, context.Canceled) {
 		return err

@@ -18,8 +18,11 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// rootVersion is the version of the roots that this release writes.
-const rootVersion = 1
+// Versions of a root. A cluster writes the second: an older release would lose its Index.
+const (
+	rootVersion        = 1
+	rootVersionIndexed = 2
+)
 
 // Limits of what is read from a bucket.
 const (
@@ -48,6 +51,10 @@ type Root struct {
 
 	Start *uint64     `json:"start,string,omitempty"` // the Floor of root 1; nil if not recorded
 	Set   *Membership `json:"set,omitempty"`          // nil unless the stream is known to be a partition
+
+	// Index is the log entry whose state the files have, if the owner is a cluster. It never decreases
+	// for one owner.
+	Index uint64 `json:"index,string,omitzero"`
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -177,14 +184,16 @@ func (r *Root) first() uint64 {
 }
 
 func (r *Root) encode() ([]byte, error) {
-	r.Version = rootVersion
+	if r.Version = rootVersion; r.Index > 0 {
+		r.Version = rootVersionIndexed
+	}
 	return metafile.EncodeSidecar(r)
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
 	r := new(Root)
-	if err := metafile.DecodeSidecar("", b, r); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionIndexed, "", b, r); err != nil {
 		return nil, err
 	}
 	if _, err := metafile.ParseID(r.Stream); err != nil {

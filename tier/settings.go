@@ -74,6 +74,11 @@ func OpenStream(dir string, o Options) (*Tier, Settings, error) {
 	if err := r.Close(); err != nil {
 		return nil, Settings{}, err
 	}
+	return openWith(dir, info, o)
+}
+
+// openWith is OpenStream with the settings of info.
+func openWith(dir string, info stream.Info, o Options) (*Tier, Settings, error) {
 	s, err := SettingsOf(info)
 	if err != nil {
 		return nil, s, fmt.Errorf("ledger: %s: %w", dir, err)

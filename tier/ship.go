@@ -28,35 +28,20 @@ type shipper struct {
 func (t *Tier) ShipTail(ctx context.Context) (stream.Seq, error) {
 	t.tail.mu.Lock()
 	defer t.tail.mu.Unlock()
-	end, err := t.shipTail(ctx)
-	return stream.Seq(end), t.failed("newest records", err)
+	var end stream.Seq
+	err := t.CheckOwner(ctx)
+	if err == nil {
+		err = t.withSource(func(s *source) (err error) {
+			end, err = t.shipTail(ctx, s)
+			return err
+		})
+	}
+	return end, t.failed("newest records", err)
 }
 
-func (t *Tier) shipTail(ctx context.Context) (end uint64, err error) {
-	if t.o.Sync != nil {
-		if err := t.o.Sync(); err != nil {
-			return 0, err
-		}
-	}
-	if err := t.CheckOwner(ctx); err != nil {
-		return 0, err
-	}
-	root := t.seen()
-	files, err := t.readFiles()
-	if err != nil {
-		return 0, err
-	}
-	r, err := stream.OpenReader(t.dir)
-	if err != nil {
-		return 0, err
-	}
-	defer r.Close()
-	snap, err := r.Snapshot()
-	if err != nil {
-		return 0, err
-	}
-	defer snap.Close()
-	if err := files.readAfter(t); err != nil {
+func (t *Tier) shipTail(ctx context.Context, src *source) (_ stream.Seq, err error) {
+	root, snap := t.seen(), src.snap
+	if err := t.checkOrder(root, src); err != nil {
 		return 0, err
 	}
 	s := &t.tail
@@ -66,47 +51,44 @@ func (t *Tier) shipTail(ctx context.Context) (end uint64, err error) {
 		}
 		s.epoch, s.sent = root.Epoch, make(map[string]Sum)
 	}
-	from, to := max(s.end, root.End), min(uint64(r.Cursors().Durable), uint64(snap.End()))
+	from, to := max(s.end, root.End), src.durable
 	if from >= to || (to-from)*uint64(t.info.Schema.Width()) > tailMax {
-		return from, nil
+		return stream.Seq(from), nil
 	}
-	if err := t.shipPiece(ctx, root, files, snap, from, to); err != nil {
-		return from, err
+	if err := t.shipPiece(ctx, root, src, from, to); err != nil {
+		return stream.Seq(from), err
 	}
 	s.end = to
 	if s.swept < root.Number {
 		s.swept = root.Number
 		err = t.sweepTail(ctx, root)
 	}
-	return to, err
+	return stream.Seq(to), err
 }
 
-// shipPiece stores the records [from, to), and the small files that the root and the pieces before
-// don't have.
-func (t *Tier) shipPiece(ctx context.Context, root *Root, files *smallFiles, snap *stream.Snapshot,
-	from, to uint64) error {
-	if err := files.producers(t, to); err != nil {
+// shipPiece stores the records [from, to). It omits only the small files that both the root and the
+// piece before have, since a restore may take them from either.
+func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to uint64) error {
+	if err := src.files.producers(to); err != nil {
 		return err
 	}
-	sent := make(map[string]Sum)
+	inRoot := make(map[string]Sum)
 	for _, f := range root.Files {
-		sent[f.Name] = f.SHA256
+		inRoot[f.Name] = f.SHA256
 	}
-	for name, sum := range t.tail.sent {
-		sent[name] = sum
-	}
-	fresh := make(map[string][]byte)
-	for name, b := range files.content {
-		if sum := Sum(sha256.Sum256(b)); sent[name] != sum {
-			fresh[name], sent[name] = b, sum
+	fresh, sent := make(map[string][]byte), make(map[string]Sum)
+	for name, b := range src.files.content {
+		sum := Sum(sha256.Sum256(b))
+		if sent[name] = sum; inRoot[name] != sum || t.tail.sent[name] != sum {
+			fresh[name] = b
 		}
 	}
-	rows, err := rowsOf(snap, from, to)
+	rows, err := rowsOf(src.snap, from, to)
 	if err != nil {
 		return err
 	}
-	p, packed, err := encodePiece(tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to},
-		fresh, rows)
+	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
+	p, packed, err := encodePiece(head, fresh, rows)
 	if err == nil {
 		err = t.store.putBytes(ctx, p.key, packed)
 	}

@@ -8,13 +8,14 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 )
 
 // stateFile is in the folder metafile.Tier of the stream's directory.
-const stateFile = "state.json"
+const stateFile = archive.StateFile
 
 // A State is what this copy of the stream has to do with the bucket. Backups and restores
 // leave it out, so that a copy that is opened is another owner.

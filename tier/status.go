@@ -51,7 +51,7 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 		return Status{Behind: uint64(durable - min(durable, snap.First()))}, nil
 	}
 	s = Status{Root: root.Number, Owner: root.Owner, Epoch: root.Epoch,
-		Fenced: state.Owner != root.Owner || state.Epoch != root.Epoch,
+		Fenced: !t.owns(state, root),
 		First:  stream.Seq(root.first()), End: stream.Seq(root.End), Dying: len(root.Dying),
 		Behind: uint64(durable - min(durable, stream.Seq(root.End)))}
 	chain, err := t.store.pieces(ctx, root.Epoch, root.End)

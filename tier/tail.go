@@ -70,6 +70,7 @@ type tailHead struct {
 	First   uint64     `json:"first,string"`
 	End     uint64     `json:"end,string"`
 	Files   []tailFile `json:"files"`
+	Index   uint64     `json:"index,string,omitzero"` // as in Root
 }
 
 type tailFile struct {
@@ -183,7 +184,7 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 		}
 		if uint64(snap.End()) < p.end {
 			return end, fmt.Errorf("%w: the newest ones up to %d were stored, but the stream ends at %d: "+
-				"it has lost them, or is an older copy", ErrForked, p.end, snap.End())
+				"it has lost them, or is an older copy", t.shorter(root), p.end, snap.End())
 		}
 		mine, err := rowsOf(snap, end, p.end)
 		if err != nil {

@@ -12,7 +12,6 @@
 package tier
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +23,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 	"golang.org/x/time/rate"
@@ -94,6 +94,9 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	info := r.Info()
+	if info.Durability == stream.Replicated && o.Owner == "" {
+		o.Owner = streamdir.ClusterOf(disk.OS(), dir)
+	}
 	return &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth),
 		store: newStore(b, metafile.FormatID(info.ID), o)}, nil
 }
@@ -105,6 +108,9 @@ const turnWait = 30 * time.Second
 // this directory, and reads the state. It is stream.ErrLocked if another process keeps it.
 func (t *Tier) begin(ctx context.Context) (end func(), err error) {
 	t.work.Lock()
+	if t.replicated() { // only the conditional write orders the roots of several nodes
+		return t.work.Unlock, nil
+	}
 	held, err := lock(t.fsys, t.dir)
 	for until := time.Now().Add(turnWait); errors.Is(err, stream.ErrLocked) && time.Now().Before(until) &&
 		ctx.Err() == nil; held, err = lock(t.fsys, t.dir) {
@@ -173,26 +179,4 @@ func (t *Tier) see(r *Root) {
 	if t.base == nil || t.base.Number < r.Number {
 		t.base = r
 	}
-}
-
-// claim makes this copy of the stream the owner of a bucket that has none. It is ErrFenced
-// where another copy is it.
-func (t *Tier) claim(base *Root) error {
-	s := t.state
-	switch {
-	case s.Owner != "" && (base == nil || base.Owner == s.Owner && base.Epoch == s.Epoch):
-		return nil
-	case s.Owner == "" && base == nil:
-		s = State{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
-	case s.Owner == "" && base.Owner == t.o.Owner: // a replica of the one that began
-		s = State{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
-	default:
-		return fmt.Errorf("%w: root %d is of owner %.8s, epoch %d, and this copy is %.8s, epoch %d", ErrFenced,
-			base.Number, base.Owner, base.Epoch, cmp.Or(s.Owner, "none"), s.Epoch)
-	}
-	if err := s.write(t.fsys, t.dir); err != nil {
-		return err
-	}
-	t.state = s
-	return nil
 }

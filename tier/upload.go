@@ -35,38 +35,13 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
 	end, err := t.begin(ctx)
 	if err == nil {
-		err = t.upload(ctx, &report)
+		err = t.withSource(func(s *source) error { return t.upload(ctx, s, &report) })
 		end()
 	}
 	return report, t.failed("upload", err)
 }
 
-func (t *Tier) upload(ctx context.Context, report *UploadReport) error {
-	if t.o.Sync != nil {
-		if err := t.o.Sync(); err != nil {
-			return err
-		}
-	}
-	files, err := t.readFiles()
-	if err != nil {
-		return err
-	}
-	r, err := stream.OpenReader(t.dir)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	snap, err := r.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer snap.Close()
-	if err := files.readAfter(t); err != nil {
-		return err
-	}
-	if files.set, err = membershipOf(t.dir); err != nil {
-		return err
-	}
+func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err error) {
 	base := t.seen()
 	if base == nil {
 		if base, err = t.refresh(ctx); err != nil {
@@ -74,7 +49,7 @@ func (t *Tier) upload(ctx context.Context, report *UploadReport) error {
 		}
 	}
 	for more := true; more && err == nil; base = t.seen() {
-		more, err = t.step(ctx, base, snap, r.Cursors().Durable, files, report)
+		more, err = t.step(ctx, base, s, report)
 		if errors.Is(err, errOutrun) {
 			t.compared, more = false, true
 			_, err = t.refresh(ctx)
@@ -84,9 +59,12 @@ func (t *Tier) upload(ctx context.Context, report *UploadReport) error {
 }
 
 // step stores some segments and the root that lists them. It reports whether there may be more.
-func (t *Tier) step(ctx context.Context, base *Root, snap *stream.Snapshot, durable stream.Seq, files *smallFiles,
-	report *UploadReport) (more bool, err error) {
+func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadReport) (more bool, err error) {
+	snap, files := s.snap, s.files
 	if err := t.claim(base); err != nil {
+		return false, err
+	}
+	if err := t.checkOrder(base, s); err != nil {
 		return false, err
 	}
 	if base == nil {
@@ -97,7 +75,7 @@ func (t *Tier) step(ctx context.Context, base *Root, snap *stream.Snapshot, dura
 		return false, err
 	}
 	report.End = stream.Seq(base.End)
-	todo, local := waiting(t.dir, snap, base.End, uint64(durable), t.o.entriesMax)
+	todo, local := t.waiting(ctx, s, base.End)
 	if len(todo) == 0 && (local != nil || base.Number > 0 && !files.news(base)) {
 		return false, local
 	}
@@ -107,6 +85,7 @@ func (t *Tier) step(ctx context.Context, base *Root, snap *stream.Snapshot, dura
 	}
 	next, err := t.next(ctx, base, stored, files)
 	if err == nil {
+		next.Index = s.index()
 		err = t.commit(ctx, next)
 	}
 	if err != nil {
@@ -128,10 +107,15 @@ type localSegment struct {
 }
 
 // waiting returns the sealed segments from end on whose records are durable, as many as one
-// root takes. It ends at a damaged one, whose error it returns.
-func waiting(dir string, snap *stream.Snapshot, end, durable uint64, most int) (todo []localSegment, err error) {
+// root takes. It ends at a damaged one, or where the bucket would get a hole, and returns that error.
+func (t *Tier) waiting(ctx context.Context, s *source, end uint64) (todo []localSegment, err error) {
 	var bytes int64
-	for p, err := range snap.Parts(stream.Seq(end), snap.End()) {
+	for p, err := range s.snap.Parts(stream.Seq(end), s.snap.End()) {
+		if d, ok := errors.AsType[*stream.DroppedError](err); ok && errors.Is(err, stream.ErrTiered) {
+			return todo, fmt.Errorf("%w: records [%d, %d) were moved to a bucket, but %s does not list them, and "+
+				"nothing is uploaded after a hole; run ledgerctl tier verify, or set a bucket that has them",
+				ErrCorrupt, max(uint64(d.From), end), d.To, t.store.b)
+		}
 		if errors.Is(err, stream.ErrDropped) {
 			continue
 		}
@@ -139,11 +123,11 @@ func waiting(dir string, snap *stream.Snapshot, end, durable uint64, most int) (
 			return todo, fmt.Errorf("nothing from here on is stored: %w", err)
 		}
 		h, sealed := p.Header()
-		if !sealed || h.End() > durable || len(todo) == most || bytes > commitBytes {
+		if !sealed || len(todo) == t.o.entriesMax || bytes > commitBytes || !s.ready(ctx, h) {
 			break
 		}
-		todo = append(todo, localSegment{segmentPath(dir, h.First), h})
-		bytes += h.Size(snap.Schema())
+		todo = append(todo, localSegment{segmentPath(t.dir, h.First), h})
+		bytes += h.Size(s.snap.Schema())
 	}
 	return todo, nil
 }
@@ -213,10 +197,9 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 	s := t.state
 	if s.End < next.End {
 		s.End = next.End
-		if err := s.write(t.fsys, t.dir); err != nil {
+		if err := t.setState(s); err != nil {
 			return err
 		}
-		t.state = s
 	}
 	if err := t.store.commit(ctx, next); err != nil {
 		return err
@@ -231,7 +214,7 @@ func (t *Tier) compare(ctx context.Context, base *Root, snap *stream.Snapshot) e
 	shipped := max(t.state.End, base.End)
 	if uint64(snap.End()) < shipped {
 		return fmt.Errorf("%w: records up to %d were stored, but the stream ends at %d: it has lost them, or is an older copy",
-			ErrForked, shipped, snap.End())
+			t.shorter(base), shipped, snap.End())
 	}
 	if t.compared {
 		return nil
@@ -246,7 +229,7 @@ func (t *Tier) compare(ctx context.Context, base *Root, snap *stream.Snapshot) e
 			continue // a journal has what is damaged in this file: the next writer seals it again
 		}
 		if !sealed {
-			return fmt.Errorf("%w: records from %d aren't sealed here", ErrForked, p.First)
+			return fmt.Errorf("%w: records from %d aren't sealed here", t.shorter(base), p.First)
 		}
 		if err := v.compare(ctx, h); err != nil {
 			return err

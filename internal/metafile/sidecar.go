@@ -39,11 +39,14 @@ func EncodeSidecar(v any) ([]byte, error) { return seal(v) }
 
 // DecodeSidecar reads what EncodeSidecar wrote into v. Errors: disk.ErrCorrupt,
 // disk.ErrVersion. path is for them only.
-func DecodeSidecar(path string, b []byte, v any) error {
+func DecodeSidecar(path string, b []byte, v any) error { return DecodeSidecarUpTo(version, path, b, v) }
+
+// DecodeSidecarUpTo is DecodeSidecar for a file of version 1 to newest.
+func DecodeSidecarUpTo(newest int, path string, b []byte, v any) error {
 	if hasPrefixChecksum(b) {
-		return decodeChecked(version, path, b, v)
+		return decodeChecked(newest, path, b, v)
 	}
-	return open(path, b, v)
+	return openUpTo(newest, path, b, v)
 }
 
 // hasPrefixChecksum reports whether b satisfies the other checksum rule of version 1, which is

@@ -82,8 +82,14 @@ const (
 	Claim Kind = 18
 	// Release ends sessions of producers: its body is the JSON of a state.Release.
 	Release Kind = 19
+	// SetTier sets the bucket of a stream, or of its whole set: its body is the JSON of a state.NewTier.
+	SetTier Kind = 20
+	// Uploaded says how far the bucket is: its body is the JSON of a state.Progress.
+	Uploaded Kind = 21
+	// Expire allows old records to be deleted from the bucket: its body is the JSON of a state.Progress.
+	Expire Kind = 22
 
-	kindMax = Release
+	kindMax = Expire
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -104,6 +105,24 @@ func (s *Store) Next(number uint32, from uint64) (h segment.Header, ok bool) {
 	}
 	return h, false
 }
+
+// SealedEnd waits for the segments that have ended to be sealed, and returns the end of the last sealed
+// file, or 0 if there is none.
+func (s *Store) SealedEnd(number uint32) (end uint64, err error) {
+	if st := s.Stream(number); st != nil {
+		_, err = st.Retain(retention.Policy{}, true) // which waits for them
+	}
+	for h, err := range s.headers(number, 0) {
+		if err != nil {
+			return 0, err
+		}
+		end = h.End()
+	}
+	return end, err
+}
+
+// SumOf returns the checksum by which nodes compare a sealed file.
+func SumOf(h segment.Header) uint64 { return sumOf(h) }
 
 // Size is the size of a sealed file of a stream, in bytes.
 func (s *Store) Size(number uint32, h segment.Header) int64 {

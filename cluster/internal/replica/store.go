@@ -161,16 +161,16 @@ func alter(st *stream.Stream, capacity int, at uint64) error {
 	return err
 }
 
-// ShowRetention records the replicated policy in stream.json for readers of the directory. A replica
+// ShowSettings records the replicated policy and tier in stream.json for readers of the directory. A replica
 // never applies the policy itself. A failure is only logged: on a full disk, the drops that follow
 // must still be applied.
-func (s *Store) ShowRetention(want *state.Stream) {
+func (s *Store) ShowSettings(want *state.Stream) {
 	st := s.Stream(want.Number)
-	if st == nil || reflect.DeepEqual(st.Info().Retention, want.Retention) {
+	if st == nil || reflect.DeepEqual(st.Info().Retention, want.Retention) && st.Info().Tier == want.Tier.Settings {
 		return
 	}
-	if _, err := st.Alter(stream.Change{Retention: &want.Retention}); err != nil {
-		s.o.Logger.Warn("stream.json shows an outdated retention policy", "stream", want.Name, "err", err)
+	if _, err := st.Alter(stream.Change{Retention: &want.Retention, Tier: &want.Tier.Settings}); err != nil {
+		s.o.Logger.Warn("stream.json shows an outdated retention policy or tier", "stream", want.Name, "err", err)
 	}
 }
 
@@ -323,7 +323,7 @@ func (s *Store) Seal(number uint32, at uint64) error {
 
 // Drop drops sealed segments, as the log says.
 func (s *Store) Drop(number uint32, d state.Dropped, at time.Time) error {
-	return dropSegments(s.Stream(number), d.From, d.To, d.Reason, at)
+	return dropSegments(s.Stream(number), d.From, d.To, d.Reason, d.Tier != 0, at)
 }
 
 // Remove deletes a stream that the log has removed, if it is still there. It is to be called when

@@ -206,6 +206,7 @@ func (s *State) grow(first *Stream, body []byte) Outcome {
 	created := s.addMembers(x, d, g.Seed)
 	for _, st := range created {
 		st.Retention = first.Retention
+		st.Tier = Tier{Settings: first.Tier.Settings, Generation: first.Tier.Generation}
 		for _, c := range first.Consumers {
 			if c.Hold > 0 {
 				st.Consumers = append(st.Consumers, Consumer{Name: c.Name, Hold: c.Hold, At: s.Clock})

@@ -14,7 +14,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelSessions
+const LevelMax = LevelTiers
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -32,9 +32,14 @@ const LevelSets = 4
 // LevelSessions adds producer sessions: command.Claim, command.Release, and an append's Session and New.
 const LevelSessions = 5
 
+// LevelTiers adds buckets: command.SetTier, command.Uploaded, command.Expire, and a drop's Tier.
+const LevelTiers = 6
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Kind >= command.SetTier:
+		return LevelTiers
 	case c.Kind >= command.Claim || c.Session.Node != 0 || c.New:
 		return LevelSessions
 	case c.Kind >= command.CreateSet:
@@ -109,6 +114,7 @@ type Adopted struct {
 	Consumers []Consumer // by name
 	Sidecars  []Sidecar
 	Producers []byte // their file
+	Tier      Tier
 }
 
 // A Sidecar is a file next to a stream that the engine doesn't read, such as its dictionary.
@@ -120,7 +126,10 @@ type Sidecar struct {
 // Adopt adds a stream to the state of a cluster that is about to begin.
 func (s *State) Adopt(a Adopted) error {
 	st := &Stream{Definition: a.Definition, Number: uint32(len(s.streams)) + 1, CreatedAt: a.CreatedAt, Next: a.Next,
-		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars}
+		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars, Tier: a.Tier}
+	if a.Tier.Settings != "" && s.Level < LevelTiers {
+		return fmt.Errorf("%w: a bucket needs level %d", ErrLevel, LevelTiers)
+	}
 	if err := errors.Join(st.checkStored(), s.fits(a.Definition)); err != nil {
 		return err
 	}

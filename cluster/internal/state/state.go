@@ -54,6 +54,7 @@ type Stream struct {
 	Consumers []Consumer       `json:"consumers,omitempty"` // by name
 	Sidecars  []Sidecar        `json:"sidecars,omitempty"`  // its dictionary, and what it had before the cluster
 	Dropped   []Dropped        `json:"dropped,omitempty"`   // ascending, and apart
+	Tier      Tier             `json:"tier,omitzero"`
 	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
 	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
 	Native bool `json:"native,omitempty"`
@@ -168,8 +169,8 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		}
 	case command.Drop:
 		var d Dropped
-		if o.Err = json.Unmarshal(c.Body, &d); o.Err == nil && d.To > st.Kept(false) {
-			o.Err = ErrHeld // since the leader chose them
+		if o.Err = json.Unmarshal(c.Body, &d); o.Err == nil {
+			o.Err = st.mayDrop(d)
 		}
 		if o.Err == nil {
 			st.drop(d.From, d.To)
@@ -188,6 +189,10 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		o = st.claim(c.Body)
 	case command.Release:
 		o.Err = st.release(s.Members, c.Body)
+	case command.SetTier:
+		o.Err = st.setTier(c.Body)
+	case command.Uploaded, command.Expire:
+		o.Err = st.advance(c)
 	case command.Sums:
 		o.Err = st.report(s.Members, c.Body)
 	case command.Remove, command.RemoveSet:
@@ -217,13 +222,16 @@ type Dropped struct {
 	To     uint64 `json:"to"`
 	Reason string `json:"reason"`
 	At     int64  `json:"at,omitempty"` // Unix nanoseconds, by the log
+	// Tier is the generation of the bucket that has the records, or 0 if they are deleted.
+	Tier uint64 `json:"tier,omitempty"`
 }
 
-// mergeDrop adds a range to others, and makes one of those that touch each other.
+// mergeDrop adds a range to others, and makes one of those that touch each other, unless only one
+// of them is in a bucket.
 func mergeDrop(all []Dropped, d Dropped) []Dropped {
 	var apart []Dropped
 	for _, x := range all {
-		if x.To < d.From || x.From > d.To {
+		if x.To < d.From || x.From > d.To || (x.Tier == 0) != (d.Tier == 0) {
 			apart = append(apart, x)
 			continue
 		}

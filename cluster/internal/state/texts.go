@@ -53,13 +53,18 @@ func (s *Stream) setDictionary(content []byte) {
 }
 
 // Files returns the sidecars for the stream's directory, including its copy of a set's dictionary.
-func (s *Stream) Files() ([]Sidecar, error) {
-	shared := s.Group()[0].Dictionary()
-	if s.partition == 0 || shared == nil {
-		return s.Sidecars, nil
+func (s *Stream) Files() ([]Sidecar, error) { return s.LateFiles()() }
+
+// LateFiles returns a function that gives the present result of Files later, in any goroutine.
+func (s *Stream) LateFiles() func() ([]Sidecar, error) {
+	own, shared, first, id := s.Sidecars, s.Group()[0].Dictionary(), s.partition == 0, s.ID
+	return func() ([]Sidecar, error) {
+		if first || shared == nil {
+			return own, nil
+		}
+		b, err := metafile.CopyDictionary(metafile.DictionaryFile, shared, id)
+		return append(slices.Clone(own), Sidecar{metafile.DictionaryFile, b}), err
 	}
-	b, err := metafile.CopyDictionary(metafile.DictionaryFile, shared, s.ID)
-	return append(slices.Clone(s.Sidecars), Sidecar{metafile.DictionaryFile, b}), err
 }
 
 // learn gives texts numbers, all of them or none. One that has a number keeps it.

@@ -83,6 +83,14 @@ func (p *pieces) flush() error {
 	return p.err
 }
 
+// Flush sends what Config.Serve has written to w so far.
+func Flush(w io.Writer) error {
+	if p, ok := w.(*pieces); ok {
+		return p.flush()
+	}
+	return nil
+}
+
 // Ask is Call of a node that has yet to join: it has no Transport. Of the configuration TLS and
 // Dial are used.
 func Ask(ctx context.Context, config Config, address string, request []byte, w io.Writer) error {

@@ -1,0 +1,200 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/stream"
+)
+
+// An Archiver gives a node access to buckets: see Options.Tier.
+type Archiver = archive.Archiver
+
+// A TierReport is what an operation on a bucket did.
+type TierReport = archive.Report
+
+// SetTier sets the bucket of a stream or of a whole set. settings is the String of a tier.Settings, or ""
+// for no bucket. No object is moved. The leader first checks that it can write there; every other node
+// needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
+// stream.ErrNotFound, and those of the bucket.
+func (n *Node) SetTier(ctx context.Context, name, settings string) error {
+	e, l, err := n.lookup(ctx, name)
+	if err != nil {
+		return err
+	}
+	if l.set != [16]byte{} && l.name == name {
+		return fmt.Errorf("%w: %s is one partition; a replicated set has one bucket", stream.ErrOption, name)
+	}
+	if err := n.requireLevel(ctx, state.LevelTiers, "buckets"); err != nil {
+		return err
+	}
+	x := state.NewTier{From: l.tier.Generation}
+	if settings != "" {
+		if n.o.Tier == nil {
+			return errNoArchiver
+		}
+		var compact bytes.Buffer
+		if err := json.Compact(&compact, []byte(settings)); err != nil {
+			return fmt.Errorf("%w: tier settings: %w", stream.ErrOption, err)
+		}
+		x.Settings = compact.String()
+		if err := n.o.Tier.Probe(ctx, x.Settings); err != nil {
+			return err
+		}
+		x.Same = locationOf(x.Settings) == locationOf(l.tier.Settings)
+	}
+	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.SetTier, Stream: l.number}, x)
+}
+
+// locationOf returns the part of valid settings that says where the bucket is.
+func locationOf(settings string) (at struct{ URL, Endpoint string }) {
+	_ = json.Unmarshal([]byte(settings), &at) // "" has none
+	at.URL = strings.TrimRight(at.URL, "/")
+	return at
+}
+
+// UploadTier uploads the sealed segments of a stream or set now. The leader also does that every few
+// seconds. Errors: those of SetTier, tier.ErrFenced, tier.ErrForked.
+func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) {
+	return n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) { return j.uploadSealed(ctx) })
+}
+
+// AdoptTier makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
+// It is needed after a restore or RecoverAlone. Errors: those of SetTier, and tier.ErrForked if the
+// bucket has records that the cluster lacks.
+func (n *Node) AdoptTier(ctx context.Context, name string) error {
+	_, err := n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) {
+		return TierReport{}, j.withCut(ctx, func(c archive.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
+	})
+	return err
+}
+
+// ExpireTier removes from the bucket the oldest segments whose records are all older than keepDays.
+// Errors: those of UploadTier.
+func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierReport, error) {
+	if keepDays <= 0 {
+		return TierReport{}, fmt.Errorf("%w: %d days to keep", stream.ErrOption, keepDays)
+	}
+	return n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, keepDays) })
+}
+
+// eachTier calls f for a stream, or for each partition. First and End of the sum are those of the last.
+func (n *Node) eachTier(ctx context.Context, name string,
+	f func(*tierJob) (TierReport, error)) (sum TierReport, err error) {
+	if _, err := n.leading(ctx); err != nil {
+		return sum, err
+	}
+	if err := n.Barrier(ctx); err != nil {
+		return sum, err
+	}
+	err = n.each(ctx, name, func(e *engine, l *listed) error {
+		j, err := e.tierJob(l)
+		if err != nil {
+			return err
+		}
+		r, err := f(j)
+		sum = TierReport{Segments: sum.Segments + r.Segments, Bytes: sum.Bytes + r.Bytes, First: r.First, End: r.End,
+			Deleted: sum.Deleted + r.Deleted, Locked: sum.Locked + r.Locked}
+		return err
+	})
+	return sum, err
+}
+
+// A tierJob is work on one stream's bucket under one generation of its settings. The log refuses
+// its commands once they have changed.
+type tierJob struct {
+	e      *engine
+	l      *listed
+	bucket *tiered
+	term   uint64
+}
+
+func (e *engine) tierJob(l *listed) (*tierJob, error) {
+	j := &tierJob{e: e, l: l, bucket: e.n.bucketOf(l.id, e.store.Dir(l.name)), term: e.n.Leader().Term}
+	switch {
+	case l.tier.Settings == "":
+		return j, fmt.Errorf("%w: %s has no bucket; see ledgerctl tier set", stream.ErrOption, l.name)
+	case j.bucket.Bucket == nil:
+		return j, errNoArchiver
+	}
+	return j, nil
+}
+
+// target returns the bucket with the progress that this node has applied.
+func (j *tierJob) target() archive.Target {
+	t := j.l.tier
+	if now := j.e.catalog.find(j.l.name); now != nil && now.id == j.l.id && now.tier.Generation == t.Generation {
+		t = now.tier
+	}
+	return archive.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded}
+}
+
+// check reads the bucket.
+func (j *tierJob) check(ctx context.Context) error {
+	return j.bucket.inOrder(j.bucket.Check(ctx, j.target()))
+}
+
+// propose logs command.Uploaded or command.Expire.
+func (j *tierJob) propose(ctx context.Context, kind command.Kind, below uint64) error {
+	return j.e.n.simpleJSON(ctx, j.e, j.l.name, command.Command{Kind: kind, Stream: j.l.number},
+		state.Progress{Generation: j.l.tier.Generation, Below: below})
+}
+
+// upload uploads what a quorum has confirmed, and then logs how far the bucket is.
+func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
+	err = j.withCut(ctx, func(c archive.Cut) error {
+		r, err := j.bucket.Upload(ctx, c)
+		sum.Segments, sum.Bytes, sum.End = sum.Segments+r.Segments, sum.Bytes+r.Bytes, r.End
+		return j.bucket.inOrder(err)
+	})
+	j.bucket.update(func(s *stream.TierStats) { s.Uploaded += sum.Bytes })
+	if sum.End > j.target().Uploaded {
+		err = errors.Join(err, j.propose(ctx, command.Uploaded, sum.End))
+	}
+	return sum, err
+}
+
+// quorumWait is for how many election timeouts uploadSealed waits for checksums.
+const quorumWait = 40
+
+// uploadSealed is upload, but waits until a quorum has confirmed all segments that have ended.
+func (j *tierJob) uploadSealed(ctx context.Context) (sum TierReport, err error) {
+	end, err := j.e.store.SealedEnd(j.l.number)
+	for waited := 0; err == nil; waited++ {
+		var r TierReport
+		r, err = j.upload(ctx)
+		sum.Segments, sum.Bytes, sum.End = sum.Segments+r.Segments, sum.Bytes+r.Bytes, r.End
+		if err != nil || r.End >= end {
+			break
+		}
+		if r.Segments > 0 {
+			waited = 0
+		}
+		if waited == 4*quorumWait {
+			err = fmt.Errorf("%w: no quorum has confirmed the checksums of %s from %d on; see ledgerctl cluster status",
+				ErrBusy, j.l.name, r.End)
+		}
+		j.e.n.pauseIn(ctx, j.e.n.o.ElectionTimeout/4)
+	}
+	return sum, err
+}
+
+// expire logs the new floor before it changes the bucket, so that a deposed leader cannot expire
+// records under outdated settings.
+func (j *tierJob) expire(ctx context.Context, keepDays int) (TierReport, error) {
+	floor, err := j.bucket.Expirable(ctx, j.target(), keepDays)
+	if err == nil && floor > 0 {
+		err = j.propose(ctx, command.Expire, floor)
+	}
+	if err != nil {
+		return TierReport{}, err
+	}
+	return j.bucket.Expire(ctx, j.target(), max(floor, j.l.tier.Floor))
+}

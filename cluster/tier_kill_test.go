@@ -1,0 +1,171 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/storetest"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
+)
+
+// A trap is an S3 server that holds one request of each stream until its sender is gone. Stream 2k loses
+// its request number k; stream 2k+1 loses only the response.
+type trap struct {
+	next http.Handler
+
+	mu       sync.Mutex
+	open     bool
+	requests map[int]int
+	held     map[int]bool
+}
+
+func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	prefix, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path+r.URL.Query().Get("prefix"), "/ledger/"), "/")
+	i, _ := strconv.Atoi(prefix)
+	t.mu.Lock()
+	n := t.requests[i]
+	t.requests[i]++
+	hold := !t.open && n >= i/2
+	t.held[i] = t.held[i] || hold
+	t.mu.Unlock()
+	if !hold {
+		t.next.ServeHTTP(w, r)
+		return
+	}
+	if i%2 == 1 && n == i/2 {
+		t.next.ServeHTTP(httptest.NewRecorder(), r)
+	}
+	_, _ = httptest.NewRecorder().Body.ReadFrom(r.Body) // or the server would not notice the sender's end
+	<-r.Context().Done()
+}
+
+func (t *trap) sprung(streams int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range streams {
+		if !t.held[i] {
+			return false
+		}
+	}
+	return true
+}
+
+// leaderOnly leaves out the requests that are not part of the leader's work.
+type leaderOnly struct{ archive.Archiver }
+
+type uncheckedBucket struct{ archive.Bucket }
+
+func (leaderOnly) Probe(context.Context, string) error { return nil }
+
+func (a leaderOnly) Open(dir, cluster string) archive.Bucket {
+	return uncheckedBucket{a.Archiver.Open(dir, cluster)}
+}
+
+func (uncheckedBucket) Check(context.Context, archive.Target) error { return nil }
+
+// TestLeaderDiesAtEveryBucketRequest gives each request of a stream's life in the bucket its own
+// stream, so that one death of the leader interrupts all of them. The life is: first upload, drop,
+// expiry, and then tail uploads, which never end.
+func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
+	const streams, expired, sealed, total = 2 * 44, 64, 128, 150
+	server := &trap{requests: make(map[int]int), held: make(map[int]bool)}
+	trapped := storetest.Fake(t, func(h http.Handler) http.Handler {
+		server.next = h
+		return server
+	})
+	direct, plain := trapped, httptest.NewServer(server.next)
+	t.Cleanup(plain.Close)
+	direct.Endpoint = plain.URL
+
+	b := newBenchWith(t, 3, nil, func(o *Options) {
+		withTier(o)
+		o.Tier, o.ElectionTimeout, o.CheckpointBytes = leaderOnly{o.Tier}, 500*time.Millisecond, 0
+		o.tierEvery, o.tailUnit = 200*time.Millisecond, 100*time.Millisecond
+	})
+	recs := records(0, total)
+	for i := expired; i < total; i++ {
+		schema.PutTime(recs[i*orders.Width():], time.Now().UnixNano())
+	}
+	name := func(i int) string { return fmt.Sprint("s", i) }
+	url := func(i int) string { return fmt.Sprint("s3://ledger/", i) }
+	for i := range streams {
+		b.ok(b.atLeader(func(n *Node) error { return n.Create(b.ctx, name(i), smallOrders) }))
+		b.append(name(i), 1, recs[:sealed*orders.Width()])
+		b.append(name(i), 2, recs[sealed*orders.Width():])
+	}
+	tiers := make([]*tier.Tier, streams)
+	stores := make([]bucket.Bucket, streams)
+	for i := range streams {
+		var err error
+		stores[i], err = bucket.Open(url(i), direct)
+		b.ok(err)
+		b.await("all have sealed", func() bool {
+			return b.hasFile(0, name(i), expired) && b.hasFile(1, name(i), expired) && b.hasFile(2, name(i), expired)
+		})
+		tiers[i], err = tier.Open(filepath.Join(b.dirs[0], name(i)), stores[i], tier.Options{})
+		b.ok(err)
+	}
+	// The disks are read first: a record that leaves them must be in the bucket by then.
+	safe := func(i int) (done bool) {
+		copies := 0
+		for node := range b.dirs {
+			if b.hasFile(node, name(i), expired) {
+				copies++
+			}
+		}
+		if copies >= 2 {
+			return false
+		}
+		s, err := tiers[i].Status(b.ctx)
+		b.ok(err)
+		r, err := tiers[i].Verify(b.ctx, tier.VerifyOptions{})
+		b.ok(err)
+		if s.First > expired || s.End < sealed || len(r.Problems) > 0 {
+			t.Fatalf("%s is on %d disks, and the bucket has %+v, %v", name(i), copies, s, r.Problems)
+		}
+		return s.First == expired && s.Recovery == total
+	}
+	for i := range streams {
+		s := tier.Settings{URL: url(i), Options: trapped, KeepDays: 1, TailSeconds: 5}
+		b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name(i), s.String()) }))
+		b.keep(name(i), keepOne)
+	}
+	b.await("every stream's request is held", func() bool {
+		for i := range streams {
+			safe(i)
+		}
+		return server.sprung(streams)
+	})
+	if !safe(streams - 1) {
+		t.Fatal("a stream's life has more requests than the test has streams for")
+	}
+	dead := slices.Index(b.nodes, b.leader())
+	b.stop(dead)
+	server.mu.Lock()
+	server.open = true
+	server.mu.Unlock()
+	for i := range streams {
+		b.await("the next leader finishes "+name(i), func() bool { return safe(i) })
+	}
+	for i := range streams {
+		dir := filepath.Join(t.TempDir(), name(i))
+		id := metafile.FormatID(b.info(filepath.Join(b.dirs[0], name(i))).ID)
+		r, err := tier.Restore(b.ctx, stores[i], id, dir, tier.Options{})
+		b.ok(err)
+		b.equal([]stream.Seq{r.First, r.End}, []stream.Seq{expired, total})
+	}
+}

@@ -1,0 +1,274 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/ledger/cluster/internal/replica"
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/cluster/internal/transport"
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/stream"
+)
+
+// A TierAction is what a TierRequest asks for.
+type TierAction string
+
+// The actions are the methods of Node with those names.
+const (
+	SetTier    TierAction = "set"
+	UploadTier TierAction = "upload"
+	AdoptTier  TierAction = "adopt"
+	ExpireTier TierAction = "expire"
+)
+
+// A TierRequest is an operation on the bucket of a replicated stream.
+type TierRequest struct {
+	Action   TierAction `json:"action"`
+	Settings string     `json:"settings,omitempty"`  // for SetTier
+	KeepDays int        `json:"keep_days,omitempty"` // for ExpireTier
+}
+
+// A request is a file next to the checkpoint, as for a backup: choosing a bucket decides where a
+// node sends its credentials, so it takes write access to a node's directory. The node renames the
+// file when it starts the work, and writes the response beside it.
+const (
+	tierRequestPrefix = "tier-request."
+	tierRunningPrefix = "tier-running."
+	tierReplyPrefix   = "tier-response."
+
+	tierPickup = 15 * time.Second // how long a node may take to start the work, or to find a leader
+	opTier     = "tier"
+)
+
+type tierQuestion struct {
+	TierRequest
+	Stream string `json:"stream"`
+}
+
+type tierResponse struct {
+	Report TierReport `json:"report"`
+	Error  string     `json:"error,omitempty"`
+	Kinds  []string   `json:"kinds,omitempty"` // keys of tierErrors
+}
+
+// tierErrors are the errors that errors.Is still finds in a response.
+var tierErrors = map[string]error{"fenced": archive.ErrFenced, "forked": archive.ErrForked, "level": ErrLevel,
+	"not_leader": ErrNotLeader, "unknown": ErrUnknown, "busy": ErrBusy, "option": stream.ErrOption,
+	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt}
+
+func respond(r TierReport, err error) tierResponse {
+	x := tierResponse{Report: r}
+	if err != nil {
+		x.Error = err.Error()
+	}
+	for kind, known := range tierErrors {
+		if errors.Is(err, known) {
+			x.Kinds = append(x.Kinds, kind)
+		}
+	}
+	return x
+}
+
+// A responseError is an error of another process.
+type responseError struct{ x tierResponse }
+
+func (e responseError) Error() string { return e.x.Error }
+
+func (e responseError) Is(target error) bool {
+	return slices.ContainsFunc(e.x.Kinds, func(kind string) bool { return errors.Is(tierErrors[kind], target) })
+}
+
+func decodeResponse(b []byte) (TierReport, error) {
+	var x tierResponse
+	if err := json.Unmarshal(b, &x); err != nil || x.Error == "" {
+		return x.Report, err
+	}
+	return x.Report, responseError{x}
+}
+
+// RequestTier asks the running node, leader or follower, that has the stream or set in dir to work on
+// its bucket, and waits for the result. It needs write access to the node's directory. Errors: those
+// of the action, ErrNoCluster, and ErrClosed if the node is not running.
+func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, error) {
+	fsys := disk.OS()
+	dir, err := filepath.EvalSymlinks(dir)
+	if err == nil {
+		dir, err = filepath.Abs(dir)
+	}
+	if err != nil {
+		return TierReport{}, err
+	}
+	root, ok := streamdir.NodeRoot(fsys, dir)
+	if !ok {
+		return TierReport{}, fmt.Errorf("%w: %s is not in a node's directory", ErrNoCluster, dir)
+	}
+	b, err := json.Marshal(tierQuestion{r, replica.New(fsys, root, stream.OpenOptions{}).NameOf(dir)})
+	if err != nil {
+		return TierReport{}, err
+	}
+	folder, id := filepath.Join(root, nodeDir), randomID()
+	path := func(prefix string) string { return filepath.Join(folder, prefix+id) }
+	defer func() {
+		for _, prefix := range []string{tierRequestPrefix, tierRunningPrefix, tierReplyPrefix} {
+			_ = fsys.Remove(path(prefix)) // at most one is left
+		}
+	}()
+	if stopped(fsys, folder) {
+		return TierReport{}, fmt.Errorf("%w: the node in %s is not running; start it, or use another node", ErrClosed, root)
+	}
+	if err := disk.Replace(fsys, path(tierRequestPrefix), disk.Content(b)); err != nil {
+		return TierReport{}, fmt.Errorf("cannot ask the node: %w", err)
+	}
+	for began := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return TierReport{}, errors.Join(ErrUnknown, ctx.Err())
+		case <-time.After(requestsEvery / 5):
+		}
+		if b, err := streamdir.Read(fsys, path(tierReplyPrefix), answerMax); !errors.Is(err, fs.ErrNotExist) {
+			if err != nil {
+				return TierReport{}, err
+			}
+			return decodeResponse(b)
+		}
+		if time.Since(began) > tierPickup && fsys.Remove(path(tierRequestPrefix)) == nil {
+			return TierReport{}, fmt.Errorf("%w: the node in %s did not respond; it may run an older release", ErrLevel, root)
+		}
+		if stopped(fsys, folder) {
+			return TierReport{}, fmt.Errorf("%w: the node in %s stopped; run the command again", ErrUnknown, root)
+		}
+	}
+}
+
+// stopped reports whether no node has the lock of a folder.
+func stopped(fsys disk.FS, folder string) bool {
+	lock, err := fsys.Lock(folder)
+	return err == nil && lock.Close() == nil
+}
+
+// startTierRequest starts the work if name is a request in folder.
+func (n *Node) startTierRequest(folder, name string) {
+	id, ok := strings.CutPrefix(name, tierRequestPrefix)
+	running := filepath.Join(folder, tierRunningPrefix+id)
+	if !ok || strings.HasSuffix(id, disk.TempSuffix) || n.fsys.Rename(filepath.Join(folder, name), running) != nil {
+		return
+	}
+	n.done.Go(func() {
+		var (
+			q tierQuestion
+			r TierReport
+		)
+		b, err := streamdir.Read(n.fsys, running, answerMax)
+		if err == nil {
+			err = json.Unmarshal(b, &q)
+		}
+		if err == nil {
+			r, err = n.tierAtLeader(q)
+		}
+		if _, gone := n.fsys.Stat(running); gone != nil {
+			return // nobody waits any more
+		}
+		if b, err = json.Marshal(respond(r, err)); err == nil {
+			err = disk.Replace(n.fsys, filepath.Join(folder, tierReplyPrefix+id), disk.Content(b))
+		}
+		if err != nil {
+			n.o.Logger.Error("cannot respond to a tier command", "err", err)
+		}
+		_ = n.fsys.Remove(running)
+	})
+}
+
+// tierAtLeader sends a question to the leader. Every action is idempotent, so it retries when the
+// leader changes.
+func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
+	for deadline := (time.Time{}); ; n.pause(n.o.ElectionTimeout / 2) {
+		retry := false
+		if l := n.Leader(); l.Here || l.Node == 0 {
+			r, err = n.doTier(n.ctx, q)
+		} else {
+			b := replica.Buffer{Limit: tierResponseMax}
+			if err = n.call(n.ctx, l.Node, question{Op: opTier, Tier: &q}, &b); err == nil {
+				r, err = decodeResponse(b.Bytes())
+			} else if n.level.Load() < state.LevelTiers {
+				return r, n.requireLevel(n.ctx, state.LevelTiers, "buckets")
+			} else {
+				retry = true
+			}
+		}
+		if deadline.IsZero() {
+			deadline = time.Now().Add(tierPickup)
+		}
+		retry = retry || errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown)
+		if !retry || n.ctx.Err() != nil || time.Now().After(deadline) {
+			return r, err
+		}
+	}
+}
+
+// doTier answers a question at the leader. It ends when this node stops leading.
+func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err error) {
+	now := n.led(ctx)
+	if !now.Here {
+		return r, n.leaderError()
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		n.awaitTermEnd(ctx, now.Term)
+		cancel()
+	}()
+	switch q.Action {
+	case SetTier:
+		err = n.SetTier(ctx, q.Stream, q.Settings)
+	case UploadTier:
+		r, err = n.UploadTier(ctx, q.Stream)
+	case AdoptTier:
+		err = n.AdoptTier(ctx, q.Stream)
+	case ExpireTier:
+		r, err = n.ExpireTier(ctx, q.Stream, q.KeepDays)
+	default:
+		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = errors.Join(ErrUnknown, err)
+	}
+	return r, err
+}
+
+// A leader pads a slow response with spaces, so that the connection does not time out.
+const (
+	tierPadEvery    = 10 * time.Second
+	tierResponseMax = 1 << 20
+)
+
+// serveTier answers a follower's question.
+func (n *Node) serveTier(ctx context.Context, q *tierQuestion, w io.Writer) error {
+	if q == nil {
+		return errors.New("no tier request")
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var padding sync.WaitGroup
+	padding.Go(func() {
+		for n.pauseIn(ctx, tierPadEvery); ctx.Err() == nil; n.pauseIn(ctx, tierPadEvery) {
+			if _, err := w.Write([]byte(" ")); err != nil || transport.Flush(w) != nil {
+				cancel()
+			}
+		}
+	})
+	x := respond(n.doTier(ctx, *q))
+	cancel()
+	padding.Wait()
+	return json.NewEncoder(w).Encode(x)
+}

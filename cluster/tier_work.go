@@ -1,0 +1,162 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"time"
+
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/stream"
+)
+
+// Intervals of the work on buckets.
+const (
+	tierEveryMax = 5 * time.Second
+	checkTurns   = 12 // a node that has nothing to upload reads the bucket once in so many turns
+	expireEvery  = 24 * time.Hour
+)
+
+// A tierWorker is the goroutine of one stream's bucket. It ends when either number changes.
+type tierWorker struct {
+	generation uint64
+	term       uint64 // in which this node leads; 0 for a follower
+	stop       func() // waits for the end
+}
+
+// superviseTiers runs one worker for each stream that has a bucket. No other goroutine of the
+// engine waits for a bucket.
+func (e *engine) superviseTiers() {
+	workers := make(map[uint32]tierWorker)
+	t := time.NewTicker(e.n.o.tierEvery / 4)
+	defer t.Stop()
+	for {
+		now, changed := e.n.roles.get()
+		term := uint64(0)
+		if now.Here && now.ready {
+			term = now.Term
+		}
+		wanted := make(map[uint32]*listed)
+		if e.ctx.Err() == nil {
+			wanted = e.catalog.tiered()
+		}
+		for number, w := range workers {
+			if l := wanted[number]; l == nil || l.tier.Generation != w.generation || term != w.term {
+				w.stop()
+				delete(workers, number)
+			}
+		}
+		if e.ctx.Err() != nil && len(workers) == 0 {
+			return
+		}
+		for number, l := range wanted {
+			if _, ok := workers[number]; !ok {
+				workers[number] = e.startTierWorker(l, term)
+			}
+		}
+		select {
+		case <-e.ctx.Done():
+		case <-changed:
+		case <-t.C:
+		}
+	}
+}
+
+func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
+	ctx, cancel := context.WithCancel(e.ctx)
+	j, unusable := e.tierJob(l)
+	var schedule archive.Schedule
+	_ = json.Unmarshal([]byte(l.tier.Settings), &schedule) // the bucket reports invalid settings
+	j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = 0, time.Time{} })
+	var running sync.WaitGroup
+	every := e.n.o.tierEvery
+	switch {
+	case unusable != nil:
+		running.Go(func() { j.repeat(ctx, checkTurns*every, func() error { return unusable }) })
+	case term == 0:
+		running.Go(func() {
+			e.n.pauseIn(ctx, every) // a node that is about to lead sends no request
+			j.repeat(ctx, checkTurns*every, func() error { return j.check(ctx) })
+		})
+	default:
+		turn := leaderTurn{j: j, keepDays: schedule.KeepDays}
+		running.Go(func() { j.repeat(ctx, every, func() error { return turn.run(ctx) }) })
+		if schedule.TailSeconds > 0 {
+			running.Go(func() {
+				j.repeat(ctx, time.Duration(schedule.TailSeconds)*e.n.o.tailUnit, func() error { return j.shipTail(ctx) })
+			})
+		}
+	}
+	return tierWorker{generation: l.tier.Generation, term: term, stop: func() {
+		cancel()
+		running.Wait()
+	}}
+}
+
+// repeat calls f at once and then at intervals, until ctx ends. After errors the interval grows.
+func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() error) {
+	for wait := every; ctx.Err() == nil; j.e.n.pauseIn(ctx, wait) {
+		if err := f(); err == nil {
+			wait = every
+		} else {
+			j.e.n.noteTier(ctx, j.bucket, j.l.name, err)
+			wait = min(2*wait, max(every, checkTurns*j.e.n.o.tierEvery))
+		}
+	}
+}
+
+// A leaderTurn uploads, drops what the bucket has, and expires.
+type leaderTurn struct {
+	j        *tierJob
+	keepDays int
+
+	published *listed // the settings of the last upload that succeeded
+	idle      int     // turns since the last request
+	expired   time.Time
+}
+
+func (t *leaderTurn) run(ctx context.Context) (err error) {
+	j := t.j
+	l := j.e.catalog.find(j.l.name)
+	if l == nil || l.id != j.l.id || l.tier.Generation != j.l.tier.Generation {
+		return nil // the worker is about to be stopped
+	}
+	if _, sealed := j.e.store.Next(l.number, l.tier.Uploaded); sealed || l != t.published {
+		t.idle = 0
+		if _, err := j.upload(ctx); err != nil {
+			return err
+		}
+		t.published = l
+	} else if t.idle++; t.idle >= checkTurns {
+		if err := j.check(ctx); err != nil {
+			return err
+		}
+		t.idle = 0
+	}
+	if !l.policy.IsZero() {
+		_, err = j.e.n.retainOne(ctx, j.e, l, l.policy, false)
+	}
+	if t.keepDays > 0 && time.Since(t.expired) > expireEvery {
+		if _, err := j.expire(ctx, t.keepDays); err != nil {
+			return err
+		}
+		t.expired = time.Now()
+	}
+	return err
+}
+
+// shipTail uploads the records that are not sealed yet.
+func (j *tierJob) shipTail(ctx context.Context) error {
+	began := time.Now()
+	return j.withCut(ctx, func(c archive.Cut) error {
+		end, err := j.bucket.ShipTail(ctx, c)
+		if errors.Is(err, stream.ErrNotFound) && c.Uploaded == 0 {
+			return nil // the first upload comes first
+		}
+		if err == nil && uint64(end) >= c.End {
+			j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = end, began })
+		}
+		return err
+	})
+}

@@ -1,0 +1,101 @@
+// Package archive is the interface between a cluster and a bucket. It lets package cluster upload
+// without linking the S3 client, and package tier without linking Raft.
+package archive
+
+import (
+	"context"
+	"errors"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+)
+
+// Package tier documents and exports these errors.
+var (
+	ErrFenced = errors.New("tier: another copy of the stream owns it in the bucket; see ledgerctl tier adopt")
+	ErrForked = errors.New("tier: the bucket has other records under the same numbers")
+)
+
+// ErrBehind means that the cluster has uploaded from a later state than the given one. Retry with a new Cut.
+var ErrBehind = errors.New("tier: the bucket is ahead of this node")
+
+// An Archiver gives a cluster node access to buckets.
+type Archiver interface {
+	// Probe checks settings, and that this process can write to their bucket.
+	Probe(ctx context.Context, settings string) error
+	// Open returns the bucket of the replica in dir. It sends no request.
+	Open(dir, cluster string) Bucket
+}
+
+// A Target is a stream's bucket as the replicated state has it.
+type Target struct {
+	Stream   [16]byte
+	Settings string // as in stream.Info
+	Term     uint64 // nothing that was cached in another term is used
+	Uploaded uint64 // the log says that the bucket has the records below
+}
+
+// StateFile, in the folder metafile.Tier of a stream that is not replicated, has its Owner.
+const StateFile = "state.json"
+
+// An Owner is a copy of a stream that may write to its bucket.
+type Owner struct {
+	Owner string `json:"owner"`
+	Epoch uint64 `json:"epoch,string"`
+}
+
+// A Cut is a replicated stream at one log entry.
+type Cut struct {
+	Target
+	Index     uint64
+	End       uint64           // after the last record
+	Snapshot  *stream.Snapshot // of the local disk, up to End or further
+	Retention retention.Policy
+	Sidecars  map[string][]byte // by file name
+	Consumers []metafile.Consumer
+	Producers []byte // their file at End, or nil
+	// Previous owned the bucket when the cluster adopted the stream. The cluster takes over from it.
+	Previous Owner
+	// Agreed reports whether a quorum has this sealed file.
+	Agreed func(context.Context, segment.Header) bool
+}
+
+// A Report is what an operation did.
+type Report struct {
+	Segments int    `json:"segments,omitempty"` // uploaded or expired
+	Bytes    int64  `json:"bytes,omitempty"`    // uploaded
+	First    uint64 `json:"first,omitempty"`    // after an expiry, the bucket has the records from here
+	End      uint64 `json:"end,omitempty"`      // after an upload, it has those below
+	Deleted  int    `json:"deleted,omitempty"`  // objects
+	Locked   int    `json:"locked,omitempty"`   // objects that could not be deleted yet
+}
+
+// A Schedule is the periodic work that settings ask for.
+type Schedule struct {
+	TailSeconds int `json:"tail_seconds"`
+	KeepDays    int `json:"keep_days"`
+}
+
+// A Bucket is the archive of one replicated stream. It is safe for concurrent use.
+type Bucket interface {
+	stream.Remote
+	// Check reads the bucket, and fails if it lacks what the log says, or has another owner.
+	Check(ctx context.Context, t Target) error
+	// Upload stores the sealed segments that a quorum has. The report also counts after an error.
+	Upload(ctx context.Context, c Cut) (Report, error)
+	// ShipTail stores the records after them, and returns where the bucket's records end.
+	ShipTail(ctx context.Context, c Cut) (stream.Seq, error)
+	// Confirm returns the chosen segments that the bucket is verified to have.
+	Confirm(ctx context.Context, t Target, chosen []retention.Dropped) ([]retention.Dropped, error)
+	// Expirable returns the sequence number below which all segments are older than that many days.
+	Expirable(ctx context.Context, t Target, days int) (floor uint64, err error)
+	// Expire removes the segments below floor, and deletes the objects that are no longer needed.
+	Expire(ctx context.Context, t Target, floor uint64) (Report, error)
+	// Adopt makes the cluster the owner.
+	Adopt(ctx context.Context, c Cut) error
+	// Requests counts the requests since Open.
+	Requests() []stream.TierRequests
+	Close() error
+}

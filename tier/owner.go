@@ -1,0 +1,85 @@
+package tier
+
+import (
+	"cmp"
+	"fmt"
+
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/stream"
+)
+
+var errReplicated = fmt.Errorf("%w: its leader writes to the bucket; see cluster.RequestTier", stream.ErrReplicated)
+
+// replicated reports whether the stream is a cluster's. Then the owner is the cluster's ID, in any
+// epoch, and there is no State on disk.
+func (t *Tier) replicated() bool { return t.info.Durability == stream.Replicated }
+
+// owns reports whether this copy of the stream, whose state is s, may follow a root.
+func (t *Tier) owns(s State, root *Root) bool {
+	if t.replicated() {
+		return root.Owner == t.o.Owner
+	}
+	return s.Owner == root.Owner && s.Epoch == root.Epoch
+}
+
+func (t *Tier) checkOwner(s State, root *Root) error {
+	if t.owns(s, root) {
+		return nil
+	}
+	return fmt.Errorf("%w: root %d is of owner %.8s", ErrFenced, root.Number, root.Owner)
+}
+
+// claim makes this copy of the stream the owner of a bucket that has none. It is ErrFenced
+// where another copy is it.
+func (t *Tier) claim(base *Root) error {
+	s := t.state
+	if t.replicated() {
+		s = State{}
+	}
+	switch {
+	case s.Owner != "" && (base == nil || t.owns(s, base)):
+		return nil
+	case s.Owner == "" && base == nil:
+		s = State{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
+	case s.Owner == "" && base.Owner == t.o.Owner: // a replica of the one that began
+		s = State{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
+	default:
+		return fmt.Errorf("%w: root %d is of owner %.8s, epoch %d, and this copy is %.8s, epoch %d", ErrFenced,
+			base.Number, base.Owner, base.Epoch, cmp.Or(s.Owner, t.o.Owner, "none"), s.Epoch)
+	}
+	return t.setState(s)
+}
+
+// setState stores the state. The caller has the turn.
+func (t *Tier) setState(s State) error {
+	if !t.replicated() {
+		if err := s.write(t.fsys, t.dir); err != nil {
+			return err
+		}
+	}
+	t.state = s
+	return nil
+}
+
+// shorter is the error for a stream that lacks what the bucket has. A replica only has to catch
+// up with what its own cluster has uploaded.
+func (t *Tier) shorter(root *Root) error {
+	if t.replicated() && root.Owner == t.o.Owner {
+		return archive.ErrBehind
+	}
+	return ErrForked
+}
+
+// checkOrder keeps a deposed leader from publishing an older state than the root has.
+func (t *Tier) checkOrder(root *Root, s *source) error {
+	switch {
+	case s.cut == nil:
+	case root == nil && s.cut.Uploaded > 0:
+		return lostUploads(t, s.cut.Target)
+	case root != nil && root.Index > s.cut.Index:
+		return fmt.Errorf("%w: root %d is of log entry %d, and this node is at %d; if this persists, "+
+			"the cluster's disks were rolled back: restore from the bucket",
+			archive.ErrBehind, root.Number, root.Index, s.cut.Index)
+	}
+	return nil
+}

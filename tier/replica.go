@@ -1,0 +1,257 @@
+package tier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"sync"
+	"time"
+
+	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/producer"
+	"example.com/ledger/retention"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier/bucket"
+)
+
+// clusterPatience is short because a node retries by itself, and counts each failure.
+const clusterPatience = 20 * time.Second
+
+// ServeCluster is for Options.Tier of package cluster. With it the leader uploads, and every node
+// reads, the buckets of replicated streams. Options.Owner and Options.Sync do not apply.
+func ServeCluster(o Options) archive.Archiver {
+	if o.Patience == 0 {
+		o.Patience = clusterPatience
+	}
+	o.Sync = nil
+	return archiver{o}
+}
+
+type archiver struct{ o Options }
+
+// Probe implements archive.Archiver.
+func (archiver) Probe(ctx context.Context, settings string) error {
+	s, err := SettingsOf(stream.Info{Tier: settings})
+	if err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	b, err := bucket.Open(s.URL, s.Options)
+	if err != nil {
+		return err
+	}
+	return bucket.Probe(ctx, b)
+}
+
+// Open implements archive.Archiver.
+func (a archiver) Open(dir, cluster string) archive.Bucket {
+	r := &replica{o: a.o}
+	r.o.Owner, r.o.requests = cluster, new(requestStats)
+	ctx, cancel := context.WithCancel(context.Background())
+	r.Remote, r.cancel = NewRemote(ctx, dir, r.o), cancel
+	return r
+}
+
+// A replica is the bucket of one replicated stream on one node.
+type replica struct {
+	*Remote
+	o      Options
+	cancel context.CancelFunc
+
+	opening  sync.Mutex
+	t        *Tier
+	settings string // of t
+	term     uint64
+}
+
+// open returns the Tier for a target.
+func (r *replica) open(target archive.Target) (*Tier, error) {
+	r.opening.Lock()
+	defer r.opening.Unlock()
+	if r.t != nil && r.settings == target.Settings && r.term == target.Term {
+		return r.t, nil
+	}
+	t, _, err := openWith(r.dir, stream.Info{Tier: target.Settings}, r.o)
+	if err == nil && t.info.ID != target.Stream {
+		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, r.dir)
+	}
+	if err == nil {
+		r.t, r.settings, r.term = t, target.Settings, target.Term
+	}
+	return t, err
+}
+
+// withCut calls f with the Tier and the stream at c.
+func (r *replica) withCut(c archive.Cut, what string, f func(*Tier, *source) error) error {
+	t, err := r.open(c.Target)
+	if err != nil {
+		return err
+	}
+	files, err := t.filesAt(c)
+	if err == nil {
+		err = f(t, &source{snap: c.Snapshot, durable: c.End, files: files, cut: &c})
+	}
+	return t.failed(what, err)
+}
+
+// filesAt returns the small files of a replica. They describe an ordinary stream, which is what
+// a restore creates.
+func (t *Tier) filesAt(c archive.Cut) (f *smallFiles, err error) {
+	f = &smallFiles{content: make(map[string][]byte)}
+	maps.Copy(f.content, c.Sidecars)
+	for _, x := range c.Consumers {
+		if f.content[metafile.Consumers+"/"+x.Name+consumerSuffix], err = x.Encode(); err != nil {
+			return nil, err
+		}
+	}
+	f.producersAt = func(end uint64) ([]byte, error) {
+		if c.Producers == nil {
+			return nil, nil
+		}
+		table, err := producer.Decode(c.Producers, t.info.ID)
+		if err != nil {
+			return nil, err
+		}
+		table.Cut(end, func(b producer.Batch) bool { return b.End() > end })
+		return table.Encode(t.info.ID, end), nil
+	}
+	m, err := readStreamFile(t.dir)
+	if err != nil {
+		return nil, err
+	}
+	if m.ID != t.id() {
+		return nil, stream.ErrStreamChanged
+	}
+	m.Durability, m.Numbered = stream.Commit.String(), c.Producers != nil
+	m.Tier, m.Retention = []byte(c.Settings), c.Retention
+	if f.content[metafile.StreamFile], err = m.Encode(); err != nil {
+		return nil, err
+	}
+	if f.set, err = membershipOf(t.dir); err != nil {
+		return nil, err
+	}
+	return f, f.read(t, metafile.DropsFile)
+}
+
+// Check implements archive.Bucket.
+func (r *replica) Check(ctx context.Context, target archive.Target) error {
+	t, err := r.open(target)
+	if err != nil {
+		return err
+	}
+	root, err := t.refresh(ctx)
+	switch {
+	case err != nil:
+	case root == nil && target.Uploaded > 0 || root != nil && root.End < target.Uploaded:
+		err = lostUploads(t, target)
+	case root != nil && target.Uploaded > 0:
+		err = t.checkOwner(State{}, root)
+	}
+	return t.failed("check", err)
+}
+
+func lostUploads(t *Tier, target archive.Target) error {
+	return fmt.Errorf("%w: the cluster uploaded the records below %d, but %s lacks them on this node; "+
+		"check that every node reaches the same bucket, then run ledgerctl tier verify",
+		ErrCorrupt, target.Uploaded, t.store.b)
+}
+
+// Upload implements archive.Bucket.
+func (r *replica) Upload(ctx context.Context, c archive.Cut) (archive.Report, error) {
+	var report UploadReport
+	err := r.withCut(c, "upload", func(t *Tier, s *source) error {
+		t.work.Lock()
+		defer t.work.Unlock()
+		if t.seen() == nil {
+			if err := t.takeOver(ctx, s); err != nil {
+				return err
+			}
+		}
+		return t.upload(ctx, s, &report)
+	})
+	return archive.Report{Segments: report.Segments, Bytes: report.Bytes, End: uint64(report.End)}, err
+}
+
+// ShipTail implements archive.Bucket.
+func (r *replica) ShipTail(ctx context.Context, c archive.Cut) (end stream.Seq, err error) {
+	err = r.withCut(c, "newest records", func(t *Tier, s *source) (err error) {
+		t.tail.mu.Lock()
+		defer t.tail.mu.Unlock()
+		if err = t.CheckOwner(ctx); err == nil {
+			end, err = t.shipTail(ctx, s)
+		}
+		return err
+	})
+	return end, err
+}
+
+// Adopt implements archive.Bucket.
+func (r *replica) Adopt(ctx context.Context, c archive.Cut) error {
+	return r.withCut(c, "adopt", func(t *Tier, s *source) error {
+		t.work.Lock()
+		defer t.work.Unlock()
+		return t.adopt(ctx, s, nil)
+	})
+}
+
+// Confirm implements archive.Bucket. It does not wait for a running upload.
+func (r *replica) Confirm(ctx context.Context, target archive.Target,
+	chosen []retention.Dropped) ([]retention.Dropped, error) {
+	t, err := r.open(target)
+	if err != nil {
+		return nil, err
+	}
+	sure, err := t.confirm(ctx, State{}, chosen)
+	if len(sure) > 0 {
+		r.opening.Lock() // one writer of the summary
+		defer r.opening.Unlock()
+		t.summarize(ctx, sure)
+	}
+	return sure, t.failed("confirm", err)
+}
+
+// Expirable implements archive.Bucket.
+func (r *replica) Expirable(ctx context.Context, target archive.Target, days int) (uint64, error) {
+	t, err := r.open(target)
+	if err != nil {
+		return 0, err
+	}
+	before := Settings{KeepDays: days}.Cutoff(time.Now(), t.info.Schema.Unit())
+	report, err := t.Expire(ctx, ExpireOptions{Before: before, DryRun: true})
+	if err != nil || report.Segments == 0 {
+		return 0, err
+	}
+	return uint64(report.First), nil
+}
+
+// Expire implements archive.Bucket.
+func (r *replica) Expire(ctx context.Context, target archive.Target, floor uint64) (archive.Report, error) {
+	t, err := r.open(target)
+	if err != nil {
+		return archive.Report{}, err
+	}
+	x, err := t.expireBelow(ctx, ExpireOptions{Before: math.MaxInt64}, floor)
+	return archive.Report{Segments: x.Segments, First: uint64(x.First), Deleted: x.Deleted, Locked: x.Locked}, err
+}
+
+// Requests implements archive.Bucket.
+func (r *replica) Requests() []stream.TierRequests { return r.o.requests.list() }
+
+// Close implements archive.Bucket.
+func (r *replica) Close() error {
+	r.cancel()
+	return r.Remote.Close()
+}
+
+// takeOver adopts a bucket that the stream owned before it was replicated.
+func (t *Tier) takeOver(ctx context.Context, s *source) error {
+	if s.cut.Previous.Owner == "" {
+		return nil
+	}
+	if err := t.adopt(ctx, s, &s.cut.Previous); !errors.Is(err, ErrNone) {
+		return err
+	}
+	return nil
+}
