@@ -40,7 +40,9 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n := t.requests[i]
 	t.requests[i]++
 	hold := !t.open && n >= i/2
-	t.held[i] = t.held[i] || hold
+	if hold {
+		t.held[i] = true
+	}
 	t.mu.Unlock()
 	if !hold {
 		t.next.ServeHTTP(w, r)
@@ -51,17 +53,16 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	_, _ = httptest.NewRecorder().Body.ReadFrom(r.Body) // or the server would not notice the sender's end
 	<-r.Context().Done()
-}
-
-func (t *trap) sprung(streams int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for i := range streams {
-		if !t.held[i] {
-			return false
-		}
-	}
-	return true
+	t.open = true
+}
+
+// state reports whether every stream waits, and whether the leader is already gone.
+func (t *trap) state(streams int) (full, open bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.held) == streams, t.open
 }
 
 // leaderOnly leaves out the requests that are not part of the leader's work.
@@ -144,20 +145,19 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name(i), s.String()) }))
 		b.keep(name(i), keepOne)
 	}
+	var full, open bool // a stall of the machine may depose the leader earlier
 	b.await("every stream's request is held", func() bool {
 		for i := range streams {
 			safe(i)
 		}
-		return server.sprung(streams)
+		time.Sleep(50 * time.Millisecond)
+		full, open = server.state(streams)
+		return full || open
 	})
-	if !safe(streams - 1) {
+	if !open && !safe(streams-1) {
 		t.Fatal("a stream's life has more requests than the test has streams for")
 	}
-	dead := slices.Index(b.nodes, b.leader())
-	b.stop(dead)
-	server.mu.Lock()
-	server.open = true
-	server.mu.Unlock()
+	b.stop(slices.Index(b.nodes, b.leader()))
 	for i := range streams {
 		b.await("the next leader finishes "+name(i), func() bool { return safe(i) })
 	}

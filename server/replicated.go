@@ -104,6 +104,9 @@ func (h *Handle) Stats() (stream.Stats, error) {
 	if h.replicated() {
 		s.DurableSeq, s.DurableLag = s.NextSeq, 0
 	}
+	if node := h.registry.o.Node; node != nil && h.replicated() {
+		s.Tier = node.TierStats(h.Name())
+	}
 	return s, err
 }
 

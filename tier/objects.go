@@ -91,17 +91,7 @@ func (o *Objects) own(key string) error {
 // CheckOwner returns ErrFenced unless this copy of the stream is the one that writes to the
 // bucket, and ErrNone where nothing was uploaded.
 func (t *Tier) CheckOwner(ctx context.Context) error {
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
-	var s State
-	if err == nil {
-		s, err = readState(t.fsys, t.dir, t.id())
-	}
-	if err == nil {
-		err = t.checkOwner(s, root)
-	}
+	err := t.refreshOwned(ctx)
 	if errors.Is(err, context.Canceled) {
 		return err
 	}

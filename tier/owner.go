@@ -2,6 +2,7 @@ package tier
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 
 	"example.com/ledger/internal/archive"
@@ -27,6 +28,22 @@ func (t *Tier) checkOwner(s State, root *Root) error {
 		return nil
 	}
 	return fmt.Errorf("%w: root %d is of owner %.8s", ErrFenced, root.Number, root.Owner)
+}
+
+// refreshOwned reads the newest root, which must exist and be this copy's.
+func (t *Tier) refreshOwned(ctx context.Context) error {
+	root, err := t.refresh(ctx)
+	if err == nil && root == nil {
+		err = ErrNone
+	}
+	var s State
+	if err == nil {
+		s, err = readState(t.fsys, t.dir, t.id())
+	}
+	if err == nil {
+		err = t.checkOwner(s, root)
+	}
+	return err
 }
 
 // claim makes this copy of the stream the owner of a bucket that has none. It is ErrFenced

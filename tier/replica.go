@@ -179,7 +179,7 @@ func (r *replica) ShipTail(ctx context.Context, c archive.Cut) (end stream.Seq, 
 	err = r.withCut(c, "newest records", func(t *Tier, s *source) (err error) {
 		t.tail.mu.Lock()
 		defer t.tail.mu.Unlock()
-		if err = t.CheckOwner(ctx); err == nil {
+		if err = t.refreshOwned(ctx); err == nil {
 			end, err = t.shipTail(ctx, s)
 		}
 		return err

@@ -29,7 +29,7 @@ func (t *Tier) ShipTail(ctx context.Context) (stream.Seq, error) {
 	t.tail.mu.Lock()
 	defer t.tail.mu.Unlock()
 	var end stream.Seq
-	err := t.CheckOwner(ctx)
+	err := t.refreshOwned(ctx)
 	if err == nil {
 		err = t.withSource(func(s *source) (err error) {
 			end, err = t.shipTail(ctx, s)

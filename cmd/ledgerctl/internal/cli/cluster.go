@@ -55,8 +55,8 @@ func newClusterCreate(a *app) *cobra.Command {
 runs it, and others can join then: they fetch what it has.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
-dictionaries and import history. From then on only the cluster writes them;
-ledgerctl backup gives an ordinary copy.`,
+dictionaries, buckets and import history. From then on only the cluster writes
+them; ledgerctl backup gives an ordinary copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -201,6 +203,11 @@ DEST makes a new one of them; copy DEST first if it is to stay.`,
 		a.note("%s copied to %s as of %s, entry %d of the log", plural(uint64(len(r.Streams)), "stream"), args[1],
 			r.At.Format(time.RFC3339), r.Index)
 		a.noteGaps(r, o)
+		for _, name := range slices.Sorted(maps.Keys(r.Streams)) {
+			if n := r.Streams[name].Tiered; n > 0 {
+				a.warnTier("the copy of %s depends on the bucket for %s", name, plural(n, "record"))
+			}
+		}
 		return nil
 	})
 	cmd.Flags().Var(wait, "wait", "how long a running node may take to catch up (15s)")

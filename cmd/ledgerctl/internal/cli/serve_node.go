@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/units"
+	"example.com/ledger/tier"
 )
 
 // nodeFlags are how a cluster's node reaches the others.
@@ -96,7 +97,7 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Logger = s.log
+	o.Logger, o.Tier = s.log, tier.ServeCluster(tier.Options{Logger: s.log})
 	if f.loaded.problem != nil {
 		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", f.loaded.problem)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -23,7 +22,8 @@ func newTier(a *app) *cobra.Command {
 		Long: `Keep the sealed segments of a stream in a bucket of an S3-compatible server, or
 in a directory. Retention then drops from this disk only what the bucket has
 for certain, and dump, query, candles and export read both as one stream.
-Every command also accepts a set of partitions.
+Every command also accepts a set of partitions. For a cluster, give the stream's
+directory on any running node.
 
 ledgerctl serve does it in the background for streams that have a bucket.
 Credentials come from the environment (AWS_ACCESS_KEY_ID,
@@ -207,7 +207,7 @@ here: see ledgerctl seal.`,
 				return err
 			}
 			bar = a.progress("bytes", stats.Bytes, true)
-			r, err := t.Upload(ctx)
+			r, err := t.upload(ctx)
 			bar.end()
 			if r.Segments > 0 || err == nil {
 				a.note(t.label+"uploaded %s, %s; the bucket has the records below %d",
@@ -268,20 +268,6 @@ ones when their lock ends.`,
 	return cmd
 }
 
-// expire expires records older than days, or than the stream's setting if days is 0.
-func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
-	var report tier.ExpireReport
-	s := t.settings
-	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
-		return report, usagef("how old? give --keep-days")
-	}
-	err := readTierDir(t.dir, nil, func(r *stream.Reader) (err error) {
-		report, err = t.Expire(ctx, tier.ExpireOptions{Before: s.Cutoff(now, r.Schema().Unit()), DryRun: dry})
-		return err
-	})
-	return report, err
-}
-
 func newTierAdopt(a *app) *cobra.Command {
 	yes := false
 	cmd := a.verb(&cobra.Command{
@@ -298,7 +284,7 @@ it uploads and drops nothing.`,
 			return errDeclined
 		}
 		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			if err := t.Adopt(ctx); err != nil {
+			if err := t.adopt(ctx); err != nil {
 				return err
 			}
 			a.note("%s owns its bucket now", t.dir)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/control"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -18,7 +19,8 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if err != nil {
 		return err
 	}
-	if set := filepath.Join(location, ".."); isPartitions(set) {
+	replicated := isReplica(dirs[0])
+	if set := filepath.Join(location, ".."); isPartitions(set) && !replicated {
 		a.warnTier("%s is one partition, and a set can only be restored from one bucket; run tier set on %s",
 			location, set)
 	}
@@ -42,12 +44,19 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if s.URL != "" {
 		text = s.String()
 	}
-	if err := a.alterTiers(ctx, dirs, text); err != nil {
-		return err
-	}
-	if text == "" {
-		a.note("%s has no bucket any more; retention now deletes records without uploading them", location)
+	if replicated {
+		_, err = cluster.RequestTier(ctx, location, cluster.TierRequest{Action: cluster.SetTier, Settings: text})
 	} else {
+		err = a.alterTiers(ctx, dirs, text)
+	}
+	switch {
+	case err != nil:
+		return err
+	case text == "":
+		a.note("%s has no bucket any more; retention now deletes records without uploading them", location)
+	case replicated:
+		a.note("%s: the leader uploads sealed segments; every node needs access to the bucket", location)
+	default:
 		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
 			location)
 	}

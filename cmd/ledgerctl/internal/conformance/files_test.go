@@ -28,13 +28,6 @@ var fileCommands = []operation{
 		}},
 }
 
-// adoptTiered is the only cell for tiered data in a cluster.
-var adoptTiered = operation{name: "adopt", group: bucketGroup, cli: func(c *cell) result {
-	other := &cell{c.T, &fixture{site: c.site, data: tiered, base: c.TempDir()}}
-	other.seed()
-	return other.command("cluster create $ROOT --node " + loopback)
-}}
-
 func copied(dir string) func(*cell, result) {
 	return func(c *cell, r result) {
 		c.ok(r.err)

@@ -21,7 +21,6 @@ const (
 	growGroup     = "`alter --partitions`"
 	fileGroup     = "`backup`, `repair`, `inspect`, `migrate`, `tier`"
 	settingGroup  = "[settings of a single writer](#what-a-cluster-refuses)"
-	bucketGroup   = "records in a bucket"
 )
 
 // These stand for a kind of stream at any location.
@@ -40,7 +39,6 @@ var refusals = []struct{ group, location, reason string }{
 	{fileGroup, served, "directory"},
 	{fileGroup, readOnly, "directory"},
 	{fileGroup, replicated, "directory"},
-	{bucketGroup, replicated, "bucket"},
 }
 
 func refusal(group string, at ...string) string {
@@ -63,7 +61,7 @@ func TestSupportTable(t *testing.T) {
 	want := "| operation | directory | server | read-only server | cluster | single stream | partitioned stream |\n" +
 		strings.Repeat("| --- ", 7) + "|\n"
 	seen := map[string]bool{}
-	for _, o := range append(operations(), adoptTiered) {
+	for _, o := range operations() {
 		if seen[o.group] {
 			continue
 		}

@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
+	"example.com/ledger/tier"
 )
 
 const (
@@ -184,7 +185,7 @@ func (c *cell) startCluster() {
 		c.ok(err)
 		c.ok(free.Close())
 		o := cluster.Options{Listen: free.Addr().String(), Service: l.Addr().String(),
-			Logger: slog.New(slog.DiscardHandler)}
+			Logger: slog.New(slog.DiscardHandler), Tier: tier.ServeCluster(tier.Options{})}
 		var node *cluster.Node
 		root := c.root
 		if i == 0 {
@@ -202,6 +203,9 @@ func (c *cell) startCluster() {
 		addresses = append(addresses, o.Service)
 	}
 	c.root = "ledger://" + strings.Join(addresses, ",")
+	if c.data == tiered {
+		c.must("tier upload " + filepath.Join(c.base, "root2", "s")) // through a follower
+	}
 }
 
 func (c *cell) serveNode(root string, node *cluster.Node, l net.Listener) {

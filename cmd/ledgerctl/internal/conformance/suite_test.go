@@ -70,10 +70,6 @@ func TestConformance(t *testing.T) {
 
 // runCells shares one fixture between cells, and replaces it when its contents are unknown.
 func runCells(parent *testing.T, s site, data string) {
-	rows := operations()
-	if data == tiered && s.refusal(bucketGroup) != "" {
-		rows, data = []operation{adoptTiered}, plain
-	}
 	var f *fixture
 	defer func() { f.close(parent) }()
 	run := func(t *testing.T, o operation, do action) {
@@ -106,7 +102,7 @@ func runCells(parent *testing.T, s site, data string) {
 			continue
 		}
 		parent.Run(front.name, func(t *testing.T) {
-			for _, o := range rows {
+			for _, o := range operations() {
 				if do := front.action(o); do != nil && (!o.plainOnly || data == plain) {
 					t.Run(o.name, func(t *testing.T) { run(t, o, do) })
 				}

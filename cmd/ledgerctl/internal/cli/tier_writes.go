@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// isReplica reports whether dir has a cluster's stream. Only the leader writes to its bucket.
+func isReplica(dir string) bool {
+	info, err := stream.ReadInfo(dir)
+	return err == nil && info.Durability == stream.Replicated
+}
+
+func (t tierTarget) upload(ctx context.Context) (tier.UploadReport, error) {
+	if !isReplica(t.dir) {
+		return t.Upload(ctx)
+	}
+	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.UploadTier})
+	return tier.UploadReport{Segments: r.Segments, Bytes: r.Bytes, End: stream.Seq(r.End)}, err
+}
+
+func (t tierTarget) adopt(ctx context.Context) error {
+	if !isReplica(t.dir) {
+		return t.Adopt(ctx)
+	}
+	_, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.AdoptTier})
+	return err
+}
+
+// expire expires records older than days, or than the stream's setting if days is 0.
+func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
+	s := t.settings
+	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
+		return tier.ExpireReport{}, usagef("how old? give --keep-days")
+	}
+	if isReplica(t.dir) && !dry {
+		r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: s.KeepDays})
+		return tier.ExpireReport{Segments: r.Segments, First: stream.Seq(r.First), Deleted: r.Deleted,
+			Locked: r.Locked}, err
+	}
+	info, err := stream.ReadInfo(t.dir)
+	if err != nil {
+		return tier.ExpireReport{}, err
+	}
+	return t.Expire(ctx, tier.ExpireOptions{Before: s.Cutoff(now, info.Schema.Unit()), DryRun: dry})
+}
