@@ -122,6 +122,11 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 	if l == nil || l.id != j.l.id || l.tier.Generation != j.l.tier.Generation {
 		return nil // the worker is about to be stopped
 	}
+	if t.published == nil && l.tier.Uploaded == 0 { // nobody may have probed an adopted stream's bucket
+		if err := j.e.n.o.Tier.Probe(ctx, l.tier.Settings); err != nil {
+			return err
+		}
+	}
 	if _, sealed := j.e.store.Next(l.number, l.tier.Uploaded); sealed || l != t.published {
 		t.idle = 0
 		if _, err := j.upload(ctx); err != nil {
