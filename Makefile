@@ -3,6 +3,8 @@
 GO ?= go
 # Python 3.10 or later, for test-python and bench-queries. The latter needs bench/queries/requirements.txt.
 PYTHON ?= python3
+# A Python with pyspark 4.1, for demo-archive and test-spark. If it is empty, demo-archive leaves Spark out.
+SPARK_PYTHON ?= $(PYTHON)
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 
@@ -26,7 +28,7 @@ KILL   ?= $(if $(INPUT),40000,200000)
 FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
-.PHONY: lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
+.PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -83,6 +85,9 @@ demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the mac
 	bin/ledgerctl verify data/tier/disk/fills
 	bin/ledgerctl candles data/tier/disk/fills --every 1h --format csv | cmp - data/tier/before.csv
 	@echo "== The same candles, from the first record to the last."
+
+demo-archive: ## a journal's life on a cluster and MinIO, checked with DuckDB and Spark; needs minio, duckdb, pyspark
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test ./cmd/ledgerctl -count 1 -v -run '^TestLifeOfAJournal$$' -life
 
 demo-cluster: ## an exchange on three processes: the one that leads is killed twice
 	@mkdir -p data && rm -rf data/cluster

@@ -177,6 +177,11 @@ func (n *Node) startTierRequest(folder, name string) {
 		if err == nil {
 			r, err = n.tierAtLeader(q)
 		}
+		if err == nil { // so that the next command finds the result in this node's directory
+			ctx, cancel := context.WithTimeout(n.ctx, tierPickup)
+			_ = n.Barrier(ctx) // the action has succeeded either way
+			cancel()
+		}
 		if _, gone := n.fsys.Stat(running); gone != nil {
 			return // nobody waits any more
 		}

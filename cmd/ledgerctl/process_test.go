@@ -21,9 +21,11 @@ import (
 	"example.com/ledger/verify"
 )
 
+var processTimeout = time.Minute
+
 // ledgerctl returns the command, not started yet. The test's context ends it.
 func ledgerctl(t *testing.T, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), processTimeout)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, "ledgerctl", args...)
 	cmd.Env = append(os.Environ(), "NO_COLOR=1")
