@@ -20,6 +20,7 @@ type column struct {
 	nullable bool
 	null     int64 // the value that stands for none, where there is one
 	micros   int64 // what a time is multiplied by for microseconds; below 0 it is divided; 0: neither
+	exact    bool  // a time that does not fit is an error
 
 	kind    parquet.Kind // of node
 	values  []int64      // of the current row group, without its nulls
@@ -96,6 +97,9 @@ func (c *column) read(r *columns.Reader, n int) error {
 			continue
 		}
 		if c.micros != 0 {
+			if err := c.checkTime(v); err != nil {
+				return err
+			}
 			v = inMicros(v, c.micros)
 		}
 		if c.values = append(c.values, v); c.nullable {

@@ -1,5 +1,6 @@
 // Package parquet writes a stream's records as Apache Parquet files, which DuckDB, Polars,
-// Spark, Trino and pandas read where they are, on disk or in object storage.
+// Trino and pandas read where they are, on disk or in object storage. Spark has no timestamps in
+// nanoseconds and needs Options.Portable.
 //
 //	w, err := parquet.NewWriter(out, v.Schema(), parquet.Options{})
 //	...

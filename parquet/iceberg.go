@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"math"
-	"slices"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -35,18 +34,12 @@ func icebergColumns(from columns.Column, s *schema.Schema, o Options) []column {
 	if c.nullable && (plain || from.IsTime()) {
 		c.node = parquet.Optional(c.node)
 	}
-	name := from.Field.Name + nanosSuffix
-	taken := slices.ContainsFunc(s.Fields(), func(f schema.Field) bool { return f.Name == name })
-	if !from.IsTime() || s.Unit() != schema.Nanosecond || taken {
+	c.exact = o.Portable
+	name, displaced := NanosName(s, from.Field.Name)
+	if !from.IsTime() || s.Unit() != schema.Nanosecond || displaced {
 		return []column{c}
 	}
-	exact := c
-	exact.Field.Name, exact.micros = name, 0
-	exact.node = parquet.Leaf(parquet.Int64Type)
-	if exact.nullable {
-		exact.node = parquet.Optional(exact.node)
-	}
-	return []column{c, exact}
+	return []column{c, nanosColumn(c, name)}
 }
 
 // inMicros multiplies a time by a factor, or divides it by a negative one, rounding down. What

@@ -43,6 +43,12 @@ type Options struct {
 	// Iceberg chooses types that tables of Apache Iceberg have: see the package's comment.
 	// It goes before Raw.
 	Iceberg bool
+	// AllNanos, with Iceberg, also writes the nanoseconds of a time whose "_ns" name belongs to a field.
+	// These columns come last, named by NanosName.
+	AllNanos bool
+	// Portable writes a file that Spark can read and that loses nothing. It implies Iceberg and
+	// AllNanos, and a time that does not fit is ErrTimeRange.
+	Portable bool
 }
 
 // A Writer writes one file. One goroutine at a time may use it.
@@ -63,6 +69,9 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Portable {
+		o.Iceberg, o.AllNanos = true, true
+	}
 	f := &Writer{}
 	for _, c := range chosen {
 		if o.Iceberg {
@@ -70,6 +79,9 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 		} else {
 			f.columns = append(f.columns, newColumn(c, s.Unit(), o))
 		}
+	}
+	if o.Iceberg && o.AllNanos {
+		f.columns = append(f.columns, displacedNanos(chosen, s, o)...)
 	}
 	for i := range f.columns {
 		c := &f.columns[i]

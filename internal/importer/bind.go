@@ -82,7 +82,7 @@ func (r *rowReader) bind(p Preset) error {
 		r.filters = append(r.filters, boundFilter{column, f.Values, f.Not})
 	}
 	for i, name := range b.columns {
-		if !b.used[i] {
+		if !b.used[i] && !b.usedWithTime(i) {
 			r.unused = append(r.unused, name)
 		}
 	}

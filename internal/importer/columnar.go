@@ -39,6 +39,7 @@ type fileColumn struct {
 	scale    uint8
 	text     bool
 	floating bool
+	partOf   string // the time column whose nanoseconds this column holds, or ""
 }
 
 // newColumnar finds out by the first bytes what r is. The ends of Parquet and Arrow files

@@ -75,6 +75,7 @@ func (p *parquetFile) open(t *columnarTable, f *os.File) error {
 			bytes: kind == parquet.ByteArray || kind == parquet.FixedLenByteArray,
 			block: make([]parquet.Value, batchRows)})
 	}
+	p.useNanos(t)
 	return nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -27,6 +28,8 @@ type exportFlags struct {
 	ranges report.Args
 	out    string
 	format flagValue[exporter.Format]
+
+	portable bool
 }
 
 func newExport(a *app) *cobra.Command {
@@ -48,6 +51,9 @@ and a field whose numbers stand for texts a string, unless --raw-values asks for
 integers. A .seg file has numbers only; dictionary.json has their texts. --null
 names values that stand for none: they are null there, and empty in CSV.
 
+Spark cannot read timestamps in nanoseconds. With --portable, Parquet has ts in
+microseconds, the exact time as an integer in ts_ns, and no unsigned types.
+
 The file is there complete or not at all: it is written under another name,
 synced and renamed, and only then replaces what was there. Exporting takes no
 lock and doesn't hold up the writer; what is appended meanwhile is not in the
@@ -56,6 +62,7 @@ and goes on. The help of dump explains conditions for --where.
 
 ` + remoteHelp,
 		Example: `  ledgerctl export data/fills -o fills.parquet
+  ledgerctl export data/fills -o spark.parquet --portable
   ledgerctl export data/fills -o day.arrow --since 2026-10-12 --until 2026-10-13
   ledgerctl export data/fills -o px.csv --columns ts,px --where 'px>=64000.00'
   ledgerctl export data/fills -o part.seg --from 1000 --to 2000
@@ -68,6 +75,7 @@ and goes on. The help of dump explains conditions for --where.
 		"the `file` to write; its name says the format; - is standard output")
 	cmd.Flags().Var(&f.format, "format",
 		"another format than the name's: csv, jsonl, arrow, arrows, parquet or seg")
+	cmd.Flags().BoolVar(&f.portable, "portable", false, "write Parquet that Spark can read, with exact times in ts_ns")
 	complete(cmd, "format", exporter.Names()...)
 	f.ranges = addParams(cmd, report.RangeParams())
 	f.add(cmd)
@@ -89,9 +97,15 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 			return usagef("%w", err)
 		}
 	}
-	if format == exporter.Segment && len(f.columns) > 0 {
+	switch {
+	case format == exporter.Segment && len(f.columns) > 0:
 		return usagef("a .seg file has all columns: leave out --columns")
+	case f.portable && format != exporter.Parquet:
+		return usagef("--portable applies only to Parquet, not to %s", format)
+	case f.portable && f.rawValues:
+		return usagef("--portable and --raw-values choose different types: leave out one")
 	}
+	hint := format == exporter.Parquet && !f.portable && !f.rawValues
 	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
 		e := &exportRun{app: a, flags: f, format: format, source: part}
 		path, extension := f.out, filepath.Ext(f.out)
@@ -104,10 +118,15 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 			return e.write(ctx, struct{ io.Writer }{a.out})
 		}
 		err := exporter.File(path, func(w io.Writer) error { return e.write(ctx, w) })
-		if err == nil {
-			a.note("%s: %s", path, plural(e.records, "record"))
+		if err != nil {
+			return err
 		}
-		return err
+		a.note("%s: %s", path, plural(e.records, "record"))
+		if hint && part.Schema().Unit() == schema.Nanosecond {
+			a.note("for Spark, export with --portable: it cannot read timestamps in nanoseconds")
+			hint = false
+		}
+		return nil
 	})
 }
 
@@ -174,7 +193,11 @@ func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, 
 	case exporter.Arrows:
 		sink, err = exporter.NewArrows(w, s, o)
 	case exporter.Parquet:
-		sink, err = exporter.NewParquet(w, s, o)
+		if e.flags.portable {
+			sink, err = exporter.NewPortableParquet(w, s, o)
+		} else {
+			sink, err = exporter.NewParquet(w, s, o)
+		}
 	case exporter.Segment:
 		dir := "" // of standard output
 		if e.flags.out != "-" {
