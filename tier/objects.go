@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -22,10 +23,20 @@ type Objects struct {
 // Objects returns the stream's objects, with a folder that isn't one of the Tier's own.
 func (t *Tier) Objects(folder string) *Objects { return &Objects{t, folder + "/"} }
 
-// URL returns the place of an object, as other programs find it.
-func (o *Objects) URL(key string) string {
-	return strings.TrimRight(o.t.store.b.String(), "/") + "/" + o.t.store.prefix + key
+// SetObjects is Objects for the set of partitions with that ID. Its objects are in the stream's
+// bucket, below the set's ID instead of the stream's.
+func (t *Tier) SetObjects(set [16]byte, folder string) *Objects {
+	o := t.o
+	o.requests = nil // the stream's bucket already counts them
+	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info, store: newStore(t.store.b, metafile.FormatID(set), o)}
+	return shared.Objects(folder)
 }
+
+// URL returns the place of an object, as other programs find it.
+func (o *Objects) URL(key string) string { return o.Bucket() + "/" + o.t.store.prefix + key }
+
+// Bucket returns the URL of the bucket and prefix, without the stream's ID.
+func (o *Objects) Bucket() string { return strings.TrimRight(o.t.store.b.String(), "/") }
 
 // Key returns the key of an object by its URL. It is false for one of another stream.
 func (o *Objects) Key(url string) (string, bool) { return strings.CutPrefix(url, o.URL("")) }
@@ -64,13 +75,15 @@ func (o *Objects) Put(ctx context.Context, key string, b []byte) error {
 	return o.t.store.putBytes(ctx, key, b)
 }
 
-// Replace stores a hint, whether there is one or not.
+// Replace stores an object, whether the key has one or not.
 func (o *Objects) Replace(ctx context.Context, key string, b []byte) error {
 	if err := o.own(key); err != nil {
 		return err
 	}
-	return o.t.store.b.Put(ctx, o.t.store.prefix+key, bytes.NewReader(b),
-		bucket.PutOptions{SHA256: sha256.Sum256(b), Overwrite: true})
+	return o.t.store.retry.do(ctx, func() error {
+		return o.t.store.b.Put(ctx, o.t.store.prefix+key, bytes.NewReader(b),
+			bucket.PutOptions{SHA256: sha256.Sum256(b), Overwrite: true})
+	})
 }
 
 // Delete removes an object. None is no error.

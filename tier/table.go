@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -66,13 +67,18 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 	if err := t.CheckOwner(ctx); err != nil {
 		return err
 	}
-	if _, err := t.seen().with(b); err != nil {
+	if _, err := t.seen().with(b); err != nil && !slices.Contains(t.seen().Tables, b) {
 		return err
 	}
 	// Segments go up meanwhile: only the root needs the turn.
 	if err := t.store.put(ctx, b.Key(), &throttled{body, t, ctx}, b.SHA256); err != nil {
 		return err
 	}
+	return t.listTable(ctx, b)
+}
+
+// listTable commits a root that lists a stored table, unless another run has listed it.
+func (t *Tier) listTable(ctx context.Context, b Table) error {
 	done, err := t.begin(ctx)
 	if err != nil {
 		return err
@@ -80,8 +86,14 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 	defer done()
 	for {
 		base, err := t.refresh(ctx)
+		if err == nil && base == nil {
+			err = ErrNone
+		}
 		if err == nil {
 			err = t.claim(base)
+		}
+		if err == nil && slices.Contains(base.Tables, b) {
+			return nil
 		}
 		var next *Root
 		if err == nil {

@@ -1,14 +1,14 @@
 // Package tables writes Parquet files of a tiered stream next to its segments, for engines that
 // know nothing of Ledger: DuckDB, ClickHouse, Trino, Spark and Polars read a folder of them as one
-// table, from the first record to the last whole file.
+// table. The files hold dictionary codes. For each field with a dictionary, a small file in the
+// folder "names" maps the codes to their names. See docs/engines.md.
 package tables
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
+	"slices"
 
 	"example.com/ledger/parquet"
 	"example.com/ledger/stream"
@@ -21,9 +21,12 @@ const Records = 1 << 23
 // Options choose what the files have.
 type Options struct {
 	// Parquet must be the same for all files, or engines won't take them as one table. Types are
-	// always those of Iceberg.
+	// always those of Iceberg, and AllNanos is what the function AllNanos returns.
 	Parquet parquet.Options
 	Records uint64 // 0 means Records
+	// Remainder also writes the records after the last whole file, up to the end of the bucket's
+	// segments. The next file continues after them.
+	Remainder bool
 }
 
 // A Report is what Update did.
@@ -31,80 +34,145 @@ type Report struct {
 	Files int
 	Bytes int64
 	End   stream.Seq // the files have the records below
+
+	Folder  string                // URL of the files' folder
+	Waiting uint64                // records from End on that the bucket has
+	Missing []stream.DroppedError // ranges that this run passed and that neither the stream nor the bucket has
 }
 
-// Update writes the files that are missing for the whole ranges that the bucket has. r must show
-// the bucket's records, too (ReadOptions.Remote). The same records make the same file. Records that
-// are gone are in no file. One Update of a stream at a time; errors are those of the Tier, of
-// reading, and of the folder for temporary files.
+// Update writes the files that are missing for the whole ranges that the bucket has, and the names.
+// r must show the bucket's records, too (ReadOptions.Remote): a record that the bucket has or should
+// have and that r cannot read is an error. The same records make the same file. Of two concurrent runs
+// one may get stream.ErrRange. Other errors are those of the Tier, of reading, and of the folder for
+// temporary files.
 func Update(ctx context.Context, t *tier.Tier, r *stream.Reader, o Options) (Report, error) {
-	var report Report
-	each := o.Records
+	result, err := Of(t, r).Update(ctx, o)
+	return result.Streams[0], err
+}
+
+// A Result is what Archive.Update did.
+type Result struct {
+	Streams []Report // one for a stream, or one for each partition
+	Names   []string // URLs of the name files
+}
+
+// Update is the function Update for all streams of the archive. If a partition fails, the others are
+// still updated; the result is valid after an error, too.
+func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
+	result := Result{Streams: make([]Report, len(a.members))}
+	errs, due := make([]error, len(a.members)), make([]work, len(a.members))
+	for i, m := range a.members {
+		if errs[i] = m.err; errs[i] == nil {
+			due[i], errs[i] = m.begin(ctx, &result.Streams[i])
+		}
+	}
+	if !slices.Contains(errs, nil) {
+		return result, errors.Join(errs...)
+	}
+	// The dictionary is read after the ends and published before the files, so every visible code has its name.
+	var namesErr, err error
+	result.Names, namesErr = a.publishNames(ctx)
+	o.Parquet.Iceberg, o.Parquet.Portable = true, false
+	var tiers []*tier.Tier
+	for _, m := range a.opened() {
+		tiers = append(tiers, m.tier)
+	}
+	if o.Parquet.AllNanos, err = AllNanos(ctx, a.Schema(), tiers...); err != nil {
+		return result, errors.Join(append(errs, namesErr, err)...)
+	}
+	for i, m := range a.members {
+		if errs[i] == nil {
+			report := &result.Streams[i]
+			errs[i] = errors.Join(m.restore(ctx, due[i].lost, o, report), m.update(ctx, due[i].end, o, report))
+		}
+	}
+	return result, errors.Join(append(errs, namesErr)...)
+}
+
+// work is what a run has to do for one stream.
+type work struct {
+	end  stream.Seq   // of the bucket's records
+	lost []tier.Table // listed files that were deleted
+}
+
+// begin fills the report with the state before the run.
+func (m member) begin(ctx context.Context, report *Report) (work, error) {
+	lost, err := m.tier.SettleTables(ctx)
+	if err != nil {
+		return work{}, err
+	}
+	list, first, end, err := m.tier.Tables(ctx)
+	if err != nil {
+		return work{}, err
+	}
+	if report.End = first; len(list) > 0 {
+		report.End = max(first, stream.Seq(list[len(list)-1].End))
+	}
+	report.Folder, report.Waiting = m.tier.Objects(dataFolder).URL(dataFolder), uint64(end-report.End)
+	return work{end, lost}, nil
+}
+
+// restore writes deleted files again. That succeeds only if they come out the same.
+func (m member) restore(ctx context.Context, lost []tier.Table, o Options, report *Report) error {
+	if len(lost) == 0 {
+		return nil
+	}
+	return m.read(ctx, func(snap *stream.Snapshot) (errs error) {
+		for _, b := range lost {
+			f := &file{tier: m.tier, from: stream.Seq(b.First), to: stream.Seq(b.End)}
+			err := f.store(ctx, snap, o.Parquet)
+			if errors.Is(err, stream.ErrRange) || err == nil && f.size == 0 {
+				err = fmt.Errorf("%w: the same file cannot be written again; restore the object", tier.ErrCorrupt)
+			}
+			if err != nil {
+				errs = errors.Join(errs, fmt.Errorf("%s is missing: %w", m.tier.Objects(dataFolder).URL(b.Key()), err))
+				continue
+			}
+			report.Files++
+			report.Bytes += f.size
+		}
+		return errs
+	})
+}
+
+// nextEnd returns the end of the file that starts at from, or from itself if no file is due.
+func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
+	each := stream.Seq(o.Records)
 	if each == 0 {
 		each = Records
 	}
-	list, first, end, err := t.Tables(ctx)
-	if err != nil {
-		return report, err
+	switch {
+	case from/each < end/each:
+		return (from/each + 1) * each
+	case o.Remainder:
+		return end
 	}
-	next := uint64(first)
-	if len(list) > 0 {
-		next = max(next, list[len(list)-1].End)
-	}
-	snap, err := r.Snapshot()
-	if err != nil {
-		return report, err
-	}
-	defer snap.Close()
-	o.Parquet.Iceberg = true
-	for report.End = stream.Seq(next); next/each < uint64(end)/each; {
-		to := (next/each + 1) * each
-		n, err := write(ctx, t, snap, stream.Seq(next), stream.Seq(to), o.Parquet)
-		if err != nil {
-			return report, fmt.Errorf("records [%d, %d) as Parquet: %w", next, to, err)
-		}
-		if n > 0 {
-			report.Files++
-			report.Bytes += n
-		}
-		next, report.End = to, stream.Seq(to)
-	}
-	return report, nil
+	return from
 }
 
-// write makes the file of a range, and returns its size; 0 if no record is left of it.
-func write(ctx context.Context, t *tier.Tier, snap *stream.Snapshot, from, to stream.Seq,
-	o parquet.Options) (size int64, err error) {
-	f, err := os.CreateTemp("", "ledger-*.parquet")
-	if err != nil {
-		return 0, err
+// update writes the files from report.End up to end.
+func (m member) update(ctx context.Context, end stream.Seq, o Options, report *Report) error {
+	if o.nextEnd(report.End, end) == report.End {
+		return nil
 	}
-	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
-	w, err := parquet.NewWriter(f, snap.Schema(), o)
-	if err != nil {
-		return 0, err
-	}
-	records := 0
-	for b, err := range snap.Range(from, to) {
-		if errors.Is(err, stream.ErrDropped) {
-			continue
+	err := m.read(ctx, func(snap *stream.Snapshot) error {
+		for to := o.nextEnd(report.End, end); to > report.End; to = o.nextEnd(to, end) {
+			f := &file{tier: m.tier, from: report.End, to: to}
+			if err := f.store(ctx, snap, o.Parquet); err != nil {
+				return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)
+			}
+			if f.size > 0 {
+				report.Files++
+				report.Bytes += f.size
+			}
+			report.Missing = append(report.Missing, f.missing...)
+			report.End, report.Waiting = to, uint64(end-to)
 		}
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err == nil {
-			err = w.Write(b.Segment(), nil)
-		}
-		if err != nil {
-			return 0, err
-		}
-		records += b.Len()
+		return nil
+	})
+	if err == nil || errors.Is(err, stream.ErrRange) { // a concurrent run may have left an overlapping file
+		_, settleErr := m.tier.SettleTables(ctx)
+		err = errors.Join(err, settleErr)
 	}
-	if err := w.Close(); err != nil || records == 0 {
-		return 0, err
-	}
-	if size, err = f.Seek(0, io.SeekEnd); err != nil {
-		return 0, err
-	}
-	return size, t.AddTable(ctx, from, to, io.NewSectionReader(f, 0, size))
+	return err
 }

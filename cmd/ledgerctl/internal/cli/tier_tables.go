@@ -2,11 +2,11 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/units"
-	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/tables"
 )
@@ -18,31 +18,57 @@ func newTierTables(a *app) *cobra.Command {
 		Short: "Write Parquet files next to the segments",
 		Long: `Write Parquet files next to the segments of the bucket, for engines that know
 nothing of Ledger: DuckDB, ClickHouse, Trino, Spark and Polars read them as one
-table. What isn't enough for a file waits for the next run.
+table. Records that do not fill a file wait for the next run, unless you pass
+--remainder. Only sealed segments that were uploaded are included.
 
-ledger-iceberg keeps an Iceberg table of them: see docs/tier.md.`,
-		Example: `  ledgerctl tier tables data/fills
-  duckdb -c "select count(*) from 's3://archive/venue/*/parquet/*.parquet'"`,
+The files hold dictionary codes. Join them with names/FIELD.parquet for symbol
+names. ts is in microseconds; the exact time of a nanosecond stream is in ts_ns.
+
+ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
+		Example: `  ledgerctl tier tables data/fills --remainder
+  duckdb -c "select sym_name, sum(qty)
+    from 's3://archive/venue/ID/parquet/*.parquet'
+    left join 's3://archive/venue/ID/names/sym.parquet' using (sym) group by 1"`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		if o.Records == 0 {
 			return usagef("a file needs records: --records is at least 1")
 		}
-		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			remote := tier.NewRemote(ctx, t.dir, tier.Options{})
-			defer func() { _ = remote.Close() }() // it only removes a cache
-			return readTierDir(t.dir, remote, func(r *stream.Reader) error {
-				report, err := tables.Update(ctx, t.Tier, r, o)
-				if err == nil || report.Files > 0 {
-					a.note(t.label+"wrote %s, %s; they have the records below %d",
-						plural(uint64(report.Files), "file"),
-						units.FormatSize(report.Bytes), report.End)
-				}
-				return err
-			})
-		})
+		archive, err := tables.Open(args[0], tier.Options{})
+		if err != nil {
+			return err
+		}
+		result, err := archive.Update(ctx, o)
+		for i, report := range result.Streams {
+			label := ""
+			if archive.IsSet() {
+				label = fmt.Sprintf("partition %d: ", i)
+			}
+			a.noteTables(label, report)
+		}
+		for _, url := range result.Names {
+			a.note("names: %s", url)
+		}
+		return err
 	})
 	cmd.Flags().Uint64Var(&o.Records, "records", tables.Records, "records of a file: fewer are there sooner, and scan slower")
+	cmd.Flags().BoolVar(&o.Remainder, "remainder", false, "also write the records that do not fill a file")
 	return cmd
+}
+
+// noteTables reports the files of one stream.
+func (a *app) noteTables(label string, r tables.Report) {
+	if r.Folder == "" { // the bucket could not be read
+		return
+	}
+	for _, gap := range r.Missing {
+		a.warnTier("%sthe tables lack records %s: %s", label, seqRange(uint64(gap.From), uint64(gap.To)), gap.Reason)
+	}
+	a.note("%swrote %s, %s; they have the records below %d", label, plural(uint64(r.Files), "file"),
+		units.FormatSize(r.Bytes), r.End)
+	if r.Waiting > 0 {
+		a.note("%s%s of the bucket in no file yet; --remainder writes them", label, plural(r.Waiting, "record"))
+	}
+	a.note("%sfiles: %s/*.parquet", label, r.Folder)
 }
