@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"strconv"
 	"strings"
@@ -17,8 +18,6 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-const hintKey = folder + "/metadata/version-hint.text"
-
 // errNone: the stream has no table yet.
 var errNone = errors.New("iceberg: no table")
 
@@ -26,139 +25,131 @@ var errNone = errors.New("iceberg: no table")
 // gap, and a hint. A version is put on the condition that there is none of its number, so that of
 // two writers one succeeds.
 type catalog struct {
-	t *tier.Tier
-	o *tier.Objects
+	o      *tier.Objects
+	folder string                      // of the table, in o
+	others []*tier.Objects             // where else its data files are
+	owner  func(context.Context) error // fails unless this copy of the stream may write
 }
 
-func versionKey(n int) string { return fmt.Sprintf("%s/metadata/v%d.metadata.json", folder, n) }
+func (c *catalog) hintKey() string { return c.folder + "/metadata/version-hint.text" }
 
-// versionOf returns the number in a version's name, or 0.
+func (c *catalog) versionKey(n int) string {
+	return fmt.Sprintf("%s/metadata/v%d.metadata.json", c.folder, n)
+}
+
+// versionOf returns the number in a version's name, or 0. Other engines may compress a version.
 func versionOf(name string) int {
-	digits, ok := strings.CutSuffix(strings.TrimPrefix(path.Base(name), "v"), ".metadata.json")
+	digits, kind, _ := strings.Cut(strings.TrimPrefix(path.Base(name), "v"), ".")
 	n, err := strconv.Atoi(digits)
-	if !ok || err != nil || n < 1 {
+	if err != nil || n < 1 || kind != "metadata.json" && kind != "gz.metadata.json" && kind != "metadata.json.gz" {
 		return 0
 	}
 	return n
 }
 
-func (c *catalog) has(ctx context.Context, n int) (bool, error) {
-	_, err := c.o.Head(ctx, versionKey(n))
-	if errors.Is(err, bucket.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// newest returns the number of the newest version; 0 if there is none.
-func (c *catalog) newest(ctx context.Context) (int, error) {
-	n := 0
-	b, err := c.o.Get(ctx, hintKey, 0, 32)
-	if err == nil {
-		n, _ = strconv.Atoi(strings.TrimSpace(string(b))) // a hint that can't be read is none
-	} else if !errors.Is(err, bucket.ErrNotFound) {
-		return 0, err
-	}
-	there := false
-	if n > 0 {
-		if there, err = c.has(ctx, n); err != nil {
-			return 0, err
+// newest returns the number and key of the newest version, or errNone. It does not trust the hint.
+func (c *catalog) newest(ctx context.Context) (n int, key string, err error) {
+	keys, err := c.o.List(ctx, c.folder+"/metadata/v")
+	for _, k := range keys {
+		if v := versionOf(k); v > n || v == n && k == c.versionKey(n) { // readers prefer the plain name
+			n, key = v, k
 		}
 	}
-	if !there {
-		keys, err := c.o.List(ctx, folder+"/metadata/v")
-		if err != nil {
-			return 0, err
-		}
-		n = 0
-		for _, key := range keys {
-			n = max(n, versionOf(key))
-		}
-	}
-	for n > 0 {
-		if more, err := c.has(ctx, n+1); !more || err != nil {
-			return n, err
-		}
-		n++
-	}
-	return 0, nil
-}
-
-func (c *catalog) fs(ctx context.Context) (icebergio.IO, error) { return &files{ctx, c.o}, nil }
-
-// LoadTable returns the newest version. It is errNone if there is none.
-func (c *catalog) LoadTable(ctx context.Context, id table.Identifier) (*table.Table, error) {
-	n, err := c.newest(ctx)
 	if err == nil && n == 0 {
 		err = errNone
 	}
+	return n, key, err
+}
+
+func (c *catalog) files(ctx context.Context) *files { return &files{ctx, c.o, c.folder, c.others} }
+
+func (c *catalog) fs(ctx context.Context) (icebergio.IO, error) { return c.files(ctx), nil }
+
+// identifier names a table for the library. It is not stored.
+var identifier = table.Identifier{"ledger", "records"}
+
+// load returns the newest version, or errNone. Its transactions cannot commit by themselves: see draft.
+func (c *catalog) load(ctx context.Context) (*table.Table, error) {
+	_, key, err := c.newest(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return table.NewFromLocation(ctx, id, c.o.URL(versionKey(n)), c.fs, c)
+	return table.NewFromLocation(ctx, identifier, c.o.URL(key), c.fs, nil)
 }
 
-// CommitTable makes the next version. It is table.ErrCommitFailed where somebody else has, and
-// nothing is known after all other errors: whoever loads the table finds out.
-func (c *catalog) CommitTable(ctx context.Context, id table.Identifier, reqs []table.Requirement,
-	updates []table.Update) (table.Metadata, string, error) {
-	now, err := c.LoadTable(ctx, id)
-	if err != nil {
-		return nil, "", err
-	}
-	for _, r := range reqs {
-		if err := r.Validate(now.Metadata()); err != nil {
-			return nil, "", fmt.Errorf("%w: %w", table.ErrCommitFailed, err)
-		}
-	}
-	next, err := table.UpdateTableMetadata(now.Metadata(), updates, now.MetadataLocation())
-	if err != nil {
-		return nil, "", err
-	}
-	n := versionOf(now.MetadataLocation()) + 1
-	if err := c.put(ctx, n, next); err != nil {
-		return nil, "", err
-	}
-	return next, c.o.URL(versionKey(n)), nil
-}
-
-// put stores a version, if this copy of the stream owns the bucket.
+// put stores a version. It is table.ErrCommitFailed if another writer has stored that version.
 func (c *catalog) put(ctx context.Context, n int, m table.Metadata) error {
-	if err := c.t.CheckOwner(ctx); err != nil {
+	if err := c.owner(ctx); err != nil {
 		return err
 	}
 	b, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	if err = c.o.Put(ctx, versionKey(n), b); errors.Is(err, bucket.ErrExists) {
-		return fmt.Errorf("%w: %w", table.ErrCommitFailed, err)
+	newest, _, err := c.newest(ctx) // the condition alone misses a compressed version and a deleted one
+	if err != nil && !errors.Is(err, errNone) {
+		return err
 	}
-	if err == nil {
-		// Readers go on from an old hint to the newest version.
-		_ = c.o.Replace(ctx, hintKey, []byte(strconv.Itoa(n)))
+	if err = bucket.ErrExists; newest < n {
+		err = c.o.Put(ctx, c.versionKey(n), b)
+	}
+	if errors.Is(err, bucket.ErrExists) {
+		return fmt.Errorf("%w: another writer has stored version %d", table.ErrCommitFailed, n)
 	}
 	return err
 }
 
+// mendHint makes the hint name the newest version. DuckDB and PyIceberg read the version that it names.
+func (c *catalog) mendHint(ctx context.Context) error {
+	for range attempts { // another writer may commit while the hint is replaced
+		hint, err := c.o.Get(ctx, c.hintKey(), 0, 32)
+		if err != nil && !errors.Is(err, bucket.ErrNotFound) {
+			return err
+		}
+		n, _, err := c.newest(ctx)
+		if errors.Is(err, errNone) || err == nil && string(hint) == strconv.Itoa(n) {
+			return nil
+		}
+		if err == nil {
+			err = c.owner(ctx)
+		}
+		if err == nil {
+			err = c.o.Replace(ctx, c.hintKey(), []byte(strconv.Itoa(n)))
+		}
+		if err != nil {
+			return fmt.Errorf("%s may name an old version: %w", c.o.URL(c.hintKey()), err)
+		}
+	}
+	return nil
+}
+
 // open returns the table, and makes it if there is none.
-func (c *catalog) open(ctx context.Context, id table.Identifier, s *iceberg.Schema) (*table.Table, error) {
-	t, err := c.LoadTable(ctx, id)
+func (c *catalog) open(ctx context.Context, s *iceberg.Schema) (*table.Table, error) {
+	t, err := c.load(ctx)
 	if !errors.Is(err, errNone) {
 		return t, err
 	}
-	m, err := table.NewMetadata(s, iceberg.UnpartitionedSpec, table.UnsortedSortOrder, c.o.URL(folder),
-		iceberg.Properties{
-			table.PropertyFormatVersion:               "2",
-			table.CommitNumRetriesKey:                 "0", // a retry after a conflict could add a file twice
-			table.ManifestMergeEnabledKey:             "true",
-			table.MetadataDeleteAfterCommitEnabledKey: "true",
-		})
+	properties := iceberg.Properties{
+		table.PropertyFormatVersion:               "2",
+		table.CommitNumRetriesKey:                 "0", // a retry after a conflict could add a file twice
+		table.ManifestMergeEnabledKey:             "true",
+		table.MetadataDeleteAfterCommitEnabledKey: "true",
+	}
+	maps.Copy(properties, safeguards)
+	m, err := table.NewMetadata(s, iceberg.UnpartitionedSpec, table.UnsortedSortOrder, c.o.URL(c.folder), properties)
 	if err == nil {
 		err = c.put(ctx, 1, m)
 	}
 	if err != nil && !errors.Is(err, table.ErrCommitFailed) {
 		return nil, err
 	}
-	return c.LoadTable(ctx, id)
+	return c.load(ctx)
+}
+
+// safeguards are the properties that every table gets, unless a user has set them.
+var safeguards = iceberg.Properties{
+	// Before Iceberg 1.10, Spark's vectorized reader cannot decode the delta encodings of the files.
+	"read.parquet.vectorization.enabled": "false",
+	// The data files belong to the bucket's manifest, so another engine's cleanup must not delete them.
+	table.GCEnabledKey: "false",
 }

@@ -14,6 +14,7 @@ import (
 	icebergio "github.com/apache/iceberg-go/io"
 
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 )
 
 // folder is where a stream has the metadata, below its id.
@@ -22,20 +23,40 @@ const folder = "iceberg"
 // files are the stream's objects as Iceberg's library wants them: by URL. It writes metadata
 // only; records are never deleted here, as an expiry of the Tier does that when its time has come.
 type files struct {
-	ctx context.Context
-	o   *tier.Objects
+	ctx    context.Context
+	o      *tier.Objects   // of the table
+	folder string          // of the table, in o
+	others []*tier.Objects // of partitions, which are only read
 }
 
 func (f *files) key(op, url string) (string, error) {
-	key, ok := f.o.Key(url)
+	key, ok := f.o.Key(canonical(url))
 	if !ok {
 		return "", &fs.PathError{Op: op, Path: url, Err: fmt.Errorf("%w: not of this stream", fs.ErrNotExist)}
 	}
 	return key, nil
 }
 
+// canonical returns a URL as Ledger writes it. Hadoop has other spellings for the same object.
+func canonical(url string) string {
+	switch scheme, rest, _ := strings.Cut(url, ":"); {
+	case strings.HasPrefix(url, "/"):
+		return "file://" + url
+	case scheme == "s3a" || scheme == "s3n":
+		return "s3:" + rest
+	case scheme == "file" && !strings.HasPrefix(rest, "//"):
+		return "file://" + rest
+	}
+	return url
+}
+
 // Open returns an object, whose parts are fetched when they are read.
 func (f *files) Open(url string) (icebergio.File, error) {
+	for _, o := range f.others {
+		if _, ok := o.Key(canonical(url)); ok {
+			return (&files{ctx: f.ctx, o: o}).Open(url)
+		}
+	}
 	key, err := f.key("open", url)
 	if err != nil {
 		return nil, err
@@ -69,13 +90,16 @@ func (f *files) WriteFile(url string, b []byte) error {
 // Create returns a writer whose Close stores the object.
 func (f *files) Create(url string) (icebergio.FileWriter, error) { return &writer{f: f, url: url}, nil }
 
-// Remove deletes an object of the metadata, and leaves all others.
+// Remove deletes an object in the table's folder, unless it is locked, and leaves all others.
 func (f *files) Remove(url string) error {
-	key, err := f.key("remove", url)
-	if err != nil || !strings.HasPrefix(key, folder+"/") {
+	key, ok := f.o.Key(canonical(url))
+	if !ok || !strings.HasPrefix(key, f.folder+"/") {
+		return nil
+	}
+	if err := f.o.Delete(f.ctx, key); !errors.Is(err, bucket.ErrDenied) {
 		return err
 	}
-	return f.o.Delete(f.ctx, key)
+	return nil
 }
 
 // ranges reads parts of an object.

@@ -1,26 +1,28 @@
 package iceberg
 
 import (
-	"slices"
-
 	"github.com/apache/iceberg-go"
 
+	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 )
 
-// schemaOf returns the columns of a stream's Parquet files, with their field ids: see the option
-// Iceberg of package parquet.
-func schemaOf(s *schema.Schema) *iceberg.Schema {
+// schemaOf returns the columns of a stream's Parquet files, with their field ids: see the options
+// Iceberg and AllNanos of package parquet.
+func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	var fields []iceberg.NestedField
+	var last []string
 	add := func(name string, t iceberg.Type) {
 		fields = append(fields, iceberg.NestedField{ID: len(fields) + 1, Name: name, Type: t, Required: true})
 	}
 	addTime := func(name string) {
 		add(name, iceberg.PrimitiveTypes.TimestampTz)
-		exact := name + "_ns"
-		taken := slices.ContainsFunc(s.Fields(), func(f schema.Field) bool { return f.Name == exact })
-		if s.Unit() == schema.Nanosecond && !taken {
+		switch exact, displaced := parquet.NanosName(s, name); {
+		case s.Unit() != schema.Nanosecond:
+		case !displaced:
 			add(exact, iceberg.PrimitiveTypes.Int64)
+		case allNanos:
+			last = append(last, exact)
 		}
 	}
 	add("seq", iceberg.PrimitiveTypes.Int64)
@@ -31,6 +33,9 @@ func schemaOf(s *schema.Schema) *iceberg.Schema {
 		} else {
 			add(f.Name, typeOf(f))
 		}
+	}
+	for _, name := range last {
+		add(name, iceberg.PrimitiveTypes.Int64)
 	}
 	return iceberg.NewSchema(0, fields...)
 }

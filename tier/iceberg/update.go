@@ -2,20 +2,18 @@
 // next to a stream's segments: Spark, Trino, DuckDB and others see one table that grows, and that
 // nobody has to be told of new files for.
 //
-// The table's metadata is in the stream's folder of the bucket, below iceberg/. It is of version
-// 2, without partitions, and needs no catalog service: the newest vN.metadata.json is the table.
-// Which files it has follows from the bucket's newest root alone; the properties ledger.first and
-// ledger.end of a snapshot say up to where it has got, whatever answers were lost.
+// The table's metadata is in the bucket, in the folder iceberg below the ID of the stream or set. It is
+// of version 2, without partitions, and needs no catalog service: the newest vN.metadata.json is the
+// table. Each run compares the table's files with those that the bucket's newest root lists. Another
+// engine may compact the table; if it changes rows or columns, updates fail with ErrChanged.
 //
 // This is a module of its own, as the libraries for Iceberg are large.
 package iceberg
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"path"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/apache/iceberg-go"
@@ -24,146 +22,163 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
+	"example.com/ledger/tier/tables"
 )
 
-// Properties of a snapshot: its files have the records from the one to below the other.
-const (
-	firstProperty = "ledger.first"
-	endProperty   = "ledger.end"
-)
+// ErrChanged means that the table's rows, columns or location are not those that Ledger gave it. Nothing was
+// committed. Roll the change back with the other engine, or use Options.Rebuild.
+var ErrChanged = errors.New("the table was changed outside Ledger")
 
-// snapshotsKept is how long older snapshots stay that no ref names: queries may be reading them.
-const snapshotsKept = 24 * time.Hour
+// attempts is how often an update starts again because another writer committed first.
+const attempts = 5
+
+// Options are those of UpdateArchive.
+type Options struct {
+	// Rebuild makes the table list exactly the bucket's files, with Ledger's columns. It discards what other
+	// engines changed. Their snapshots stay until they expire.
+	Rebuild bool
+}
 
 // A Report is what Update did.
 type Report struct {
 	Added, Removed int        // files
-	First, End     stream.Seq // the table has the records from First to below End
+	First, End     stream.Seq // the table has the records from First to below End; zero for a set
 	Metadata       string     // URL of the newest version
+
+	Names []string // of UpdateArchive: URLs of the newest versions of the name tables that changed
 }
 
 // Update brings the table up to the files that the bucket's newest root lists: new ones are
-// appended, those that have expired are taken out, each in a snapshot of its own; old snapshots
-// are forgotten after a day. s is the stream's schema. Only the copy of the stream that owns the
-// bucket may: others get tier.ErrFenced. Where two run at the same time one gets
-// table.ErrCommitFailed. After every error the next call goes on.
+// appended, those that have expired are taken out, and old snapshots are forgotten after a day.
+// s is the stream's schema; name is not stored. Only the copy of the stream that owns the
+// bucket may: others get tier.ErrFenced. If other writers commit first five times in a row, the error is
+// table.ErrCommitFailed. After every error but ErrChanged the next call goes on.
+//
+// UpdateArchive also accepts a set, and keeps the tables of names.
 func Update(ctx context.Context, t *tier.Tier, s *schema.Schema, name string) (Report, error) {
-	var report Report
-	list, _, _, err := t.Tables(ctx)
+	allNanos, err := tables.AllNanos(ctx, s, t)
+	if err != nil {
+		return Report{}, err
+	}
+	m := &mirror{c: &catalog{o: t.Objects(folder), folder: folder, owner: t.CheckOwner}, tiers: []*tier.Tier{t},
+		schema: schemaOf(s, allNanos), keep: snapshotsKept}
+	return m.update(ctx)
+}
+
+// UpdateArchive is Update for a stream or a set. The table of a set has the files of all partitions, which
+// must be in one bucket. Each name file of the archive becomes a table, too, in the folder of the file's name.
+func UpdateArchive(ctx context.Context, a *tables.Archive, o Options) (Report, error) {
+	m, err := mirrorOf(ctx, a, o)
+	if err != nil {
+		return Report{}, err
+	}
+	names, namesErr := updateNames(ctx, a) // first, so that every visible code has its name
+	report, err := m.update(ctx)
+	report.Names = names
+	return report, errors.Join(err, namesErr)
+}
+
+// A mirror keeps a table equal to the files of some streams.
+type mirror struct {
+	c       *catalog
+	tiers   []*tier.Tier
+	isSet   bool
+	schema  *iceberg.Schema
+	rebuild bool
+	keep    time.Duration // how long old snapshots stay
+}
+
+func mirrorOf(ctx context.Context, a *tables.Archive, o Options) (*mirror, error) {
+	tiers, err := a.Tiers()
+	if err != nil {
+		return nil, err
+	}
+	c := &catalog{o: a.Objects(folder), folder: folder, owner: a.CheckOwner}
+	if a.IsSet() {
+		for i, t := range tiers {
+			if t.Objects(folder).Bucket() != c.o.Bucket() {
+				return nil, fmt.Errorf("%w: partitions 0 and %d have different buckets; run tier set on the set",
+					bucket.ErrSettings, i)
+			}
+			c.others = append(c.others, t.Objects(folder))
+		}
+	}
+	allNanos, err := tables.AllNanos(ctx, a.Schema(), tiers...)
+	return &mirror{c: c, tiers: tiers, isSet: a.IsSet(), schema: schemaOf(a.Schema(), allNanos), rebuild: o.Rebuild,
+		keep: snapshotsKept}, err
+}
+
+// change calls f, again if another writer commits first, and then mends the hint.
+func (c *catalog) change(ctx context.Context, f func() error) error {
+	err := f()
+	for n := 1; n < attempts && errors.Is(err, table.ErrCommitFailed); n++ {
+		err = f()
+	}
+	if err == nil || errors.Is(err, ErrChanged) || errors.Is(err, errCleanUp) {
+		err = errors.Join(err, c.mendHint(ctx))
+	}
+	if err != nil {
+		return fmt.Errorf("iceberg: %s: %w", c.o.URL(c.folder), err)
+	}
+	return nil
+}
+
+func (m *mirror) update(ctx context.Context) (report Report, err error) {
+	err = m.c.change(ctx, func() (err error) {
+		report, err = m.try(ctx)
+		return err
+	})
+	return report, err
+}
+
+func (m *mirror) sources(ctx context.Context) ([]source, error) {
+	sources := make([]source, len(m.tiers))
+	for i, t := range m.tiers {
+		list, first, _, err := t.Tables(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if sources[i] = (source{tier: t, o: t.Objects(folder), list: list, floor: uint64(first)}); m.isSet {
+			sources[i].suffix = fmt.Sprintf(".%d", i)
+		}
+	}
+	return sources, nil
+}
+
+// try updates the table in one commit.
+func (m *mirror) try(ctx context.Context) (report Report, err error) {
+	base, err := m.c.open(ctx, m.schema)
 	if err != nil {
 		return report, err
 	}
-	c := &catalog{t, t.Objects(folder)}
-	now, err := c.open(ctx, table.Identifier{"ledger", name}, schemaOf(s))
+	sources, err := m.sources(ctx) // after the table, so that it has no file that is newer than the roots
 	if err != nil {
-		return report, fmt.Errorf("iceberg: open the table: %w", err)
+		return report, err
 	}
-	first, end := reached(now.CurrentSnapshot())
-	want := end
-	if len(list) > 0 {
-		want = list[0].First
-	}
-	if first < want && first < end {
-		if now, err = remove(ctx, now, min(want, end), end, &report); err != nil {
-			return report, fmt.Errorf("iceberg: take out what has expired: %w", err)
-		}
-	}
-	if now, err = add(ctx, c, now, list, &report); err != nil {
-		return report, fmt.Errorf("iceberg: append: %w", err)
-	}
-	if report.Added+report.Removed > 0 {
-		if now, err = forget(ctx, now); err != nil {
-			return report, fmt.Errorf("iceberg: old snapshots: %w", err)
-		}
-	}
-	first, end = reached(now.CurrentSnapshot())
-	report.First, report.End, report.Metadata = stream.Seq(first), stream.Seq(end), now.MetadataLocation()
-	return report, nil
-}
-
-// reached returns which records a snapshot's files have.
-func reached(s *table.Snapshot) (first, end uint64) {
-	if s == nil || s.Summary == nil {
-		return 0, 0
-	}
-	first, _ = strconv.ParseUint(s.Summary.Properties[firstProperty], 10, 64) // 0 of another's snapshot
-	end, _ = strconv.ParseUint(s.Summary.Properties[endProperty], 10, 64)
-	return first, end
-}
-
-func properties(first, end uint64) iceberg.Properties {
-	return iceberg.Properties{firstProperty: strconv.FormatUint(first, 10), endProperty: strconv.FormatUint(end, 10)}
-}
-
-// begin returns a transaction that fails if anybody else commits.
-func begin(now *table.Table) (*table.Transaction, error) {
-	tx := now.NewTransaction()
-	return tx, tx.AssertRefSnapshotID(table.MainBranch)
-}
-
-// add appends the files that the table doesn't have.
-func add(ctx context.Context, c *catalog, now *table.Table, list []tier.Table, report *Report) (*table.Table, error) {
-	first, end := reached(now.CurrentSnapshot())
-	var urls []string
-	for _, b := range list {
-		if b.First < end {
-			continue
-		}
-		if len(urls) == 0 && first == end {
-			first = b.First
-		}
-		urls = append(urls, c.o.URL(b.Key()))
-	}
-	if len(urls) == 0 {
-		return now, nil
-	}
-	tx, err := begin(now)
-	if err == nil { // that none is there twice follows from the numbers
-		err = tx.AddFiles(ctx, urls, properties(first, list[len(list)-1].End), true)
+	d := &draft{c: m.c, base: base}
+	d.addSafeguards()
+	var p plan
+	if m.rebuild {
+		d.reset(m.schema)
+		p = compare(nil, sources, nil).plan
+	} else if err = d.checkShape(m.schema); err == nil {
+		p, err = m.c.planFor(ctx, base, sources)
 	}
 	if err == nil {
-		now, err = tx.Commit(ctx)
+		err = p.apply(ctx, d, progress(sources))
 	}
-	if err == nil {
-		report.Added = len(urls)
+	if err == nil && len(d.updates) > 0 {
+		err = d.expire(m.keep)
 	}
-	return now, err
-}
-
-// remove takes out the files whose records are below first.
-func remove(ctx context.Context, now *table.Table, first, end uint64, report *Report) (*table.Table, error) {
-	tasks, err := now.Scan().PlanFiles(ctx)
 	if err != nil {
-		return now, err
+		return report, err
 	}
-	var old []string
-	for _, task := range tasks {
-		number, _, _ := strings.Cut(path.Base(task.File.FilePath()), "-")
-		if n, err := strconv.ParseUint(number, 10, 64); err == nil && n < first {
-			old = append(old, task.File.FilePath())
+	if report.Metadata, err = d.commit(ctx); report.Metadata != "" {
+		report.Added, report.Removed = len(p.add), len(p.remove)
+		if first, end := sources[0].bounds(); !m.isSet {
+			report.First, report.End = stream.Seq(first), stream.Seq(end)
 		}
 	}
-	if len(old) == 0 {
-		return now, nil
-	}
-	tx, err := begin(now)
-	if err == nil {
-		err = tx.ReplaceDataFiles(ctx, old, nil, properties(first, end))
-	}
-	if err == nil {
-		now, err = tx.Commit(ctx)
-	}
-	if err == nil {
-		report.Removed = len(old)
-	}
-	return now, err
-}
-
-// forget drops old snapshots, with the metadata that only they have.
-func forget(ctx context.Context, now *table.Table) (*table.Table, error) {
-	tx := now.NewTransaction()
-	if err := tx.ExpireSnapshots(table.WithOlderThan(snapshotsKept), table.WithRetainLast(1)); err != nil {
-		return now, err
-	}
-	return tx.Commit(ctx)
+	return report, err
 }

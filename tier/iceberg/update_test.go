@@ -246,8 +246,8 @@ func TestKilled(t *testing.T) {
 			if err != nil || r.End != 512 {
 				t.Fatalf("after a death at request %d: %+v, %v", k, r, err)
 			}
-			c := &catalog{tr, tr.Objects(folder)}
-			tbl, err := c.LoadTable(t.Context(), table.Identifier{"x", "fills"})
+			c := catalogOf(tr)
+			tbl, err := c.load(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -271,19 +271,16 @@ func TestOneWriter(t *testing.T) {
 	m := new(storetest.Memory)
 	tr := open(t, dir, m, tier.Options{})
 	upload(t, dir, tr)
-	c := &catalog{tr, tr.Objects(folder)}
-	base, err := c.open(t.Context(), table.Identifier{"x", "fills"}, schemaOf(fills))
+	c := catalogOf(tr)
+	base, err := c.open(t.Context(), schemaOf(fills, false))
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, _, _, err := tr.Tables(t.Context())
-	if err != nil {
+	if _, err := Update(t.Context(), tr, fills, "fills"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := add(t.Context(), c, base, list, new(Report)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := add(t.Context(), c, base, list, new(Report)); !errors.Is(err, table.ErrCommitFailed) {
+	late := &draft{c: c, base: base, updates: []table.Update{allowCleanup()}}
+	if _, err := late.commit(t.Context()); !errors.Is(err, table.ErrCommitFailed) {
 		t.Errorf("on a base that is old: %v, want ErrCommitFailed", err)
 	}
 	copied := filepath.Join(t.TempDir(), "copy")

@@ -8,11 +8,10 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 	"time"
 
-	"example.com/ledger/stream"
+	"example.com/ledger/partition"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/iceberg"
 	"example.com/ledger/tier/tables"
@@ -20,10 +19,11 @@ import (
 
 const usage = `usage: ledger-iceberg [flags] DIR...
 
-Keeps an Apache Iceberg table of each tiered stream in DIR..., in its bucket: writes
-the Parquet files that are missing, and lists them. What isn't enough for a file
-waits. Runs alongside ledgerctl serve, with the same credentials. docs/tier.md shows
-how Spark, Trino and DuckDB open the table.
+Keeps an Apache Iceberg table of each tiered stream or set of partitions in DIR...,
+in its bucket: writes the Parquet files that are missing, and lists them. Records
+that do not fill a file wait, unless you pass --remainder. Each field with a
+dictionary gets a table of names. Runs alongside ledgerctl serve, with the same
+credentials. docs/engines.md shows how Spark, Trino and DuckDB open the tables.
 
   ledger-iceberg data/fills
   ledger-iceberg --every 1m --records 1048576 data/fills data/orders
@@ -38,6 +38,8 @@ func main() {
 	}
 	every := flags.Duration("every", 0, "go on, and look for new records so often; at least 1s (once)")
 	records := flags.Uint64("records", tables.Records, "records of a file; smaller files are there sooner, and scan slower")
+	remainder := flags.Bool("remainder", false, "also write the records that do not fill a file")
+	rebuild := flags.Bool("rebuild", false, "discard what other engines changed, and list all of Ledger's files again")
 	if err := flags.Parse(os.Args[1:]); errors.Is(err, flag.ErrHelp) {
 		return
 	} else if err != nil {
@@ -47,12 +49,17 @@ func main() {
 		fmt.Fprintln(os.Stderr, "ledger-iceberg: want the directories of streams, --records above 0, --every of 1s or more")
 		os.Exit(2)
 	}
+	if *rebuild && *every != 0 {
+		fmt.Fprintln(os.Stderr, "ledger-iceberg: --rebuild runs once: leave out --every")
+		os.Exit(2)
+	}
+	files, o := tables.Options{Records: *records, Remainder: *remainder}, iceberg.Options{Rebuild: *rebuild}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	for {
 		failed := false
 		for _, dir := range flags.Args() {
-			if err := update(ctx, dir, *records); err != nil && ctx.Err() == nil {
+			if err := update(ctx, dir, files, o); err != nil && ctx.Err() == nil {
 				fmt.Fprintln(os.Stderr, "ledger-iceberg:", err)
 				failed = true
 			}
@@ -70,30 +77,45 @@ func main() {
 	}
 }
 
-// update brings the table of one stream up to date.
-func update(ctx context.Context, dir string, records uint64) (err error) {
-	t, _, err := tier.OpenStream(dir, tier.Options{})
+// update brings the table of one stream or set up to date. The table gets the files that exist even if
+// some could not be written.
+func update(ctx context.Context, dir string, files tables.Options, o iceberg.Options) error {
+	if set, index, ok := partition.SplitName(dir); ok {
+		if _, err := os.Lstat(dir); err != nil {
+			dir = partition.Dir(set, index)
+		}
+	}
+	archive, err := tables.Open(dir, tier.Options{})
 	if err != nil {
 		return err
 	}
-	remote := tier.NewRemote(ctx, dir, tier.Options{})
-	defer func() { err = errors.Join(err, remote.Close()) }()
-	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{Remote: remote})
-	if err != nil {
-		return err
+	result, filesErr := archive.Update(ctx, files)
+	for i, r := range result.Streams {
+		where := dir
+		if archive.IsSet() {
+			where = partition.Dir(dir, i)
+		}
+		for _, gap := range r.Missing {
+			fmt.Fprintf(os.Stderr, "warning: %s: the table lacks records [%d, %d): %s\n", where, gap.From, gap.To, gap.Reason)
+		}
+		if r.Folder == "" { // its bucket could not be read
+			return filesErr
+		}
 	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	if _, err := tables.Update(ctx, t, r, tables.Options{Records: records}); err != nil {
-		return err
+	report, err := iceberg.UpdateArchive(ctx, archive, o)
+	for _, url := range report.Names {
+		fmt.Fprintf(os.Stderr, "%s: names: %s\n", dir, url)
 	}
-	name := dir
-	if whole, err := filepath.Abs(dir); err == nil {
-		name = whole
+	if report.Added+report.Removed > 0 {
+		has := fmt.Sprintf("the records from %d to below %d", report.First, report.End)
+		if archive.IsSet() {
+			has = fmt.Sprintf("%d partitions", len(result.Streams))
+		}
+		fmt.Fprintf(os.Stderr, "%s: %d files more, %d less; the table has %s: %s\n",
+			dir, report.Added, report.Removed, has, report.Metadata)
 	}
-	report, err := iceberg.Update(ctx, t, r.Info().Schema, filepath.Base(name))
-	if err == nil && report.Added+report.Removed > 0 {
-		fmt.Fprintf(os.Stderr, "%s: %d files more, %d less; the table has the records from %d to below %d: %s\n",
-			dir, report.Added, report.Removed, report.First, report.End, report.Metadata)
+	if errors.Is(err, iceberg.ErrChanged) {
+		err = fmt.Errorf("%w; undo the change, or discard it with --rebuild", err)
 	}
-	return err
+	return errors.Join(filesErr, err)
 }

@@ -1,0 +1,68 @@
+package iceberg
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/apache/iceberg-go"
+
+	"example.com/ledger/tier/tables"
+)
+
+// updateNames keeps a table of each name file, and returns the URLs of the versions that it committed.
+func updateNames(ctx context.Context, a *tables.Archive) (urls []string, err error) {
+	list, err := a.NameFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range list {
+		c := &catalog{o: a.Objects(tables.NamesFolder), folder: strings.TrimSuffix(f.Key, ".parquet"), owner: a.CheckOwner}
+		err := c.change(ctx, func() error {
+			url, err := c.replaceNames(ctx, f)
+			if url != "" {
+				urls = append(urls, url)
+			}
+			return err
+		})
+		if err != nil {
+			return urls, err
+		}
+	}
+	return urls, nil
+}
+
+// replaceNames makes a copy of f the table's only file, whatever other engines did to the table. It returns
+// the URL of the new version, or "" if the table was current.
+func (c *catalog) replaceNames(ctx context.Context, f tables.NameFile) (string, error) {
+	s := iceberg.NewSchema(0,
+		iceberg.NestedField{ID: 1, Name: f.Field.Name, Type: typeOf(f.Field), Required: true},
+		iceberg.NestedField{ID: 2, Name: f.Column, Type: iceberg.PrimitiveTypes.String, Required: true})
+	base, err := c.open(ctx, s)
+	if err != nil {
+		return "", err
+	}
+	d, key := &draft{c: c, base: base}, fmt.Sprintf("%s/data/%x.parquet", c.folder, sha256.Sum256(f.Content))
+	if d.checkShape(s) == nil {
+		live, err := c.liveFiles(ctx, base)
+		if len(live) == 1 && live[c.o.URL(key)] != nil || err != nil && !errors.Is(err, ErrChanged) {
+			return "", err
+		}
+	}
+	if err := c.owner(ctx); err != nil {
+		return "", err
+	}
+	if err := c.o.Put(ctx, key, f.Content); err != nil { // a copy, because the name file is replaced in place
+		return "", err
+	}
+	d.reset(s)
+	if err := (plan{add: []string{c.o.URL(key)}}).apply(ctx, d, nil); err != nil {
+		return "", err
+	}
+	if err := d.expire(snapshotsKept); err != nil {
+		return "", err
+	}
+	return d.commit(ctx)
+}
