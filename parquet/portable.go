@@ -28,7 +28,8 @@ func NanosName(s *schema.Schema, time string) (name string, displaced bool) {
 // displacedNanos returns the nanosecond columns that icebergColumns omits because a field has their name.
 func displacedNanos(chosen []columns.Column, s *schema.Schema, o Options) (list []column) {
 	for _, from := range chosen {
-		if name, displaced := NanosName(s, from.Field.Name); displaced && from.IsTime() && s.Unit() == schema.Nanosecond {
+		name, displaced := NanosName(s, from.Field.Name)
+		if displaced && from.IsTime() && s.Unit() == schema.Nanosecond {
 			list = append(list, nanosColumn(newColumn(from, s.Unit(), o), name))
 		}
 	}

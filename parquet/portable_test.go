@@ -29,7 +29,8 @@ func TestNanosOfTakenNames(t *testing.T) {
 		var names []string
 		for i, f := range all.Schema().Fields() {
 			names = append(names, f.Name)
-			if got := number(t, all.Column(i).Data().Chunk(0), 0); f.Name == "ts_ns__" && got.Int64() != schema.Time(recs) {
+			got := number(t, all.Column(i).Data().Chunk(0), 0)
+			if f.Name == "ts_ns__" && got.Int64() != schema.Time(recs) {
 				t.Errorf("ts_ns__ is %v, want %d", got, schema.Time(recs))
 			}
 		}

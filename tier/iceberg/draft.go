@@ -70,7 +70,8 @@ func (d *draft) reset(s *iceberg.Schema) {
 	}
 	const lastAdded = -1
 	if !d.base.Spec().IsUnpartitioned() {
-		d.add(table.NewAddPartitionSpecUpdate(iceberg.UnpartitionedSpec, false), table.NewSetDefaultSpecUpdate(lastAdded))
+		d.add(table.NewAddPartitionSpecUpdate(iceberg.UnpartitionedSpec, false),
+			table.NewSetDefaultSpecUpdate(lastAdded))
 	}
 	if !d.base.Schema().Equals(s) {
 		d.add(table.NewAddSchemaUpdate(iceberg.NewSchema(0, s.Fields()...)), table.NewSetCurrentSchemaUpdate(lastAdded),

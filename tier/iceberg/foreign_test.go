@@ -193,6 +193,7 @@ func TestHarmlessCommits(t *testing.T) {
 }
 
 func TestRefusedCommits(t *testing.T) {
+	mergeOnRead := set("write.delete.mode", "merge-on-read")
 	partitionBySide := func(_ context.Context, _ *table.Table, tx *table.Transaction) error {
 		return tx.UpdateSpec(true).AddIdentity("side").Commit()
 	}
@@ -202,7 +203,7 @@ func TestRefusedCommits(t *testing.T) {
 	}{
 		"delete of a file":  {"added or removed rows", []change{deleteBelow(256)}},
 		"delete of rows":    {"added or removed rows", []change{deleteBelow(100)}},
-		"delete file":       {"rows are deleted by", []change{set("write.delete.mode", "merge-on-read"), deleteBelow(100)}},
+		"delete file":       {"rows are deleted by", []change{mergeOnRead, deleteBelow(100)}},
 		"hidden delete":     {"412 rows in place of 512", []change{deleteBelow(100), compact, expireAll}},
 		"append":            {"(append) added or removed rows", []change{appendCopy}},
 		"hidden append":     {"1024 rows in place of 512", []change{appendCopy, compact, expireAll}},
@@ -215,7 +216,8 @@ func TestRefusedCommits(t *testing.T) {
 			f.commit(c.changes...)
 			f.grow()
 			before := f.table().MetadataLocation()
-			if _, err := f.mirror.update(t.Context()); !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), c.reason) {
+			_, err := f.mirror.update(t.Context())
+			if !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), c.reason) {
 				t.Errorf("%v, want ErrChanged with %q", err, c.reason)
 			}
 			if after := f.table().MetadataLocation(); after != before {

@@ -19,7 +19,8 @@ func updateNames(ctx context.Context, a *tables.Archive) (urls []string, err err
 		return nil, err
 	}
 	for _, f := range list {
-		c := &catalog{o: a.Objects(tables.NamesFolder), folder: strings.TrimSuffix(f.Key, ".parquet"), owner: a.CheckOwner}
+		c := &catalog{o: a.Objects(tables.NamesFolder), folder: strings.TrimSuffix(f.Key, ".parquet"),
+			owner: a.CheckOwner}
 		err := c.change(ctx, func() error {
 			url, err := c.replaceNames(ctx, f)
 			if url != "" {

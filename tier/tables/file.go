@@ -51,7 +51,8 @@ func (f *file) store(ctx context.Context, snap *stream.Snapshot, o parquet.Optio
 // copy writes the records to w and returns their count.
 func (f *file) copy(ctx context.Context, snap *stream.Snapshot, w *parquet.Writer) (records int, err error) {
 	if snap.End() < f.to {
-		return 0, fmt.Errorf("%w: this copy of the stream ends at %d, before the bucket does", stream.ErrRange, snap.End())
+		return 0, fmt.Errorf("%w: this copy of the stream ends at %d, before the bucket does",
+			stream.ErrRange, snap.End())
 	}
 	for b, err := range snap.Range(f.from, f.to) {
 		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {

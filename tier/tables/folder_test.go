@@ -104,7 +104,8 @@ func TestDeletedFile(t *testing.T) {
 func (f *fixture) drop(reason string) {
 	info, err := stream.ReadInfo(f.dir)
 	check(f.T, err)
-	b, err := metafile.Drops{ID: metafile.FormatID(info.ID)}.Add(metafile.Drop{From: 64, To: 128, Reason: reason}).Encode()
+	gap := metafile.Drop{From: 64, To: 128, Reason: reason}
+	b, err := metafile.Drops{ID: metafile.FormatID(info.ID)}.Add(gap).Encode()
 	check(f.T, errors.Join(err, os.WriteFile(filepath.Join(f.dir, metafile.DropsFile), b, 0o600),
 		os.Remove(filepath.Join(f.dir, segment.Name(64)))))
 }
@@ -161,7 +162,8 @@ func (f *fixture) wantNames(key, want string) {
 }
 
 func TestNames(t *testing.T) {
-	f := newFixture(t, nil, schema.Field{Name: "sym_name", Kind: schema.U8}, schema.Field{Name: "_desk", Kind: schema.U64})
+	f := newFixture(t, nil, schema.Field{Name: "sym_name", Kind: schema.U8},
+		schema.Field{Name: "_desk", Kind: schema.U64})
 	path := filepath.Join(f.dir, dictionary.File)
 	older, err := os.ReadFile(path)
 	check(t, err)

@@ -96,7 +96,8 @@ func update(ctx context.Context, dir string, files tables.Options, o iceberg.Opt
 			where = partition.Dir(dir, i)
 		}
 		for _, gap := range r.Missing {
-			fmt.Fprintf(os.Stderr, "warning: %s: the table lacks records [%d, %d): %s\n", where, gap.From, gap.To, gap.Reason)
+			fmt.Fprintf(os.Stderr, "warning: %s: the table lacks records [%d, %d): %s\n",
+				where, gap.From, gap.To, gap.Reason)
 		}
 		if r.Folder == "" { // its bucket could not be read
 			return filesErr

@@ -13,7 +13,8 @@ func TestPortableExportRoundTrip(t *testing.T) {
 2026-01-01T00:00:00.123456789Z,AAPL,18446744073709551615,-1.00000001,1970-01-01T00:00:00Z,7
 2026-01-01T00:00:01.000000001Z,MSFT,0,92233720368.54775807,2026-01-01T00:00:00.000000999Z,8
 `))
-	w.run("create s --durability os --field sym:u32 --field id:u64 --field px:i64:8 --field venue_ts:i64 --field ts_ns:u8")
+	w.run("create s --durability os --field sym:u32 --field id:u64 --field px:i64:8 " +
+		"--field venue_ts:i64 --field ts_ns:u8")
 	w.run("import s in.csv --preset csv --time-column ts --map sym=sym:text")
 	w.tierSays(0, "for Spark, export with --portable", "export s -o default.parquet")
 	w.run("export s -o s.parquet --portable")
