@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"example.com/ledger/dictionary"
@@ -83,6 +84,21 @@ func TestOverlappingFileIsRemoved(t *testing.T) {
 		check(t, err)
 		run(t, b)
 	})
+}
+
+func TestConcurrentRuns(t *testing.T) {
+	f := newFixture(t, nil)
+	f.grow(300)
+	var runs sync.WaitGroup
+	for _, records := range []uint64{45, 70, 100} {
+		runs.Go(func() {
+			if r, err := f.try(tables.Options{Records: records, Remainder: true}); err != nil || r.End != 300 {
+				t.Errorf("files of %d records: %+v, %v", records, r, err)
+			}
+		})
+	}
+	runs.Wait()
+	f.wantRecords(300)
 }
 
 func TestDeletedFile(t *testing.T) {

@@ -42,9 +42,8 @@ type Report struct {
 
 // Update writes the files that are missing for the whole ranges that the bucket has, and the names.
 // r must show the bucket's records, too (ReadOptions.Remote): a record that the bucket has or should
-// have and that r cannot read is an error. The same records make the same file. Of two concurrent runs
-// one may get stream.ErrRange. Other errors are those of the Tier, of reading, and of the folder for
-// temporary files.
+// have and that r cannot read is an error. The same records make the same file. Runs may be concurrent.
+// Other errors are those of the Tier, of reading, and of the folder for temporary files.
 func Update(ctx context.Context, t *tier.Tier, r *stream.Reader, o Options) (Report, error) {
 	result, err := Of(t, r).Update(ctx, o)
 	return result.Streams[0], err
@@ -95,7 +94,7 @@ type work struct {
 	lost []tier.Table // listed files that were deleted
 }
 
-// begin fills the report with the state before the run.
+// begin settles the folder, and advances the report to the end of the listed files.
 func (m member) begin(ctx context.Context, report *Report) (work, error) {
 	lost, err := m.tier.SettleTables(ctx)
 	if err != nil {
@@ -105,8 +104,8 @@ func (m member) begin(ctx context.Context, report *Report) (work, error) {
 	if err != nil {
 		return work{}, err
 	}
-	if report.End = first; len(list) > 0 {
-		report.End = max(first, stream.Seq(list[len(list)-1].End))
+	if report.End = max(report.End, first); len(list) > 0 {
+		report.End = max(report.End, stream.Seq(list[len(list)-1].End))
 	}
 	report.Folder, report.Waiting = m.tier.Objects(dataFolder).URL(dataFolder), uint64(end-report.End)
 	return work{end, lost}, nil
@@ -150,29 +149,34 @@ func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
 	return from
 }
 
-// update writes the files from report.End up to end.
+// update writes the files from report.End up to end. If a concurrent run adds a file first, it continues
+// after that file.
 func (m member) update(ctx context.Context, end stream.Seq, o Options, report *Report) error {
-	if o.nextEnd(report.End, end) == report.End {
-		return nil
-	}
-	err := m.read(ctx, func(snap *stream.Snapshot) error {
-		for to := o.nextEnd(report.End, end); to > report.End; to = o.nextEnd(to, end) {
-			f := &file{tier: m.tier, from: report.End, to: to}
-			if err := f.store(ctx, snap, o.Parquet); err != nil {
-				return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)
-			}
-			if f.size > 0 {
-				report.Files++
-				report.Bytes += f.size
-			}
-			report.Missing = append(report.Missing, f.missing...)
-			report.End, report.Waiting = to, uint64(end-to)
+	for o.nextEnd(report.End, end) > report.End {
+		err := m.read(ctx, func(snap *stream.Snapshot) error { return m.write(ctx, snap, end, o, report) })
+		if err != nil && !errors.Is(err, stream.ErrRange) {
+			return err
 		}
-		return nil
-	})
-	if err == nil || errors.Is(err, stream.ErrRange) { // a concurrent run may have left an overlapping file
-		_, settleErr := m.tier.SettleTables(ctx)
-		err = errors.Join(err, settleErr)
+		stopped := report.End
+		if _, beginErr := m.begin(ctx, report); beginErr != nil || report.End == stopped { // removes an outrun file
+			return errors.Join(err, beginErr)
+		}
 	}
-	return err
+	return nil
+}
+
+func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq, o Options, report *Report) error {
+	for to := o.nextEnd(report.End, end); to > report.End; to = o.nextEnd(to, end) {
+		f := &file{tier: m.tier, from: report.End, to: to}
+		if err := f.store(ctx, snap, o.Parquet); err != nil {
+			return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)
+		}
+		if f.size > 0 {
+			report.Files++
+			report.Bytes += f.size
+		}
+		report.Missing = append(report.Missing, f.missing...)
+		report.End, report.Waiting = to, uint64(end-to)
+	}
+	return nil
 }
