@@ -186,6 +186,9 @@ test-web: ## the web view in Chromium, checked by axe-core from npm; SHOTS=dir k
 	@$(if $(SHOTS),mkdir -p $(SHOTS))
 	AXE_CORE=$(CURDIR)/bin/axe/package/axe.min.js LEDGER_SHOTS=$(abspath $(SHOTS)) $(GO) test -tags browser -timeout 15m ./server/web
 
+test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test -count 1 -run TestSpark ./tier/tables
+
 test-s3: ## buckets on versitygw, a real S3 server, which is built first: some minutes
 	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
 	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(GO) test ./tier/bucket
