@@ -35,6 +35,9 @@ func Remove(dir string) error {
 	if err != nil {
 		return fmt.Errorf("ledger: remove %s: %w", dir, err)
 	}
+	if err := disk.CheckRemovable(disk.OS(), dir); err != nil {
+		return errors.Join(fmt.Errorf("ledger: remove %s: %w", dir, err), lock.Close())
+	}
 	dirs, err := Dirs(dir)
 	for _, d := range dirs {
 		if rerr := stream.Remove(d); rerr != nil && !errors.Is(rerr, stream.ErrNotFound) {
@@ -52,6 +55,9 @@ func Remove(dir string) error {
 	}
 	if lerr := lock.Close(); err == nil {
 		err = lerr
+	}
+	if err == nil {
+		err = disk.RemoveLockFile(disk.OS(), dir)
 	}
 	if err == nil {
 		_ = os.Remove(dir) // it stays if something else is in it

@@ -3,6 +3,7 @@ package stream
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -17,7 +18,8 @@ import (
 // leaves files that are not the stream's alone. A mark comes first, then stream.json
 // goes, so that what an interrupted removal leaves is no stream, and Remove can finish it.
 // Errors: ErrNotFound, ErrLocked, and ErrReplicated for a replica inside a cluster node's
-// directory. A copy of a replica elsewhere can be removed.
+// directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
+// there a stream that is being read is refused, too, before anything is removed.
 func Remove(dir string) error { return removeOn(disk.OS(), dir, false) }
 
 // removeOn is Remove on any disk. byCluster is set when a node removes its own replica.
@@ -36,20 +38,33 @@ func removeOn(fsys disk.FS, dir string, byCluster bool) error {
 	if err != nil {
 		return fmt.Errorf("ledger: remove %s: %w", dir, err)
 	}
-	defer lock.Close()
-	if !byCluster && ownedByNode(fsys, dir) {
-		return fmt.Errorf("ledger: remove %s: %w; start the node and run ledgerctl rm ledger://HOST:PORT/NAME",
-			dir, ErrReplicated)
-	}
-	held, err := disk.Pin(fsys, dir, lock)
+	err = removeLocked(fsys, dir, lock, byCluster)
+	_ = lock.Close() // nothing was written through it
 	if err == nil {
-		err = remove(held, dir)
-		disk.Unpin(held)
+		err = disk.RemoveLockFile(fsys, dir)
 	}
 	if err != nil {
 		return fmt.Errorf("ledger: remove %s: %w", dir, err)
 	}
 	return nil
+}
+
+// removeLocked removes all that can go while the lock is held.
+func removeLocked(fsys disk.FS, dir string, lock io.Closer, byCluster bool) error {
+	if !byCluster {
+		if ownedByNode(fsys, dir) {
+			return fmt.Errorf("%w; start the node and run ledgerctl rm ledger://HOST:PORT/NAME", ErrReplicated)
+		}
+		if err := disk.CheckRemovable(fsys, dir); err != nil {
+			return err
+		}
+	}
+	held, err := disk.Pin(fsys, dir, lock)
+	if err != nil {
+		return err
+	}
+	defer disk.Unpin(held)
+	return remove(held, dir)
 }
 
 // ownedByNode reports whether dir is a replica in a cluster node's directory. A stream there
