@@ -184,7 +184,7 @@ func (s *Stream) showChange() {
 // ticks are the syncs of SyncEvery.
 type ticks struct {
 	stop  chan struct{}      // closed by Close
-	done  sync.WaitGroup     // the goroutine, if there is one
+	done  sync.WaitGroup     // the goroutine, if there is one, and that of periodic retention
 	end   context.CancelFunc // ends it; nil if there is none
 	every time.Duration
 }

@@ -115,21 +115,11 @@ func (s *Stream) awaitSealer() error {
 func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Dropped) ([]retention.Dropped, error) {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
-	s.mu.Lock()
-	if err := s.usable(); err != nil {
-		s.mu.Unlock()
+	chosen, at, err := s.choose(p)
+	if err != nil {
 		return nil, err
 	}
-	facts, total := s.facts()
-	at := s.dropTimeLocked()
-	s.mu.Unlock()
-	var err error
-	if p.Consumed {
-		if total.Consumed, _, _, err = s.slowest(); err != nil {
-			return nil, err
-		}
-	}
-	chosen, readers, err := s.unheld(p.Select(facts, total, s.now(), s.schema.Unit()))
+	chosen, readers, err := s.unheld(chosen)
 	if err != nil {
 		return nil, err
 	}
@@ -147,6 +137,24 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 		s.noteUnread(chosen, readers)
 	}
 	return chosen, s.deleteObsolete()
+}
+
+// choose returns the sealed segments that a policy selects, held or not, and the time to record for their drop.
+func (s *Stream) choose(p retention.Policy) (chosen []retention.Dropped, at time.Time, err error) {
+	s.mu.Lock()
+	if err := s.usable(); err != nil {
+		s.mu.Unlock()
+		return nil, at, err
+	}
+	facts, total := s.facts()
+	at = s.dropTimeLocked()
+	s.mu.Unlock()
+	if p.Consumed {
+		if total.Consumed, _, _, err = s.slowest(); err != nil {
+			return nil, at, err
+		}
+	}
+	return p.Select(facts, total, s.now(), s.schema.Unit()), at, nil
 }
 
 // unheld takes out of a choice what consumers hold, and reports it as an event.
