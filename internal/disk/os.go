@@ -22,7 +22,9 @@ import (
 // (except on Windows).
 func OS() FS { return osFS{} }
 
-type osFS struct{}
+type osFS struct {
+	brief bool // see Briefly
+}
 
 var errNotRegular = errors.New("not a regular file")
 
@@ -178,8 +180,12 @@ func entryOf(info fs.FileInfo) Entry {
 
 func (osFS) SyncDir(path string) error { return Classify(syncDir(path)) }
 
-func (osFS) Lock(dir string) (io.Closer, error) {
-	c, err := lockDir(dir)
+func (o osFS) Lock(dir string) (io.Closer, error) {
+	lock := lockAfterBrief
+	if o.brief {
+		lock = lockBriefly
+	}
+	c, err := lock(dir)
 	if err != nil {
 		return nil, Classify(err)
 	}

@@ -1,0 +1,25 @@
+package disk
+
+import "golang.org/x/sys/unix"
+
+// A brief holder marks the directory with a shared record lock, which is independent of the flock. The mark
+// is set before the flock and ends after it, with the descriptor, so a crash leaves nothing behind.
+
+func lockBriefly(dir string) (*dirLock, error) {
+	d, err := openDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	_ = unix.FcntlFlock(d.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) // without it nobody waits
+	return lockOpenDir(d, dir)
+}
+
+func heldBriefly(dir string) bool {
+	d, err := openDir(dir)
+	if err != nil {
+		return false
+	}
+	defer d.Close()
+	mark := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(d.Fd(), unix.F_OFD_GETLK, &mark) == nil && mark.Type != unix.F_UNLCK
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package disk
+
+// Other systems have no second kind of lock on a directory to mark a brief holder with.
+
+func lockBriefly(dir string) (*dirLock, error) { return lockDir(dir) }
+
+func heldBriefly(string) bool { return false }
