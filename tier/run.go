@@ -1,41 +1,31 @@
 package tier
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier/bucket"
 )
 
-// How often a host looks for work, and how long it waits at most after errors.
-const (
-	workEvery   = 10 * time.Second
-	backoffWork = 5 * time.Minute
-	expireEvery = 24 * time.Hour
-)
+// hostPoll is how often a host looks for work.
+const hostPoll = time.Second
+
+var droppable = stream.Internal(access.Key{}).Droppable
 
 // A host is what an open stream has of its bucket.
 type host struct {
-	*Remote
-	options  Options
-	s        *stream.Stream
-	settings Settings
-	ctx      context.Context
-	cancel   context.CancelFunc
-	done     chan struct{}
-	every    time.Duration
+	*Worker
+	s       *stream.Stream
+	remote  *Remote
+	passive bool // nobody runs the Worker
 
-	opening sync.Mutex
-	t       *Tier // nil until the bucket could be opened
-
-	mu    sync.Mutex
-	stats stream.TierStats
+	ctx    context.Context
+	cancel context.CancelFunc
+	loops  sync.WaitGroup
 }
 
 // Serve is for OpenOptions.Tier of package stream: it keeps the bucket up to date as long as the
@@ -51,36 +41,41 @@ func Attend(o Options) func(*stream.Stream) (stream.Tier, error) {
 	return func(s *stream.Stream) (stream.Tier, error) { return newHost(s, o, 0) }
 }
 
+// newHost returns a host with its own Worker, which uploads at most every so often, or never if every is 0.
 func newHost(s *stream.Stream, o Options, every time.Duration) (*host, error) {
-	if s.Info().Durability == stream.Os && o.Sync == nil {
-		o.Sync = s.Sync
+	w := newWorker(s.Info(), o, new(Buckets), every)
+	if w.invalid != nil {
+		return nil, w.invalid
 	}
-	o.requests = new(requestStats)
-	dir := s.Info().Dir
-	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	settings, err := SettingsOf(s.Info())
-	if errors.Is(err, bucket.ErrSettings) { // any other failure may pass, and shows in reads and uploads
-		return nil, err
+	h := w.attach(s)
+	if h.passive = every == 0; h.passive {
+		return h, nil
 	}
-	h := &host{options: o, s: s, settings: settings, done: make(chan struct{}), every: every}
-	h.ctx, h.cancel = context.WithCancel(context.Background())
-	h.Remote = NewRemote(h.ctx, dir, o)
-	if every == 0 {
-		close(h.done)
-	} else {
-		go h.work()
+	poll := min(every, hostPoll)
+	h.loops.Go(func() { h.repeat(poll, func() { _ = h.turn() }) }) // the Worker logs and counts failures
+	if w.settings.TailSeconds > 0 {
+		h.loops.Go(func() { h.repeat(poll, h.ship) })
 	}
 	return h, nil
 }
 
+// Attach returns the stream.Tier for the writer of w's stream. Closing it does not stop w.
+func (w *Worker) Attach(s *stream.Stream) stream.Tier { return w.attach(s) }
+
+func (w *Worker) attach(s *stream.Stream) *host {
+	h := &host{Worker: w, s: s}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.remote = NewRemote(h.ctx, w.dir, w.options)
+	w.writer.Store(s)
+	return h
+}
+
+// View implements stream.Remote.
+func (h *host) View(need stream.Seq) (stream.RemoteView, error) { return h.remote.View(need) }
+
 // withTier calls f with the tier. A bucket that cannot be opened now is tried again at the next call.
 func withTier[T any](h *host, f func(*Tier, context.Context) (T, error)) (result T, err error) {
-	h.opening.Lock()
-	if h.t == nil {
-		h.t, _, err = OpenStream(h.dir, h.options)
-	}
-	t := h.t
-	h.opening.Unlock()
+	t, err := h.tier()
 	if err != nil {
 		return result, err
 	}
@@ -96,117 +91,51 @@ func (h *host) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) 
 
 // Stats returns the figures.
 func (h *host) Stats() stream.TierStats {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	out := h.stats
-	out.Requests = h.options.requests.list()
-	out.CacheBytes, out.Misses = h.Remote.cached()
+	if !h.passive {
+		_ = h.observeRecords(h.s) // a closed stream keeps its last figures
+	}
+	out := h.Worker.Stats()
+	out.CacheBytes, out.Misses = h.remote.cached()
 	return out
 }
 
 // Close ends the work, in the middle of a request if need be.
 func (h *host) Close() error {
 	h.cancel()
-	<-h.done
-	return h.Remote.Close()
+	h.loops.Wait()
+	h.writer.CompareAndSwap(h.s, nil)
+	return h.remote.Close()
 }
 
-func (h *host) work() {
-	defer close(h.done)
-	if h.settings.TailSeconds > 0 {
-		var newest sync.WaitGroup
-		newest.Go(func() { h.shipEvery(time.Duration(h.settings.TailSeconds) * time.Second) })
-		defer newest.Wait()
-	}
-	probed := false
-	var expired time.Time
-	for wait := time.Duration(0); ; {
+// repeat calls f, with a pause between two calls, until the host is closed.
+func (h *host) repeat(pause time.Duration, f func()) {
+	for {
+		f()
 		select {
 		case <-h.ctx.Done():
 			return
-		case <-time.After(wait):
+		case <-time.After(pause):
 		}
-		var err error
-		if !probed {
-			_, err = withTier(h, func(t *Tier, ctx context.Context) (any, error) {
-				return nil, bucket.Probe(ctx, t.store.b)
-			})
-			probed = err == nil
-		}
-		if err == nil {
-			err = h.turn()
-		}
-		if err == nil && h.settings.KeepDays > 0 && time.Since(expired) > expireEvery {
-			expired = time.Now()
-			_, err = h.t.Expire(h.ctx, ExpireOptions{Before: h.settings.Cutoff(expired, h.s.Schema().Unit())})
-		}
-		wait = h.note(err, wait)
 	}
 }
 
-// turn uploads and drops, if there is anything to do.
+// turn uploads, expires and drops, as far as each is due.
 func (h *host) turn() error {
-	if !h.waiting() {
-		return nil
+	err := h.Observe(h.s)
+	if err == nil && h.UploadDue() {
+		err = h.Upload(h.ctx)
 	}
-	report, err := withTier(h, (*Tier).Upload)
-	h.mu.Lock()
-	h.stats.EndSeq = max(h.stats.EndSeq, report.End)
-	h.stats.Uploaded += report.Bytes
-	h.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	if p := h.s.Info().Retention; !p.IsZero() {
-		_, err = h.s.Retain(p, false)
+	p := h.s.Info().Retention
+	chosen, chooseErr := droppable(h.s, p)
+	if chooseErr != nil && h.dropAllowed() || len(chosen) > 0 && h.DropDue(stream.Seq(chosen[0].End)) {
+		err = errors.Join(err, h.Drop(h.ctx, func(*Tier) ([]retention.Dropped, error) { return h.s.Retain(p, false) }))
 	}
 	return err
 }
 
-// waiting reports whether a segment was sealed that the bucket may not have. It sends no request.
-func (h *host) waiting() bool {
-	snap, err := h.s.Snapshot()
-	if err != nil {
-		return false // it is being closed
+// ship stores the newest records, if that is due.
+func (h *host) ship() {
+	if h.observeRecords(h.s) == nil && h.ShipDue() {
+		h.Ship(h.ctx)
 	}
-	defer snap.Close()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.stats.EndSeq == 0 {
-		return true
-	}
-	list, err := snap.Segments() // of this disk, oldest first
-	if err != nil {
-		return false
-	}
-	for i := len(list) - 1; i >= 0; i-- {
-		if list[i].State == "sealed" {
-			if list[i].First < h.stats.EndSeq {
-				return false
-			}
-			if h.stats.Waiting.IsZero() {
-				h.stats.Waiting = time.Now()
-			}
-			return true
-		}
-	}
-	return false
-}
-
-// note keeps what a turn ended with, and returns how long to wait for the next.
-func (h *host) note(err error, last time.Duration) time.Duration {
-	if h.ctx.Err() != nil {
-		return 0
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.stats.Fenced, h.stats.Forked = errors.Is(err, ErrFenced), errors.Is(err, ErrForked)
-	if err == nil {
-		h.stats.Waiting = time.Time{}
-		return h.every
-	}
-	h.stats.Failures++
-	h.options.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
-	pause, _ := backoff(2*max(last, h.every), backoffWork)
-	return h.every + pause
 }

@@ -1,0 +1,95 @@
+package tier
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/stream"
+)
+
+// These files in the folder metafile.Tier keep the lag right after a restart during an outage. They feed
+// metrics and never justify a drop, so errors are ignored: without them the lag is overstated until the
+// bucket answers.
+const (
+	uploadedFile = "uploaded.json" // the end of the last root that was known to be committed
+	behindFile   = "behind.json"   // the recovery point, while the newest records fail to go up
+)
+
+// A progress is the content of one of those files.
+type progress struct {
+	Version  int        `json:"version"`
+	Stream   string     `json:"stream"`
+	URL      string     `json:"url"`
+	Endpoint string     `json:"endpoint,omitempty"`
+	End      stream.Seq `json:"end,string"`
+	At       time.Time  `json:"at,omitzero"`
+}
+
+// newProgress returns the empty progress of a stream in the bucket of its settings.
+func newProgress(info stream.Info) progress {
+	var s Settings
+	_ = json.Unmarshal([]byte(info.Tier), &s) // invalid settings match no file
+	return progress{Version: 1, Stream: metafile.FormatID(info.ID), URL: s.URL, Endpoint: s.Endpoint}
+}
+
+// readProgress reads a file, unless it is of another stream or bucket.
+func readProgress(info stream.Info, name string) (p progress, ok bool) {
+	path := filepath.Join(info.Dir, metafile.Tier, name)
+	b, err := streamdir.Read(disk.OS(), path, streamdir.SmallMax)
+	if err != nil || metafile.DecodeSidecar(path, b, &p) != nil {
+		return progress{}, false
+	}
+	want := newProgress(info)
+	if want.End, want.At = p.End, p.At; p != want {
+		return progress{}, false
+	}
+	return p, true
+}
+
+func writeProgress(info stream.Info, name string, end stream.Seq, at time.Time) {
+	p := newProgress(info)
+	p.End, p.At = end, at
+	if b, err := metafile.EncodeSidecar(p); err == nil {
+		folder := filepath.Join(info.Dir, metafile.Tier)
+		_ = disk.OS().Mkdir(folder)
+		_ = disk.Replace(disk.OS(), filepath.Join(folder, name), disk.Content(b))
+	}
+}
+
+// noteUploaded records that the bucket has the records below end. It must be the bucket of the settings.
+func (t *Tier) noteUploaded(end stream.Seq) {
+	if p, ok := readProgress(t.info, uploadedFile); t.info.Tier != "" && (!ok || p.End != end) {
+		writeProgress(t.info, uploadedFile, end, time.Time{})
+	}
+}
+
+// loadProgress starts a new Worker's figures from the files.
+func (w *Worker) loadProgress() {
+	uploaded, _ := readProgress(w.info, uploadedFile)
+	w.stats.EndSeq = uploaded.End
+	if w.settings.TailSeconds == 0 {
+		return
+	}
+	w.stats.SafeAt = time.Now() // nothing was failing when the last Worker stopped
+	if p, ok := readProgress(w.info, behindFile); ok {
+		w.stats.SafeSeq, w.stats.SafeAt, w.tail.behind = p.End, p.At, true
+	}
+}
+
+// setBehind records the recovery point when it stops moving, and removes the record when it moves again.
+// The caller holds mu.
+func (w *Worker) setBehind(behind bool) {
+	if behind == w.tail.behind || w.current() != nil {
+		return
+	}
+	if w.tail.behind = behind; behind {
+		writeProgress(w.info, behindFile, w.stats.SafeSeq, w.stats.SafeAt)
+	} else {
+		_ = os.Remove(filepath.Join(w.dir, metafile.Tier, behindFile))
+	}
+}

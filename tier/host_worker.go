@@ -1,0 +1,279 @@
+package tier
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/retention"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier/bucket"
+)
+
+// The pace of background work.
+const (
+	workEvery    = 10 * time.Second // the least time between two uploads
+	checkEvery   = time.Hour        // the most: an upload also finds a new owner, and stores changed small files
+	expireEvery  = 24 * time.Hour
+	backoffWork  = time.Minute      // the longest extra wait after failures
+	workPatience = 15 * time.Second // for one request; a Worker retries the whole job, and counts the failure
+	tierKept     = time.Minute      // how long an unused Tier, with its root, stays in memory
+)
+
+// A Worker does the background work of one stream with one set of tier settings, and keeps its figures. It
+// needs no writer's lock and keeps no file open. It has no goroutine either: its owner calls Observe when the
+// stream has changed, and runs the jobs that are due. Upload and Drop must not run at the same time, nor two
+// calls of Ship.
+//
+// It is for Ledger's own packages, and not part of the supported API.
+type Worker struct {
+	dir      string
+	info     stream.Info // only its ID, schema and tier are current
+	settings Settings
+	invalid  error // why the settings cannot be used
+	options  Options
+	shared   *sharedBucket
+	every    time.Duration
+	writer   atomic.Pointer[stream.Stream] // nil unless this process has the stream open
+
+	observing sync.Mutex // keeps observations in order; taken before mu
+
+	mu      sync.Mutex
+	t       *Tier // nil while it is not needed
+	used    time.Time
+	stats   stream.TierStats
+	local   observation
+	changed bool // the settings or the owner, since the last upload began
+	uploads pace
+	drops   pace
+	check   time.Time // when an upload is due without a new segment
+	expiry  time.Time // when the next expiry is due
+	tail    tailProgress
+}
+
+// NewWorker returns the Worker of a tiered stream. With invalid settings each of its jobs fails.
+func NewWorker(_ access.Key, info stream.Info, o Options, buckets *Buckets) *Worker {
+	return newWorker(info, o, buckets, workEvery)
+}
+
+func newWorker(info stream.Info, o Options, buckets *Buckets, every time.Duration) *Worker {
+	o.requests = new(requestStats)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	w := &Worker{dir: info.Dir, info: info, options: o, every: every}
+	var err error
+	if w.settings, err = SettingsOf(info); errors.Is(err, bucket.ErrSettings) { // any other failure may pass
+		w.invalid = fmt.Errorf("ledger: %s: %w", w.dir, err)
+	}
+	w.shared = buckets.get(w.settings)
+	if every > 0 {
+		w.loadProgress()
+	}
+	return w
+}
+
+// Serves reports whether info is of w's stream, with w's settings.
+func (w *Worker) Serves(info stream.Info) bool {
+	return info.ID == w.info.ID && info.Tier == w.info.Tier
+}
+
+// errSuperseded: the stream was removed, or has other settings, so that the Worker is about to be stopped.
+var errSuperseded = errors.New("the stream or its tier has changed")
+
+// current returns errSuperseded unless the directory still has w's stream and settings.
+func (w *Worker) current() error {
+	info, err := stream.ReadInfo(w.dir)
+	if errors.Is(err, stream.ErrNotFound) || err == nil && !w.Serves(info) {
+		return fmt.Errorf("ledger: tier of %s: %w", w.dir, errSuperseded)
+	}
+	return err
+}
+
+// tier returns the Tier, which it opens if need be. It sends no request.
+func (w *Worker) tier() (*Tier, error) {
+	if err := cmp.Or(w.invalid, w.current()); err != nil {
+		return nil, err
+	}
+	w.mu.Lock()
+	t := w.t
+	w.used = time.Now()
+	w.mu.Unlock()
+	if t != nil {
+		return t, nil
+	}
+	b, err := w.shared.open()
+	if err != nil {
+		return nil, fmt.Errorf("ledger: tier of %s: %w", w.dir, err)
+	}
+	o := w.options
+	o.Bandwidth = cmp.Or(o.Bandwidth, w.settings.Bandwidth)
+	if o.Sync == nil {
+		o.Sync = w.sync
+	}
+	if w.every > 0 {
+		o.Patience = cmp.Or(o.Patience, workPatience)
+	}
+	if t, err = Open(w.dir, b, o); err != nil {
+		return nil, err
+	}
+	if !w.Serves(t.info) {
+		return nil, t.failed("open", errSuperseded)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.t = cmp.Or(w.t, t)
+	return w.t, nil
+}
+
+// sync makes the records durable that would otherwise be left out of an upload.
+func (w *Worker) sync() error {
+	s := w.writer.Load()
+	if s == nil {
+		return nil
+	}
+	if d := s.Info().Durability; d != stream.Os && (d != stream.Sealed || w.settings.TailSeconds == 0) {
+		return nil
+	}
+	if err := s.Sync(); !errors.Is(err, stream.ErrClosed) { // closing syncs, too
+		return err
+	}
+	return nil
+}
+
+// run runs a job on a bucket that has passed its probe, and logs and counts a failure.
+func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
+	t, err := w.tier()
+	if err == nil {
+		err = t.failed("check the bucket", w.shared.probe(ctx, t.store))
+	}
+	if err == nil {
+		err = job(t)
+		w.shared.note(ctx, err)
+	}
+	if err == nil || ctx.Err() != nil || errors.Is(err, stream.ErrClosed) ||
+		errors.Is(err, stream.ErrLocked) || // another process is doing the work
+		errors.Is(w.current(), errSuperseded) {
+		return err
+	}
+	w.options.Logger.Error("tier", "stream", w.dir, "err", err)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stats.Failures++
+	if fenced, forked := errors.Is(err, ErrFenced), errors.Is(err, ErrForked); fenced || forked {
+		w.stats.Fenced, w.stats.Forked = fenced, forked
+		w.t = nil // its root is stale once this copy has adopted the bucket
+	}
+	return err
+}
+
+// UploadDue reports whether Upload should run now.
+func (w *Worker) UploadDue() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if !w.uploads.running && now.Sub(w.used) > tierKept+w.tailKept() {
+		w.t = nil
+	}
+	_, waits := w.local.oldestAbove(w.stats.EndSeq)
+	return w.uploads.ready() && (waits || w.changed || w.uploads.failed() || w.stopped() || now.After(w.check))
+}
+
+// stopped reports whether the stream is fenced or forked. The caller holds mu.
+func (w *Worker) stopped() bool { return w.stats.Fenced || w.stats.Forked }
+
+// Upload stores the sealed segments that the bucket lacks, and then expires old records if that is due.
+func (w *Worker) Upload(ctx context.Context) error {
+	w.mu.Lock()
+	w.changed, w.uploads.running = false, true
+	w.mu.Unlock()
+	var report UploadReport
+	err := w.run(ctx, func(t *Tier) (err error) {
+		report, err = t.Upload(ctx)
+		if err == nil || report.End > 0 {
+			t.noteUploaded(report.End)
+			w.uploaded(report, err == nil)
+		}
+		if err != nil {
+			return err
+		}
+		return w.expire(ctx, t)
+	})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.uploads.end(err != nil, w.every)
+	w.check, w.used = time.Now().Add(checkEvery), time.Now()
+	if _, waits := w.local.oldestAbove(w.stats.EndSeq); report.Roots == 0 && !waits && !w.tail.shipping {
+		w.t = nil // thousands of quiet streams must not keep their roots in memory
+	}
+	return err
+}
+
+func (w *Worker) uploaded(report UploadReport, complete bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stats.EndSeq = report.End
+	w.stats.Uploaded += report.Bytes
+	if complete {
+		w.stats.Fenced, w.stats.Forked = false, false
+	}
+}
+
+// expire is part of Upload, which alone uses w.expiry.
+func (w *Worker) expire(ctx context.Context, t *Tier) error {
+	now := time.Now()
+	if w.settings.KeepDays == 0 || now.Before(w.expiry) {
+		return nil
+	}
+	_, err := t.Expire(ctx, ExpireOptions{Before: w.settings.Cutoff(now, w.info.Schema.Unit())})
+	if err == nil {
+		w.expiry = time.Now().Add(expireEvery)
+	}
+	return err
+}
+
+// DropDue reports whether Drop should run now, given the end of the oldest segment that retention selects.
+func (w *Worker) DropDue(end stream.Seq) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return end <= w.stats.EndSeq && w.drops.ready() && !w.stopped()
+}
+
+func (w *Worker) dropAllowed() bool { return w.DropDue(0) }
+
+// Drop calls retain, which applies the stream's policy to what the bucket confirms. If that drops nothing,
+// Drop waits longer before it is due again.
+func (w *Worker) Drop(ctx context.Context, retain func(*Tier) ([]retention.Dropped, error)) error {
+	var dropped []retention.Dropped
+	err := w.run(ctx, func(t *Tier) (err error) {
+		dropped, err = retain(t)
+		return err
+	})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.drops.end(len(dropped) == 0 && !errors.Is(err, stream.ErrLocked), w.every)
+	return err
+}
+
+// A pace spaces out the runs of one kind of job.
+type pace struct {
+	running bool
+	next    time.Time     // no run begins earlier
+	window  time.Duration // of the next backoff; 0 after a success
+}
+
+func (p *pace) ready() bool  { return !p.running && !time.Now().Before(p.next) }
+func (p *pace) failed() bool { return p.window > 0 }
+
+// end ends a run. The next one may begin after every, or later if runs keep failing.
+func (p *pace) end(failed bool, every time.Duration) {
+	var pause, window time.Duration
+	if failed {
+		pause, window = backoff(max(p.window, every, time.Millisecond), backoffWork)
+	}
+	*p = pace{next: time.Now().Add(every + pause), window: window}
+}
