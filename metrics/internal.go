@@ -10,7 +10,7 @@ func Internal(access.Key) internalAPI { return internalAPI{} }
 // internalAPI's methods are documented at the functions that they call.
 type internalAPI struct{}
 
-// Add lets the alert tests register a source with simulated statistics.
+// Add registers a source that is neither a Stream nor a Reader.
 func (internalAPI) Add(c *Collector, name string, s source) {
 	c.add(name, s)
 }

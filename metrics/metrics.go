@@ -135,7 +135,7 @@ func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 	ch <- prometheus.MustNewConstMetric(up, prometheus.GaugeValue, number(ok), name)
 	perSecond := float64(s.Schema().Unit().PerSecond())
 	if err == nil {
-		f := figures{st, perSecond}
+		f := figures{st, perSecond, info.Tier}
 		for _, m := range both {
 			ch <- prometheus.MustNewConstMetric(m.desc, m.kind, m.value(f), name)
 		}

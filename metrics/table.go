@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +18,7 @@ const (
 type figures struct {
 	stream.Stats
 	perSecond float64 // of its unit of time
+	tier      string  // the settings, as in stream.Info
 }
 
 // A metric is one figure of each stream.
@@ -104,12 +106,20 @@ var tiered = []metric{
 		"The same, with the newest records that were uploaded unsealed: what a lost machine leaves.",
 		func(f figures) float64 { return float64(max(f.Tier.EndSeq, f.Tier.SafeSeq)) }),
 	ofStream("tier_recovery_age_seconds", gauge,
-		"How long ago the newest records were last uploaded; 0 where they aren't.",
+		"How long ago the bucket last had all records; 0 where the newest ones aren't uploaded.",
 		func(f figures) float64 {
 			if f.Tier.SafeAt.IsZero() {
 				return 0
 			}
 			return time.Since(f.Tier.SafeAt).Seconds()
+		}),
+	ofStream("tier_tail_interval_seconds", gauge, "How often the newest records are to be uploaded; 0 if never.",
+		func(f figures) float64 {
+			var settings struct {
+				Seconds float64 `json:"tail_seconds"`
+			}
+			_ = json.Unmarshal([]byte(f.tier), &settings) // invalid settings show as failures
+			return settings.Seconds
 		}),
 	ofStream("tier_cache_bytes", gauge, "Columns that were read from the bucket, and are kept on the disk.",
 		func(f figures) float64 { return float64(f.Tier.CacheBytes) }),
@@ -117,7 +127,8 @@ var tiered = []metric{
 		func(f figures) float64 { return float64(f.Tier.Misses) }),
 	ofStream("tier_lag_records", gauge, "Records that aren't in the bucket yet, those that aren't sealed among them.",
 		func(f figures) float64 { return float64(f.NextSeq - min(f.NextSeq, f.Tier.EndSeq)) }),
-	ofStream("tier_lag_seconds", gauge, "How long a sealed segment has waited to be uploaded; 0 if none does.",
+	ofStream("tier_lag_seconds", gauge,
+		"Age of the oldest sealed segment that is not known to be in the bucket; 0 if there is none.",
 		func(f figures) float64 {
 			if f.Tier.Waiting.IsZero() {
 				return 0

@@ -217,6 +217,7 @@ func (r *Registry) openView(e *entry) (View, error) {
 		return r.openReader(e)
 	}
 	o := r.o.Stream
+	o.Tier = r.tierOf(e.name)
 	o.OnEvent = func(ev stream.Event) {
 		if ev.Kind == stream.EventPoisoned {
 			r.reopen(e)
@@ -259,7 +260,20 @@ func (r *Registry) release(e *entry) {
 		if r.renewed[e] {
 			idle = 0
 		}
-		e.idle = time.AfterFunc(idle, func() { r.retire(e, false) })
+		e.idle = time.AfterFunc(idle, func() { r.retireIdle(e) })
+	}
+}
+
+// retireIdle closes a stream that has had no user for a while, unless that would interrupt its uploads.
+func (r *Registry) retireIdle(e *entry) {
+	if !r.uploadsWhileOpen(e) {
+		r.retire(e, false)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e.users == 0 && !e.closing && !r.closed {
+		e.idle.Reset(r.o.IdleTimeout)
 	}
 }
 

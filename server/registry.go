@@ -40,8 +40,14 @@ type RegistryOptions struct {
 	// is closed after the Registry.
 	Node *cluster.Node
 	// Stream is how streams are opened that the Registry owns. Its OnEvent and
-	// OnSync are called, too; a WriteStallTimeout of 0 means 1 s.
+	// OnSync are called, too; a WriteStallTimeout of 0 means 1 s. Leave its Tier nil: otherwise
+	// that does the bucket's work while a stream is open, and the Registry only while it is closed.
 	Stream stream.OpenOptions
+	// Tier configures the Registry's work on buckets. A nil Logger means the Registry's.
+	Tier tier.Options
+	// BackgroundInterval is how often the Registry looks for uploads and retention that are due, in all
+	// streams, open or not: 0 means 1 s, a negative value never. It does so neither with ReadOnly nor on a Node.
+	BackgroundInterval time.Duration
 	// IdleTimeout is after how long without a user a stream is closed: 0 means 10
 	// minutes.
 	IdleTimeout time.Duration
@@ -84,6 +90,7 @@ type Registry struct {
 	scans     *jobs
 	memory    *query.Budget
 	books     report.BookCache
+	upkeep    *upkeep    // nil where the Registry does no background work
 	creating  sync.Mutex // so that the second of two clients gets ErrExists, not ErrLocked
 	verifying sync.Mutex // held by the one verification that runs
 
@@ -97,7 +104,7 @@ type Registry struct {
 }
 
 // OpenRegistry serves the streams below root, which must be a directory. No
-// stream is opened yet.
+// stream is opened yet. Background work begins after BackgroundInterval.
 func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	info, err := os.Stat(root)
 	if err != nil {
@@ -121,15 +128,20 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.Stream.Tier == nil {
-		o.Stream.Tier = tier.Attend(tier.Options{Logger: o.Logger})
+	if o.Tier.Logger == nil {
+		o.Tier.Logger = o.Logger
 	}
-	return &Registry{
+	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open,
 		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
-	}, nil
+	}
+	if !o.ReadOnly && o.Node == nil && o.BackgroundInterval >= 0 {
+		r.upkeep = newUpkeep(r)
+		r.upkeep.jobs.Go(r.upkeep.run)
+	}
+	return r, nil
 }
 
 // ReadOnly reports whether streams can't be appended to.
@@ -283,6 +295,9 @@ func (r *Registry) Close() error {
 	}
 	r.closed = true
 	r.mu.Unlock()
+	if r.upkeep != nil {
+		r.upkeep.stop()
+	}
 	r.closing.Wait() // nothing is opened or closed any more
 
 	r.mu.Lock()

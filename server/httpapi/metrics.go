@@ -9,6 +9,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -17,13 +18,21 @@ import (
 // consumerSeriesMax bounds the time series of each metric of consumers.
 const consumerSeriesMax = 1000
 
-// metrics answers with the figures of the open streams that the caller may read. A
-// scrape opens none.
+var addSource = metrics.Internal(access.Key{}).Add
+
+// metrics answers with the figures of the streams that the caller may read and that are open or have a
+// bucket. A scrape takes no writer's lock.
 func (c *call) metrics() error {
 	collector := metrics.NewCollector()
 	syncs := &dto.MetricFamily{Name: proto.String("ledger_sync_duration_seconds"),
 		Help: proto.String("How long syncs of journals took."), Type: dto.MetricType_HISTOGRAM.Enum()}
-	for _, name := range c.h.registry.Open() {
+	names, closed := c.h.registry.Monitored(c.r.Context())
+	for name, figures := range closed {
+		if c.who.may(server.RoleRead, name) {
+			addSource(collector, name, figures)
+		}
+	}
+	for _, name := range names {
 		if !c.who.may(server.RoleRead, name) {
 			continue
 		}
@@ -37,7 +46,7 @@ func (c *call) metrics() error {
 			collector.Add(name, v)
 			syncs.Metric = append(syncs.Metric, syncMetric(name, s.SyncTimes()))
 		case *stream.Reader:
-			collector.AddReader(name, v)
+			addSource(collector, name, nodeFigures{s})
 		}
 	}
 	registry := prometheus.NewRegistry()
@@ -50,7 +59,7 @@ func (c *call) metrics() error {
 	gather := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := registry.Gather()
 		for _, f := range families {
-			if len(f.Metric) > consumerSeriesMax && len(f.Metric[0].Label) > 1 {
+			if len(f.Metric) > consumerSeriesMax && len(f.Metric[0].Label) > 1 && f.GetName() != "ledger_stream_info" {
 				f.Metric = f.Metric[:consumerSeriesMax]
 			}
 		}
@@ -63,6 +72,11 @@ func (c *call) metrics() error {
 		ServeHTTP(c.w, c.r)
 	return nil
 }
+
+// nodeFigures are those of a stream that is open for reading, with what a cluster's node adds to them.
+type nodeFigures struct{ *server.Handle }
+
+func (f nodeFigures) Info() stream.Info { return f.Settings() }
 
 // syncMetric is the histogram of a stream's syncs.
 func syncMetric(name string, t server.SyncTimes) *dto.Metric {

@@ -1,0 +1,47 @@
+package httpapi
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/ledger/server"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// The first scrape has the lag of a stream that no client has opened, though its bucket is missing.
+func TestMetricsOfAClosedTieredStream(t *testing.T) {
+	root, s := t.TempDir(), tradeSchema(t)
+	hourAgo := func() time.Time { return time.Now().Add(-time.Hour) }
+	w, err := stream.Create(filepath.Join(root, "cold"), stream.Options{Schema: s, Capacity: 8, Now: hourAgo})
+	if err != nil {
+		t.Fatal(err)
+	}
+	settings := tier.Settings{URL: "file://" + filepath.ToSlash(root) + "/missing", TailSeconds: 7}
+	if _, err := w.Alter(stream.Change{Tier: new(settings.String())}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := w.Append(trades(t, s, 0, 9)); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
+	got := a.get("/metrics")
+	for _, line := range []string{`ledger_up{stream="cold"} 1`, `ledger_tier_lag_records{stream="cold"} 9`,
+		`ledger_tier_tail_interval_seconds{stream="cold"} 7`} {
+		if !strings.Contains(got, line+"\n") {
+			t.Errorf("no %s in:\n%s", line, got)
+		}
+	}
+	if !regexp.MustCompile(`ledger_tier_lag_seconds{stream="cold"} \d{4}`).MatchString(got) {
+		t.Errorf("no lag of an hour in:\n%s", got)
+	}
+	if open := a.h.registry.Open(); len(open) > 0 {
+		t.Errorf("the scrape opened %v", open)
+	}
+}
