@@ -41,12 +41,13 @@ var show = metrics.Internal(access.Key{}).Add
 type told struct {
 	figures
 	durability stream.Durability
+	tier       string
 	err        error
 }
 
 type figures = struct{ stream.Stats }
 
-func (s *told) Info() stream.Info            { return stream.Info{Durability: s.durability} }
+func (s *told) Info() stream.Info            { return stream.Info{Durability: s.durability, Tier: s.tier} }
 func (s *told) Schema() *schema.Schema       { return shapes.FillSchema() }
 func (s *told) Stats() (stream.Stats, error) { return s.figures.Stats, s.err }
 func (s *told) Seal() error                  { return nil }
@@ -105,6 +106,17 @@ var scenarios = []struct {
 	{"syncs behind once", "", func(s *told, n int) { s.DurableLag = int64(n / (scrapes - 1) * 6e9) }},
 	{"an upload waits", "LedgerTierLag", func(s *told, _ int) { s.Tier.Waiting = time.Now().Add(-time.Hour) }},
 	{"an upload begins", "", func(s *told, _ int) { s.Tier.Waiting = time.Now() }},
+	{"uploads keep failing", "LedgerTierFailing", func(s *told, n int) { s.Tier.Failures = uint64(n / 3) }},
+	{"an upload failed twice", "", func(s *told, n int) { s.Tier.Failures = uint64(2 * (n / 50)) }},
+	{"a fenced copy retries", "LedgerTierStopped", func(s *told, n int) {
+		s.Tier.Fenced, s.Tier.Failures = true, uint64(n)
+	}},
+	{"stale recovery point", "LedgerTierRecoveryStale", func(s *told, _ int) {
+		s.tier, s.Tier.SafeAt = `{"tail_seconds":5}`, time.Now().Add(-time.Hour)
+	}},
+	{"an hourly recovery point", "", func(s *told, _ int) {
+		s.tier, s.Tier.SafeAt = `{"tail_seconds":3600}`, time.Now().Add(-time.Hour)
+	}},
 	{"fenced", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Fenced = true }},
 	{"forked", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Forked = true }},
 	{"slow syncs", "LedgerSyncSlow", nil},

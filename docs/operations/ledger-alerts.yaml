@@ -152,11 +152,30 @@ groups:
 
       - alert: LedgerTierLag
         expr: ledger_tier_lag_seconds > 900
+        for: 2m
         labels:
           severity: warning
         annotations:
           summary: "Segments of stream {{ $labels.stream }} don't reach their bucket"
           description: "Nothing is dropped meanwhile, so that the disk fills. The log has the error."
+
+      - alert: LedgerTierFailing
+        expr: increase(ledger_tier_failures_total[10m]) > 3 unless ledger_tier_fenced + ledger_tier_forked > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Work on the bucket of stream {{ $labels.stream }} keeps failing"
+          description: "Uploads, drops or expiry are being retried. The log has the error."
+
+      - alert: LedgerTierRecoveryStale
+        expr: ledger_tier_recovery_age_seconds > 300 + 2 * ledger_tier_tail_interval_seconds
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The recovery point of stream {{ $labels.stream }} is {{ $value | humanizeDuration }} old"
+          description: "Losing the machine would lose the records appended since then. The log has the error."
 
       - alert: LedgerTierStopped
         expr: ledger_tier_fenced == 1 or ledger_tier_forked == 1
