@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -30,9 +31,22 @@ type unattended struct {
 	r            *Registry
 }
 
+// firstShipment makes package tier create its compressor's channel outside of synctest, for all tests to use.
+var firstShipment sync.Once
+
 // withUnattended runs f on the clock of package synctest.
 func withUnattended(t *testing.T, f func(*unattended)) {
 	root, bucket := t.TempDir(), "file://"+filepath.ToSlash(t.TempDir())
+	firstShipment.Do(func() {
+		u := &unattended{t: t, root: t.TempDir()}
+		u.create("a", 0)
+		u.check(u.write("a", 1, tier.Settings{URL: bucket}, retention.Policy{}).Close())
+		tr, _, err := tier.OpenStream(u.dir("a"), tier.Options{})
+		u.check(err)
+		_, uploadErr := tr.Upload(t.Context())
+		_, err = tr.ShipTail(t.Context())
+		u.check(uploadErr, err)
+	})
 	synctest.Test(t, func(t *testing.T) { f(&unattended{t: t, root: root, bucket: bucket}) })
 }
 

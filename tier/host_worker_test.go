@@ -21,6 +21,7 @@ type hosted struct {
 func withHosted(t *testing.T, o stream.Options, settings Settings, f func(*hosted)) {
 	dir, archive := t.TempDir(), filepath.Join(t.TempDir(), "bucket")
 	noError(t, os.Mkdir(archive, 0o700))
+	packer.EncodeAll([]byte{0}, nil) // its first use makes a channel, which must not belong to this test
 	synctest.Test(t, func(t *testing.T) {
 		o.Schema, o.Capacity, o.AppendTime, o.Tier = fills, 8, true, Serve(Options{})
 		s, err := stream.Create(dir, o)
