@@ -227,7 +227,8 @@ func TestUpkeepOfAStreamWithClients(t *testing.T) {
 				u.wantInBucket("a", 8)
 				h := acquire(u.t, u.r, "a")
 				w, _ := h.Writer()
-				_, err := w.Alter(stream.Change{Tier: new(second.String()), Retention: &retention.Policy{KeepRecords: 8}})
+				keep := retention.Policy{KeepRecords: 8}
+				_, err := w.Alter(stream.Change{Tier: new(second.String()), Retention: &keep})
 				u.check(err)
 				_, _, err = w.Append(rows(w.Schema(), 0, 8))
 				u.check(err)
