@@ -83,6 +83,7 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 		turn := leaderTurn{j: j, keepDays: schedule.KeepDays}
 		running.Go(func() { j.repeat(ctx, every, func() error { return turn.run(ctx) }) })
 		if schedule.TailSeconds > 0 {
+			j.bucket.update(func(s *stream.TierStats) { s.SafeAt = time.Now() }) // so that failures age it
 			running.Go(func() {
 				j.repeat(ctx, time.Duration(schedule.TailSeconds)*e.n.o.tailUnit, func() error { return j.shipTail(ctx) })
 			})
@@ -155,7 +156,10 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 func (j *tierJob) shipTail(ctx context.Context) error {
 	began := time.Now()
 	return j.withCut(ctx, func(c archive.Cut) error {
-		end, err := j.bucket.ShipTail(ctx, c)
+		end, err := stream.Seq(c.Uploaded), error(nil)
+		if j.bucket.update(func(s *stream.TierStats) { end = max(end, s.SafeSeq) }); uint64(end) < c.End {
+			end, err = j.bucket.ShipTail(ctx, c)
+		}
 		if errors.Is(err, stream.ErrNotFound) && c.Uploaded == 0 {
 			return nil // the first upload comes first
 		}

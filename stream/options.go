@@ -82,7 +82,7 @@ type Options struct {
 	Durability Durability       // what is on disk when Append returns
 	Layout     segment.Layout   // of sealed segments
 	SyncEvery  time.Duration    // Sealed and Os: sync this often; 0 means never. At least 1 ms
-	Retention  retention.Policy // standing: applied at open and after each seal
+	Retention  retention.Policy // standing: applied at open, after each seal and every few seconds
 	// Journals is how many segments may be in memory, each with a journal file: the active
 	// one, and those that wait to be sealed. Where as many wait, appends do: see
 	// WriteStallTimeout. JournalsMin to JournalsMax; 0 means JournalsMin. A burst of

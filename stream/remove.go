@@ -74,19 +74,8 @@ func ownedByNode(fsys disk.FS, dir string) bool {
 	if errors.Is(err, ErrNotFound) || err == nil && info.Durability != Replicated {
 		return false
 	}
-	exists := func(path ...string) bool {
-		_, err := fsys.Stat(filepath.Join(path...))
-		return err == nil
-	}
-	inNode := func(dir string) bool {
-		root := filepath.Join(dir, "..")
-		if exists(root, metafile.PartitionsFile) {
-			root = filepath.Join(root, "..")
-		}
-		return exists(root, metafile.NodeDir, metafile.NodeFile)
-	}
-	target, err := filepath.EvalSymlinks(dir)
-	return inNode(dir) || err == nil && inNode(target)
+	_, ok := streamdir.NodeRoot(fsys, dir)
+	return ok
 }
 
 func remove(fsys disk.FS, dir string) error {

@@ -195,7 +195,6 @@ func (w *Worker) Upload(ctx context.Context) error {
 	err := w.run(ctx, func(t *Tier) (err error) {
 		report, err = t.Upload(ctx)
 		if err == nil || report.End > 0 {
-			t.noteUploaded(report.End)
 			w.uploaded(report, err == nil)
 		}
 		if err != nil {

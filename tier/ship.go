@@ -3,11 +3,9 @@ package tier
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"example.com/ledger/stream"
 )
@@ -119,28 +117,4 @@ func (t *Tier) sweepTail(ctx context.Context, root *Root) error {
 		}
 	}
 	return nil
-}
-
-// shipEvery stores the newest records again and again, until the host ends.
-func (h *host) shipEvery(every time.Duration) {
-	for {
-		select {
-		case <-h.ctx.Done():
-			return
-		case <-time.After(every):
-		}
-		began := time.Now()
-		end, err := withTier(h, (*Tier).ShipTail)
-		if h.ctx.Err() != nil {
-			return
-		}
-		h.mu.Lock()
-		if err == nil {
-			h.stats.SafeSeq, h.stats.SafeAt = end, began
-		} else if !errors.Is(err, ErrNone) { // the first upload is on its way
-			h.stats.Failures++
-			h.options.Logger.Error("tier", "stream", h.s.Info().Dir, "err", err)
-		}
-		h.mu.Unlock()
-	}
 }

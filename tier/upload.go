@@ -36,6 +36,9 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	end, err := t.begin(ctx)
 	if err == nil {
 		err = t.withSource(func(s *source) error { return t.upload(ctx, s, &report) })
+		if err == nil || report.End > 0 {
+			t.noteUploaded(report.End)
+		}
 		end()
 	}
 	return report, t.failed("upload", err)

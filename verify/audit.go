@@ -154,7 +154,8 @@ func idOf(page []byte) []byte {
 func (a *audit) auditNames() {
 	for _, e := range a.entries {
 		switch {
-		case e.Dir && (e.Name == metafile.Quarantine || e.Name == metafile.Consumers):
+		case e.Dir && (e.Name == metafile.Quarantine || e.Name == metafile.Consumers || e.Name == metafile.Tier):
+		case disk.IsLockFile(e):
 		case e.Socket && e.Name == metafile.ControlSocket: // a writer's, or left by one that died
 		case streamdir.OwnsTemp(e.Name) && e.Regular:
 			a.note(e.Name, "left by an interrupted replacement; the next writer removes it")

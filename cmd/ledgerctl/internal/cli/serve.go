@@ -20,7 +20,6 @@ import (
 	"example.com/ledger/internal/address"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
 type serveFlags struct {
@@ -210,14 +209,20 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	if s.node, err = s.openNode(root); err != nil {
 		return nil, err
 	}
-	s.registry, err = server.OpenRegistry(root, server.RegistryOptions{ReadOnly: f.readOnly, Node: s.node, Logger: s.log,
-		QueryMemory: f.memory.v, TotalQueryMemory: f.allMemory.v,
-		Stream: stream.OpenOptions{Control: control.Serve,
-			Tier: tier.Serve(tier.Options{Logger: s.log})}})
+	s.registry, err = server.OpenRegistry(root, s.registryOptions())
 	if err != nil && s.node != nil {
 		err = errors.Join(err, s.node.Close())
 	}
 	return s, err
+}
+
+func (s *service) registryOptions() server.RegistryOptions {
+	o := server.RegistryOptions{ReadOnly: s.f.readOnly, Node: s.node, Logger: s.log, QueryMemory: s.f.memory.v,
+		TotalQueryMemory: s.f.allMemory.v, Stream: stream.OpenOptions{Control: control.Serve}}
+	if s.f.check {
+		o.BackgroundInterval = -1
+	}
+	return o
 }
 
 // off reports whether an address says that nothing listens.
