@@ -26,6 +26,16 @@ var (
 	ErrNotFound = disk.Sentinel("bucket: not found", fs.ErrNotExist)
 	// ErrDenied: the credentials don't allow it, or the store can only be read.
 	ErrDenied = errors.New("bucket: access denied")
+	// ErrHidden: a delete marker is the newest version of the key. It is ErrNotFound, too.
+	ErrHidden = disk.Sentinel("bucket: hidden by a delete marker", ErrNotFound)
+	// ErrLocked: a retention period or a legal hold protects the object. It is ErrDenied, too.
+	ErrLocked = disk.Sentinel("bucket: the object is locked", ErrDenied)
+	// ErrCredentials: the credentials are missing, invalid or expired. It is ErrDenied, too.
+	ErrCredentials = disk.Sentinel("bucket: no valid credentials", ErrDenied)
+	// ErrArchived: the object's storage class cannot be read until the object is restored from it.
+	ErrArchived = errors.New("bucket: the object is in an archive storage class")
+	// ErrRejected: the request cannot succeed as it is, for example in that region or with that certificate.
+	ErrRejected = errors.New("bucket: request rejected")
 	// ErrFull: the store has no room.
 	ErrFull = errors.New("bucket: full")
 	// ErrUnconditional: the store replaces objects although it was told not to. Nothing is
@@ -64,6 +74,13 @@ type Content interface {
 	Size() int64
 }
 
+// Throttled is Content that limits how fast it is read, and so the bandwidth of an upload.
+type Throttled interface {
+	Content
+	// Unthrottled returns the same bytes without the limit, for reads that are not sent.
+	Unthrottled() Content
+}
+
 // PutOptions go with an object.
 type PutOptions struct {
 	SHA256    [32]byte // of the body: the server checks it, and Head returns it
@@ -77,6 +94,9 @@ type Object struct {
 	Size     int64     // bytes
 	SHA256   [32]byte  // of the body; zeros where the store doesn't know it
 	Modified time.Time // by the store's clock
+	// Archive is the storage class that keeps the object from being read, or "". Only Head
+	// accounts for a restored copy.
+	Archive string
 }
 
 // An Error is a request that failed, and its object.
@@ -104,7 +124,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // something about it: the network and the server come back, a missing object doesn't.
 func Temporary(err error) bool {
 	for _, final := range []error{ErrExists, ErrNotFound, ErrDenied, ErrFull, ErrUnconditional, ErrNoChecksum, ErrSettings,
-		context.Canceled} {
+		ErrArchived, ErrRejected, context.Canceled} {
 		if errors.Is(err, final) {
 			return false
 		}

@@ -1,7 +1,9 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
+	"crypto/md5"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
@@ -11,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -19,13 +22,11 @@ import (
 )
 
 // Times after which a request is given up. What goes on moving is never cut.
-const (
+var (
 	connectTimeout = 5 * time.Second
-	stallTimeout   = 30 * time.Second // without a byte either way
+	stallTimeout   = 30 * time.Second // without a byte either way, in addition to answerTimeout
+	answerTimeout  = 30 * time.Second // from the request's last byte to the response's first
 )
-
-// answerTimeout is from the request's last byte to the answer's first. Tests don't wait so long.
-var answerTimeout = 30 * time.Second
 
 // PutMax is the size of the largest object: one request has all of it, as conditions don't
 // hold for uploads in parts.
@@ -38,34 +39,37 @@ type S3 struct {
 	prefix string // of all keys: "" or with a slash at its end
 	o      Options
 	sse    encrypt.ServerSide
+
+	sources   *chain
+	creds     *credentials.Credentials // of sources
+	relocated atomic.Bool              // a response has corrected the region
 }
 
 // openS3 returns a bucket. It sends no request.
 func openS3(name, prefix string, o Options) (*S3, error) {
 	endpoint, secure := o.endpoint()
-	transport, err := minio.DefaultTransport(secure)
+	base, err := minio.DefaultTransport(secure)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
-	transport.DialContext = (&net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}).DialContext
-	transport.ResponseHeaderTimeout = answerTimeout
-	transport.MaxIdleConnsPerHost = 64
+	base.DialContext = (&net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}).DialContext
+	base.ResponseHeaderTimeout = answerTimeout
+	base.MaxIdleConnsPerHost = 64
 	lookup := minio.BucketLookupAuto
 	if o.PathStyle {
 		lookup = minio.BucketLookupPath
 	}
+	sources := newChain()
+	creds := credentials.New(sources)
 	core, err := minio.NewCore(endpoint, &minio.Options{
-		Creds: credentials.NewChainCredentials([]credentials.Provider{
-			&credentials.EnvAWS{}, &credentials.EnvMinio{}, &credentials.FileAWSCredentials{},
-			&credentials.IAM{},
-		}),
-		Secure: secure, Transport: transport, Region: o.Region, BucketLookup: lookup,
+		Creds: creds, Secure: secure, Region: o.Region, BucketLookup: lookup,
+		Transport:  transport{base, stallTimeout, answerTimeout},
 		MaxRetries: 1, // a PUT that succeeded and is sent again would answer that the key is taken
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
-	s := &S3{core: *core, name: name, prefix: prefix, o: o}
+	s := &S3{core: *core, name: name, prefix: prefix, o: o, sources: sources, creds: creds}
 	if s.sse, err = o.encryption(); err != nil {
 		return nil, err
 	}
@@ -74,36 +78,6 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 
 // String returns the bucket as a URL.
 func (s *S3) String() string { return "s3://" + s.name + "/" + strings.TrimSuffix(s.prefix, "/") }
-
-func (s *S3) failed(ctx context.Context, op, key string, off, n int64, err error) error {
-	if err == nil {
-		return nil
-	}
-	if cause := context.Cause(ctx); errors.Is(cause, errStalled) {
-		err = cause
-	}
-	if e, ok := errors.AsType[minio.ErrorResponse](err); ok {
-		if kind := kindOf(e); kind != nil {
-			err = fmt.Errorf("%w: %w", kind, err)
-		}
-	}
-	return &Error{Op: op, Bucket: s.String(), Key: key, Off: off, N: n, Err: err}
-}
-
-// kindOf returns which of this package's errors an answer is, or nil.
-func kindOf(e minio.ErrorResponse) error {
-	switch e.StatusCode {
-	case http.StatusPreconditionFailed:
-		return ErrExists
-	case http.StatusNotFound:
-		return ErrNotFound
-	case http.StatusForbidden, http.StatusUnauthorized, http.StatusMethodNotAllowed:
-		return ErrDenied
-	case http.StatusInsufficientStorage:
-		return ErrFull
-	}
-	return nil
-}
 
 const checksumHeader = "X-Amz-Checksum-Sha256"
 
@@ -121,15 +95,30 @@ func (s *S3) Put(ctx context.Context, key string, body Content, o PutOptions) er
 			"X-Amz-Meta-Sha256": hex.EncodeToString(o.SHA256[:]),
 		},
 	}
+	digest := ""
 	if !o.Overwrite {
 		put.SetMatchETagExcept("*")
 		s.lock(&put)
 	}
-	ctx, watch := watchStall(ctx)
-	defer watch.stop()
-	r := io.NewSectionReader(&watched{body, watch}, 0, body.Size())
-	_, err := s.core.Client.PutObject(ctx, s.name, s.prefix+key, r, body.Size(), put)
+	if put.Mode != "" || put.LegalHold != "" { // servers want a checksum with a lock, and all know MD5
+		var err error
+		if digest, err = contentMD5(body); err != nil {
+			return s.failed(ctx, "put", key, 0, 0, err)
+		}
+	}
+	_, err := s.core.PutObject(ctx, s.name, s.prefix+key, io.NewSectionReader(body, 0, body.Size()), body.Size(),
+		digest, "", put)
 	return s.failed(ctx, "put", key, 0, 0, err)
+}
+
+// contentMD5 returns the Content-MD5 header of body. Reading for it uses no bandwidth.
+func contentMD5(body Content) (string, error) {
+	if t, ok := body.(Throttled); ok {
+		body = t.Unthrottled()
+	}
+	sum := md5.New()
+	_, err := io.Copy(sum, io.NewSectionReader(body, 0, body.Size()))
+	return base64.StdEncoding.EncodeToString(sum.Sum(nil)), err
 }
 
 // lock asks for the object to be kept as the options say.
@@ -141,20 +130,22 @@ func (s *S3) lock(put *minio.PutObjectOptions) {
 	if s.o.LegalHold {
 		put.LegalHold = minio.LegalHoldEnabled
 	}
-	// Servers want a checksum with a lock: MD5 is what all of them know.
-	put.SendContentMd5 = s.o.LockMode != "" || s.o.LegalHold
 }
 
 // Get reads a range of an object.
 func (s *S3) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
-	ctx, watch := watchStall(ctx)
-	defer watch.stop()
-	b, err := s.get(ctx, watch, key, off, n)
+	return s.GetVersion(ctx, key, "", off, n)
+}
+
+// GetVersion implements Versioned.
+func (s *S3) GetVersion(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
+	ctx = watchMarker(ctx)
+	b, err := s.get(ctx, key, version, off, n)
 	return b, s.failed(ctx, "get", key, off, n, err)
 }
 
-func (s *S3) get(ctx context.Context, watch *stall, key string, off, n int64) ([]byte, error) {
-	var o minio.GetObjectOptions
+func (s *S3) get(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
+	o := minio.GetObjectOptions{VersionID: version}
 	if err := o.SetRange(off, off+n-1); err != nil {
 		return nil, err
 	}
@@ -169,12 +160,8 @@ func (s *S3) get(ctx context.Context, watch *stall, key string, off, n int64) ([
 	defer r.Close()
 	// The size is the server's word: it bounds the memory, and so does the request.
 	b := make([]byte, max(0, min(info.Size, n)))
-	for at := 0; at < len(b); {
-		k, err := r.Read(b[at:])
-		watch.moved()
-		if at += k; err != nil && at < len(b) {
-			return nil, fmt.Errorf("cut after %d of %d bytes: %w", at, len(b), err)
-		}
+	if at, err := io.ReadFull(r, b); err != nil {
+		return nil, fmt.Errorf("cut after %d of %d bytes: %w", at, len(b), err)
 	}
 	return b, nil
 }
@@ -182,11 +169,27 @@ func (s *S3) get(ctx context.Context, watch *stall, key string, off, n int64) ([
 // Head describes an object. Its SHA256 is the server's own if it keeps one, else the one
 // that went along with the object.
 func (s *S3) Head(ctx context.Context, key string) (Object, error) {
-	info, err := s.core.Client.StatObject(ctx, s.name, s.prefix+key, minio.StatObjectOptions{Checksum: true})
+	return s.HeadVersion(ctx, key, "")
+}
+
+// HeadVersion implements Versioned.
+func (s *S3) HeadVersion(ctx context.Context, key, version string) (Object, error) {
+	ctx = watchMarker(ctx)
+	info, err := s.core.StatObject(ctx, s.name, s.prefix+key,
+		minio.StatObjectOptions{Checksum: true, VersionID: version})
+	if code := minio.ToErrorResponse(err).StatusCode; code == http.StatusBadRequest || code == http.StatusForbidden {
+		// The response to a HEAD has no body, so only a GET can give the reason.
+		if _, reason := s.get(ctx, key, version, 0, 1); minio.ToErrorResponse(reason).StatusCode == code {
+			err = reason
+		}
+	}
 	if err != nil {
 		return Object{}, s.failed(ctx, "head", key, 0, 0, err)
 	}
 	o := Object{Key: key, Version: info.VersionID, Size: info.Size, Modified: info.LastModified}
+	if info.Restore == nil || info.Restore.OngoingRestore {
+		o.Archive = cmp.Or(info.Headers.Get("X-Amz-Archive-Status"), offline(info.Headers.Get("X-Amz-Storage-Class")))
+	}
 	sum, err := base64.StdEncoding.DecodeString(info.ChecksumSHA256)
 	if err != nil || len(sum) != len(o.SHA256) {
 		sum, err = hex.DecodeString(info.Metadata.Get("X-Amz-Meta-Sha256"))
@@ -197,34 +200,66 @@ func (s *S3) Head(ctx context.Context, key string) (Object, error) {
 	return o, nil
 }
 
+// offline returns a storage class if its objects must be restored before they can be read, or else "".
+func offline(class string) string {
+	if class == "GLACIER" || class == "DEEP_ARCHIVE" {
+		return class
+	}
+	return ""
+}
+
 // List yields the objects whose keys begin with prefix.
 func (s *S3) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		o := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: true}
-		for info := range s.core.Client.ListObjectsIter(ctx, s.name, o) {
-			if info.Err != nil {
-				yield(Object{}, s.failed(ctx, "list", prefix, 0, 0, info.Err))
-				return
-			}
-			if !yield(Object{Key: strings.TrimPrefix(info.Key, s.prefix), Version: info.VersionID,
-				Size: info.Size, Modified: info.LastModified}, nil) {
+		for v, err := range s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true}) {
+			if !yield(v.Object, err) {
 				return
 			}
 		}
 	}
 }
 
+func (s *S3) list(ctx context.Context, prefix string, o minio.ListObjectsOptions) iter.Seq2[Version, error] {
+	o.Prefix = s.prefix + prefix
+	return func(yield func(Version, error) bool) {
+		for info := range s.core.ListObjectsIter(ctx, s.name, o) {
+			if info.Err != nil {
+				yield(Version{}, s.failed(ctx, "list", prefix, 0, 0, info.Err))
+				return
+			}
+			object := Object{Key: strings.TrimPrefix(info.Key, s.prefix), Version: info.VersionID, Size: info.Size,
+				Modified: info.LastModified, Archive: offline(info.StorageClass)}
+			if !yield(Version{Object: object, Marker: info.IsDeleteMarker, Latest: info.IsLatest}, nil) {
+				return
+			}
+		}
+		if err := ctx.Err(); err != nil { // the client stops between pages without an error
+			yield(Version{}, s.failed(ctx, "list", prefix, 0, 0, err))
+		}
+	}
+}
+
 // Delete removes a version of an object, or hides it where version is "" and the bucket
-// keeps versions.
+// keeps versions. It is ErrLocked while a retention period or a legal hold protects the version.
 func (s *S3) Delete(ctx context.Context, key, version string) error {
-	err := s.core.Client.RemoveObject(ctx, s.name, s.prefix+key, minio.RemoveObjectOptions{VersionID: version})
-	if e, ok := errors.AsType[minio.ErrorResponse](err); ok && e.StatusCode == http.StatusBadRequest {
-		err = fmt.Errorf("%w: %w", ErrDenied, err) // MinIO's answer for a locked object
+	err := s.core.RemoveObject(ctx, s.name, s.prefix+key, minio.RemoveObjectOptions{VersionID: version})
+	// Some servers give no reason when a lock refuses a delete.
+	if e := minio.ToErrorResponse(err); strings.TrimSuffix(e.Message, ".") == "Access Denied" && version != "" &&
+		s.locked(ctx, key, version) {
+		return &Error{Op: "delete", Bucket: s.String(), Key: key, Err: fmt.Errorf("%w: %w", ErrLocked, err)}
 	}
 	if err = s.failed(ctx, "delete", key, 0, 0, err); errors.Is(err, ErrNotFound) {
 		return nil
 	}
 	return err
+}
+
+// locked reports whether the server shows a lock on a version.
+func (s *S3) locked(ctx context.Context, key, version string) bool {
+	info, err := s.core.StatObject(ctx, s.name, s.prefix+key, minio.StatObjectOptions{VersionID: version})
+	if err != nil {
+		return false
+	}
+	until, err := time.Parse(time.RFC3339, info.Headers.Get("X-Amz-Object-Lock-Retain-Until-Date"))
+	return err == nil && until.After(time.Now()) || info.Headers.Get("X-Amz-Object-Lock-Legal-Hold") == "ON"
 }
