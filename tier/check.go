@@ -1,10 +1,12 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -16,6 +18,7 @@ import (
 type VerifyOptions struct {
 	Deep    bool // read them all and compare checksums
 	Orphans bool // list what no root needs
+	Quick   bool // trust the listing for objects of the right size: no checksums, and few requests
 }
 
 // A VerifyReport is what Verify found.
@@ -23,8 +26,10 @@ type VerifyReport struct {
 	Root     uint64
 	Segments int
 	Bytes    int64
-	Problems []Problem
-	Orphans  []bucket.Object
+	Problems []Problem // they affect records or the newest state
+	Warnings []Problem // they affect neither
+	// Orphans can be deleted without losing a record. None are listed while there are Problems.
+	Orphans []bucket.Object
 }
 
 // A Problem is an object that isn't there as a root lists it.
@@ -42,117 +47,228 @@ func (p Problem) Error() string {
 	return fmt.Sprintf("%s: records [%d, %d): %v", p.Key, p.From, p.To, p.Err)
 }
 
-// Verify looks for everything that the newest root lists, and compares sizes and checksums as
-// the bucket returns them. Problems are in the report; the error is of what ended the search.
+// Unwrap returns Err.
+func (p Problem) Unwrap() error { return p.Err }
+
+// Verify looks for everything that the newest root lists, and compares sizes and checksums as the
+// bucket returns them. It also finds delete markers, lost roots, and records that this copy of the
+// stream stored and the root lacks. Problems are in the report; the error is of what ended the search.
 func (t *Tier) Verify(ctx context.Context, o VerifyOptions) (VerifyReport, error) {
-	var report VerifyReport
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	c := &check{o: o, progress: t.o.OnProgress}
+	err := t.verify(ctx, c)
+	return c.report, t.failed("verify", err)
+}
+
+func (t *Tier) verify(ctx context.Context, c *check) error {
+	local, err := t.readStored() // before the root, which may only be newer
 	if err != nil {
-		return report, t.failed("verify", err)
+		return err
 	}
-	report.Root = root.Number
-	c := &check{t: t, o: o, root: root, report: &report, used: map[string]bool{hintKey: true}}
-	return report, t.failed("verify", c.run(ctx))
+	if c.survey, err = t.survey(ctx); err != nil {
+		return err
+	}
+	if c.root == nil {
+		return c.noRoot(ctx, local)
+	}
+	if err := cmp.Or(c.listedObjects(ctx), c.tail(ctx), c.bookkeeping(ctx)); err != nil {
+		return err
+	}
+	c.records(local)
+	if err := c.unneeded(ctx, t); err != nil {
+		return err
+	}
+	slices.SortStableFunc(c.report.Problems, func(a, b Problem) int { return strings.Compare(a.Key, b.Key) })
+	return nil
+}
+
+// survey is store.survey from the newest root that was seen.
+func (t *Tier) survey(ctx context.Context) (*survey, error) {
+	known := uint64(0)
+	if base := t.seen(); base != nil {
+		known = base.Number
+	}
+	v, err := t.store.survey(ctx, known)
+	if err == nil && v.root != nil && v.lost == nil {
+		t.see(v.root)
+	}
+	return v, err
 }
 
 type check struct {
-	t    *Tier
-	o    VerifyOptions
-	root *Root
-	used map[string]bool // keys that a root needs
+	*survey
+	o        VerifyOptions
+	progress func(int64) // may be nil
 
 	mu     sync.Mutex
-	report *VerifyReport
+	report VerifyReport
 }
 
-func (c *check) run(ctx context.Context) error {
-	g, gctx := errgroup.WithContext(ctx)
-	g.SetLimit(requestsTogether)
-	look := func(key string, size int64, sum Sum, from, to uint64) {
-		c.used[key] = true
-		g.Go(func() error { return c.object(gctx, key, size, sum, from, to) })
-	}
-	for _, f := range c.root.Files {
-		look(f.key(), f.Size, f.SHA256, 0, 0)
-	}
-	for _, b := range c.root.Tables {
-		look(b.Key(), b.Size, b.SHA256, 0, 0)
-	}
-	entries := c.root.Entries
-	for _, p := range c.root.Parts {
-		c.used[p.key()] = true
-		es, err := c.t.store.part(gctx, p)
-		if err = c.note(Problem{p.key(), p.First, p.End, err}); err != nil {
-			return errors.Join(err, g.Wait())
-		}
-		entries = append(es, entries...)
-	}
-	for _, e := range entries {
-		look(e.key(), e.Size, e.SHA256, e.First, e.end())
-		c.report.Segments++
-		c.report.Bytes += e.Size
-	}
-	if err := g.Wait(); err != nil || !c.o.Orphans {
-		return err
-	}
-	return c.orphans(ctx)
-}
-
-// note adds a problem. Errors that say nothing of the object end the search.
-func (c *check) note(p Problem) error {
-	if p.Err == nil {
-		return nil
-	}
-	if !errors.Is(p.Err, ErrCorrupt) && !errors.Is(p.Err, bucket.ErrNotFound) {
-		return p.Err
-	}
+func (c *check) problem(p Problem) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.report.Problems = append(c.report.Problems, p)
-	return nil
+}
+
+func (c *check) warning(p Problem) { c.report.Warnings = append(c.report.Warnings, p) }
+
+// A wanted object is one that must be there.
+type wanted struct {
+	key      string
+	size     int64
+	sum      Sum
+	from, to uint64
+}
+
+// listedObjects checks the root and what it lists.
+func (c *check) listedObjects(ctx context.Context) error {
+	c.report.Root = c.root.Number
+	c.marker(rootKey(c.root.Number), 0, 0, c.problem)
+	c.report.Problems = append(c.report.Problems, c.broken...)
+	for _, p := range c.root.Parts {
+		c.marker(p.key(), p.First, p.End, c.problem)
+	}
+	var all []wanted
+	for _, f := range c.root.Files {
+		all = append(all, wanted{f.key(), f.Size, f.SHA256, 0, 0})
+	}
+	for _, b := range c.root.Tables {
+		all = append(all, wanted{b.Key(), b.Size, b.SHA256, 0, 0})
+	}
+	for _, e := range c.entries {
+		all = append(all, wanted{e.key(), e.Size, e.SHA256, e.First, e.end()})
+		c.report.Segments++
+		c.report.Bytes += e.Size
+	}
+	return c.all(ctx, all)
+}
+
+// tail checks the pieces that continue the root.
+func (c *check) tail(ctx context.Context) error {
+	chain, gap, err := c.tailGap(ctx, c.root.End)
+	if err != nil {
+		return err
+	}
+	if gap.From < gap.To {
+		c.problem(Problem{tailPrefix, gap.From, gap.To, errTailGap})
+	}
+	var all []wanted
+	for _, p := range chain {
+		if c.has(p.key) { // or it is newer than the listing
+			all = append(all, wanted{p.key, c.objects[p.key].Size, p.sum, p.first, p.end})
+		}
+	}
+	return c.all(ctx, all)
+}
+
+// marker reports a key if it is hidden, and can be recovered.
+func (c *check) marker(key string, from, to uint64, report func(Problem)) {
+	if l := c.objects[key]; len(l.markers) > 0 && !l.empty {
+		report(Problem{key, from, to, c.store.hiddenError(l)})
+	}
+}
+
+func (c *check) all(ctx context.Context, all []wanted) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(requestsTogether)
+	for _, w := range all {
+		g.Go(func() error {
+			err := c.object(ctx, w)
+			if c.progress != nil {
+				c.progress(w.size)
+			}
+			if damage(err) {
+				c.problem(Problem{w.key, w.from, w.to, err})
+				return nil
+			}
+			if err == nil {
+				c.marker(w.key, w.from, w.to, c.problem)
+			}
+			return err
+		})
+	}
+	return g.Wait()
 }
 
 // object checks one object.
-func (c *check) object(ctx context.Context, key string, size int64, sum Sum, from, to uint64) error {
-	s := c.t.store
-	o, err := s.head(ctx, key)
-	if err == nil && (o.Size != size || o.SHA256 != sum) {
-		err = s.corrupt(key, fmt.Errorf("%d bytes with SHA-256 %x, want %d with %v", o.Size, o.SHA256, size, sum))
+func (c *check) object(ctx context.Context, w wanted) error {
+	s := c.store
+	if l := c.objects[w.key]; c.o.Quick && !c.o.Deep && c.has(w.key) && l.Size == w.size && l.Archive == "" {
+		return nil
 	}
-	if err == nil && c.o.Deep {
-		h := sha256.New()
-		for off := int64(0); off < size && err == nil; off += readPiece {
-			var b []byte
-			b, err = s.get(ctx, key, off, readPiece)
-			h.Write(b)
-		}
-		if got := Sum(h.Sum(nil)); err == nil && got != sum {
-			err = s.corrupt(key, fmt.Errorf("its bytes have SHA-256 %v, want %v", got, sum))
-		}
+	o, err := s.locate(ctx, w.key)
+	switch {
+	case err != nil:
+		return err
+	case o.Size != w.size || o.SHA256 != w.sum:
+		return s.corrupt(w.key,
+			fmt.Errorf("%d bytes with SHA-256 %x, want %d with %v", o.Size, o.SHA256, w.size, w.sum))
+	case o.Archive != "":
+		return fmt.Errorf("%w, %.40q: it cannot be read until it is restored with aws s3api restore-object",
+			bucket.ErrArchived, o.Archive)
+	case !c.o.Deep:
+		return nil
 	}
-	if c.t.o.OnProgress != nil {
-		c.t.o.OnProgress(size)
-	}
-	return c.note(Problem{key, from, to, err})
-}
-
-// orphans lists what neither the newest root nor an expiry needs: uploads that were
-// interrupted leave it.
-func (c *check) orphans(ctx context.Context) error {
-	for _, d := range c.root.Dying {
-		c.used[d.Key] = true
-	}
-	for o, err := range c.t.store.b.List(ctx, c.t.store.prefix) {
+	h := sha256.New()
+	for off := int64(0); off < w.size; off += readPiece {
+		b, err := s.get(ctx, w.key, off, readPiece)
 		if err != nil {
 			return err
 		}
-		if key := strings.TrimPrefix(o.Key, c.t.store.prefix); !c.used[key] && !strings.HasPrefix(key, "root/") &&
-			!strings.HasPrefix(key, "iceberg/") && !strings.HasPrefix(key, tailPrefix) { // which are looked after elsewhere
-			c.report.Orphans = append(c.report.Orphans, o)
+		h.Write(b)
+	}
+	if got := Sum(h.Sum(nil)); got != w.sum {
+		return s.corrupt(w.key, fmt.Errorf("its bytes have SHA-256 %v, want %v", got, w.sum))
+	}
+	return nil
+}
+
+// bookkeeping checks the objects that no record depends on: the hint, the catalog entry and older roots.
+func (c *check) bookkeeping(ctx context.Context) error {
+	if c.marker(hintKey, 0, 0, c.warning); !c.has(hintKey) {
+		c.warning(Problem{Key: hintKey, Err: fmt.Errorf("%w; the next upload stores it again", bucket.ErrNotFound)})
+	}
+	entry, err := c.catalogEntry(ctx)
+	if err != nil {
+		return err
+	}
+	if c.blind != nil && entry.Version != "" {
+		c.warning(Problem{Key: c.store.name(""), Err: fmt.Errorf(
+			"hidden objects cannot be recovered without s3:ListBucketVersions: %w", c.blind)})
+	}
+	// An expiry deletes the oldest roots, but none in an archive that is younger than rootsKept.
+	next := uint64(0)
+	if c.objects[rootKey(c.root.Number)].Modified.Sub(entry.Modified) < rootsKept {
+		next = 1
+	}
+	for _, key := range c.keys(rootPrefix) {
+		n := rootNumber(key)
+		if n == 0 || n > c.root.Number {
+			continue
+		}
+		if next > 0 && n > next {
+			c.warning(Problem{Key: rootKey(next), Err: fmt.Errorf(
+				"%w: older roots %d to %d are missing; no record depends on them", bucket.ErrNotFound, next, n-1)})
+		}
+		if next = n + 1; n < c.root.Number {
+			c.marker(key, 0, 0, c.warning)
 		}
 	}
 	return nil
+}
+
+// catalogEntry checks and returns the stream's entry in the catalog.
+func (c *check) catalogEntry(ctx context.Context) (bucket.Object, error) {
+	key, catalog := catalogPrefix+c.root.Stream, c.store.top()
+	o, err := catalog.head(ctx, key)
+	if !errors.Is(err, bucket.ErrNotFound) {
+		return o, err
+	}
+	if c.store.versions != nil && errors.Is(err, bucket.ErrHidden) {
+		if l, below := c.store.versions.below(ctx, key, err); below == nil {
+			c.warning(Problem{Key: key, Err: c.store.hiddenError(l)})
+			return l.Object, nil
+		}
+	}
+	c.warning(Problem{Key: key, Err: fmt.Errorf("%w; %s", err, repairAdvice)})
+	return o, nil
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -22,7 +21,7 @@ type HealReport struct {
 // Heal brings back segments of this disk that are damaged or missing, from the bucket. What
 // retention dropped stays there. The stream must not be open for writing; its next Open takes
 // the records back that drops.json names as lost. With dryRun it only looks. Errors:
-// stream.ErrLocked, ErrNone, ErrForked.
+// stream.ErrLocked, ErrNone, ErrForked, and ErrCorrupt if the bucket lacks what is needed.
 func (t *Tier) Heal(ctx context.Context, dryRun bool) (HealReport, error) {
 	var report HealReport
 	err := t.heal(ctx, dryRun, &report)
@@ -36,27 +35,26 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 	}
 	defer writer.Close()
 	root, err := t.refresh(ctx)
+	var damaged error // of the bucket: it does not keep the other segments from being healed
+	if lost, ok := errors.AsType[*lostRoot](err); ok && lost.last != nil {
+		root, damaged, err = lost.last, err, nil
+	}
 	if err == nil && root == nil {
 		err = ErrNone
 	}
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(t.dir, metafile.DropsFile)
-	var drops metafile.Drops
-	b, err := streamdir.Read(t.fsys, path, streamdir.SmallMax)
-	if err == nil {
-		drops, err = metafile.DecodeDrops(path, b)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	local, err := t.readStored()
+	if err != nil {
 		return err
 	}
-	gone, lost := streamdir.Dropped(drops), streamdir.Lost(drops)
+	gone, lost := streamdir.Dropped(local.drops), streamdir.Lost(local.drops)
 	v := &view{store: t.store, root: root}
 	for seq := root.first(); ; {
 		e, ok, err := v.at(ctx, seq)
 		if err != nil || !ok {
-			return err
+			return errors.Join(damaged, err)
 		}
 		seq = e.end()
 		if gone.Has(e.First) && !lost.Has(e.First) {
@@ -70,7 +68,10 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 			continue
 		}
 		if !dryRun {
-			if err := t.bringBack(ctx, e, report); err != nil {
+			if err := t.bringBack(ctx, e, report); damage(err) {
+				damaged = errors.Join(damaged, err)
+				continue
+			} else if err != nil {
 				return err
 			}
 		}

@@ -51,6 +51,10 @@ func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) {
 		return &remoteView{r, r.view}, nil
 	}
 	root, err := r.t.refresh(r.ctx)
+	if lost, ok := errors.AsType[*lostRoot](err); ok && lost.last != nil {
+		r.t.store.warn.damaged(err) // reading a record that only the lost root listed fails
+		root, err = lost.last, nil
+	}
 	if err == nil && root == nil {
 		err = fmt.Errorf("%w: %s", ErrNone, r.t.store.b)
 	}
@@ -148,8 +152,8 @@ type remoteView struct {
 	v *view
 }
 
-// First is the number of the first record that the bucket keeps.
-func (v *remoteView) First() stream.Seq { return stream.Seq(v.v.root.first()) }
+// First is the number below which records have expired. Above it, a missing record is damage.
+func (v *remoteView) First() stream.Seq { return stream.Seq(v.v.root.Floor) }
 
 // Find returns the segment that has record seq: see stream.RemoteView.
 func (v *remoteView) Find(seq stream.Seq) (f *segment.File, next stream.Seq, err error) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -29,6 +30,7 @@ func backoff(window, limit time.Duration) (pause, next time.Duration) {
 type retrier struct {
 	patience time.Duration // how long, in all: 0 is one try
 	unit     time.Duration // the first wait; 0 means backoffMin
+	warn     *warnings
 }
 
 // do calls f until it succeeds or fails for good, or patience is at its end.
@@ -48,6 +50,7 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 		if time.Since(began)+pause > r.patience {
 			return err
 		}
+		r.warn.retrying(err)
 		select {
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), err)
@@ -61,6 +64,10 @@ type store struct {
 	b      bucket.Bucket
 	prefix string // the stream's id and a slash
 	retry  retrier
+	warn   *warnings
+
+	versions *recovering   // b, or nil if the bucket cannot have versions
+	pruneAt  *atomic.Int64 // Unix time before which old hints are not deleted
 }
 
 // newStore returns the objects of the stream of that id.
@@ -70,9 +77,29 @@ func newStore(b bucket.Bucket, id string, o Options) *store {
 		patience = patienceDefault
 	}
 	if o.requests != nil {
-		b = timed{b, o.requests}
+		b = timing(b, o.requests)
 	}
-	return &store{b: b, prefix: id + "/", retry: retrier{max(0, patience), o.retryUnit}}
+	s := &store{b: b, prefix: id + "/", warn: newWarnings(o.Logger), pruneAt: new(atomic.Int64)}
+	s.retry = retrier{max(0, patience), o.retryUnit, s.warn}
+	if v, ok := b.(bucket.Versioned); ok {
+		s.versions = &recovering{Versioned: v, prefix: s.prefix, warn: s.warn}
+		s.b = s.versions
+	}
+	return s
+}
+
+// top returns the store of the keys beside the streams.
+func (s *store) top() *store {
+	top := *s
+	top.prefix = ""
+	return &top
+}
+
+// within returns the store with at most that patience.
+func (s *store) within(patience time.Duration) *store {
+	hasty := *s
+	hasty.retry.patience = min(s.retry.patience, patience)
+	return &hasty
 }
 
 func (s *store) get(ctx context.Context, key string, off, n int64) (b []byte, err error) {
@@ -107,24 +134,32 @@ var errTaken = errors.New("the key has another object")
 // uploader's success, is no error: what counts is what is there. It is errTaken where
 // that is something else.
 func (s *store) put(ctx context.Context, key string, body bucket.Content, sum Sum) error {
-	return s.retry.do(ctx, func() error {
-		err := s.b.Put(ctx, s.prefix+key, body, bucket.PutOptions{SHA256: sum})
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		o, herr := s.head(ctx, key)
-		switch {
-		case errors.Is(herr, bucket.ErrNotFound) && errors.Is(err, bucket.ErrExists):
-			return errors.New("the key has an object that isn't there") // it was deleted, or the server lags
-		case errors.Is(herr, bucket.ErrNotFound):
-			return err
-		case herr != nil:
-			return errors.Join(err, herr)
-		case o.Size != body.Size() || o.SHA256 != sum:
-			return fmt.Errorf("%w: %w", errTaken, bucket.ErrExists)
-		}
-		return nil
-	})
+	return s.retry.do(ctx, func() error { return s.putOnce(ctx, key, body, sum) })
+}
+
+func (s *store) putOnce(ctx context.Context, key string, body bucket.Content, sum Sum) error {
+	err := s.b.Put(ctx, s.prefix+key, body, bucket.PutOptions{SHA256: sum})
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	refused := !bucket.Temporary(err) && !errors.Is(err, bucket.ErrExists)
+	if refused {
+		s = s.within(0)
+	} else if bucket.Temporary(err) && s.retry.patience > 0 {
+		s.warn.retrying(err) // before the next request, which may take as long
+	}
+	o, herr := s.head(ctx, key)
+	switch {
+	case errors.Is(herr, bucket.ErrNotFound) && errors.Is(err, bucket.ErrExists):
+		return errors.New("the key has an object that isn't there") // it was deleted, or the server lags
+	case errors.Is(herr, bucket.ErrNotFound), herr != nil && refused:
+		return err
+	case herr != nil:
+		return errors.Join(err, herr)
+	case o.Size != body.Size() || o.SHA256 != sum:
+		return fmt.Errorf("%w: %w", errTaken, bucket.ErrExists)
+	}
+	return nil
 }
 
 // putBytes is put of a small content.
@@ -135,6 +170,15 @@ func (s *store) putBytes(ctx context.Context, key string, b []byte) error {
 // corrupt is the error of an object that isn't what it was.
 func (s *store) corrupt(key string, err error) error {
 	return &disk.CorruptError{Path: s.name(key), Offset: -1, Err: err}
+}
+
+// needed turns the absence of an object that a root lists into damage.
+func (s *store) needed(key string, from, to uint64, err error) error {
+	if !errors.Is(err, bucket.ErrNotFound) {
+		return err
+	}
+	return &disk.CorruptError{Path: s.name(key), Offset: -1, From: from, To: to,
+		Detail: "listed, and not there", Err: err}
 }
 
 // name is how an object is called in messages.

@@ -11,7 +11,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -33,7 +35,11 @@ type RestoreReport struct {
 	Kept       int   // of these, there from a restore that was interrupted
 	Bytes      int64 // fetched
 	First, End stream.Seq
-	Tail       int // records at the end that weren't sealed: they are now
+	Tail       int  // records at the end that weren't sealed: they are now
+	Damaged    bool // Salvage passed over a loss
+	// OpenBatch is how many of the last records follow the producers' last complete batch. They may
+	// begin a batch, which a retry would append again in full.
+	OpenBatch uint64
 }
 
 // Restore makes the stream of that id, 32 hex digits, in the directory dest of what the bucket
@@ -41,9 +47,17 @@ type RestoreReport struct {
 // restore that was interrupted is no stream, and is finished by calling it again. The stream
 // isn't the bucket's owner: see Adopt. Errors: ErrNone, stream.ErrExists, ErrCorrupt.
 //
+// It reads the versions below delete markers, and fills holes in the root from unlisted segments, with
+// a warning for each. If a record or the newest root is missing, it is ErrCorrupt: see Salvage.
+//
 // If the bucket has moved, stream.json gets its new location: see Options.Source.
 func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (RestoreReport, error) {
-	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o}
+	return restoreStream(ctx, b, id, dest, o, false)
+}
+
+func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Options,
+	salvage bool) (RestoreReport, error) {
+	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
 	err := r.run(ctx)
 	if err != nil {
 		err = fmt.Errorf("ledger: restore %s: %w", dest, err)
@@ -52,19 +66,23 @@ func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (
 }
 
 type restore struct {
-	store  *store
-	fsys   disk.FS
-	dest   string
-	o      Options
-	root   *Root
+	store   *store
+	fsys    disk.FS
+	dest    string
+	o       Options
+	salvage bool
+	survey  *survey
+	root    *Root
+	rows    []byte            // the records after the root's
+	end     uint64            // after all of them
+	newer   map[string][]byte // small files that are newer than the root's
+
+	mu     sync.Mutex // while segments are fetched
 	report RestoreReport
-	rows   []byte            // the records after the root's
-	end    uint64            // after all of them
-	newer  map[string][]byte // small files that are newer than the root's
 }
 
 func (r *restore) run(ctx context.Context) (err error) {
-	if r.root, err = r.store.newest(ctx, 0); err == nil {
+	if err = r.inspect(ctx); err == nil {
 		err = r.readTail(ctx) // now, as pieces go when later roots have their records
 	}
 	if err != nil {
@@ -75,13 +93,31 @@ func (r *restore) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer lock.Close()
-	held, err := r.segments(ctx)
-	if err == nil {
-		err = r.files(ctx, held)
-	}
+	all, err := r.smallFiles(ctx)
 	if err != nil {
 		return err
 	}
+	drops := metafile.Drops{ID: r.root.Stream}
+	if b, ok := all[metafile.DropsFile]; ok {
+		if drops, err = metafile.DecodeDrops(metafile.DropsFile, b); err != nil {
+			return err
+		}
+	}
+	filled, err := r.fillHoles(ctx, all[metafile.StreamFile], drops)
+	if err != nil {
+		return err
+	}
+	held, err := r.segments(ctx)
+	if err != nil {
+		return err
+	}
+	held = append(held, filled...)
+	slices.SortFunc(held, func(a, b metafile.Drop) int { return cmp.Compare(a.From, b.From) })
+	if err := r.files(all, drops, held); err != nil {
+		return err
+	}
+	r.report.OpenBatch = r.openBatch(all[metafile.ProducersFile])
+	r.noteUncommitted()
 	return r.fsys.SyncDir(filepath.Dir(filepath.Clean(r.dest)))
 }
 
@@ -104,42 +140,33 @@ func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
 
 // segments brings the segments, and returns the ranges that they have.
 func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error) {
-	v := &view{store: r.store, root: r.root}
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(downloadsTogether)
-	kept := make(chan bool, downloadsTogether)
-	counted := make(chan struct{})
-	go func() {
-		defer close(counted)
-		for k := range kept {
-			if k {
-				r.report.Kept++
-			}
-		}
-	}()
-	for seq := r.root.first(); gctx.Err() == nil; {
-		e, ok, verr := v.at(gctx, seq)
-		if verr != nil || !ok {
-			err = verr
+	for _, e := range r.survey.entries {
+		if gctx.Err() != nil {
 			break
 		}
-		held = append(held, metafile.Drop{From: e.First, To: e.end()})
 		g.Go(func() error {
-			k, err := r.store.download(gctx, r.fsys, e, filepath.Join(r.dest, segment.Name(e.First)))
-			kept <- k
+			kept, err := r.store.download(gctx, r.fsys, e, filepath.Join(r.dest, segment.Name(e.First)))
 			if r.o.OnProgress != nil {
 				r.o.OnProgress(e.Size)
 			}
-			return err
+			if err != nil {
+				return r.tolerate(err)
+			}
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			held = append(held, metafile.Drop{From: e.First, To: e.end()})
+			r.report.Segments++
+			r.report.Bytes += e.Size
+			if kept {
+				r.report.Kept++
+			}
+			return nil
 		})
-		r.report.Segments++
-		r.report.Bytes += e.Size
-		seq = e.end()
 	}
-	err = cmp.Or(errors.Join(g.Wait(), err), ctx.Err())
-	close(kept)
-	<-counted
-	return held, err
+	err = g.Wait()
+	return held, cmp.Or(err, ctx.Err())
 }
 
 // download writes a segment to path, unless it is there, and checks it against the root.
@@ -152,7 +179,7 @@ func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string
 		for off := int64(0); off < e.Size; {
 			b, err := s.get(ctx, e.key(), off, min(readPiece, e.Size-off))
 			if err != nil {
-				return err
+				return s.needed(e.key(), e.First, e.end(), err)
 			}
 			if len(b) == 0 {
 				return s.corrupt(e.key(), fmt.Errorf("%d bytes, want %d", off, e.Size))
@@ -170,25 +197,30 @@ func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string
 	})
 }
 
-// files writes the newest records, and the small files, stream.json last.
-func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
+// smallFiles returns the newest small files by name.
+func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 	all := make(map[string][]byte)
 	for _, f := range r.root.Files {
 		b, err := r.store.whole(ctx, f.key(), sidecarMax)
-		if err != nil {
-			return err
+		if err == nil && sha256.Sum256(b) != f.SHA256 {
+			err = r.store.corrupt(f.key(), errors.New("checksum mismatch"))
 		}
-		if sha256.Sum256(b) != f.SHA256 {
-			return r.store.corrupt(f.key(), errors.New("checksum mismatch"))
+		if err == nil {
+			all[f.Name] = b
+		} else if err := r.tolerate(fmt.Errorf("%s: %w", f.Name, r.store.needed(f.key(), 0, 0, err))); err != nil {
+			return nil, err
 		}
-		all[f.Name] = b
 	}
 	maps.Copy(all, r.newer)
-	settings, drops := all[metafile.StreamFile], metafile.Drops{ID: r.root.Stream}
-	if settings == nil {
-		return r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
+	if all[metafile.StreamFile] == nil {
+		return nil, r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
 	}
-	settings, err := r.relocate(settings)
+	return all, nil
+}
+
+// files writes the newest records, and the small files, stream.json last.
+func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []metafile.Drop) error {
+	settings, err := r.relocate(all[metafile.StreamFile])
 	if err != nil {
 		return err
 	}
@@ -202,9 +234,7 @@ func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
 			return err
 		}
 		switch path := filepath.Join(r.dest, filepath.FromSlash(name)); {
-		case name == metafile.StreamFile:
-		case name == metafile.DropsFile:
-			drops, err = metafile.DecodeDrops(name, b)
+		case name == metafile.StreamFile, name == metafile.DropsFile:
 		case name == metafile.ImportsFile:
 			if cut, err := metafile.CutImports(b, r.end); err == nil { // corruption here must not stop a restore
 				b = cut
@@ -222,11 +252,7 @@ func (r *restore) files(ctx context.Context, held []metafile.Drop) error {
 	if err != nil {
 		return err
 	}
-	start, err := r.store.start(ctx, r.root)
-	if err != nil {
-		return err
-	}
-	b, err := gaps(drops, held, start, r.end).Encode()
+	b, err := gaps(drops, held, r.survey.start, r.root.Floor, r.end).Encode()
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))
 	}
@@ -256,23 +282,27 @@ func (r *restore) consumer(path string, b []byte) error {
 
 // gaps returns what the restored stream doesn't have below end, with the reasons that old
 // gives. What was dropped as it is in the bucket is there again, except below start: those
-// records are in an earlier bucket.
-func gaps(old metafile.Drops, held []metafile.Drop, start, end uint64) metafile.Drops {
+// records are in an earlier bucket. Only records below floor have expired.
+func gaps(old metafile.Drops, held []metafile.Drop, start, floor, end uint64) metafile.Drops {
 	now := time.Now().UTC()
 	out := metafile.Drops{ID: old.ID, Lineages: old.Lineages}
 	at := uint64(0)
 	for _, h := range append(held, metafile.Drop{From: end, To: end}) {
-		gap := metafile.Drop{From: at, To: h.From, Reason: metafile.ReasonExpired, At: now}
+		gap := metafile.Drop{From: at, To: h.From, Reason: reasonMissing, At: now}
 		for _, d := range old.Ranges {
 			if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
 				d.To = min(d.To, start)
+			} else if inBucket(d) {
+				d.To = min(d.To, floor)
 			}
 			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
 				out = out.Add(metafile.Drop{From: from, To: to, Reason: d.Reason, At: d.At})
 			}
 		}
-		if gap.From < gap.To {
-			out = out.Add(gap) // what has a reason already keeps it
+		if gap.From < gap.To { // what has a reason already keeps it
+			expired := gap
+			expired.To, expired.Reason = min(gap.To, floor), metafile.ReasonExpired
+			out = out.Add(expired).Add(gap)
 		}
 		at = max(at, h.To)
 	}

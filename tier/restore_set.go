@@ -22,6 +22,17 @@ import (
 // in that partition's directory and call it again. Other errors are those of Restore.
 func RestoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string,
 	o Options) (map[int]RestoreReport, error) {
+	return restoreSet(ctx, b, set, dest, o, false)
+}
+
+// SalvageSet is RestoreSet with Salvage for each partition.
+func SalvageSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string,
+	o Options) (map[int]RestoreReport, error) {
+	return restoreSet(ctx, b, set, dest, o, true)
+}
+
+func restoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string, o Options,
+	salvage bool) (map[int]RestoreReport, error) {
 	layout, err := set.Layout.Encode()
 	if err = errors.Join(err, set.Layout.Validate()); err != nil {
 		return nil, err
@@ -39,7 +50,7 @@ func RestoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string,
 	reports := make(map[int]RestoreReport)
 	var errs []error
 	for _, s := range todo {
-		if r, err := Restore(ctx, b, s.ID, partition.Dir(dest, s.Set.Index), o); err != nil {
+		if r, err := restoreStream(ctx, b, s.ID, partition.Dir(dest, s.Set.Index), o, salvage); err != nil {
 			errs = append(errs, err)
 		} else {
 			reports[s.Set.Index] = r

@@ -13,15 +13,18 @@ import (
 
 // readTail fetches the records that came after the newest root's.
 func (r *restore) readTail(ctx context.Context) error {
-	r.end, r.newer = r.root.End, make(map[string][]byte)
-	chain, err := r.store.pieces(ctx, r.root.Epoch, r.root.End)
+	r.end, r.newer = r.sealedEnd(), make(map[string][]byte)
+	chain, gap, err := r.survey.tailGap(ctx, r.end)
+	if err == nil && gap.From < gap.To {
+		err = r.tolerate(Problem{r.store.name(tailPrefix), gap.From, gap.To, errTailGap})
+	}
 	if err != nil {
 		return err
 	}
 	for _, p := range chain {
 		files, rows, err := r.store.piece(ctx, p, r.root.Owner)
 		if err != nil {
-			return err
+			return r.tolerate(r.store.needed(p.key, p.first, p.end, err))
 		}
 		width := uint64(len(rows)) / (p.end - p.first)
 		r.rows = append(r.rows, rows[(r.end-p.first)*width:]...)

@@ -31,35 +31,109 @@ func (s *store) root(ctx context.Context, n uint64) (*Root, error) {
 	return r, nil
 }
 
-// newest returns the newest root. known is one that was there, or 0. It is ErrNone where
-// the bucket has none.
+const rootPrefix = "root/"
+
+// rootNumber returns the number in a root's key, or 0 for another key.
+func rootNumber(key string) uint64 {
+	n, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(key, rootPrefix), ".json"), 10, 64)
+	if err != nil || key != rootKey(n) {
+		return 0
+	}
+	return n
+}
+
+// A lostRoot is the error of a root that existed, cannot be read, and has no successor. It is ErrCorrupt.
+type lostRoot struct {
+	error
+	number uint64
+	last   *Root // the newest root that is left, or nil
+}
+
+func (e *lostRoot) Unwrap() error { return e.error }
+
+// lose returns the error of a lost root. why is that of the request for it.
+func (s *store) lose(number uint64, last *Root, why error) error {
+	detail := "the newest root is missing, and so are all others"
+	if last != nil {
+		detail = fmt.Sprintf("the newest root is missing; the last one left is root %d, which ends at record %d",
+			last.Number, last.End)
+	}
+	if errors.Is(why, bucket.ErrHidden) {
+		detail += ": " + why.Error()
+	}
+	return &lostRoot{s.corrupt(rootKey(number), errors.New(detail)), number, last}
+}
+
+// newest returns the newest root. known is one that was there, or 0. It is ErrNone where the bucket
+// never had one, and a *lostRoot where known, the hint or a delete marker shows that the newest is gone.
 func (s *store) newest(ctx context.Context, known uint64) (*Root, error) {
-	if b, err := s.get(ctx, hintKey, 0, 32); err == nil {
-		n, _ := strconv.ParseUint(string(b), 10, 64) // of a hint that can't be read it is 0
-		known = max(known, n)
-	} else if !errors.Is(err, bucket.ErrNotFound) {
+	hint, err := s.readHint(ctx)
+	if err != nil {
 		return nil, err
 	}
-	r, err := s.rootOrNone(ctx, max(known, 1))
-	if r == nil && err == nil { // there is none at all, or old ones were deleted
-		if known, err = s.lastListed(ctx); err == nil {
-			r, err = s.root(ctx, known)
-		}
+	var r *Root
+	if known = max(known, hint); known > 0 {
+		r, err = s.root(ctx, known)
+	}
+	if known == 0 || errors.Is(err, bucket.ErrNotFound) {
+		r, err = s.newestListed(ctx, known, err)
 	}
 	// Roots have no gap: beyond one that is there the first that isn't is the end. As a rule
 	// that is the next number.
 	for step := uint64(1); err == nil && step > 0; {
 		var next *Root
-		if next, err = s.rootOrNone(ctx, r.Number+step); next != nil {
+		switch next, err = s.root(ctx, r.Number+step); {
+		case err == nil:
 			r, step = next, 2*step
-		} else {
-			step /= 2
+		case errors.Is(err, bucket.ErrHidden):
+			return s.newestListed(ctx, r.Number+step, err)
+		case errors.Is(err, bucket.ErrNotFound):
+			step, err = step/2, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+// newestListed returns the last root of a listing. Root gone, unless 0, existed, and reading it failed with why.
+func (s *store) newestListed(ctx context.Context, gone uint64, why error) (*Root, error) {
+	var last uint64
+	err := s.retry.do(ctx, func() error {
+		for o, err := range s.b.List(ctx, s.prefix+rootPrefix) {
+			if err != nil {
+				return err
+			}
+			last = max(last, rootNumber(strings.TrimPrefix(o.Key, s.prefix)))
+		}
+		return nil
+	})
+	var r *Root
+	if err == nil && last > 0 {
+		r, err = s.root(ctx, last)
+	}
+	if err == nil && last == 0 && gone == 0 { // a listing may omit hidden roots
+		if r, why = s.root(ctx, 1); errors.Is(why, bucket.ErrHidden) {
+			gone = 1
+		} else if !errors.Is(why, bucket.ErrNotFound) {
+			return r, why
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case last < gone:
+		return nil, s.lose(gone, r, why)
+	case r == nil:
+		return nil, s.none()
+	}
+	return r, nil
+}
+
+// none is ErrNone with the stream's place.
+func (s *store) none() error {
+	return fmt.Errorf("%w: %s/%s", ErrNone, s.b, strings.TrimSuffix(s.prefix, "/"))
 }
 
 // rootOrNone is root, but nil if there is none.
@@ -69,27 +143,6 @@ func (s *store) rootOrNone(ctx context.Context, n uint64) (*Root, error) {
 		return nil, nil
 	}
 	return r, err
-}
-
-// lastListed returns the number of the last root that a listing has.
-func (s *store) lastListed(ctx context.Context) (last uint64, err error) {
-	err = s.retry.do(ctx, func() error {
-		last = 0
-		for o, err := range s.b.List(ctx, s.prefix+"root/") {
-			if err != nil {
-				return err
-			}
-			name := strings.TrimSuffix(strings.TrimPrefix(o.Key, s.prefix+"root/"), ".json")
-			if n, err := strconv.ParseUint(name, 10, 64); err == nil {
-				last = max(last, n)
-			}
-		}
-		return nil
-	})
-	if err == nil && last == 0 {
-		err = fmt.Errorf("%w: %s/%s", ErrNone, s.b, strings.TrimSuffix(s.prefix, "/"))
-	}
-	return last, err
 }
 
 // errOutrun: another root has taken the number. What it says has to be read first.
@@ -106,30 +159,55 @@ func (s *store) commit(ctx context.Context, r *Root) error {
 		return fmt.Errorf("tier: a root of %d bytes", len(b))
 	}
 	if r.Number == 1 {
-		catalog := store{b: s.b, retry: s.retry}
-		if err := catalog.putBytes(ctx, catalogPrefix+r.Stream, []byte(r.Stream)); err != nil {
+		if err := s.register(ctx, r.Stream); err != nil {
 			return err
 		}
 	}
-	err = s.putBytes(ctx, rootKey(r.Number), b)
+	err = s.retry.do(ctx, func() error {
+		if err := s.within(0).unused(ctx, r.Number); err != nil {
+			return err
+		}
+		return s.putOnce(ctx, rootKey(r.Number), bytes.NewReader(b), sha256.Sum256(b))
+	})
 	if errors.Is(err, errTaken) {
 		return errOutrun
 	}
 	if err != nil {
 		return err
 	}
-	hint := []byte(strconv.FormatUint(r.Number, 10))
-	// Without it, or with an old one, the newest root takes more requests to be found.
-	_ = s.b.Put(ctx, s.prefix+hintKey, bytes.NewReader(hint),
-		bucket.PutOptions{SHA256: sha256.Sum256(hint), Overwrite: true})
+	// The root counts without the hint, but its loss could then go unnoticed.
+	if err := s.within(hintPatience).writeHint(ctx, r.Number); err != nil && ctx.Err() == nil {
+		s.warn.damaged(fmt.Errorf("root %d is committed, but the hint is behind: %w", r.Number, err))
+	}
 	return nil
+}
+
+// unused is errTaken if root n was committed and has been deleted or hidden since. The condition
+// of a PUT sees neither.
+func (s *store) unused(ctx context.Context, n uint64) error {
+	hint, err := s.readHint(ctx)
+	if err != nil {
+		return err
+	}
+	taken := hint >= n
+	if !taken && s.versions != nil {
+		_, err = s.head(ctx, rootKey(n))
+		taken = errors.Is(err, bucket.ErrHidden)
+	}
+	switch {
+	case taken:
+		return fmt.Errorf("%w: %w", errTaken, bucket.ErrExists)
+	case errors.Is(err, bucket.ErrNotFound):
+		return nil
+	}
+	return err
 }
 
 // part returns the entries of a part.
 func (s *store) part(ctx context.Context, p Part) ([]Entry, error) {
 	packed, err := s.whole(ctx, p.key(), rootMax)
 	if err != nil {
-		return nil, err
+		return nil, s.needed(p.key(), p.First, p.End, err)
 	}
 	es, err := decodePart(p, packed)
 	if err != nil {
@@ -145,7 +223,7 @@ func (s *store) start(ctx context.Context, r *Root) (uint64, error) {
 	}
 	first, err := s.rootOrNone(ctx, 1)
 	if first == nil {
-		if errors.Is(err, ErrCorrupt) { // an old root must not prevent a restore
+		if damage(err) { // an old root must not prevent a restore
 			err = nil
 		}
 		return 0, err

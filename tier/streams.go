@@ -3,6 +3,8 @@ package tier
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/metafile"
@@ -27,38 +29,86 @@ type StreamInfo struct {
 	Set *Membership // nil unless the stream is known to be a partition
 }
 
-// Streams lists the streams of a bucket. One whose root can't be read is listed with its error.
+// register puts the stream in the catalog.
+func (s *store) register(ctx context.Context, id string) error {
+	return s.top().putBytes(ctx, catalogPrefix+id, []byte(id))
+}
+
+// rootless returns ErrCorrupt if a stream without a root appears to have had one: it has objects that
+// are stored only after a root, or segments and the catalog entry, which is stored just before.
+func (s *store) rootless(ctx context.Context) error {
+	_, err := s.top().head(ctx, catalogPrefix+strings.TrimSuffix(s.prefix, "/"))
+	cataloged := err == nil || errors.Is(err, bucket.ErrHidden)
+	if !cataloged && !errors.Is(err, bucket.ErrNotFound) {
+		return err
+	}
+	found := false
+	err = s.retry.do(ctx, func() error {
+		for o, err := range s.b.List(ctx, s.prefix) {
+			if err != nil {
+				return err
+			}
+			folder, name, _ := strings.Cut(strings.TrimPrefix(o.Key, s.prefix), "/")
+			if folder == "segments" && cataloged || folder == "tail" || folder == "parquet" ||
+				folder == "files" && name > fmt.Sprintf("%020d", 2) {
+				found = true
+				return nil
+			}
+		}
+		return nil
+	})
+	if found {
+		return s.corrupt(rootPrefix, errors.New(
+			"the stream has objects but no root: its roots were deleted, or its first upload did not finish"))
+	}
+	return err
+}
+
+// Streams lists the streams of a bucket, including those whose catalog entry is missing or hidden. One
+// whose newest root can't be read is listed with its error, and with the last root that is left.
 func Streams(ctx context.Context, b bucket.Bucket, o Options) ([]StreamInfo, error) {
-	var ids []string
-	err := newStore(b, "", o).retry.do(ctx, func() error {
-		ids = ids[:0]
+	var cataloged, folders []string
+	err := newStore(b, "", o).retry.do(ctx, func() (err error) {
+		cataloged = cataloged[:0]
 		for object, err := range b.List(ctx, catalogPrefix) {
 			if err != nil {
 				return err
 			}
-			id := strings.TrimPrefix(object.Key, catalogPrefix)
-			if _, err := metafile.ParseID(id); err == nil {
-				ids = append(ids, id)
+			cataloged = append(cataloged, strings.TrimPrefix(object.Key, catalogPrefix))
+		}
+		if l, ok := b.(bucket.FolderLister); ok {
+			if folders, err = l.Folders(ctx); errors.Is(err, bucket.ErrDenied) {
+				return nil // the credentials may be for some streams only
 			}
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	var out []StreamInfo
-	for _, id := range ids {
-		r, err := newStore(b, id, o).newest(ctx, 0)
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(cataloged, folders)))) {
+		if _, err := metafile.ParseID(id); err != nil {
+			continue
+		}
+		s := newStore(b, id, o)
+		r, err := s.newest(ctx, 0)
 		if errors.Is(err, ErrNone) {
-			continue // its first upload was interrupted
+			if err = s.rootless(ctx); err == nil {
+				s.warn.damaged(fmt.Errorf("%s has no root and is skipped; its first upload did not finish", s.name("")))
+				continue
+			}
 		}
-		s := StreamInfo{ID: id, Err: err}
-		if err == nil {
-			s.Name, s.Root, s.First, s.End = r.Name, r.Number, stream.Seq(r.first()), stream.Seq(r.End)
-			_, s.Bytes = r.size()
-			s.Set = r.Set
+		if lost, ok := errors.AsType[*lostRoot](err); ok {
+			r = lost.last
 		}
-		out = append(out, s)
+		info := StreamInfo{ID: id, Err: err}
+		if r != nil {
+			info.Name, info.Root, info.First, info.End = r.Name, r.Number, stream.Seq(r.first()), stream.Seq(r.End)
+			_, info.Bytes = r.size()
+			info.Set = r.Set
+		}
+		out = append(out, info)
 	}
 	return out, nil
 }

@@ -40,6 +40,9 @@ type throttled struct {
 	ctx context.Context
 }
 
+// Unthrottled implements bucket.Throttled.
+func (c *throttled) Unthrottled() bucket.Content { return c.Content }
+
 func (c *throttled) ReadAt(b []byte, off int64) (int, error) {
 	for left := len(b); left > 0; left -= c.t.limiter.Burst() {
 		if err := c.t.limiter.WaitN(c.ctx, min(left, c.t.limiter.Burst())); err != nil {

@@ -74,10 +74,14 @@ func (t timed) Head(ctx context.Context, key string) (o bucket.Object, err error
 }
 
 func (t timed) List(ctx context.Context, prefix string) iter.Seq2[bucket.Object, error] {
-	return func(yield func(bucket.Object, error) bool) {
+	return timedListing(t.s, t.Bucket.List(ctx, prefix))
+}
+
+func timedListing[T any](s *requestStats, listing iter.Seq2[T, error]) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
 		var last error
-		defer func(began time.Time) { t.s.note("list", began, last) }(time.Now())
-		for o, err := range t.Bucket.List(ctx, prefix) {
+		defer func(began time.Time) { s.note("list", began, last) }(time.Now())
+		for o, err := range listing {
 			if last = err; !yield(o, err) {
 				return
 			}
@@ -88,4 +92,36 @@ func (t timed) List(ctx context.Context, prefix string) iter.Seq2[bucket.Object,
 func (t timed) Delete(ctx context.Context, key, version string) (err error) {
 	defer func(began time.Time) { t.s.note("delete", began, err) }(time.Now())
 	return t.Bucket.Delete(ctx, key, version)
+}
+
+// timedVersions is timed for a bucket with versions.
+type timedVersions struct {
+	timed
+	v bucket.Versioned
+}
+
+// timing returns b with its requests noted in s.
+func timing(b bucket.Bucket, s *requestStats) bucket.Bucket {
+	if v, ok := b.(bucket.Versioned); ok {
+		return timedVersions{timed{b, s}, v}
+	}
+	return timed{b, s}
+}
+
+func (t timedVersions) Versions(ctx context.Context, prefix string) iter.Seq2[bucket.Version, error] {
+	return timedListing(t.s, t.v.Versions(ctx, prefix))
+}
+
+func (t timedVersions) GetVersion(ctx context.Context, key, version string, off, n int64) (b []byte, err error) {
+	defer func(began time.Time) { t.s.note("get", began, err) }(time.Now())
+	return t.v.GetVersion(ctx, key, version, off, n)
+}
+
+func (t timedVersions) HeadVersion(ctx context.Context, key, version string) (o bucket.Object, err error) {
+	defer func(began time.Time) { t.s.note("head", began, err) }(time.Now())
+	return t.v.HeadVersion(ctx, key, version)
+}
+
+func (t timedVersions) DeleteCommand(key, version string) string {
+	return t.v.DeleteCommand(key, version)
 }

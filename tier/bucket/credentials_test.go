@@ -18,7 +18,8 @@ import (
 // It returns that server's URL, and the path of a credentials file that does not exist yet.
 func isolate(t *testing.T) (role, file string) {
 	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") || strings.HasPrefix(name, "MINIO_") {
+		name, _, _ := strings.Cut(variable, "=")
+		if strings.HasPrefix(name, "AWS_") || strings.HasPrefix(name, "MINIO_") {
 			t.Setenv(name, "")
 		}
 	}
@@ -46,8 +47,10 @@ func TestBrokenCredentials(t *testing.T) {
 			writeFile(t, file, "[other]\n")
 			t.Setenv("AWS_PROFILE", "venue")
 		},
-		"role: 404":     func(t *testing.T, role, _ string) { t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role) },
-		"missing-token": func(t *testing.T, _, file string) { t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", file+"missing-token") },
+		"role: 404": func(t *testing.T, role, _ string) { t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role) },
+		"missing-token": func(t *testing.T, _, file string) {
+			t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", file+"missing-token")
+		},
 	} {
 		t.Run("", func(t *testing.T) {
 			o := mock(t, func(http.ResponseWriter, *http.Request) { t.Error("a request was sent") })

@@ -72,7 +72,9 @@ func TestErrorCodes(t *testing.T) {
 		{400, "RequestTimeout", nil}, {409, "ConditionalRequestConflict", nil}, {503, "SlowDown", nil},
 		{429, "TooManyRequests", nil}, {500, "InternalError", nil},
 	} {
-		b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) { refuse(w, r, c.status, c.code, "why") }))
+		b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {
+			refuse(w, r, c.status, c.code, "why")
+		}))
 		for op, err := range everyRequest(t, b) {
 			bodyless := op == "head" && c.status != 400 && c.status != 403
 			if err == nil || bucket.Temporary(err) != (c.want == nil) || c.want != nil && !errors.Is(err, c.want) ||
@@ -188,7 +190,8 @@ func TestArchivedSegments(t *testing.T) {
 	} {
 		headers.Store(&c.headers)
 		r, err := tr.Verify(t.Context(), tier.VerifyOptions{})
-		if err != nil || len(r.Problems) != c.problems || c.problems > 0 && !errors.Is(r.Problems[0], bucket.ErrArchived) {
+		if err != nil || len(r.Problems) != c.problems ||
+			c.problems > 0 && !errors.Is(r.Problems[0], bucket.ErrArchived) {
 			t.Errorf("%v: %+v, %v", c.headers, r.Problems, err)
 		}
 	}
@@ -219,7 +222,8 @@ func TestLockChargesBandwidthOnce(t *testing.T) {
 	})
 	o.LockMode, o.LockDays = "compliance", 1
 	body := &metered{Content: strings.NewReader(text)}
-	if err := mustOpen(t, o).Put(t.Context(), "key", body, bucket.PutOptions{}); err != nil || body.read.Load() != 100_000 {
+	err := mustOpen(t, o).Put(t.Context(), "key", body, bucket.PutOptions{})
+	if err != nil || body.read.Load() != 100_000 {
 		t.Errorf("%d bytes were charged, %v", body.read.Load(), err)
 	}
 }

@@ -1,0 +1,198 @@
+package tier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/segment"
+	"example.com/ledger/tier/bucket"
+)
+
+const repairAdvice = "ledgerctl tier heal --bucket repairs it"
+
+var (
+	errTailGap = disk.Sentinel("a piece of the tail is missing, and later pieces cannot be used", ErrCorrupt)
+	errHole    = disk.Sentinel("they were stored in a bucket and have not expired, but the root does not list them",
+		ErrCorrupt)
+)
+
+// stored is what the stream's directory says went to the bucket.
+type stored struct {
+	drops metafile.Drops
+	end   uint64 // State.End
+}
+
+func (t *Tier) readStored() (s stored, err error) {
+	path := filepath.Join(t.dir, metafile.DropsFile)
+	b, err := streamdir.Read(t.fsys, path, streamdir.SmallMax)
+	if err == nil {
+		s.drops, err = metafile.DecodeDrops(path, b)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return s, err
+	}
+	state, err := readState(t.fsys, t.dir, t.id())
+	s.end = state.End
+	return s, err
+}
+
+// tiered returns the records that were dropped locally because a bucket had them.
+func (s stored) tiered() (ranges journal.Ranges) {
+	for _, d := range s.drops.Ranges {
+		if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+			ranges = ranges.Add(d.From, d.To)
+		}
+	}
+	return ranges
+}
+
+// noRoot reports a bucket without any root. It is ErrNone if nothing shows that there was one.
+func (c *check) noRoot(ctx context.Context, local stored) error {
+	if c.lost != nil {
+		c.problem(Problem{Key: rootKey(c.lost.number), Err: c.lost})
+	} else if err := c.store.rootless(ctx); damage(err) {
+		c.problem(Problem{Key: rootPrefix, Err: err})
+	} else if err != nil {
+		return err
+	}
+	for _, r := range local.tiered() {
+		c.problem(Problem{rootPrefix, r.From, r.To, c.store.corrupt(rootPrefix, errors.New(
+			"they were dropped locally as stored in a bucket, but this bucket has no root"))})
+	}
+	switch {
+	case len(c.report.Problems) > 0:
+		return nil
+	case local.end > 0:
+		return fmt.Errorf("%w, although tier/%s says that the records below %d were stored",
+			ErrNone, stateFile, local.end)
+	}
+	return ErrNone
+}
+
+// records compares the root with what the stream's directory says was stored.
+func (c *check) records(local stored) {
+	key, strays := rootKey(c.root.Number), c.strayRecords()
+	lost := c.rootsMissing()
+	if lost != nil {
+		c.problem(Problem{Key: rootKey(max(c.number(), c.root.Number+1)),
+			Err: fmt.Errorf("%w; %s", lost, repairAdvice)})
+	}
+	var reported journal.Ranges
+	for _, p := range c.broken {
+		reported = reported.Add(p.From, p.To)
+	}
+	holes := c.holes(local.drops)
+	for _, hole := range holes {
+		for _, h := range reported.Gaps(hole.From, hole.To) {
+			err := errHole
+			if strays.Covers(h.From, h.To) {
+				err = fmt.Errorf("%w; their segments are still in the bucket, and %s", err, repairAdvice)
+			}
+			c.problem(Problem{key, h.From, h.To, err})
+		}
+	}
+	for _, r := range local.tiered() {
+		for _, g := range holes.Gaps(min(r.From, c.start), min(r.To, c.start)) {
+			c.warning(Problem{key, g.From, g.To,
+				errors.New("they were stored in an earlier bucket, and are not in this one")})
+		}
+	}
+	for _, g := range holes.Gaps(c.root.End, max(local.end, c.root.End)) {
+		p := Problem{key, g.From, g.To,
+			fmt.Errorf("%w: tier/%s says that they were stored, but the root ends before them",
+				ErrCorrupt, stateFile)}
+		// An upload stores the segments, then the state, then the root.
+		if lost == nil && c.has(hintKey) && len(holes) == 0 && strays.Covers(g.From, g.To) {
+			p.Err = errors.New("their upload is not committed yet; the next upload finishes it")
+			c.warning(p)
+		} else {
+			c.problem(p)
+		}
+	}
+}
+
+// unneeded finds the objects that the newest root does not use. A segment is an orphan only if its
+// records have expired, or are also in a listed segment or on the local disk.
+func (c *check) unneeded(ctx context.Context, t *Tier) error {
+	if len(c.report.Problems) > 0 { // any object may be needed for the repair
+		return nil
+	}
+	used, err := c.usedKeys(ctx)
+	if err != nil {
+		return err
+	}
+	safe := c.held()
+	if c.root.Start != nil || c.has(rootKey(1)) {
+		safe = safe.Add(c.start, c.root.Floor)
+	}
+	for _, x := range c.unlisted {
+		if used[x.key] || safe.Covers(x.first, x.end) {
+			continue
+		}
+		if _, ok := t.localCopy(x.first, x.key); !ok {
+			used[x.key] = true
+			c.warning(Problem{x.key, x.first, x.end,
+				errors.New("no root lists it, but it may be their only copy; keep it")})
+		}
+	}
+	if !c.o.Orphans {
+		return nil
+	}
+	for _, key := range c.keys("") {
+		if !used[key] && !strings.HasPrefix(key, rootPrefix) && !strings.HasPrefix(key, icebergPrefix) &&
+			!strings.HasPrefix(key, tailPrefix) { // which are looked after elsewhere
+			c.report.Orphans = append(c.report.Orphans, c.objects[key].Object)
+		}
+	}
+	return nil
+}
+
+// usedKeys returns the keys that the root lists, or that an expiry will delete.
+func (c *check) usedKeys(ctx context.Context) (map[string]bool, error) {
+	used := map[string]bool{hintKey: true}
+	for _, f := range c.root.Files {
+		used[f.key()] = true
+	}
+	for _, b := range c.root.Tables {
+		used[b.Key()] = true
+	}
+	for _, p := range c.root.Parts {
+		used[p.key()] = true
+	}
+	for _, e := range c.entries {
+		used[e.key()] = true
+	}
+	for _, d := range c.root.Dying {
+		used[d.Key] = true
+		es, err := c.store.dyingEntries(ctx, d)
+		if err != nil && !errors.Is(err, ErrCorrupt) && !errors.Is(err, bucket.ErrArchived) {
+			return nil, err
+		}
+		for _, e := range es {
+			used[e.key()] = true
+		}
+	}
+	return used, nil
+}
+
+// localCopy returns the sealed segment on this disk that starts at first. Unless key is "", it must be
+// the segment of that key.
+func (t *Tier) localCopy(first uint64, key string) (localSegment, bool) {
+	path := segmentPath(t.dir, first)
+	f, err := segment.Open(path, t.info.Schema, t.info.Schema.Tag(t.info.ID))
+	if err != nil {
+		return localSegment{}, false
+	}
+	defer f.Evict()
+	h := f.Header()
+	return localSegment{path: path, h: h},
+		key == "" || key == Entry{First: h.First, Count: h.Count, Header: h.Append(nil)}.key()
+}

@@ -1,0 +1,224 @@
+package tier
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier/bucket"
+)
+
+// A RepairReport is what Repair did, or would do.
+type RepairReport struct {
+	Root     uint64         // the new root's number; 0 if none was needed
+	Relisted []stream.Range // records that the newest root did not list
+	Uploaded []stream.Range // listed records whose segments were stored again
+}
+
+// Repair commits a root that replaces lost roots, parts and small files, and that lists the records of
+// holes again. It takes segments from this disk, or from the bucket's unlisted ones after checking them.
+// It removes no delete marker, and leaves what it cannot repair for Verify to report. The stream may be
+// open for writing. With dryRun it changes nothing. Errors: ErrNone, ErrFenced, ErrForked.
+func (t *Tier) Repair(ctx context.Context, dryRun bool) (RepairReport, error) {
+	end, err := t.begin(ctx)
+	if err != nil {
+		return RepairReport{}, t.failed("repair", err)
+	}
+	defer end()
+	for {
+		r := &repair{t: t, dryRun: dryRun}
+		if err := r.run(ctx); !errors.Is(err, errOutrun) {
+			return r.report, t.failed("repair", err)
+		}
+	}
+}
+
+type repair struct {
+	*survey
+	t      *Tier
+	dryRun bool
+	report RepairReport
+}
+
+func (r *repair) run(ctx context.Context) error {
+	local, err := r.t.readStored()
+	if err != nil {
+		return err
+	}
+	if r.survey, err = r.t.survey(ctx); err != nil {
+		return err
+	}
+	rootless := r.root == nil
+	if err := r.own(); err != nil {
+		return err
+	}
+	if err := r.uploadMissing(ctx); err != nil {
+		return err
+	}
+	base := r.root.clone()
+	base.Number, base.Parts, base.Entries = r.number(), nil, slices.Clone(r.entries)
+	for _, hole := range r.holes(local.drops) {
+		base.End = max(base.End, hole.To) // what cannot be filled stays a hole, and uploads go on after it
+	}
+	holes := r.holes(local.drops).Add(base.End, max(base.End, local.end))
+	for _, hole := range holes {
+		if err := r.fill(ctx, base, hole); err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(base.Entries, func(a, b Entry) int { return cmp.Compare(a.First, b.First) })
+	base.Files = slices.DeleteFunc(base.Files, func(f Ref) bool { return !r.has(f.key()) })
+	if rootless || r.lost != nil || len(r.report.Relisted) > 0 || base.End > r.root.End || len(r.broken) > 0 ||
+		len(base.Files) < len(r.root.Files) {
+		r.report.Root = base.Number + 1
+	}
+	if r.dryRun {
+		return nil
+	}
+	if err := r.store.register(ctx, r.root.Stream); err != nil {
+		return err
+	}
+	if r.report.Root == 0 {
+		return r.store.writeHint(ctx, r.root.Number)
+	}
+	return r.commit(ctx, base)
+}
+
+// own checks that this copy may write to the bucket, and supplies an empty root if none is left.
+func (r *repair) own() error {
+	state := r.t.state
+	switch {
+	case r.root == nil && (state.Owner == "" || len(r.unlisted) == 0):
+		if r.lost != nil {
+			return r.lost
+		}
+		return ErrNone
+	case r.root == nil:
+		r.start = r.unlisted[0].first
+		r.root = &Root{Stream: r.t.id(), Floor: r.start, End: r.start, Start: new(r.start)}
+		return nil
+	case r.lost != nil && state.Epoch > r.root.Epoch: // the lost root was this copy's adoption
+		return nil
+	}
+	return r.t.claim(r.root)
+}
+
+// uploadMissing stores listed segments again that the bucket lacks and this disk has.
+func (r *repair) uploadMissing(ctx context.Context) error {
+	for _, e := range r.entries {
+		if r.has(e.key()) {
+			continue
+		}
+		l, ok := r.t.localCopy(e.First, e.key())
+		if !ok {
+			continue
+		}
+		if sum, err := fileSum(l.path); err != nil || sum != e.SHA256 {
+			continue // it was damaged or sealed again, and would not match the root
+		}
+		if !r.dryRun {
+			if _, err := r.t.storeSegment(ctx, l); err != nil {
+				return err
+			}
+		}
+		r.report.Uploaded = extend(r.report.Uploaded, e)
+	}
+	return nil
+}
+
+// fill adds the segments that can be found for a hole to base.
+func (r *repair) fill(ctx context.Context, base *Root, hole journal.Range) error {
+	for seq := hole.From; seq < hole.To; {
+		e, err := r.segmentAt(ctx, seq)
+		if err != nil && !damage(err) {
+			return err
+		}
+		if err != nil || e.end() > hole.To {
+			if seq, err = r.nextStart(seq, hole.To); err != nil {
+				return err
+			}
+			continue
+		}
+		base.Entries = append(base.Entries, e)
+		if base.End = max(base.End, e.end()); e.First < base.Floor {
+			base.Floor, base.Start = e.First, new(e.First)
+		}
+		r.report.Relisted = extend(r.report.Relisted, e)
+		seq = e.end()
+	}
+	return nil
+}
+
+// nextStart returns the first record after seq and below end that may begin a segment, or end.
+func (r *repair) nextStart(seq, end uint64) (uint64, error) {
+	for _, x := range r.unlisted {
+		if x.first > seq {
+			end = min(end, x.first)
+		}
+	}
+	files, err := r.t.fsys.ReadDir(r.t.dir)
+	for _, f := range files {
+		if first, ok := segment.ParseName(f.Name); ok && first > seq {
+			end = min(end, first)
+		}
+	}
+	return end, err
+}
+
+// segmentAt returns the entry of the segment that starts at seq, and stores it if only this disk has it.
+func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
+	if l, ok := r.t.localCopy(seq, ""); ok {
+		if r.dryRun {
+			return Entry{First: seq, Count: l.h.Count}, nil
+		}
+		if e, err := r.t.storeSegment(ctx, l); !errors.Is(err, ErrCorrupt) {
+			return e, err
+		}
+	}
+	x, ok := r.strayAt(seq)
+	if !ok {
+		return Entry{}, bucket.ErrNotFound
+	}
+	scratch, err := os.MkdirTemp("", "ledger-repair-")
+	if err != nil {
+		return Entry{}, err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }()
+	return r.store.fetchStray(ctx, x, r.t.info.Schema, r.t.info.ID, filepath.Join(scratch, segment.Name(seq)))
+}
+
+// commit stores the root after base, with new parts and the current small files.
+func (r *repair) commit(ctx context.Context, base *Root) error {
+	files, err := r.t.readFiles()
+	if err != nil {
+		return err
+	}
+	if err := files.readAfter(r.t); err != nil {
+		return err
+	}
+	if files.set, err = membershipOf(r.t.dir); err != nil {
+		return err
+	}
+	// The old parts do not join Dying, because an expiry deletes a part with its segments.
+	next, err := r.t.next(ctx, base, nil, files)
+	if err != nil {
+		return err
+	}
+	r.t.compared = false
+	return r.t.commit(ctx, next)
+}
+
+// extend appends the records of an entry to ranges.
+func extend(ranges []stream.Range, e Entry) []stream.Range {
+	if n := len(ranges) - 1; n >= 0 && ranges[n].To == stream.Seq(e.First) {
+		ranges[n].To = stream.Seq(e.end())
+		return ranges
+	}
+	return append(ranges, stream.Range{From: stream.Seq(e.First), To: stream.Seq(e.end())})
+}

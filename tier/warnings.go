@@ -1,0 +1,42 @@
+package tier
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+)
+
+var defaultLogger atomic.Pointer[slog.Logger]
+
+// SetDefaultLogger sets the logger for warnings about buckets where Options.Logger is nil or discards:
+// requests that are being retried, and hidden or missing objects that an operation worked around. Each
+// warning has an error in the attribute "err". The default, nil, discards them.
+func SetDefaultLogger(l *slog.Logger) { defaultLogger.Store(l) }
+
+// warnings logs what a store works around. After the first few of a kind it limits their rate.
+type warnings struct {
+	log             *slog.Logger
+	retries, damage rate.Sometimes
+}
+
+func newWarnings(log *slog.Logger) *warnings {
+	return &warnings{log: log,
+		retries: rate.Sometimes{First: 1, Interval: 30 * time.Second},
+		damage:  rate.Sometimes{First: 20, Interval: 30 * time.Second}}
+}
+
+func (w *warnings) retrying(err error) { w.retries.Do(func() { w.warn("retrying", err) }) }
+
+func (w *warnings) damaged(err error) { w.damage.Do(func() { w.warn("damaged archive", err) }) }
+
+func (w *warnings) warn(message string, err error) {
+	log := w.log
+	if log == nil || log.Handler() == slog.DiscardHandler {
+		log = defaultLogger.Load()
+	}
+	if log != nil {
+		log.Warn(message, "err", err)
+	}
+}
