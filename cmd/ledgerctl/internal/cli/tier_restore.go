@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +18,7 @@ import (
 
 func newTierRestore(a *app) *cobra.Command {
 	var f bucketFlags
-	name := ""
+	name, salvage := "", false
 	cmd := a.verb(&cobra.Command{
 		Use:   "restore URL DEST [flags]",
 		Short: "Make streams of what a bucket has",
@@ -28,7 +29,11 @@ there already are left alone. Partitions are restored as their set; NAME@3
 selects one. If the bucket has moved, the restored tier uses URL.
 
 A restored stream can be read and written. It uploads nothing before ledgerctl
-tier adopt: the machine that it comes from may still be alive.`,
+tier adopt: the machine that it comes from may still be alive.
+
+Objects below delete markers are recovered, with a warning. If records or the
+newest root are missing, the restore fails with exit code 3. With --salvage it
+restores what is left, names each loss, and still exits with 3.`,
 		Example: `  ledgerctl tier restore s3://archive/venue data --region eu-central-1
   ledgerctl tier restore file:///mnt/archive data/fills --stream fills`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -46,15 +51,23 @@ tier adopt: the machine that it comes from may still be alive.`,
 		if err != nil {
 			return err
 		}
-		list, err := tier.Streams(ctx, b, tier.Options{})
+		list, err := tier.Streams(ctx, b, tier.Options{Logger: a.bucketLog()})
 		if err != nil {
 			return err
 		}
-		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}}
-		return r.run(ctx, restoreItems(list, name), args[1], name)
+		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}, salvage: salvage}
+		items := restoreItems(list, name)
+		if len(items) == 0 { // a stream that has no readable root has no name
+			i := slices.IndexFunc(list, func(s tier.StreamInfo) bool { return s.Name == "" && s.Err != nil })
+			if i >= 0 {
+				return fmt.Errorf("%q may be stream %s: %w", name, list[i].ID, list[i].Err)
+			}
+		}
+		return r.run(ctx, items, args[1], name)
 	})
 	f.add(cmd)
 	cmd.Flags().StringVar(&name, "stream", "", "name or id of the only one to restore, in DEST itself")
+	cmd.Flags().BoolVar(&salvage, "salvage", false, "restore what is left of a damaged archive")
 	return cmd
 }
 
@@ -90,9 +103,10 @@ func restoreItems(list []tier.StreamInfo, name string) []restoreItem {
 }
 
 type bucketRestore struct {
-	a      *app
-	bucket bucket.Bucket
-	source tier.Settings
+	a       *app
+	bucket  bucket.Bucket
+	source  tier.Settings
+	salvage bool
 }
 
 // run restores the item of that name in dest, or all items below dest for "".
@@ -119,23 +133,41 @@ func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name 
 	return errors.Join(errs...)
 }
 
+// errSalvaged ends a salvage that passed over a loss.
+var errSalvaged = &hintedError{fmt.Errorf("%w: the archive is damaged, and the restore may be incomplete",
+	tier.ErrCorrupt), "the warnings name what is missing"}
+
 func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string) error {
-	if item.Err != nil {
+	err := r.fetch(ctx, item, dir)
+	if errors.Is(err, tier.ErrCorrupt) && !r.salvage {
+		return &hintedError{err, "--salvage restores what is left"}
+	}
+	return err
+}
+
+func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) error {
+	restore, restoreSet := tier.Restore, tier.RestoreSet
+	if r.salvage {
+		restore, restoreSet = tier.Salvage, tier.SalvageSet
+	} else if item.Err != nil {
 		return fmt.Errorf("stream %s: %w", item.ID, item.Err)
 	}
 	bar := r.a.progress("bytes", item.Bytes, true)
-	o := tier.Options{OnProgress: bar.add, Source: &r.source}
+	o := tier.Options{OnProgress: bar.add, Source: &r.source, Logger: r.a.bucketLog()}
 	if item.set != nil {
-		reports, err := tier.RestoreSet(ctx, r.bucket, *item.set, dir, o)
+		reports, err := restoreSet(ctx, r.bucket, *item.set, dir, o)
 		bar.end()
 		for i := range item.set.Layout.Partitions {
 			if report, ok := reports[i]; ok {
 				r.note(partition.Dir(dir, i), report)
+				if report.Damaged && err == nil {
+					err = errSalvaged
+				}
 			}
 		}
 		return err
 	}
-	report, err := tier.Restore(ctx, r.bucket, item.ID, dir, o)
+	report, err := restore(ctx, r.bucket, item.ID, dir, o)
 	bar.end()
 	if err != nil {
 		return err
@@ -145,12 +177,19 @@ func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string
 		r.a.warnTier("%s appears to be partition %s, but the bucket does not record the set's name, key or "+
 			"partition count; docs/tier.md shows how to rebuild the set", dir, item.Name)
 	}
+	if report.Damaged {
+		return errSalvaged
+	}
 	return nil
 }
 
 func (r bucketRestore) note(dir string, report tier.RestoreReport) {
 	r.a.note("%s: records %s in %s, %s", dir, seqRange(uint64(report.First), uint64(report.End)),
 		plural(uint64(report.Segments), "segment"), units.FormatSize(report.Bytes))
+	if report.OpenBatch > 0 {
+		r.a.warnTier("%s may end inside a batch: no complete batch of a producer has the records %s, so a retry "+
+			"would append them again", dir, seqRange(uint64(report.End)-report.OpenBatch, uint64(report.End)))
+	}
 	if report.Tail > 0 {
 		r.a.note("%s: the last %s weren't sealed, and are now", dir, plural(uint64(report.Tail), "record"))
 	}
