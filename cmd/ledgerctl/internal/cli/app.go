@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/store"
+	"example.com/ledger/tier"
 )
 
 // An app is one run of the command.
@@ -51,6 +52,7 @@ func Main() int {
 		errTerminal: term.IsTerminal(int(os.Stderr.Fd())),
 	}
 	a.width = terminalWidth(os.Stdout, a.outTerminal)
+	tier.SetDefaultLogger(a.bucketLog())
 	return a.run(ctx, os.Args[1:])
 }
 

@@ -132,7 +132,9 @@ func newTierStatus(a *app) *cobra.Command {
   behind              durable records that no sealed segment has there
   root                number of the newest root, which lists the segments
   owner               "here", or "another copy": nothing is uploaded then
-  dying               objects that wait to be deleted`,
+  dying               objects that wait to be deleted
+
+Missing and hidden objects are reported as by tier verify, with exit code 3.`,
 		Example:           "  ledgerctl tier status data/fills --format json",
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -162,7 +164,7 @@ func newTierStatus(a *app) *cobra.Command {
 			row.Uint(st.Root)
 			row.Text(owner)
 			row.Uint(uint64(st.Dying))
-			return w.Write(&row.Row)
+			return errors.Join(w.Write(&row.Row), a.auditTier(ctx, t))
 		})
 		if w != nil {
 			err = errors.Join(err, w.Close())
@@ -256,8 +258,8 @@ ones when their lock ends.`,
 			a.note(t.label+"dropped %s, deleted %s; the bucket keeps the records from %d on",
 				plural(uint64(r.Segments), "segment"), plural(uint64(r.Deleted), "object"), r.First)
 			if r.Locked > 0 {
-				a.note(t.label+"%s locked: an expiry deletes them when the lock has ended",
-					plural(uint64(r.Locked), "object is"))
+				a.note(t.label+"kept %s under a lock; an expiry deletes locked objects when the lock ends",
+					plural(uint64(r.Locked), "object"))
 			}
 			return nil
 		})
