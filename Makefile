@@ -40,6 +40,7 @@ EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips T
 # race-quick also omits query models, and variants of concurrent tests that it runs.
 RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
 	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
+	TestLeaderDiesAtEveryBucketRequest \
 	TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \

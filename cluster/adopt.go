@@ -11,10 +11,10 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -177,10 +177,10 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 
 // ownerIn returns the name under which a stream has written to its bucket. Without one the cluster is
 // fenced until it adopts the bucket, as the stream was.
-func ownerIn(fsys disk.FS, dir string) (o archive.Owner) {
-	path := filepath.Join(dir, metafile.Tier, archive.StateFile)
+func ownerIn(fsys disk.FS, dir string) (o tierapi.Owner) {
+	path := filepath.Join(dir, metafile.Tier, tierapi.StateFile)
 	if b, err := streamdir.Read(fsys, path, streamdir.SmallMax); err != nil || metafile.DecodeSidecar(path, b, &o) != nil {
-		return archive.Owner{}
+		return tierapi.Owner{}
 	}
 	return o
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -24,7 +24,7 @@ type buckets struct {
 
 // A tiered is one stream's bucket, and this node's figures of it.
 type tiered struct {
-	archive.Bucket // nil without Options.Tier
+	tierapi.Bucket // nil without Options.Tier
 
 	mu    sync.Mutex
 	stats stream.TierStats
@@ -119,8 +119,8 @@ func (n *Node) noteTier(ctx context.Context, t *tiered, name string, err error) 
 		return // the next leader continues
 	}
 	t.update(func(s *stream.TierStats) {
-		s.Fenced = s.Fenced || errors.Is(err, archive.ErrFenced)
-		s.Forked = s.Forked || errors.Is(err, archive.ErrForked)
+		s.Fenced = s.Fenced || errors.Is(err, tierapi.ErrFenced)
+		s.Forked = s.Forked || errors.Is(err, tierapi.ErrForked)
 		s.Failures++
 	})
 	n.o.Logger.Error("tier", "stream", name, "err", err)

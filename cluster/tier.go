@@ -10,15 +10,15 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
 // An Archiver gives a node access to buckets: see Options.Tier.
-type Archiver = archive.Archiver
+type Archiver = tierapi.Archiver
 
 // A TierReport is what an operation on a bucket did.
-type TierReport = archive.Report
+type TierReport = tierapi.Report
 
 // SetTier sets the bucket of a stream or of a whole set. settings is the String of a tier.Settings, or ""
 // for no bucket. No object is moved. The leader first checks that it can write there; every other node
@@ -71,7 +71,7 @@ func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) 
 // bucket has records that the cluster lacks.
 func (n *Node) AdoptTier(ctx context.Context, name string) error {
 	_, err := n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) {
-		return TierReport{}, j.withCut(ctx, func(c archive.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
+		return TierReport{}, j.withCut(ctx, func(c tierapi.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
 	})
 	return err
 }
@@ -85,7 +85,19 @@ func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierR
 	return n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, keepDays) })
 }
 
-// eachTier calls f for a stream, or for each partition. First and End of the sum are those of the last.
+// RepairTier is Repair of package tier, from the leader's disk. Errors: those of UploadTier.
+func (n *Node) RepairTier(ctx context.Context, name string) (TierReport, error) {
+	return n.eachTier(ctx, name, func(j *tierJob) (r TierReport, err error) {
+		err = j.withCut(ctx, func(c tierapi.Cut) (err error) {
+			r, err = j.bucket.Repair(ctx, c)
+			return err
+		})
+		return r, err
+	})
+}
+
+// eachTier calls f for a stream, or for each partition. It adds up the counts; sequence numbers
+// are those of the last partition.
 func (n *Node) eachTier(ctx context.Context, name string,
 	f func(*tierJob) (TierReport, error)) (sum TierReport, err error) {
 	if _, err := n.leading(ctx); err != nil {
@@ -100,8 +112,9 @@ func (n *Node) eachTier(ctx context.Context, name string,
 			return err
 		}
 		r, err := f(j)
-		sum = TierReport{Segments: sum.Segments + r.Segments, Bytes: sum.Bytes + r.Bytes, First: r.First, End: r.End,
-			Deleted: sum.Deleted + r.Deleted, Locked: sum.Locked + r.Locked}
+		r.Segments, r.Bytes = r.Segments+sum.Segments, r.Bytes+sum.Bytes
+		r.Deleted, r.Locked = r.Deleted+sum.Deleted, r.Locked+sum.Locked
+		sum = r
 		return err
 	})
 	return sum, err
@@ -128,12 +141,12 @@ func (e *engine) tierJob(l *listed) (*tierJob, error) {
 }
 
 // target returns the bucket with the progress that this node has applied.
-func (j *tierJob) target() archive.Target {
+func (j *tierJob) target() tierapi.Target {
 	t := j.l.tier
 	if now := j.e.catalog.find(j.l.name); now != nil && now.id == j.l.id && now.tier.Generation == t.Generation {
 		t = now.tier
 	}
-	return archive.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded}
+	return tierapi.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded}
 }
 
 // check reads the bucket.
@@ -149,7 +162,7 @@ func (j *tierJob) propose(ctx context.Context, kind command.Kind, below uint64) 
 
 // upload uploads what a quorum has confirmed, and then logs how far the bucket is.
 func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
-	err = j.withCut(ctx, func(c archive.Cut) error {
+	err = j.withCut(ctx, func(c tierapi.Cut) error {
 		r, err := j.bucket.Upload(ctx, c)
 		sum.Segments, sum.Bytes, sum.End = sum.Segments+r.Segments, sum.Bytes+r.Bytes, r.End
 		return j.bucket.inOrder(err)

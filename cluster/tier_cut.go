@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -18,7 +18,7 @@ import (
 const behindTries = 4
 
 // withCut calls f with the stream as this node has applied it.
-func (j *tierJob) withCut(ctx context.Context, f func(archive.Cut) error) error {
+func (j *tierJob) withCut(ctx context.Context, f func(tierapi.Cut) error) error {
 	for try := 1; ; try++ {
 		c, err := j.cut(ctx)
 		if err != nil {
@@ -26,7 +26,7 @@ func (j *tierJob) withCut(ctx context.Context, f func(archive.Cut) error) error 
 		}
 		err = f(c)
 		_ = c.Snapshot.Close() // it was only read
-		if try == behindTries || !errors.Is(err, archive.ErrBehind) {
+		if try == behindTries || !errors.Is(err, tierapi.ErrBehind) {
 			return err
 		}
 		if err := j.e.n.Barrier(ctx); err != nil {
@@ -53,11 +53,11 @@ func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Strea
 	})
 }
 
-func (j *tierJob) cut(ctx context.Context) (c archive.Cut, err error) {
+func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
 	var sidecars func() ([]state.Sidecar, error)
 	target := j.target()
 	err = j.inState(ctx, func(s *state.State, st *state.Stream) {
-		c = archive.Cut{Target: target, Index: s.Index, End: st.Next, Retention: st.Retention,
+		c = tierapi.Cut{Target: target, Index: s.Index, End: st.Next, Retention: st.Retention,
 			Producers: st.ProducersFile(), Previous: st.Tier.Previous, Sidecars: make(map[string][]byte)}
 		for _, x := range st.Consumers {
 			c.Consumers = append(c.Consumers, replica.ConsumerFile(st.ID, x))

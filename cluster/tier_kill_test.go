@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -13,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -58,31 +59,34 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t.open = true
 }
 
-// state reports whether every stream waits, and whether the leader is already gone.
-func (t *trap) state(streams int) (full, open bool) {
+// state returns the number of requests so far, the streams that wait, and whether the leader is gone.
+func (t *trap) state() (requests int, held []int, open bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.held) == streams, t.open
+	for _, n := range t.requests {
+		requests += n
+	}
+	return requests, slices.Sorted(maps.Keys(t.held)), t.open
 }
 
 // leaderOnly leaves out the requests that are not part of the leader's work.
-type leaderOnly struct{ archive.Archiver }
+type leaderOnly struct{ tierapi.Archiver }
 
-type uncheckedBucket struct{ archive.Bucket }
+type uncheckedBucket struct{ tierapi.Bucket }
 
 func (leaderOnly) Probe(context.Context, string) error { return nil }
 
-func (a leaderOnly) Open(dir, cluster string) archive.Bucket {
+func (a leaderOnly) Open(dir, cluster string) tierapi.Bucket {
 	return uncheckedBucket{a.Archiver.Open(dir, cluster)}
 }
 
-func (uncheckedBucket) Check(context.Context, archive.Target) error { return nil }
+func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil }
 
 // TestLeaderDiesAtEveryBucketRequest gives each request of a stream's life in the bucket its own
 // stream, so that one death of the leader interrupts all of them. The life is: first upload, drop,
-// expiry, and then tail uploads, which never end.
+// expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
-	const streams, expired, sealed, total = 2 * 44, 64, 128, 150
+	const streams, expired, sealed, total = 2 * 58, 64, 128, 150
 	server := &trap{requests: make(map[int]int), held: make(map[int]bool)}
 	trapped := storetest.Fake(t, func(h http.Handler) http.Handler {
 		server.next = h
@@ -97,6 +101,9 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		o.Tier, o.ElectionTimeout, o.CheckpointBytes = leaderOnly{o.Tier}, 500*time.Millisecond, 0
 		o.tierEvery, o.tailUnit = 200*time.Millisecond, 100*time.Millisecond
 	})
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	b.ctx = ctx
 	recs := records(0, total)
 	for i := expired; i < total; i++ {
 		schema.PutTime(recs[i*orders.Width():], time.Now().UnixNano())
@@ -145,16 +152,19 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name(i), s.String()) }))
 		b.keep(name(i), keepOne)
 	}
-	var full, open bool // a stall of the machine may depose the leader earlier
-	b.await("every stream's request is held", func() bool {
+	last := -1
+	b.await("every stream waits or has finished", func() bool {
+		time.Sleep(400 * time.Millisecond)
+		requests, held, open := server.state() // a stall of the machine may depose the leader earlier
+		settled := requests == last
 		for i := range streams {
-			safe(i)
+			settled = (safe(i) || slices.Contains(held, i)) && settled
 		}
-		time.Sleep(50 * time.Millisecond)
-		full, open = server.state(streams)
-		return full || open
+		last = requests
+		return settled || open
 	})
-	if !open && !safe(streams-1) {
+	_, held, _ := server.state()
+	if t.Logf("%d streams wait", len(held)); len(held) == streams {
 		t.Fatal("a stream's life has more requests than the test has streams for")
 	}
 	b.stop(slices.Index(b.nodes, b.leader()))

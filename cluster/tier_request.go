@@ -16,9 +16,9 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -31,6 +31,7 @@ const (
 	UploadTier TierAction = "upload"
 	AdoptTier  TierAction = "adopt"
 	ExpireTier TierAction = "expire"
+	RepairTier TierAction = "repair"
 )
 
 // A TierRequest is an operation on the bucket of a replicated stream.
@@ -64,7 +65,7 @@ type tierResponse struct {
 }
 
 // tierErrors are the errors that errors.Is still finds in a response.
-var tierErrors = map[string]error{"fenced": archive.ErrFenced, "forked": archive.ErrForked, "level": ErrLevel,
+var tierErrors = map[string]error{"fenced": tierapi.ErrFenced, "forked": tierapi.ErrForked, "level": ErrLevel,
 	"not_leader": ErrNotLeader, "unknown": ErrUnknown, "busy": ErrBusy, "option": stream.ErrOption,
 	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt}
 
@@ -137,7 +138,7 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 			return TierReport{}, errors.Join(ErrUnknown, ctx.Err())
 		case <-time.After(requestsEvery / 5):
 		}
-		if b, err := streamdir.Read(fsys, path(tierReplyPrefix), answerMax); !errors.Is(err, fs.ErrNotExist) {
+		if b, err := streamdir.Read(fsys, path(tierReplyPrefix), tierResponseMax); !errors.Is(err, fs.ErrNotExist) {
 			if err != nil {
 				return TierReport{}, err
 			}
@@ -243,6 +244,8 @@ func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err er
 		err = n.AdoptTier(ctx, q.Stream)
 	case ExpireTier:
 		r, err = n.ExpireTier(ctx, q.Stream, q.KeepDays)
+	case RepairTier:
+		r, err = n.RepairTier(ctx, q.Stream)
 	default:
 		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
 	}

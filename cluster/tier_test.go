@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -331,9 +331,9 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster)
 	defer func() { b.ok(stale.Close()) }()
 	_, err = stale.Upload(b.ctx, cut)
-	b.is(err, archive.ErrBehind)
+	b.is(err, tierapi.ErrBehind)
 	_, err = stale.ShipTail(b.ctx, cut)
-	b.is(err, archive.ErrBehind)
+	b.is(err, tierapi.ErrBehind)
 	_, err = paused.expire(b.ctx, 1)
 	b.is(err, state.ErrTierChanged)
 
@@ -464,4 +464,59 @@ func TestTierNeedsAQuorumOfChecksums(t *testing.T) {
 		st.Marks = marks
 	}))
 	b.equal(check(b.ctx), []bool{true, false})
+}
+
+func TestTierRepairsALostRoot(t *testing.T) {
+	for _, lost := range []string{"root/*", "*"} {
+		b := newBenchWith(t, 1, nil, withTier)
+		s, follower := b.dirBucket(), b.learner()
+		b.tieredOrders(s)
+		b.keep("orders", keepOne)
+		b.awaitDropped("orders", 128)
+		b.stop(0)
+		paths, err := filepath.Glob(filepath.Join(s.URL[len("file://"):], "*", lost))
+		b.ok(err)
+		for _, path := range paths {
+			if name := filepath.Base(path); name != "segments" && filepath.Base(filepath.Dir(path)) != "catalog" {
+				b.ok(os.RemoveAll(path))
+			}
+		}
+		b.start(0)
+		b.append("orders", 3, records(200, 100))
+		_, err = b.leader().UploadTier(b.ctx, "orders")
+		b.is(err, stream.ErrCorrupt)
+
+		r, err := RequestTier(b.ctx, filepath.Join(b.dirs[follower], "orders"), TierRequest{Action: RepairTier})
+		b.ok(err)
+		b.equal(r.Relisted, []stream.Range{{From: 0, To: 192}})
+		b.awaitDropped("orders", 192)
+		b.equal(b.values(b.nodes[follower], "orders"), upTo(300))
+		b.equal(b.restore(s, filepath.Join(t.TempDir(), "orders")).End, stream.Seq(256))
+	}
+}
+
+// A piece of the tail has an older dictionary than the root that was committed after it.
+func TestTierTailKeepsTheNewestDictionary(t *testing.T) {
+	b := newBenchWith(t, 1, nil, withTier)
+	s := b.dirBucket()
+	b.tieredOrders(s)
+	n := b.leader()
+	ship := func(j *tierJob) {
+		b.ok(j.withCut(b.ctx, func(c tierapi.Cut) error {
+			_, err := j.bucket.ShipTail(b.ctx, c)
+			return err
+		}))
+	}
+	for _, symbol := range []string{"AAPL", "MSFT"} {
+		_, err := n.Learn(b.ctx, "orders", "n", symbol)
+		b.ok(err)
+		_, err = n.UploadTier(b.ctx, "orders")
+		b.ok(err)
+		ship(b.job(n)) // the second time there are no new records
+	}
+	dir := filepath.Join(t.TempDir(), "orders")
+	b.equal(b.restore(s, dir).End, stream.Seq(200))
+	d, err := dictionary.Open(dir)
+	b.ok(err)
+	b.equal(d.Texts()["n"], []string{"AAPL", "MSFT"})
 }

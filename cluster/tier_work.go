@@ -3,11 +3,10 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -66,7 +65,7 @@ func (e *engine) superviseTiers() {
 func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 	ctx, cancel := context.WithCancel(e.ctx)
 	j, unusable := e.tierJob(l)
-	var schedule archive.Schedule
+	var schedule tierapi.Schedule
 	_ = json.Unmarshal([]byte(l.tier.Settings), &schedule) // the bucket reports invalid settings
 	j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = 0, time.Time{} })
 	var running sync.WaitGroup
@@ -80,11 +79,15 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 			j.repeat(ctx, checkTurns*every, func() error { return j.check(ctx) })
 		})
 	default:
-		turn := leaderTurn{j: j, keepDays: schedule.KeepDays}
+		turn := leaderTurn{j: j, keepDays: schedule.KeepDays, begun: make(chan struct{})}
 		running.Go(func() { j.repeat(ctx, every, func() error { return turn.run(ctx) }) })
 		if schedule.TailSeconds > 0 {
 			j.bucket.update(func(s *stream.TierStats) { s.SafeAt = time.Now() }) // so that failures age it
 			running.Go(func() {
+				select {
+				case <-ctx.Done():
+				case <-turn.begun:
+				}
 				j.repeat(ctx, time.Duration(schedule.TailSeconds)*e.n.o.tailUnit, func() error { return j.shipTail(ctx) })
 			})
 		}
@@ -111,6 +114,7 @@ func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() erro
 type leaderTurn struct {
 	j        *tierJob
 	keepDays int
+	begun    chan struct{} // closed after the first upload, which the tail continues
 
 	published *listed // the settings of the last upload that succeeded
 	idle      int     // turns since the last request
@@ -132,6 +136,9 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		t.idle = 0
 		if _, err := j.upload(ctx); err != nil {
 			return err
+		}
+		if t.published == nil {
+			close(t.begun)
 		}
 		t.published = l
 	} else if t.idle++; t.idle >= checkTurns {
@@ -155,13 +162,10 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 // shipTail uploads the records that are not sealed yet.
 func (j *tierJob) shipTail(ctx context.Context) error {
 	began := time.Now()
-	return j.withCut(ctx, func(c archive.Cut) error {
+	return j.withCut(ctx, func(c tierapi.Cut) error {
 		end, err := stream.Seq(c.Uploaded), error(nil)
 		if j.bucket.update(func(s *stream.TierStats) { end = max(end, s.SafeSeq) }); uint64(end) < c.End {
 			end, err = j.bucket.ShipTail(ctx, c)
-		}
-		if errors.Is(err, stream.ErrNotFound) && c.Uploaded == 0 {
-			return nil // the first upload comes first
 		}
 		if err == nil && uint64(end) >= c.End {
 			j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = end, began })

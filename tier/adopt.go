@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 )
 
 // Adopt makes this copy of the stream the bucket's owner: a restored one, or a backup that goes
@@ -20,7 +20,7 @@ func (t *Tier) Adopt(ctx context.Context) error {
 }
 
 // adopt takes the bucket over; with from, only from that owner.
-func (t *Tier) adopt(ctx context.Context, s *source, from *archive.Owner) error {
+func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error {
 	for {
 		base, err := t.refresh(ctx)
 		if err != nil {
@@ -29,7 +29,7 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *archive.Owner) error 
 		if base == nil {
 			return fmt.Errorf("%w: the first upload makes this copy its owner", ErrNone)
 		}
-		if t.owns(t.state, base) || from != nil && *from != (archive.Owner{Owner: base.Owner, Epoch: base.Epoch}) {
+		if t.owns(t.state, base) || from != nil && *from != (tierapi.Owner{Owner: base.Owner, Epoch: base.Epoch}) {
 			return nil
 		}
 		t.compared = false

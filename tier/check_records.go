@@ -147,7 +147,7 @@ func (c *check) unneeded(ctx context.Context, t *Tier) error {
 		return nil
 	}
 	for _, key := range c.keys("") {
-		if !used[key] && !strings.HasPrefix(key, rootPrefix) && !strings.HasPrefix(key, icebergPrefix) &&
+		if !used[key] && !strings.HasPrefix(key, rootPrefix) && !forEngines(key) &&
 			!strings.HasPrefix(key, tailPrefix) { // which are looked after elsewhere
 			c.report.Orphans = append(c.report.Orphans, c.objects[key].Object)
 		}

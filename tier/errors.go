@@ -1,8 +1,8 @@
 package tier
 
 import (
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -11,10 +11,10 @@ var (
 	// ErrFenced: another copy of the stream writes to the bucket: a restored one, a backup
 	// that was opened, or the original one. Nothing is uploaded and nothing dropped. If this
 	// is the copy that goes on, Adopt makes it so, and fences the other one.
-	ErrFenced = archive.ErrFenced
+	ErrFenced = tierapi.ErrFenced
 	// ErrForked: the bucket has other records under the same numbers. Uploading and dropping
 	// stop, and nothing is overwritten. One of the two histories goes on under another id.
-	ErrForked = archive.ErrForked
+	ErrForked = tierapi.ErrForked
 	// ErrNone: the bucket doesn't have the stream. It is stream.ErrNotFound, too.
 	ErrNone = disk.Sentinel("tier: the bucket doesn't have the stream", stream.ErrNotFound)
 	// ErrCorrupt: an object isn't what it was when it was stored.

@@ -92,6 +92,9 @@ func (t *Tier) expire(ctx context.Context, o ExpireOptions, floor uint64, report
 	if err := t.commit(ctx, next); err != nil {
 		return err
 	}
+	if err := t.sweepFiles(ctx, next, o.Grace, report); err != nil {
+		return err
+	}
 	return t.deleteRoots(ctx, next)
 }
 

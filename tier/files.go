@@ -149,5 +149,6 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 			next.Dying = append(next.Dying, Doomed{Key: r.key(), SHA256: r.SHA256, Root: next.Number})
 		}
 	}
+	next.forgetSuperseded()
 	return nil
 }

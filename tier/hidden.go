@@ -11,8 +11,11 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-// icebergPrefix is the folder of the Iceberg table. Other engines may delete objects there.
-const icebergPrefix = "iceberg/"
+// forEngines reports whether a key is in a folder of Iceberg tables or names. No root lists those
+// objects, and other engines may delete them.
+func forEngines(key string) bool {
+	return strings.HasPrefix(key, "iceberg/") || strings.HasPrefix(key, "names/")
+}
 
 // A listed key is the newest version of an object, and the delete markers that hide it.
 type listed struct {
@@ -59,7 +62,15 @@ type recovering struct {
 	recovered map[string]string // versions, by key
 }
 
-func (r *recovering) foreign(key string) bool { return strings.HasPrefix(key, r.prefix+icebergPrefix) }
+// visible returns the bucket without the recovery of hidden objects.
+func (s *store) visible() bucket.Bucket {
+	if s.versions == nil {
+		return s.b
+	}
+	return s.versions.Versioned
+}
+
+func (r *recovering) foreign(key string) bool { return forEngines(strings.TrimPrefix(key, r.prefix)) }
 
 // Get reads the version below a delete marker if there is one.
 func (r *recovering) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {

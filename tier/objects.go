@@ -28,7 +28,7 @@ func (t *Tier) Objects(folder string) *Objects { return &Objects{t, folder + "/"
 func (t *Tier) SetObjects(set [16]byte, folder string) *Objects {
 	o := t.o
 	o.requests = nil // the stream's bucket already counts them
-	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info, store: newStore(t.store.b, metafile.FormatID(set), o)}
+	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info, store: newStore(t.store.visible(), metafile.FormatID(set), o)}
 	return shared.Objects(folder)
 }
 
@@ -51,11 +51,11 @@ func (o *Objects) Head(ctx context.Context, key string) (bucket.Object, error) {
 	return o.t.store.head(ctx, key)
 }
 
-// List returns the keys that begin with prefix, in order.
+// List returns the keys that begin with prefix, in order. Like other engines, it sees no hidden objects.
 func (o *Objects) List(ctx context.Context, prefix string) (keys []string, err error) {
 	err = o.t.store.retry.do(ctx, func() error {
 		keys = keys[:0]
-		for x, err := range o.t.store.b.List(ctx, o.t.store.prefix+prefix) {
+		for x, err := range o.t.store.visible().List(ctx, o.t.store.prefix+prefix) {
 			if err != nil {
 				return err
 			}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -82,7 +82,7 @@ func (t *Tier) setState(s State) error {
 // up with what its own cluster has uploaded.
 func (t *Tier) shorter(root *Root) error {
 	if t.replicated() && root.Owner == t.o.Owner {
-		return archive.ErrBehind
+		return tierapi.ErrBehind
 	}
 	return ErrForked
 }
@@ -96,7 +96,7 @@ func (t *Tier) checkOrder(root *Root, s *source) error {
 	case root != nil && root.Index > s.cut.Index:
 		return fmt.Errorf("%w: root %d is of log entry %d, and this node is at %d; if this persists, "+
 			"the cluster's disks were rolled back: restore from the bucket",
-			archive.ErrBehind, root.Number, root.Index, s.cut.Index)
+			tierapi.ErrBehind, root.Number, root.Index, s.cut.Index)
 	}
 	return nil
 }

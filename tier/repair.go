@@ -26,15 +26,24 @@ type RepairReport struct {
 // It removes no delete marker, and leaves what it cannot repair for Verify to report. The stream may be
 // open for writing. With dryRun it changes nothing. Errors: ErrNone, ErrFenced, ErrForked.
 func (t *Tier) Repair(ctx context.Context, dryRun bool) (RepairReport, error) {
+	if t.replicated() && !dryRun {
+		return RepairReport{}, t.failed("repair", errReplicated)
+	}
 	end, err := t.begin(ctx)
 	if err != nil {
 		return RepairReport{}, t.failed("repair", err)
 	}
 	defer end()
+	report, err := t.repair(ctx, dryRun, t.withSource)
+	return report, t.failed("repair", err)
+}
+
+// repair is Repair with the turn taken. open supplies the small files.
+func (t *Tier) repair(ctx context.Context, dryRun bool, open func(func(*source) error) error) (RepairReport, error) {
 	for {
-		r := &repair{t: t, dryRun: dryRun}
+		r := &repair{t: t, dryRun: dryRun, open: open}
 		if err := r.run(ctx); !errors.Is(err, errOutrun) {
-			return r.report, t.failed("repair", err)
+			return r.report, err
 		}
 	}
 }
@@ -43,6 +52,7 @@ type repair struct {
 	*survey
 	t      *Tier
 	dryRun bool
+	open   func(func(*source) error) error
 	report RepairReport
 }
 
@@ -87,11 +97,16 @@ func (r *repair) run(ctx context.Context) error {
 	if r.report.Root == 0 {
 		return r.store.writeHint(ctx, r.root.Number)
 	}
-	return r.commit(ctx, base)
+	return r.open(func(s *source) error { return r.commit(ctx, base, s) })
 }
 
 // own checks that this copy may write to the bucket, and supplies an empty root if none is left.
 func (r *repair) own() error {
+	if r.t.replicated() && r.root == nil {
+		if err := r.t.claim(nil); err != nil {
+			return err
+		}
+	}
 	state := r.t.state
 	switch {
 	case r.root == nil && (state.Owner == "" || len(r.unlisted) == 0):
@@ -194,23 +209,16 @@ func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
 }
 
 // commit stores the root after base, with new parts and the current small files.
-func (r *repair) commit(ctx context.Context, base *Root) error {
-	files, err := r.t.readFiles()
-	if err != nil {
-		return err
-	}
-	if err := files.readAfter(r.t); err != nil {
-		return err
-	}
-	if files.set, err = membershipOf(r.t.dir); err != nil {
+func (r *repair) commit(ctx context.Context, base *Root, s *source) error {
+	if err := r.t.checkOrder(base, s); err != nil {
 		return err
 	}
 	// The old parts do not join Dying, because an expiry deletes a part with its segments.
-	next, err := r.t.next(ctx, base, nil, files)
+	next, err := r.t.next(ctx, base, nil, s.files)
 	if err != nil {
 		return err
 	}
-	r.t.compared = false
+	next.Index, r.t.compared = s.index(), false
 	return r.t.commit(ctx, next)
 }
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -22,7 +22,7 @@ const clusterPatience = 20 * time.Second
 
 // ServeCluster is for Options.Tier of package cluster. With it the leader uploads, and every node
 // reads, the buckets of replicated streams. Options.Owner and Options.Sync do not apply.
-func ServeCluster(o Options) archive.Archiver {
+func ServeCluster(o Options) tierapi.Archiver {
 	if o.Patience == 0 {
 		o.Patience = clusterPatience
 	}
@@ -32,7 +32,7 @@ func ServeCluster(o Options) archive.Archiver {
 
 type archiver struct{ o Options }
 
-// Probe implements archive.Archiver.
+// Probe implements tierapi.Archiver.
 func (archiver) Probe(ctx context.Context, settings string) error {
 	s, err := SettingsOf(stream.Info{Tier: settings})
 	if err != nil {
@@ -45,8 +45,8 @@ func (archiver) Probe(ctx context.Context, settings string) error {
 	return bucket.Probe(ctx, b)
 }
 
-// Open implements archive.Archiver.
-func (a archiver) Open(dir, cluster string) archive.Bucket {
+// Open implements tierapi.Archiver.
+func (a archiver) Open(dir, cluster string) tierapi.Bucket {
 	r := &replica{o: a.o}
 	r.o.Owner, r.o.requests = cluster, new(requestStats)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -67,7 +67,7 @@ type replica struct {
 }
 
 // open returns the Tier for a target.
-func (r *replica) open(target archive.Target) (*Tier, error) {
+func (r *replica) open(target tierapi.Target) (*Tier, error) {
 	r.opening.Lock()
 	defer r.opening.Unlock()
 	if r.t != nil && r.settings == target.Settings && r.term == target.Term {
@@ -84,7 +84,7 @@ func (r *replica) open(target archive.Target) (*Tier, error) {
 }
 
 // withCut calls f with the Tier and the stream at c.
-func (r *replica) withCut(c archive.Cut, what string, f func(*Tier, *source) error) error {
+func (r *replica) withCut(c tierapi.Cut, what string, f func(*Tier, *source) error) error {
 	t, err := r.open(c.Target)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (r *replica) withCut(c archive.Cut, what string, f func(*Tier, *source) err
 
 // filesAt returns the small files of a replica. They describe an ordinary stream, which is what
 // a restore creates.
-func (t *Tier) filesAt(c archive.Cut) (f *smallFiles, err error) {
+func (t *Tier) filesAt(c tierapi.Cut) (f *smallFiles, err error) {
 	f = &smallFiles{content: make(map[string][]byte)}
 	maps.Copy(f.content, c.Sidecars)
 	for _, x := range c.Consumers {
@@ -135,8 +135,8 @@ func (t *Tier) filesAt(c archive.Cut) (f *smallFiles, err error) {
 	return f, f.read(t, metafile.DropsFile)
 }
 
-// Check implements archive.Bucket.
-func (r *replica) Check(ctx context.Context, target archive.Target) error {
+// Check implements tierapi.Bucket.
+func (r *replica) Check(ctx context.Context, target tierapi.Target) error {
 	t, err := r.open(target)
 	if err != nil {
 		return err
@@ -152,14 +152,14 @@ func (r *replica) Check(ctx context.Context, target archive.Target) error {
 	return t.failed("check", err)
 }
 
-func lostUploads(t *Tier, target archive.Target) error {
+func lostUploads(t *Tier, target tierapi.Target) error {
 	return fmt.Errorf("%w: the cluster uploaded the records below %d, but %s lacks them on this node; "+
-		"check that every node reaches the same bucket, then run ledgerctl tier verify",
+		"check that every node reaches the same bucket, then run ledgerctl tier heal --bucket",
 		ErrCorrupt, target.Uploaded, t.store.b)
 }
 
-// Upload implements archive.Bucket.
-func (r *replica) Upload(ctx context.Context, c archive.Cut) (archive.Report, error) {
+// Upload implements tierapi.Bucket.
+func (r *replica) Upload(ctx context.Context, c tierapi.Cut) (tierapi.Report, error) {
 	var report UploadReport
 	err := r.withCut(c, "upload", func(t *Tier, s *source) error {
 		t.work.Lock()
@@ -171,11 +171,11 @@ func (r *replica) Upload(ctx context.Context, c archive.Cut) (archive.Report, er
 		}
 		return t.upload(ctx, s, &report)
 	})
-	return archive.Report{Segments: report.Segments, Bytes: report.Bytes, End: uint64(report.End)}, err
+	return tierapi.Report{Segments: report.Segments, Bytes: report.Bytes, End: uint64(report.End)}, err
 }
 
-// ShipTail implements archive.Bucket.
-func (r *replica) ShipTail(ctx context.Context, c archive.Cut) (end stream.Seq, err error) {
+// ShipTail implements tierapi.Bucket.
+func (r *replica) ShipTail(ctx context.Context, c tierapi.Cut) (end stream.Seq, err error) {
 	err = r.withCut(c, "newest records", func(t *Tier, s *source) (err error) {
 		t.tail.mu.Lock()
 		defer t.tail.mu.Unlock()
@@ -187,8 +187,8 @@ func (r *replica) ShipTail(ctx context.Context, c archive.Cut) (end stream.Seq, 
 	return end, err
 }
 
-// Adopt implements archive.Bucket.
-func (r *replica) Adopt(ctx context.Context, c archive.Cut) error {
+// Adopt implements tierapi.Bucket.
+func (r *replica) Adopt(ctx context.Context, c tierapi.Cut) error {
 	return r.withCut(c, "adopt", func(t *Tier, s *source) error {
 		t.work.Lock()
 		defer t.work.Unlock()
@@ -196,8 +196,20 @@ func (r *replica) Adopt(ctx context.Context, c archive.Cut) error {
 	})
 }
 
-// Confirm implements archive.Bucket. It does not wait for a running upload.
-func (r *replica) Confirm(ctx context.Context, target archive.Target,
+// Repair implements tierapi.Bucket.
+func (r *replica) Repair(ctx context.Context, c tierapi.Cut) (tierapi.Report, error) {
+	var x RepairReport
+	err := r.withCut(c, "repair", func(t *Tier, s *source) (err error) {
+		t.work.Lock()
+		defer t.work.Unlock()
+		x, err = t.repair(ctx, false, func(f func(*source) error) error { return f(s) })
+		return err
+	})
+	return tierapi.Report{Root: x.Root, Relisted: x.Relisted, Uploaded: x.Uploaded}, err
+}
+
+// Confirm implements tierapi.Bucket. It does not wait for a running upload.
+func (r *replica) Confirm(ctx context.Context, target tierapi.Target,
 	chosen []retention.Dropped) ([]retention.Dropped, error) {
 	t, err := r.open(target)
 	if err != nil {
@@ -212,8 +224,8 @@ func (r *replica) Confirm(ctx context.Context, target archive.Target,
 	return sure, t.failed("confirm", err)
 }
 
-// Expirable implements archive.Bucket.
-func (r *replica) Expirable(ctx context.Context, target archive.Target, days int) (uint64, error) {
+// Expirable implements tierapi.Bucket.
+func (r *replica) Expirable(ctx context.Context, target tierapi.Target, days int) (uint64, error) {
 	t, err := r.open(target)
 	if err != nil {
 		return 0, err
@@ -226,20 +238,20 @@ func (r *replica) Expirable(ctx context.Context, target archive.Target, days int
 	return uint64(report.First), nil
 }
 
-// Expire implements archive.Bucket.
-func (r *replica) Expire(ctx context.Context, target archive.Target, floor uint64) (archive.Report, error) {
+// Expire implements tierapi.Bucket.
+func (r *replica) Expire(ctx context.Context, target tierapi.Target, floor uint64) (tierapi.Report, error) {
 	t, err := r.open(target)
 	if err != nil {
-		return archive.Report{}, err
+		return tierapi.Report{}, err
 	}
 	x, err := t.expireBelow(ctx, ExpireOptions{Before: math.MaxInt64}, floor)
-	return archive.Report{Segments: x.Segments, First: uint64(x.First), Deleted: x.Deleted, Locked: x.Locked}, err
+	return tierapi.Report{Segments: x.Segments, First: uint64(x.First), Deleted: x.Deleted, Locked: x.Locked}, err
 }
 
-// Requests implements archive.Bucket.
+// Requests implements tierapi.Bucket.
 func (r *replica) Requests() []stream.TierRequests { return r.o.requests.list() }
 
-// Close implements archive.Bucket.
+// Close implements tierapi.Bucket.
 func (r *replica) Close() error {
 	r.cancel()
 	return r.Remote.Close()

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"context"
-	"maps"
 	"path/filepath"
 	"time"
 
@@ -21,15 +20,21 @@ func (r *restore) readTail(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	indexes := make(map[string]uint64) // of the files in r.newer
 	for _, p := range chain {
-		files, rows, err := r.store.piece(ctx, p, r.root.Owner)
+		h, files, rows, err := r.store.piece(ctx, p, r.root.Owner)
 		if err != nil {
 			return r.tolerate(r.store.needed(p.key, p.first, p.end, err))
 		}
 		width := uint64(len(rows)) / (p.end - p.first)
 		r.rows = append(r.rows, rows[(r.end-p.first)*width:]...)
 		r.end = p.end
-		maps.Copy(r.newer, files)
+		for name, b := range files {
+			// Two leaders may have written the chain. The producers always belong to the piece's end.
+			if h.Index >= max(r.root.Index, indexes[name]) || name == metafile.ProducersFile {
+				r.newer[name], indexes[name] = b, h.Index
+			}
+		}
 	}
 	return nil
 }

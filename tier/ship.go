@@ -3,11 +3,14 @@ package tier
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier/bucket"
 )
 
 // A shipper is how far the newest records have got.
@@ -77,7 +80,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	fresh, sent := make(map[string][]byte), make(map[string]Sum)
 	for name, b := range src.files.content {
 		sum := Sum(sha256.Sum256(b))
-		if sent[name] = sum; inRoot[name] != sum || t.tail.sent[name] != sum {
+		if sent[name] = sum; inRoot[name] != sum || t.tail.sent[name] != sum || name == metafile.ProducersFile {
 			fresh[name] = b
 		}
 	}
@@ -112,7 +115,9 @@ func (t *Tier) sweepTail(ctx context.Context, root *Root) error {
 			o.Modified.Sub(old.Modified) < tailKept {
 			continue
 		}
-		if err := t.deleteOne(ctx, key, new(ExpireReport)); err != nil {
+		if err := t.deleteOne(ctx, key, new(ExpireReport)); errors.Is(err, bucket.ErrLocked) {
+			return nil // the later ones are locked for longer
+		} else if err != nil {
 			return fmt.Errorf("delete old pieces: %w", err)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/archive"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -14,7 +14,7 @@ type source struct {
 	snap    *stream.Snapshot
 	durable uint64 // only records below may be uploaded
 	files   *smallFiles
-	cut     *archive.Cut // nil unless the stream is replicated
+	cut     *tierapi.Cut // nil unless the stream is replicated
 }
 
 // withSource calls f with the stream in the Tier's directory. A replica is refused: only its

@@ -8,14 +8,14 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/tierapi"
 )
 
 // stateFile is in the folder metafile.Tier of the stream's directory.
-const stateFile = archive.StateFile
+const stateFile = tierapi.StateFile
 
 // A State is what this copy of the stream has to do with the bucket. Backups and restores
 // leave it out, so that a copy that is opened is another owner.

@@ -154,19 +154,20 @@ func (s *store) pieces(ctx context.Context, epoch, from uint64) (chain []piece, 
 }
 
 // piece returns what an object of the tail has.
-func (s *store) piece(ctx context.Context, p piece, owner string) (files map[string][]byte, rows []byte, err error) {
+func (s *store) piece(ctx context.Context, p piece, owner string) (h tailHead, files map[string][]byte,
+	rows []byte, err error) {
 	packed, err := s.whole(ctx, p.key, 2*tailMax+partMax)
 	if err != nil {
-		return nil, nil, err
+		return h, nil, nil, err
 	}
-	h, files, rows, err := decodePiece(p, packed)
+	h, files, rows, err = decodePiece(p, packed)
 	if err == nil && (h.Stream+"/" != s.prefix || h.Owner != owner) {
 		err = errors.New("of another stream, or another owner")
 	}
 	if err != nil && !errors.Is(err, ErrVersion) {
 		err = s.corrupt(p.key, err)
 	}
-	return files, rows, err
+	return h, files, rows, err
 }
 
 // tailOf returns up to where the pieces after a root go. It is ErrForked if the stream has other
@@ -178,7 +179,7 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 		return end, err
 	}
 	for _, p := range chain {
-		_, rows, err := t.store.piece(ctx, p, root.Owner)
+		_, _, rows, err := t.store.piece(ctx, p, root.Owner)
 		if err != nil {
 			return end, err
 		}

@@ -116,7 +116,7 @@ func (t *Tier) waiting(ctx context.Context, s *source, end uint64) (todo []local
 	for p, err := range s.snap.Parts(stream.Seq(end), s.snap.End()) {
 		if d, ok := errors.AsType[*stream.DroppedError](err); ok && errors.Is(err, stream.ErrTiered) {
 			return todo, fmt.Errorf("%w: records [%d, %d) were moved to a bucket, but %s does not list them, and "+
-				"nothing is uploaded after a hole; run ledgerctl tier verify, or set a bucket that has them",
+				"nothing is uploaded after a hole; run ledgerctl tier heal --bucket, or set a bucket that has them",
 				ErrCorrupt, max(uint64(d.From), end), d.To, t.store.b)
 		}
 		if errors.Is(err, stream.ErrDropped) {

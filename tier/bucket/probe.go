@@ -7,6 +7,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
 )
 
 // probeKey is the key of the object that Probe leaves: one, as locked ones can't be deleted.
@@ -16,7 +18,27 @@ const probeKey = "probe"
 // object: some servers take the condition and ignore it, and two writers would overwrite
 // each other's work there. Errors: ErrUnconditional, ErrNoChecksum,
 // and those of requests.
-func Probe(ctx context.Context, b Bucket) error {
+func Probe(ctx context.Context, b Bucket) (err error) {
+	for range probeTries {
+		// A server may close the connection after it refuses a PUT, which fails the next request.
+		if err = probe(ctx, b); !disconnected(err) {
+			break
+		}
+	}
+	return err
+}
+
+const probeTries = 5
+
+func disconnected(err error) bool {
+	e, ok := errors.AsType[*url.Error](err)
+	if op, isOp := errors.AsType[*net.OpError](err); !ok || isOp && op.Op == "dial" {
+		return false
+	}
+	return Temporary(err) && !e.Timeout()
+}
+
+func probe(ctx context.Context, b Bucket) error {
 	var body []byte
 	for try := range 2 {
 		body = []byte(rand.Text())

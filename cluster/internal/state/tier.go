@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/archive"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -24,7 +24,7 @@ type Tier struct {
 	Generation uint64        `json:"generation,omitempty"`
 	Uploaded   uint64        `json:"uploaded,omitempty"` // the bucket has the records below
 	Floor      uint64        `json:"floor,omitempty"`    // records below may be deleted from the bucket
-	Previous   archive.Owner `json:"previous,omitzero"`  // see archive.Cut
+	Previous   tierapi.Owner `json:"previous,omitzero"`  // see tierapi.Cut
 }
 
 // NewTier is the body of command.SetTier.

@@ -129,7 +129,7 @@ func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 }
 
 func (a *app) healBucket(ctx context.Context, t tierTarget, dry bool) error {
-	r, err := t.Repair(ctx, dry)
+	r, err := t.repair(ctx, dry)
 	if err != nil {
 		return err
 	}

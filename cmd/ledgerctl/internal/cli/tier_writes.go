@@ -32,6 +32,14 @@ func (t tierTarget) adopt(ctx context.Context) error {
 	return err
 }
 
+func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, error) {
+	if dry || !isReplica(t.dir) {
+		return t.Repair(ctx, dry)
+	}
+	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.RepairTier})
+	return tier.RepairReport{Root: r.Root, Relisted: r.Relisted, Uploaded: r.Uploaded}, err
+}
+
 // expire expires records older than days, or than the stream's setting if days is 0.
 func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
 	s := t.settings

@@ -1,6 +1,6 @@
-// Package archive is the interface between a cluster and a bucket. It lets package cluster upload
+// Package tierapi is the interface between a cluster and a bucket. It lets package cluster upload
 // without linking the S3 client, and package tier without linking Raft.
-package archive
+package tierapi
 
 import (
 	"context"
@@ -70,6 +70,11 @@ type Report struct {
 	End      uint64 `json:"end,omitempty"`      // after an upload, it has those below
 	Deleted  int    `json:"deleted,omitempty"`  // objects
 	Locked   int    `json:"locked,omitempty"`   // objects that could not be deleted yet
+
+	// These are of a repair, as in tier.RepairReport.
+	Root     uint64         `json:"root,omitempty"`
+	Relisted []stream.Range `json:"relisted,omitempty"`
+	Uploaded []stream.Range `json:"uploaded,omitempty"`
 }
 
 // A Schedule is the periodic work that settings ask for.
@@ -95,6 +100,8 @@ type Bucket interface {
 	Expire(ctx context.Context, t Target, floor uint64) (Report, error)
 	// Adopt makes the cluster the owner.
 	Adopt(ctx context.Context, c Cut) error
+	// Repair replaces lost objects from this node's disk and from unlisted segments.
+	Repair(ctx context.Context, c Cut) (Report, error)
 	// Requests counts the requests since Open.
 	Requests() []stream.TierRequests
 	Close() error
