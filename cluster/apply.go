@@ -250,6 +250,7 @@ func (a *applier) sidecars(streams []*state.Stream) error {
 }
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
+	a.e.n.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
 	if !c.Packed {
 		return a.e.store.Append(o.Stream.Number, o.First, c.Body)
 	}

@@ -41,7 +41,7 @@ func (n *Node) bucketOf(id [16]byte, dir string) *tiered {
 	if b.byID[id] == nil {
 		b.byID[id] = new(tiered)
 		if n.o.Tier != nil {
-			b.byID[id].Bucket = n.o.Tier.Open(dir, n.id.Cluster)
+			b.byID[id].Bucket = n.o.Tier.Open(dir, n.id.Cluster, n.paceUpload)
 		}
 	}
 	return b.byID[id]

@@ -53,6 +53,7 @@ type Node struct {
 	closed bool
 
 	buckets buckets
+	pacer   pacer
 }
 
 // Create begins a cluster: this node is its only member. Others come with Join. The directory

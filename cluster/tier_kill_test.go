@@ -76,8 +76,8 @@ type uncheckedBucket struct{ tierapi.Bucket }
 
 func (leaderOnly) Probe(context.Context, string) error { return nil }
 
-func (a leaderOnly) Open(dir, cluster string) tierapi.Bucket {
-	return uncheckedBucket{a.Archiver.Open(dir, cluster)}
+func (a leaderOnly) Open(dir, cluster string, pace func(context.Context, int)) tierapi.Bucket {
+	return uncheckedBucket{a.Archiver.Open(dir, cluster, pace)}
 }
 
 func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil }

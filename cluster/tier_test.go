@@ -328,7 +328,7 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	_, err = n.UploadTier(b.ctx, "orders")
 	b.ok(err)
 
-	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster)
+	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster, n.paceUpload)
 	defer func() { b.ok(stale.Close()) }()
 	_, err = stale.Upload(b.ctx, cut)
 	b.is(err, tierapi.ErrBehind)

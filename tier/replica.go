@@ -46,9 +46,9 @@ func (archiver) Probe(ctx context.Context, settings string) error {
 }
 
 // Open implements tierapi.Archiver.
-func (a archiver) Open(dir, cluster string) tierapi.Bucket {
+func (a archiver) Open(dir, cluster string, pace func(context.Context, int)) tierapi.Bucket {
 	r := &replica{o: a.o}
-	r.o.Owner, r.o.requests = cluster, new(requestStats)
+	r.o.Owner, r.o.requests, r.o.pace = cluster, new(requestStats), pace
 	ctx, cancel := context.WithCancel(context.Background())
 	r.Remote, r.cancel = NewRemote(ctx, dir, r.o), cancel
 	return r

@@ -44,6 +44,9 @@ type throttled struct {
 func (c *throttled) Unthrottled() bucket.Content { return c.Content }
 
 func (c *throttled) ReadAt(b []byte, off int64) (int, error) {
+	if o := &c.t.o; o.pace != nil && o.Bandwidth == 0 {
+		o.pace(c.ctx, len(b))
+	}
 	for left := len(b); left > 0; left -= c.t.limiter.Burst() {
 		if err := c.t.limiter.WaitN(c.ctx, min(left, c.t.limiter.Burst())); err != nil {
 			return 0, cmp.Or(c.ctx.Err(), context.DeadlineExceeded) // WaitN fails ahead of a deadline

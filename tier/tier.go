@@ -51,9 +51,10 @@ type Options struct {
 
 	Logger *slog.Logger // nil discards
 
-	requests   *requestStats // of a host; may be nil
-	retryUnit  time.Duration // of tests
-	entriesMax int           // of a root; 0 means openMax
+	requests   *requestStats              // of a host; may be nil
+	pace       func(context.Context, int) // of a cluster, in place of a Bandwidth; may be nil
+	retryUnit  time.Duration              // of tests
+	entriesMax int                        // of a root; 0 means openMax
 }
 
 const patienceDefault = 5 * time.Minute

@@ -23,7 +23,7 @@ import (
 
 const (
 	turn    = 5 * time.Second // the leader's interval between uploads
-	backlog = 8 << 20         // records
+	backlog = 4 << 20         // records
 )
 
 func check(b *testing.B, err error) {
@@ -145,7 +145,7 @@ func BenchmarkSteady(b *testing.B) {
 	})
 }
 
-// BenchmarkBacklog appends while another stream's backlog is uploaded without a bandwidth limit.
+// BenchmarkBacklog appends while another stream's backlog is uploaded at the default pace.
 func BenchmarkBacklog(b *testing.B) {
 	eachLoad(b, func(b *testing.B, n *cluster.Node, l load, newBucket func() string) func() float64 {
 		ctx, ring := b.Context(), source.NewRing(1024)
@@ -165,11 +165,12 @@ func BenchmarkBacklog(b *testing.B) {
 		return func() float64 {
 			create(b, n, "fills")
 			defer func() { check(b, n.Remove(ctx, "fills")) }()
-			before := l.rate(b, n, "fills", lasting(turn/4))
-			began := time.Now()
+			before := l.rate(b, n, "fills", lasting(turn/2))
+			began, sent := time.Now(), n.TierStats("old").Uploaded
 			during := l.rate(b, n, "fills", upload)
-			b.ReportMetric(backlog*source.Width/1e6/time.Since(began).Seconds(), "MB/s-uploaded")
-			return during / ((before + l.rate(b, n, "fills", lasting(turn/4))) / 2)
+			sent = n.TierStats("old").Uploaded - sent
+			b.ReportMetric(float64(sent)/1e6/time.Since(began).Seconds(), "MB/s-uploaded")
+			return during / ((before + l.rate(b, n, "fills", lasting(turn/2))) / 2)
 		}
 	})
 }

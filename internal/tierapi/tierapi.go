@@ -25,8 +25,9 @@ var ErrBehind = errors.New("tier: the bucket is ahead of this node")
 type Archiver interface {
 	// Probe checks settings, and that this process can write to their bucket.
 	Probe(ctx context.Context, settings string) error
-	// Open returns the bucket of the replica in dir. It sends no request.
-	Open(dir, cluster string) Bucket
+	// Open returns the bucket of the replica in dir. It sends no request. Unless the settings have
+	// a bandwidth, uploads call pace before they send that many bytes.
+	Open(dir, cluster string, pace func(ctx context.Context, bytes int)) Bucket
 }
 
 // A Target is a stream's bucket as the replicated state has it.
