@@ -2,9 +2,11 @@ package tier
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/stream"
 )
 
 // Adopt makes this copy of the stream the bucket's owner: a restored one, or a backup that goes
@@ -37,6 +39,10 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if err := t.compare(ctx, base, s.snap); err != nil {
 			return err
 		}
+		shipped, err := t.tailEnd(ctx, base)
+		if err != nil {
+			return err
+		}
 		next := base.clone()
 		next.Number, next.Index = base.Number+1, s.index()
 		next.Owner, next.Epoch, next.Name = newOwner(), base.Epoch+1, t.name()
@@ -48,8 +54,39 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if err := t.setState(state); err != nil {
 			return err
 		}
-		if err := t.commit(ctx, next); err != errOutrun {
+		if err = t.commit(ctx, next); err == nil {
+			err = t.carryTail(ctx, next, s, min(shipped, s.durable))
+		}
+		if err != errOutrun {
 			return err
 		}
 	}
+}
+
+// tailEnd returns the end of the pieces that continue a root.
+func (t *Tier) tailEnd(ctx context.Context, root *Root) (uint64, error) {
+	chain, err := t.store.pieces(ctx, root.Epoch, root.End)
+	if len(chain) == 0 {
+		return root.End, err
+	}
+	return chain[len(chain)-1].end, err
+}
+
+// carryTail stores the records between a new owner's root and end again. A restore reads only the
+// pieces of the newest epoch, so an adoption would otherwise move the recovery point back.
+func (t *Tier) carryTail(ctx context.Context, root *Root, s *source, end uint64) error {
+	t.tail.mu.Lock()
+	defer t.tail.mu.Unlock()
+	t.tail.epoch, t.tail.sent = 0, nil
+	step := tailMax / uint64(t.info.Schema.Width())
+	for from := root.End; from < end; from += step {
+		err := t.shipPiece(ctx, root, s, from, min(end, from+step))
+		if errors.Is(err, stream.ErrDropped) {
+			return nil // retention deleted them while the stream had no bucket
+		}
+		if err != nil {
+			return fmt.Errorf("the bucket is adopted, but the recovery point is %d until the next upload: %w", from, err)
+		}
+	}
+	return nil
 }

@@ -187,16 +187,38 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 			return end, fmt.Errorf("%w: the newest ones up to %d were stored, but the stream ends at %d: "+
 				"it has lost them, or is an older copy", t.shorter(root), p.end, snap.End())
 		}
-		mine, err := rowsOf(snap, end, p.end)
-		if err != nil {
+		if err := p.compare(snap, end, rows); err != nil {
 			return end, err
-		}
-		if width := uint64(t.info.Schema.Width()); !bytes.Equal(mine, rows[min(uint64(len(rows)), (end-p.first)*width):]) {
-			return end, fmt.Errorf("%w: [%d, %d), the newest ones", ErrForked, end, p.end)
 		}
 		end = p.end
 	}
 	return end, nil
+}
+
+// compare is ErrForked if the piece's rows differ from the stream's records, starting at from. It skips
+// the records that retention deleted while the stream had no bucket, or another one.
+func (p piece) compare(snap *stream.Snapshot, from uint64, rows []byte) error {
+	width := uint64(snap.Schema().Width())
+	forked := fmt.Errorf("%w: [%d, %d), the newest ones", ErrForked, from, p.end)
+	if uint64(len(rows)) != (p.end-p.first)*width {
+		return forked
+	}
+	var mine []byte
+	for b, err := range snap.Range(stream.Seq(from), stream.Seq(p.end)) {
+		if errors.Is(err, stream.ErrDropped) {
+			continue
+		}
+		if err == nil {
+			mine, err = b.Rows(mine[:0])
+		}
+		if err != nil {
+			return err
+		}
+		if !bytes.HasPrefix(rows[(uint64(b.First())-p.first)*width:], mine) {
+			return forked
+		}
+	}
+	return nil
 }
 
 // rowsOf returns records in row form.
