@@ -91,6 +91,7 @@ var onServerInstead = map[string]string{
 	"backup":  "; for a cluster run ledgerctl cluster backup on a node, or take the records with ledgerctl export",
 	"inspect": "; ledgerctl segments and ledgerctl verify accept a URL",
 	"repair":  " with the server stopped; ledgerctl verify accepts a URL",
+	"tier":    ", such as data/fills; for a cluster, on any running node",
 }
 
 // commandName returns a command's path without the program's name.
@@ -111,7 +112,8 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 			kind = kinds[i]
 		}
 		if err := kind.check(arg); err != nil && connect.IsRemote(arg) && i == 0 {
-			return usagef("%s: %w: run it on the server's directory%s", name, err, onServerInstead[name])
+			verb, _, _ := strings.Cut(name, " ")
+			return usagef("%s: %w: run it on the server's directory%s", name, err, onServerInstead[verb])
 		} else if err != nil {
 			return usagef("%s: %w", name, err)
 		}
