@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/tierapi"
@@ -25,6 +26,8 @@ type buckets struct {
 // A tiered is one stream's bucket, and this node's figures of it.
 type tiered struct {
 	tierapi.Bucket // nil without Options.Tier
+
+	commands atomic.Uint64 // that have succeeded; each ends the workers' backoff
 
 	mu    sync.Mutex
 	stats stream.TierStats
@@ -103,6 +106,7 @@ func (n *Node) TierStats(name string) *stream.TierStats {
 	s.SafeSeq = max(s.SafeSeq, s.EndSeq)
 	if t.Bucket != nil {
 		s.Requests = t.Requests()
+		s.CacheBytes, s.Misses = t.Cached()
 	}
 	if h, ok := e.store.Next(l.number, l.tier.Uploaded); ok {
 		s.Waiting = time.Now()

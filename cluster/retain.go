@@ -137,7 +137,10 @@ func (e *engine) inBucket(ctx context.Context, l *listed, chosen []retention.Dro
 	if len(chosen) == 0 {
 		return nil, nil
 	}
-	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err != nil {
+	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err == nil && len(chosen) > 0 {
+		err = j.quorumReaches(ctx, chosen[len(chosen)-1].End)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("nothing is dropped that the bucket has not confirmed: %w", err)
 	}
 	return chosen, nil

@@ -33,6 +33,7 @@ type question struct {
 
 	Session *sessionQuestion `json:"session,omitempty"` // opSession
 	Tier    *tierQuestion    `json:"tier,omitempty"`    // opTier
+	Reach   *reachQuestion   `json:"reach,omitempty"`   // opReach
 }
 
 const (
@@ -120,6 +121,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.serveSession(ctx, from.Node, r.Number, r.Session, w)
 	case opTier:
 		return n.serveTier(ctx, r.Tier, w)
+	case opReach:
+		return json.NewEncoder(w).Encode(respond(TierReport{}, n.reaches(ctx, r.Reach)))
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
@@ -112,6 +113,9 @@ func (n *Node) eachTier(ctx context.Context, name string,
 			return err
 		}
 		r, err := f(j)
+		if err == nil {
+			j.bucket.commands.Add(1)
+		}
 		r.Segments, r.Bytes = r.Segments+sum.Segments, r.Bytes+sum.Bytes
 		r.Deleted, r.Locked = r.Deleted+sum.Deleted, r.Locked+sum.Locked
 		sum = r
@@ -167,6 +171,9 @@ func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
 		sum.Segments, sum.Bytes, sum.End = sum.Segments+r.Segments, sum.Bytes+r.Bytes, r.End
 		return j.bucket.inOrder(err)
 	})
+	if bad, ok := errors.AsType[*disk.CorruptError](err); ok {
+		j.e.noticed(bad.Path) // a local file is replaced from another node
+	}
 	j.bucket.update(func(s *stream.TierStats) { s.Uploaded += sum.Bytes })
 	if sum.End > j.target().Uploaded {
 		err = errors.Join(err, j.propose(ctx, command.Uploaded, sum.End))

@@ -200,27 +200,43 @@ func (n *Node) startTierRequest(folder, name string) {
 // leader changes.
 func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
 	for deadline := (time.Time{}); ; n.pause(n.o.ElectionTimeout / 2) {
-		retry := false
 		if l := n.Leader(); l.Here || l.Node == 0 {
 			r, err = n.doTier(n.ctx, q)
 		} else {
 			b := replica.Buffer{Limit: tierResponseMax}
-			if err = n.call(n.ctx, l.Node, question{Op: opTier, Tier: &q}, &b); err == nil {
+			if err = n.callLeader(l, question{Op: opTier, Tier: &q}, &b); err == nil {
 				r, err = decodeResponse(b.Bytes())
 			} else if n.level.Load() < state.LevelTiers {
 				return r, n.requireLevel(n.ctx, state.LevelTiers, "buckets")
 			} else {
-				retry = true
+				err = fmt.Errorf("%w: no response from the leader: %w", ErrUnknown, err)
 			}
 		}
 		if deadline.IsZero() {
 			deadline = time.Now().Add(tierPickup)
 		}
-		retry = retry || errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown)
+		retry := errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown)
 		if !retry || n.ctx.Err() != nil || time.Now().After(deadline) {
 			return r, err
 		}
 	}
+}
+
+// callLeader is call, but ends with the leader's term: a leader that is frozen keeps its connections open.
+func (n *Node) callLeader(l Leadership, q question, w io.Writer) error {
+	ctx, cancel := context.WithCancel(n.ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for now, changed := n.roles.get(); now.Term == l.Term; now, changed = n.roles.get() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return n.call(ctx, l.Node, q, w)
 }
 
 // doTier answers a question at the leader. It ends when this node stops leading.

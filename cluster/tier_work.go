@@ -98,14 +98,21 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 	}}
 }
 
-// repeat calls f at once and then at intervals, until ctx ends. After errors the interval grows.
+// repeat calls f at once and then at intervals, until ctx ends. After errors the interval grows,
+// until a command such as AdoptTier succeeds.
 func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() error) {
-	for wait := every; ctx.Err() == nil; j.e.n.pauseIn(ctx, wait) {
+	for wait := every; ctx.Err() == nil; {
+		commands := j.bucket.commands.Load()
 		if err := f(); err == nil {
 			wait = every
 		} else {
 			j.e.n.noteTier(ctx, j.bucket, j.l.name, err)
 			wait = min(2*wait, max(every, checkTurns*j.e.n.o.tierEvery))
+		}
+		for left := wait; left > 0 && ctx.Err() == nil; left -= every {
+			if j.e.n.pauseIn(ctx, min(left, every)); j.bucket.commands.Load() != commands {
+				break
+			}
 		}
 	}
 }

@@ -164,7 +164,7 @@ func (r *replica) Upload(ctx context.Context, c tierapi.Cut) (tierapi.Report, er
 	err := r.withCut(c, "upload", func(t *Tier, s *source) error {
 		t.work.Lock()
 		defer t.work.Unlock()
-		if t.seen() == nil {
+		if root := t.seen(); root == nil || !t.owns(State{}, root) {
 			if err := t.takeOver(ctx, s); err != nil {
 				return err
 			}
@@ -250,6 +250,9 @@ func (r *replica) Expire(ctx context.Context, target tierapi.Target, floor uint6
 
 // Requests implements tierapi.Bucket.
 func (r *replica) Requests() []stream.TierRequests { return r.o.requests.list() }
+
+// Cached implements tierapi.Bucket.
+func (r *replica) Cached() (bytes int64, misses uint64) { return r.cached() }
 
 // Close implements tierapi.Bucket.
 func (r *replica) Close() error {

@@ -105,5 +105,7 @@ type Bucket interface {
 	Repair(ctx context.Context, c Cut) (Report, error)
 	// Requests counts the requests since Open.
 	Requests() []stream.TierRequests
+	// Cached returns the size of the read cache, and how often it lacked a range.
+	Cached() (bytes int64, misses uint64)
 	Close() error
 }
