@@ -104,11 +104,7 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 	}
 	switch r.Op {
 	case opCheckpoint:
-		b, err := streamdir.Read(n.fsys, filepath.Join(n.root, nodeDir, checkpointFile), metafile.SidecarMax)
-		if err == nil {
-			_, err = w.Write(b)
-		}
-		return err
+		return n.sendCheckpoint(w)
 	case opURL:
 		_, err := io.WriteString(w, n.ownURL())
 		return err
@@ -158,4 +154,12 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return replica.SendRows(st, r.From, r.To, w)
 	}
 	return fmt.Errorf("unknown request %q", r.Op)
+}
+
+func (n *Node) sendCheckpoint(w io.Writer) error {
+	b, err := streamdir.Read(n.fsys, filepath.Join(n.root, nodeDir, checkpointFile), metafile.SidecarMax)
+	if err == nil {
+		_, err = w.Write(b)
+	}
+	return err
 }
