@@ -34,7 +34,7 @@ func newArchive(t *testing.T, b bucket.Bucket) *archive {
 	a.s, err = stream.Open(dir, attach(t, a.tr))
 	noError(t, err)
 	t.Cleanup(func() { _ = a.s.Close() })
-	_, err = a.s.Alter(stream.Change{Tier: new(`{"url": "s3://bucket"}`)})
+	_, err = a.s.Alter(stream.Change{Tier: new(`{"url": "file:///unused"}`)})
 	noError(t, err, a.upload(a.tr, 0), a.tr.AddTable(t.Context(), 0, 32, strings.NewReader("table")))
 	noError(t, a.upload(a.tr, 8), a.upload(a.tr, 8), a.upload(a.tr, 8))
 	_, err = a.s.Retain(retention.Policy{KeepRecords: 8}, false)

@@ -68,7 +68,7 @@ func (t *Tier) verify(ctx context.Context, c *check) error {
 		return err
 	}
 	if c.root == nil {
-		return c.noRoot(ctx, local)
+		return c.noRoot(ctx, t, local)
 	}
 	if err := cmp.Or(c.listedObjects(ctx), c.tail(ctx), c.bookkeeping(ctx)); err != nil {
 		return err
@@ -157,7 +157,14 @@ func (c *check) tail(ctx context.Context) error {
 			all = append(all, wanted{p.key, c.objects[p.key].Size, p.sum, p.first, p.end})
 		}
 	}
-	return c.all(ctx, all)
+	before := len(c.report.Problems)
+	if err := c.all(ctx, all); err != nil || len(c.report.Problems) == before {
+		return err
+	}
+	end, err := c.endNow(ctx) // an upload deletes the pieces that its root replaces
+	left := slices.DeleteFunc(c.report.Problems[before:], func(p Problem) bool { return p.To <= end })
+	c.report.Problems = c.report.Problems[:before+len(left)]
+	return err
 }
 
 // marker reports a key if it is hidden, and can be recovered.
@@ -237,10 +244,11 @@ func (c *check) bookkeeping(ctx context.Context) error {
 	}
 	// An expiry deletes the oldest roots, but none in an archive that is younger than rootsKept.
 	next := uint64(0)
-	if c.objects[rootKey(c.root.Number)].Modified.Sub(entry.Modified) < rootsKept {
+	roots := c.keys(rootPrefix) // c.root may be newer than the listing
+	if len(roots) > 0 && c.objects[roots[len(roots)-1]].Modified.Sub(entry.Modified) < rootsKept {
 		next = 1
 	}
-	for _, key := range c.keys(rootPrefix) {
+	for _, key := range roots {
 		n := rootNumber(key)
 		if n == 0 || n > c.root.Number {
 			continue

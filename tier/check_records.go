@@ -27,7 +27,8 @@ var (
 // stored is what the stream's directory says went to the bucket.
 type stored struct {
 	drops metafile.Drops
-	end   uint64 // State.End
+	end   uint64 // State.End, which may be that of an earlier bucket
+	here  uint64 // no more than end: what is known to have gone to the bucket of the settings
 }
 
 func (t *Tier) readStored() (s stored, err error) {
@@ -40,7 +41,7 @@ func (t *Tier) readStored() (s stored, err error) {
 		return s, err
 	}
 	state, err := readState(t.fsys, t.dir, t.id())
-	s.end = state.End
+	s.end, s.here = state.End, min(state.End, uploadedAtMost(t.info))
 	return s, err
 }
 
@@ -55,11 +56,13 @@ func (s stored) tiered() (ranges journal.Ranges) {
 }
 
 // noRoot reports a bucket without any root. It is ErrNone if nothing shows that there was one.
-func (c *check) noRoot(ctx context.Context, local stored) error {
+func (c *check) noRoot(ctx context.Context, t *Tier, local stored) error {
 	if c.lost != nil {
 		c.problem(Problem{Key: rootKey(c.lost.number), Err: c.lost})
 	} else if err := c.store.rootless(ctx); damage(err) {
-		c.problem(Problem{Key: rootPrefix, Err: err})
+		if !t.firstUploadRuns(ctx) {
+			c.problem(Problem{Key: rootPrefix, Err: err})
+		}
 	} else if err != nil {
 		return err
 	}
@@ -110,17 +113,21 @@ func (c *check) records(local stored) {
 			fmt.Errorf("%w: tier/%s says that they were stored, but the root ends before them",
 				ErrCorrupt, stateFile)}
 		// An upload stores the segments, then the state, then the root.
-		if lost == nil && c.has(hintKey) && len(holes) == 0 && strays.Covers(g.From, g.To) {
+		switch intact := lost == nil && c.has(hintKey) && len(holes) == 0; {
+		case intact && strays.Covers(g.From, g.To):
 			p.Err = errors.New("their upload is not committed yet; the next upload finishes it")
 			c.warning(p)
-		} else {
+		case intact && local.here <= c.root.End:
+			p.Err = errors.New("they are on this disk, and not uploaded to this bucket yet")
+			c.warning(p)
+		default:
 			c.problem(p)
 		}
 	}
 }
 
-// unneeded finds the objects that the newest root does not use. A segment is an orphan only if its
-// records have expired, or are also in a listed segment or on the local disk.
+// unneeded finds the objects that the newest root does not use, and that no upload will. A segment is an
+// orphan only if its records have expired, or are also in a listed segment or on the local disk.
 func (c *check) unneeded(ctx context.Context, t *Tier) error {
 	if len(c.report.Problems) > 0 { // any object may be needed for the repair
 		return nil
@@ -133,23 +140,40 @@ func (c *check) unneeded(ctx context.Context, t *Tier) error {
 	if c.root.Start != nil || c.has(rootKey(1)) {
 		safe = safe.Add(c.start, c.root.Floor)
 	}
+	var only []stray
 	for _, x := range c.unlisted {
 		if used[x.key] || safe.Covers(x.first, x.end) {
 			continue
 		}
 		if _, ok := t.localCopy(x.first, x.key); !ok {
-			used[x.key] = true
-			c.warning(Problem{x.key, x.first, x.end,
-				errors.New("no root lists it, but it may be their only copy; keep it")})
+			used[x.key], only = true, append(only, x)
 		}
 	}
-	if !c.o.Orphans {
-		return nil
+	if err := c.onlyCopies(ctx, only); err != nil || !c.o.Orphans {
+		return err
 	}
 	for _, key := range c.keys("") {
-		if !used[key] && !strings.HasPrefix(key, rootPrefix) && !forEngines(key) &&
+		if !used[key] && !c.root.pending(key) && !strings.HasPrefix(key, rootPrefix) && !forEngines(key) &&
 			!strings.HasPrefix(key, tailPrefix) { // which are looked after elsewhere
 			c.report.Orphans = append(c.report.Orphans, c.objects[key].Object)
+		}
+	}
+	return nil
+}
+
+// onlyCopies warns of unlisted segments that are not on this disk, unless they were committed meanwhile.
+func (c *check) onlyCopies(ctx context.Context, only []stray) error {
+	if len(only) == 0 {
+		return nil
+	}
+	end, err := c.endNow(ctx)
+	if err != nil {
+		return err
+	}
+	for _, x := range only {
+		if x.first < c.root.End || x.end > end {
+			c.warning(Problem{x.key, x.first, x.end,
+				errors.New("no root lists it, but it may be their only copy; keep it")})
 		}
 	}
 	return nil

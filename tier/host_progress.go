@@ -2,6 +2,7 @@ package tier
 
 import (
 	"encoding/json"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -13,8 +14,8 @@ import (
 )
 
 // These files in the folder metafile.Tier keep the lag right after a restart during an outage. They feed
-// metrics and never justify a drop, so errors are ignored: without them the lag is overstated until the
-// bucket answers.
+// metrics and messages, and never justify a drop, so errors are ignored: without them the lag is
+// overstated until the bucket answers.
 const (
 	uploadedFile = "uploaded.json" // the end of the last root that was known to be committed
 	behindFile   = "behind.json"   // the recovery point, while the newest records fail to go up
@@ -38,17 +39,35 @@ func newProgress(info stream.Info) progress {
 }
 
 // readProgress reads a file, unless it is of another stream or bucket.
-func readProgress(info stream.Info, name string) (p progress, ok bool) {
+func readProgress(info stream.Info, name string) (progress, bool) {
+	if p, ok := readAnyProgress(info, name); ok && p.isOf(info) {
+		return p, true
+	}
+	return progress{}, false
+}
+
+func readAnyProgress(info stream.Info, name string) (p progress, ok bool) {
 	path := filepath.Join(info.Dir, metafile.Tier, name)
 	b, err := streamdir.Read(disk.OS(), path, streamdir.SmallMax)
-	if err != nil || metafile.DecodeSidecar(path, b, &p) != nil {
-		return progress{}, false
+	return p, err == nil && metafile.DecodeSidecar(path, b, &p) == nil
+}
+
+// isOf reports whether p is of a stream and the bucket of its settings.
+func (p progress) isOf(info stream.Info) bool {
+	p.End, p.At = 0, time.Time{}
+	return p == newProgress(info)
+}
+
+// uploadedAtMost returns where the last upload to the stream's bucket ended: 0 if that upload went to another
+// bucket, and the largest number if nothing is known.
+func uploadedAtMost(info stream.Info) uint64 {
+	switch p, ok := readAnyProgress(info, uploadedFile); {
+	case !ok:
+		return math.MaxUint64
+	case p.isOf(info):
+		return uint64(p.End)
 	}
-	want := newProgress(info)
-	if want.End, want.At = p.End, p.At; p != want {
-		return progress{}, false
-	}
-	return p, true
+	return 0
 }
 
 func writeProgress(info stream.Info, name string, end stream.Seq, at time.Time) {

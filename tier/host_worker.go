@@ -168,6 +168,9 @@ func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
 		w.stats.Fenced, w.stats.Forked = fenced, forked
 		w.t = nil // its root is stale once this copy has adopted the bucket
 	}
+	if _, lost := errors.AsType[*lostRoot](err); lost {
+		w.t = nil // a repair may continue with a lower number than the root that it remembers
+	}
 	return err
 }
 

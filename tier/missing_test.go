@@ -174,7 +174,7 @@ func TestSalvage(t *testing.T) {
 	}
 }
 
-// TestOrphans: the segment of an interrupted upload is an orphan only while its records are elsewhere, too.
+// TestOrphans: the segment of an interrupted upload is no orphan, with or without a local copy.
 func TestOrphans(t *testing.T) {
 	m := new(storetest.Memory)
 	a := newArchive(t, m)
@@ -193,7 +193,7 @@ func TestOrphans(t *testing.T) {
 			return strings.Contains(o.Key, segmentAt(56))
 		})
 	}
-	if r := a.verify(); len(r.Problems) > 0 || !listed(r) || !mentions(r.Warnings, "not committed yet") {
+	if r := a.verify(); len(r.Problems) > 0 || listed(r) || !mentions(r.Warnings, "not committed yet") {
 		t.Errorf("beside the local copy: %+v", r)
 	}
 	dest := filepath.Join(t.TempDir(), "restored")

@@ -82,10 +82,7 @@ type restore struct {
 }
 
 func (r *restore) run(ctx context.Context) (err error) {
-	if err = r.inspect(ctx); err == nil {
-		err = r.readTail(ctx) // now, as pieces go when later roots have their records
-	}
-	if err != nil {
+	if err := r.readNewest(ctx); err != nil {
 		return err
 	}
 	lock, err := lockVacant(r.fsys, r.dest)

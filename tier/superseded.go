@@ -35,7 +35,7 @@ func (r *Root) forgetSuperseded() {
 }
 
 // sweepFiles deletes the small files that were already superseded in the newest root that is older
-// than grace. No later root can list them, because a key is never used again.
+// than grace. An upload never uses such a key again.
 func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration, report *ExpireReport) error {
 	now, err := t.serverTime(ctx, newest.Number)
 	old := sort.Search(int(newest.Number), func(i int) bool {
@@ -56,7 +56,7 @@ func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration
 		return err
 	}
 	listed := make(map[string]bool)
-	for _, f := range root.Files {
+	for _, f := range slices.Concat(root.Files, newest.Files) { // a repair may have gone back to older files
 		listed[f.key()] = true
 	}
 	for _, d := range newest.Dying {

@@ -54,7 +54,7 @@ error; the exit code is 3 then. Damage that affects no record is a warning.`,
 	cmd.Flags().BoolVar(&o.Deep, "deep", false,
 		"read all objects, and compare their bytes: as much traffic as a restore")
 	cmd.Flags().BoolVar(&o.Orphans, "orphans", false,
-		"list objects that no root needs, of uploads that were interrupted")
+		"list objects that neither a root nor an unfinished upload needs")
 	return cmd
 }
 
