@@ -3,6 +3,7 @@ package tier
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"example.com/ledger/internal/storetest"
 	"example.com/ledger/retention"
+	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -67,6 +69,7 @@ func TestMinIO(t *testing.T) {
 	t.Run("hidden root", m.hiddenRoot)
 	t.Run("expiry", m.expiry)
 	t.Run("locks", m.locks)
+	t.Run("superseded objects", m.superseded)
 	t.Run("versions denied", m.versionsDenied)
 }
 
@@ -190,5 +193,30 @@ func (m minioServer) locks(t *testing.T) {
 	a := newArchive(t, m.open(t, "locked", true, "writer", "lock", "expiry"))
 	if r, err := a.expireNow(); err != nil || r.Locked == 0 || r.Deleted > 0 || len(a.keys("segments/")) != 7 {
 		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+// superseded: the policies allow deleting old pieces of the tail and old small files, unless they are locked.
+func (m minioServer) superseded(t *testing.T) {
+	for _, lock := range []bool{false, true} {
+		t.Run(fmt.Sprint(lock), func(t *testing.T) {
+			a := newArchive(t, m.open(t, "locked", lock, "writer", "lock", "no-markers"))
+			_, err := a.s.Alter(stream.Change{Retention: &retention.Policy{KeepRecords: 1000}})
+			noError(t, err, a.upload(a.tr, 4))
+			piece := strings.TrimPrefix(a.keys(firstPiece)[0], a.tr.store.prefix)
+			err = a.tr.deleteOne(t.Context(), piece, new(ExpireReport))
+			if lock != errors.Is(err, bucket.ErrLocked) || !lock && err != nil {
+				t.Errorf("delete a piece: %v", err)
+			}
+			a.b = m.open(t, "locked", lock, "writer", "lock", "expiry", "no-markers")
+			root, want := a.tr.seen().clone(), len(a.keys(filesPrefix))
+			if root.Dying = nil; !lock {
+				want = len(root.Files)
+			}
+			noError(t, a.fresh().sweepFiles(t.Context(), root, -time.Hour, new(ExpireReport)), a.restore(64))
+			if left := versions(t, a.b.(*bucket.S3), filesPrefix); len(left) != want {
+				t.Errorf("%d versions of small files are left, want %d", len(left), want)
+			}
+		})
 	}
 }

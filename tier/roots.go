@@ -159,6 +159,9 @@ func (s *store) commit(ctx context.Context, r *Root) error {
 		return fmt.Errorf("tier: a root of %d bytes", len(b))
 	}
 	if r.Number == 1 {
+		if err := s.nothingBelow(ctx, r.Floor); err != nil {
+			return err
+		}
 		if err := s.register(ctx, r.Stream); err != nil {
 			return err
 		}
@@ -180,6 +183,32 @@ func (s *store) commit(ctx context.Context, r *Root) error {
 		s.warn.damaged(fmt.Errorf("root %d is committed, but the hint is behind: %w", r.Number, err))
 	}
 	return nil
+}
+
+// nothingBelow is ErrCorrupt if the bucket has a segment below the floor of its first root. Then all
+// earlier roots were lost, and that root would omit their records.
+func (s *store) nothingBelow(ctx context.Context, floor uint64) error {
+	if floor == 0 {
+		return nil
+	}
+	lowest := floor
+	err := s.retry.do(ctx, func() error {
+		for o, err := range s.b.List(ctx, s.prefix+"segments/") {
+			if err != nil {
+				return err
+			}
+			if x, ok := parseStray(strings.TrimPrefix(o.Key, s.prefix)); ok {
+				lowest = x.first
+				break
+			}
+		}
+		return nil
+	})
+	if err != nil || lowest >= floor {
+		return err
+	}
+	return s.corrupt(rootPrefix, fmt.Errorf("there is no root for the segments with records [%d, %d), and "+
+		"nothing is uploaded after a hole; %s", lowest, floor, repairAdvice))
 }
 
 // unused is errTaken if root n was committed and has been deleted or hidden since. The condition

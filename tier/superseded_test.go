@@ -46,3 +46,14 @@ func TestUploadRefusesAHole(t *testing.T) {
 	_, err = a.fresh().Repair(t.Context(), false)
 	noError(t, err, a.upload(a.fresh(), 0), a.restore(68))
 }
+
+func TestUploadDoesNotStartOverAboveLostRoots(t *testing.T) {
+	a := newArchive(t, new(storetest.Memory))
+	a.remove(rootPrefix, hintKey)
+	err := a.upload(a.fresh(), 8)
+	if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "[0, 48)") || len(a.keys(rootPrefix)) > 0 {
+		t.Fatalf("got %v, and the roots %v", err, a.keys(rootPrefix))
+	}
+	_, err = a.fresh().Repair(t.Context(), false)
+	noError(t, err, a.upload(a.fresh(), 0), a.restore(68))
+}

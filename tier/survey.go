@@ -34,6 +34,13 @@ type stray struct {
 	first, end uint64
 }
 
+// parseStray returns the records that a segment's key names.
+func parseStray(key string) (stray, bool) {
+	var first, count, crc uint64
+	_, err := fmt.Sscanf(key, "segments/%d-%d-%x.seg", &first, &count, &crc)
+	return stray{key, first, first + count}, err == nil && first+count > first
+}
+
 // survey reads the newest root with its parts, and lists the stream's objects. known is as for newest.
 func (s *store) survey(ctx context.Context, known uint64) (*survey, error) {
 	v := &survey{store: s}
@@ -60,10 +67,8 @@ func (s *store) survey(ctx context.Context, known uint64) (*survey, error) {
 		used[e.key()] = true
 	}
 	for _, key := range v.keys("segments/") {
-		var first, count, crc uint64
-		_, err := fmt.Sscanf(key, "segments/%d-%d-%x.seg", &first, &count, &crc)
-		if err == nil && !used[key] && first+count > first {
-			v.unlisted = append(v.unlisted, stray{key, first, first + count})
+		if x, ok := parseStray(key); ok && !used[key] {
+			v.unlisted = append(v.unlisted, x)
 		}
 	}
 	return v, nil
