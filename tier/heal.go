@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"math"
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
@@ -49,11 +50,15 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 	if err != nil {
 		return err
 	}
+	limit, err := t.healLimit()
+	if err != nil {
+		return err
+	}
 	gone, lost := streamdir.Dropped(local.drops), streamdir.Lost(local.drops)
 	v := &view{store: t.store, root: root}
 	for seq := root.first(); ; {
 		e, ok, err := v.at(ctx, seq)
-		if err != nil || !ok {
+		if err != nil || !ok || e.end() > limit {
 			return errors.Join(damaged, err)
 		}
 		seq = e.end()
@@ -77,6 +82,19 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 		}
 		report.Healed = append(report.Healed, stream.Range{From: stream.Seq(e.First), To: stream.Seq(e.end())})
 	}
+}
+
+// healLimit returns the end of the records that may be brought back. A replica gets later ones from its log,
+// together with their dictionary and producers.
+func (t *Tier) healLimit() (uint64, error) {
+	if !t.replicated() {
+		return math.MaxUint64, nil
+	}
+	r, err := stream.OpenReader(t.dir)
+	if err != nil {
+		return 0, err
+	}
+	return uint64(r.Cursors().Durable), r.Close()
 }
 
 // damaged reports whether the file of an entry isn't there, or isn't valid.

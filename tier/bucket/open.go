@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
 // Options are what a bucket's URL doesn't say. The zero value is Amazon's S3 with the
@@ -56,6 +57,9 @@ func Open(where string, o Options) (Bucket, error) {
 		}
 		if u.Host == "" {
 			return nil, fmt.Errorf("%w: want s3://BUCKET/PREFIX", ErrSettings)
+		}
+		if err := s3utils.CheckValidBucketName(u.Host); err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrSettings, err)
 		}
 		return openS3(u.Host, prefix, o)
 	}

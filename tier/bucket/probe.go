@@ -18,31 +18,13 @@ const probeKey = "probe"
 // object: some servers take the condition and ignore it, and two writers would overwrite
 // each other's work there. Errors: ErrUnconditional, ErrNoChecksum,
 // and those of requests.
-func Probe(ctx context.Context, b Bucket) (err error) {
-	for range probeTries {
-		// A server may close the connection after it refuses a PUT, which fails the next request.
-		if err = probe(ctx, b); !disconnected(err) {
-			break
-		}
-	}
-	return err
-}
-
-const probeTries = 5
-
-func disconnected(err error) bool {
-	e, ok := errors.AsType[*url.Error](err)
-	if op, isOp := errors.AsType[*net.OpError](err); !ok || isOp && op.Op == "dial" {
-		return false
-	}
-	return Temporary(err) && !e.Timeout()
-}
-
-func probe(ctx context.Context, b Bucket) error {
+func Probe(ctx context.Context, b Bucket) error {
 	var body []byte
 	for try := range 2 {
 		body = []byte(rand.Text())
-		err := b.Put(ctx, probeKey, bytes.NewReader(body), PutOptions{SHA256: sha256.Sum256(body)})
+		_, err := reconnecting(func() (any, error) {
+			return nil, b.Put(ctx, probeKey, bytes.NewReader(body), PutOptions{SHA256: sha256.Sum256(body)})
+		})
 		if err != nil && !errors.Is(err, ErrExists) {
 			return fmt.Errorf("probe: %w", err)
 		}
@@ -50,7 +32,7 @@ func probe(ctx context.Context, b Bucket) error {
 			return fmt.Errorf("probe: %w: %s", ErrUnconditional, b)
 		}
 	}
-	got, err := b.Get(ctx, probeKey, 0, int64(len(body)))
+	got, err := reconnecting(func() ([]byte, error) { return b.Get(ctx, probeKey, 0, int64(len(body))) })
 	if err == nil && bytes.Equal(got, body) {
 		err = fmt.Errorf("%w, and says that it doesn't: %s", ErrUnconditional, b)
 	}
@@ -65,4 +47,19 @@ func probe(ctx context.Context, b Bucket) error {
 		return fmt.Errorf("probe: %w", err)
 	}
 	return nil
+}
+
+// reconnects bounds the repeats of a request whose connection broke.
+const reconnects = 4
+
+// reconnecting repeats a request that met a closed connection. Some servers close one after they refuse a PUT.
+func reconnecting[T any](request func() (T, error)) (T, error) {
+	for try := 0; ; try++ {
+		result, err := request()
+		e, sent := errors.AsType[*url.Error](err)
+		op, isOp := errors.AsType[*net.OpError](err)
+		if try == reconnects || !sent || e.Timeout() || isOp && op.Op == "dial" || !Temporary(err) {
+			return result, err
+		}
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 	"example.com/ledger/wire"
 )
 
@@ -138,6 +139,8 @@ func (a *app) hint(err error) string {
 		return "ledgerctl verify " + dir + " lists all that is wrong"
 	case errors.Is(err, stream.ErrLocked):
 		return lockedHint(err)
+	case errors.Is(err, tier.ErrNone):
+		return "check the bucket's URL; ledgerctl tier upload stores a stream there"
 	case errors.Is(err, stream.ErrNotFound):
 		return "ledgerctl ls lists the streams below a directory, create makes one"
 	case errors.Is(err, stream.ErrExists):

@@ -46,7 +46,7 @@ var flagClasses = map[string]string{
 	"gaps":      "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "memory key compare ignore right-where partial output/ since until where max-staleness" +
 		listingFlagNames,
-	"export":    "output/ columns null from to since until where max-staleness" + listingFlagNames,
+	"export":    "output/ portable columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
@@ -59,8 +59,9 @@ var flagClasses = map[string]string{
 	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
 	"inspect": "format", "verify": "format", "repair": "apply from/ format", "rm": "yes",
 	"backup":      "quick self-contained",
-	"tier status": "format", "tier restore": "endpoint region path-style stream", "tier verify": "deep orphans",
-	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run", "tier adopt": "yes", "tier tables": "records",
+	"tier status": "format", "tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
+	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run bucket", "tier adopt": "yes",
+	"tier tables":    "records remainder",
 	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
 	"cluster status": "format", "cluster recover": "yes", "bench": "duration format", "man": "dir/",
 

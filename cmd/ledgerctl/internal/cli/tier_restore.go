@@ -121,13 +121,17 @@ func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name 
 		return r.restore(ctx, items[0], dest)
 	}
 	var errs []error
-	used := make(map[string]bool)
+	used := make(map[string]string) // IDs, by directory
 	for _, item := range items {
 		base := item.Name
-		if metafile.CheckName(base) != nil || used[base] { // another stream has had the name
+		if other := used[base]; other != "" {
+			r.a.warnTier("several streams were named %s, as after rm and create: %s has %s, and %s is restored "+
+				"under its ID; check which one is current", base, filepath.Join(dest, base), other, item.ID)
+		}
+		if metafile.CheckName(base) != nil || used[base] != "" {
 			base = item.ID
 		}
-		used[base] = true
+		used[base] = item.ID
 		errs = append(errs, r.restore(ctx, item, filepath.Join(dest, base)))
 	}
 	return errors.Join(errs...)
