@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 )
 
 // AllNanos reports whether the files of streams with the schema s have the columns of parquet.Options.AllNanos.
@@ -25,15 +26,18 @@ func AllNanos(ctx context.Context, s *schema.Schema, tiers ...*tier.Tier) (bool,
 		if err != nil && !errors.Is(err, tier.ErrNone) {
 			return false, err
 		}
-		if len(list) == 0 {
-			continue
-		}
-		f, err := openTable(ctx, t, list[0])
-		if err != nil {
-			return false, err
-		}
-		if _, ok := f.Schema().Lookup(name); !ok {
-			return false, nil
+		for _, b := range list {
+			f, err := openTable(ctx, t, b)
+			if errors.Is(err, bucket.ErrNotFound) {
+				continue // Update needs the answer to write it again
+			}
+			if err != nil {
+				return false, err
+			}
+			if _, ok := f.Schema().Lookup(name); !ok {
+				return false, nil
+			}
+			break
 		}
 	}
 	return true, nil

@@ -24,36 +24,47 @@ type file struct {
 	missing []stream.DroppedError
 }
 
-// store writes the file and adds it to the bucket.
-func (f *file) store(ctx context.Context, snap *stream.Snapshot, o parquet.Options) (err error) {
+// withTemp calls f with a temporary file.
+func withTemp(f func(*os.File) error) error {
 	temp, err := os.CreateTemp("", "ledger-*.parquet")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, temp.Close(), os.Remove(temp.Name())) }()
-	w, err := parquet.NewWriter(temp, snap.Schema(), o)
-	if err != nil {
-		return err
+	return errors.Join(f(temp), temp.Close(), os.Remove(temp.Name()))
+}
+
+// checkEnd returns stream.ErrRange if the snapshot ends before the file does.
+func (f *file) checkEnd(snap *stream.Snapshot) error {
+	if snap.End() < f.to {
+		return fmt.Errorf("%w: this copy of the stream ends at %d, before the bucket does; "+
+			"in a cluster, use another node or wait for this one to catch up", stream.ErrRange, snap.End())
 	}
-	records, err := f.copy(ctx, snap, w)
-	if err != nil {
-		return err
-	}
-	if err := w.Close(); err != nil || records == 0 {
-		return err
-	}
-	if f.size, err = temp.Seek(0, io.SeekEnd); err != nil {
-		return err
-	}
-	return f.tier.AddTable(ctx, f.from, f.to, io.NewSectionReader(temp, 0, f.size))
+	return nil
+}
+
+// store writes the file and adds it to the bucket. The snapshot must have passed checkEnd.
+func (f *file) store(ctx context.Context, snap *stream.Snapshot, o parquet.Options) error {
+	return withTemp(func(temp *os.File) error {
+		w, err := parquet.NewWriter(temp, snap.Schema(), o)
+		if err != nil {
+			return err
+		}
+		records, err := f.copy(ctx, snap, w)
+		if err != nil {
+			return err
+		}
+		if err := w.Close(); err != nil || records == 0 {
+			return err
+		}
+		if f.size, err = temp.Seek(0, io.SeekEnd); err != nil {
+			return err
+		}
+		return f.tier.AddTable(ctx, f.from, f.to, io.NewSectionReader(temp, 0, f.size))
+	})
 }
 
 // copy writes the records to w and returns their count.
 func (f *file) copy(ctx context.Context, snap *stream.Snapshot, w *parquet.Writer) (records int, err error) {
-	if snap.End() < f.to {
-		return 0, fmt.Errorf("%w: this copy of the stream ends at %d, before the bucket does",
-			stream.ErrRange, snap.End())
-	}
 	for b, err := range snap.Range(f.from, f.to) {
 		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
 			if err := f.skip(ctx, *gap); err != nil {

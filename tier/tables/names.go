@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -65,11 +66,24 @@ func getWhole(ctx context.Context, o *tier.Objects, key string) ([]byte, error) 
 	return b, err
 }
 
-// publishNames updates the name files from the dictionary, and returns their URLs.
-func (a *Archive) publishNames(ctx context.Context) (urls []string, err error) {
-	known, err := a.localNames()
+// namePasses bounds how often one run replaces a name file.
+const namePasses = 4
+
+// publishNames updates the name files from the dictionaries, and returns their URLs. It checks again after
+// a write, which may have replaced the newer file of a concurrent run. readable are the members whose buckets
+// could be read.
+func (a *Archive) publishNames(ctx context.Context, readable []member) (urls []string, err error) {
+	wrote := true
+	for pass := 0; pass < namePasses && wrote && err == nil; pass++ {
+		urls, wrote, err = a.publishFields(ctx, readable)
+	}
+	return urls, err
+}
+
+func (a *Archive) publishFields(ctx context.Context, readable []member) (urls []string, wrote bool, err error) {
+	known, err := a.knownNames(ctx, readable)
 	if err != nil {
-		return nil, fmt.Errorf("names for the tables: %w", err)
+		return nil, false, fmt.Errorf("names for the tables: %w", err)
 	}
 	o, s := a.Objects(NamesFolder), a.Schema()
 	for _, field := range s.Fields() {
@@ -77,34 +91,68 @@ func (a *Archive) publishNames(ctx context.Context) (urls []string, err error) {
 			continue
 		}
 		f := nameFileOf(s, field)
-		if err := a.publish(ctx, o, f, known[field.Name]); err != nil {
-			return urls, fmt.Errorf("%s: %w", o.URL(f.Key), err)
+		replaced, err := a.publish(ctx, o, f, known[field.Name])
+		if err != nil {
+			return urls, wrote, fmt.Errorf("%s: %w", o.URL(f.Key), err)
 		}
-		urls = append(urls, o.URL(f.Key))
+		urls, wrote = append(urls, o.URL(f.Key)), wrote || replaced
 	}
-	return urls, nil
+	return urls, wrote, nil
 }
 
 // publish replaces a name file if it lacks any of the names. It keeps the names that only the file has,
 // so a dictionary that was lost or is older removes none. A corrupt file is replaced.
-func (a *Archive) publish(ctx context.Context, o *tier.Objects, f NameFile, known map[uint64]string) (err error) {
+func (a *Archive) publish(ctx context.Context, o *tier.Objects, f NameFile,
+	known map[uint64]string) (replaced bool, err error) {
 	if f.Content, err = getWhole(ctx, o, f.Key); err != nil {
-		return err
+		return false, err
 	}
 	published, merged := f.decode(), make(map[uint64]string)
 	maps.Copy(merged, published)
 	if maps.Copy(merged, known); maps.Equal(merged, published) {
-		return nil
+		return false, nil
 	}
 	content, err := f.encode(merged)
 	if err == nil {
 		err = a.CheckOwner(ctx)
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
-	return o.Replace(ctx, f.Key, content)
+	return true, o.Replace(ctx, f.Key, content)
 }
+
+// knownNames returns the local names, and those that only the bucket's dictionaries have: a follower may
+// not have applied them yet.
+func (a *Archive) knownNames(ctx context.Context, readable []member) (map[string]map[uint64]string, error) {
+	all, err := a.localNames()
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range readable {
+		content, err := m.tier.DictionaryFile(ctx)
+		if err != nil {
+			return nil, err
+		}
+		d, err := decodeDictionary("the bucket's "+dictionary.File, content, m.info.ID)
+		if err != nil {
+			return nil, err
+		}
+		for field, count := range d.Lens() {
+			if all[field] == nil {
+				all[field] = make(map[uint64]string, count)
+			}
+			for code := uint64(1); code <= uint64(count); code++ {
+				if name, ok := d.Text(field, code); ok && all[field][code] == "" {
+					all[field][code] = name
+				}
+			}
+		}
+	}
+	return all, nil
+}
+
+var decodeDictionary = dictionary.Internal(access.Key{}).Decode
 
 // localNames returns the names by field and code. The copies of a set's dictionary may differ in length.
 func (a *Archive) localNames() (map[string]map[uint64]string, error) {

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"example.com/ledger/parquet"
 	"example.com/ledger/stream"
@@ -60,17 +59,21 @@ type Result struct {
 func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 	result := Result{Streams: make([]Report, len(a.members))}
 	errs, due := make([]error, len(a.members)), make([]work, len(a.members))
+	var readable []member
 	for i, m := range a.members {
 		if errs[i] = m.err; errs[i] == nil {
 			due[i], errs[i] = m.begin(ctx, &result.Streams[i])
 		}
+		if errs[i] == nil {
+			readable = append(readable, m)
+		}
 	}
-	if !slices.Contains(errs, nil) {
+	if len(readable) == 0 {
 		return result, errors.Join(errs...)
 	}
-	// The dictionary is read after the ends and published before the files, so every visible code has its name.
+	// The dictionaries are read after the ends and published before the files, so every visible code has its name.
 	var namesErr, err error
-	result.Names, namesErr = a.publishNames(ctx)
+	result.Names, namesErr = a.publishNames(ctx, readable)
 	o.Parquet.Iceberg, o.Parquet.Portable = true, false
 	var tiers []*tier.Tier
 	for _, m := range a.opened() {
@@ -111,29 +114,6 @@ func (m member) begin(ctx context.Context, report *Report) (work, error) {
 	return work{end, lost}, nil
 }
 
-// restore writes deleted files again. That succeeds only if they come out the same.
-func (m member) restore(ctx context.Context, lost []tier.Table, o Options, report *Report) error {
-	if len(lost) == 0 {
-		return nil
-	}
-	return m.read(ctx, func(snap *stream.Snapshot) (errs error) {
-		for _, b := range lost {
-			f := &file{tier: m.tier, from: stream.Seq(b.First), to: stream.Seq(b.End)}
-			err := f.store(ctx, snap, o.Parquet)
-			if errors.Is(err, stream.ErrRange) || err == nil && f.size == 0 {
-				err = fmt.Errorf("%w: the same file cannot be written again; restore the object", tier.ErrCorrupt)
-			}
-			if err != nil {
-				errs = errors.Join(errs, fmt.Errorf("%s is missing: %w", m.tier.Objects(dataFolder).URL(b.Key()), err))
-				continue
-			}
-			report.Files++
-			report.Bytes += f.size
-		}
-		return errs
-	})
-}
-
 // nextEnd returns the end of the file that starts at from, or from itself if no file is due.
 func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
 	each := stream.Seq(o.Records)
@@ -168,7 +148,11 @@ func (m member) update(ctx context.Context, end stream.Seq, o Options, report *R
 func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq, o Options, report *Report) error {
 	for to := o.nextEnd(report.End, end); to > report.End; to = o.nextEnd(to, end) {
 		f := &file{tier: m.tier, from: report.End, to: to}
-		if err := f.store(ctx, snap, o.Parquet); err != nil {
+		err := f.checkEnd(snap)
+		if err == nil {
+			err = f.store(ctx, snap, o.Parquet)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)
 		}
 		if f.size > 0 {
