@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/apache/iceberg-go/table"
 
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 )
 
 // Properties of Ledger's snapshots: the files have the records from the one to below the other. In the
@@ -73,8 +75,8 @@ func history(t *table.Table, s source) (last iceberg.Properties, change *table.S
 	return t.Properties(), change
 }
 
-// liveFiles returns the data files of the current snapshot by canonical URL. A file that is listed twice
-// and a delete file are ErrChanged.
+// liveFiles returns the data files of the current snapshot by canonical URL. A file that is listed twice,
+// a delete file and a missing manifest are ErrChanged.
 func (c *catalog) liveFiles(ctx context.Context, t *table.Table) (map[string]iceberg.DataFile, error) {
 	live, fs := make(map[string]iceberg.DataFile), c.files(ctx)
 	if t.CurrentSnapshot() == nil {
@@ -82,12 +84,12 @@ func (c *catalog) liveFiles(ctx context.Context, t *table.Table) (map[string]ice
 	}
 	manifests, err := t.CurrentSnapshot().Manifests(fs)
 	if err != nil {
-		return nil, err
+		return nil, manifestError(err)
 	}
 	for _, m := range manifests {
 		for entry, err := range m.Entries(fs, true) {
 			if err != nil {
-				return nil, err
+				return nil, manifestError(err)
 			}
 			f := entry.DataFile()
 			url := canonical(f.FilePath())
@@ -101,6 +103,14 @@ func (c *catalog) liveFiles(ctx context.Context, t *table.Table) (map[string]ice
 		}
 	}
 	return live, nil
+}
+
+// manifestError adds ErrChanged to the error of a manifest that was deleted or hidden.
+func manifestError(err error) error {
+	if errors.Is(err, bucket.ErrNotFound) {
+		return fmt.Errorf("%w: %w", ErrChanged, err)
+	}
+	return err
 }
 
 // checkShape returns ErrChanged unless files with the schema want can be added to the table.

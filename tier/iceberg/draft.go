@@ -9,6 +9,8 @@ import (
 
 	"github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/table"
+
+	"example.com/ledger/tier/bucket"
 )
 
 // snapshotsKept is how long older snapshots stay that no ref names: queries may be reading them.
@@ -155,7 +157,9 @@ func (d *draft) cleanUp(ctx context.Context, next table.Metadata) error {
 		if err == nil {
 			err = table.NewRemoveSnapshotsUpdate(d.expired, true).PostCommit(ctx, d.base, after)
 		}
-		errs = append(errs, err)
+		if !errors.Is(err, bucket.ErrNotFound) { // a snapshot from before a rebuild may lack its manifests
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }

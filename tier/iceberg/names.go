@@ -9,11 +9,23 @@ import (
 
 	"github.com/apache/iceberg-go"
 
+	"example.com/ledger/tier/bucket"
 	"example.com/ledger/tier/tables"
 )
 
 // updateNames keeps a table of each name file, and returns the URLs of the versions that it committed.
+// It checks again after a commit, which may have replaced the newer names of a concurrent run.
 func updateNames(ctx context.Context, a *tables.Archive) (urls []string, err error) {
+	for range attempts {
+		committed, err := updateNamesOnce(ctx, a)
+		if urls = append(urls, committed...); err != nil || len(committed) == 0 {
+			return urls, err
+		}
+	}
+	return urls, nil
+}
+
+func updateNamesOnce(ctx context.Context, a *tables.Archive) (urls []string, err error) {
 	list, err := a.NameFiles(ctx)
 	if err != nil {
 		return nil, err
@@ -46,16 +58,15 @@ func (c *catalog) replaceNames(ctx context.Context, f tables.NameFile) (string, 
 		return "", err
 	}
 	d, key := &draft{c: c, base: base}, fmt.Sprintf("%s/data/%x.parquet", c.folder, sha256.Sum256(f.Content))
+	current := false
 	if d.checkShape(s) == nil {
 		live, err := c.liveFiles(ctx, base)
-		if len(live) == 1 && live[c.o.URL(key)] != nil || err != nil && !errors.Is(err, ErrChanged) {
+		if err != nil && !errors.Is(err, ErrChanged) {
 			return "", err
 		}
+		current = len(live) == 1 && live[c.o.URL(key)] != nil
 	}
-	if err := c.owner(ctx); err != nil {
-		return "", err
-	}
-	if err := c.o.Put(ctx, key, f.Content); err != nil { // a copy, because the name file is replaced in place
+	if err := c.ensure(ctx, key, f.Content); err != nil || current { // a copy: the name file is replaced in place
 		return "", err
 	}
 	d.reset(s)
@@ -66,4 +77,15 @@ func (c *catalog) replaceNames(ctx context.Context, f tables.NameFile) (string, 
 		return "", err
 	}
 	return d.commit(ctx)
+}
+
+// ensure stores an object unless it exists.
+func (c *catalog) ensure(ctx context.Context, key string, content []byte) error {
+	if _, err := c.o.Head(ctx, key); !errors.Is(err, bucket.ErrNotFound) {
+		return err
+	}
+	if err := c.owner(ctx); err != nil {
+		return err
+	}
+	return c.o.Put(ctx, key, content)
 }

@@ -26,8 +26,8 @@ import (
 	"example.com/ledger/tier/tables"
 )
 
-// ErrChanged means that the table's rows, columns or location are not those that Ledger gave it. Nothing was
-// committed. Roll the change back with the other engine, or use Options.Rebuild.
+// ErrChanged means that the table's rows, columns, manifests or location are not those that Ledger gave it. Nothing
+// was committed. Roll the change back with the other engine, or use Options.Rebuild.
 var ErrChanged = errors.New("the table was changed outside Ledger")
 
 // attempts is how often an update starts again because another writer committed first.

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -53,13 +55,18 @@ func main() {
 		fmt.Fprintln(os.Stderr, "ledger-iceberg: --rebuild runs once: leave out --every")
 		os.Exit(2)
 	}
+	if err := checkDirs(flags.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "ledger-iceberg:", err)
+		os.Exit(2)
+	}
+	tier.SetDefaultLogger(slog.New(slog.NewTextHandler(os.Stderr, nil)))
 	files, o := tables.Options{Records: *records, Remainder: *remainder}, iceberg.Options{Rebuild: *rebuild}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	for {
 		failed := false
 		for _, dir := range flags.Args() {
-			if err := update(ctx, dir, files, o); err != nil && ctx.Err() == nil {
+			if err := update(ctx, dir, files, o); err != nil && (ctx.Err() == nil || *every == 0) {
 				fmt.Fprintln(os.Stderr, "ledger-iceberg:", err)
 				failed = true
 			}
@@ -75,6 +82,20 @@ func main() {
 		case <-time.After(*every):
 		}
 	}
+}
+
+// checkDirs refuses URLs, and flags after the first directory, before anything is written.
+func checkDirs(dirs []string) error {
+	for _, dir := range dirs {
+		switch _, err := os.Lstat(dir); {
+		case err == nil:
+		case strings.HasPrefix(dir, "-"):
+			return fmt.Errorf("%q must come before the directories", dir)
+		case strings.Contains(dir, "://"):
+			return fmt.Errorf("%q is a URL, but a local path is required: run it on the server's directory", dir)
+		}
+	}
+	return nil
 }
 
 // update brings the table of one stream or set up to date. The table gets the files that exist even if
