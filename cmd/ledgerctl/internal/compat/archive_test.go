@@ -97,6 +97,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"55d127a": {"level 2", "Raft log 1"},
 		"15ac80d": {"level 4", "partitions.json 1"},
 		"84b67b8": {"level 5", "owners.json 1", "addresses.json 1"},
+		"0578aa0": {"level 6", "root 2", "tail 1"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {

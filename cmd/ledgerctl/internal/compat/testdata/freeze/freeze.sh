@@ -73,6 +73,11 @@ sessions() {
 	create node/fills
 	killed sessions
 }
+tiers() {
+	create node/fills
+	mkdir bucket
+	killed tiers "file://$PWD/bucket"
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -99,3 +104,4 @@ freeze 55d127a node packed
 freeze a7945b9 node packed
 freeze 15ac80d sets
 freeze 84b67b8 sessions
+freeze 0578aa0 tiers

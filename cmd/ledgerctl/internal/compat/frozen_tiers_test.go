@@ -1,0 +1,26 @@
+//go:build unix
+
+package compat
+
+import "testing"
+
+const frozenTiers = "0578aa0-tiers"
+
+func TestFrozenClusterTier(t *testing.T) {
+	p := unpack(t, frozenTiers)
+	p.run("tier restore file://$PWD/bucket restored")
+	p.expectRecords("restored/fills", 0, stored)
+
+	// The stored URL is an absolute path. The bucket's owner is still this cluster.
+	s := p.serve("node --node " + freeAddress(t))
+	url := "ledger://" + s.wire + "/fills"
+	p.run("tier set node/fills file://$PWD/bucket")
+	p.appendRecords(url, stored, extended)
+	p.expectRecords(url, 0, extended)
+	p.run("seal " + url)
+	p.run("tier upload node/fills")
+	p.run("tier verify --deep node/fills")
+	s.stop()
+	p.run("tier restore file://$PWD/bucket again")
+	p.expectRecords("again/fills", 0, extended)
+}
