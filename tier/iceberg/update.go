@@ -45,8 +45,12 @@ type Report struct {
 	Added, Removed int        // files
 	First, End     stream.Seq // the table has the records from First to below End; zero for a set
 	Metadata       string     // URL of the newest version
+}
 
-	Names []string // of UpdateArchive: URLs of the newest versions of the name tables that changed
+// A Result is what UpdateArchive did.
+type Result struct {
+	Report
+	Names []string // URLs of the newest versions of the name tables that changed
 }
 
 // Update brings the table up to the files that the bucket's newest root lists: new ones are
@@ -68,15 +72,14 @@ func Update(ctx context.Context, t *tier.Tier, s *schema.Schema, name string) (R
 
 // UpdateArchive is Update for a stream or a set. The table of a set has the files of all partitions, which
 // must be in one bucket. Each name file of the archive becomes a table, too, in the folder of the file's name.
-func UpdateArchive(ctx context.Context, a *tables.Archive, o Options) (Report, error) {
+func UpdateArchive(ctx context.Context, a *tables.Archive, o Options) (Result, error) {
 	m, err := mirrorOf(ctx, a, o)
 	if err != nil {
-		return Report{}, err
+		return Result{}, err
 	}
 	names, namesErr := updateNames(ctx, a) // first, so that every visible code has its name
 	report, err := m.update(ctx)
-	report.Names = names
-	return report, errors.Join(err, namesErr)
+	return Result{report, names}, errors.Join(err, namesErr)
 }
 
 // A mirror keeps a table equal to the files of some streams.

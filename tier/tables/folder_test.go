@@ -155,8 +155,8 @@ func TestGapsAreReported(t *testing.T) {
 	check(t, err)
 	f.grow(0)
 	r := f.update(remainder)
-	if _, rows := f.read("parquet/"); len(rows) != 136 || len(r.Missing) != 1 ||
-		r.Missing[0] != (stream.DroppedError{From: 64, To: 128, Reason: metafile.ReasonRetention}) {
+	if _, rows := f.read("parquet/"); len(rows) != 136 || r.Missing != 64 || len(r.Gaps) != 1 ||
+		r.Gaps[0] != (stream.DroppedError{From: 64, To: 128, Reason: metafile.ReasonRetention}) {
 		t.Errorf("%d rows, %+v", len(rows), r)
 	}
 }

@@ -85,14 +85,15 @@ func (f *fixture) grow(n int) {
 }
 
 // try runs Update with a reader that has no Remote.
-func (f *fixture) try(o tables.Options) (tables.Report, error) {
+func (f *fixture) try(o tables.Options) (tables.StreamResult, error) {
 	r, err := stream.OpenReader(f.dir)
 	check(f.T, err)
 	defer r.Close()
-	return tables.Update(f.Context(), f.tier, r, o)
+	result, err := tables.Of(f.tier, r).Update(f.Context(), o)
+	return result.Streams[0], err
 }
 
-func (f *fixture) update(o tables.Options) tables.Report {
+func (f *fixture) update(o tables.Options) tables.StreamResult {
 	f.Helper()
 	report, err := f.try(o)
 	check(f.T, err)

@@ -13,7 +13,7 @@ import (
 )
 
 // restore stores deleted files again, with the bytes that the root lists.
-func (m member) restore(ctx context.Context, lost []tier.Table, o Options, report *Report) (errs error) {
+func (m member) restore(ctx context.Context, lost []tier.Table, o Options, report *StreamResult) (errs error) {
 	for _, b := range lost {
 		err := m.copyHidden(ctx, b)
 		if err != nil {

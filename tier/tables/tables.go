@@ -34,9 +34,15 @@ type Report struct {
 	Bytes int64
 	End   stream.Seq // the files have the records below
 
-	Folder  string                // URL of the files' folder
-	Waiting uint64                // records from End on that the bucket has
-	Missing []stream.DroppedError // ranges that this run passed and that neither the stream nor the bucket has
+	Folder  string // URL of the files' folder
+	Waiting uint64 // records from End on that the bucket has
+	Missing uint64 // records that this run passed and that neither the stream nor the bucket has
+}
+
+// A StreamResult is what Archive.Update did for one stream.
+type StreamResult struct {
+	Report
+	Gaps []stream.DroppedError // the ranges of the Missing records
 }
 
 // Update writes the files that are missing for the whole ranges that the bucket has, and the names.
@@ -45,19 +51,19 @@ type Report struct {
 // Other errors are those of the Tier, of reading, and of the folder for temporary files.
 func Update(ctx context.Context, t *tier.Tier, r *stream.Reader, o Options) (Report, error) {
 	result, err := Of(t, r).Update(ctx, o)
-	return result.Streams[0], err
+	return result.Streams[0].Report, err
 }
 
 // A Result is what Archive.Update did.
 type Result struct {
-	Streams []Report // one for a stream, or one for each partition
-	Names   []string // URLs of the name files
+	Streams []StreamResult // one for a stream, or one for each partition
+	Names   []string       // URLs of the name files
 }
 
 // Update is the function Update for all streams of the archive. If a partition fails, the others are
 // still updated; the result is valid after an error, too.
 func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
-	result := Result{Streams: make([]Report, len(a.members))}
+	result := Result{Streams: make([]StreamResult, len(a.members))}
 	errs, due := make([]error, len(a.members)), make([]work, len(a.members))
 	var readable []member
 	for i, m := range a.members {
@@ -98,7 +104,7 @@ type work struct {
 }
 
 // begin settles the folder, and advances the report to the end of the listed files.
-func (m member) begin(ctx context.Context, report *Report) (work, error) {
+func (m member) begin(ctx context.Context, report *StreamResult) (work, error) {
 	lost, err := m.tier.SettleTables(ctx)
 	if err != nil {
 		return work{}, err
@@ -131,7 +137,7 @@ func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
 
 // update writes the files from report.End up to end. If a concurrent run adds a file first, it continues
 // after that file.
-func (m member) update(ctx context.Context, end stream.Seq, o Options, report *Report) error {
+func (m member) update(ctx context.Context, end stream.Seq, o Options, report *StreamResult) error {
 	for o.nextEnd(report.End, end) > report.End {
 		err := m.read(ctx, func(snap *stream.Snapshot) error { return m.write(ctx, snap, end, o, report) })
 		if err != nil && !errors.Is(err, stream.ErrRange) {
@@ -145,7 +151,8 @@ func (m member) update(ctx context.Context, end stream.Seq, o Options, report *R
 	return nil
 }
 
-func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq, o Options, report *Report) error {
+func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq, o Options,
+	report *StreamResult) error {
 	for to := o.nextEnd(report.End, end); to > report.End; to = o.nextEnd(to, end) {
 		f := &file{tier: m.tier, from: report.End, to: to}
 		err := f.checkEnd(snap)
@@ -159,7 +166,10 @@ func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq
 			report.Files++
 			report.Bytes += f.size
 		}
-		report.Missing = append(report.Missing, f.missing...)
+		for _, gap := range f.missing {
+			report.Missing += uint64(gap.To - gap.From)
+		}
+		report.Gaps = append(report.Gaps, f.missing...)
 		report.End, report.Waiting = to, uint64(end-to)
 	}
 	return nil

@@ -116,7 +116,7 @@ func update(ctx context.Context, dir string, files tables.Options, o iceberg.Opt
 		if archive.IsSet() {
 			where = partition.Dir(dir, i)
 		}
-		for _, gap := range r.Missing {
+		for _, gap := range r.Gaps {
 			fmt.Fprintf(os.Stderr, "warning: %s: the table lacks records [%d, %d): %s\n",
 				where, gap.From, gap.To, gap.Reason)
 		}

@@ -58,11 +58,11 @@ ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
 }
 
 // noteTables reports the files of one stream.
-func (a *app) noteTables(label string, r tables.Report) {
+func (a *app) noteTables(label string, r tables.StreamResult) {
 	if r.Folder == "" { // the bucket could not be read
 		return
 	}
-	for _, gap := range r.Missing {
+	for _, gap := range r.Gaps {
 		a.warnTier("%sthe tables lack records %s: %s", label, seqRange(uint64(gap.From), uint64(gap.To)), gap.Reason)
 	}
 	a.note("%swrote %s, %s; they have the records below %d", label, plural(uint64(r.Files), "file"),
