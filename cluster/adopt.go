@@ -179,7 +179,8 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 // fenced until it adopts the bucket, as the stream was.
 func ownerIn(fsys disk.FS, dir string) (o tierapi.Owner) {
 	path := filepath.Join(dir, metafile.Tier, tierapi.StateFile)
-	if b, err := streamdir.Read(fsys, path, streamdir.SmallMax); err != nil || metafile.DecodeSidecar(path, b, &o) != nil {
+	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
+	if err != nil || metafile.DecodeSidecar(path, b, &o) != nil {
 		return tierapi.Owner{}
 	}
 	return o

@@ -72,7 +72,9 @@ func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) 
 // bucket has records that the cluster lacks.
 func (n *Node) AdoptTier(ctx context.Context, name string) error {
 	_, err := n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) {
-		return TierReport{}, j.withCut(ctx, func(c tierapi.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
+		return TierReport{}, j.withCut(ctx, func(c tierapi.Cut) error {
+			return j.bucket.inOrder(j.bucket.Adopt(ctx, c))
+		})
 	})
 	return err
 }

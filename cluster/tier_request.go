@@ -127,7 +127,8 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 		}
 	}()
 	if stopped(fsys, folder) {
-		return TierReport{}, fmt.Errorf("%w: the node in %s is not running; start it, or use another node", ErrClosed, root)
+		return TierReport{}, fmt.Errorf("%w: the node in %s is not running; start it, or use another node",
+			ErrClosed, root)
 	}
 	if err := disk.Replace(fsys, path(tierRequestPrefix), disk.Content(b)); err != nil {
 		return TierReport{}, fmt.Errorf("cannot ask the node: %w", err)
@@ -145,7 +146,8 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 			return decodeResponse(b)
 		}
 		if time.Since(began) > tierPickup && fsys.Remove(path(tierRequestPrefix)) == nil {
-			return TierReport{}, fmt.Errorf("%w: the node in %s did not respond; it may run an older release", ErrLevel, root)
+			return TierReport{}, fmt.Errorf("%w: the node in %s did not respond; it may run an older release",
+				ErrLevel, root)
 		}
 		if stopped(fsys, folder) {
 			return TierReport{}, fmt.Errorf("%w: the node in %s stopped; run the command again", ErrUnknown, root)

@@ -268,7 +268,8 @@ func TestTierOfASet(t *testing.T) {
 	b.ok(n.CreatePartitions(b.ctx, "set", smallOrders, 2, "n"))
 	b.is(n.SetTier(b.ctx, "set@1", s.String()), stream.ErrOption)
 	b.ok(b.nodes[follower].Barrier(b.ctx))
-	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[follower], "set"), TierRequest{Action: SetTier, Settings: s.String()})
+	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[follower], "set"),
+		TierRequest{Action: SetTier, Settings: s.String()})
 	b.ok(err)
 	b.keep("set", keepOne)
 	b.ok(n.Grow(b.ctx, "set", 3))
@@ -407,7 +408,7 @@ func TestTierRefusals(t *testing.T) {
 		_, err := b.leader().RaiseLevel(b.ctx)
 		return err == nil
 	})
-	for _, r := range []TierRequest{{Action: "mend"}, {Action: UploadTier}, {Action: ExpireTier},
+	for _, r := range []TierRequest{{Action: "unknown"}, {Action: UploadTier}, {Action: ExpireTier},
 		{Action: SetTier, Settings: "{"}, {Action: SetTier, Settings: `{"url":"ftp://x"}`}} {
 		_, err := RequestTier(b.ctx, dir, r)
 		b.is(err, stream.ErrOption)
@@ -417,10 +418,11 @@ func TestTierRefusals(t *testing.T) {
 	b.ok(err)
 	b.equal(len(left), 0)
 
-	// The log refuses a drop that the bucket has not confirmed, whoever proposes it.
+	// The log refuses a drop that the bucket has not confirmed, from any proposer.
 	j := b.job(b.leader())
 	for d, want := range map[state.Dropped]error{
-		{To: 64}: state.ErrTierChanged, {To: 64, Tier: 2}: state.ErrTierChanged, {To: 100, Tier: 1}: state.ErrNotUploaded,
+		{To: 64}: state.ErrTierChanged, {To: 64, Tier: 2}: state.ErrTierChanged,
+		{To: 100, Tier: 1}: state.ErrNotUploaded,
 	} {
 		b.is(j.e.n.simpleJSON(b.ctx, j.e, "orders", command.Command{Kind: command.Drop, Stream: j.l.number}, d), want)
 	}

@@ -88,7 +88,8 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 				case <-ctx.Done():
 				case <-turn.begun:
 				}
-				j.repeat(ctx, time.Duration(schedule.TailSeconds)*e.n.o.tailUnit, func() error { return j.shipTail(ctx) })
+				interval := time.Duration(schedule.TailSeconds) * e.n.o.tailUnit
+				j.repeat(ctx, interval, func() error { return j.shipTail(ctx) })
 			})
 		}
 	}

@@ -166,7 +166,7 @@ func (t *Tier) deleteRoots(ctx context.Context, newest *Root) error {
 		}
 	}
 	if errors.Is(err, bucket.ErrLocked) {
-		return nil // a later expiry goes on
+		return nil // a later expiry continues
 	}
 	return err
 }

@@ -28,7 +28,8 @@ func (t *Tier) Objects(folder string) *Objects { return &Objects{t, folder + "/"
 func (t *Tier) SetObjects(set [16]byte, folder string) *Objects {
 	o := t.o
 	o.requests = nil // the stream's bucket already counts them
-	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info, store: newStore(t.store.visible(), metafile.FormatID(set), o)}
+	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info,
+		store: newStore(t.store.visible(), metafile.FormatID(set), o)}
 	return shared.Objects(folder)
 }
 

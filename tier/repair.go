@@ -74,7 +74,7 @@ func (r *repair) run(ctx context.Context) error {
 	base := r.root.clone()
 	base.Number, base.Parts, base.Entries = r.number(), nil, slices.Clone(r.entries)
 	for _, hole := range r.holes(local.drops) {
-		base.End = max(base.End, hole.To) // what cannot be filled stays a hole, and uploads go on after it
+		base.End = max(base.End, hole.To) // what cannot be filled stays a hole, and uploads continue after it
 	}
 	holes := r.holes(local.drops).Add(base.End, max(base.End, local.end))
 	for _, hole := range holes {

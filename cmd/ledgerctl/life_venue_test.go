@@ -98,7 +98,8 @@ func (v *venue) until(what string, done func() bool) {
 func (v *venue) awaitVoters() (leader int) {
 	v.until("all nodes vote", func() bool {
 		out, _ := ledgerctl(v.t, "cluster", "status", v.url("")).Output() // it fails without a leader
-		leader = slices.IndexFunc(linesOf(string(out)), func(row string) bool { return strings.Contains(row, ",leader,") })
+		rows := linesOf(string(out))
+		leader = slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, ",leader,") })
 		return leader > 0 && strings.Count(string(out), ",voter,up,") == 2
 	})
 	return leader - 1

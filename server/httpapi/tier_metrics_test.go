@@ -1,12 +1,15 @@
 package httpapi
 
 import (
+	"errors"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -43,5 +46,38 @@ func TestMetricsOfAClosedTieredStream(t *testing.T) {
 	}
 	if open := a.h.registry.Open(); len(open) > 0 {
 		t.Errorf("the scrape opened %v", open)
+	}
+}
+
+// A node reports what the alerts need while its bucket is down, without a client.
+func TestMetricsOfANodeWithoutItsBucket(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	root, bucket, s, ctx := t.TempDir(), filepath.Join(t.TempDir(), "bucket"), tradeSchema(t), t.Context()
+	node, err := cluster.Create(root, cluster.Options{Listen: "127.0.0.1:0",
+		ElectionTimeout: cluster.ElectionTimeoutMin, Tier: tier.ServeCluster(tier.Options{Patience: -1})})
+	must(err)
+	t.Cleanup(func() { must(node.Close()) })
+	must(errors.Join(node.Barrier(ctx), os.Mkdir(bucket, 0o750)))
+	must(node.Create(ctx, "cold", cluster.StreamOptions{Schema: s, Capacity: 8}))
+	must(node.SetTier(ctx, "cold", tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}.String()))
+	_, err = node.UploadTier(ctx, "cold")
+	must(errors.Join(err, os.Rename(bucket, bucket+".away")))
+	_, _, err = node.Append(ctx, "cold", trades(t, s, 0, 9))
+	must(err)
+
+	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{Access: server.TokenAccess(token)})
+	want := regexp.MustCompile(`(?s)ledger_tier_failures_total{stream="cold"} [1-9].*` +
+		`ledger_tier_lag_records{stream="cold"} 9\n.*ledger_tier_lag_seconds{stream="cold"} [\d.]*[1-9]`)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		if got := a.get("/metrics"); want.MatchString(got) {
+			return
+		} else if time.Now().After(deadline) {
+			t.Fatalf("no failure and lag in:\n%s", got)
+		}
 	}
 }

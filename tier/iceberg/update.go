@@ -112,7 +112,7 @@ func mirrorOf(ctx context.Context, a *tables.Archive, o Options) (*mirror, error
 		keep: snapshotsKept}, err
 }
 
-// change calls f, again if another writer commits first, and then mends the hint.
+// change calls f, again if another writer commits first, and then corrects the hint.
 func (c *catalog) change(ctx context.Context, f func() error) error {
 	err := f()
 	for n := 1; n < attempts && errors.Is(err, table.ErrCommitFailed); n++ {
