@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -45,21 +44,6 @@ type binder struct {
 	filled  map[string]bool
 }
 
-// column returns the number of a column, −1 for none.
-func (b *binder) column(name string) (int, error) {
-	i := slices.Index(b.columns, name)
-	switch {
-	case name == "":
-		return -1, nil
-	case i < 0:
-		return 0, fmt.Errorf("no column %q; it has %s", name, strings.Join(b.columns, ", "))
-	case slices.Contains(b.columns[i+1:], name):
-		return 0, fmt.Errorf("the column %q appears twice", name)
-	}
-	b.used[i] = true
-	return i, nil
-}
-
 // bind finds the column and the field of each rule.
 func (r *rowReader) bind(p Preset) error {
 	b := &binder{r: r, columns: r.table.columns(), used: map[int]bool{}, filled: map[string]bool{}}
@@ -92,22 +76,6 @@ func (r *rowReader) bind(p Preset) error {
 		}
 	}
 	return b.check(p)
-}
-
-// sameConv is the conversion of a column that has the name of its field.
-func (r *rowReader) sameConv(f schema.Field) Conv {
-	t, columnar := r.table.(*columnarTable)
-	switch {
-	case f.IsTime():
-		return Time(walltime.Format{})
-	case columnar && t.coded && r.env.dict.Has(f.Name):
-		return Conv{about: "number", bind: func(*env, schema.Field) (convert, error) {
-			return nil, fmt.Errorf("its numbers in %s stand for texts that a segment doesn't have: export Parquet, or leave the field out with --map %[1]s=", f.Name)
-		}}
-	case columnar && t.isText(f.Name), !columnar && r.env.dict.Has(f.Name):
-		return TextOrNone()
-	}
-	return Decimal()
 }
 
 // rule binds one rule. One whose field the stream lacks, and need not have, is passed

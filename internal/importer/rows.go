@@ -184,57 +184,6 @@ func (r *rowReader) wanted(cells []string) bool {
 	return true
 }
 
-// record fills rec from a row's cells.
-func (r *rowReader) record(rec []byte, cells []string) *RowError {
-	clear(rec)
-	for i := range r.bindings {
-		b := &r.bindings[i]
-		var v int64
-		var err error
-		text, other := "", ""
-		if b.from >= 0 {
-			text = cells[b.from]
-		}
-		if b.other >= 0 {
-			other = cells[b.other]
-		}
-		switch {
-		case b.same >= 0:
-			v = r.values[b.same]
-		case b.empty && text == "":
-			v = b.emptyValue
-		default:
-			v, err = b.convert(text, other)
-		}
-		r.values[i] = v
-		if err == nil {
-			if b.field == timeField {
-				schema.PutTime(rec, v)
-			} else {
-				err = r.schema.PutBits(rec, b.field, v)
-			}
-		}
-		if err != nil {
-			return &RowError{Column: b.rule.From, Text: text, Err: err}
-		}
-	}
-	if r.steps != nil {
-		if err := r.steps.See(rec); err != nil {
-			return &RowError{Column: r.columnOf("px"), Err: err}
-		}
-	}
-	return nil
-}
-
-func (r *rowReader) columnOf(field string) string {
-	for _, b := range r.bindings {
-		if b.rule.To == field {
-			return b.rule.From
-		}
-	}
-	return ""
-}
-
 // reject sets a row aside.
 func (r *rowReader) reject(e *RowError) error {
 	r.rejected++
