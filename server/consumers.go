@@ -71,15 +71,20 @@ func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position,
 // consumerOfNode is Consumer for a stream of a cluster.
 func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	heard uint64) (p stream.Position, moves uint64, err error) {
-	timeout := replicateTimeout
-	if m.Action == wire.ActionPosition {
-		timeout = leaderTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	c := h.pinned().Consumer(m.Name, heard)
+	if m.Action == wire.ActionPosition {
+		err = h.registry.throughLeader(ctx, func(ctx context.Context) (err error) {
+			p, err = c.Position(ctx)
+			return err
+		})
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = unconfirmedError{"the position of the consumer " + m.Name}
+		}
+		return p, c.Moves(), fromCluster(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	defer cancel()
 	switch m.Action {
-	case wire.ActionPosition:
 	case wire.ActionCommit:
 		err = c.Commit(ctx, stream.Seq(m.Value))
 	case wire.ActionReset:
@@ -95,14 +100,7 @@ func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	if err == nil {
 		p, err = c.Position(ctx)
 	}
-	if m.Action == wire.ActionPosition {
-		moves = c.Moves()
-	}
-	switch {
-	case !errors.Is(err, context.DeadlineExceeded):
-	case m.Action == wire.ActionPosition:
-		return p, moves, unconfirmedError{"the position of the consumer " + m.Name}
-	default: // the change may have been made before the quorum was lost
+	if errors.Is(err, context.DeadlineExceeded) { // the change may have been made before the quorum was lost
 		return p, moves, fmt.Errorf("%w: no quorum responded in time", wire.ErrFateUnknown)
 	}
 	return p, moves, fromCluster(err)

@@ -85,6 +85,8 @@ type Registry struct {
 	// own opens a stream to write: stream.Open, but on another disk in tests.
 	own func(dir string, o stream.OpenOptions) (*stream.Stream, error)
 
+	leaderTimeout time.Duration // shorter in tests
+
 	producers producers
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
@@ -133,7 +135,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	}
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
-		slots: make(chan struct{}, opensTogether), own: stream.Open,
+		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,
 		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}

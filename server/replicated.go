@@ -13,9 +13,6 @@ import (
 	"example.com/ledger/wire"
 )
 
-// leaderTimeout bounds how long a request waits for a cluster that has no leader.
-const leaderTimeout = 2 * time.Second
-
 // fromCluster turns the errors of package cluster into those that cross the wire.
 func fromCluster(err error) error {
 	var leader *cluster.LeaderError
@@ -54,9 +51,7 @@ func (r *Registry) fresh(ctx context.Context, most time.Duration) error {
 	if node == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
-	defer cancel()
-	return fromCluster(node.Fresh(ctx, most))
+	return fromCluster(r.throughLeader(ctx, func(ctx context.Context) error { return node.Fresh(ctx, most) }))
 }
 
 // Staleness returns how old at most what is read here is, if the server is a cluster's node and knows.
@@ -120,9 +115,7 @@ func (h *Handle) Consumers() ([]stream.ConsumerInfo, error) {
 
 // catchUp waits until the node has all that was acknowledged anywhere, and reports whether it has.
 func (r *Registry) catchUp() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), leaderTimeout)
-	defer cancel()
-	return r.o.Node.Barrier(ctx) == nil
+	return r.throughLeader(context.Background(), r.o.Node.Barrier) == nil
 }
 
 // appendReplicated appends a group to a stream of a cluster. It returns when a majority has the
@@ -225,10 +218,11 @@ func (h *Handle) appendByNode(ctx context.Context, recs []byte,
 }
 
 // newestInCluster returns the number of a producer's newest batch.
-func (h *Handle) newestInCluster(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
-	defer cancel()
-	newest, err := h.registry.o.Node.Producer(ctx, h.Name(), id)
+func (h *Handle) newestInCluster(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
+	err = h.registry.throughLeader(ctx, func(ctx context.Context) (err error) {
+		newest, err = h.registry.o.Node.Producer(ctx, h.Name(), id)
+		return err
+	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return 0, &wire.LeaderError{} // nobody leads: another node may know more
 	}

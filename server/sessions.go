@@ -15,11 +15,11 @@ import (
 // producer's seat on this server, or nil.
 func (s *seat) openSession(ctx context.Context, h *Handle, m *wire.Open, old *seat) error {
 	if node := h.registry.o.Node; node != nil {
-		ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
-		defer cancel()
-		var err error
-		s.replicated, err = node.Pin(h.Name(), h.entry.id).OpenSession(ctx, cluster.SessionOptions{
-			Producer: m.Producer, Instance: m.Instance, Takeover: m.Takeover, New: m.Fresh, Active: s.active})
+		err := h.registry.throughLeader(ctx, func(ctx context.Context) (err error) {
+			s.replicated, err = node.Pin(h.Name(), h.entry.id).OpenSession(ctx, cluster.SessionOptions{
+				Producer: m.Producer, Instance: m.Instance, Takeover: m.Takeover, New: m.Fresh, Active: s.active})
+			return err
+		})
 		if errors.Is(err, context.DeadlineExceeded) {
 			return &wire.LeaderError{} // nobody leads: another node may know more
 		}

@@ -1,0 +1,37 @@
+package server
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"testing"
+
+	"example.com/ledger/wire"
+)
+
+// TestBusyLeaderKeepsRequests makes every request take longer than a follower would wait.
+func TestBusyLeaderKeepsRequests(t *testing.T) {
+	s := startSite(t, newRoot(t, "a"), true)
+	r, ctx := s.server.registry, bounded(t)
+	r.leaderTimeout = 0
+	c, ops := s.raw("ops"), user{name: "ops", can: "rwam"}
+	c.open(&wire.Open{Name: "a"})
+	for _, p := range new(model).probes(ops, 0, rand.New(rand.NewPCG(1, 1))) {
+		if needsLeader(p.request) {
+			check(t, pipeline(c, ops, []probe{p}))
+		}
+	}
+	check(t, r.fresh(ctx, 0))
+	check(t, r.confirm("anything"))
+}
+
+func needsLeader(m wire.Message) bool {
+	switch m := m.(type) {
+	case *wire.Open:
+		return m.Takeover
+	case *wire.Commit:
+		return m.Action == wire.ActionPosition
+	case *wire.Call:
+		return bytes.Contains(m.JSON, []byte(`"op":"producer"`))
+	}
+	return false
+}
