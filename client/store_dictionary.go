@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/wire"
 )
@@ -22,17 +23,33 @@ type dictionaryCache struct {
 
 // Dictionary implements report.Source. The server sends it only if it has changed.
 func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
-	c, r := &s.d.codes, s.read(wirecall.OpDictionary)
-	var got wirecall.Dictionary
-	var from *link
-	err := s.d.attempt(ctx, func(l *link) error {
+	return s.dictionary(ctx, false)
+}
+
+// DictionaryOnDemand is Dictionary without the entries of large fields, which are requested when needed.
+func (s source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.dictionary(ctx, true)
+}
+
+// askDictionary sends a request about the dictionary, and returns the link that responded.
+func (s source) askDictionary(ctx context.Context, r *wirecall.Request, value any) (from *link, err error) {
+	c := &s.d.codes
+	err = s.d.attempt(ctx, func(l *link) error {
 		c.mu.Lock()
 		if r.Tag, from = c.tag, l; l != c.link { // this node may lack the codes of records from the last one
 			r.MaxStaleness = new(time.Duration)
 		}
 		c.mu.Unlock()
-		return l.invoke(ctx, r, into(&got))
+		return l.invoke(ctx, *r, into(value))
 	})
+	return from, err
+}
+
+func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Dictionary, error) {
+	c, r := &s.d.codes, s.read(wirecall.OpDictionary)
+	r.Brief = brief
+	var got wirecall.Dictionary
+	from, err := s.askDictionary(ctx, &r, &got)
 	if errors.Is(err, errLegacy) {
 		got, err = s.d.members()[0].legacyDictionary(ctx)
 	}
@@ -52,6 +69,13 @@ func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) 
 	}
 	for _, field := range got.Closed {
 		d.Close(field)
+	}
+	for field, count := range got.Omitted {
+		dictionaries.SetSource(d, field, &remoteEntries{ctx: ctx, source: s, field: field, count: max(count, 0),
+			entries: map[int]dictfile.Entry{}, indexes: map[string]int{}})
+	}
+	if len(got.Omitted) > 0 {
+		return d, nil
 	}
 	if c.tag = got.Tag; c.newest == nil || !covers(c.newest, d) {
 		c.newest = d

@@ -167,6 +167,9 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
+		if err == nil { // the state has JSON, which nodes of every release read
+			b, err = metafile.DictionaryAsJSON(filepath.Join(dir, name), b)
+		}
 		if err != nil {
 			return err
 		}
@@ -201,6 +204,9 @@ func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 	if err != nil || p.set == nil {
 		return err
 	}
+	if b, err = metafile.DictionaryAsJSON(path, b); err != nil {
+		return err
+	}
 	merged, conflicts, err := metafile.MergeDictionaries(p.dictionary, b)
 	if len(conflicts) > 0 {
 		return fmt.Errorf("%w: a replicated set has one dictionary, but the partitions' codes differ in %v",
@@ -210,7 +216,7 @@ func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 		p.dictionary, err = metafile.CopyDictionary(path, merged, metafile.FormatID(p.infos[0].ID))
 	}
 	if err == nil {
-		p.dictionary, err = state.MergeDetails(p.dictionary, d)
+		p.dictionary, err = state.MergeDetails(p.dictionary, p.infos[0].ID, d)
 	}
 	return err
 }

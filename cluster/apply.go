@@ -199,7 +199,7 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case command.Consumer:
 			a.e.shown.set(o.Stream)
 		case command.Learn, command.Intern: // before any record that holds the numbers
-			err = a.sidecars(o.Stream.Group())
+			err = a.e.store.Learn(o.Stream, o.Field, o.Changed)
 		case command.Sums:
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
 		case command.Remove, command.RemoveSet:
@@ -230,21 +230,14 @@ func (a *applier) create(streams []*state.Stream) error {
 			a.e.shown.set(st)
 		}
 	}
-	if err := a.sidecars(streams); err != nil {
-		return err
-	}
-	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
-	if x := streams[0].Set(); x != nil {
-		return a.e.store.WriteLayout(x)
-	}
-	return nil
-}
-
-func (a *applier) sidecars(streams []*state.Stream) error {
 	for _, st := range streams {
 		if err := a.e.store.Sidecars(st); err != nil {
 			return err
 		}
+	}
+	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
+	if x := streams[0].Set(); x != nil {
+		return a.e.store.WriteLayout(x)
 	}
 	return nil
 }

@@ -28,11 +28,14 @@ func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	if native {
 		return propose(x)
 	}
-	d, err := n.Dictionary(ctx, name)
+	var next uint64
+	err = n.Pin(name, [16]byte{}).withDictionary(ctx, func(d *dictionary.Dictionary, _ [16]byte) {
+		next = uint64(d.Len(x.Field)) + 1
+	})
 	if err != nil {
 		return nil, err
 	}
-	held, err := n.heldCodes(ctx, name, x.Field, uint64(d.Len(x.Field))+1)
+	held, err := n.heldCodes(ctx, name, x.Field, next)
 	if err != nil {
 		return nil, err
 	}

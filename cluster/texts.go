@@ -24,26 +24,30 @@ func (n *Node) Dictionary(ctx context.Context, name string) (*dictionary.Diction
 	return n.Pin(name, [16]byte{}).dictionary(ctx)
 }
 
-func (p Pinned) dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
-	var content []byte
-	var id, owner [16]byte
-	err := p.n.look(ctx, func(s *state.State) error {
+func (p Pinned) dictionary(ctx context.Context) (own *dictionary.Dictionary, err error) {
+	err = p.withDictionary(ctx, func(d *dictionary.Dictionary, id [16]byte) {
+		own = d.Clone()
+		own.SetStream(id)
+	})
+	return own, err
+}
+
+// withDictionary calls f, between two entries of the log, with the state's own dictionary and the stream's ID.
+func (p Pinned) withDictionary(ctx context.Context, f func(*dictionary.Dictionary, [16]byte)) error {
+	return p.n.look(ctx, func(s *state.State) error {
 		st := s.Lookup(p.name)
 		if st == nil {
 			return missing(p.name, false)
 		}
-		first := st.Group()[0]
-		content, id, owner = first.Dictionary(), st.StreamID(), first.StreamID()
-		return p.checkShared(id, setID(st))
+		if err := p.checkShared(st.StreamID(), setID(st)); err != nil {
+			return err
+		}
+		d, err := st.Dictionary()
+		if err == nil {
+			f(d, st.StreamID())
+		}
+		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	d, err := decodeTexts(dictionary.File, content, owner)
-	if err == nil {
-		d.SetStream(id)
-	}
-	return d, err
 }
 
 // Learn returns the numbers of texts in a field of a stream, and gives the next ones to those that
@@ -72,16 +76,21 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 // Below format level 4, scales are ignored and a new tick fails with ErrLevel.
 func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	n, name := p.n, p.name
-	d, err := p.dictionary(ctx)
+	var x state.NewTexts
+	var numbers []uint64
+	var invalid error
+	err := p.withDictionary(ctx, func(d *dictionary.Dictionary, _ [16]byte) {
+		x, numbers, invalid = compareEntries(d, field, entries)
+	})
 	found := err == nil
 	if errors.Is(err, stream.ErrNotFound) { // a leader may have yet to apply its creation
-		d = dictionary.New(p.id)
-	} else if err != nil {
-		return nil, err
+		x, numbers, err = compareEntries(dictionary.New(p.id), field, entries)
 	}
-	x, numbers, err := compareEntries(d, field, entries)
 	if err != nil {
 		return nil, err
+	}
+	if invalid != nil {
+		return nil, invalid
 	}
 	known := found && !slices.Contains(numbers, 0)
 	if known && len(x.Details) == 0 {

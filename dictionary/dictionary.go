@@ -13,19 +13,20 @@
 package dictionary
 
 import (
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"example.com/ledger/internal/codes"
-	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/stream"
 )
 
@@ -46,93 +47,53 @@ type Entry struct {
 
 // A Dictionary has a list of texts for each field that holds such numbers.
 type Dictionary struct {
-	id      string
-	lists   map[string][]Entry
-	numbers map[string]map[string]uint64
-	closed  map[string]bool // fields whose texts are all there are
-	dirty   bool
+	t        *dictfile.Table
+	composed map[string]map[string]uint64 // by field: codes of texts that are stored in another Unicode form
+	dirty    bool
 
 	dir  string               // of the stream; "" if it is unknown
+	file *openFile            // nil unless entries are read on demand
 	held map[string]codes.Set // by field: codes beyond the list that records hold
 }
 
 // ErrClosed: a field's texts are closed, and the text is none of them.
 var ErrClosed = errors.New("no such code")
 
-// file is the form on disk. Number n of a field is entry n−1 of its list.
-type file struct {
-	Version int                `json:"version"`
-	Stream  string             `json:"stream"`
-	Fields  map[string][]Entry `json:"fields"`
-	Closed  []string           `json:"closed,omitempty"`
-}
-
 // New returns an empty dictionary for the stream with that id.
-func New(id [16]byte) *Dictionary {
-	return &Dictionary{id: hex.EncodeToString(id[:]), lists: map[string][]Entry{},
-		numbers: map[string]map[string]uint64{}, closed: map[string]bool{}}
-}
+func New(id [16]byte) *Dictionary { return &Dictionary{t: dictfile.New(metafile.FormatID(id))} }
 
 // Load reads the dictionary of the stream in dir, which has that id; it is empty
 // where there is none. A damaged one, or another stream's, is stream.ErrCorrupt.
 func Load(dir string, id [16]byte) (*Dictionary, error) {
-	var f file
-	ok, err := jsonfile.Read(dir, File, &f)
-	d := New(id)
-	if ok {
-		if d, err = f.open(filepath.Join(dir, File), id); err != nil {
-			return nil, err
-		}
+	path := filepath.Join(dir, File)
+	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		b, err = nil, nil
+	} else if err == nil && b == nil {
+		b = []byte{}
 	}
-	d.dir = dir
-	return d, err
-}
-
-// decode is Load for a file's content; it is empty for nil.
-func decode(path string, b []byte, id [16]byte) (*Dictionary, error) {
-	if b == nil {
-		return New(id), nil
-	}
-	var f file
-	if err := jsonfile.Decode(path, b, &f); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	return f.open(path, id)
-}
-
-func (f file) open(path string, id [16]byte) (*Dictionary, error) {
-	d := New(id)
-	if f.Stream != d.id {
-		return nil, &stream.CorruptError{Path: path, Offset: -1,
-			Field: "stream", Detail: "the dictionary of another stream"}
+	d, err := decode(path, b, id)
+	if err == nil {
+		d.dir = dir
 	}
-	for field, list := range f.Fields {
-		if err := d.SetEntries(field, list); err != nil {
-			return nil, &stream.CorruptError{Path: path, Offset: -1,
-				Field: field, Detail: err.Error()}
-		}
-	}
-	for _, field := range f.Closed {
-		d.closed[field] = true
-	}
-	return d, nil
+	return d, err
 }
 
 // SetEntries gives a field that has no texts those of another dictionary, as they are:
 // number n is entry n−1. A text that is there twice is an error.
 func (d *Dictionary) SetEntries(field string, list []Entry) error {
-	for i, e := range list {
-		if _, twice := d.numbers[field][e.Text]; twice {
+	l := &dictfile.List{}
+	for _, e := range list {
+		if l.Find(e.Text) != 0 {
 			return fmt.Errorf("%q appears twice", e.Text)
 		}
-		d.index(field, e.Text, uint64(i+1))
+		l.Add(dictfile.Entry(e))
 	}
-	for i, e := range list { // that was kept before Assign composed texts
-		if text, changed := Composed(e.Text); changed && d.numbers[field][text] == 0 {
-			d.index(field, text, uint64(i+1))
-		}
-	}
-	d.lists[field] = list
+	d.t.Fields[field] = l
+	d.indexComposed(field)
 	return nil
 }
 
@@ -161,7 +122,7 @@ func Open(dir string) (*Dictionary, error) {
 }
 
 // SameStream reports whether both dictionaries belong to one stream.
-func (d *Dictionary) SameStream(other *Dictionary) bool { return d.id == other.id }
+func (d *Dictionary) SameStream(other *Dictionary) bool { return d.t.Stream == other.t.Stream }
 
 // Save writes the dictionary to dir, if anything is new in it.
 func (d *Dictionary) Save(dir string) error { return d.SaveSome(dir, nil) }
@@ -172,10 +133,12 @@ func (d *Dictionary) SaveSome(dir string, upTo map[string]uint64) error {
 	if !d.dirty {
 		return nil
 	}
-	left, err := d.write(dir, d.id, upTo)
-	if err == nil {
-		d.dirty = left
+	if some, left := d.only(upTo); left {
+		d.t.Detach()
+		return replace(disk.OS(), dir, some)
 	}
+	err := save(disk.OS(), dir, d.t)
+	d.dirty = err != nil
 	return err
 }
 
@@ -185,43 +148,44 @@ func (d *Dictionary) Changed() bool { return d.dirty }
 // CopyTo writes what SaveSome would to dir, as the dictionary of the stream with that id:
 // of another partition, whose numbers mean the same.
 func (d *Dictionary) CopyTo(dir string, id [16]byte, upTo map[string]uint64) error {
-	_, err := d.write(dir, hex.EncodeToString(id[:]), upTo)
-	return err
+	some, _ := d.only(upTo)
+	return copyTable(disk.OS(), dir, some, id)
 }
 
-func (d *Dictionary) write(dir, id string, upTo map[string]uint64) (left bool, err error) {
-	lists := maps.Clone(d.lists)
+// only returns the content without the codes above those in upTo, and whether there are any.
+func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool) {
+	some := *d.t
+	some.Fields = maps.Clone(some.Fields)
 	for field, n := range upTo {
-		if list := lists[field]; n < uint64(len(list)) {
-			lists[field], left = list[:n], true
+		if all := d.t.Fields[field]; n < uint64(all.Len()) {
+			some.Fields[field], left = all.First(int(n)), true
 		}
 	}
-	return left, jsonfile.Write(dir, File, file{1, id, lists, slices.Sorted(maps.Keys(d.closed))})
+	return &some, left
 }
 
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {
-	c := &Dictionary{id: d.id, lists: map[string][]Entry{}, numbers: map[string]map[string]uint64{},
-		closed: maps.Clone(d.closed), dirty: d.dirty, dir: d.dir, held: maps.Clone(d.held)}
-	for field, list := range d.lists {
-		c.lists[field] = slices.Clone(list)
-		c.numbers[field] = maps.Clone(d.numbers[field])
-	}
-	return c
+	return &Dictionary{t: d.t.Clone(), composed: maps.Clone(d.composed), dirty: d.dirty, dir: d.dir,
+		held: maps.Clone(d.held)}
 }
+
+// Err returns the reason why a lookup has failed, in a dictionary that reads its entries on demand: see
+// store.Stream.DictionaryOnDemand. For any other it is nil.
+func (d *Dictionary) Err() error { return d.t.Err() }
 
 // Has reports whether the field's numbers stand for texts.
 func (d *Dictionary) Has(field string) bool { return d.Len(field) > 0 }
 
 // Len returns how many texts a field has: its highest number.
-func (d *Dictionary) Len(field string) int { return len(d.lists[field]) }
+func (d *Dictionary) Len(field string) int { return d.t.Fields[field].Len() }
 
 // Texts returns the texts of each field that has some: number n is entry n−1.
 func (d *Dictionary) Texts() map[string][]string {
 	all := map[string][]string{}
-	for field, list := range d.lists {
-		for _, e := range list {
-			all[field] = append(all[field], e.Text)
+	for field, list := range d.t.Fields {
+		for i := range uint64(list.Len()) {
+			all[field] = append(all[field], list.Entry(i+1).Text)
 		}
 	}
 	return all
@@ -229,23 +193,23 @@ func (d *Dictionary) Texts() map[string][]string {
 
 // Text returns the text of a field's number, and whether there is one.
 func (d *Dictionary) Text(field string, n uint64) (string, bool) {
-	list := d.lists[field]
-	if n == 0 || n > uint64(len(list)) || metafile.IsPlaceholder(n, list[n-1].Text) {
+	if n == 0 || n > uint64(d.Len(field)) {
 		return "", false
 	}
-	return list[n-1].Text, true
+	if text := d.Entry(field, n).Text; text != "" && !metafile.IsPlaceholder(n, text) {
+		return text, true
+	}
+	return "", false
 }
 
 // Number returns the number of a field's text, and whether it has one. A text that isn't
 // there as it is written is looked up as Composed.
 func (d *Dictionary) Number(field, text string) (uint64, bool) {
-	n, ok := d.numbers[field][text]
-	if !ok {
-		if composed, changed := Composed(text); changed {
-			n, ok = d.numbers[field][composed]
-		}
+	n := d.t.Fields[field].Find(text)
+	if n == 0 {
+		n = d.findEquivalent(field, text)
 	}
-	return n, ok
+	return n, n != 0
 }
 
 // Learn is Assign, but that the number is on disk when it returns: a record may hold it.
@@ -264,12 +228,12 @@ func (d *Dictionary) Learn(dir, field, text string) (uint64, error) {
 // Close makes the texts that a field has its codes: numbers 1 to Len, of which no other
 // text becomes one. Save writes that.
 func (d *Dictionary) Close(field string) {
-	d.dirty = d.dirty || !d.closed[field]
-	d.closed[field] = true
+	d.dirty = d.dirty || !d.t.Closed[field]
+	d.t.Closed[field] = true
 }
 
 // ClosedFields returns the fields that accept no new strings, sorted.
-func (d *Dictionary) ClosedFields() []string { return slices.Sorted(maps.Keys(d.closed)) }
+func (d *Dictionary) ClosedFields() []string { return d.t.ClosedFields() }
 
 // Assign returns the number of a field's text, and gives it the next one if it
 // has none; in a field that is closed that is ErrClosed. The text is UTF-8 without
@@ -286,32 +250,28 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	if err := check(text); err != nil {
 		return 0, err
 	}
-	if d.closed[field] {
+	if d.t.Closed[field] {
 		return 0, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
 	}
+	known := d.Len(field)
 	if err := d.reserveHeld(field); err != nil {
 		return 0, err
 	}
-	if n, ok := d.numbers[field][text]; ok { // another partition had it
-		return n, nil
+	if d.Len(field) > known {
+		if n := d.t.Fields[field].Find(text); n != 0 { // another partition had it
+			return n, nil
+		}
+	}
+	if err := d.t.Fields[field].Err(); err != nil { // it may have the text after all
+		return 0, fmt.Errorf("%w: %w", ErrUnverified, err)
 	}
 	return d.add(field, Entry{Text: strings.Clone(text)}), nil // it outlives the line it was cut from
 }
 
 // add gives an entry the field's next code.
 func (d *Dictionary) add(field string, e Entry) uint64 {
-	d.lists[field] = append(d.lists[field], e)
-	n := uint64(len(d.lists[field]))
-	d.index(field, e.Text, n)
 	d.dirty = true
-	return n
-}
-
-func (d *Dictionary) index(field, text string, n uint64) {
-	if d.numbers[field] == nil {
-		d.numbers[field] = map[string]uint64{}
-	}
-	d.numbers[field][text] = n
+	return d.t.List(field).Add(dictfile.Entry(e))
 }
 
 func check(text string) error {
@@ -330,20 +290,24 @@ func check(text string) error {
 }
 
 // Entry returns what is known of a field's number, which must have a text.
-func (d *Dictionary) Entry(field string, n uint64) Entry { return d.lists[field][n-1] }
+func (d *Dictionary) Entry(field string, n uint64) Entry { return Entry(d.t.Fields[field].Entry(n)) }
 
 // Widen says that prices and quantities of so many decimals have been seen with a
 // field's number. Numbers without a text are passed over.
 func (d *Dictionary) Widen(field string, n uint64, px, qty uint8) {
-	list := d.lists[field]
-	if n == 0 || n > uint64(len(list)) {
+	if n == 0 || n > uint64(d.Len(field)) {
 		return
 	}
-	e := &list[n-1]
+	e := d.Entry(field, n)
 	if px > e.PxScale || qty > e.QtyScale {
 		e.PxScale, e.QtyScale = max(px, e.PxScale), max(qty, e.QtyScale)
-		d.dirty = true
+		d.set(field, n, e)
 	}
+}
+
+func (d *Dictionary) set(field string, n uint64, e Entry) {
+	d.t.Fields[field].Set(n, dictfile.Entry(e))
+	d.dirty = true
 }
 
 // SetTick sets the step of the prices of a field's text, which gets a number if
@@ -353,12 +317,13 @@ func (d *Dictionary) SetTick(field, text, tick string) error {
 	if err != nil {
 		return err
 	}
-	e := &d.lists[field][n-1]
+	e := d.Entry(field, n)
 	if e.Tick != "" && e.Tick != tick {
 		return fmt.Errorf("%s has the tick %s, not %s", text, e.Tick, tick)
 	}
 	if e.Tick == "" {
-		e.Tick, d.dirty = tick, true
+		e.Tick = tick
+		d.set(field, n, e)
 	}
 	return nil
 }
@@ -366,11 +331,11 @@ func (d *Dictionary) SetTick(field, text, tick string) error {
 // Lens returns how many texts each field has that has some.
 func (d *Dictionary) Lens() map[string]int {
 	lens := map[string]int{}
-	for field, list := range d.lists {
-		lens[field] = len(list)
+	for field, list := range d.t.Fields {
+		lens[field] = list.Len()
 	}
 	return lens
 }
 
 // SetStream makes the dictionary that of the stream with that id.
-func (d *Dictionary) SetStream(id [16]byte) { d.id = hex.EncodeToString(id[:]) }
+func (d *Dictionary) SetStream(id [16]byte) { d.t.Stream = metafile.FormatID(id) }

@@ -1,16 +1,28 @@
 package dictionary
 
-import "maps"
+import (
+	"maps"
 
-// Entries returns a field's list, in which code n is entry n−1. It includes placeholders, and the
-// caller must not change it.
-func (internalAPI) Entries(d *Dictionary, field string) []Entry { return d.lists[field] }
+	"example.com/ledger/internal/dictfile"
+)
+
+// List returns a field's entries, including placeholders, or nil. Changing them bypasses all checks.
+func (internalAPI) List(d *Dictionary, field string) *dictfile.List { return d.t.Fields[field] }
+
+// SetSource gives a field that has no strings those of s.
+func (internalAPI) SetSource(d *Dictionary, field string, s dictfile.Source) {
+	d.t.Fields[field] = dictfile.NewList(s)
+}
 
 // WithField returns d with the strings of another dictionary's field under a new name. The result shares
 // its lists with both, and is only for reading.
 func (internalAPI) WithField(d *Dictionary, name string, from *Dictionary, field string) *Dictionary {
-	view := *d
-	view.lists, view.numbers = maps.Clone(d.lists), maps.Clone(d.numbers)
-	view.lists[name], view.numbers[name] = from.lists[field], from.numbers[field]
-	return &view
+	table := *d.t
+	table.Fields = maps.Clone(table.Fields)
+	view := &Dictionary{t: &table, composed: map[string]map[string]uint64{}}
+	maps.Copy(view.composed, d.composed)
+	if list := from.t.Fields[field]; list != nil {
+		table.Fields[name], view.composed[name] = list, from.composed[field]
+	}
+	return view
 }

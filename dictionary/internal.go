@@ -2,6 +2,8 @@ package dictionary
 
 import (
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
@@ -14,7 +16,21 @@ func (internalAPI) Decode(path string, b []byte, id [16]byte) (*Dictionary, erro
 	return decode(path, b, id)
 }
 
-func (internalAPI) Replicate(content []byte, id [16]byte, field string, texts []string,
-	highest uint64, details ...Entry) (next []byte, numbers []uint64, err error) {
-	return replicate(content, id, field, texts, highest, details...)
+func (internalAPI) Replicate(d *Dictionary, field string, texts []string, highest uint64, sizeMax int64,
+	details []Entry) (numbers, changed []uint64, err error) {
+	return d.replicate(field, texts, highest, sizeMax, details)
 }
+
+func (internalAPI) OpenOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, error) {
+	return openOnDemand(dir, id, previous)
+}
+
+func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir string, id [16]byte) error {
+	return mirror(fsys, d, field, codes, dir, id)
+}
+
+func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }
+
+func (internalAPI) LoadAll(d *Dictionary) error { return d.t.Load() }
+
+func (internalAPI) JSON(d *Dictionary) ([]byte, error) { return metafile.EncodeDictionaryJSON(d.t) }

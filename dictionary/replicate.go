@@ -2,80 +2,83 @@ package dictionary
 
 import (
 	"cmp"
-	"encoding/hex"
 	"fmt"
 
-	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/metafile"
 )
 
-// replicate gives texts of a field numbers in the content of a dictionary's file, nil for none, as
-// an entry of a cluster's log says: all of them or, with an error, none. highest is what the field
-// can hold. Nodes of any release must come to the same, and Composed goes by a table that may
+// replicate gives texts of a field numbers as an entry of a cluster's log says: all of them or, with an
+// error, none. highest is what the field can hold, and sizeMax the size as JSON beyond which d does not
+// grow. Nodes of any release must come to the same, and Composed goes by a table that may
 // change: texts are compared by their bytes here, and composed before. details widen the scales
-// and set the ticks of the entries with the same texts.
-func replicate(content []byte, id [16]byte, field string, texts []string,
-	highest uint64, details ...Entry) (next []byte, numbers []uint64, err error) {
-	f := file{Version: 1, Stream: hex.EncodeToString(id[:])}
-	if content != nil {
-		if err := jsonfile.Decode(File, content, &f); err != nil {
-			return nil, nil, err
+// and set the ticks of the entries with the same texts. changed has the new and the changed codes.
+func (d *Dictionary) replicate(field string, texts []string, highest uint64, sizeMax int64,
+	details []Entry) (numbers, changed []uint64, err error) {
+	_, existed := d.t.Fields[field]
+	before, list := metafile.DictionarySize(d.t), d.t.List(field)
+	known, replaced := list.Len(), map[uint64]dictfile.Entry{}
+	list.ForgetChanges()
+	if numbers, err = d.addExactly(field, texts, highest); err == nil {
+		err = applyDetails(list, details, replaced)
+	}
+	if size := metafile.DictionarySize(d.t); err == nil && list.Len() > 0 && size > max(sizeMax, before) {
+		err = fmt.Errorf("the stream's dictionary would have more than %d bytes", sizeMax)
+	}
+	if err != nil {
+		for code, e := range replaced {
+			list.Set(code, e)
 		}
+		list.Truncate(known)
 	}
-	if f.Fields == nil {
-		f.Fields = map[string][]Entry{}
+	if !existed && list.Len() == 0 {
+		delete(d.t.Fields, field)
 	}
-	list := f.Fields[field]
-	known := make(map[string]uint64, len(list)+len(texts))
-	for i, e := range list {
-		known[e.Text] = uint64(i + 1)
-	}
-	closed := false
-	for _, name := range f.Closed {
-		closed = closed || name == field
-	}
-	numbers = make([]uint64, len(texts))
-	for i, text := range texts {
-		n, ok := known[text]
-		if !ok {
-			if err := check(text); err != nil {
-				return nil, nil, err
-			}
-			if n = uint64(len(list)) + 1; closed {
-				return nil, nil, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
-			} else if n > highest {
-				return nil, nil, fmt.Errorf("%s holds numbers up to %d, and each has a text", field, highest)
-			}
-			list = append(list, Entry{Text: text})
-			known[text] = n
-		}
-		numbers[i] = n
-	}
-	changed, err := applyDetails(list, known, details)
 	if err != nil {
 		return nil, nil, err
 	}
-	if !changed && len(list) == len(f.Fields[field]) {
-		return content, numbers, nil
-	}
-	f.Fields[field] = list
-	next, err = jsonfile.Encode(f)
-	return next, numbers, err
+	return numbers, list.Changes(), nil
 }
 
-// applyDetails merges scales and ticks into list. codes has the code of each string in list.
-func applyDetails(list []Entry, codes map[string]uint64, details []Entry) (changed bool, err error) {
-	for _, d := range details {
-		n, ok := codes[d.Text]
-		if !ok {
-			return false, fmt.Errorf("%q has no code", d.Text)
+func (d *Dictionary) addExactly(field string, texts []string, highest uint64) ([]uint64, error) {
+	list, numbers := d.t.Fields[field], make([]uint64, len(texts))
+	for i, text := range texts {
+		if numbers[i] = list.Find(text); numbers[i] != 0 {
+			continue
 		}
-		old := list[n-1]
-		if old.Tick != "" && d.Tick != "" && old.Tick != d.Tick {
-			return false, fmt.Errorf("%s has the tick %s, not %s", d.Text, old.Tick, d.Tick)
+		switch err := check(text); {
+		case err != nil:
+			return nil, err
+		case d.t.Closed[field]:
+			return nil, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
+		case uint64(list.Len()) >= highest:
+			return nil, fmt.Errorf("%s holds numbers up to %d, and each has a text", field, highest)
 		}
-		list[n-1] = Entry{Text: old.Text, PxScale: max(old.PxScale, d.PxScale),
-			QtyScale: max(old.QtyScale, d.QtyScale), Tick: cmp.Or(old.Tick, d.Tick)}
-		changed = changed || list[n-1] != old
+		numbers[i] = list.Add(dictfile.Entry{Text: text})
 	}
-	return changed, nil
+	return numbers, nil
+}
+
+// applyDetails merges scales and ticks into list, and keeps the entries that it replaces.
+func applyDetails(list *dictfile.List, details []Entry, replaced map[uint64]dictfile.Entry) error {
+	for _, d := range details {
+		n := list.Find(d.Text)
+		if n == 0 {
+			return fmt.Errorf("%q has no code", d.Text)
+		}
+		old := list.Entry(n)
+		if old.Tick != "" && d.Tick != "" && old.Tick != d.Tick {
+			return fmt.Errorf("%s has the tick %s, not %s", d.Text, old.Tick, d.Tick)
+		}
+		e := dictfile.Entry{Text: old.Text, PxScale: max(old.PxScale, d.PxScale),
+			QtyScale: max(old.QtyScale, d.QtyScale), Tick: cmp.Or(old.Tick, d.Tick)}
+		if e == old {
+			continue
+		}
+		if _, again := replaced[n]; !again {
+			replaced[n] = old
+		}
+		list.Set(n, e)
+	}
+	return nil
 }

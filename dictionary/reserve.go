@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/codes"
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/stream"
 )
 
 // ErrUnverified means that a new value got no code because stored records, which might hold that
@@ -26,7 +28,7 @@ func (d *Dictionary) reserveHeld(field string) error {
 				return fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
 			}
 		case held.Held[next]:
-			taken := func(text string) bool { return d.numbers[field][text] != 0 }
+			taken := func(text string) bool { return d.t.Fields[field].Find(text) != 0 }
 			d.add(field, Entry{Text: metafile.Placeholder(next, taken)})
 		default:
 			return nil
@@ -42,9 +44,9 @@ func (d *Dictionary) search(field string) error {
 		return err
 	}
 	for _, dir := range others {
-		if other, err := Open(dir); err == nil { // otherwise its records still protect its codes
-			d.catchUp(field, other.lists[field])
-		}
+		if other, _, err := openTable(dir, nil); err == nil && other != nil && ownedBy(other, dir) {
+			d.catchUp(field, other.Fields[field])
+		} // otherwise its records still protect its codes
 	}
 	next := uint64(d.Len(field)) + 1
 	held, err := codes.InDir(d.dir, field, next)
@@ -66,13 +68,22 @@ func (d *Dictionary) search(field string) error {
 }
 
 // catchUp takes the additional entries of a list that begins with the field's own.
-func (d *Dictionary) catchUp(field string, list []Entry) {
-	own := d.lists[field]
-	if len(list) > len(own) && slices.EqualFunc(own, list[:len(own)], func(a, b Entry) bool { return a.Text == b.Text }) {
-		for _, e := range list[len(own):] {
-			d.add(field, e)
+func (d *Dictionary) catchUp(field string, list *dictfile.List) {
+	if list.Len() <= d.Len(field) {
+		return
+	}
+	own, all := d.t.List(field).Entries(0), list.Entries(0)
+	same := func(a, b dictfile.Entry) bool { return a.Text == b.Text }
+	if list.Err() == nil && slices.EqualFunc(own, all[:len(own)], same) {
+		for _, e := range all[len(own):] {
+			d.add(field, Entry(e))
 		}
 	}
+}
+
+func ownedBy(t *dictfile.Table, dir string) bool {
+	info, err := stream.ReadInfo(dir)
+	return err == nil && metafile.FormatID(info.ID) == t.Stream
 }
 
 // otherPartitions returns the directories of the other partitions if dir is a partition.

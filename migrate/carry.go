@@ -63,7 +63,13 @@ func (m *migration) writeSidecar(name string, members map[string]any) error {
 		return m.remove(name)
 	}
 	members["stream"] = m.meta.ID
-	return m.replace(name, func() ([]byte, error) { return metafile.EncodeSidecar(members) })
+	return m.replace(name, func() ([]byte, error) {
+		b, err := metafile.EncodeSidecar(members)
+		if err != nil || name != metafile.DictionaryFile {
+			return b, err
+		}
+		return metafile.IndexDictionary(name, b)
+	})
 }
 
 // renameTexts gives the texts to the fields whose numbers they stand for now.

@@ -43,7 +43,7 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 		defer stop()
 	}
 	value, err := x.onStore(x.ctx)
-	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen || x.Op == wirecall.OpDictionary {
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen || x.readsDictionary() {
 		err = c.server.registry.readFailure(err)
 	}
 	return x.finish(value, err)
@@ -61,7 +61,7 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	}
 	o := store.OpenOptions{Write: x.Write, MaxStaleness: x.MaxStaleness}
 	s, err := registry.OpenID(ctx, who, x.Name, x.ID, o)
-	if x.Op == wirecall.OpDictionary && errors.Is(err, wire.ErrStale) { // an election must not end a tail
+	if x.readsDictionary() && errors.Is(err, wire.ErrStale) { // an election must not end a tail
 		s, err = registry.OpenID(ctx, who, x.Name, x.ID, store.OpenOptions{})
 	}
 	if err != nil {
@@ -85,7 +85,9 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	case wirecall.OpQuery:
 		return nil, x.query(s, x.Query)
 	case wirecall.OpDictionary:
-		return x.conn.tags.respond(ctx, s, x.Tag)
+		return x.conn.tags.respond(ctx, s, x.Tag, x.Brief)
+	case wirecall.OpEntry:
+		return x.entry(ctx, s)
 	case wirecall.OpIntern:
 		return s.InternEntries(ctx, x.Field, x.Entries)
 	case wirecall.OpGrow:

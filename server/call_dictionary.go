@@ -9,6 +9,7 @@ import (
 	"weak"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/store"
 )
@@ -21,9 +22,10 @@ type dictionaryTags struct {
 }
 
 // respond returns the stream's dictionary, or only its tag if the client already has it.
-func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has string) (wirecall.Dictionary, error) {
+func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has string,
+	brief bool) (wirecall.Dictionary, error) {
 	unchanged := wirecall.Dictionary{Tag: has}
-	d, err := s.Source().Dictionary(ctx)
+	d, err := onDemand(ctx, s)
 	if err != nil {
 		return unchanged, err
 	}
@@ -33,11 +35,19 @@ func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has strin
 	if has != "" && t.known[key] == has {
 		return unchanged, nil
 	}
-	whole := wirecall.Dictionary{Fields: map[string][]dictionary.Entry{}, Closed: d.ClosedFields()}
+	whole := wirecall.Dictionary{Fields: map[string][]dictionary.Entry{}, Closed: d.ClosedFields(),
+		Omitted: map[string]int{}}
 	for field, n := range d.Lens() {
+		if brief && n > wirecall.BriefMax {
+			whole.Omitted[field] = n
+			continue
+		}
 		for i := range uint64(n) {
 			whole.Fields[field] = append(whole.Fields[field], d.Entry(field, i+1))
 		}
+	}
+	if err := d.Err(); err != nil || len(whole.Omitted) > 0 {
+		return whole, err
 	}
 	hash := sha256.New()
 	if err := json.NewEncoder(hash).Encode(whole); err != nil {
@@ -51,4 +61,33 @@ func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has strin
 		return unchanged, nil
 	}
 	return whole, nil
+}
+
+func (x *call) readsDictionary() bool {
+	return x.Op == wirecall.OpDictionary || x.Op == wirecall.OpEntry
+}
+
+// entry looks up one code, or else one string exactly as it is written.
+func (x *call) entry(ctx context.Context, s *store.Stream) (wirecall.Entry, error) {
+	d, err := onDemand(ctx, s)
+	if err != nil {
+		return wirecall.Entry{}, err
+	}
+	code := x.Number
+	if code == 0 {
+		code = dictionary.Internal(access.Key{}).List(d, x.Field).Find(x.Text)
+	}
+	if code == 0 || code > uint64(d.Len(x.Field)) {
+		return wirecall.Entry{}, d.Err()
+	}
+	e := wirecall.Entry{Code: code, Entry: d.Entry(x.Field, code)}
+	return e, d.Err()
+}
+
+// onDemand omits report.ErrDictionary, which the client's store adds.
+func onDemand(ctx context.Context, s *store.Stream) (*dictionary.Dictionary, error) {
+	if source, ok := s.Source().(store.OnDemandSource); ok {
+		return source.DictionaryOnDemand(ctx)
+	}
+	return s.Source().Dictionary(ctx)
 }

@@ -27,6 +27,7 @@ func callProbes() []probe {
 		call("rw", "open", "", `"batch_max"`, nil),
 		call("w", "open", `,"write":true`, `"batch_max"`, nil),
 		call("rw", "dictionary", "", `"tag"`, nil),
+		call("rw", "entry", `,"field":"sym","text":"absent"`, `"code":0`, nil),
 		call("r", "scan", `,"scan":{"follow":true}`, "\x03\x30", nil),
 		call("r", "query", `,"query":{"name":"candles","args":{"every":"1h","follow":"1"}}`, `"resume"`, nil),
 		call("r", "describe", "", `"NextSeq":3`, nil),

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/localstore"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -54,12 +55,23 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 }
 
 // Dictionary implements report.Source. A principal that may only append needs it to encode strings.
-func (s source) Dictionary(ctx context.Context) (codes *dictionary.Dictionary, err error) {
+func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.dictionary(ctx, (*localstore.Dictionaries).Load)
+}
+
+// DictionaryOnDemand implements store.OnDemandSource.
+func (s source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.dictionary(ctx, (*localstore.Dictionaries).OnDemand)
+}
+
+type dictionaryLoader func(*localstore.Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
+
+func (s source) dictionary(ctx context.Context, load dictionaryLoader) (codes *dictionary.Dictionary, err error) {
 	if err := s.d.who.Check(RoleRead|RoleAppend, s.d.name); err != nil {
 		return nil, err
 	}
 	err = s.d.withFiles(ctx, func(infos []stream.Info) (err error) {
-		codes, err = s.d.r.family(s.d.name).codes.Load(infos)
+		codes, err = load(&s.d.r.family(s.d.name).codes, infos)
 		return err
 	})
 	return codes, err

@@ -144,10 +144,30 @@ func (s *Stream) inPartition(index int, err error) error {
 // Dictionary returns the strings that codes stand for. The result may be shared: Clone it before
 // changing it. It covers every record that was read before the call.
 func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.dictionary(ctx, s.Source().Dictionary)
+}
+
+// DictionaryOnDemand is Dictionary at a cost that does not depend on the number of strings: the entries of
+// a large dictionary are read when they are looked up, which may use ctx and the open stream. A lookup that
+// fails finds nothing, so check the dictionary's Err before relying on the results.
+func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
+	if source, ok := s.Source().(OnDemandSource); ok {
+		return s.dictionary(ctx, source.DictionaryOnDemand)
+	}
+	return s.Dictionary(ctx)
+}
+
+// An OnDemandSource is a report.Source that supports Stream.DictionaryOnDemand.
+type OnDemandSource interface {
+	DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error)
+}
+
+func (s *Stream) dictionary(ctx context.Context,
+	load func(context.Context) (*dictionary.Dictionary, error)) (*dictionary.Dictionary, error) {
 	if err := s.usable(ctx); err != nil {
 		return nil, err
 	}
-	d, err := s.Source().Dictionary(ctx)
+	d, err := load(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", report.ErrDictionary, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -123,6 +124,8 @@ func (a *audit) auditSidecars() {
 		case err != nil:
 			a.problem(Problem{File: name, Kind: kindOfError(err, KindMetadata), Offset: -1,
 				Detail: detailOf(err)})
+		case dictfile.Torn(b):
+			a.note(name, "ends with an unfinished write, of a running writer or from a crash; the next write removes it")
 		}
 	}
 }

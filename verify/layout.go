@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -202,6 +203,8 @@ func kindOf(r io.ReaderAt, path string) (string, error) {
 		return FileProducers, nil
 	case strings.HasPrefix(head, "OXLC"):
 		return FileCursors, nil
+	case dictfile.Detect([]byte(head)):
+		return FileDictionary, nil
 	case strings.HasPrefix(head, "{") && strings.Contains(head, `"ranges"`):
 		return FileDrops, nil
 	case strings.HasPrefix(head, "{") && strings.Contains(head, `"schema"`):

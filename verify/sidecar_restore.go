@@ -61,6 +61,7 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 	if name == metafile.DictionaryFile {
 		var conflicts []string
 		merged, conflicts, _ = metafile.MergeDictionaries(current, other) // a malformed copy adds nothing
+		merged, _ = metafile.IndexDictionary(name, merged)
 		for _, field := range conflicts {
 			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
 		}

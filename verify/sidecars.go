@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
 )
@@ -113,6 +114,12 @@ func describeProducers(b []byte) []Range {
 func describeSidecar(kind, path string, b []byte) []Range {
 	value, err := sidecarSummary(kind, path, b)
 	ranges := describeObject(kind, b, err)
+	if dictfile.Detect(b) { // its checksums are spread over the file
+		ranges = []Range{{Length: int64(len(b)), Meaning: kind, Class: Meta, Check: OK}}
+		if err != nil {
+			ranges[0].Check, ranges[0].kind, ranges[0].Detail = Bad, kindOfError(err, KindMetadata), detailOf(err)
+		}
+	}
 	if err == nil {
 		ranges[0].Value = value
 	}

@@ -1,6 +1,7 @@
 package localstore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -19,6 +22,8 @@ type Dictionaries struct {
 	mu            sync.Mutex
 	shared, draft cachedDictionary // for readers, and for Intern
 }
+
+var dictionaries = dictionary.Internal(access.Key{})
 
 type cachedDictionary struct {
 	d    *dictionary.Dictionary
@@ -32,7 +37,9 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 		n := int64(0)
 		info, err := os.Stat(filepath.Join(part.Dir, dictionary.File))
 		if err == nil {
-			n = info.Size() + 1
+			if n = info.Size() + 1; len(parts) > 1 {
+				n = dictionaries.Size(part.Dir, info.Size()) + 1
+			}
 		}
 		if uneven = uneven || i > 0 && n != size; n > size {
 			index, file, size = i, info, n
@@ -42,16 +49,28 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 }
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
+	if c.d != nil && c.d.Err() != nil {
+		c.d = nil
+	}
 	if c.d == nil || file == nil || c.file == nil || !os.SameFile(c.file, file) ||
 		c.file.Size() != file.Size() || !c.file.ModTime().Equal(file.ModTime()) {
 		c.file = file
-		c.d, err = dictionary.Load(part.Dir, part.ID)
+		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
 	}
 	return err
 }
 
 // Load returns the current dictionary, which must not be changed.
 func (c *Dictionaries) Load(parts []stream.Info) (*dictionary.Dictionary, error) {
+	d, err := c.OnDemand(parts)
+	if err != nil {
+		return nil, err
+	}
+	return d, dictionaries.LoadAll(d)
+}
+
+// OnDemand is Load without reading the entries of a large dictionary.
+func (c *Dictionaries) OnDemand(parts []stream.Info) (*dictionary.Dictionary, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	index, file, _ := largest(parts)
@@ -70,15 +89,17 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	}
 	d := c.draft.d
 	c.draft.d = nil // until it matches the disk again
+	dictionaries.List(d, field).ForgetChanges()
 	codes, err := assign(d, parts[index].Schema, field, entries)
-	if err != nil {
+	if err = cmp.Or(d.Err(), err); err != nil {
 		return nil, err
 	}
 	if d.Changed() || uneven {
-		c.shared.d = nil
+		c.shared.file = nil
+		changed := dictionaries.List(d, field).Changes()
 		for i, part := range parts {
 			if err == nil && i != index {
-				err = d.CopyTo(part.Dir, part.ID, nil)
+				err = dictionaries.Mirror(disk.OS(), d, field, changed, part.Dir, part.ID)
 			}
 		}
 	}

@@ -50,6 +50,14 @@ func (s source) Dictionary(context.Context) (*dictionary.Dictionary, error) {
 	return s.d.codes.Load(s.d.infos())
 }
 
+// DictionaryOnDemand implements store.OnDemandSource.
+func (s source) DictionaryOnDemand(context.Context) (*dictionary.Dictionary, error) {
+	if _, err := s.logs()[0].current(); err != nil {
+		return nil, err
+	}
+	return s.d.codes.OnDemand(s.d.infos())
+}
+
 // Wait implements report.Source.
 func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
 	v, err := s.logs()[index].view()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/internal/dictfile"
 )
 
 const placeholderPrefix = "(reserved code "
@@ -32,14 +34,16 @@ type dictionaryFile struct {
 	Closed  []string                     `json:"closed,omitempty"`
 }
 
-// CopyDictionary returns a dictionary's content for the stream with another ID.
+// CopyDictionary returns a dictionary's content, in the same format, for the stream with another ID.
 func CopyDictionary(path string, b []byte, id string) ([]byte, error) {
-	var f dictionaryFile
-	if err := DecodeSidecar(path, b, &f); err != nil {
+	t, err := DecodeDictionary(path, b)
+	if err != nil {
 		return nil, err
 	}
-	f.Stream = id
-	return EncodeSidecar(f)
+	if t.Stream = id; dictfile.Detect(b) {
+		return EncodeDictionary(t)
+	}
+	return EncodeDictionaryJSON(t)
 }
 
 // MergeDictionaries fills the missing and reserved codes of current, which may be nil, from another
@@ -81,15 +85,16 @@ func MergeDictionaries(current, other []byte) (merged []byte, conflicts []string
 
 // DictionaryCovers reports whether dictionary b has every value of other, with the same code.
 func DictionaryCovers(b, other []byte) bool {
-	var all, some dictionaryFile
-	if DecodeSidecar(DictionaryFile, b, &all) != nil || DecodeSidecar(DictionaryFile, other, &some) != nil {
+	all, errAll := DecodeDictionary(DictionaryFile, b)
+	some, errSome := DecodeDictionary(DictionaryFile, other)
+	if errAll != nil || errSome != nil {
 		return false
 	}
 	for field, entries := range some.Fields {
 		list := all.Fields[field]
-		for i, e := range entries {
-			text := entryText(e)
-			if !IsPlaceholder(uint64(i+1), text) && (i >= len(list) || entryText(list[i]) != text) {
+		for code := uint64(1); code <= uint64(entries.Len()); code++ {
+			text := entries.Entry(code).Text
+			if !IsPlaceholder(code, text) && (code > uint64(list.Len()) || list.Entry(code).Text != text) {
 				return false
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+
+	"example.com/ledger/internal/dictfile"
 )
 
 // Names of the sidecars: files of JSON next to a stream that programs around the
@@ -43,6 +45,10 @@ func DecodeSidecar(path string, b []byte, v any) error { return DecodeSidecarUpT
 
 // DecodeSidecarUpTo is DecodeSidecar for a file of version 1 to newest.
 func DecodeSidecarUpTo(newest int, path string, b []byte, v any) error {
+	b, err := DictionaryAsJSON(path, b)
+	if err != nil {
+		return err
+	}
 	if hasPrefixChecksum(b) {
 		return decodeChecked(newest, path, b, v)
 	}
@@ -66,7 +72,13 @@ func CheckSidecar(path string, b []byte, id string) error {
 	var head struct {
 		Stream string `json:"stream"`
 	}
-	if err := DecodeSidecar(path, b, &head); err != nil {
+	if dictfile.Detect(b) {
+		t, err := DecodeDictionary(path, b)
+		if err != nil {
+			return err
+		}
+		head.Stream = t.Stream
+	} else if err := DecodeSidecar(path, b, &head); err != nil {
 		return err
 	}
 	if id != "" && head.Stream != id {

@@ -85,6 +85,7 @@ type Records struct {
 	heads  []listing.Column
 	symbol int // the symbol's field; −1 if there is none
 	reader columns.Reader
+	texts  *dictionary.Dictionary // may read its entries on demand
 }
 
 // RecordOptions select what is printed of records.
@@ -151,6 +152,7 @@ func (r *Records) Fields() []string {
 // the kind of its column changes in the slice that Head returned.
 func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 	texts := NewTexts(d)
+	r.texts = d
 	for i := range r.cells {
 		c := &r.cells[i]
 		if c.names = nil; texts.has(c.Column) {
@@ -178,6 +180,9 @@ func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowW
 		for first := 0; first < len(batch) && err == nil; first += sheetLines {
 			n := min(sheetLines, len(batch)-first)
 			quoted := r.format(first, first+n)
+			if r.texts != nil && r.texts.Err() != nil {
+				return fmt.Errorf("cannot read the dictionary: %w", r.texts.Err())
+			}
 			if csv, ok := w.(listing.CSVWriter); ok && !quoted {
 				err = csv.WriteLines(r.join(n))
 			} else {

@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/query"
 )
@@ -21,22 +22,36 @@ func (t *Texts) Has(field string) bool { return t != nil && t.d.Has(field) }
 // has reports whether a column's numbers stand for texts.
 func (t *Texts) has(c Column) bool { return c.Number >= 0 && t.Has(c.Field.Name) }
 
-// names are a field's dictionary entries. Code n is entry n−1.
-type names []dictionary.Entry
+// names are a field's dictionary entries; nil if it has none.
+type names = *nameList
+
+type nameList struct {
+	list   *dictfile.List
+	memory []dictfile.Entry // all of them, if the list is small
+}
 
 func (t *Texts) names(field string) names {
-	if t == nil {
+	if !t.Has(field) {
 		return nil
 	}
-	return dictionary.Internal(access.Key{}).Entries(t.d, field)
+	list := dictionary.Internal(access.Key{}).List(t.d, field)
+	return &nameList{list, list.InMemory()}
 }
 
 // entry returns nil for a code that has no string.
-func (n names) entry(code uint64) *dictionary.Entry {
-	if code-1 >= uint64(len(n)) || metafile.IsPlaceholder(code, n[code-1].Text) {
+func (n *nameList) entry(code uint64) (e *dictionary.Entry) {
+	switch {
+	case n == nil || code-1 >= uint64(n.list.Len()):
+		return nil
+	case n.memory != nil:
+		e = (*dictionary.Entry)(&n.memory[code-1])
+	default:
+		e = new(dictionary.Entry(n.list.Entry(code)))
+	}
+	if metafile.IsPlaceholder(code, e.Text) {
 		return nil
 	}
-	return &n[code-1]
+	return e
 }
 
 // bySymbol reports whether a dictionary has a field's decimals for each symbol.

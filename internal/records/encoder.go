@@ -3,11 +3,13 @@ package records
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -23,9 +25,7 @@ type Interner interface {
 type Encoder struct {
 	schema *schema.Schema
 	learn  map[string]bool
-	stored [][]storedEntry // by field, and by the draft's code minus 1
-	moved  []bool          // by field: a final code differs from the provisional one
-	round  uint64          // counts commits
+	fields []encodedField
 
 	mu       sync.Mutex // only the parser changes draft, so it reads without the lock
 	draft    *dictionary.Dictionary
@@ -33,23 +33,21 @@ type Encoder struct {
 	composed atomic.Bool
 }
 
-// A storedEntry is what the stream is known to have for an entry of the draft.
-type storedEntry struct {
-	entry dictionary.Entry
-	code  uint64
-	round uint64 // the last commit that examined it
+// An encodedField is what the stream is known to have of a field of the draft.
+type encodedField struct {
+	known    uint64          // the draft's codes up to here are final
+	final    []uint64        // of the codes after known; 0 until they are stored
+	moved    bool            // a final code differs from the provisional one
+	unstored map[uint64]bool // the draft's codes whose entries are new or have changed
 }
 
 // NewEncoder returns an encoder that starts from a stream's dictionary, which it does not change.
+// The dictionary may read its entries on demand.
 func NewEncoder(s *schema.Schema, d *dictionary.Dictionary) *Encoder {
-	e := &Encoder{schema: s, draft: d.Draft(), learn: map[string]bool{}, moved: make([]bool, s.NumFields())}
+	e := &Encoder{schema: s, draft: d.Draft(), learn: map[string]bool{}}
 	e.steps = dictionary.NewSteps(s, e.draft)
 	for _, f := range s.Fields() {
-		list := make([]storedEntry, d.Len(f.Name))
-		for i := range list {
-			list[i] = storedEntry{entry: d.Entry(f.Name, uint64(i+1)), code: uint64(i + 1)}
-		}
-		e.stored = append(e.stored, list)
+		e.fields = append(e.fields, encodedField{known: uint64(d.Len(f.Name)), unstored: map[uint64]bool{}})
 	}
 	return e
 }
@@ -92,26 +90,42 @@ func (e *Encoder) CommitAll(ctx context.Context, to Interner) error {
 }
 
 func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool) error {
-	e.round++
-	for field := range e.stored {
-		if provisional, entries := e.pending(field, rows, all); len(entries) > 0 {
+	for field := range e.fields {
+		f := &e.fields[field]
+		provisional, entries, err := e.pending(field, rows, all)
+		if err != nil {
+			return err
+		}
+		if len(entries) > 0 {
 			codes, err := intern(ctx, to, e.schema.Field(field).Name, entries)
+			for i, n := range provisional {
+				if err != nil {
+					f.unstored[n] = true
+				} else if n > f.known {
+					f.final[n-f.known-1], f.moved = codes[i], f.moved || codes[i] != n
+				}
+			}
 			if err != nil {
 				return err
 			}
-			for i, n := range provisional {
-				e.stored[field][n-1] = storedEntry{entry: entries[i], code: codes[i]}
-				e.moved[field] = e.moved[field] || codes[i] != n
-			}
 		}
-		if !e.moved[field] {
-			continue
+		if err := e.finalize(field, rows); err != nil {
+			return err
 		}
-		for record := range slices.Chunk(rows, e.schema.Width()) {
-			if n := e.schema.Uint(record, field); n > 0 && n <= uint64(len(e.stored[field])) {
-				if err := e.schema.PutUint(record, field, e.stored[field][n-1].code); err != nil {
-					return err
-				}
+	}
+	return nil
+}
+
+// finalize replaces the provisional codes of a field.
+func (e *Encoder) finalize(field int, rows []byte) error {
+	f := &e.fields[field]
+	if !f.moved {
+		return nil
+	}
+	for record := range slices.Chunk(rows, e.schema.Width()) {
+		if i := e.schema.Uint(record, field) - f.known - 1; i < uint64(len(f.final)) {
+			if err := e.schema.PutUint(record, field, f.final[i]); err != nil {
+				return err
 			}
 		}
 	}
@@ -132,38 +146,30 @@ func intern(ctx context.Context, to Interner, field string, entries []dictionary
 	return append(codes, rest...), err
 }
 
-// pending returns the entries of a field that differ from the stored ones: all, or those in rows.
-func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, entries []dictionary.Entry) {
-	name := e.schema.Field(field).Name
+// pending takes the entries of a field that the stream lacks in their present form: all, or those in rows.
+func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, entries []dictionary.Entry, err error) {
+	f, name := &e.fields[field], e.schema.Field(field).Name
 	e.mu.Lock()
-	size, changed := e.draft.Len(name), e.draft.Changed()
-	if stored := e.stored[field]; changed && size == len(stored) && size*e.schema.Width() < len(rows) {
-		changed = false // comparing all entries is cheaper than examining rows
-		for i := range stored {
-			changed = changed || stored[i].entry != e.draft.Entry(name, uint64(i+1))
-		}
-	}
+	size, changes := e.draft.Len(name), dictionary.Internal(access.Key{}).List(e.draft, name).Changes()
 	e.mu.Unlock() // the parser continues while rows are examined
-	if size == 0 || !changed {
-		return nil, nil
+	f.final = append(f.final, make([]uint64, size-int(f.known)-len(f.final))...)
+	for _, n := range changes {
+		f.unstored[n] = true
 	}
-	list := append(e.stored[field], make([]storedEntry, size-len(e.stored[field]))...)
-	e.stored[field] = list
-	var used []uint64
-	for n := 1; all && n <= size; n++ {
-		used = append(used, uint64(n))
+	if all {
+		codes = slices.Sorted(maps.Keys(f.unstored))
+		clear(f.unstored)
 	}
-	for record := range slices.Chunk(rows, e.schema.Width()) {
-		if n := e.schema.Uint(record, field); n > 0 && n <= uint64(size) && list[n-1].round != e.round {
-			list[n-1].round, used = e.round, append(used, n)
+	for at := 0; at < len(rows) && len(f.unstored) > 0; at += e.schema.Width() {
+		if n := e.schema.Uint(rows[at:at+e.schema.Width()], field); f.unstored[n] {
+			delete(f.unstored, n)
+			codes = append(codes, n)
 		}
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, n := range used {
-		if entry := e.draft.Entry(name, n); entry != list[n-1].entry {
-			codes, entries = append(codes, n), append(entries, entry)
-		}
+	for _, n := range codes {
+		entries = append(entries, e.draft.Entry(name, n))
 	}
-	return codes, entries
+	return codes, entries, e.draft.Err()
 }

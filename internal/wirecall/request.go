@@ -23,6 +23,7 @@ const (
 	OpScan       = "scan"
 	OpQuery      = "query"
 	OpDictionary = "dictionary"
+	OpEntry      = "entry"
 	OpIntern     = "intern"
 	OpGrow       = "grow"
 	OpDescribe   = "describe"
@@ -48,7 +49,9 @@ type Request struct {
 	Config     store.Config       `json:"config,omitzero"`
 	Scan       store.ScanRequest  `json:"scan,omitzero"`
 	Query      report.Request     `json:"query,omitzero"`
-	Tag        string             `json:"tag,omitzero"` // of the dictionary that the client has
+	Tag        string             `json:"tag,omitzero"`   // of the dictionary that the client has
+	Brief      bool               `json:"brief,omitzero"` // omit the entries of large fields
+	Text       string             `json:"text,omitzero"`  // of OpEntry, unless Number has a code
 	Field      string             `json:"field,omitzero"`
 	Entries    []dictionary.Entry `json:"entries,omitzero"`
 	Partitions int                `json:"partitions,omitzero"`
@@ -83,4 +86,15 @@ type Dictionary struct {
 	Tag    string                        `json:"tag"`
 	Fields map[string][]dictionary.Entry `json:"fields,omitempty"`
 	Closed []string                      `json:"closed,omitempty"`
+	// Omitted has the number of entries of each field that is too large for a brief response. There is no tag then.
+	Omitted map[string]int `json:"omitted,omitempty"`
+}
+
+// BriefMax is the largest number of entries of one field in a brief Dictionary.
+const BriefMax = 2048
+
+// Entry is the value of OpEntry. Code is 0 if there is no such entry.
+type Entry struct {
+	Code  uint64           `json:"code"`
+	Entry dictionary.Entry `json:"entry,omitzero"`
 }

@@ -59,7 +59,7 @@ func (t *textSink) loadDictionary() error {
 	if t.raw {
 		return nil
 	}
-	d, err := t.c.stream.Dictionary(t.c.r.Context())
+	d, err := t.c.stream.DictionaryOnDemand(t.c.r.Context())
 	if err == nil {
 		t.p.SetDictionary(d)
 	}

@@ -185,6 +185,11 @@ func (s *Store) Sidecars(want *state.Stream) error {
 		if b, err := streamdir.Read(s.fsys, path, metafile.SidecarMax); err == nil && bytes.Equal(b, x.Content) {
 			continue
 		}
+		if x.Name == metafile.DictionaryFile {
+			if x.Content, err = metafile.IndexDictionary(path, x.Content); err != nil {
+				return err
+			}
+		}
 		if err := disk.Replace(s.fsys, path, disk.Content(x.Content)); err != nil {
 			return err
 		}

@@ -65,6 +65,7 @@ type Stream struct {
 	id        [16]byte
 	set       *Set // nil unless the stream is a partition
 	partition int
+	liveDictionary
 }
 
 // StreamID returns the stream's id.
@@ -117,6 +118,8 @@ type Outcome struct {
 	Again      bool      // the batch was appended before, and gets its first answer
 	Newest     uint64    // the producer's newest number, where Err is one of package producer
 	Numbers    []uint64  // of the texts of command.Learn
+	Field      string    // of command.Learn
+	Changed    []uint64  // the codes of that field that are new or have other details
 	Moves      uint64    // how often the position of command.Consumer's was set
 	Created    []*Stream // the new streams
 	Err        error
@@ -209,6 +212,7 @@ func (s *State) remove(target *Stream, kind command.Kind) error {
 	}
 	for _, st := range target.Group() {
 		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
+		st.liveDictionary = liveDictionary{}
 		st.owners = producer.Owners{}
 		delete(s.byName, st.Name)
 	}
@@ -374,6 +378,9 @@ func (s *State) Encode() ([]byte, error) {
 	out := saved{Version: version, Index: s.Index, Term: s.Term, Clock: s.Clock, Level: s.Level, Members: s.Members,
 		Streams: make([]savedStream, len(s.streams)), Sets: s.sets}
 	for i, st := range s.streams {
+		if err := st.saveDictionary(); err != nil {
+			return nil, err
+		}
 		out.Streams[i].Stream, out.Streams[i].Sums = *st, st.encode()
 		out.Streams[i].Producers, out.Streams[i].Owners = st.ProducersFile(), st.owners.Save()
 	}

@@ -1,12 +1,12 @@
 package state
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/dictionary"
@@ -15,13 +15,13 @@ import (
 	"example.com/ledger/schema"
 )
 
-var replicateTexts = dictionary.Internal(access.Key{}).Replicate
+var dictionaries = dictionary.Internal(access.Key{})
 
 // ErrTexts: texts that can't get numbers in that field.
 var ErrTexts = errors.New("state: no number for the text")
 
-// DictionaryMax is how many bytes a stream's dictionary may have for new texts to get numbers: it is
-// a part of each checkpoint, and is written whole for each change.
+// DictionaryMax is how many bytes a stream's dictionary may have as JSON for new texts to get numbers: it is
+// a part of each checkpoint.
 const DictionaryMax = 16 << 20
 
 // NewTexts is the body of command.Learn and command.Intern.
@@ -32,9 +32,25 @@ type NewTexts struct {
 	Details []dictionary.Entry `json:"details,omitempty"`
 }
 
-// Dictionary returns the content of the stream's dictionary, nil if it has none. It is not to be
-// changed, and stays as it is. In a set only the first member has one.
-func (s *Stream) Dictionary() []byte {
+// A liveDictionary is a stream's dictionary in decoded form, so that a command does not rewrite all of it.
+type liveDictionary struct {
+	codes   *dictionary.Dictionary // nil until it is needed
+	unsaved bool                   // Stream.Sidecars has an older one
+	encoded func() ([]byte, error) // codes as JSON; nil until it is needed
+}
+
+// Dictionary returns the dictionary of the stream or its set. It is not to be changed, and changes with
+// the next command.
+func (s *Stream) Dictionary() (_ *dictionary.Dictionary, err error) {
+	first := s.Group()[0]
+	if first.codes == nil {
+		first.codes, err = dictionaries.Decode(dictionary.File, first.savedDictionary(), first.id)
+	}
+	return first.codes, err
+}
+
+// savedDictionary returns the dictionary among the Sidecars, or nil. In a set only the first member has one.
+func (s *Stream) savedDictionary() []byte {
 	for _, x := range s.Sidecars {
 		if x.Name == metafile.DictionaryFile {
 			return x.Content
@@ -43,13 +59,44 @@ func (s *Stream) Dictionary() []byte {
 	return nil
 }
 
+// lateDictionary returns a function that gives the present dictionary as JSON, later and in any goroutine.
+func (s *Stream) lateDictionary() func() ([]byte, error) {
+	if !s.unsaved {
+		saved := s.savedDictionary()
+		return func() ([]byte, error) { return saved, nil }
+	}
+	if s.encoded == nil {
+		d := s.codes.Clone()
+		s.encoded = sync.OnceValues(func() ([]byte, error) { return dictionaries.JSON(d) })
+	}
+	return s.encoded
+}
+
+// saveDictionary brings the Sidecars up to date.
+func (s *Stream) saveDictionary() error {
+	if !s.unsaved {
+		return nil
+	}
+	content, err := s.lateDictionary()()
+	if err == nil {
+		codes := s.codes
+		s.setDictionary(content)
+		s.codes = codes
+	}
+	return err
+}
+
 // setDictionary replaces the stream's dictionary; nil removes it.
 func (s *Stream) setDictionary(content []byte) {
-	s.Sidecars = slices.DeleteFunc(slices.Clone(s.Sidecars),
-		func(x Sidecar) bool { return x.Name == metafile.DictionaryFile })
+	s.Sidecars, s.codes, s.unsaved, s.encoded = withDictionary(s.Sidecars, content), nil, false, nil
+}
+
+func withDictionary(files []Sidecar, content []byte) []Sidecar {
+	files = slices.DeleteFunc(slices.Clone(files), func(x Sidecar) bool { return x.Name == metafile.DictionaryFile })
 	if content != nil {
-		s.Sidecars = append(s.Sidecars, Sidecar{metafile.DictionaryFile, content})
+		files = append(files, Sidecar{metafile.DictionaryFile, content})
 	}
+	return files
 }
 
 // Files returns the sidecars for the stream's directory, including its copy of a set's dictionary.
@@ -57,13 +104,13 @@ func (s *Stream) Files() ([]Sidecar, error) { return s.LateFiles()() }
 
 // LateFiles returns a function that gives the present result of Files later, in any goroutine.
 func (s *Stream) LateFiles() func() ([]Sidecar, error) {
-	own, shared, first, id := s.Sidecars, s.Group()[0].Dictionary(), s.partition == 0, s.ID
+	own, shared, first, id := s.Sidecars, s.Group()[0].lateDictionary(), s.partition == 0, s.ID
 	return func() ([]Sidecar, error) {
-		if first || shared == nil {
-			return own, nil
+		b, err := shared()
+		if err == nil && b != nil && !first {
+			b, err = metafile.CopyDictionary(metafile.DictionaryFile, b, id)
 		}
-		b, err := metafile.CopyDictionary(metafile.DictionaryFile, shared, id)
-		return append(slices.Clone(own), Sidecar{metafile.DictionaryFile, b}), err
+		return withDictionary(own, b), err
 	}
 }
 
@@ -80,22 +127,26 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if err != nil {
 		return Outcome{Err: err}
 	}
-	old := s.Dictionary()
-	content, numbers, err := replicateTexts(old, s.id, x.Field, x.Texts, highest, x.Details...)
-	switch {
-	case err != nil:
+	d, err := s.Dictionary()
+	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
-	case len(content) > DictionaryMax && len(content) > len(old):
-		return Outcome{Err: fmt.Errorf("%w: the stream's dictionary would have more than %d bytes", ErrTexts, DictionaryMax)}
 	}
-	if !bytes.Equal(content, old) {
-		s.setDictionary(content)
+	numbers, changes, err := dictionaries.Replicate(d, x.Field, x.Texts, highest, DictionaryMax, x.Details)
+	if err != nil {
+		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
-	return Outcome{First: s.Next, End: s.Next, Numbers: numbers}
+	if first := s.Group()[0]; len(changes) > 0 {
+		first.unsaved, first.encoded = true, nil
+	}
+	return Outcome{First: s.Next, End: s.Next, Numbers: numbers, Field: x.Field, Changed: changes}
 }
 
 // MergeDetails adds the scales and ticks of another dictionary to one that has all its strings.
-func MergeDetails(content []byte, other *dictionary.Dictionary) (_ []byte, err error) {
+func MergeDetails(content []byte, id [16]byte, other *dictionary.Dictionary) ([]byte, error) {
+	d, err := dictionaries.Decode(dictionary.File, content, id)
+	if err != nil {
+		return nil, err
+	}
 	for field, count := range other.Lens() {
 		var details []dictionary.Entry
 		for i := range uint64(count) {
@@ -103,11 +154,11 @@ func MergeDetails(content []byte, other *dictionary.Dictionary) (_ []byte, err e
 				details = append(details, other.Entry(field, i+1))
 			}
 		}
-		if content, _, err = replicateTexts(content, [16]byte{}, field, nil, 0, details...); err != nil {
+		if _, _, err = dictionaries.Replicate(d, field, nil, 0, math.MaxInt64, details); err != nil {
 			return nil, err
 		}
 	}
-	return content, nil
+	return dictionaries.JSON(d)
 }
 
 // highestText returns the highest number of a text that a field can hold.

@@ -53,7 +53,7 @@ func (p *recordPrinter) loadDictionary(ctx context.Context) error {
 	if p.raw {
 		return nil
 	}
-	d, err := p.stream.Dictionary(ctx)
+	d, err := p.stream.DictionaryOnDemand(ctx)
 	if err == nil {
 		p.printer.SetDictionary(d)
 	}

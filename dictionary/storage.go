@@ -1,0 +1,222 @@
+package dictionary
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/stream"
+)
+
+// decode is Load for a file's content; it is empty for nil.
+func decode(path string, b []byte, id [16]byte) (*Dictionary, error) {
+	if b == nil {
+		return New(id), nil
+	}
+	t, err := metafile.DecodeDictionary(path, b)
+	if err != nil {
+		return nil, err
+	}
+	return fromTable(path, t, id)
+}
+
+func fromTable(path string, t *dictfile.Table, id [16]byte) (*Dictionary, error) {
+	if t.Stream != metafile.FormatID(id) {
+		return nil, &stream.CorruptError{Path: path, Offset: -1, Field: "stream", Detail: "the dictionary of another stream"}
+	}
+	d := &Dictionary{t: t, dirty: t.Torn()} // the last commit may not be on disk
+	for field := range t.Fields {
+		d.indexComposed(field)
+	}
+	return d, nil
+}
+
+// An openFile is an indexed file that stays open until no table reads from it.
+type openFile struct {
+	file disk.File
+	info os.FileInfo // nil if the file was replaced while it was opened
+}
+
+// ReadAt implements io.ReaderAt.
+func (f *openFile) ReadAt(p []byte, at int64) (int, error) {
+	defer runtime.KeepAlive(f)
+	return f.file.ReadAt(p, at)
+}
+
+// openOnDemand is Load, except that the entries of an indexed file are read when they are needed.
+// It shares the open file and the loaded entries of previous, which may be nil.
+func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, error) {
+	t, file, err := openTable(dir, previous)
+	d := New(id)
+	if err == nil && t != nil {
+		d, err = fromTable(filepath.Join(dir, File), t, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.dir, d.file = dir, file
+	return d, nil
+}
+
+// openTable returns nil if there is no file, and no openFile unless the table needs it.
+func openTable(dir string, previous *Dictionary) (*dictfile.Table, *openFile, error) {
+	if previous == nil {
+		previous = &Dictionary{}
+	}
+	path, f := filepath.Join(dir, File), previous.file
+	before, _ := os.Stat(path) // Open reports the error
+	if f == nil || !os.SameFile(f.info, before) {
+		file, err := disk.OS().Open(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, nil, nil
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if !isIndexed(file) {
+			defer func() { _ = file.Close() }()
+			t, err := readWhole(path, file)
+			return t, nil, err
+		}
+		f = &openFile{file: file}
+		runtime.AddCleanup(f, func(file disk.File) { _ = file.Close() }, file)
+		if after, _ := os.Stat(path); os.SameFile(before, after) {
+			f.info = after
+		}
+	} else if !isIndexed(f) { // overwritten in place
+		return openTable(dir, nil)
+	}
+	size, err := f.file.Size()
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err := dictfile.Open(path, f, size, previous.t)
+	return t, f, err
+}
+
+func isIndexed(file io.ReaderAt) bool {
+	header := make([]byte, dictfile.HeaderSize)
+	n, _ := file.ReadAt(header, 0) // reading the rest reports the error
+	return dictfile.Detect(header[:n])
+}
+
+func readWhole(path string, file disk.File) (*dictfile.Table, error) {
+	size, err := file.Size()
+	if err != nil {
+		return nil, err
+	}
+	if size > metafile.SidecarMax {
+		return nil, &stream.CorruptError{Path: path, Offset: -1, Detail: "too large"}
+	}
+	b := make([]byte, size)
+	if n, err := file.ReadAt(b, 0); n < len(b) {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return metafile.DecodeDictionary(path, b)
+}
+
+// size returns the metafile.DictionarySize of the file in dir, whose size on disk is onDisk.
+func size(dir string, onDisk int64) int64 {
+	path := filepath.Join(dir, File)
+	file, err := disk.OS().Open(path)
+	if err != nil {
+		return onDisk
+	}
+	defer func() { _ = file.Close() }()
+	if t, err := dictfile.Open(path, file, onDisk, nil); err == nil {
+		return metafile.DictionarySize(t)
+	}
+	return onDisk
+}
+
+// save writes a table's changes, or else all of it.
+func save(fsys disk.FS, dir string, t *dictfile.Table) error {
+	if done, err := amend(fsys, dir, t.Append); done || err != nil {
+		return err
+	}
+	if metafile.DictionarySize(t) <= metafile.DictionaryJSONMax {
+		return replace(fsys, dir, t)
+	}
+	commit, b, err := t.Whole()
+	if err == nil {
+		err = streamdir.Replace(fsys, dir, File, disk.Content(b))
+	}
+	if err == nil {
+		commit.Done()
+	}
+	return err
+}
+
+// amend calls f with the file in dir, if that is a regular file that may be written.
+func amend(fsys disk.FS, dir string, f func(disk.File) (bool, error)) (done bool, err error) {
+	path := filepath.Join(dir, File)
+	if e, err := fsys.Stat(path); err != nil || !e.Regular {
+		return false, nil
+	}
+	file, err := fsys.OpenRW(path)
+	if err != nil {
+		return false, nil // replacing it may work
+	}
+	if done, err = f(file); done && err == nil {
+		err = fsys.SyncDir(dir) // whoever renamed the file may have been killed before this step
+	}
+	return done, errors.Join(err, file.Close())
+}
+
+func replace(fsys disk.FS, dir string, t *dictfile.Table) error {
+	b, err := metafile.EncodeDictionary(t)
+	if err != nil {
+		return err
+	}
+	return streamdir.Replace(fsys, dir, File, disk.Content(b))
+}
+
+func copyTable(fsys disk.FS, dir string, t *dictfile.Table, id [16]byte) error {
+	other := *t
+	other.Stream = metafile.FormatID(id)
+	return replace(fsys, dir, &other)
+}
+
+// mirror brings the file of another stream up to d. If that file lacks only these codes of a field, which
+// are in ascending order, nothing else is written.
+func mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir string, id [16]byte) error {
+	done, err := amend(fsys, dir, func(file disk.File) (bool, error) {
+		size, err := file.Size()
+		if err != nil {
+			return false, err
+		}
+		t, err := dictfile.Open(File, file, size, nil)
+		if err != nil || t.Stream != metafile.FormatID(id) {
+			return false, nil
+		}
+		for _, code := range codes {
+			switch l, e := t.List(field), d.t.Fields[field].Entry(code); {
+			case code == uint64(l.Len())+1:
+				l.Add(e)
+			case code <= uint64(l.Len()) && l.Entry(code).Text == e.Text:
+				l.Set(code, e)
+			default:
+				return false, nil
+			}
+		}
+		if d.Err() != nil || t.Err() != nil || metafile.DictionarySize(t) != metafile.DictionarySize(d.t) {
+			return false, nil
+		}
+		if len(codes) == 0 && !t.Torn() {
+			return true, nil
+		}
+		return t.Append(file)
+	})
+	if done || err != nil {
+		return err
+	}
+	return copyTable(fsys, dir, d.t, id)
+}

@@ -1,0 +1,158 @@
+package dictionary
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/stream"
+)
+
+const largeCount = 4000 // strings: too many for JSON
+
+func ok(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func grow(t *testing.T, d *Dictionary, n int) {
+	t.Helper()
+	for range n {
+		_, err := d.Assign("id", fmt.Sprintf("client-order-%06d", d.Len("id")+1))
+		ok(t, err)
+	}
+}
+
+func asJSON(t *testing.T, d *Dictionary) []byte {
+	t.Helper()
+	b, err := metafile.EncodeDictionaryJSON(d.t)
+	ok(t, err)
+	return b
+}
+
+func TestLargeDictionaryKeepsEverything(t *testing.T) {
+	dir, id := t.TempDir(), [16]byte{1}
+	d := New(id)
+	ok(t, d.SetEntries("sym", []Entry{{Text: "e\u0301"}, {Text: `<"\>`, PxScale: 12, QtyScale: 3}}))
+	d.Close("sym")
+	grow(t, d, 10)
+	for _, more := range []int{0, largeCount, 1} {
+		grow(t, d, more)
+		d.Widen("id", 2, uint8(more%7), 1)
+		ok(t, d.SetTick("sym", "é", "0.5"))
+		want := asJSON(t, d)
+		ok(t, d.Save(dir))
+		b, err := os.ReadFile(filepath.Join(dir, File))
+		ok(t, err)
+		loaded, err := Load(dir, id)
+		ok(t, err)
+		code, _ := loaded.Number("sym", "é")
+		if dictfile.Detect(b) != (more > 0) || !bytes.Equal(asJSON(t, loaded), want) || code != 1 {
+			t.Fatalf("%d more: indexed %v, é is %d, or the content differs", more, dictfile.Detect(b), code)
+		}
+		if size := metafile.DictionarySize(loaded.t); size != int64(len(want)) {
+			t.Errorf("the size is %d, want %d", size, len(want))
+		}
+	}
+	if _, err := Load(dir, [16]byte{2}); !errors.Is(err, stream.ErrCorrupt) {
+		t.Errorf("another stream's dictionary: %v", err)
+	}
+	grow(t, d, 5)
+	ok(t, d.SaveSome(dir, map[string]uint64{"id": largeCount + 12}))
+	some, err := Load(dir, id)
+	if ok(t, err); some.Len("id") != largeCount+12 || !d.Changed() {
+		t.Errorf("SaveSome wrote %d strings; changed: %v", some.Len("id"), d.Changed())
+	}
+}
+
+// TestSaveSurvivesCrashes cuts the power before every operation, also after a kill and another save.
+func TestSaveSurvivesCrashes(t *testing.T) {
+	random, id := rand.New(rand.NewPCG(33, 1)), [16]byte{1}
+	read := func(image *sim.Disk, least int) *Dictionary {
+		b, err := streamdir.Read(image.FS(), "/"+File, metafile.SidecarMax)
+		ok(t, err)
+		d, err := decode(File, b, id)
+		ok(t, err)
+		if text, _ := d.Text("id", uint64(least)); text != fmt.Sprintf("client-order-%06d", least) {
+			t.Fatalf("code %d was saved, but is %q", least, text)
+		}
+		return d
+	}
+	machine, d, saved := sim.New(), New(id), 1
+	grow(t, d, saved)
+	ok(t, save(machine.FS(), "/", d.t))
+	machine.SetHook(func(sim.Op) error {
+		read(machine.CutRandom(random, 0.6), saved)
+		killed := machine.Kill()
+		next := read(killed, saved)
+		grow(t, next, 1)
+		ok(t, save(killed.FS(), "/", next.t))
+		read(killed.CutRandom(random, 0), next.Len("id"))
+		return nil
+	})
+	for _, more := range []int{largeCount, 1, 1, 60, 1} {
+		grow(t, d, more)
+		ok(t, save(machine.FS(), "/", d.t))
+		saved += more
+	}
+}
+
+func TestMirrorAppendsOrCopies(t *testing.T) {
+	machine, d, id := sim.New(), New([16]byte{1}), [16]byte{2}
+	var before []byte
+	for _, step := range []struct {
+		missed, added int
+		appends       bool
+	}{{0, largeCount, false}, {0, 2, true}, {1, 2, false}, {0, 0, true}, {1, 0, false}} {
+		grow(t, d, step.missed)
+		d.t.Fields["id"].ForgetChanges()
+		grow(t, d, step.added)
+		d.Widen("id", 1, uint8(d.Len("id")%10), 0)
+		ok(t, mirror(machine.FS(), d, "id", d.t.Fields["id"].Changes(), "/", id))
+		b, err := streamdir.Read(machine.FS(), "/"+File, metafile.SidecarMax)
+		ok(t, err)
+		got, err := decode(File, b, id)
+		ok(t, err)
+		appended := before != nil && bytes.HasPrefix(b, before)
+		if appended != step.appends || !reflect.DeepEqual(got.t.Fields["id"].Entries(0), d.t.Fields["id"].Entries(0)) {
+			t.Fatalf("%+v: appended %v, or the entries differ", step, appended)
+		}
+		before = b
+	}
+}
+
+func TestReplicateChangesAllOrNothing(t *testing.T) {
+	d := New([16]byte{1})
+	_, _, err := d.replicate("sym", []string{"A", "B"}, 9, 1000, []Entry{{Text: "A", Tick: "1"}})
+	ok(t, err)
+	want := asJSON(t, d)
+	for name, c := range map[string]struct {
+		field   string
+		sizeMax int
+		details []Entry
+	}{
+		"another tick": {"sym", 1000, []Entry{{Text: "B", PxScale: 1}, {Text: "B", PxScale: 2}, {Text: "A", Tick: "2"}}},
+		"too large":    {"sym", len(want), nil},
+		"a new field":  {"other", len(want), nil},
+	} {
+		_, _, err := d.replicate(c.field, []string{"C"}, 9, int64(c.sizeMax), c.details)
+		if _, found := d.Number(c.field, "C"); err == nil || found || !bytes.Equal(asJSON(t, d), want) {
+			t.Errorf("%s: %v, and the dictionary is %s", name, err, asJSON(t, d))
+		}
+	}
+	codes, changed, err := d.replicate("sym", []string{"C", "A"}, 9, 1000, []Entry{{Text: "B", QtyScale: 1}})
+	if ok(t, err); fmt.Sprint(codes, changed) != "[3 1] [2 3]" {
+		t.Errorf("codes %v, changed %v", codes, changed)
+	}
+}
