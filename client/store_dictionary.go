@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -50,6 +51,9 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	r.Brief = brief
 	var got wirecall.Dictionary
 	from, err := s.askDictionary(ctx, &r, &got)
+	if brief && errors.Is(err, stream.ErrOption) { // an older server
+		return s.dictionary(ctx, false)
+	}
 	if errors.Is(err, errLegacy) {
 		got, err = s.d.members()[0].legacyDictionary(ctx)
 	}

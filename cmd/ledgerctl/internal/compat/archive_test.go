@@ -98,6 +98,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"15ac80d": {"level 4", "partitions.json 1"},
 		"84b67b8": {"level 5", "owners.json 1", "addresses.json 1"},
 		"0578aa0": {"level 6", "root 2", "tail 1"},
+		"6900696": {"dictionary.json 2"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -122,6 +123,9 @@ func formats(t *testing.T, name string, b []byte) []string {
 			found = append(found, map[byte]string{3: "producer frame", 4: "packed frame"}[first])
 		}
 		return found
+	}
+	if version, ok := bytes.CutPrefix(b, []byte("Ledger dictionary, indexed, v")); ok {
+		return []string{"dictionary.json " + string(version[:1])}
 	}
 	kind := path.Base(path.Dir(name))
 	switch {

@@ -78,6 +78,12 @@ tiers() {
 	mkdir bucket
 	killed tiers "file://$PWD/bucket"
 }
+dictionary() { # three commits, of which the last changes an entry of the first
+	ctl create orders --field sym:u32 --field px:i64:2
+	{ echo ts,sym,px; seq -f '1700000000000000000,ORDER-%06.0f,1' 4000; } | ctl append orders --learn sym
+	printf 'ts,sym,px\n1700000000000000000,ORDER-004001,1\n' | ctl append orders --learn sym
+	printf 'ts,sym,px\n1700000000000000000,ORDER-000007,1.5\n' | ctl append orders
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -105,3 +111,4 @@ freeze a7945b9 node packed
 freeze 15ac80d sets
 freeze 84b67b8 sessions
 freeze 0578aa0 tiers
+freeze 6900696 dictionary

@@ -1,0 +1,32 @@
+//go:build unix
+
+package compat
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/dictionary"
+)
+
+func TestFrozenIndexedDictionary(t *testing.T) {
+	const count = 4001
+	p := unpack(t, "6900696-dictionary")
+	dir := filepath.Join(p.dir, "orders")
+	d, err := dictionary.Open(dir)
+	check(t, err)
+	for code := uint64(1); code <= count; code++ {
+		want := dictionary.Entry{Text: fmt.Sprintf("ORDER-%06d", code)}
+		if code == 7 {
+			want.PxScale = 1
+		}
+		if found, _ := d.Number("sym", want.Text); found != code || d.Entry("sym", code) != want {
+			t.Fatalf("%s has the code %d, and code %d is %+v", want.Text, found, code, d.Entry("sym", code))
+		}
+	}
+	if code, err := d.Learn(dir, "sym", "NEW"); code != count+1 || err != nil {
+		t.Errorf("a new string got the code %d, %v", code, err)
+	}
+	p.run("verify orders")
+}
