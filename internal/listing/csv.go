@@ -2,14 +2,22 @@ package listing
 
 import (
 	"io"
+
+	"example.com/ledger/internal/formula"
 )
 
 // csvWriter writes RFC 4180 with bare line feeds, as encoding/csv does.
 type csvWriter struct {
 	w       io.Writer
 	columns []Column
+	escape  formula.Mode
 	line    []byte
 	begun   bool
+}
+
+// NewCSV is New for CSV, with a choice of the strings that are escaped for spreadsheets.
+func NewCSV(w io.Writer, columns []Column, escape formula.Mode) Writer {
+	return &csvWriter{w: w, columns: columns, escape: escape}
 }
 
 func (c *csvWriter) header() error {
@@ -22,7 +30,7 @@ func (c *csvWriter) header() error {
 		if i > 0 {
 			line = append(line, ',')
 		}
-		line = appendCSV(line, []byte(column.Name))
+		line = c.appendText(line, []byte(column.Name))
 	}
 	_, err := c.w.Write(append(line, '\n'))
 	return err
@@ -47,7 +55,7 @@ func (c *csvWriter) Write(r *Row) error {
 			line = append(line, ',')
 		}
 		if column.Kind == Text {
-			line = appendCSV(line, r.Cell(i))
+			line = c.appendText(line, r.Cell(i))
 		} else {
 			line = append(line, r.Cell(i)...)
 		}
@@ -78,16 +86,21 @@ func (c *csvWriter) Close() error { return c.header() }
 func (c *csvWriter) verbatim(r *Row) bool {
 	columns := c.columns
 	for i := range columns {
-		if columns[i].Kind == Text && NeedsQuotes(r.Cell(i)) {
+		if columns[i].Kind == Text && !Plain(r.Cell(i)) {
 			return false
 		}
 	}
 	return len(columns) > 0
 }
 
-// NeedsQuotes reports whether CSV must quote a cell. That includes cells that begin or end with a
+// Plain reports whether a string is written to CSV as it is, whatever is escaped.
+func Plain[T string | []byte](cell T) bool {
+	return !needsQuotes(cell) && !formula.Escapes(formula.All, cell)
+}
+
+// needsQuotes reports whether CSV must quote a cell. That includes cells that begin or end with a
 // blank, because some readers trim them.
-func NeedsQuotes[T string | []byte](cell T) bool {
+func needsQuotes[T string | []byte](cell T) bool {
 	for i := range len(cell) {
 		c := cell[i]
 		if c <= ',' && (c == ',' || c == '"' || c == '\r' || c == '\n' || blank(c) && (i == 0 || i == len(cell)-1)) {
@@ -97,9 +110,12 @@ func NeedsQuotes[T string | []byte](cell T) bool {
 	return false
 }
 
-// appendCSV puts quotes around a cell that needs them.
-func appendCSV(line, cell []byte) []byte {
-	if !NeedsQuotes(cell) {
+// appendText escapes a cell, and puts quotes around one that needs them.
+func (c *csvWriter) appendText(line, cell []byte) []byte {
+	if formula.Escapes(c.escape, cell) {
+		cell = append([]byte{'\''}, cell...)
+	}
+	if !needsQuotes(cell) {
 		return append(line, cell...)
 	}
 	line = append(line, '"')

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/digits"
+	"example.com/ledger/internal/formula"
 )
 
 // A Format is one of the ways to write rows.
@@ -151,7 +152,7 @@ type Writer interface {
 // New returns a Writer of CSV, JSON or JSON lines. Tables are written by ledgerctl's package terminal.
 func New(w io.Writer, f Format, columns []Column) Writer {
 	if f == CSV {
-		return &csvWriter{w: w, columns: columns}
+		return NewCSV(w, columns, formula.Harmful)
 	}
 	return &jsonWriter{w: w, columns: columns, names: quotedNames(columns), lines: f == JSONL}
 }

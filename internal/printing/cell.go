@@ -26,12 +26,12 @@ type cell struct {
 }
 
 // lookUp finds the strings of the values. It returns the length of the longest, and whether CSV must
-// quote any.
+// quote or escape any.
 func (c *cell) lookUp(values []int64) (longest int, quoted bool) {
 	for k, v := range values {
 		e := c.names.entry(uint64(v))
 		if c.entries[k] = e; e != nil {
-			longest, quoted = max(longest, len(e.Text)), quoted || listing.NeedsQuotes(e.Text)
+			longest, quoted = max(longest, len(e.Text)), quoted || !listing.Plain(e.Text)
 		}
 	}
 	return longest, quoted

@@ -19,7 +19,7 @@ import (
 // samples are values that each described parameter must take.
 var samples = map[string]string{
 	"from": "1", "to": "5", "since": "2026-10-12", "until": "2026-10-13", "where": "qty > 0",
-	"raw": "1", "num": "1", "format": "json",
+	"raw": "1", "num": "1", "no_escape": "1", "format": "json",
 	"columns": "seq,px", "by": "sym", "every": "1h", "limit": "2", "last": "2",
 	"gaps": "skip", "price": "px", "quantity": "qty",
 	"empty": "carry", "select": "count()", "top": "1", "latest": "5",

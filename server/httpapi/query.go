@@ -28,7 +28,7 @@ func queryRoutes() (routes []route) {
 		if d.Name == "book" {
 			r.params = append(r.params, param{"at", "integer", "another name for to"})
 		}
-		r.params = append(r.params, paramGaps, paramFormat, paramNum)
+		r.params = append(r.params, paramGaps, paramFormat, paramNum, paramNoEscape)
 		routes = append(routes, r)
 	}
 	return ofStream(routes...)

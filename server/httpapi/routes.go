@@ -75,7 +75,8 @@ var (
 	paramRaw       = param{"raw", "boolean", "1: times, decimals and texts as the integers that are stored"}
 	paramStaleness = param{"max_staleness", "string",
 		"of a cluster's node: lack nothing that was acknowledged longer ago, as in 500ms; 0 for nothing at all"}
-	paramNum = param{"num", "boolean", "1: exact numbers as JSON numbers, for clients that take the loss"}
+	paramNum      = param{"num", "boolean", "1: exact numbers as JSON numbers, for clients that take the loss"}
+	paramNoEscape = param{"no_escape", "boolean", "1: in CSV, no apostrophe protects strings such as =1+1"}
 )
 
 // rowTypes are those of answers that are tables.
@@ -133,7 +134,7 @@ func recordRoutes() []route {
 			{"next", "string", "go on after an answer that was not complete, with the same condition"},
 			paramGaps,
 			{"follow", "boolean", "1: go on with new records as they come, in JSON lines"},
-			paramColumns, paramFormat, paramRaw, paramNum,
+			paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape,
 		},
 		produces: []string{typeJSON, typeCSV, typeLines, typeArrow}, answer: "Rows", serve: (*call).records,
 	}, route{

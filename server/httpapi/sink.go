@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
+	"example.com/ledger/internal/formula"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/partition"
@@ -84,6 +85,12 @@ func (c *call) listing(format string, head []listing.Column) (listing.Writer, er
 	if err != nil {
 		return nil, err
 	}
+	escape := formula.Harmful
+	if none, err := c.bool("no_escape"); err != nil {
+		return nil, err
+	} else if none {
+		escape = formula.None
+	}
 	for i := range head {
 		if num && head[i].Kind == listing.Exact {
 			head[i].Kind = listing.Number
@@ -93,7 +100,7 @@ func (c *call) listing(format string, head []listing.Column) (listing.Writer, er
 	switch format {
 	case typeCSV:
 		c.begin(typeCSV + "; charset=utf-8; header=present")
-		return listing.New(c, listing.CSV, head), nil
+		return listing.NewCSV(c, head, escape), nil
 	case typeLines:
 		return listing.New(c, listing.JSONL, head), nil
 	}

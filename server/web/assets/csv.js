@@ -7,7 +7,7 @@ export const isNumber = (text) => /^-?(0|[1-9]\d*)(\.\d+)?$/.test(text);
 // cell puts an apostrophe before text that a spreadsheet would evaluate or convert, such as =A1 or 0700.
 function cell(text) {
   if (text === '' || isNumber(text)) return text;
-  const converted = /^[\s=+\-@＝＋－＠]|^[\d.][\d.,:/e%+\- ]*$|^(true|false)$/i.test(text);
+  const converted = /^\s|^'*[=+\-@＝＋－＠]|^[\d.][\d.,:/e%+\- ]*$|^(true|false)$/i.test(text);
   return `"${converted ? "'" : ''}${text.replaceAll('"', '""')}"`;
 }
 

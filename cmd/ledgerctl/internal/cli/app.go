@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/store"
 	"example.com/ledger/tier"
 )
@@ -20,11 +21,12 @@ import (
 type app struct {
 	in   *os.File
 	out  *output
-	errs io.Writer
+	errs io.Writer // escapes control characters once the run has begun
 
 	inTerminal, outTerminal, errTerminal bool
 	width                                int // of the terminal that shows standard output; 0: any
 
+	outFile bool // out is a file that the user named
 	quiet   bool
 	noColor bool
 	ctx     context.Context           // of the run: it ends with a signal
@@ -69,7 +71,7 @@ func endings() []os.Signal {
 }
 
 func (a *app) run(ctx context.Context, args []string) int {
-	a.ctx = ctx
+	a.ctx, a.errs = ctx, terminal.Escaping(a.errs)
 	root := newRoot(a)
 	root.SetArgs(args)
 	root.SetIn(a.in)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -96,7 +97,8 @@ func (a *app) complain(err error, hint string) {
 	if a.color(a.errTerminal) {
 		prefix = "\x1b[31m" + prefix + "\x1b[0m"
 	}
-	fmt.Fprintln(a.errs, prefix, text)
+	fmt.Fprint(terminal.Direct(a.errs), prefix, " ")
+	fmt.Fprintln(a.errs, text)
 }
 
 // note tells something on standard error that is no error.

@@ -51,6 +51,10 @@ and a field whose numbers stand for texts a string, unless --raw-values asks for
 integers. A .seg file has numbers only; dictionary.json has their texts. --null
 names values that stand for none: they are null there, and empty in CSV.
 
+In CSV, a string that a spreadsheet would evaluate as a formula, such as =1+1,
+gets an apostrophe before it, which import and append remove. --no-escape writes
+every string as it is.
+
 Spark cannot read timestamps in nanoseconds. With --portable, Parquet has ts in
 microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 
@@ -79,6 +83,7 @@ and goes on. The help of dump explains conditions for --where.
 	complete(cmd, "format", exporter.Names()...)
 	f.ranges = addParams(cmd, report.RangeParams())
 	f.add(cmd)
+	f.addNoEscape(cmd)
 	return cmd
 }
 
@@ -102,6 +107,8 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 		return usagef("a .seg file has all columns: leave out --columns")
 	case f.portable && format != exporter.Parquet:
 		return usagef("--portable applies only to Parquet, not to %s", format)
+	case f.noEscape && format != exporter.CSV:
+		return usagef("--no-escape applies only to CSV, not to %s", format)
 	case f.portable && f.rawValues:
 		return usagef("--portable and --raw-values choose different types: leave out one")
 	}
@@ -222,8 +229,9 @@ type textSink struct {
 }
 
 func (e *exportRun) textSink(ctx context.Context, w io.Writer) (exporter.Sink, error) {
-	b, f := &app{out: newOutput(w)}, e.flags.recordFlags
-	if e.format == exporter.JSONL {
+	toFile, f := e.flags.out != "-", e.flags.recordFlags
+	b := &app{out: newOutput(w), outFile: toFile, outTerminal: !toFile && e.outTerminal}
+	if f.format.v = listing.CSV; e.format == exporter.JSONL {
 		f.format.v = listing.JSONL
 	}
 	p, err := b.newPrinter(&f, e.source)

@@ -2,12 +2,14 @@ package cli
 
 import (
 	"errors"
+	"io"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/formula"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 )
@@ -50,6 +52,7 @@ func durationFlag() *flagValue[time.Duration] {
 type listFlags struct {
 	format    flagValue[listing.Format]
 	rawValues bool
+	noEscape  bool
 }
 
 // addFormat adds --format.
@@ -57,6 +60,13 @@ func (l *listFlags) addFormat(cmd *cobra.Command) {
 	l.format = flagValue[listing.Format]{name: "format", parse: listing.ParseFormat}
 	cmd.Flags().Var(&l.format, "format", "table, csv, json or jsonl (a table on a terminal, csv elsewhere)")
 	complete(cmd, "format", listing.FormatNames()...)
+	l.addNoEscape(cmd)
+}
+
+// addNoEscape adds --no-escape.
+func (l *listFlags) addNoEscape(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&l.noEscape, "no-escape", false,
+		"in CSV, no apostrophe protects strings such as =1+1 from a spreadsheet")
 }
 
 // addRaw adds --raw-values.
@@ -74,8 +84,17 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 	if a.part != nil {
 		return a.part.begin(a, l, columns)
 	}
-	f := l.format.v.Choose(a.outTerminal)
-	return terminal.New(a.out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
+	f, out := l.format.v.Choose(a.outTerminal), io.Writer(a.out)
+	if a.outTerminal && f != listing.Table {
+		out = terminal.Escaping(out)
+	}
+	switch {
+	case f == listing.CSV && l.noEscape:
+		return listing.NewCSV(out, columns, formula.None)
+	case f == listing.CSV && a.outFile:
+		return listing.NewCSV(out, columns, formula.All)
+	}
+	return terminal.New(out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
 }
 
 // complete makes the shell complete a flag from a list.

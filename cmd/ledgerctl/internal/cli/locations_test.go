@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	listingFlagNames = " format raw-values"
+	listingFlagNames = " no-escape format raw-values"
 	rangeFlagNames   = " from# to# since until where max-staleness" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
@@ -57,13 +57,16 @@ var flagClasses = map[string]string{
 
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
-	"inspect": "format", "verify": "format", "repair": "apply from/ format", "rm": "yes",
-	"backup":      "quick self-contained",
-	"tier status": "format", "tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
+	"inspect": "format no-escape", "verify": "format no-escape",
+	"repair": "apply from/ format no-escape", "rm": "yes",
+	"backup":       "quick self-contained",
+	"tier status":  "format no-escape",
+	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run bucket", "tier adopt": "yes",
 	"tier tables":    "records remainder",
 	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
-	"cluster status": "format", "cluster recover": "yes", "bench": "duration format", "man": "dir/",
+	"cluster status": "format no-escape", "cluster recover": "yes",
+	"bench": "duration format no-escape", "man": "dir/",
 
 	"cluster backup": "wait stale",
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/schollz/progressbar/v3"
+
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 )
 
 // progressAfter is how long work goes on before its bar is shown.
@@ -28,7 +30,7 @@ func (a *app) progress(what string, total int64, wanted bool) *progress {
 		return nil
 	}
 	options := []progressbar.Option{
-		progressbar.OptionSetWriter(a.errs),
+		progressbar.OptionSetWriter(terminal.Direct(a.errs)),
 		progressbar.OptionSetDescription(what),
 		progressbar.OptionSetWidth(30),
 		progressbar.OptionThrottle(200 * time.Millisecond),

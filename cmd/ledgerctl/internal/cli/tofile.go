@@ -26,7 +26,7 @@ func (a *app) toFile(path string, l *listFlags, print func(*app) error) error {
 	l.format.v = f
 	return exporter.File(path, func(w io.Writer) error {
 		b := *a
-		b.out, b.outTerminal, b.width = newOutput(w), false, 0
+		b.out, b.outTerminal, b.outFile, b.width = newOutput(w), false, true, 0
 		return notOutput(errors.Join(print(&b), b.out.Flush()))
 	})
 }
