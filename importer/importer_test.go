@@ -111,6 +111,7 @@ func TestCreatesWithReleasedBatches(t *testing.T) {
 	s.refuses(served, importer.Options{Preset: "csv", Files: []string{"-"}}, "needs a reader")
 	for count, want := range map[int]uint64{1024: 1, 1025: 2} {
 		o := s.file(0, count)
+		o.Again = true // the files overlap
 		s.imports(served, o, uint64(count), 0)
 		id := sha256.Sum256(fmt.Appendf(nil, "import %x", sha256.Sum256(must(os.ReadFile(o.Files[0])))))
 		s.stream(func(st *store.Stream) {

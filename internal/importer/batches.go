@@ -17,7 +17,8 @@ const numberedRecords = 1024
 type batchFunc func(index int, number uint64, rows []byte) error
 
 // cut gives records their final codes, routes them and passes them on in batches.
-func (s *sender) cut(ctx context.Context, src source, l partition.Layout, put batchFunc) (err error) {
+func (s *sender) cut(ctx context.Context, src source, l partition.Layout, encode func(rows []byte) error,
+	put batchFunc) (err error) {
 	route, width := func([]byte) int { return 0 }, s.im.width
 	if l.Partitions > 0 {
 		if route, err = l.Router(s.im.schema, nil); err != nil {
@@ -39,7 +40,7 @@ func (s *sender) cut(ctx context.Context, src source, l partition.Layout, put ba
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		if err := s.encode(rows); err != nil {
+		if err := encode(rows); err != nil {
 			return err
 		}
 		for record := range slices.Chunk(rows, width) {
@@ -86,4 +87,15 @@ func (im *importer) reread(in *input, f func(source) error) error {
 		return errChanged
 	}
 	return err
+}
+
+// kept passes the records of a checked input that are to be appended to f, which must read all of them.
+func (im *importer) kept(in *input, f func(source) error) error {
+	if in.spooled && im.spool.complete() {
+		return f(im.spool.read(in.offset, in.records))
+	}
+	if in.once {
+		return errSpool
+	}
+	return im.reread(in, func(src source) error { return f(&without{src, &in.left, 0}) })
 }

@@ -36,8 +36,15 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 			return fmt.Errorf("--dedupe reads the whole stream: %w", err)
 		}
 		im.known = &known{keys: k}
+	} else if im.o.Dedupe {
+		if err := im.findEnds(ctx); err != nil {
+			return fmt.Errorf("--dedupe reads the stream: %w", err)
+		}
 	}
 	if !im.direct {
+		if all, err := im.dest.Describe(ctx); err == nil { // the append role does not show settings
+			im.appendTime = all[0].Config.AppendTime
+		}
 		im.dict, err = im.dest.Dictionary(ctx)
 		return err
 	}
@@ -46,6 +53,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		return err
 	}
 	defer r.Close()
+	im.appendTime = r.Info().AppendTime
 	if im.end = r.Cursors().Published; im.compared != nil {
 		im.end = im.compared[0]
 	}
@@ -102,6 +110,16 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 	return err
 }
 
+// findEnds notes where each partition ends.
+func (im *importer) findEnds(ctx context.Context) error {
+	parts, err := im.dest.Parts(ctx)
+	im.compared = make([]stream.Seq, len(parts))
+	for i := 0; i < len(parts) && err == nil; i++ {
+		im.compared[i], err = parts[i].Locate(ctx, store.Start{End: true})
+	}
+	return err
+}
+
 // hasNewKey reports whether a record's key contains a string that the destination lacks. Its
 // provisional code may equal a stored code whose string was lost.
 func (im *importer) hasNewKey(record []byte) bool {
@@ -112,22 +130,33 @@ func (im *importer) hasNewKey(record []byte) bool {
 }
 
 // ensure creates and opens the destination if inspect did not find it.
-func (im *importer) ensure(ctx context.Context) error {
+func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 	if im.dest != nil {
-		return nil
+		return false, nil
 	}
 	c := store.Config{Schema: im.schema, Capacity: im.o.Stream.Capacity, Durability: im.o.Stream.Durability}
 	refused := im.db.Create(ctx, im.name, c)
 	if refused != nil && !errors.Is(refused, stream.ErrExists) {
-		return fmt.Errorf("no stream %s, and it cannot be created: %w", im.name, refused)
+		return false, fmt.Errorf("no stream %s, and it cannot be created: %w", im.name, refused)
 	}
-	var err error
 	if im.dest, err = im.db.Open(ctx, im.name, store.OpenOptions{Schema: im.schema}); err != nil {
-		return errors.Join(refused, err)
+		return false, errors.Join(refused, err)
 	}
 	if refused != nil { // someone else was faster
-		return im.o.noteDurability(ctx, im.dest)
+		return false, im.o.noteDurability(ctx, im.dest)
 	}
 	im.o.Note("created %s: %s", im.name, im.schema)
-	return nil
+	return true, nil
+}
+
+// remove deletes the empty stream that ensure has created.
+func (im *importer) remove(ctx context.Context) error {
+	err := im.dest.Close()
+	if im.dest = nil; err == nil {
+		err = im.db.Remove(ctx, im.name)
+	}
+	if err == nil {
+		im.o.Note("removed %s again", im.name)
+	}
+	return err
 }

@@ -1,8 +1,11 @@
 package importer
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 
 	"example.com/ledger/stream"
 )
@@ -10,15 +13,20 @@ import (
 // follow appends an input that can be read only once, such as a pipe: each record as
 // soon as the next would have to be waited for. What was read before an error, or the
 // end of the run, is appended.
-func (im *importer) follow(in *input, s *stream.Stream, batch int) (err error) {
+func (im *importer) follow(ctx context.Context, in *input, s *stream.Stream, batch int) (err error) {
 	r, err := im.open(in, im.dict)
 	if err != nil {
 		return err
 	}
 	defer r.src.Close()
+	reading := context.WithoutCancel(ctx) // the rows that have arrived are still appended
+	watch := im.newPipeWatch(in, s)
 	for err == nil {
 		var rows []byte
-		rows, err = im.gather(in, r, batch)
+		rows, err = im.gather(reading, r, batch)
+		if oerr := watch.see(reading, rows); oerr != nil {
+			return oerr
+		}
 		for len(rows) > 0 {
 			n := min(len(rows), batch*im.width)
 			if aerr := im.append(s, rows[:n]); aerr != nil {
@@ -38,7 +46,7 @@ func (im *importer) follow(in *input, s *stream.Stream, batch int) (err error) {
 // gather returns the records that are there, or the next one. The more texts the
 // dictionary has, the more records are gathered between two of its copies on disk: so
 // the time for texts that are all different grows with their number, not its square.
-func (im *importer) gather(in *input, r *rowReader, batch int) (rows []byte, err error) {
+func (im *importer) gather(ctx context.Context, r *rowReader, batch int) (rows []byte, err error) {
 	texts := 0
 	for _, n := range im.dict.Lens() {
 		texts += n
@@ -48,8 +56,8 @@ func (im *importer) gather(in *input, r *rowReader, batch int) (rows []byte, err
 		at := len(rows)
 		rows = append(rows, make([]byte, im.width)...)
 		keep := false
-		if err = r.next(rows[at:]); err == nil {
-			keep, err = im.note(in, rows[at:])
+		if keep, err = r.step(rows[at:]); keep {
+			keep, err = im.admit(ctx, r, rows[at:])
 		}
 		if !keep {
 			rows = rows[:at]
@@ -60,4 +68,50 @@ func (im *importer) gather(in *input, r *rowReader, batch int) (rows []byte, err
 	}
 	im.rows = rows
 	return rows, err
+}
+
+// A pipeWatch compares the batches of a pipe with the records that the stream had before it.
+type pipeWatch struct {
+	im    *importer
+	in    *input
+	done  bool
+	clear span // times of which the stream has no record
+}
+
+func (im *importer) newPipeWatch(in *input, s *stream.Stream) *pipeWatch {
+	w := &pipeWatch{im: im, in: in, done: im.o.Again || im.o.Dedupe || s.Cursors().Published == 0}
+	if !w.done {
+		im.compared, im.texts = []stream.Seq{s.Cursors().Published}, im.dict.Lens()
+	}
+	return w
+}
+
+// see refuses a batch with known rows if nothing was appended yet, and otherwise warns once.
+func (w *pipeWatch) see(ctx context.Context, rows []byte) error {
+	if w.done || len(rows) == 0 {
+		return nil
+	}
+	im, o := w.im, &overlap{im: w.im}
+	var e extent
+	var hashes []uint64
+	for record := range slices.Chunk(rows, im.width) {
+		im.cover(&e, record)
+	}
+	if w.clear.contains(e.lo) {
+		return nil
+	}
+	later := span{e.lo, math.MaxInt64, true}
+	if holds, err := im.holdsAny(ctx, extent{span: later, mixed: true}); !holds && err == nil && !im.appendTime {
+		w.clear = later // a live feed needs no further scan
+		return nil
+	}
+	for record := range slices.Chunk(rows, im.width) {
+		hashes = append(hashes, o.identify(record))
+	}
+	if err := o.comparePart(ctx, hashes, e); err != nil {
+		return err
+	}
+	w.done = o.rows > 0 || o.unread != nil || im.appendTime
+	w.in.records = uint64(len(hashes))
+	return o.verdict(w.in, im.report.Appended == 0)
 }

@@ -16,8 +16,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// errTwice: two inputs have the same content, of which the second is to be left out.
-var errTwice = errors.New("a file is there twice")
+// errTwice: two inputs have the same content, or may share rows. They must be compared before any append.
+var errTwice = errors.New("two files may have the same rows")
 
 // fresh reports whether the import makes a stream that nobody has seen: then rows can be
 // appended as they are parsed, since a wrong one takes back all of them.
@@ -77,10 +77,12 @@ func (im *importer) fill(ctx context.Context, inputs []input, s *stream.Stream) 
 		if err := im.appendAll(ctx, in, s, batch); err != nil {
 			return err
 		}
-		if p.find(in.sum) != nil && !im.o.Again {
+		in.identify(p)
+		meets := slices.ContainsFunc(inputs[:i], func(other input) bool { return other.extent.meets(in.extent) })
+		if !im.o.Again && (p.find(in.id) != nil || meets && !im.o.Dedupe) {
 			return errTwice
 		}
-		p.set(position{Sum: in.sum, Name: in.name, Mapping: in.mapping,
+		p.set(position{Sum: in.id, Name: in.name, Mapping: in.mapping,
 			Records: in.records, Done: in.records, Next: next + in.records})
 	}
 	return errors.Join(im.useless(), im.dict.Save(im.o.Dir), p.save())
@@ -112,7 +114,11 @@ func (im *importer) appendAll(ctx context.Context, in *input, s *stream.Stream, 
 		for err == nil && len(rows) < cap(rows) {
 			at := len(rows)
 			rows = rows[:at+im.width]
-			if err = r.next(rows[at:]); err != nil {
+			keep := false
+			if err = r.next(rows[at:]); err == nil {
+				keep, err = im.admit(ctx, r, rows[at:])
+			}
+			if !keep {
 				rows = rows[:at]
 			}
 		}
@@ -128,28 +134,18 @@ func (im *importer) appendAll(ctx context.Context, in *input, s *stream.Stream, 
 		return err
 	}
 	im.finish(r)
+	im.report.Duplicates += in.there
 	in.sum, in.mapping = r.sum(), r.mapping
 	return nothingButForeign(in.name, r, im.stats.r.Records)
 }
 
-// take appends the records that are to be kept.
+// take appends records to the new stream.
 func (im *importer) take(in *input, s *stream.Stream, rows []byte) error {
-	kept := 0
-	for at := 0; at < len(rows); at += im.width {
-		rec := rows[at : at+im.width]
-		keep, err := im.note(in, rec)
-		if err != nil {
-			return err
-		}
-		if keep {
-			kept += copy(rows[kept:], rec)
-		}
-	}
-	if kept == 0 {
+	if len(rows) == 0 {
 		return nil
 	}
-	_, _, err := s.Append(rows[:kept])
-	in.records += uint64(kept / im.width)
-	im.report.Appended += uint64(kept / im.width)
+	_, _, err := s.Append(rows)
+	in.records += uint64(len(rows) / im.width)
+	im.report.Appended += uint64(len(rows) / im.width)
 	return err
 }

@@ -115,6 +115,11 @@ type importer struct {
 	rows   []byte // records read and not yet appended
 
 	compared []stream.Seq // by partition: --dedupe knows the records below
+	deduper  deduper
+
+	appendTime bool // the stream replaces the time of each record
+	planned    bool // the inputs were checked for overlaps
+	warned     bool // the user knows that the stream cannot be checked
 
 	usedDate, usedZone bool // a time had none of its own
 }
@@ -133,7 +138,7 @@ func Into(ctx context.Context, db *store.Store, name string, o Options) (Report,
 }
 
 func run(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
-	im := &importer{db: db, name: name, o: o}
+	im := &importer{db: db, name: name, o: o, deduper: deduper{days: map[int64]bool{}}}
 	if im.o.Note == nil {
 		im.o.Note = func(string, ...any) {}
 	}
@@ -163,6 +168,9 @@ func (im *importer) run(ctx context.Context) error {
 		}
 	}(inputs)
 	inputs = im.withoutForeign(inputs)
+	for i := range inputs {
+		inputs[i].index = i
+	}
 	im.report.Inputs = len(inputs)
 	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.once })
 	if err := im.resolve(ctx, inputs); err != nil {
@@ -183,20 +191,39 @@ func (im *importer) run(ctx context.Context) error {
 			return err
 		}
 	}
-	if im.o.DryRun {
-		return nil
+	if im.dest == nil || im.o.DryRun {
+		if err := (planner{im: im, listed: &positions{}}).plan(ctx, inputs); err != nil || im.o.DryRun {
+			return err
+		}
 	}
-	if err := im.ensure(ctx); err != nil {
+	return im.store(ctx, inputs)
+}
+
+// store appends the checked inputs, and creates the stream if there is none.
+func (im *importer) store(ctx context.Context, inputs []input) error {
+	if !im.direct && !im.spool.complete() {
+		return errSpool
+	}
+	created, err := im.ensure(ctx)
+	if err != nil {
 		return err
 	}
 	if !im.direct {
 		return im.sendStaged(ctx, inputs)
 	}
-	err = localstore.Exclusively(im.dest, func(s *stream.Stream) error { return im.write(ctx, s, inputs) })
-	if err != nil || !im.report.Once {
+	unused := false
+	err = localstore.Exclusively(im.dest, func(s *stream.Stream) error {
+		err := im.write(ctx, s, inputs)
+		unused = created && s.Cursors().Appended == 0
 		return err
+	})
+	if err == nil && im.report.Once {
+		err = im.useless() // which only shows once a pipe has ended
 	}
-	return im.useless() // which only shows once a pipe has ended
+	if err != nil && unused && ctx.Err() == nil { // a pipe has failed before its first record
+		err = errors.Join(err, im.remove(ctx))
+	}
+	return err
 }
 
 // resolve finds the schema and the dictionary of the stream, or of the one to be made.
@@ -211,8 +238,12 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 	im.width = im.schema.Width()
 	im.report.Unit = im.schema.Unit()
 	im.stats.init(im.schema, im.o.Preset.Key)
-	if im.o.Dedupe && im.stats.keys == nil {
-		return errors.New("without a key no row is known again: name its fields with --key, as in trade,sym")
+	switch keyless := im.o.Dedupe && im.stats.keys == nil; {
+	case keyless && len(im.o.Preset.Key) > 0:
+		return fmt.Errorf("the key %q is not up to %d fields of the stream: name them with --key, as in trade,sym",
+			im.o.Preset.Key, keyFields)
+	case keyless && im.appendTime:
+		return errors.New("the stream replaces times, so --dedupe needs a key: name its fields with --key")
 	}
 	im.texts = im.dict.Lens()
 	return im.ticks(im.dict)
@@ -262,11 +293,12 @@ func (im *importer) check(ctx context.Context, in *input) error {
 	if err != nil {
 		return err
 	}
-	in.spooled, in.mapping = true, r.mapping
+	defer r.src.Close()
+	in.spooled, in.offset, in.mapping = true, im.spool.count, r.mapping
 	rec := make([]byte, im.width)
 	for n := uint64(0); ; n++ {
 		if n%1024 == 0 && ctx.Err() != nil {
-			return errors.Join(ctx.Err(), r.src.Close())
+			return ctx.Err()
 		}
 		err := r.next(rec)
 		if err == io.EOF {
@@ -275,7 +307,7 @@ func (im *importer) check(ctx context.Context, in *input) error {
 		if err != nil {
 			return err
 		}
-		keep, err := im.note(in, rec)
+		keep, err := im.admit(ctx, r, rec)
 		if err != nil {
 			return err
 		}
@@ -300,27 +332,6 @@ func nothingButForeign(name string, r *rowReader, good uint64) error {
 	return nil
 }
 
-// note takes a record into the report, and reports whether it is to be appended.
-func (im *importer) note(in *input, rec []byte) (keep bool, err error) {
-	there, err := im.known.has(rec)
-	if err != nil {
-		return false, err
-	}
-	there = there && !im.hasNewKey(rec)
-	again := im.stats.duplicate(rec)
-	switch {
-	case there:
-		in.there++
-	case again:
-		im.report.Duplicates++
-	}
-	if im.o.Dedupe && (there || again) {
-		return false, nil
-	}
-	im.stats.add(rec)
-	return true, nil
-}
-
 // useless refuses a date or a zone that was given for times that have their own: whoever
 // gave it expects other times than those that come out.
 func (im *importer) useless() error {
@@ -341,6 +352,11 @@ func (im *importer) finish(r *rowReader) {
 	im.report.Skipped += r.skipped
 	im.report.Rejected += r.rejected
 	im.report.Unused, im.report.Unfilled = r.unused, r.unfilled
+	if t, ok := r.table.(*csvTable); ok {
+		for _, note := range t.notes() {
+			im.o.Note("%s: %s", r.in.name, note)
+		}
+	}
 	for _, c := range r.env.clocks {
 		date, zone := c.Used()
 		im.usedDate, im.usedZone = im.usedDate || date, im.usedZone || zone

@@ -19,8 +19,11 @@ import (
 	"example.com/ledger/internal/ctxio"
 )
 
-// zstdMemory bounds what a decoder takes; files made with --long=31 need it.
-const zstdMemory = 2 << 30
+// windowMax limits the window of zstd and the dictionary of xz, in bytes. It is the limit of the zstd
+// command, and twice what xz -9 needs.
+const windowMax = 128 << 20
+
+var errWindow = fmt.Errorf("decompressing it needs a window of more than %d MiB: decompress it first", windowMax>>20)
 
 // An input is a file, a member of an archive, or standard input.
 type input struct {
@@ -38,6 +41,13 @@ type input struct {
 	sum     string           // SHA-256 of the content, uncompressed
 	mapping string           // what the records are made by
 	spooled bool             // the records are in the spool
+	offset  uint64           // how many records precede them there
+	extent  extent           // of the records
+	naming  naming
+
+	index int    // among the inputs
+	id    string // under which the destination remembers it
+	plan  plan
 }
 
 func (in *input) close() {
@@ -201,11 +211,11 @@ func decompress(r io.ReadCloser) (io.ReadCloser, error) {
 	case bytes.HasPrefix(mark, []byte{0x28, 0xb5, 0x2f, 0xfd}):
 		var z *zstd.Decoder
 		if z, err = zstd.NewReader(br, zstd.WithDecoderConcurrency(1),
-			zstd.WithDecoderMaxMemory(zstdMemory)); err == nil {
-			return closers{z, []func() error{func() error { z.Close(); return nil }, r.Close}}, nil
+			zstd.WithDecoderMaxMemory(windowMax)); err == nil {
+			return closers{zstdReader{z}, []func() error{func() error { z.Close(); return nil }, r.Close}}, nil
 		}
 	case bytes.HasPrefix(mark, []byte{0xfd, '7', 'z', 'X', 'Z', 0}):
-		d, err = xz.NewReader(br)
+		d, err = xz.NewReader(newXZGuard(br))
 	case bytes.HasPrefix(mark, []byte("PK\x03\x04")):
 		err = errors.New("a zip archive can't be read as a stream: give it as a file")
 	}
@@ -214,6 +224,17 @@ func decompress(r io.ReadCloser) (io.ReadCloser, error) {
 		return nil, err
 	}
 	return closers{d, []func() error{r.Close}}, nil
+}
+
+// A zstdReader names the limit that a frame exceeds.
+type zstdReader struct{ *zstd.Decoder }
+
+func (z zstdReader) Read(p []byte) (int, error) {
+	n, err := z.Decoder.Read(p)
+	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+		err = errWindow
+	}
+	return n, err
 }
 
 type closers struct {

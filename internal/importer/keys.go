@@ -1,8 +1,6 @@
 package importer
 
 import (
-	"hash/maphash"
-
 	"example.com/ledger/schema"
 )
 
@@ -66,29 +64,4 @@ func (k *keys) add(rec []byte) bool {
 func (k *keys) has(rec []byte) bool {
 	id := k.of(rec)
 	return k.sets[id.rest].has(id.id)
-}
-
-// seen remembers the newest records without their numbers, size to twice that many, by
-// hashes of 64 bits: two in a million million hash alike.
-type seen struct {
-	seed     maphash.Seed
-	size     int
-	now, old map[uint64]struct{}
-}
-
-// add remembers a record and reports whether it was there.
-func (s *seen) add(key []byte) bool {
-	h := maphash.Bytes(s.seed, key)
-	if _, ok := s.now[h]; ok {
-		return true
-	}
-	_, ok := s.old[h]
-	if len(s.now) >= s.size {
-		s.old, s.now = s.now, nil
-	}
-	if s.now == nil {
-		s.now = make(map[uint64]struct{})
-	}
-	s.now[h] = struct{}{}
-	return ok
 }

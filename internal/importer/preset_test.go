@@ -114,8 +114,8 @@ func TestRefused(t *testing.T) {
 			"5 cells, where there should be 6 to 7"},
 		{"a cell too many", "binance-trades", Options{}, good +
 			"\n\n2,1,1,1,1723161255342,True,True,x\n", 4, "", "8 cells"},
-		{"a quote not closed", "binance-trades", Options{}, good +
-			"\"2,1,1,1,1723161255342,True,True\n", 2, "", "not closed"},
+		{"text after a quote", "binance-trades", Options{}, good +
+			"\"2\"0,1,1,1,1723161255342,True,True\n", 2, "", "after a closing quote"},
 		{"a NUL", "binance-trades", Options{}, good + "2\x00,1,1,1,1723161255342,True,True\n", 2, "id", "no"},
 		{"no date", "lobster", Options{}, "34200,1,1,1,1,1\n", 1, "time", "--date"},
 		{"a second too many", "lobster", lobster, "86400,1,1,1,1,1\n", 1, "time", "more than a day has"},
@@ -190,18 +190,18 @@ func TestReport(t *testing.T) {
 func TestSeenForgets(t *testing.T) {
 	s := seen{seed: maphash.MakeSeed(), size: 100}
 	for i := range 350 {
-		if s.add([]byte{byte(i), byte(i >> 8)}) {
+		if s.add(0, []byte{byte(i), byte(i >> 8)}) {
 			t.Fatalf("%d was there", i)
 		}
 	}
-	if !s.add([]byte{byte(349 & 255), 349 >> 8}) {
+	if !s.add(0, []byte{byte(349 & 255), 349 >> 8}) {
 		t.Error("the newest is forgotten")
 	}
-	if s.add([]byte{1, 0}) {
+	if s.add(0, []byte{1, 0}) {
 		t.Error("the oldest is remembered")
 	}
-	if len(s.now)+len(s.old) > 200 {
-		t.Errorf("%d are remembered", len(s.now)+len(s.old))
+	if s.now.used+s.old.used > 200 {
+		t.Errorf("%d are remembered", s.now.used+s.old.used)
 	}
 }
 

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -60,12 +61,8 @@ func (im *importer) open(in *input, d *dictionary.Dictionary) (*rowReader, error
 func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	p := o.Preset
 	symbol, date := p.fromName(r.in.base)
-	if o.Symbol != "" {
-		symbol = o.Symbol
-	}
-	if o.Date != "" {
-		date = o.Date
-	}
+	symbol, date = cmp.Or(o.Symbol, symbol), cmp.Or(o.Date, date)
+	r.in.naming = naming{symbol, date, symbol != o.Symbol, date != o.Date}
 	zone := o.Zone
 	if zone == nil {
 		if zone, err = time.LoadLocation(p.Zone); err != nil {
@@ -75,7 +72,7 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol,
 		times: walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
 	r.mapping = p.fingerprint(symbol, date, zone.String(), r.schema)
-	if r.table, err = newTable(r.all, p, r.schema); err != nil {
+	if r.table, err = newTable(r.all, p, r.schema, r.in.once); err != nil {
 		return err
 	}
 	if c, ok := r.table.(io.Closer); ok {
@@ -83,14 +80,17 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	}
 	r.steps = dictionary.NewSteps(r.schema, d)
 	err = r.bind(p)
-	if t, ok := r.table.(*csvTable); ok && err != nil {
-		err = fmt.Errorf("%w%s", err, t.hint)
+	if t, ok := r.table.(*csvTable); ok {
+		t.bound(r.bindings, r.filters)
+		if len(t.folded) > 0 { // earlier releases left these fields 0
+			r.mapping += fmt.Sprintf(" folded=%q", t.folded)
+		}
 	}
 	r.values = make([]int64, len(r.bindings))
 	return err
 }
 
-func newTable(in io.Reader, p Preset, s *schema.Schema) (table, error) {
+func newTable(in io.Reader, p Preset, s *schema.Schema, pipe bool) (table, error) {
 	switch p.Format.Form {
 	case JSON:
 		return newJSON(in, p.wanted(s))
@@ -101,50 +101,67 @@ func newTable(in io.Reader, p Preset, s *schema.Schema) (table, error) {
 	case Columnar:
 		return newColumnar(in)
 	}
-	return newCSV(in, p.Format)
+	return newCSV(in, p, s, pipe)
 }
 
 // next fills rec with the next good row. io.EOF says that there is none.
 func (r *rowReader) next(rec []byte) error {
 	for {
-		cells, err := r.table.next()
-		var bad *badRow
-		if err != nil && !errors.As(err, &bad) {
-			if err != io.EOF {
-				err = fmt.Errorf("%s: %w", r.in.name, err)
-				r.src.Close()
-				return err
-			}
-			if d, ok := r.table.(*dbnTable); ok {
-				r.skipped = d.passed
-			}
-			if err := r.end(); err != nil {
-				return fmt.Errorf("%s: %w", r.in.name, err)
-			}
-			return io.EOF
-		}
-		if err == nil && !r.wanted(cells) {
-			r.skipped++
-			continue
-		}
-		var wrong *RowError
-		if err != nil {
-			wrong = &RowError{Err: bad.err}
-		} else if wrong = r.record(rec, cells); wrong == nil {
-			return nil
-		}
-		wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.table.row(),
-			r.place(), shorten(wrong.Text)
-		if r.rejects == nil || errors.Is(wrong.Err, walltime.ErrOrder) || // which is about all rows
-			errors.Is(wrong.Err, dictionary.ErrUnverified) {
-			r.src.Close()
-			return wrong
-		}
-		if err := r.reject(wrong); err != nil {
-			r.src.Close()
+		if good, err := r.step(rec); good || err != nil {
 			return err
 		}
 	}
+}
+
+// step reads one row into rec. good is false if the row was skipped or set aside.
+func (r *rowReader) step(rec []byte) (good bool, err error) {
+	cells, err := r.table.next()
+	if err != nil {
+		return false, r.failed(err)
+	}
+	if !r.wanted(cells) {
+		r.skipped++
+		return false, nil
+	}
+	if wrong := r.record(rec, cells); wrong != nil {
+		return false, r.refuse(wrong)
+	}
+	return true, nil
+}
+
+// failed handles an error of the table, or its end. It returns nil if reading can continue.
+func (r *rowReader) failed(err error) error {
+	if bad, ok := errors.AsType[*badRow](err); ok {
+		return r.refuse(&RowError{Err: bad.err})
+	}
+	if err != io.EOF {
+		r.src.Close()
+		return fmt.Errorf("%s: %w", r.in.name, err)
+	}
+	if d, ok := r.table.(*dbnTable); ok {
+		r.skipped = d.passed
+	}
+	if t, ok := r.table.(*csvTable); ok {
+		r.skipped += t.Unwanted()
+	}
+	if err := r.end(); err != nil {
+		return fmt.Errorf("%s: %w", r.in.name, err)
+	}
+	return io.EOF
+}
+
+// refuse sets the current row aside, or returns its error and ends the reading.
+func (r *rowReader) refuse(wrong *RowError) error {
+	wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.table.row(), r.place(), shorten(wrong.Text)
+	var err error = wrong
+	if r.rejects != nil && !errors.Is(wrong.Err, walltime.ErrOrder) && // which is about all rows
+		!errors.Is(wrong.Err, dictionary.ErrUnverified) {
+		err = r.reject(wrong)
+	}
+	if err != nil {
+		r.src.Close()
+	}
+	return err
 }
 
 // ready reports whether next can return a record without waiting for the input.

@@ -61,14 +61,14 @@ type unreadable struct {
 	err error
 }
 
-func (p progress) begun() bool { return slices.Max(p.newest) > 0 }
+func (p progress) begun() bool { return len(p.newest) > 0 && slices.Max(p.newest) > 0 }
 
 // history returns what the destination remembers of an input's two producers.
-func (s *sender) history(ctx context.Context, in *input) (whole, deduped progress, err error) {
+func (s *sender) history(ctx context.Context, id string) (whole, deduped progress, err error) {
 	ask := func(prefix string) progress {
-		sum := sha256.Sum256([]byte(prefix + in.sum))
+		sum := sha256.Sum256([]byte(prefix + id))
 		p := progress{stream.ProducerID(sum[:16]), make([]uint64, len(s.targets)), make(map[int]unreadable)}
-		for i := 0; i < len(s.targets) && err == nil && !in.once; i++ {
+		for i := 0; i < len(s.targets) && err == nil; i++ {
 			p.newest[i], err = s.targets[i].Producer(ctx, p.id)
 		}
 		return p
@@ -77,39 +77,42 @@ func (s *sender) history(ctx context.Context, in *input) (whole, deduped progres
 	return whole, deduped, err
 }
 
-// send appends what is missing of an input. listed says that imports.json has the input.
-func (s *sender) send(ctx context.Context, in *input, listed bool) (err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%s: %w", in.name, err)
-		}
-	}()
-	im := s.im
-	whole, deduped, err := s.history(ctx, in)
-	known := listed || whole.begun() || deduped.begun()
+// plan decides how to send an input that the destination has seen before.
+func (s *sender) plan(ctx context.Context, in *input, whole, deduped progress) (plan, error) {
+	o := &s.im.o
 	switch {
-	case err != nil:
-		return err
-	case in.once, im.o.Again && known && !im.o.Dedupe:
-		im.report.Duplicates += in.there
-		return s.transfer(ctx, in, nil, false)
-	case deduped.begun() && !im.o.Dedupe:
-		return errDeduped
-	case whole.begun() && !im.o.Again:
+	case o.Again && !o.Dedupe:
+		return plan{batches: true, repeated: true}, nil
+	case deduped.begun() && !o.Dedupe:
+		return plan{}, errDeduped
+	case whole.begun() && !o.Again:
 		complete, err := s.recognize(ctx, in, whole)
 		if complete {
-			im.alreadyThere(in, in.records+in.left.GetCardinality())
-			return im.discardSpooled(in)
+			return plan{complete: true, count: in.records + in.left.GetCardinality()}, nil
 		}
-		if err != nil && (!im.o.Dedupe || !errors.Is(err, errOtherWay) && !errors.Is(err, errCut)) {
-			return err
+		if err != nil && (!o.Dedupe || !errors.Is(err, errOtherWay) && !errors.Is(err, errCut)) {
+			return plan{}, err
 		}
 	}
-	if im.o.Dedupe && (known || !in.left.IsEmpty()) {
-		im.report.Duplicates += in.there
-		return s.transfer(ctx, in, &deduped, true)
+	if o.Dedupe {
+		return plan{batches: true, producer: &deduped, extend: true, repeated: true}, nil
 	}
-	return s.transfer(ctx, in, &whole, false)
+	return plan{batches: true, producer: &whole}, nil
+}
+
+// send carries out an input's plan.
+func (s *sender) send(ctx context.Context, in *input) error {
+	if in.plan.complete {
+		s.im.alreadyThere(in, in.plan.count)
+		return nil
+	}
+	if in.plan.repeated {
+		s.im.report.Duplicates += in.there
+	}
+	if err := s.transfer(ctx, in, in.plan.producer, in.plan.extend); err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
+	return nil
 }
 
 // recognize checks that the stored batches are those of this input, and reports whether none is missing.
@@ -130,7 +133,8 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 	verified, counts := true, make([]uint64, len(s.targets))
 	ends := make([]stream.Seq, len(s.targets)) // of the newest batches
 	err = s.im.reread(in, func(src source) error {
-		return s.cut(ctx, src, l, func(i int, number uint64, rows []byte) error {
+		// A stored batch has only strings that the destination knows, so none has to be added.
+		return s.cut(ctx, src, l, func([]byte) error { return nil }, func(i int, number uint64, rows []byte) error {
 			if number == p.newest[i]+1 && ends[i] > 0 && s.partlyStored(ctx, i, p, ends[i], rows) {
 				return errCut
 			}
@@ -245,8 +249,5 @@ func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bo
 		report.Appended += count
 		return nil
 	}
-	if in.spooled {
-		return s.cut(ctx, &limited{s.im.spool, in.records}, s.layout, put)
-	}
-	return s.im.reread(in, func(src source) error { return s.cut(ctx, &without{src, &in.left, 0}, s.layout, put) })
+	return s.im.kept(in, func(src source) error { return s.cut(ctx, src, s.layout, s.encode, put) })
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -21,6 +22,7 @@ type spool struct {
 	dir   string // where the file is made
 	max   int64  // bytes
 	size  int64  // of all records
+	count uint64 // records
 	block []byte // the one that add fills
 	full  chan []byte
 	free  chan []byte
@@ -32,11 +34,6 @@ type spool struct {
 	held  int // bytes of parts in memory
 	f     *os.File
 	end   int64 // of the file
-
-	left  []part // not read yet
-	rest  []byte // of the block that is read
-	bytes []byte // of a part of the file
-	plain []byte
 }
 
 // A part is a packed block: in memory, or in the file.
@@ -56,6 +53,7 @@ func (s *spool) add(rec []byte) bool {
 		s.done.Go(func() { s.pack(len(rec)) })
 	}
 	s.size += int64(len(rec))
+	s.count++
 	if s.block = append(s.block, rec...); len(s.block) >= spoolBlock {
 		s.full <- s.block
 		select {
@@ -133,59 +131,58 @@ func (s *spool) finish() {
 	}
 }
 
-// rewind begins to return the records from the first one. ok is false where they are
-// not there.
-func (s *spool) rewind() (ok bool) {
+// complete ends the adding, and reports whether the records are there.
+func (s *spool) complete() bool {
 	s.finish()
-	s.left = s.parts
 	return !s.gone.Load()
 }
 
-// next fills rec with the next record. io.EOF says that there is none.
-func (s *spool) next(rec []byte) error {
-	for len(s.rest) == 0 {
-		if len(s.left) == 0 {
-			return io.EOF
-		}
-		if err := s.decode(&s.left[0]); err != nil {
-			return err
-		}
-		s.left = s.left[1:]
-	}
-	s.rest = s.rest[copy(rec, s.rest):]
-	return nil
+// A spoolReader returns a range of a spool's records.
+type spoolReader struct {
+	s     *spool
+	parts []part // not read yet
+	skip  uint64 // records at the start of the first of them
+	left  uint64 // records to return
+	rest  []byte // of the block that is read
+	bytes []byte // of a part of the file
+	plain []byte
 }
 
-// decode makes the block of a part the one that is read. The part is let go of.
-func (s *spool) decode(p *part) error {
-	b := p.bytes
-	if p.bytes = nil; b == nil {
-		if cap(s.bytes) < p.size() {
-			s.bytes = make([]byte, p.size())
-		}
-		b = s.bytes[:p.size()]
-		if _, err := s.f.ReadAt(b, p.at); err != nil {
-			return err
-		}
+// read returns count records, after the first offset.
+func (s *spool) read(offset, count uint64) *spoolReader {
+	r := &spoolReader{s: s, parts: s.parts, skip: offset, left: count}
+	for len(r.parts) > 0 && r.skip >= uint64(r.parts[0].records) {
+		r.skip, r.parts = r.skip-uint64(r.parts[0].records), r.parts[1:]
 	}
-	s.plain = p.unpack(s.plain[:0], b)
-	s.rest = s.plain
-	return nil
+	return r
 }
 
-// skip passes over n records of that width.
-func (s *spool) skip(n uint64, width int) error {
-	for rec := make([]byte, width); n > 0; n-- {
-		if err := s.next(rec); err != nil {
-			return err
-		}
+// next implements source.
+func (r *spoolReader) next(rec []byte) error {
+	if r.left == 0 {
+		return io.EOF
 	}
+	if len(r.rest) == 0 {
+		p := &r.parts[0]
+		b := p.bytes
+		if b == nil {
+			r.bytes = slices.Grow(r.bytes[:0], p.size())[:p.size()]
+			if _, err := r.s.f.ReadAt(r.bytes, p.at); err != nil {
+				return err
+			}
+			b = r.bytes
+		}
+		r.plain = p.unpack(r.plain[:0], b)
+		r.rest, r.parts, r.skip = r.plain[int(r.skip)*len(rec):], r.parts[1:], 0
+	}
+	r.left--
+	r.rest = r.rest[copy(rec, r.rest):]
 	return nil
 }
 
 func (s *spool) close() error {
 	s.finish()
-	s.parts, s.left, s.rest = nil, nil, nil
+	s.parts = nil
 	if s.f == nil {
 		return nil
 	}

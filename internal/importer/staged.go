@@ -11,11 +11,10 @@ import (
 	"example.com/ledger/stream"
 )
 
+var errSpool = errors.New("the checked records cannot be kept in a temporary file: free some space, or set TMPDIR")
+
 // sendStaged appends the checked inputs from the spool to a set or a server.
 func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
-	if !im.spool.rewind() {
-		return errors.New("the checked records cannot be kept in a temporary file: free some space, or set TMPDIR")
-	}
 	parts, err := im.dest.Parts(ctx)
 	if err != nil {
 		return err
@@ -43,8 +42,11 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 		return err
 	}
 	im.report.Spread = s.layout.Partitions > 0
+	if err := (planner{im: im, listed: direct, sender: s}).plan(ctx, inputs); err != nil {
+		return err
+	}
 	for i := range inputs {
-		if err := s.sendUnlessImported(ctx, &inputs[i], direct.find(inputs[i].sum)); err != nil {
+		if err := s.send(ctx, &inputs[i]); err != nil {
 			return err
 		}
 	}
@@ -90,26 +92,6 @@ func (im *importer) directImports(ctx context.Context) (*positions, error) {
 	return all, err
 }
 
-// sendUnlessImported sends an input, except if its position in imports.json, old, settles the matter.
-func (s *sender) sendUnlessImported(ctx context.Context, in *input, old *position) error {
-	im := s.im
-	complete := old != nil && old.Done == old.Records
-	switch {
-	case !in.once && wasCut(old) && !im.o.Again && !im.o.Dedupe:
-		return fmt.Errorf("%s: %w", in.name, errCut)
-	case in.once, old == nil, wasCut(old), complete && im.o.Again, !complete && im.o.Dedupe:
-		return s.send(ctx, in, old != nil)
-	case !complete:
-		return fmt.Errorf("%s: its import into the stream's directory was interrupted: "+
-			"finish it there, or use --dedupe to append only the missing rows", in.name)
-	}
-	if err := im.sameWay(in, old); err != nil {
-		return err
-	}
-	im.alreadyThere(in, old.Records)
-	return im.discardSpooled(in)
-}
-
 // sameWay refuses an input that gave other records when it was imported before.
 func (im *importer) sameWay(in *input, old *position) error {
 	if old.Mapping == in.mapping && (old.Records == in.records || im.o.Dedupe) {
@@ -127,12 +109,4 @@ func (im *importer) alreadyThere(in *input, count uint64) {
 	}
 	im.report.There += count
 	im.o.Note("%s is in the %s already: %d records; --again appends them once more", in.name, place, count)
-}
-
-// discardSpooled moves the spool past an input.
-func (im *importer) discardSpooled(in *input) error {
-	if !in.spooled {
-		return nil
-	}
-	return im.spool.skip(in.records, im.width)
 }

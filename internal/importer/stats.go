@@ -15,18 +15,20 @@ type stats struct {
 	keys            *keys // nil where records have no key: then all of a record is its key
 	seen            seen
 	qty, venue      int // fields; −1 for none
+	sym, flags      int
 	last, lastVenue int64
 	r               Report
 }
 
 func (st *stats) init(s *schema.Schema, key []string) {
-	st.s, st.qty, st.venue, st.keys = s, -1, -1, newKeys(s, key)
-	if i, ok := s.Index("qty"); ok {
-		st.qty = i
+	st.s, st.keys = s, newKeys(s, key)
+	field := func(name string) int {
+		if i, ok := s.Index(name); ok {
+			return i
+		}
+		return -1
 	}
-	if i, ok := s.Index("venue_ts"); ok {
-		st.venue = i
-	}
+	st.qty, st.venue, st.sym, st.flags = field("qty"), field("venue_ts"), field("sym"), field("flags")
 	st.seen = seen{seed: maphash.MakeSeed(), size: seenRecords}
 }
 
@@ -35,7 +37,7 @@ func (st *stats) duplicate(rec []byte) bool {
 	if st.keys != nil {
 		return st.keys.add(rec)
 	}
-	return st.seen.add(rec[8:])
+	return st.seen.add(schema.Time(rec), rec[8:])
 }
 
 func (st *stats) add(rec []byte) {

@@ -3,33 +3,16 @@ package importer
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"example.com/ledger/internal/localstore"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// takeOver recognizes or finishes, in the stream's directory, an import that went through a server.
-// It returns false if imports.json decides about the input.
-func (w *writer) takeOver(ctx context.Context) (handled bool, err error) {
-	im := w.im
-	s := &sender{im: im, targets: []target{writerTarget{w.s}}}
-	s.encode = func([]byte) error { return im.dict.Save(im.o.Dir) }
-	whole, deduped, err := s.history(ctx, w.in)
-	old := w.positions.find(w.in.sum)
-	switch {
-	case err != nil:
-		return true, err
-	case old != nil && old.Done < old.Records && deduped.begun() && !im.o.Dedupe && !im.o.Again:
-		return true, fmt.Errorf("%s: %w", w.in.name, errDeduped)
-	case old != nil, im.o.Again, !whole.begun() && !deduped.begun():
-		return false, nil
-	}
-	if err := s.send(ctx, w.in, false); err != nil {
-		return true, err
-	}
-	return true, w.s.Sync()
+// directSender recognizes or finishes, in the stream's directory, imports that went through a server.
+func (im *importer) directSender(s *stream.Stream) *sender {
+	return &sender{im: im, targets: []target{writerTarget{s}},
+		encode: func([]byte) error { return im.dict.Save(im.o.Dir) }}
 }
 
 // A writerTarget is a stream that nobody else appends to.

@@ -21,21 +21,29 @@ const (
 
 // write appends the inputs, which have been checked, to the stream.
 func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input) error {
-	if err := im.lockedDictionary(s.Info().ID, s.Cursors().Published); err != nil {
+	if err := im.lockedDictionary(s.Info().ID, s.Cursors().Published, inputs); err != nil {
 		return err
 	}
 	p, err := loadPositions(im.o.Dir, s.Info().ID)
 	if err != nil {
 		return err
 	}
-	rewound := im.spool.rewind()
+	sender := im.directSender(s)
+	if err := (planner{im, p, sender, uint64(s.Cursors().Appended)}).plan(ctx, inputs); err != nil {
+		return err
+	}
 	batch := min(batchRecords, 2*s.Info().Capacity)
 	for i := range inputs {
-		in := &inputs[i]
-		in.spooled = in.spooled && rewound
-		if in.once {
-			err = im.follow(in, s, batch)
-		} else {
+		switch in := &inputs[i]; {
+		case in.once:
+			err = im.follow(ctx, in, s, batch)
+		case in.plan.complete:
+			err = sender.send(ctx, in)
+		case in.plan.batches:
+			if err = sender.send(ctx, in); err == nil {
+				err = s.Sync()
+			}
+		default:
 			w := &writer{im: im, s: s, in: in, positions: p, batch: batch}
 			err = w.run(ctx)
 		}
@@ -51,7 +59,7 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 
 // lockedDictionary reads the dictionary again, now that nobody else changes it. Records
 // that the checks have made keep their numbers of texts if no text has come in between.
-func (im *importer) lockedDictionary(id [16]byte, end stream.Seq) error {
+func (im *importer) lockedDictionary(id [16]byte, end stream.Seq, inputs []input) error {
 	d, err := dictionary.Load(im.o.Dir, id)
 	if err != nil {
 		return err
@@ -60,7 +68,10 @@ func (im *importer) lockedDictionary(id [16]byte, end stream.Seq) error {
 		im.dict.SetStream(id)
 		return nil
 	}
-	im.dict = d
+	im.dict, im.texts = d, d.Lens()
+	for i := range inputs {
+		inputs[i].extent.mixed = true // the symbol may get another code
+	}
 	im.spool.drop()
 	return im.ticks(im.dict)
 }
@@ -90,17 +101,12 @@ type writer struct {
 
 // run appends an input that can be read again.
 func (w *writer) run(ctx context.Context) (err error) {
-	if handled, err := w.takeOver(ctx); handled {
+	if err := w.resume(); err != nil {
 		return err
-	}
-	if done, err := w.resume(); err != nil {
-		return err
-	} else if done {
-		return w.im.discardSpooled(w.in)
 	}
 	defer func() { err = errors.Join(err, w.compared()) }()
-	if w.in.spooled {
-		w.src = &limited{w.im.spool, w.in.records}
+	if w.in.spooled && w.im.spool.complete() {
+		w.src = w.im.spool.read(w.in.offset, w.in.records)
 	} else {
 		if w.r, err = w.im.open(w.in, w.im.dict); err != nil {
 			return err
@@ -129,20 +135,6 @@ func (w *writer) run(ctx context.Context) (err error) {
 	return w.note(n)
 }
 
-// limited ends a spool where the records of one input do.
-type limited struct {
-	src  source
-	left uint64
-}
-
-func (l *limited) next(rec []byte) error {
-	if l.left == 0 {
-		return io.EOF
-	}
-	l.left--
-	return l.src.next(rec)
-}
-
 // without leaves records out by their numbers.
 type without struct {
 	src  source
@@ -166,37 +158,25 @@ func discard(w io.Writer) io.Writer {
 	return io.Discard
 }
 
-// resume finds the position of the input, or begins one. done says that all of
-// it is in the stream.
-func (w *writer) resume() (done bool, err error) {
+// resume finds the position of the input, or begins one.
+func (w *writer) resume() error {
 	im, next := w.im, uint64(w.s.Cursors().Appended)
 	w.keep = true
-	w.at = position{Sum: w.in.sum, Name: w.in.name, Mapping: w.in.mapping, Records: w.in.records, Next: next}
-	old := w.positions.find(w.in.sum)
-	complete := old != nil && old.Done == old.Records
-	if wasCut(old) && !im.o.Again && !im.o.Dedupe {
-		return false, fmt.Errorf("%s: %w", w.in.name, errCut)
+	w.at = position{Sum: w.in.id, Name: w.in.name, Mapping: w.in.mapping, Records: w.in.records, Next: next}
+	old := w.positions.find(w.in.id)
+	continues, err := im.continues(w.in, old, next)
+	if err != nil {
+		return err
 	}
-	if old == nil || wasCut(old) || im.o.Again && complete || im.o.Dedupe && !complete {
-		// With Dedupe the records of a run that was interrupted are left out by their keys.
+	if !continues {
 		im.report.Duplicates += w.in.there
-		return false, w.positions.put(w.at)
-	}
-	if err := im.sameWay(w.in, old); err != nil {
-		return false, err
-	}
-	switch {
-	case complete:
-		im.alreadyThere(w.in, old.Records)
-		return true, nil
-	case old.Next > next:
-		return false, fmt.Errorf("%s: the stream ends at %d, and an import had come to %d: the stream is an older copy, or has lost records", w.in.name, next, old.Next)
+		return w.positions.put(w.at)
 	}
 	w.at = *old
 	if old.Next < next {
 		w.resumed, err = w.s.Snapshot()
 	}
-	return false, err
+	return err
 }
 
 // read returns the next batch of records; n were read before. It ends a batch where

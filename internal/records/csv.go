@@ -1,56 +1,97 @@
 package records
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 
 	"example.com/ledger/internal/textio"
 )
 
-// csvSource reads CSV: the first line names the columns, in any order.
+// csvSource reads CSV: a header names the columns, in any order.
 type csvSource struct {
-	in      *textio.Lines
+	in      *textio.CSV
 	b       *binder
-	columns []int // of each cell; nil before the header
-	cells   []string
+	names   []string // that a header may have
+	columns []int    // of each named cell; nil before the header
 }
 
-func (c *csvSource) Line() int   { return c.in.Number() }
-func (c *csvSource) Ready() bool { return c.in.Ready() }
+func newCSVSource(in *textio.Lines, b *binder) *csvSource {
+	c := &csvSource{b: b, names: []string{"ts", "seq", "partition"}}
+	for _, f := range b.fields {
+		c.names = append(c.names, f.Name)
+	}
+	c.in = textio.NewCSV(in, textio.CSVOptions{Delimiter: b.o.Delimiter, Match: c.match})
+	c.in.LastRequired = !b.o.Defaults
+	return c
+}
+
+func (c *csvSource) Line() int   { return c.in.Line() }
+func (c *csvSource) Ready() bool { return c.columns != nil && c.in.Ready() }
 
 func (c *csvSource) Next(rec []byte) error {
 	if c.columns == nil {
 		if err := c.header(); err != nil {
-			return err
+			return c.atLine(err) // no line at all is no record
 		}
 	}
-	line, err := nextLine(c.in)
-	if err != nil {
+	cells, err := c.in.Next()
+	if err == nil {
+		err = c.record(rec, cells)
+	}
+	return c.atLine(err)
+}
+
+// atLine adds the line to an error, unless it comes from the reader.
+func (c *csvSource) atLine(err error) error {
+	if err == nil || err == io.EOF || c.in.ReadFailed(err) {
 		return err
 	}
-	if err := c.record(rec, line); err != nil {
-		return badLine(c.in, err)
+	return &LineError{"line", c.in.Line(), err}
+}
+
+// name returns the stream's name for a cell of the header, or the cell if there is none.
+func (c *csvSource) name(cell string) (name string, known bool) {
+	if i, err := textio.FindColumn(c.names, cell); i >= 0 && (err == nil || c.names[i] == cell) {
+		return c.names[i], true
 	}
-	return nil
+	return cell, false
+}
+
+// match takes a row that names ts as the header, unless it is a title such as "ts,2024-03-04". A row
+// that is mostly numbers ends the search, so that a pipe without a header is refused at once.
+func (c *csvSource) match(cells []string) (m textio.Match) {
+	numbers := 0
+	for i, cell := range cells {
+		name, known := c.name(cell)
+		switch {
+		case name == "ts":
+			m.Header, m.Time = true, i
+			m.Known++
+		case known:
+			m.Known++
+		case cell != "" && cell[0] >= '0' && cell[0] <= '9':
+			numbers++
+		}
+	}
+	m.Header = m.Header && numbers < m.Known
+	m.Stop = textio.Numeric(cells) || m.Known > 1 && m.Known*2 > len(cells)
+	return m
 }
 
 func (c *csvSource) header() error {
-	line, err := nextLine(c.in)
+	cells, found, err := c.in.ReadHeader()
 	if err != nil {
-		return err // no line at all is no record
-	}
-	if err := c.names(line); err != nil {
-		return badLine(c.in, err)
-	}
-	return nil
-}
-
-func (c *csvSource) names(line string) (err error) {
-	if c.cells, err = textio.SplitCSV(c.cells[:0], line, ","); err != nil {
 		return err
+	}
+	for len(cells) > 0 && cells[len(cells)-1] == "" {
+		cells = cells[:len(cells)-1]
 	}
 	var columns []int
 	c.b.seen = 0
-	for _, name := range c.cells {
+	for _, cell := range cells {
+		name, _ := c.name(cell)
 		column, err := c.b.column(name)
 		if err != nil {
 			return fmt.Errorf("%w; the first line must name the columns", err)
@@ -66,20 +107,24 @@ func (c *csvSource) names(line string) (err error) {
 		}
 		columns = append(columns, column)
 	}
-	c.columns = columns
-	return c.b.end()
-}
-
-func (c *csvSource) record(rec []byte, line string) (err error) {
-	if c.cells, err = textio.SplitCSV(c.cells[:0], line, ","); err != nil {
+	if err := c.b.end(); err != nil {
 		return err
 	}
-	if len(c.cells) != len(c.columns) {
-		return fmt.Errorf("%d cells, the header has %d", len(c.cells), len(c.columns))
+	if !found {
+		return errors.New("the header has a misplaced quote")
+	}
+	c.columns = columns
+	c.in.LastRequired = c.in.LastRequired && columns[len(columns)-1] != columnSeq
+	return nil
+}
+
+func (c *csvSource) record(rec []byte, cells []string) error {
+	if slices.ContainsFunc(cells[len(c.columns):], func(cell string) bool { return cell != "" }) {
+		return fmt.Errorf("%d cells, the header has %d", len(cells), len(c.columns))
 	}
 	c.b.begin(rec)
-	for i, text := range c.cells {
-		if err := c.b.set(rec, c.columns[i], text); err != nil {
+	for i, column := range c.columns {
+		if err := c.b.set(rec, column, cells[i]); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,8 @@ type Options struct {
 	RawValues bool  // times and scaled fields are integers, as stored
 	Defaults  bool  // fields that are missing are 0
 	Texts     Texts // what stands for numbers in text input; nil: nothing does
+
+	Delimiter string // between the cells of CSV; "" detects it
 }
 
 // Texts are the texts that numbers of a stream's records stand for. The reader's
@@ -73,15 +75,19 @@ func New(r io.Reader, s *schema.Schema, o Options) (Source, error) {
 	b := newBinder(s, o)
 	first, err := in.First()
 	switch {
+	case errors.Is(err, textio.ErrTooLong), errors.Is(err, textio.ErrNotText):
+		return nil, &LineError{"line", max(1, in.Number()), err}
 	case err != nil && err != io.EOF:
 		return nil, err
+	case first == '{' && o.Delimiter != "":
+		return nil, &LineError{"line", in.Number() + 1, errors.New("--delimiter is for CSV, and this is JSON")}
 	case first == '{':
 		return &jsonSource{in: in, b: b}, nil
 	case first == '[':
 		return nil, &LineError{"line", 1,
 			errors.New("a JSON array can't be read as a stream: write one object a line (dump --format jsonl, or jq -c '.[]')")}
 	}
-	return &csvSource{in: in, b: b}, nil
+	return newCSVSource(in, b), nil
 }
 
 // A Chunk is a run of records as they came.

@@ -4,10 +4,18 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
+
+// DocumentMax is the size of the largest JSON value, in bytes. The list around all values does not count.
+const DocumentMax = 64 << 20
+
+// ErrDocument means that a JSON value is larger than DocumentMax.
+var ErrDocument = fmt.Errorf("a JSON value is larger than %d MiB: write one row a line, or a list of rows",
+	DocumentMax>>20)
 
 // Documents cuts a reader into JSON values: one a line or, where the first line isn't
 // one, whatever white space, line ends and the brackets of one large list are between
@@ -31,7 +39,7 @@ func (d *Documents) Number() int {
 	if d.dec == nil {
 		return d.lines.Number()
 	}
-	return d.count.at(d.dec.InputOffset())
+	return d.count.line - bytes.Count(d.dec.UnreadBuffer(), []byte("\n"))
 }
 
 // Text returns the value that Next returned last.
@@ -58,6 +66,7 @@ func (d *Documents) Next() ([]byte, error) {
 		_, err := d.lines.Next()
 		return d.lines.line, err
 	}
+	d.count.limit = d.dec.InputOffset() + DocumentMax
 	for kind := d.dec.PeekKind(); !d.in && kind == '[' && !d.list || d.in &&
 		kind == ']'; kind = d.dec.PeekKind() {
 		if _, err := d.dec.ReadToken(); err != nil {
@@ -105,30 +114,19 @@ func (l *Lines) peek() []byte {
 	}
 }
 
-// A lineCounter knows on which line each byte was that it returned.
+// A lineCounter counts the lines that a decoder has read, and limits how much it may buffer.
 type lineCounter struct {
-	r    *bufio.Reader
-	read int64   // bytes
-	ends []int64 // offsets of line ends that at hasn't passed
-	line int     // the one that at returned last
+	r           *bufio.Reader
+	read, limit int64 // bytes
+	line        int   // that of the next byte
 }
 
 func (c *lineCounter) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	for i, b := range p[:n] {
-		if b == '\n' {
-			c.ends = append(c.ends, c.read+int64(i))
-		}
+	if c.read >= c.limit {
+		return 0, ErrDocument
 	}
+	n, err := c.r.Read(p[:min(len(p), LineMax)])
+	c.line += bytes.Count(p[:n], []byte("\n"))
 	c.read += int64(n)
 	return n, err
-}
-
-// at returns the line of a byte. Offsets must not go back.
-func (c *lineCounter) at(offset int64) int {
-	for len(c.ends) > 0 && c.ends[0] < offset {
-		c.line++
-		c.ends = c.ends[1:]
-	}
-	return c.line
 }

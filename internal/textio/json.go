@@ -121,8 +121,10 @@ func plainError(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, ErrDocument):
+		return ErrDocument
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("bad JSON: it ends within a value")
 	}
-	return fmt.Errorf("bad JSON: %s", strings.TrimPrefix(err.Error(), "jsontext: "))
+	return fmt.Errorf("bad JSON: %.300s", strings.TrimPrefix(err.Error(), "jsontext: "))
 }

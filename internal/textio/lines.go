@@ -19,7 +19,7 @@ import (
 const LineMax = 256 << 10
 
 var (
-	// ErrNotText: the input is something else than text in UTF-8.
+	// ErrNotText: the input is something else than text.
 	ErrNotText = errors.New("not text in UTF-8")
 	// ErrTooLong: a line has more than LineMax bytes. What follows is not a line.
 	ErrTooLong = fmt.Errorf("longer than %d bytes", LineMax)
@@ -28,12 +28,16 @@ var (
 // Lines cuts a reader into lines and counts them.
 type Lines struct {
 	r    *bufio.Reader // its buffer holds LineMax bytes
+	text *decoder
 	n    int
 	line []byte
 }
 
-// NewLines returns the lines of r.
-func NewLines(r io.Reader) *Lines { return &Lines{r: bufio.NewReaderSize(r, LineMax)} }
+// NewLines returns the lines of r, which is UTF-8 or UTF-16. Lines end with LF, CRLF or CR.
+func NewLines(r io.Reader) *Lines {
+	text := &decoder{r: r}
+	return &Lines{r: bufio.NewReaderSize(text, LineMax), text: text}
+}
 
 // Number returns the number of the line that Next returned last, from 1.
 func (l *Lines) Number() int { return l.n }
@@ -41,76 +45,72 @@ func (l *Lines) Number() int { return l.n }
 // Text returns the line that Next returned last.
 func (l *Lines) Text() string { return alias(l.line) }
 
-// First returns the first byte that isn't white space, and 0 if none comes. It
-// consumes nothing but what precedes that byte, a byte order mark included. Input
-// in UTF-16 and binary input are ErrNotText.
+// First returns the first byte that isn't white space. It consumes only the blank lines before it.
+// Binary input is ErrNotText.
 func (l *Lines) First() (byte, error) {
-	mark, err := l.r.Peek(3)
-	switch {
-	case bytes.HasPrefix(mark, []byte("\xff\xfe")), bytes.HasPrefix(mark, []byte("\xfe\xff")):
-		return 0, fmt.Errorf("%w: it is UTF-16; convert it, as iconv -f UTF-16 -t UTF-8 does", ErrNotText)
-	case err == nil && string(mark) == "\xef\xbb\xbf":
-		l.r.Discard(3)
-	}
-	for {
-		b, err := l.r.Peek(1)
+	for n := 1; ; n++ {
+		b, err := l.r.Peek(n)
+		if err == bufio.ErrBufferFull {
+			l.n++
+			err = ErrTooLong
+		}
 		if err != nil {
 			return 0, err
 		}
-		switch b[0] {
+		switch b[n-1] {
 		case '\n':
 			l.n++
-			fallthrough
+			l.r.Discard(n)
+			n = 0
 		case ' ', '\t', '\r':
-			l.r.Discard(1)
 		default:
-			return b[0], l.binary()
+			return b[n-1], l.binary()
 		}
 	}
-}
-
-// ReturnsOnly reports whether the first line that is buffered has a carriage return within:
-// its input's lines end with that alone.
-func (l *Lines) ReturnsOnly() bool {
-	b, _ := l.r.Peek(l.r.Buffered())
-	b, _, _ = bytes.Cut(b, []byte("\n"))
-	return bytes.IndexByte(bytes.TrimRight(b, "\r"), '\r') >= 0
 }
 
 // binary refuses input with a NUL in the first line that is buffered: no text has one.
 func (l *Lines) binary() error {
 	b, _ := l.r.Peek(l.r.Buffered())
-	b, _, _ = bytes.Cut(b, []byte("\n"))
-	i := bytes.IndexByte(b, 0)
-	switch {
-	case i < 0:
-		return nil
-	case i <= 1 && len(b) > 3 && b[i^1] != 0 && b[i+2] == 0:
-		return fmt.Errorf("%w: it is UTF-16; convert it, as iconv -f UTF-16 -t UTF-8 does", ErrNotText)
+	if b, _, _ = bytes.Cut(b, []byte("\n")); bytes.IndexByte(b, 0) >= 0 {
+		return fmt.Errorf("%w or UTF-16: it is binary", ErrNotText)
 	}
-	return fmt.Errorf("%w: it is binary", ErrNotText)
+	return nil
 }
 
 // Next returns the next line that isn't blank, without its end.
 func (l *Lines) Next() (string, error) {
 	for {
-		line, err := l.r.ReadSlice('\n')
-		if err == bufio.ErrBufferFull {
-			l.n++
-			return "", ErrTooLong
-		}
-		if err != nil && (err != io.EOF || len(line) == 0) {
+		line, err := l.read()
+		if err != nil {
 			return "", err
 		}
-		l.n++
-		for len(line) > 0 && (line[len(line)-1] == '\n' || line[len(line)-1] == '\r') {
-			line = line[:len(line)-1]
-		}
-		if !blank(line) {
+		if line = trimLineEnd(line); !blank(line) {
 			l.line = line
 			return alias(line), nil
 		}
 	}
+}
+
+// read returns the next line with its end.
+func (l *Lines) read() ([]byte, error) {
+	line, err := l.r.ReadSlice('\n')
+	if err == bufio.ErrBufferFull {
+		l.n++
+		return nil, ErrTooLong
+	}
+	if err != nil && (err != io.EOF || len(line) == 0) {
+		return nil, err
+	}
+	l.n++
+	return line, nil
+}
+
+func trimLineEnd(line []byte) []byte {
+	for len(line) > 0 && (line[len(line)-1] == '\n' || line[len(line)-1] == '\r') {
+		line = line[:len(line)-1]
+	}
+	return line
 }
 
 // Skip passes over all lines up to number n, blank ones too. It is called before Next.
@@ -131,6 +131,12 @@ func (l *Lines) Skip(n int) error {
 
 // Ready reports whether Next can return a line without waiting for the reader.
 func (l *Lines) Ready() bool {
+	b, _ := l.r.Peek(l.r.Buffered())
+	return bytes.IndexByte(bytes.TrimLeft(b, " \t\r\n"), '\n') >= 0
+}
+
+// buffered reports whether read can return without waiting.
+func (l *Lines) buffered() bool {
 	b, _ := l.r.Peek(l.r.Buffered())
 	return bytes.IndexByte(b, '\n') >= 0
 }

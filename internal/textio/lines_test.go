@@ -34,11 +34,8 @@ func TestLines(t *testing.T) {
 // TestNotText: what can't be read as lines is named for what it is.
 func TestNotText(t *testing.T) {
 	for in, want := range map[string]string{
-		"\xff\xfea\x00,\x00":   "UTF-16",
-		"\xfe\xff\x00a\x00,":   "UTF-16",
-		"a\x00,\x00b\x00":      "UTF-16",
-		"\x00a\x00,\x00b":      "UTF-16",
-		"PAR1\x15\x04\x15\x00": "binary",
+		"\xff\xfe\x00\x00a\x00\x00\x00": "binary", // UTF-32
+		"PAR1\x15\x04\x15\x00":          "binary",
 	} {
 		_, err := NewLines(strings.NewReader(in)).First()
 		if !errors.Is(err, ErrNotText) || !strings.Contains(err.Error(), want) {

@@ -26,7 +26,7 @@ func parsePath(s string) (path, error) {
 	for rest := s; rest != ""; {
 		if inner, ok := strings.CutPrefix(rest, "["); ok {
 			number, after, ok := strings.Cut(inner, "]")
-			n, err := strconv.ParseUint(number, 10, 31)
+			n, err := strconv.ParseUint(number, 10, 16)
 			if !ok || number != "" && err != nil {
 				return bad()
 			}

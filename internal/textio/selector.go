@@ -8,6 +8,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// elementsMax limits the rows of one JSON value.
+const elementsMax = 2_000_000
+
 // A Selector picks texts out of JSON values.
 type Selector struct {
 	outer   *branch // what is wanted once
@@ -168,6 +171,9 @@ func (s *Selector) elements(kind jsontext.Kind) error {
 		v, err := s.json.read()
 		if err != nil {
 			return err
+		}
+		if len(s.rows) == elementsMax {
+			return fmt.Errorf("a list has more than %d rows", elementsMax)
 		}
 		s.rows = append(s.rows, v)
 	}

@@ -1,0 +1,11 @@
+package importer
+
+import engine "example.com/ledger/internal/importer"
+
+var (
+	// ErrOverlap means that a file has rows that the stream or an earlier file has too. Set Dedupe to leave
+	// them out, or Again to append them.
+	ErrOverlap = engine.ErrOverlap
+	// ErrConflict means that Dedupe met a row with a known key but other values. Rejects takes such rows.
+	ErrConflict = engine.ErrConflict
+)

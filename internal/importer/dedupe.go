@@ -1,0 +1,118 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"example.com/ledger/schema"
+)
+
+// ErrConflict means that --dedupe met a known key with other values.
+var ErrConflict = errors.New("a conflict")
+
+// A deduper has the hashes of the records that --dedupe compares rows with: those kept by this run, and
+// those of the destination on the days that were needed so far.
+type deduper struct {
+	days    map[int64]bool
+	keyed   hashTable[struct{}]
+	keyless hashTable[tally]
+}
+
+// A tally counts equal records.
+type tally struct {
+	count uint32 // stored or kept
+	used  uint32 // rows of the input
+	input uint32 // the index of that input
+}
+
+// admit takes a record into the report, and reports whether it is to be appended.
+func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep bool, err error) {
+	in := r.in
+	there, err := im.known.has(rec)
+	if err != nil {
+		return false, err
+	}
+	there = there && !im.hasNewKey(rec)
+	if im.o.Dedupe && im.stats.keys == nil {
+		if there, err = im.repeats(ctx, in, rec); there || err != nil {
+			in.there++
+			return false, err
+		}
+	}
+	again := im.stats.duplicate(rec)
+	leave := im.o.Dedupe && im.stats.keys != nil && (there || again)
+	if leave {
+		if same, err := im.sameValues(ctx, rec); err != nil {
+			return false, err
+		} else if !same {
+			return false, r.refuse(&RowError{Err: fmt.Errorf("%w: the stream or an earlier row has this key (%s) "+
+				"with other values", ErrConflict, strings.Join(im.o.Preset.Key, ", "))})
+		}
+	}
+	if there {
+		in.there++
+	} else if again {
+		im.report.Duplicates++
+	}
+	if leave {
+		return false, nil
+	}
+	if im.o.Dedupe && im.stats.keys != nil {
+		im.deduper.keyed.put(im.hashValues(rec))
+	}
+	im.stats.add(rec)
+	im.cover(&in.extent, rec)
+	return true, nil
+}
+
+// sameValues reports whether a record that equals rec is stored or was kept.
+func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
+	h, t := im.hashValues(rec), &im.deduper.keyed
+	if t.find(h) != nil {
+		return true, nil
+	}
+	err := im.loadDay(ctx, rec, func(h uint64) { t.put(h) })
+	return t.find(h) != nil, err
+}
+
+// repeats decides about a row without a key. Of the equal rows of an input, it leaves out as many as the
+// stream and earlier inputs have.
+func (im *importer) repeats(ctx context.Context, in *input, rec []byte) (bool, error) {
+	t := &im.deduper.keyless
+	err := im.loadDay(ctx, rec, func(h uint64) {
+		e, _ := t.put(h)
+		e.count++
+	})
+	e, _ := t.put(im.hashValues(rec))
+	if e.input != uint32(in.index) {
+		e.input, e.used = uint32(in.index), 0
+	}
+	e.used++
+	there := e.used <= e.count
+	e.count = max(e.count, e.used)
+	return there, err
+}
+
+// loadDay passes on the hashes of the stored records of rec's day, unless it has done so before.
+func (im *importer) loadDay(ctx context.Context, rec []byte, add func(hash uint64)) error {
+	length, ts := 86400*im.schema.Unit().PerSecond(), schema.Time(rec)
+	into := (ts%length + length) % length
+	day := span{max(ts, math.MinInt64+into) - into, min(ts, math.MaxInt64-(length-1-into)) + (length - 1 - into), true}
+	if im.appendTime {
+		day = span{math.MinInt64, math.MaxInt64, true}
+	}
+	if im.deduper.days[day.lo] {
+		return nil
+	}
+	im.deduper.days[day.lo] = true
+	for record, err := range im.stored(ctx, extent{span: day, mixed: true}) {
+		if err != nil {
+			return fmt.Errorf("--dedupe reads the stream: %w", err)
+		}
+		add(im.hashValues(record))
+	}
+	return nil
+}

@@ -1,0 +1,186 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+
+	"example.com/ledger/schema"
+)
+
+// ErrOverlap means that a file that was never imported has rows that the stream has.
+var ErrOverlap = errors.New("--dedupe appends only the new rows, --again appends all of them")
+
+// overlapRows is how many rows of an input are compared at a time.
+const overlapRows = 1 << 20
+
+// An overlap counts the rows of an input that the destination or an earlier input has too. Only records
+// of the input's own times are read, so a file that continues a stream costs one empty scan.
+type overlap struct {
+	im      *importer
+	earlier []*input // to be appended by this run, before the input
+
+	rows    uint64
+	times   span   // of those rows
+	scanned uint64 // the records that they were compared with
+	unread  error  // why the destination could not be read
+}
+
+// identify returns what stands for a row: its time and key, or all its values if there is no key.
+func (o *overlap) identify(record []byte) uint64 {
+	k := o.im.stats.keys
+	if k == nil {
+		return o.im.hashValues(record)
+	}
+	return maphash.Comparable(o.im.stats.seen.seed, struct {
+		int64
+		key
+	}{schema.Time(record), k.of(record)})
+}
+
+// compare examines all records of src.
+func (o *overlap) compare(ctx context.Context, src source) error {
+	var hashes []uint64
+	for record, end := make([]byte, o.im.width), false; !end; {
+		var e extent
+		for hashes = hashes[:0]; len(hashes) < overlapRows; {
+			err := src.next(record)
+			if end = err == io.EOF; end {
+				break
+			} else if err != nil {
+				return err
+			}
+			hashes = append(hashes, o.identify(record))
+			o.im.cover(&e, record)
+		}
+		if err := o.comparePart(ctx, hashes, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) error {
+	var counts hashTable[uint32]
+	match := func(record []byte) {
+		for ; len(hashes) > 0; hashes = hashes[1:] { // not before it is needed
+			n, _ := counts.put(hashes[0])
+			*n++
+		}
+		o.scanned++
+		if n := counts.find(o.identify(record)); n != nil && *n > 0 {
+			*n--
+			o.rows++
+			o.times.add(schema.Time(record))
+		}
+	}
+	if o.unread == nil && !o.im.appendTime {
+		for record, err := range o.im.stored(ctx, e) {
+			if o.unread = err; err != nil {
+				break
+			}
+			match(record)
+		}
+	}
+	for _, in := range o.earlier {
+		if !in.extent.meets(e) {
+			continue
+		}
+		err := o.im.kept(in, func(src source) error {
+			for record := make([]byte, o.im.width); ; {
+				if err := src.next(record); err == io.EOF {
+					return nil
+				} else if err != nil {
+					return err
+				}
+				if e.contains(schema.Time(record)) {
+					match(record)
+				}
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// coincidence reports whether the rows look like equal trades on both sides of a cut between two files:
+// they have no key, all are at the input's first or last time, and most other records there differ.
+func (o *overlap) coincidence(in *input) bool {
+	edge := o.times.lo == o.times.hi && (o.times.lo == in.extent.lo || o.times.lo == in.extent.hi)
+	return o.im.stats.keys == nil && edge && o.rows*2 <= o.scanned && o.rows*2 < in.records
+}
+
+// verdict refuses an input with known rows, or only reports them if it is too late to refuse.
+func (o *overlap) verdict(in *input, refuse bool) error {
+	im := o.im
+	if im.appendTime && im.dest != nil {
+		o.unread = errors.New("the stream replaces their times")
+	}
+	if o.unread != nil && !im.warned {
+		im.warned = true
+		im.o.Note("%s: cannot check whether the stream has some of its rows already: %v", in.name, o.unread)
+	}
+	if o.rows == 0 {
+		return nil
+	}
+	place := "the stream"
+	if len(o.earlier) > 0 {
+		place = "the stream or an earlier file"
+	}
+	found := fmt.Sprintf("%s: %s already has %d of its rows", in.name, place, o.rows)
+	switch {
+	case im.o.DryRun:
+		im.o.Note("%s: unless it was imported before, it needs --dedupe or --again", found)
+	case refuse && !o.coincidence(in):
+		return fmt.Errorf("%s: %w", found, ErrOverlap)
+	default:
+		im.o.Note("%s; they are appended again, which --dedupe prevents", found)
+	}
+	if im.stats.keys == nil && len(o.earlier) == 0 { // admit has counted the others
+		im.report.Duplicates += o.rows
+	}
+	return nil
+}
+
+// refuseOverlaps checks the inputs that no import has seen before.
+func (im *importer) refuseOverlaps(ctx context.Context, inputs []input) error {
+	if im.o.Again || im.o.Dedupe {
+		return nil
+	}
+	var pending []*input
+	for i := range inputs {
+		in := &inputs[i]
+		if in.plan.unseen {
+			if err := im.refuseOverlap(ctx, in, pending); err != nil {
+				return err
+			}
+		}
+		if !in.plan.complete {
+			pending = append(pending, in)
+		}
+	}
+	return nil
+}
+
+func (im *importer) refuseOverlap(ctx context.Context, in *input, pending []*input) error {
+	o := &overlap{im: im}
+	for _, other := range pending {
+		if other.extent.meets(in.extent) {
+			o.earlier = append(o.earlier, other)
+		}
+	}
+	var holds bool
+	if holds, o.unread = im.holdsAny(ctx, in.extent); holds || len(o.earlier) > 0 {
+		if err := im.kept(in, func(src source) error { return o.compare(ctx, src) }); err != nil {
+			return fmt.Errorf("%s: %w", in.name, err)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return o.verdict(in, true)
+}

@@ -1,0 +1,243 @@
+package textio
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Limits of CSV input.
+const (
+	ColumnsMax = 16384 // in a header
+	TitlesMax  = 10000 // rows above the header
+
+	titleBytesMax = 4 << 20
+)
+
+// ErrDelimiter means that two delimiters fit the input.
+var ErrDelimiter = errors.New("the delimiter is ambiguous")
+
+// CSVOptions describe the rows that a caller expects.
+type CSVOptions struct {
+	Delimiter string // "" detects a comma, semicolon, tab or bar
+	Skip      int    // lines to skip before anything else
+	// Match judges whether cells are the header.
+	Match func(cells []string) Match
+	// Width, if not 0, makes the header optional. Rows without one have Least to Width cells, and their
+	// time in the cell Time.
+	Least, Width, Time int
+	// Unwanted, if not nil, reports whether a row of another width belongs to another section of a
+	// statement. It also allows a later header to change the order of the columns.
+	Unwanted func(header, cells []string) bool
+}
+
+// A Match says how well a row fits as the header.
+type Match struct {
+	Header bool // it is the header
+	Known  int  // how many of its cells are expected names
+	Time   int  // the cell that names the time, in a header
+	Stop   bool // if it is not the header, no header follows
+	// InOrder means that the header names the columns in the order that rows without a header have.
+	InOrder bool
+}
+
+// ParseDelimiter checks a delimiter as a user writes it, with \t for a tab.
+func ParseDelimiter(text string) (string, error) {
+	delimiter := strings.ReplaceAll(text, `\t`, "\t")
+	if delimiter == "" || strings.ContainsAny(delimiter, "\"\r\n ") {
+		return "", fmt.Errorf("%.40q can't be between cells", text)
+	}
+	return delimiter, nil
+}
+
+var sepLine = regexp.MustCompile(`^"?(?i:sep)=([^" ])"?[,;\t ]*$`)
+
+// declaredDelimiter returns the delimiter of Excel's line "sep=;", or "".
+func declaredDelimiter(line string) string {
+	if len(line) < 5 || line[3] != '=' && line[4] != '=' {
+		return ""
+	}
+	if m := sepLine.FindStringSubmatch(line); m != nil {
+		return strings.Clone(m[1])
+	}
+	return ""
+}
+
+// A reading is a row as one delimiter splits it.
+type reading struct {
+	Match
+	row       row
+	delimiter string
+	cells     []string
+}
+
+// Titles returns the number of rows that ReadHeader skipped above the header.
+func (c *CSV) Titles() int { return len(c.titles) }
+
+// ReadHeader finds the delimiter and returns the header, or nil if an optional one is missing. If no row is
+// the required header, it returns the most similar one and found is false. Input without rows is io.EOF.
+func (c *CSV) ReadHeader() (header []string, found bool, err error) {
+	if c.delimiters = []string{",", ";", "\t", "|"}; c.o.Delimiter != "" {
+		c.delimiters = []string{c.o.Delimiter}
+	}
+	if err := c.in.Skip(c.o.Skip); err != nil {
+		return nil, false, err
+	}
+	var best reading
+	for size := 0; len(c.held) <= TitlesMax && size <= titleBytesMax; size += len(c.held[len(c.held)-1].text) {
+		if err := c.holdRow(); err == io.EOF && len(c.held) > 0 {
+			break
+		} else if err != nil {
+			return nil, false, err
+		}
+		r, fits, err := c.interpret()
+		switch {
+		case err != nil:
+			return nil, false, err
+		case r.Header:
+			return r.cells, true, c.useHeader(r)
+		case fits:
+			c.useDefaults(r.delimiter)
+			return nil, true, nil
+		case best.cells == nil || r.Known > best.Known:
+			best = r
+		}
+		if r.Stop {
+			break
+		}
+	}
+	if c.row = best.row; c.o.Width > 0 { // the rows are wrong, and Next says how
+		c.useDefaults(best.delimiter)
+		return nil, true, nil
+	}
+	return best.cells, false, nil
+}
+
+// holdRow adds the next row that is not empty to c.held. It obeys a first line such as "sep=;".
+func (c *CSV) holdRow() error {
+	for {
+		if err := c.readRow(true); err != nil {
+			return err
+		}
+		if d := declaredDelimiter(c.row.text); d != "" && len(c.held) == 0 {
+			if c.o.Delimiter == "" {
+				c.delimiters = []string{d}
+			}
+		} else if strings.Trim(c.row.text, " \t\""+strings.Join(c.delimiters, "")) != "" {
+			c.row.text = strings.Clone(c.row.text)
+			c.held = append(c.held, c.row)
+			return nil
+		}
+	}
+}
+
+// interpret splits the current row with each candidate, and returns the best reading. fits means that it
+// is a row of input without a header.
+func (c *CSV) interpret() (best reading, fits bool, err error) {
+	var headers, rows []reading
+	for _, d := range c.delimiters {
+		cells, open, err := split(nil, c.row.text, d, false)
+		r := reading{row: c.row, delimiter: d, cells: cells}
+		if len(cells) > ColumnsMax {
+			return best, false, fmt.Errorf("more than %d columns", ColumnsMax)
+		}
+		if err == nil && !open {
+			r.Match = c.o.Match(cells)
+		}
+		switch {
+		case r.Header:
+			headers = append(headers, r)
+		case c.o.Width > 0 && len(cells) >= max(c.o.Least, c.o.Time+1) && filled(cells) <= c.o.Width &&
+			hasDigit(cells[c.o.Time]):
+			rows = append(rows, r)
+		}
+		if best.delimiter == "" || r.Known > best.Known || r.Known == best.Known && len(cells) > len(best.cells) {
+			best = r
+		}
+	}
+	fitting := headers
+	if headers == nil {
+		fitting = c.withPlainTime(rows)
+	}
+	if len(fitting) == 0 {
+		return best, false, nil
+	}
+	for _, other := range fitting[1:] {
+		if !slices.Equal(other.cells, fitting[0].cells) {
+			return best, false, fmt.Errorf("%w: both %q and %q fit; name one with --delimiter", ErrDelimiter,
+				fitting[0].delimiter, other.delimiter)
+		}
+	}
+	return fitting[0], true, nil
+}
+
+// withPlainTime prefers the readings whose time contains no other candidate.
+func (c *CSV) withPlainTime(rows []reading) []reading {
+	plain := slices.DeleteFunc(slices.Clone(rows), func(r reading) bool {
+		return strings.ContainsAny(r.cells[c.o.Time], strings.Join(c.delimiters, ""))
+	})
+	if len(plain) == 0 {
+		return rows
+	}
+	return plain
+}
+
+func (c *CSV) useDefaults(delimiter string) {
+	c.delimiters = []string{delimiter}
+	c.least, c.width, c.columns, c.time = c.o.Least, c.o.Width, c.o.Width, c.o.Time
+}
+
+// useHeader makes the rows before the header titles, unless one of them looks like a record.
+func (c *CSV) useHeader(r reading) error {
+	c.delimiters, c.header, c.columns = []string{r.delimiter}, r.cells, len(r.cells)
+	c.titles, c.held = c.held[:len(c.held)-1], nil
+	c.setColumns(r.cells, r.Time)
+	for _, title := range c.titles {
+		cells, _, _ := split(nil, title.text, r.delimiter, false)
+		if len(cells) < c.least || filled(cells) > c.width || filled(cells)*2 <= c.least ||
+			!hasDigit(cells[c.time]) || c.o.Unwanted != nil && c.o.Unwanted(c.header, cells) {
+			continue
+		}
+		c.row = title
+		return fmt.Errorf("it looks like a record, but the header is on line %d: remove what is above that, "+
+			"or import with --skip-lines %d", r.row.line, r.row.line-1)
+	}
+	return nil
+}
+
+func (c *CSV) setColumns(header []string, time int) {
+	c.least, c.width, c.time, c.timeName, c.first = filled(header), len(header), time, "", 0
+	if hasDigit(header[time]) {
+		c.timeName = strings.Clone(header[time])
+	}
+}
+
+// nextHeader handles a header after the first row.
+func (c *CSV) nextHeader() error {
+	m, cells := c.o.Match(c.cells), c.cells[:filled(c.cells)]
+	switch {
+	case c.header == nil && m.InOrder:
+		return nil
+	case c.header != nil && slices.EqualFunc(cells, c.header[:filled(c.header)], sameName):
+		c.order = nil
+	case c.header == nil || c.o.Unwanted == nil:
+		return errors.New("a second header has other columns than the rows before it: split the input there")
+	default:
+		c.order = make([]int, len(c.header))
+		places := make(map[string]int, len(cells))
+		for i, name := range slices.Backward(cells) {
+			places[FoldName(name)], places["="+name] = i+1, i+1
+		}
+		for i, name := range c.header {
+			c.order[i] = cmp.Or(places["="+name], places[FoldName(name)]) - 1 // an exact match wins
+		}
+	}
+	c.setColumns(c.cells, m.Time)
+	return nil
+}
+
+func sameName(a, b string) bool { return a == b || FoldName(a) == FoldName(b) }
