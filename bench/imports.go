@@ -3,12 +3,14 @@ package main
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,7 +24,7 @@ func importsCommand() *cobra.Command {
 	var rows, rounds int
 	c := &cobra.Command{
 		Use:   "imports",
-		Short: "Import a file of trades with ledgerctl and with DuckDB's client, in turns",
+		Short: "Import trades as CSV and Parquet with ledgerctl, and as CSV with DuckDB's client, in turns",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, err := os.MkdirTemp(".", "bench-imports-")
@@ -33,8 +35,8 @@ func importsCommand() *cobra.Command {
 			return compareImports(c, dir, rows, rounds)
 		},
 	}
-	c.Flags().IntVar(&rows, "rows", 5_000_000, "trades in the file")
-	c.Flags().IntVar(&rounds, "rounds", 5, "how often both import it")
+	c.Flags().IntVar(&rows, "rows", 1_000_000, "trades in the file")
+	c.Flags().IntVar(&rounds, "rounds", 5, "how often each imports it")
 	return c
 }
 
@@ -58,39 +60,68 @@ func compareImports(c *cobra.Command, dir string, rows, rounds int) error {
 	}
 	const types = "{'id':'UBIGINT','px':'DECIMAL(18,8)','qty':'DECIMAL(18,8)'," +
 		"'quote':'DECIMAL(18,8)','ts':'BIGINT','maker':'BOOLEAN','best':'BOOLEAN'}"
-	programs := [2][]string{
-		{tool, "import", filepath.Join(dir, "out0"), file, "--preset", "binance-trades", "--durability",
-			"os", "--quiet"},
-		{duckdb, filepath.Join(dir, "out1"), "-c", "create table t as select * from read_csv('" + file +
-			"', header=false, columns=" + types + ")"},
+	selection := "select * from read_csv('" + file + "', header=false, columns=" + types + ")"
+	parquet, out := filepath.Join(dir, "trades.parquet"), filepath.Join(dir, "out")
+	convert := exec.CommandContext(c.Context(), duckdb, "-c", "copy ("+selection+") to '"+parquet+"'")
+	if said, err := convert.CombinedOutput(); err != nil {
+		return fmt.Errorf("duckdb: %w: %s", err, said)
 	}
-	var wall, processor [2]measure.Series
+	ledger := func(file, flags string) []string {
+		return append([]string{tool, "import", out, file, "--durability", "os", "--quiet"}, strings.Fields(flags)...)
+	}
+	const mapping = " --shape trade --px-scale 8 --qty-scale 8 --time-column ts --symbol BTCUSDT --key trade,sym" +
+		" --map px=px --map qty=qty --map trade=id --map venue_ts=ts:ms --map side=maker:{true=sell,false=buy}"
+	duck := &importRun{name: "duckdb", args: []string{duckdb, out, "-c", "create table t as " + selection}}
+	preset := &importRun{name: "CSV", args: ledger(file, "--preset binance-trades")}
+	mapped := &importRun{name: "CSV, --map",
+		args: ledger(file, "--preset csv --columns id,px,qty,quote,ts,maker,best"+mapping)}
+	columnar := &importRun{name: "Parquet", args: ledger(parquet, "--preset parquet"+mapping)}
+	runs := []*importRun{duck, preset, mapped, columnar}
 	for round := range rounds {
-		for i := range programs {
-			i = (i + round) % len(programs)
-			cmd := exec.CommandContext(c.Context(), programs[i][0], programs[i][1:]...)
-			begin := time.Now()
-			if out, err := cmd.CombinedOutput(); err != nil {
-				return fmt.Errorf("%s: %w: %s", programs[i][0], err, out)
-			}
-			wall[i] = append(wall[i], time.Since(begin).Seconds())
-			p := cmd.ProcessState
-			processor[i] = append(processor[i], (p.UserTime() + p.SystemTime()).Seconds())
-			if err := os.RemoveAll(filepath.Join(dir, fmt.Sprint("out", i))); err != nil {
+		for i := range runs {
+			if err := cmp.Or(runs[(i+round)%len(runs)].run(c.Context()), os.RemoveAll(out)); err != nil {
 				return err
 			}
 		}
 	}
-	for _, m := range []struct {
-		name string
-		of   [2]measure.Series
-	}{{"processor time", processor}, {"wall time", wall}} {
-		r := measure.Ratios(m.of[0], m.of[1])
-		least, most := r.Range()
-		fmt.Fprintf(w, "%-14s  ledgerctl %5.2f s  duckdb %5.2f s  ratio %.2f (%.2f – %.2f)\n", m.name,
-			m.of[0].Median(), m.of[1].Median(), r.Median(), least, most)
-	}
+	preset.compare(w, duck, "at most 1", func(ratio float64) bool { return ratio <= 1 })
+	mapped.compare(w, duck, "at most 1", func(ratio float64) bool { return ratio <= 1 })
+	columnar.compare(w, preset, "below 1", func(ratio float64) bool { return ratio < 1 })
 	return nil
+}
+
+// An importRun is a command and the times that it took, in seconds.
+type importRun struct {
+	name            string
+	args            []string
+	wall, processor measure.Series
+}
+
+func (r *importRun) run(ctx context.Context) error {
+	cmd := exec.CommandContext(ctx, r.args[0], r.args[1:]...)
+	begin := time.Now()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", r.name, err, out)
+	}
+	r.wall = append(r.wall, time.Since(begin).Seconds())
+	r.processor = append(r.processor, (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
+	return nil
+}
+
+// compare prints the times of r against those of base. The target is for processor time.
+func (r *importRun) compare(w io.Writer, base *importRun, target string, meets func(ratio float64) bool) {
+	line := func(what string, own, other measure.Series, suffix string) {
+		ratios := measure.Ratios(own, other)
+		least, most := ratios.Range()
+		fmt.Fprintf(w, "%-14s  %-10s %5.2f s  %-6s %5.2f s  ratio %.2f (%.2f – %.2f)%s\n", what,
+			r.name, own.Median(), base.name, other.Median(), ratios.Median(), least, most, suffix)
+	}
+	verdict := "missed"
+	if meets(measure.Ratios(r.processor, base.processor).Median()) {
+		verdict = "met"
+	}
+	line("processor time", r.processor, base.processor, "  target "+target+": "+verdict)
+	line("wall time", r.wall, base.wall, "")
 }
 
 // writeTrades writes a file as Binance does: the same one each time.

@@ -85,6 +85,11 @@ func (im *importer) fill(ctx context.Context, inputs []input, s *stream.Stream) 
 		p.set(position{Sum: in.id, Name: in.name, Mapping: in.mapping,
 			Records: in.records, Done: in.records, Next: next + in.records})
 	}
+	if s.Info().Durability != stream.Os { // one sync for all batches
+		if err := s.Sync(); err != nil {
+			return err
+		}
+	}
 	return errors.Join(im.useless(), im.dict.Save(im.o.Dir), p.save())
 }
 
@@ -144,7 +149,7 @@ func (im *importer) take(in *input, s *stream.Stream, rows []byte) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	_, _, err := s.Append(rows)
+	_, _, err := s.AppendWith(rows, stream.AppendOptions{Async: true})
 	in.records += uint64(len(rows) / im.width)
 	im.report.Appended += uint64(len(rows) / im.width)
 	return err

@@ -49,15 +49,18 @@ func (k *keys) of(rec []byte) key {
 
 // add notes the key of a record, and reports whether it was there.
 func (k *keys) add(rec []byte) bool {
-	id := k.of(rec)
-	if k.last == nil || k.rest != id.rest {
-		if k.last = k.sets[id.rest]; k.last == nil {
-			k.last = new(idSet)
-			k.sets[id.rest] = k.last
-		}
-		k.rest = id.rest
+	same := k.last != nil
+	for i, f := range k.fields[1:] {
+		v := k.s.Uint(rec, f)
+		same, k.rest[i] = same && v == k.rest[i], v
 	}
-	return k.last.add(id.id)
+	if !same {
+		if k.last = k.sets[k.rest]; k.last == nil {
+			k.last = new(idSet)
+			k.sets[k.rest] = k.last
+		}
+	}
+	return k.last.add(k.s.Uint(rec, k.fields[0]))
 }
 
 // has reports whether the key of a record is there.

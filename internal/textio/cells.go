@@ -17,9 +17,6 @@ var (
 // split appends the cells of a row, without the blanks around them. With inside, the text starts within a
 // quoted cell; open reports that it ends within one. It continues after an error, so open is always valid.
 func split(cells []string, text, delimiter string, inside bool) (_ []string, open bool, err error) {
-	if !inside && len(delimiter) == 1 && strings.IndexByte(text, '"') < 0 {
-		return splitPlain(cells, text, delimiter[0]), false, nil
-	}
 	blanks := " \t"
 	if strings.Contains(delimiter, "\t") {
 		blanks = " "
@@ -70,6 +67,9 @@ func splitPlain(cells []string, line string, delimiter byte) []string {
 }
 
 func trimBlanks(s string) string {
+	if s != "" && s[0] > ' ' && s[len(s)-1] > ' ' {
+		return s
+	}
 	for s != "" && (s[0] == ' ' || s[0] == '\t') {
 		s = s[1:]
 	}

@@ -26,6 +26,7 @@ func (e *RowError) Unwrap() error { return e.Err }
 type row struct {
 	text  string
 	line  int  // the first
+	plain bool // it has no quote
 	spans bool // a quoted cell has a line break
 }
 
@@ -153,6 +154,10 @@ func (c *CSV) readCells(wait bool) (err error) {
 	} else if err := c.readRow(wait); err != nil {
 		return err
 	}
+	if c.row.plain && len(c.delimiters[0]) == 1 {
+		c.cells = splitPlain(c.cells[:0], c.row.text, c.delimiters[0][0])
+		return nil
+	}
 	var open bool
 	c.cells, open, err = split(c.cells[:0], c.row.text, c.delimiters[0], false)
 	if c.row.spans {
@@ -192,7 +197,8 @@ func (c *CSV) readRow(wait bool) error {
 		line := alias(trimLineEnd(b))
 		if !c.open {
 			line = strings.TrimPrefix(line, byteOrderMark) // of concatenated files
-			if c.open = c.endsInQuote(line, false); !c.open {
+			c.row.plain = strings.IndexByte(line, '"') < 0
+			if c.open = !c.row.plain && c.endsInQuote(line, false); !c.open {
 				c.row.text = line
 				return nil
 			}
@@ -210,11 +216,8 @@ func (c *CSV) readRow(wait bool) error {
 
 // endsInQuote reports whether a well-formed row continues after this line.
 func (c *CSV) endsInQuote(line string, inside bool) bool {
-	if strings.IndexByte(line, '"') < 0 {
+	if n := strings.Count(line, `"`); n == 0 || !inside && n%2 == 0 {
 		return inside
-	}
-	if !inside && strings.Count(line, `"`)%2 == 0 {
-		return false
 	}
 	for _, delimiter := range c.delimiters {
 		var open bool
