@@ -3,6 +3,7 @@ package importer
 import (
 	"bytes"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,5 +74,25 @@ func TestNewStreamAfterFailure(t *testing.T) {
 	o.Paths, o.Stdin = []string{"-"}, strings.NewReader("time,symbol,qty\n1,A,x\n")
 	if _, _, err := load(t, o); err == nil || left(t, root) != nil {
 		t.Errorf("a pipe: %v, and %q is left", err, left(t, root))
+	}
+}
+
+func TestEqualBytesOfOtherDays(t *testing.T) {
+	o := mapped(t, "csv", "ts=time", "qty=qty")
+	o.Dir, o.Preset.FileName = filepath.Join(t.TempDir(), "s"), must(FilePattern("close_{date}"))
+	for _, day := range []string{"2024-03-04", "2024-03-05"} {
+		o.Paths = append(o.Paths, filepath.Join(t.TempDir(), "close_"+day+".csv"))
+		must(0, os.WriteFile(o.Paths[len(o.Paths)-1], []byte("time,qty\n16:00:00,1\n"), 0o600))
+	}
+	server := serveRoles(t)("admin")
+	for _, there := range []uint64{0, 2} {
+		got, local, err := load(t, o)
+		want := []string{"1709568000000000000 qty=1", "1709654400000000000 qty=1"}
+		if err != nil || local.There != there || !slices.Equal(got, want) {
+			t.Errorf("directory: %q, %+v, %v", got, local, err)
+		}
+		if r, err := Into(t.Context(), server, "s", o); err != nil || r.There != there || r.Appended != 2-there {
+			t.Errorf("server: %+v, %v", r, err)
+		}
 	}
 }
