@@ -60,7 +60,7 @@ func (l *Lines) First() (byte, error) {
 		switch b[n-1] {
 		case '\n':
 			l.n++
-			l.r.Discard(n)
+			_, _ = l.r.Discard(n) // they are buffered
 			n = 0
 		case ' ', '\t', '\r':
 		default:
