@@ -149,7 +149,7 @@ func FuzzCSV(f *testing.F) {
 				t.Fatalf("%q and %q", whole, bytewise)
 			}
 		}
-		if strings.Contains(text, "\r") || len(text) > LineMax/4 {
+		if strings.ContainsAny(text, "\r\x00") || len(text) > LineMax/4 {
 			return
 		}
 		want := []string{"1", "<" + text + ">"}

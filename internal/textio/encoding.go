@@ -100,7 +100,7 @@ const byteOrderMark = "\ufeff"
 // Without a mark, the zero bytes of ASCII characters show the order.
 func detectUTF16(b []byte) (order binary.ByteOrder, mark int) {
 	b = b[:min(len(b), 1024)&^1]
-	most := len(b) / 16
+	most := len(b) / 8 // a quarter of the characters
 	for _, o := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
 		if len(b) >= 2 && o.Uint16(b) == 0xfeff {
 			return o, 2
