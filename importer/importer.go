@@ -27,12 +27,12 @@ type Options struct {
 	Zone       string   // of times without one, such as "America/New_York"
 	Date       string   // of times of day, such as "2012-06-21"
 	Symbol     string   // of all rows
-	Delimiter  string   // between CSV cells; "" is the preset's
+	Delimiter  string   // between CSV cells; "" detects it
 	Ticks      []string // SYMBOL=STEP: refuse other prices, now and in later text input
 
 	Key     []string  // the fields that identify a record; nil is the preset's key
-	Dedupe  bool      // leave out rows whose key is in the stream or in an earlier row
-	Again   bool      // append files that were imported before
+	Dedupe  bool      // leave out rows that the stream or an earlier file has; see ErrConflict
+	Again   bool      // append files that were imported before, or that overlap
 	DryRun  bool      // only check the files
 	Rejects io.Writer // if not nil, receives bad rows as JSON lines, and the import continues
 }

@@ -26,7 +26,7 @@ const (
 // A Format says how rows are to be cut into cells.
 type Format struct {
 	Form     Form
-	Comma    string   // between cells; "" is a comma
+	Comma    string   // between cells; "" detects it
 	Columns  []string // names, each with its aliases in headers after bars; none if a header gives them
 	Optional int      // how many of the last columns may be missing
 	Skip     int      // lines before the header, or before the first row

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/textio"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -109,9 +110,9 @@ func (f *Settings) format(p Preset) (Preset, error) {
 		return p, errors.New("--columns is for --preset csv")
 	}
 	if f.Delimiter != nil {
-		p.Format.Comma = strings.ReplaceAll(*f.Delimiter, `\t`, "\t")
-		if p.Format.Comma == "" || strings.ContainsAny(p.Format.Comma, "\"\r\n ") {
-			return p, fmt.Errorf("--delimiter: %q can't be between cells", *f.Delimiter)
+		var err error
+		if p.Format.Comma, err = textio.ParseDelimiter(*f.Delimiter); err != nil {
+			return p, fmt.Errorf("--delimiter: %w", err)
 		}
 	}
 	if len(f.Columns) > 0 {

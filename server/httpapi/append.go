@@ -48,6 +48,9 @@ func (c *call) append() error {
 	if err != nil {
 		return err
 	}
+	if err := c.bodyDelimiter(&o); err != nil {
+		return err
+	}
 	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err

@@ -78,6 +78,7 @@ those of each batch as soon as it is as durable as the stream promises.`,
 	flags.BoolVar(&f.input.Raw, "raw", false, "input is record bytes, as the stream holds them")
 	f.addRaw(cmd, "times and scaled fields in the input are integers, as they are stored")
 	f.addFormat(cmd)
+	addDelimiter(cmd, &f.input.Delimiter)
 	cmd.MarkFlagsMutuallyExclusive("raw", "raw-values")
 	cmd.MarkFlagsMutuallyExclusive("raw", "defaults")
 	cmd.MarkFlagsMutuallyExclusive("raw", "learn")

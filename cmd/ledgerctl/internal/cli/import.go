@@ -36,7 +36,7 @@ appended as they come.
 An import that was interrupted, killed even, can be run again: it goes on where
 it ended, or makes the new stream from the beginning. A file that was imported
 is not appended twice, whatever its name, unless --again asks for it. Where
-downloads overlap, --dedupe leaves out the trades that the stream has. How far
+downloads overlap, it is refused, and --dedupe leaves out known rows. How far
 each file has come is in imports.json in DIR; the numbers of texts such as
 symbols are in dictionary.json.
 

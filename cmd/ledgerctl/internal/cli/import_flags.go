@@ -35,7 +35,7 @@ func (f *importFlags) add(cmd *cobra.Command) {
 		"`SYMBOL=STEP`, as in BTC-USD=0.01: refuse prices between two steps")
 	flags.StringVar(&f.rejects, "rejects", "", "add bad rows to this `file`, as JSON lines, and go on")
 	flags.BoolVar(&f.Again, "again", false, "append files that were imported before once more")
-	flags.BoolVar(&f.Dedupe, "dedupe", false, "leave out rows whose key the files or the stream have already")
+	flags.BoolVar(&f.Dedupe, "dedupe", false, "leave out rows that the files or the stream have already")
 	flags.StringSliceVar(&f.Key, "key", nil,
 		"`fields` that no two records share, the number first (the preset's)")
 	flags.StringVar(&f.Shape, "shape", "",
@@ -72,7 +72,7 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringVar(&f.Symbol, "symbol", "", "the `symbol` of all rows (from the file's name)")
 	flags.StringVar(&f.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
 	flags.StringSliceVar(&f.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
-	f.Delimiter = flags.String("delimiter", ",", "csv: what is between cells; \\t is a tab")
+	f.Delimiter = flags.String("delimiter", "", "csv: what is between cells; \\t is a tab (detected)")
 	f.SkipLines = flags.Int("skip-lines", 0, "csv: pass over `n` lines before the header")
 	flags.StringVar(&f.Numbers.Decimal, "decimal", ".", "the `sign` before the fraction of a number")
 	flags.StringVar(&f.Numbers.Thousands, "thousands", "", "the `sign` between thousands (none)")

@@ -28,7 +28,7 @@ var flagClasses = map[string]string{
 		"partitions key max-lag max-lag-wait" + policyFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
 		policyFlagNames,
-	"append": "batch linger acks at# defaults learn raw" + listingFlagNames,
+	"append": "batch linger acks at# defaults learn raw delimiter" + listingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
 		"columns delimiter skip-lines decimal thousands currency" + listingFlagNames,

@@ -1,0 +1,23 @@
+package httpapi
+
+import (
+	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/textio"
+)
+
+var paramDelimiter = param{"delimiter", "string", `between the cells of CSV, \t for a tab; without it, detected`}
+
+// bodyDelimiter adds the request's delimiter to o.
+func (c *call) bodyDelimiter(o *records.Options) (err error) {
+	query := c.r.URL.Query()
+	if !query.Has(paramDelimiter.name) {
+		return nil
+	}
+	if o.Raw {
+		return badRequest("delimiter is for CSV, and the body is record bytes")
+	}
+	if o.Delimiter, err = textio.ParseDelimiter(query.Get(paramDelimiter.name)); err != nil {
+		return badRequest("delimiter: %v", err)
+	}
+	return nil
+}
