@@ -1,8 +1,6 @@
 package importer
 
 import (
-	"hash/maphash"
-
 	"example.com/ledger/schema"
 )
 
@@ -51,44 +49,22 @@ func (k *keys) of(rec []byte) key {
 
 // add notes the key of a record, and reports whether it was there.
 func (k *keys) add(rec []byte) bool {
-	id := k.of(rec)
-	if k.last == nil || k.rest != id.rest {
-		if k.last = k.sets[id.rest]; k.last == nil {
-			k.last = new(idSet)
-			k.sets[id.rest] = k.last
-		}
-		k.rest = id.rest
+	same := k.last != nil
+	for i, f := range k.fields[1:] {
+		v := k.s.Uint(rec, f)
+		same, k.rest[i] = same && v == k.rest[i], v
 	}
-	return k.last.add(id.id)
+	if !same {
+		if k.last = k.sets[k.rest]; k.last == nil {
+			k.last = new(idSet)
+			k.sets[k.rest] = k.last
+		}
+	}
+	return k.last.add(k.s.Uint(rec, k.fields[0]))
 }
 
 // has reports whether the key of a record is there.
 func (k *keys) has(rec []byte) bool {
 	id := k.of(rec)
 	return k.sets[id.rest].has(id.id)
-}
-
-// seen remembers the newest records without their numbers, size to twice that many, by
-// hashes of 64 bits: two in a million million hash alike.
-type seen struct {
-	seed     maphash.Seed
-	size     int
-	now, old map[uint64]struct{}
-}
-
-// add remembers a record and reports whether it was there.
-func (s *seen) add(key []byte) bool {
-	h := maphash.Bytes(s.seed, key)
-	if _, ok := s.now[h]; ok {
-		return true
-	}
-	_, ok := s.old[h]
-	if len(s.now) >= s.size {
-		s.old, s.now = s.now, nil
-	}
-	if s.now == nil {
-		s.now = make(map[uint64]struct{})
-	}
-	s.now[h] = struct{}{}
-	return ok
 }
