@@ -24,6 +24,7 @@ type Options struct {
 	Set        []string // FIELD=VALUE for all rows
 	TimeColumn string
 	TimeFormat string   // "" detects it
+	NoEscape   bool     // keep the apostrophe that protects a CSV string such as =1+1 from a spreadsheet
 	Zone       string   // of times without one, such as "America/New_York"
 	Date       string   // of times of day, such as "2012-06-21"
 	Symbol     string   // of all rows
@@ -75,6 +76,7 @@ func (o Options) resolve() (engine.Options, error) {
 	s := engine.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn, Zone: o.Zone, Date: o.Date,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
+		NoEscape: o.NoEscape,
 	}
 	if o.TimeFormat != "" {
 		s.TimeFormat = &o.TimeFormat

@@ -31,7 +31,7 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, pipe bool) (*csvTable, erro
 	}
 	f := p.Format
 	t := &csvTable{format: f, pipe: pipe, needed: neededColumns(p, s), names: firstNames(f.Columns)}
-	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, Match: t.match,
+	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, NoEscape: f.NoEscape, Match: t.match,
 		Least: len(f.Columns) - f.Optional, Width: len(f.Columns), Time: t.timeIn(t.names)}
 	if len(p.Filters) > 0 {
 		o.Unwanted = func(header, cells []string) bool {

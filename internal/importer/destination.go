@@ -45,7 +45,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		if all, err := im.dest.Describe(ctx); err == nil { // the append role does not show settings
 			im.appendTime = all[0].Config.AppendTime
 		}
-		im.dict, err = im.dest.Dictionary(ctx)
+		im.dict, err = im.dest.DictionaryOnDemand(ctx)
 		return err
 	}
 	r, err := stream.OpenReader(im.o.Dir)

@@ -27,6 +27,7 @@ const (
 type Format struct {
 	Form     Form
 	Comma    string   // between cells; "" detects it
+	NoEscape bool     // see textio.CSVOptions
 	Columns  []string // names, each with its aliases in headers after bars; none if a header gives them
 	Optional int      // how many of the last columns may be missing
 	Skip     int      // lines before the header, or before the first row
@@ -187,6 +188,9 @@ func (p Preset) fingerprint(symbol, date, zone string, s *schema.Schema) string 
 	}
 	if !p.Same && p.Format.Comma != "" {
 		fmt.Fprintf(&b, " comma=%q", p.Format.Comma)
+	}
+	if p.Format.NoEscape {
+		b.WriteString(" no-escape")
 	}
 	if p.Format.Skip > 0 {
 		fmt.Fprintf(&b, " skip=%d", p.Format.Skip)

@@ -32,6 +32,7 @@ type Settings struct {
 	Symbol, FileName       string
 	Columns                []string
 	Delimiter              *string
+	NoEscape               bool
 	SkipLines              *int
 	Numbers                Numbers
 
@@ -102,7 +103,7 @@ func cutLast(s, sep string) (before, after string, ok bool) {
 // format changes how a preset cuts files into cells, and which rows it takes.
 func (f *Settings) format(p Preset) (Preset, error) {
 	flag := cmp.Or(nameIf(f.Columns != nil, "columns"), nameIf(f.Delimiter != nil, "delimiter"),
-		nameIf(f.SkipLines != nil, "skip-lines"))
+		nameIf(f.SkipLines != nil, "skip-lines"), nameIf(f.NoEscape, "no-escape"))
 	if flag != "" && p.Format.Form != CSV {
 		return p, fmt.Errorf("--%s is for CSV, and --preset %s is not", flag, p.Name)
 	}
@@ -115,7 +116,7 @@ func (f *Settings) format(p Preset) (Preset, error) {
 			return p, fmt.Errorf("--delimiter: %w", err)
 		}
 	}
-	if len(f.Columns) > 0 {
+	if p.Format.NoEscape = f.NoEscape; len(f.Columns) > 0 {
 		p.Format.Columns = f.Columns
 	}
 	if f.SkipLines != nil {

@@ -7,9 +7,6 @@ import (
 	"time"
 )
 
-// commitWaitMax limits how long a record waits to share a dictionary write with later ones.
-const commitWaitMax = 10 * time.Second
-
 // A Batcher cuts input into batches, and commits their dictionary entries before each is appended.
 type Batcher struct {
 	Width    int           // of a record, in bytes
@@ -20,9 +17,8 @@ type Batcher struct {
 	Interner Interner
 	Append   func(ctx context.Context, rows []byte, lines []int) error
 
-	rows       []byte // waiting
-	lines      []int
-	commitTime time.Duration // of the previous commit
+	rows  []byte // waiting
+	lines []int
 }
 
 // Run appends until the input ends or fails. It only passes ctx on.
@@ -32,11 +28,7 @@ func (b *Batcher) Run(ctx context.Context, in *Prefetcher) error {
 		select {
 		case <-timeout:
 			timeout = nil
-			n := len(b.lines)
-			if b.Linger == 0 && b.Full {
-				n -= n % b.Size
-			}
-			if err := b.flush(ctx, n); err != nil {
+			if err := b.flush(ctx, len(b.lines)); err != nil {
 				return err
 			}
 		case c := <-in.C:
@@ -54,33 +46,19 @@ func (b *Batcher) Run(ctx context.Context, in *Prefetcher) error {
 			if c.Err != nil {
 				return c.Err
 			}
-			if timeout == nil && len(b.lines) > 0 {
-				timeout = b.timer()
+			if timeout == nil && len(b.lines) > 0 && b.Linger > 0 {
+				timeout = time.After(b.Linger)
 			}
 		}
 	}
 }
 
-// timer fires when the waiting records are due. It is nil if they wait for a full batch.
-func (b *Batcher) timer() <-chan time.Time {
-	switch {
-	case b.Linger > 0:
-		return time.After(b.Linger)
-	case len(b.lines) >= b.Size || !b.Full:
-		return time.After(b.commitTime)
-	}
-	return nil
-}
-
-// due returns how many waiting records to append after c has arrived. A commit rewrites the whole
-// dictionary, so records wait until they number half its entries. That keeps the total time linear.
+// due returns how many waiting records to append after c has arrived.
 func (b *Batcher) due(c Chunk) int {
 	n, paused := len(b.lines), len(c.Lines) < b.Size
 	switch {
 	case c.Err == io.EOF || errors.Is(c.Err, context.Canceled):
 		return n
-	case c.Err == nil && b.Encoder != nil && n < b.Encoder.learned()/2:
-		return 0 // until the timer fires
 	case c.Err == nil && paused && b.Linger == 0 && !b.Full:
 		return n
 	}
@@ -90,11 +68,9 @@ func (b *Batcher) due(c Chunk) int {
 // flush appends the first n waiting records.
 func (b *Batcher) flush(ctx context.Context, n int) error {
 	if b.Encoder != nil {
-		begin := time.Now()
 		if err := b.Encoder.Commit(ctx, b.Interner, b.rows[:n*b.Width]); err != nil {
 			return err
 		}
-		b.commitTime = min(time.Since(begin), commitWaitMax)
 	}
 	for from := 0; from < n; from += b.Size {
 		to := min(n, from+b.Size)

@@ -22,7 +22,7 @@ func newCSVSource(in *textio.Lines, b *binder) *csvSource {
 	for _, f := range b.fields {
 		c.names = append(c.names, f.Name)
 	}
-	c.in = textio.NewCSV(in, textio.CSVOptions{Delimiter: b.o.Delimiter, Match: c.match})
+	c.in = textio.NewCSV(in, textio.CSVOptions{Delimiter: b.o.Delimiter, NoEscape: b.o.NoEscape, Match: c.match})
 	c.in.LastRequired = !b.o.Defaults
 	return c
 }

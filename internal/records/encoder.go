@@ -68,16 +68,6 @@ func (e *Encoder) Check(record []byte) error {
 // Composed reports whether a string had to be normalized to NFC.
 func (e *Encoder) Composed() bool { return e.composed.Load() }
 
-// learned returns the number of strings in the fields that learn.
-func (e *Encoder) learned() (n int) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	for name := range e.learn {
-		n += e.draft.Len(name)
-	}
-	return n
-}
-
 // Commit stores the new or changed entries that rows use, and writes the final codes into rows.
 // Call it once for each record, before the record is routed or appended.
 func (e *Encoder) Commit(ctx context.Context, to Interner, rows []byte) error {

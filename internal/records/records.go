@@ -26,6 +26,7 @@ type Options struct {
 	Texts     Texts // what stands for numbers in text input; nil: nothing does
 
 	Delimiter string // between the cells of CSV; "" detects it
+	NoEscape  bool   // see textio.CSVOptions
 }
 
 // Texts are the texts that numbers of a stream's records stand for. The reader's

@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/formula"
 )
 
 // ErrQuote means that a quote leaves the end of a row unknown, so that nothing after it can be read.
@@ -101,6 +103,11 @@ func (c *CSV) Next() ([]string, error) {
 	}
 	if c.fetched = false; c.err != nil {
 		return nil, c.err
+	}
+	for i := 0; i < len(c.cells) && !c.o.NoEscape; i++ {
+		if cell := c.cells[i]; cell != "" && cell[0] == '\'' {
+			c.cells[i] = formula.Unescape(cell)
+		}
 	}
 	return c.reorder(), nil
 }

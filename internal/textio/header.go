@@ -25,6 +25,7 @@ var ErrDelimiter = errors.New("the delimiter is ambiguous")
 type CSVOptions struct {
 	Delimiter string // "" detects a comma, semicolon, tab or bar
 	Skip      int    // lines to skip before anything else
+	NoEscape  bool   // keep the apostrophe before a string that a spreadsheet would evaluate
 	// Match judges whether cells are the header.
 	Match func(cells []string) Match
 	// Width, if not 0, makes the header optional. Rows without one have Least to Width cells, and their

@@ -48,7 +48,7 @@ func (c *call) append() error {
 	if err != nil {
 		return err
 	}
-	if err := c.bodyDelimiter(&o); err != nil {
+	if err := c.bodyDialect(&o); err != nil {
 		return err
 	}
 	rows, err := c.readRows(c.stream.Schema(), o)
@@ -214,7 +214,7 @@ func (c *call) bodyTexts(s *schema.Schema) (*bodyTexts, error) {
 	if err != nil || raw {
 		return nil, err
 	}
-	d, err := c.stream.Dictionary(c.r.Context())
+	d, err := c.stream.DictionaryOnDemand(c.r.Context())
 	if err != nil {
 		return nil, err
 	}

@@ -7,8 +7,11 @@ import (
 
 var paramDelimiter = param{"delimiter", "string", `between the cells of CSV, \t for a tab; without it, detected`}
 
-// bodyDelimiter adds the request's delimiter to o.
-func (c *call) bodyDelimiter(o *records.Options) (err error) {
+// bodyDialect adds the request's parameters about CSV to o.
+func (c *call) bodyDialect(o *records.Options) (err error) {
+	if o.NoEscape, err = c.bool(paramNoEscape.name); err != nil {
+		return err
+	}
 	query := c.r.URL.Query()
 	if !query.Has(paramDelimiter.name) {
 		return nil

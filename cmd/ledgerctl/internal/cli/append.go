@@ -88,7 +88,7 @@ those of each batch as soon as it is as durable as the stream promises.`,
 }
 
 func (a *app) append(ctx context.Context, location string, f *appendFlags) error {
-	f.input.RawValues = f.rawValues
+	f.input.RawValues, f.input.NoEscape = f.rawValues, f.noEscape
 	if f.batch < 1 {
 		return usagef("--batch must be at least 1")
 	}
@@ -105,7 +105,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
 		Linger: f.linger.v, Interner: s}
 	if !f.input.Raw && !f.rawValues {
-		d, err := s.Dictionary(ctx)
+		d, err := s.DictionaryOnDemand(ctx)
 		if err != nil {
 			return &hintedError{err, "with --raw-values the input is taken as numbers"}
 		}

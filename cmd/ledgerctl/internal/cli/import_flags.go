@@ -87,7 +87,7 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 
 // settle completes the settings after the flags have been parsed.
 func (f *importFlags) settle() {
-	f.Fold = f.fold.v
+	f.Fold, f.NoEscape = f.fold.v, f.noEscape
 	f.Unit, f.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
 	f.PxScale, f.QtyScale = ifGiven(f, "px-scale", f.PxScale), ifGiven(f, "qty-scale", f.QtyScale)
 	f.Delimiter, f.SkipLines = ifGiven(f, "delimiter", f.Delimiter), ifGiven(f, "skip-lines", f.SkipLines)
