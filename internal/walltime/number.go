@@ -157,7 +157,11 @@ func (r *Reader) midnight(text string) (int64, error) {
 	}
 	step := pow10[9-r.digits]
 	if ns%step != 0 {
-		return 0, r.finer(text)
+		sub, err := r.fraction(whole[cut:]+fraction, text)
+		if err != nil {
+			return 0, err
+		}
+		ns = sub * step
 	}
 	r.usedDay, r.usedZone = true, true
 	seconds, err := r.zone.utc(r.day.n*86400 + second)

@@ -107,7 +107,7 @@ func (f *fields) read(c *cursor, w *wall, directive byte, point bool) bool {
 		c.s = c.s[2:]
 		return true
 	case 'z', 'Z':
-		return c.zone(w) && w.zoned
+		return c.zone(w) && (w.zoned || w.name != "")
 	case 'f':
 		w.fraction = c.digits()
 		return w.fraction != ""

@@ -30,6 +30,7 @@ const (
 	FoldByOrder Fold = iota // rows in order go back once within it
 	FoldEarlier             // always the first of the two
 	FoldLater               // always the second
+	FoldRefuse              // such a time is an error
 )
 
 // ParseFold reads order, earlier or later.
@@ -48,6 +49,8 @@ type Options struct {
 	Zone *time.Location // of times without one; nil for UTC
 	Date string         // the day of times of day, "" if it isn't known; any form of a date
 	Fold Fold
+
+	Round bool // round a time that is finer than Unit, half to even
 }
 
 // A Reader reads the times of one column, from the first row to the last.
@@ -58,7 +61,11 @@ type Reader struct {
 	zone    zone
 	day     day
 	dateOf  string // the text that day was read from
+	round   bool
 	rounded bool
+	homes   map[string]*time.Location // of zone abbreviations
+	isoDate [10]byte                  // the last date that quickISO read
+	isoDay  day
 
 	usedDay, usedZone bool
 }
@@ -71,7 +78,7 @@ type day struct {
 
 // NewReader returns a Reader of times in that format.
 func NewReader(f Format, o Options) (*Reader, error) {
-	r := &Reader{format: f, per: o.Unit.PerSecond(), zone: newZone(o.Zone, o.Fold)}
+	r := &Reader{format: f, per: o.Unit.PerSecond(), zone: newZone(o.Zone, o.Fold), round: o.Round}
 	for p := r.per; p > 1; p /= 10 {
 		r.digits++
 	}
@@ -107,6 +114,32 @@ func (r *Reader) Read(text, date string) (int64, error) {
 		}
 	}
 	r.rounded = false
+	if k := r.format.kind; k == kindAuto || k == kindWritten {
+		if ts, ok := r.quickISO(text); ok {
+			return ts, nil
+		}
+	}
+	if k := r.format.kind; k == kindAuto || k == kindSince1970 {
+		if ts, ok := r.quickCount(text); ok {
+			return ts, nil
+		}
+	}
+	return r.read(text)
+}
+
+// ReadDate returns the first instant of a date without a time of day, whatever the format.
+func (r *Reader) ReadDate(text string) (int64, error) {
+	c, w := cursor{s: text, order: r.format.order}, wall{}
+	if err := c.date(&w); err != nil {
+		return 0, err
+	}
+	if c.s != "" {
+		return 0, notTime(text)
+	}
+	return r.resolve(w, text)
+}
+
+func (r *Reader) read(text string) (int64, error) {
 	switch r.format.kind {
 	case kindSince1970:
 		return r.count(text, r.format.digits)
@@ -129,13 +162,12 @@ func (r *Reader) Read(text, date string) (int64, error) {
 		return 0, err
 	}
 	if !w.timed && r.format.kind != kindDate {
-		return 0, fmt.Errorf("%s is a date without a time of day; if the day's first instant is meant, the format is date", quote(text))
+		return 0, fmt.Errorf("%s is a date without a time of day; if the day's first instant is meant, the format is date (--time-format date)", quote(text))
 	}
 	return r.resolve(w, text)
 }
 
-// Rounded reports whether the time that Read returned last had more than nine
-// decimals, and was rounded to the nanosecond.
+// Rounded reports whether the time that Read returned last was rounded.
 func (r *Reader) Rounded() bool { return r.rounded }
 
 // Used reports whether a time so far had no date, and whether one had no zone, so that
@@ -150,7 +182,8 @@ type wall struct {
 	day      int64 // since 1970
 	second   int64 // of the day
 	fraction string
-	east     int64 // seconds that the clock is ahead of UTC, where it is zoned
+	east     int64  // seconds that the clock is ahead of UTC, where it is zoned
+	name     string // of the zone, as in EST, if it is not zoned
 	dated    bool
 	timed    bool
 	zoned    bool
@@ -169,9 +202,19 @@ func (r *Reader) resolve(w wall, text string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if r.usedZone = r.usedZone || !w.zoned; w.zoned {
+	switch {
+	case w.zoned:
 		seconds -= w.east
-	} else if seconds, err = r.zone.utc(seconds); err != nil {
+	case w.name != "":
+		seconds, err = r.abbreviated(seconds, w.name, text)
+	case !w.timed && w.second == 0:
+		r.usedZone = true
+		seconds, err = r.zone.dayStart(seconds)
+	default:
+		r.usedZone = true
+		seconds, err = r.zone.utc(seconds)
+	}
+	if err != nil {
 		return 0, err
 	}
 	return r.join(seconds, sub, text)
@@ -196,15 +239,22 @@ func (r *Reader) fraction(digits, text string) (int64, error) {
 			sub += int64(digits[i] - '0')
 		}
 	}
-	if len(digits) > r.digits && strings.Trim(digits[r.digits:], "0") != "" {
+	rest := strings.TrimRight(digits[min(len(digits), r.digits):], "0")
+	if rest == "" {
+		return sub, nil
+	}
+	if !r.round {
 		return 0, r.finer(text)
+	}
+	if r.rounded = true; rest > "5" || rest == "5" && sub&1 == 1 {
+		sub++
 	}
 	return sub, nil
 }
 
 func (r *Reader) finer(text string) error {
 	unit := map[int]string{3: "ms", 6: "us", 9: "ns"}[r.digits]
-	return fmt.Errorf("%s is finer than the stream's %s", quote(text), unit)
+	return fmt.Errorf("%s is finer than the stream's %s; --round rounds it", quote(text), unit)
 }
 
 // quote shows the text of a file in an error. The result is a copy.

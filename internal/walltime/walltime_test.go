@@ -129,7 +129,7 @@ func TestRefused(t *testing.T) {
 		{"midnight", "34200", "--date"},
 		{"auto", "2024-02-30 16:05:07", "no calendar"},
 		{"auto", "2024-12-31 24:05:07", "no clock"},
-		{"auto", "2024-12-31 16:05:07 EST", "not a time"},
+		{"auto", "2024-12-31 16:05:07 CST", "ambiguous"},
 		{"auto", "2024-12-31 13:05:07 PM", "1 to 12"},
 		{"auto", "2024-12-31 16:05:07.", "point"},
 		{"auto", "1.7e9", "not a time"},

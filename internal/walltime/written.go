@@ -42,7 +42,14 @@ func (c *cursor) wall() (w wall, err error) {
 	if err := c.clock(&w); err != nil {
 		return w, fmt.Errorf("%s: %w", quote(text), err)
 	}
-	if !c.zone(&w) || c.s != "" {
+	if !c.zone(&w) {
+		return w, notTime(text)
+	}
+	if rest, ok := strings.CutPrefix(c.s, " "); ok && w.zoned && len(rest) > 2 {
+		c.s = rest
+		c.zoneName() // as in -0500 EST
+	}
+	if c.s != "" {
 		return w, notTime(text)
 	}
 	return w, nil
@@ -249,17 +256,16 @@ func (c *cursor) half(hour int64) (int64, error) {
 }
 
 // zone reads what a text says of its distance from UTC: Z, UTC, GMT, +02:00, +0200,
-// +02, GMT+0200, or nothing.
+// +02, GMT+0200, a name such as EST, or nothing.
 func (c *cursor) zone(w *wall) bool {
 	c.blanks()
 	if _, w.zoned = c.take("Zz"); w.zoned {
 		return true
 	}
-	for _, name := range []string{"UTC", "GMT"} {
-		if rest, ok := strings.CutPrefix(c.s, name); ok {
-			c.s, w.zoned = rest, true
-			break
-		}
+	name := c.zoneName()
+	if w.zoned = strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT"); !w.zoned && name != "" {
+		w.name = name
+		return true
 	}
 	sign, ok := c.take("+-")
 	if !ok {

@@ -42,7 +42,7 @@ const wallMargin = 26 * 3600
 // utc returns the time, in seconds since 1970, at which a clock shows that many
 // seconds since 1970.
 func (z *zone) utc(shown int64) (int64, error) {
-	if shown >= z.from && shown < z.to && z.change == 0 {
+	if z.steady(shown) {
 		z.newest = shown - z.east
 		return z.newest, nil
 	}
@@ -70,6 +70,28 @@ func (z *zone) utc(shown int64) (int64, error) {
 	return z.twice(shown, min(found[0], found[1]), max(found[0], found[1]))
 }
 
+// steady reports whether clocks that show these seconds are known to be z.east ahead of UTC.
+func (z *zone) steady(shown int64) bool { return shown >= z.from && shown < z.to && z.change == 0 }
+
+// dayStart returns the first instant of the day that starts at midnight. Clocks may skip midnight, or
+// show it twice.
+func (z *zone) dayStart(midnight int64) (int64, error) {
+	if z.steady(midnight) {
+		return midnight - z.east, nil
+	}
+	for t := time.Unix(midnight-wallMargin, 0).In(z.loc); ; {
+		_, east := t.Zone()
+		at := max(midnight-int64(east), t.Unix())
+		if _, t = t.ZoneBounds(); !t.IsZero() && at >= t.Unix() {
+			continue
+		}
+		if at+int64(east) >= midnight+86400 {
+			return 0, fmt.Errorf("%s skipped the day %s", z.loc, time.Unix(midnight, 0).UTC().Format(time.DateOnly))
+		}
+		return at, nil
+	}
+}
+
 // remember notes for how long clocks go on as they do at a time.
 func (z *zone) remember(at, shown int64) {
 	begin, end := time.Unix(at, 0).In(z.loc).ZoneBounds()
@@ -86,6 +108,10 @@ func (z *zone) remember(at, shown int64) {
 // twice decides between the two times at which a clock shows the same. Rows in order
 // go back once: when the hour begins again.
 func (z *zone) twice(shown, earlier, later int64) (int64, error) {
+	if z.fold == FoldRefuse {
+		return 0, fmt.Errorf("%w: %s has %s twice; choose with --fold earlier or later", ErrOrder, z.loc,
+			time.Unix(shown, 0).UTC().Format(time.DateTime))
+	}
 	if z.fold != FoldByOrder {
 		return map[Fold]int64{FoldEarlier: earlier, FoldLater: later}[z.fold], nil
 	}

@@ -1,0 +1,52 @@
+package shapes
+
+// ParseCode is CodeOf for names as files spell them. It ignores letter case, spaces, hyphens and
+// underscores, and knows the usual synonyms of sides, such as B, BOT, SLD, SHORT and COVER.
+func ParseCode(field, text string) (n uint64, ok bool) {
+	var buf [24]byte
+	name := foldName(buf[:0], text)
+	switch {
+	case len(name) == 0:
+	case field == "side":
+		side, ok := parseSide(name)
+		return uint64(side), ok
+	case field == "kind":
+		for code, kind := range kindNames {
+			var other [24]byte
+			if string(foldName(other[:0], kind)) == string(name) {
+				return uint64(code), true
+			}
+		}
+	}
+	return 0, false
+}
+
+// foldName appends text in lower case and without inner separators. It returns nil if b is too small.
+func foldName(b []byte, text string) []byte {
+	if len(text) > cap(b) {
+		return nil
+	}
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c >= 'A' && c <= 'Z':
+			b = append(b, c+'a'-'A')
+		case c != ' ' && c != '-' && c != '_' || i == 0 || i == len(text)-1:
+			b = append(b, c)
+		}
+	}
+	return b
+}
+
+// parseSide does not accept "long": it names a position, which a purchase opens and a sale closes.
+func parseSide(name []byte) (Side, bool) {
+	switch string(name) {
+	case "buy", "b", "bid", "bot", "bought", "cover", "buytocover", "buytoopen", "buytoclose":
+		return Buy, true
+	case "sell", "s", "ask", "offer", "sld", "sold", "short", "ss", "sellshort", "shortsell", "sellshortexempt",
+		"selltoopen", "selltoclose":
+		return Sell, true
+	case "none":
+		return NoSide, true
+	}
+	return 0, false
+}
