@@ -14,12 +14,15 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 )
 
 // Options say how input is to be read. The zero value reads CSV or JSON lines,
 // told apart by their first byte, with every field present.
 type Options struct {
+	values.Rules // how text spells values
+
 	Raw       bool  // record bytes in row form instead of text
 	RawValues bool  // times and scaled fields are integers, as stored
 	Defaults  bool  // fields that are missing are 0
@@ -29,10 +32,8 @@ type Options struct {
 // Texts are the texts that numbers of a stream's records stand for. The reader's
 // goroutine calls it.
 type Texts interface {
-	// Has reports whether a field's values may be texts.
-	Has(field string) bool
-	// Number returns the number of a text of such a field, and whether it has one.
-	Number(field, text string) (n uint64, ok bool, err error)
+	// Target returns where a field's strings are stored.
+	Target(field string) values.Target
 	// Check looks at a complete record. Its error is that of the record's line.
 	Check(rec []byte) error
 }
