@@ -9,6 +9,7 @@ import (
 	"io"
 
 	engine "example.com/ledger/internal/importer"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -27,6 +28,12 @@ type Options struct {
 	Zone       string   // of times without one, such as "America/New_York"
 	Date       string   // of times of day, such as "2012-06-21"
 	Symbol     string   // of all rows
+	Fold       string   // "earlier" or "later" in a repeated hour; "" follows the order of the rows
+	Decimal    string   // the decimal separator; "" is a point
+	Thousands  string   // the separator of thousands; "" is none
+	Currency   bool     // numbers may have a currency symbol
+	Round      bool     // round numbers and times that have too many decimals
+	SignedQty  bool     // take the side from the sign of qty
 	Delimiter  string   // between CSV cells; "" is the preset's
 	Ticks      []string // SYMBOL=STEP: refuse other prices, now and in later text input
 
@@ -44,6 +51,7 @@ type Report struct {
 	Existing   uint64 // appended by earlier imports of the same files
 	Duplicates uint64 // rows with a repeated key
 	Rejected   uint64 // rows written to Rejects
+	Rounded    uint64 // values that were rounded
 }
 
 // Presets returns the names of the presets.
@@ -68,16 +76,19 @@ func Import(ctx context.Context, db *store.Store, name string, o Options) (Repor
 		return Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
 	}
 	r, err := engine.Into(ctx, db, name, resolved)
-	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected}, err
+	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected, r.Rounded}, err
 }
 
 func (o Options) resolve() (engine.Options, error) {
 	s := engine.Settings{
-		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn, Zone: o.Zone, Date: o.Date,
+		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
 	}
-	if o.TimeFormat != "" {
-		s.TimeFormat = &o.TimeFormat
+	err := s.SetValues(values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,
+		Numbers: values.Numbers{Decimal: o.Decimal, Thousands: o.Thousands, Currency: o.Currency},
+		Round:   o.Round, SignedQty: o.SignedQty})
+	if err != nil {
+		return engine.Options{}, err
 	}
 	if o.Delimiter != "" {
 		s.Delimiter = &o.Delimiter

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -53,10 +54,8 @@ func (r *rowReader) bind(p Preset) error {
 			rules = append(rules, Rule{To: f.Name, From: f.Name, As: r.sameConv(f)})
 		}
 	}
-	for _, rule := range rules {
-		if err := b.rule(rule, p); err != nil {
-			return err
-		}
+	if err := b.rules(rules, p); err != nil {
+		return err
 	}
 	for _, f := range p.Filters {
 		column, err := b.column(f.Column)
@@ -76,6 +75,31 @@ func (r *rowReader) bind(p Preset) error {
 		}
 	}
 	return b.check(p)
+}
+
+// rules binds all rules.
+func (b *binder) rules(rules []Rule, p Preset) (err error) {
+	e := &b.r.env
+	e.round, e.tally = p.Round, new(atomic.Uint64)
+	e.ends = append(e.ends, func() error {
+		e.rounded = e.tally.Load()
+		return nil
+	})
+	if p.SignedQty {
+		if rules, err = withSignedSide(rules); err != nil {
+			return err
+		}
+	}
+	for _, rule := range rules {
+		if err := b.rule(rule, p); err != nil {
+			return err
+		}
+	}
+	if _, json := b.r.table.(*jsonTable); json {
+		b.used[slices.Index(b.columns, seqColumn)] = true
+	}
+	b.bindSign(p.SignedQty)
+	return nil
 }
 
 // rule binds one rule. One whose field the stream lacks, and need not have, is passed
@@ -99,6 +123,7 @@ func (b *binder) rule(rule Rule, p Preset) error {
 	if err := errors.Join(err, err2); err != nil {
 		return err
 	}
+	r.env.origin, next.other = b.origin(rule), max(next.other, b.listingMark(rule))
 	b.filled[rule.To] = !rule.As.vague || r.env.symbol != ""
 	if next.convert, err = rule.As.bind(&r.env, f); err != nil {
 		return err
@@ -136,7 +161,8 @@ func (b *binder) check(p Preset) error {
 			strings.Join(b.columns, ", "))
 	}
 	if _, ok := s.Index("side"); ok && !b.filled["side"] && shapes.Buy == 0 {
-		return errors.New("nothing fills side, and 0 means buy: map its column, or give --set side=none")
+		return errors.New("nothing fills side, and 0 means buy: map its column, " +
+			"take it from the sign of qty with --signed-qty, or give --set side=none")
 	}
 	return nil
 }

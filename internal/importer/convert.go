@@ -7,20 +7,25 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // A Conv says how a cell becomes the integer of a field. Its zero value is none.
 type Conv struct {
-	about string // for people, as in "decimal"
-	other string // a second column that it reads, or ""
-	key   string // the parameters, for the fingerprint of a mapping
-	time  bool   // a point in time
-	vague bool   // 0 where no symbol is known
-	bind  func(*env, schema.Field) (convert, error)
+	about  string // for people, as in "decimal"
+	other  string // a second column that it reads, or ""
+	key    string // the parameters, for the fingerprint of a mapping
+	time   bool   // a point in time
+	vague  bool   // 0 where no symbol is known
+	whole  bool   // Integer
+	listed bool   // reads listings differently; its second argument is not empty in a row of one
+	bind   func(*env, schema.Field) (convert, error)
 }
 
 // A convert reads the cells of one column into a field: for ts one of 64 bits with
@@ -30,14 +35,20 @@ type convert func(text, other string) (int64, error)
 // An env is what conversions know besides their cells: one for each input.
 type env struct {
 	numbers  Numbers
+	round    bool
+	origin   values.Origin  // of the column that is being bound
+	tally    *atomic.Uint64 // of rounded values, until the last row
 	times    walltime.Options
 	dict     *dictionary.Dictionary
 	symbol   string         // of the input, "" if none
-	rounded  uint64         // times whose digits after the ninth were rounded
+	rounded  uint64         // values that were rounded
 	composed bool           // a text was in decomposed Unicode
 	ends     []func() error // called after the last row
 	clocks   []*walltime.Reader
 }
+
+// Numbers describe how a file writes numbers.
+type Numbers = values.Numbers
 
 var errEmpty = errors.New("no value")
 
@@ -46,39 +57,52 @@ func plainly(c convert) func(*env, schema.Field) (convert, error) {
 	return func(*env, schema.Field) (convert, error) { return c, nil }
 }
 
-// Decimal is a decimal number, exactly; zeros at its end don't count. A digit more
-// than the field's scale and a number beyond its kind are errors.
+// Decimal is a value by the rules of package values: a number, a boolean, or the name of a side or a
+// kind. In a field that has strings it is Text.
 func Decimal() Conv {
-	return Conv{about: "decimal", bind: func(e *env, f schema.Field) (convert, error) {
-		q, plain := newQuick(f), e.numbers == Numbers{}
-		return func(text, _ string) (int64, error) {
-			if v, ok := q.read(text); ok && plain {
-				return v, nil
+	return Conv{about: "decimal", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+		p := e.parser(f, false)
+		parse := parsing(p, e.origin)
+		if f.Name != values.SideField || p.HasStrings() || e.origin&values.Listing != 0 {
+			return parse, nil
+		}
+		return func(text, seq string) (int64, error) {
+			v, err := parse(text, seq)
+			if err == nil && uint64(v) > uint64(shapes.Sell) && seq == "" && text[0] <= '9' {
+				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, or keep the numbers with side=COLUMN:int",
+					v, sideTableHint)
 			}
-			if text == "" {
-				return 0, errEmpty
-			}
-			return e.numbers.parse(text, f)
+			return v, err
 		}, nil
 	}}
+}
+
+// parsing returns the conversion of a listed Conv.
+func parsing(p *values.Parser, from values.Origin) convert {
+	return func(text, seq string) (int64, error) {
+		switch {
+		case text == "":
+			return 0, errEmpty
+		case seq != "":
+			return p.Parse(text, from|values.Listing)
+		}
+		return p.Parse(text, from)
+	}
 }
 
 // Integer is a whole number as it is written, such as an id: a point or an exponent
 // would be the work of a program that took it for a quantity, and may have rounded it.
 func Integer() Conv {
-	return Conv{about: "integer", bind: func(_ *env, f schema.Field) (convert, error) {
-		q := newQuick(f)
+	return Conv{about: "integer", whole: true, bind: func(e *env, f schema.Field) (convert, error) {
+		p := e.parser(f, false)
+		if p.HasStrings() {
+			return parsing(p, e.origin), nil
+		}
 		return func(text, _ string) (int64, error) {
 			if text == "" {
 				return 0, errEmpty
 			}
-			if strings.IndexByte(text, '.') >= 0 {
-				return 0, fmt.Errorf("%q is no whole number", shorten(text))
-			}
-			if v, ok := q.read(text); ok {
-				return v, nil
-			}
-			return f.ParseValue(text)
+			return p.Integer(text)
 		}, nil
 	}}
 }
@@ -86,34 +110,39 @@ func Integer() Conv {
 // Scaled is a whole number of steps of 10^-scale: 5853300 with scale 4 is 585.33.
 func Scaled(scale uint8) Conv { return ScaledUnless(scale, "") }
 
-// ScaledUnless is Scaled, but 0 in rows in which another column has one of values:
+// ScaledUnless is Scaled, but 0 in rows in which another column has one of unless:
 // what is there then is no price.
-func ScaledUnless(scale uint8, column string, values ...string) Conv {
+func ScaledUnless(scale uint8, column string, unless ...string) Conv {
 	c := Conv{about: fmt.Sprintf("integer × 10^-%d", scale), key: fmt.Sprint(scale), other: column}
 	if column != "" {
-		c.about += fmt.Sprintf(", 0 where %s is %s", column, strings.Join(values, " or "))
+		c.about += fmt.Sprintf(", 0 where %s is %s", column, strings.Join(unless, " or "))
 		c.key = c.about
 	}
-	c.bind = func(_ *env, f schema.Field) (convert, error) {
+	c.bind = func(e *env, f schema.Field) (convert, error) {
+		steps := values.NewParser(schema.Field{Name: f.Name, Kind: schema.I64}, values.Rules{}, values.Target{})
+		rules := e.rules()
+		rules.Numbers = Numbers{}
+		decimal := values.NewParser(f, rules, values.Target{})
 		return func(text, other string) (int64, error) {
-			if column != "" && slices.Contains(values, other) {
+			if column != "" && slices.Contains(unless, other) {
 				return 0, nil
 			}
 			if text == "" {
 				return 0, errEmpty
 			}
 			// As an integer first: what is no number must not become one by a point.
-			v, err := schema.ParseDecimal(text, schema.I64, 0)
-			if err != nil {
-				return 0, err
+			v, err := steps.Integer(text)
+			if err != nil || scale == f.Scale && f.Kind == schema.I64 {
+				return v, err
 			}
-			return f.ParseValue(schema.TrimZeros(schema.FormatDecimal(v, scale)))
+			return decimal.Parse(schema.TrimZeros(schema.FormatDecimal(v, scale)), 0)
 		}, nil
 	}
 	return c
 }
 
-// Table replaces texts by numbers. Any other text is an error.
+// Table replaces texts by numbers. Any other text is an error. Letter case is ignored, except in
+// codes of one letter and where the table depends on it.
 func Table(table map[string]int64) Conv { return TableBy("", table) }
 
 // TableBy is Table, but where the table has text:other, with the text of another
@@ -128,7 +157,7 @@ func TableBy(other string, table map[string]int64) Conv {
 	if other != "" {
 		about += " by " + other
 	}
-	return Conv{about: about, other: other, key: about, bind: plainly(func(text, by string) (int64, error) {
+	return Conv{about: about, other: other, key: about, bind: numeric(func(text, by string) (int64, error) {
 		if other != "" {
 			if v, ok := table[text+":"+by]; ok {
 				return v, nil
@@ -140,25 +169,68 @@ func TableBy(other string, table map[string]int64) Conv {
 		if text == "" {
 			return 0, errEmpty
 		}
+		if v, ok := lookUpFolded(table, text); ok && other == "" {
+			return v, nil
+		}
 		return 0, fmt.Errorf("%q is none of %s", shorten(text), about)
 	})}
 }
 
+func lookUpFolded(table map[string]int64, text string) (code int64, found bool) {
+	for key, v := range table {
+		if len(key) > 1 && strings.EqualFold(key, text) {
+			if found && v != code {
+				return 0, false
+			}
+			code, found = v, true
+		}
+	}
+	return code, found
+}
+
+// numeric is plainly for a conversion that may yield the standard codes of sides and kinds.
+func numeric(c convert) func(*env, schema.Field) (convert, error) {
+	return func(e *env, f schema.Field) (convert, error) {
+		if shapes.NamesOf(f.Name) != nil && e.dict.Has(f.Name) {
+			return nil, fmt.Errorf("the stream stores %s as strings: use --map %[1]s=COLUMN:text", f.Name)
+		}
+		return c, nil
+	}
+}
+
+const sideTableHint = "say what it means in a table, as in side=COLUMN:{1=buy,2=sell}"
+
 // Side is the direction of an order as a word. Numbers and signs mean different things
-// at different venues: they need a table.
+// at different venues: they need a table. In a field that has strings it is Text.
 func Side() Conv {
-	return Conv{about: "side", bind: plainly(func(text, _ string) (int64, error) {
-		if v, ok := sides[text]; ok {
-			return v, nil
+	return Conv{about: "side", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+		if e.dict.Has(f.Name) {
+			return Text().bind(e, f)
 		}
-		if text == "" {
-			return 0, errEmpty
-		}
-		if v, ok := sides[strings.ToLower(text)]; ok {
-			return v, nil
-		}
-		return 0, fmt.Errorf("%q is not a side: say what it means in a table, as in side=COLUMN:{1=buy,2=sell}", shorten(text))
-	})}
+		return func(text, _ string) (int64, error) {
+			if code, ok := shapes.ParseCode(values.SideField, text); ok {
+				return int64(code), nil
+			}
+			if text == "" {
+				return 0, errEmpty
+			}
+			return 0, fmt.Errorf("%q is not a side: %s", shorten(text), sideTableHint)
+		}, nil
+	}}
+}
+
+// Sign is the side that the sign of a quantity gives: buy above 0, sell below, and none for 0.
+func Sign() Conv {
+	return Conv{about: "side by sign", key: "sign", bind: func(e *env, f schema.Field) (convert, error) {
+		p, from := e.parser(f, false), e.origin
+		return numeric(func(text, _ string) (int64, error) {
+			if text == "" {
+				return 0, errEmpty
+			}
+			side, err := p.Sign(text, from)
+			return int64(side), err
+		})(e, f)
+	}}
 }
 
 // Differs is the number v where two columns hold different texts, and 0 where
@@ -176,13 +248,14 @@ func Differs(other string, v int64) Conv {
 // Fixed is always the number v.
 func Fixed(v int64) Conv {
 	return Conv{about: fmt.Sprint(v), key: fmt.Sprint(v),
-		bind: plainly(func(string, string) (int64, error) { return v, nil })}
+		bind: numeric(func(string, string) (int64, error) { return v, nil })}
 }
 
 // Constant is always what a text means to another conversion: a number, or a text that
 // the stream's dictionary has.
 func Constant(text string, as Conv) Conv {
 	return Conv{about: fmt.Sprintf("%q", text), key: text, bind: func(e *env, f schema.Field) (convert, error) {
+		e.origin = 0
 		c, err := as.bind(e, f)
 		if err != nil {
 			return nil, err
@@ -191,42 +264,32 @@ func Constant(text string, as Conv) Conv {
 	}}
 }
 
-// Text is a text whose number is in the stream's dictionary, which gets it if
-// it is new.
+// Text is a text whose number is in the stream's dictionary, which gets it if it is new. In a
+// listing, 0 is none. The field side gets its standard codes instead, unless it has strings already.
 func Text() Conv {
-	return Conv{about: "text", bind: func(e *env, f schema.Field) (convert, error) {
-		last, n := "", uint64(0)
-		return func(text, _ string) (int64, error) {
-			if text == "" {
-				return 0, errEmpty
-			}
-			if text == last {
-				return int64(n), nil
-			}
-			found, err := e.dict.Assign(f.Name, text)
-			if err != nil {
-				return 0, err
-			}
-			if _, changed := dictionary.Composed(text); changed {
-				e.composed = true
-			}
-			last, n = strings.Clone(text), found
-			return int64(n), nil
-		}, nil
+	return Conv{about: "text", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+		if f.Name == values.SideField && !e.dict.Has(f.Name) {
+			return Side().bind(e, f)
+		}
+		return parsing(e.parser(f, true), e.origin&^values.Typed), nil
 	}}
 }
 
-// TextOrNone is Text as our own listings write it: 0 is none.
-func TextOrNone() Conv {
-	return Conv{about: "text", bind: func(e *env, f schema.Field) (convert, error) {
-		text, err := Text().bind(e, f)
-		return func(s, other string) (int64, error) {
-			if s == "0" {
-				return 0, nil
-			}
-			return text(s, other)
-		}, err
-	}}
+// TextOrNone is Text, which recognizes listings itself.
+func TextOrNone() Conv { return Text() }
+
+// composing is a dictionary that notes when a text is in decomposed Unicode.
+type composing struct {
+	*dictionary.Dictionary
+	e *env
+}
+
+// Number implements values.Dictionary.
+func (d composing) Number(field, text string) (uint64, bool) {
+	if _, changed := dictionary.Composed(text); changed {
+		d.e.composed = true
+	}
+	return d.Dictionary.Number(field, text)
 }
 
 // errNoSymbol: neither the rows of a file nor its name have a symbol.
@@ -300,30 +363,22 @@ func TimeOn(date string, f walltime.Format) Conv {
 	}
 	return Conv{about: about, key: about, other: date, time: true,
 		bind: func(e *env, field schema.Field) (convert, error) {
-			r, err := walltime.NewReader(f, e.times)
+			rules := e.rules()
+			if rules.Format = f; field.Name != "ts" && !e.round {
+				rules.Rounded = nil // a second field of the same time is no second time
+			}
+			clock, err := values.NewClock(field.Name, e.times.Unit, rules)
 			if err != nil {
 				return nil, err
 			}
-			e.ends, e.clocks = append(e.ends, r.End), append(e.clocks, r)
-			counted := field.Name == "ts" // a second field of the same time is no second time
+			e.ends, e.clocks = append(e.ends, clock.End), append(e.clocks, clock.Reader)
 			return func(text, day string) (int64, error) {
 				if text == "" || date != "" && day == "" {
 					return 0, errEmpty
 				}
-				ts, err := r.Read(text, day)
-				if counted && r.Rounded() {
-					e.rounded++
-				}
-				return ts, err
+				return clock.Parse(text, day)
 			}, nil
 		}}
-}
-
-// sides are words for the direction of an order.
-var sides = map[string]int64{
-	"buy": 0, "b": 0, "bid": 0, "bot": 0, "bought": 0,
-	"sell": 1, "s": 1, "ask": 1, "sld": 1, "sold": 1, "offer": 1,
-	"none": 2,
 }
 
 // makerBuys is whether the buyer was the maker, as the taker's side.

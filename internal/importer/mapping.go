@@ -5,8 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/codetext"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // A Mapping is what people write to say what goes where: the rules that fill one field,
@@ -24,6 +27,7 @@ type Mapping struct {
 //	int               a whole number, and not one with a point
 //	text              a text, which the dictionary gives a number
 //	side              buy, sell, bid, ask and the like: 0 and 1
+//	sign              a side, from the sign of a quantity
 //	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo
 //	{new=1,gone=3}    a table of texts; buy, sell and none are numbers, too
 //	date=COLUMN       another column has the time's date
@@ -127,12 +131,12 @@ func ParseConstant(text string) (Mapping, error) {
 		return Mapping{}, fmt.Errorf("%q: write FIELD=VALUE, as in sym=BTC-USD or venue=3", text)
 	}
 	as, f := Text(), schema.Field{Name: field, Kind: schema.U32}
-	if v, known := sides[strings.ToLower(value)]; known && field == "side" {
-		as, f.Kind = Fixed(v), schema.U8
+	if v, known := shapes.ParseCode(field, value); known && field == values.SideField {
+		as, f.Kind = Fixed(int64(v)), schema.U8
 		return Mapping{[]Rule{{To: field, As: as, Must: true}}, []schema.Field{f}}, nil
 	} else if whole, fraction,
 		number := strings.Cut(strings.TrimPrefix(value, "-"), "."); field != "sym" && whole != "" &&
-		isDigits(whole+fraction) && (!number || fraction != "") {
+		codetext.IsDigits(whole+fraction) && (!number || fraction != "") {
 		as, f.Kind, f.Scale = Decimal(), schema.I64, uint8(min(len(fraction), schema.ScaleMax))
 	}
 	return Mapping{[]Rule{{To: field, As: Constant(value, as), Must: true}}, []schema.Field{f}}, nil
@@ -172,6 +176,8 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		return Integer(), 0, nil
 	case "side":
 		return Side(), schema.U8, nil
+	case "sign":
+		return Sign(), schema.U8, nil
 	}
 	if digits, ok := strings.CutPrefix(part, "e"); ok {
 		n, err := strconv.ParseUint(digits, 10, 8)
@@ -185,8 +191,8 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		for _, pair := range strings.Split(part[1:len(part)-1], ",") {
 			text, number, ok := strings.Cut(pair, "=")
 			v, err := strconv.ParseInt(number, 10, 64)
-			if side, known := sides[number]; known {
-				v, err = side, nil
+			if side, known := shapes.ParseCode(values.SideField, number); known {
+				v, err = int64(side), nil
 			}
 			if _, twice := table[text]; !ok || err != nil || twice {
 				return Conv{}, 0, fmt.Errorf("%q in a table: write TEXT=NUMBER, each text once", pair)
@@ -195,7 +201,7 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		}
 		return Table(table), schema.U8, nil
 	}
-	return Conv{}, 0, fmt.Errorf("%q is no kind, number of decimals, eN, int, text, side, uuid, table or format of times", part)
+	return Conv{}, 0, fmt.Errorf("%q is no kind, number of decimals, eN, int, text, side, sign, uuid, table or format of times", part)
 }
 
 // A Filter keeps the rows that have one of Values in Column or, with Not, the others.
@@ -207,9 +213,9 @@ type Filter struct {
 
 // ParseFilter reads COLUMN=VALUE, or several values with commas between them.
 func ParseFilter(text string, not bool) (Filter, error) {
-	column, values, ok := strings.Cut(text, "=")
+	column, list, ok := strings.Cut(text, "=")
 	if !ok || column == "" {
 		return Filter{}, fmt.Errorf("%q: write COLUMN=VALUE, as in type=trade", text)
 	}
-	return Filter{column, strings.Split(values, ","), not}, nil
+	return Filter{column, strings.Split(list, ","), not}, nil
 }

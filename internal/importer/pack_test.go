@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
-
-	"example.com/ledger/schema"
 )
 
 // TestPack: what is packed comes back, whatever differs.
@@ -35,24 +33,4 @@ func randomBytes(r *rand.Rand, n int) []byte {
 		b[i] = byte(r.Uint32())
 	}
 	return b
-}
-
-// FuzzQuick: what is read the quick way is what the long way reads.
-func FuzzQuick(f *testing.F) {
-	for _, text := range []string{"1.50", "0.000", "00012", ".5", "5.", "1.2.3", "+1", "-1", "",
-		"999999999999999999", "92233720368.54775807", "255", "256", "1.005"} {
-		f.Add(text, uint8(3), uint8(2))
-		f.Add(text, uint8(7), uint8(8))
-		f.Add(text, uint8(8), uint8(0))
-	}
-	f.Fuzz(func(t *testing.T, text string, kind, scale uint8) {
-		field := schema.Field{Name: "f", Kind: schema.Kind(1 + kind%8), Scale: scale % 19}
-		v, ok := newQuick(field).read(text)
-		if !ok {
-			return
-		}
-		if want, err := (Numbers{}).parse(text, field); err != nil || v != want {
-			t.Errorf("%q as %v is %d, want %d, %v", text, field, v, want, err)
-		}
-	})
 }

@@ -65,6 +65,8 @@ type Preset struct {
 	Key         []string // fields that together no two records share, first the number that counts; none: all but seq
 	Filters     []Filter // rows to take: those that all of them keep
 	Numbers     Numbers
+	Round       bool              // round values that have too many decimals
+	SignedQty   bool              // the sign of qty gives the side
 	Empty       map[string]string // by field: what an empty cell stands for; "" is 0
 	Doc         string            // what a reader of the records should know
 }
@@ -118,6 +120,9 @@ func (p Preset) wanted(s *schema.Schema) []string {
 		if p.same(f.Name) {
 			add(f.Name)
 		}
+	}
+	if p.Same {
+		return withListingMark(names)
 	}
 	return names
 }
@@ -193,6 +198,12 @@ func (p Preset) fingerprint(symbol, date, zone string, s *schema.Schema) string 
 	}
 	if p.Numbers != (Numbers{}) {
 		fmt.Fprintf(&b, " numbers=%+v", p.Numbers)
+	}
+	if p.Round {
+		b.WriteString(" round")
+	}
+	if p.SignedQty {
+		b.WriteString(" signed")
 	}
 	if len(p.Empty) > 0 {
 		fmt.Fprintf(&b, " empty=%q", p.Empty)

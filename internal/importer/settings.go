@@ -7,8 +7,8 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
+	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -33,12 +33,25 @@ type Settings struct {
 	Delimiter              *string
 	SkipLines              *int
 	Numbers                Numbers
+	Round, SignedQty       bool
 
 	// For a new stream.
 	Shape             string
 	Unit              *schema.Unit
 	PxScale, QtyScale *uint8
 	Durability        *stream.Durability
+}
+
+// SetValues copies the options that all entrances share.
+func (f *Settings) SetValues(o values.Options) (err error) {
+	f.Zone, f.Date, f.Numbers, f.Round, f.SignedQty = o.Zone, o.Date, o.Numbers, o.Round, o.SignedQty
+	if o.TimeFormat != "" {
+		f.TimeFormat = &o.TimeFormat
+	}
+	if f.Fold, err = walltime.ParseFold(cmp.Or(o.Fold, "order")); err != nil {
+		return fmt.Errorf("--fold: %w", err)
+	}
+	return nil
 }
 
 // Options validates the settings and resolves them for the given inputs.
@@ -57,12 +70,9 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if f.Durability != nil {
 		o.Stream.Durability, o.DurabilityGiven = *f.Durability, true
 	}
-	if f.Zone != "" {
-		zone, err := time.LoadLocation(f.Zone)
-		if err != nil {
-			return o, fmt.Errorf("--tz: %q is no zone, as in America/New_York", f.Zone)
-		}
-		o.Zone = zone
+	var err error
+	if o.Zone, err = values.LoadZone(f.Zone); err != nil {
+		return o, err
 	}
 	for _, t := range f.Ticks {
 		symbol, step, ok := cutLast(t, "=")
@@ -74,8 +84,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 		}
 		o.Ticks[symbol] = schema.TrimZeros(step)
 	}
-	p, err := f.format(p)
-	if err != nil {
+	if p, err = f.format(p); err != nil {
 		return o, err
 	}
 	p, fields, err := f.rules(p)
@@ -120,14 +129,12 @@ func (f *Settings) format(p Preset) (Preset, error) {
 	if f.SkipLines != nil {
 		p.Format.Skip = *f.SkipLines
 	}
-	if p.Numbers = f.Numbers; p.Numbers.Decimal == "." {
-		p.Numbers.Decimal = ""
-	}
-	if err := p.Numbers.Check(); err != nil {
+	var err error
+	if p.Numbers, err = f.Numbers.Validated(); err != nil {
 		return p, err
 	}
+	p.Round, p.SignedQty = f.Round, f.SignedQty
 	if f.FileName != "" {
-		var err error
 		if p.FileName, err = FilePattern(f.FileName); err != nil {
 			return p, fmt.Errorf("--file-name: %w", err)
 		}
@@ -181,6 +188,10 @@ func (f *Settings) rules(p Preset) (Preset, []schema.Field, error) {
 			As: TimeOn(f.DateColumn, format)})
 	}
 	p = p.WithRules(all.Rules)
+	if f.SignedQty && all.Fields != nil &&
+		!slices.ContainsFunc(all.Fields, func(f schema.Field) bool { return f.Name == values.SideField }) {
+		all.Fields = append(all.Fields, schema.Field{Name: values.SideField, Kind: schema.U8})
+	}
 	if f.Symbol == "" && !strings.Contains(f.FileName, "{symbol}") {
 		return p, all.Fields, nil
 	}

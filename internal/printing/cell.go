@@ -2,6 +2,7 @@ package printing
 
 import (
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/digits"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
@@ -18,21 +19,34 @@ type cell struct {
 	null     *int64
 	clock    *units.Clock // nil unless the values are printed as times
 	names    names
+	spelling spelling // if there are names
 
-	values  []int64                       // of the batch
-	printed [][]byte                      // if not empty, replaces values
-	entries [sheetLines]*dictionary.Entry // of the sheet, if the column has names
-	ends    [sheetLines]uint32            // of the column's cells in the sheet, after the comma
+	values  []int64            // of the batch
+	printed [][]byte           // if not empty, replaces values
+	texts   [sheetLines]string // of the sheet, if the column has names
+	ends    [sheetLines]uint32 // of the column's cells in the sheet, after the comma
 }
 
 // lookUp finds the strings of the values. It returns the length of the longest, and whether CSV must
 // quote any.
 func (c *cell) lookUp(values []int64) (longest int, quoted bool) {
+	none := ""
 	for k, v := range values {
-		e := c.names.entry(uint64(v))
-		if c.entries[k] = e; e != nil {
-			longest, quoted = max(longest, len(e.Text)), quoted || listing.NeedsQuotes(e.Text)
+		var text string
+		switch e := c.names.entry(uint64(v)); {
+		case e != nil && c.spelling.listing:
+			text = codetext.Escape(e.Text)
+		case e != nil:
+			text = e.Text
+		case v != 0:
+			text = c.spelling.code(string(c.Field.AppendValue(nil, v)))
+		default:
+			if none == "" {
+				none = c.spelling.code("0")
+			}
+			text = none
 		}
+		c.texts[k], longest, quoted = text, max(longest, len(text)), quoted || listing.NeedsQuotes(text)
 	}
 	return longest, quoted
 }
@@ -54,12 +68,8 @@ func (c *cell) put(sheet []byte, starts *[sheetLines]uint32, from, to int, symbo
 			}
 		}
 	case c.names != nil:
-		for k, e := range c.entries[:len(values)] {
-			if e == nil {
-				digits.PutEach(sheet, ends[k:], values[k:k+1], c.Field.Scale, c.unsigned)
-			} else {
-				ends[k] = uint32(len(append(append(sheet[:ends[k]], e.Text...), ',')))
-			}
+		for k, text := range c.texts[:len(values)] {
+			ends[k] = uint32(len(append(append(sheet[:ends[k]], text...), ',')))
 		}
 	default:
 		digits.PutEach(sheet, ends, values, c.Field.Scale, c.unsigned)

@@ -55,6 +55,9 @@ func (r *Results) newSheet(res *query.Result) *sheet {
 		if c.Field.Scale, c.names = column.Scale, r.names[i]; column.Time {
 			c.Number, c.clock = ColumnTime, new(*r.clock)
 		}
+		if c.names != nil {
+			c.spelling = r.texts.spelling(column.Fields[0].Field.Name, false)
+		}
 		if column.Scale > 0 && len(column.Fields) > 0 && (r.symbolKey >= 0 || r.oneSymbol) && r.symbols != nil {
 			c.factors, s.symbols = column.Fields, r.symbols
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/columns"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/packed"
@@ -155,6 +156,7 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 		c := &r.cells[i]
 		if c.names = nil; texts.has(c.Column) {
 			r.heads[i].Kind, c.names = listing.Text, texts.names(c.Field.Name)
+			c.spelling = texts.spelling(c.Field.Name, codetext.IsListing(r.heads[0].Name))
 		}
 		trimmed := c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
 			r.symbol >= 0 && texts.Has(dictionary.SymbolField)

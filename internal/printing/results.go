@@ -199,6 +199,7 @@ func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 		if e := r.names[column].entry(uint64(n)); e != nil {
 			return append(b, e.Text...)
 		}
+		return append(b, r.texts.spelling(r.columns[column].Fields[0].Field.Name, false).code(v.String())...)
 	}
 	if b = digits.AppendInt(b, n, scale); scale > 0 && r.oneSymbol {
 		b = trim(b, scale, r.Decimals(column, scale))

@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/query"
 )
@@ -37,6 +38,23 @@ func (n names) entry(code uint64) *dictionary.Entry {
 		return nil
 	}
 	return &n[code-1]
+}
+
+// A spelling keeps the strings and the codes of a field apart: see package codetext.
+type spelling struct {
+	d       *dictionary.Dictionary
+	field   string
+	listing bool
+}
+
+func (t *Texts) spelling(field string, listing bool) spelling { return spelling{t.d, field, listing} }
+
+// code returns the text of a code that has no string: its digits, unless they would pass for one.
+func (s spelling) code(digits string) string {
+	if _, taken := s.d.Number(s.field, digits); taken || s.listing && digits != "0" {
+		return codetext.Code(digits)
+	}
+	return digits
 }
 
 // bySymbol reports whether a dictionary has a field's decimals for each symbol.

@@ -3,13 +3,9 @@ package records
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -22,12 +18,16 @@ const (
 
 // A binder puts texts into records.
 type binder struct {
-	s      *schema.Schema
-	o      Options
-	fields []schema.Field
-	texts  uint32 // a bit for each field whose values may be texts
-	all    uint32 // a bit for each field and, above them, for the time
-	seen   uint32 // of the record at hand
+	s       *schema.Schema
+	o       Options
+	fields  []schema.Field
+	convert *converter
+	invalid error  // of the options
+	all     uint32 // a bit for each field and, above them, for the time
+
+	// Of the record at hand.
+	seen   uint32
+	origin values.Origin
 }
 
 func newBinder(s *schema.Schema, o Options) *binder {
@@ -38,17 +38,16 @@ func newBinder(s *schema.Schema, o Options) *binder {
 		}
 		b.o.Texts = nil
 	}
-	for i, f := range b.fields {
-		if b.o.Texts != nil && b.o.Texts.Has(f.Name) {
-			b.texts |= 1 << i
-		}
-	}
+	b.convert, b.invalid = newConverter(s, b.o)
 	return b
 }
 
 func (b *binder) timeBit() uint32 { return 1 << len(b.fields) }
 
 func (b *binder) column(name string) (int, error) {
+	if b.invalid != nil {
+		return 0, b.invalid
+	}
 	switch name {
 	case "ts":
 		return columnTime, nil
@@ -81,24 +80,34 @@ func (b *binder) names(set uint32) string {
 // begin starts a record.
 func (b *binder) begin(rec []byte) {
 	clear(rec)
-	b.seen = 0
+	b.seen, b.origin = 0, 0
+	b.convert.sideNamed, b.convert.sign = false, shapes.NoSide
 }
 
 // set puts text into a column; an empty one counts as missing.
 func (b *binder) set(rec []byte, column int, text string) error {
+	return b.setFrom(rec, column, text, 0)
+}
+
+func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin) error {
 	switch {
-	case text == "" || column == columnSeq:
+	case text == "":
+		return nil
+	case column == columnSeq:
+		if b.seen == 0 {
+			b.origin = values.Listing
+		}
 		return nil
 	case column == columnTime:
-		ts, err := b.time(text)
+		ts, err := b.convert.time(column, text)
 		if err != nil {
 			return fmt.Errorf("ts: %w", err)
 		}
 		schema.PutTime(rec, ts)
 		return b.mark(b.timeBit(), "ts")
 	}
-	f := b.fields[column]
-	v, err := b.value(column, text)
+	f := &b.fields[column]
+	v, err := b.convert.value(column, f, text, b.origin|from)
 	if err != nil {
 		return err
 	}
@@ -106,70 +115,6 @@ func (b *binder) set(rec []byte, column int, text string) error {
 		return err
 	}
 	return b.mark(1<<column, f.Name)
-}
-
-// value reads a field's value. Where it may be a text, one that has no number is
-// read as a number, as it is printed.
-func (b *binder) value(column int, text string) (int64, error) {
-	f := b.fields[column]
-	if f.IsTime() {
-		ts, err := b.time(text)
-		if err != nil {
-			err = fmt.Errorf("%s: %w", f.Name, err)
-		}
-		return ts, err
-	}
-	if b.texts&(1<<column) == 0 {
-		return b.number(f, text)
-	}
-	n, ok, err := b.o.Texts.Number(f.Name, text)
-	if err != nil {
-		return 0, fmt.Errorf("%s: %w", f.Name, err)
-	}
-	if ok {
-		return int64(n), nil
-	}
-	v, err := f.ParseValue(text)
-	if err != nil {
-		return 0, fmt.Errorf("%s: the stream's dictionary has no %.40q; with --learn %[1]s new texts get numbers", f.Name, text)
-	}
-	return v, nil
-}
-
-// number reads the value of a field without texts. The fields side and kind have names of their own.
-func (b *binder) number(f schema.Field, text string) (int64, error) {
-	v, err := f.ParseValue(text)
-	if err == nil || b.o.RawValues || f.Scale > 0 || !isName(text) {
-		return v, err
-	}
-	if n, ok := shapes.CodeOf(f.Name, text); ok {
-		return int64(n), nil
-	}
-	if names := shapes.NamesOf(f.Name); names != nil {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
-		return 0, fmt.Errorf("%s: no %.40q: it is a number, or one of %s", f.Name, text, strings.Join(names, ", "))
-	}
-	if b.o.Texts != nil {
-		err = fmt.Errorf("%s: %.40q is a text, and this field has numbers; with --learn %[1]s its texts get numbers", f.Name, text)
-	}
-	return 0, err
-}
-
-// isName reports whether a text looks like a name, and not like a mistyped number.
-func isName(text string) bool {
-	r, _ := utf8.DecodeRuneInString(text)
-	return unicode.IsLetter(r)
-}
-
-func (b *binder) time(text string) (int64, error) {
-	if !b.o.RawValues {
-		return units.ParseTime(text, b.s.Unit())
-	}
-	ts, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("%.40q is not an integer, which --raw-values asks for", text)
-	}
-	return ts, nil
 }
 
 func (b *binder) mark(bit uint32, name string) error {
@@ -182,7 +127,11 @@ func (b *binder) mark(bit uint32, name string) error {
 
 // done checks a record after its last value.
 func (b *binder) done(rec []byte) error {
-	if err := b.end(); err != nil || b.o.Texts == nil {
+	err := b.end()
+	if side := b.convert.side; err == nil && side >= 0 {
+		err = b.convert.applySign(b.s, rec, b.seen&(1<<side) != 0)
+	}
+	if err != nil || b.o.Texts == nil {
 		return err
 	}
 	return b.o.Texts.Check(rec)
@@ -197,6 +146,9 @@ func (e *MissingError) Error() string { return "no value for " + e.Fields }
 // end checks that nothing is missing.
 func (b *binder) end() error {
 	missing := b.all &^ b.seen
+	if b.convert.signed {
+		missing &^= 1 << b.convert.side
+	}
 	switch {
 	case missing&b.timeBit() != 0:
 		return errors.New("no ts: each record needs its time")

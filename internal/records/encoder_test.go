@@ -29,7 +29,7 @@ func TestEncoderCommitsFinalCodesAndDecimals(t *testing.T) {
 	}
 	e, to := NewEncoder(s, dictionary.New([16]byte{})), &busyInterner{}
 	err = e.Learn("sym")
-	input := strings.NewReader("ts,sym,px\n1,B,1.5\n2,A,2\n3,B,2.5\n4,B,1.25\n5,0,1\n")
+	input := strings.NewReader("ts,sym,px\n1,B,1.5\n2,A,2\n3,B,2.5\n4,B,1.25\n5,(code 0),1\n")
 	src, openErr := New(input, s, Options{Texts: e})
 	if err := errors.Join(err, openErr); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/shapes"
 )
 
@@ -11,33 +12,45 @@ import (
 func (e *Encoder) Learn(fields ...string) error {
 	for _, name := range fields {
 		i, ok := e.schema.Index(name)
-		if !ok {
-			return fmt.Errorf("no field %q in this stream; it has %s", name, e.schema)
-		}
-		if e.schema.Field(i).Scale > 0 {
+		switch {
+		case !ok:
+			return fmt.Errorf("no field %.40q in this stream; it has %s", name, e.schema)
+		case e.schema.Field(i).Scale > 0:
 			return fmt.Errorf("%s is a decimal; a number of a text is whole", name)
+		case e.schema.Field(i).IsTime():
+			return fmt.Errorf("%s is a time, and cannot hold strings", name)
 		}
 		e.learn[name] = true
 	}
 	return nil
 }
 
-// Has implements Texts.
-func (e *Encoder) Has(field string) bool { return e.learn[field] || e.draft.Has(field) }
+// Target implements Texts.
+func (e *Encoder) Target(field string) values.Target {
+	return values.Target{Dictionary: sharedDraft{e.draft, e}, Learn: e.learn[field],
+		Hint: "with --learn " + field + " new texts get numbers"}
+}
 
-// Number implements Texts. In a field that learns, every value except 0 is a string.
-func (e *Encoder) Number(field, text string) (uint64, bool, error) {
+// sharedDraft is the draft as the parser uses it while another goroutine commits.
+type sharedDraft struct {
+	*dictionary.Dictionary
+	e *Encoder
+}
+
+// Number implements values.Dictionary.
+func (d sharedDraft) Number(field, text string) (uint64, bool) {
 	if _, changed := dictionary.Composed(text); changed {
-		e.composed.Store(true)
+		d.e.composed.Store(true)
 	}
-	if n, ok := e.draft.Number(field, text); ok || !e.learn[field] || text == "0" {
-		return n, ok, nil
+	return d.Dictionary.Number(field, text)
+}
+
+// Assign implements values.Dictionary.
+func (d sharedDraft) Assign(field, text string) (uint64, error) {
+	if code, named := shapes.CodeOf(field, text); named && !d.Has(field) {
+		return 0, fmt.Errorf("%q is %d there, without --learn %s", text, code, field)
 	}
-	if code, named := shapes.CodeOf(field, text); named && !e.draft.Has(field) {
-		return 0, false, fmt.Errorf("%q is %d there, without --learn %s", text, code, field)
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	n, err := e.draft.Assign(field, text)
-	return n, true, err
+	d.e.mu.Lock()
+	defer d.e.mu.Unlock()
+	return d.Dictionary.Assign(field, text)
 }

@@ -1,9 +1,8 @@
 package records
 
 import (
-	"fmt"
-
 	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/values"
 )
 
 // jsonSource reads one JSON object a line: {"ts":"2026-10-12T09:30:00Z","px":"64123.50","qty":5}.
@@ -28,10 +27,10 @@ func (j *jsonSource) Next(rec []byte) error {
 		if err != nil {
 			return err
 		}
-		if text == "true" || text == "false" {
-			return fmt.Errorf("%.40s: %s is neither a number nor a string", name, text)
+		if j.object.Quoted() {
+			return j.b.set(rec, column, text)
 		}
-		return j.b.set(rec, column, text)
+		return j.b.setFrom(rec, column, text, values.Typed)
 	})
 	if err == nil {
 		err = j.b.done(rec)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 )
 
@@ -112,13 +113,13 @@ func TestReadRefuses(t *testing.T) {
 		"cells missing": {head + "1,2,3\n", records.Options{}, 3, "3 cells, the header has 4", 1},
 		"empty cell":    {head + "1,2,,4\n", records.Options{}, 3, "no value for qty", 1},
 		"empty ts":      {head + ",2,3,4\n", records.Options{Defaults: true}, 3, "no ts", 1},
-		"a digit too many": {head + "\n1,2.500,3,4\n", records.Options{}, 4,
-			"px: 2.500 has more than 2 decimals", 1},
+		"a digit too many": {head + "\n1,2.501,3,4\n", records.Options{}, 4,
+			"px: 2.501 has more than 2 decimals", 1},
 		"out of range": {head + "1,2,3,256\n", records.Options{}, 3,
 			"side: 256 does not fit u8 (0 to 255)", 1},
 		"a word": {head + "1,2,three,4\n", records.Options{}, 3, "qty", 1},
-		"bad time": {head + "1700000000000000,2,3,4\n", records.Options{}, 3,
-			"if it is in us, write 1700000000000000us", 1},
+		"bad time": {head + "170000000000000,2,3,4\n", records.Options{}, 3,
+			"if it is in us, write 170000000000000us", 1},
 		"finer time":       {head + "1us,2,3,4\n", records.Options{}, 3, "the stream counts ms", 1},
 		"raw time":         {head + "1ms,2,3,4\n", records.Options{RawValues: true}, 2 + 1, "--raw-values", 1},
 		"raw decimal":      {head + "1,2.5,3,4\n", records.Options{RawValues: true}, 3, "px: 2.5", 1},
@@ -128,8 +129,8 @@ func TestReadRefuses(t *testing.T) {
 		"line too long":    {head + strings.Repeat("1", 300<<10), records.Options{}, 3, "longer than", 1},
 		"JSON array":       {"[{\"ts\":1}]", records.Options{}, 1, "jsonl", 0},
 		"JSON nested":      {`{"ts":1,"px":{"a":1}}`, records.Options{}, 1, "neither a number nor a string", 0},
-		"JSON true":        {`{"ts":1,"px":true}`, records.Options{}, 1, "neither a number nor a string", 0},
-		"JSON exponent":    {`{"ts":1,"px":1e2}`, records.Options{}, 1, "px", 0},
+		"JSON true":        {`{"ts":1,"px":true}`, records.Options{}, 1, "not a decimal number", 0},
+		"JSON exponent":    {`{"ts":1,"px":1e-3}`, records.Options{}, 1, "px", 0},
 		"JSON name twice":  {`{"ts":1,"ts":1}`, records.Options{}, 1, "duplicate", 0},
 		"JSON unknown":     {`{"ts":1,"fee":1}`, records.Options{}, 1, `no column "fee"`, 0},
 		"JSON missing":     {`{"ts":1,"px":1}`, records.Options{}, 1, "no value for qty, side", 0},
@@ -222,15 +223,24 @@ func TestPrefetcherEnds(t *testing.T) {
 // texts are numbers of the field side, and refuse records of the time 9.
 type texts map[string]uint64
 
-func (t texts) Has(field string) bool { return field == "side" }
-
-func (t texts) Number(_, text string) (uint64, bool, error) {
-	if text == "broken" {
-		return 0, false, errors.New("broken")
-	}
-	n, ok := t[text]
-	return n, ok, nil
+func (t texts) Target(field string) values.Target {
+	return values.Target{Dictionary: t, Hint: "use --learn " + field}
 }
+
+func (t texts) Len(field string) int {
+	if field != "side" {
+		return 0
+	}
+	return len(t)
+}
+
+func (t texts) Number(_, text string) (uint64, bool) {
+	n, ok := t[text]
+	return n, ok
+}
+
+func (texts) Text(string, uint64) (string, bool)    { return "", false }
+func (texts) Assign(string, string) (uint64, error) { return 0, errors.ErrUnsupported }
 
 func (t texts) Check(rec []byte) error {
 	if schema.Time(rec) == 9 {
@@ -284,14 +294,13 @@ func TestNames(t *testing.T) {
 func TestTexts(t *testing.T) {
 	x := texts{"buy": 1, "7": 2, "far": 256}
 	for in, want := range map[string]string{
-		"1,2,3,buy":    "1 200 3 1",
-		"1,2,3,7":      "1 200 3 2", // a text first
-		"1,2,3,8":      "1 200 3 8",
-		"1,2,3,sell":   `line 2: side: the stream's dictionary has no "sell"; with --learn side new texts get numbers`,
-		"1,2,3,broken": "line 2: side: broken",
-		"1,2,x,buy":    `line 2: qty: "x" is a text, and this field has numbers; with --learn qty its texts get numbers`,
-		"1,x,3,buy":    `line 2: not a decimal number: "x", for px`,
-		"9,2,3,buy":    "line 2: refused",
+		"1,2,3,buy":  "1 200 3 1",
+		"1,2,3,7":    "1 200 3 2", // a text first
+		"1,2,3,8":    `line 2: side: the stream's dictionary has no "8"; use --learn side`,
+		"1,2,3,sell": `line 2: side: the stream's dictionary has no "sell"; use --learn side`,
+		"1,2,x,buy":  `line 2: not a decimal number: "x", for qty`,
+		"1,x,3,buy":  `line 2: not a decimal number: "x", for px`,
+		"9,2,3,buy":  "line 2: refused",
 	} {
 		got, err := read(testSchema(t), strings.NewReader("ts,px,qty,side\n"+in+"\n"),
 			records.Options{Texts: x})

@@ -37,6 +37,7 @@ type appended struct {
 	First     stream.Seq `json:"first_seq,string"`
 	Count     uint64     `json:"count"`
 	Durable   stream.Seq `json:"durable_seq,string"` // the records below are on disk
+	Rounded   uint64     `json:"rounded,omitempty"`  // values of the body
 }
 
 // append appends the body's records as one batch.
@@ -65,11 +66,14 @@ func (c *call) append() error {
 	if err != nil {
 		return err
 	}
-	return c.acknowledge(done)
+	if o.Rounded == nil {
+		return c.acknowledge(done, 0)
+	}
+	return c.acknowledge(done, o.Rounded.Load())
 }
 
 // acknowledge responds to an append. For a set it lists what each partition accepted.
-func (c *call) acknowledge(done []store.Appended) error {
+func (c *call) acknowledge(done []store.Appended, rounded uint64) error {
 	durable := map[int]stream.Seq{}
 	_ = c.eachHandle(func(i int, h *server.Handle) error { // the append has succeeded in any case
 		durable[i] = h.Cursors().Durable
@@ -78,7 +82,7 @@ func (c *call) acknowledge(done []store.Appended) error {
 	var list []appended
 	count := uint64(0)
 	for _, r := range done {
-		list = append(list, appended{&r.Partition, r.First, uint64(r.End - r.First), durable[r.Partition]})
+		list = append(list, appended{&r.Partition, r.First, uint64(r.End - r.First), durable[r.Partition], 0})
 		count += uint64(r.End - r.First)
 	}
 	if c.stream.Partitions() > 0 {
@@ -87,11 +91,11 @@ func (c *call) acknowledge(done []store.Appended) error {
 			appended
 			Partitions []appended `json:"partitions"`
 		}{list[0], list}
-		all.Count = count
+		all.Count, all.Rounded = count, rounded
 		return c.json(all)
 	}
 	a := list[0]
-	a.Partition = nil
+	a.Partition, a.Rounded = nil, rounded
 	c.w.Header().Set("Ledger-First", strconv.FormatUint(uint64(a.First), 10))
 	c.w.Header().Set("Ledger-Count", strconv.FormatUint(a.Count, 10))
 	c.w.Header().Set("Ledger-Durable", strconv.FormatUint(uint64(a.Durable), 10))
@@ -118,7 +122,7 @@ func (c *call) appendRows(rows []byte, texts records.Texts) (_ []store.Appended,
 		}
 		o.At = (*stream.Seq)(&seq)
 	}
-	if t, ok := texts.(*bodyTexts); ok {
+	if t, ok := texts.(*records.Encoder); ok {
 		if err := t.Commit(c.r.Context(), c.stream, rows); err != nil {
 			return nil, err
 		}
@@ -151,21 +155,13 @@ func (c *call) bodyFormat() (o records.Options, err error) {
 	}
 	switch t, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); t {
 	case typeCSV, typeLines, typeJSON:
-		texts, err := c.bodyTexts(c.stream.Schema())
-		if err != nil {
-			return o, err
-		}
-		if texts != nil {
-			o.Texts = texts
-		}
-		o.RawValues = texts == nil
+		return c.textOptions()
 	case typeRows:
-		o.Raw = true
+		return records.Options{Raw: true}, c.refuseTextParams()
 	default:
 		return o, &statusError{http.StatusUnsupportedMediaType, "content_type",
 			fmt.Errorf("Content-Type is %.80q; want %s, %s or %s", t, typeCSV, typeLines, typeRows)}
 	}
-	return o, nil
 }
 
 // readRows reads the body's records.
@@ -193,39 +189,11 @@ func (c *call) readRows(s *schema.Schema, o records.Options) ([]byte, error) {
 // bodyError tells a body that didn't come from one that is wrong.
 func bodyError(err error) error {
 	var tooLarge *http.MaxBytesError
-	if errors.As(err, new(*records.LineError)) || errors.As(err, &tooLarge) {
+	if errors.As(err, &tooLarge) {
 		return err
 	}
+	if line, ok := errors.AsType[*records.LineError](err); ok {
+		return inParams(line)
+	}
 	return &statusError{http.StatusRequestTimeout, "body", fmt.Errorf("the body didn't arrive: %w", err)}
-}
-
-// bodyTexts are the texts that stand for numbers in an append's body.
-type bodyTexts struct {
-	*records.Encoder
-	s *schema.Schema
-}
-
-// bodyTexts returns the stream's texts, nil if the body has raw values.
-func (c *call) bodyTexts(s *schema.Schema) (*bodyTexts, error) {
-	raw, err := c.bool("raw")
-	if err != nil || raw {
-		return nil, err
-	}
-	d, err := c.stream.Dictionary(c.r.Context())
-	if err != nil {
-		return nil, err
-	}
-	return &bodyTexts{records.NewEncoder(s, d), s}, nil
-}
-
-// Number implements records.Texts. A text that has no number may be the number itself.
-func (t *bodyTexts) Number(field, text string) (uint64, bool, error) {
-	if n, ok := t.Draft().Number(field, text); ok {
-		return n, true, nil
-	}
-	i, _ := t.s.Index(field)
-	if _, err := t.s.Field(i).ParseValue(text); err != nil {
-		return 0, false, fmt.Errorf("%s: the stream has no text %.40q", field, text)
-	}
-	return 0, false, nil
 }

@@ -164,7 +164,7 @@ func schemas() object {
 			},
 		),
 		"Appended": of("first_seq count durable_seq", object{"first_seq": exact, "count": whole,
-			"durable_seq": exact, "partition": whole, "partitions": list(ref("Appended"))}),
+			"durable_seq": exact, "rounded": whole, "partition": whole, "partitions": list(ref("Appended"))}),
 		"Consumer": of("consumer position moves published_seq durable_seq", object{"consumer": text,
 			"position": exact, "moves": null(exact), "published_seq": exact, "durable_seq": exact}),
 		"Report":  object{"type": "object", "required": []any{"ok", "problems"}},

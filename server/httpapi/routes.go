@@ -139,7 +139,7 @@ func recordRoutes() []route {
 	}, route{
 		method: http.MethodPost, role: server.RoleAppend,
 		path: "/records", summary: "Append records as one batch: all or none",
-		params:   []param{{"raw", "boolean", "1: times and decimals are the integers that are stored"}},
+		params:   appendParams(),
 		consumes: []string{typeCSV, typeLines, typeRows},
 		headers: []param{
 			{"Ledger-Producer", "string", "UUID/NUMBER: the batch is appended once, however often it is sent"},

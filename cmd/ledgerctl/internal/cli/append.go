@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/ctxio"
 	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -21,6 +22,7 @@ const batchDefault = 1024
 type appendFlags struct {
 	listFlags
 	input  records.Options
+	values values.Options
 	batch  int
 	given  bool // batch is the caller's wish
 	linger *flagValue[time.Duration]
@@ -40,12 +42,13 @@ by their first byte, or record bytes with --raw.
 CSV begins with a line that names the columns, in any order. ts must be among
 them; the stream's other fields too, unless --defaults makes what is missing 0.
 JSON lines are objects with the same names: {"ts":"…","px":"64123.50","qty":5}.
-A seq column is read over: the stream numbers its records. Times are RFC 3339 or
-a number with ns, us, ms or s; a bare number is in the stream's unit. Decimals
-are exact: a digit more than the field's scale is refused. Where a field's
-numbers stand for texts, such as symbols, the input has the texts, as dump
-prints them; a text that has no number is refused, or gets one with --learn
-FIELD, on a server too.
+A seq column is read over: the stream numbers its records.
+
+Values are spelled as for import. A time may also be a date alone, or a bare
+number in the stream's unit. Numbers are exact: a digit more than the field's
+scale is refused, unless --round is given. In a field that has strings, such as
+symbols, every value is a string, even one of digits. An unknown string is
+refused, or added with --learn FIELD, on a server too.
 
 Records go in batches, each all or nothing, and none waits while the input
 pauses, unless --batch or --linger ask for full ones. A line that can't be read
@@ -80,8 +83,10 @@ those of each batch as soon as it is as durable as the stream promises.`,
 	f.addFormat(cmd)
 	cmd.MarkFlagsMutuallyExclusive("raw", "raw-values")
 	cmd.MarkFlagsMutuallyExclusive("raw", "defaults")
-	cmd.MarkFlagsMutuallyExclusive("raw", "learn")
-	cmd.MarkFlagsMutuallyExclusive("raw-values", "learn")
+	for _, name := range append(addValueFlags(cmd, &f.values), "learn") {
+		cmd.MarkFlagsMutuallyExclusive("raw", name)
+		cmd.MarkFlagsMutuallyExclusive("raw-values", name)
+	}
 	completeWith(cmd, "learn", completeColumns)
 	return cmd
 }
@@ -100,6 +105,9 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 		return usagef("--at is a number of one partition: name it, such as %s", partitionLocation(location, 0))
 	case f.given && f.batch > s.BatchMax():
 		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
+	}
+	if f.input.Rules, err = f.values.Rules(s.Schema()); err != nil {
+		return &usageError{err}
 	}
 	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
 		Linger: f.linger.v, Interner: s}
@@ -137,6 +145,9 @@ func (a *app) feed(ctx context.Context, s *store.Stream, f *appendFlags, b *reco
 	bar.end()
 	if b.Encoder != nil && b.Encoder.Composed() {
 		a.note("%s", composedNote)
+	}
+	if n := f.input.Rounded; n != nil && n.Load() > 0 {
+		a.note("rounded %s", plural(n.Load(), "value"))
 	}
 	return p.finish(writing, err)
 }

@@ -127,7 +127,7 @@ func TestCodesInBucketAreNotReused(t *testing.T) {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 2")
 		w.setTier("s")
-		w.feed(byAppend, "1Z,A", "2Z,B", "3Z,0", "4Z,0")
+		w.feed(byAppend, "1Z,A", "2Z,B", "3Z,(code 0)", "4Z,(code 0)")
 		w.run("tier upload s")
 		w.run("retain s --keep-records 1 --yes")
 		w.check(os.Rename("bucket", "offline"))
@@ -196,7 +196,7 @@ func TestCodesInFormerBucketAreNotReused(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create s --field sym:u16 --capacity 2")
 	w.setTier("s")
-	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,0", "4Z,0")
+	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,(code 0)", "4Z,(code 0)")
 	w.run("tier upload s")
 	w.run("retain s --keep-records 1 --yes")
 	w.run("tier set s --off")
@@ -215,7 +215,7 @@ func TestRetentionSummarizesOlderSegments(t *testing.T) {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 1024 --layout " + layout)
 		w.setTier("s")
-		for _, row := range []string{"1Z,A", "2Z,0", "3Z,0"} {
+		for _, row := range []string{"1Z,A", "2Z,(code 0)", "3Z,(code 0)"} {
 			w.check(os.RemoveAll("s/tier/codes.json")) // release a7945b9 writes none
 			w.feed(byAppend, slices.Repeat([]string{row}, 1024)...)
 			w.run("tier upload s")

@@ -43,14 +43,15 @@ symbols are in dictionary.json.
 For csv and jsonl, and to change another preset, --map FIELD=COLUMN says what
 goes where, and after a colon each what the column holds: a kind and decimals
 for a stream that is made (px=price:i64:2), e4 for whole numbers of 10^-4, int,
-text, uuid, side, a table (side=Side:{1=buy,2=sell}), or a format of times.
+text, uuid, side, sign, a table (side=Side:{1=buy,2=sell}), or a time format.
 FIELD= fills it no more. In JSON a column is a path: data.p, bids[0][1], or
 data[].p for each element of a list.
 
 Times are found out where they can be only one: 2026-10-12 09:30:00+02 and the
 like, or a number since 1970 between 2000 and 2100. --time-format says more: s,
 ms, us, ns, midnight (seconds; midnight-ms, …), dmy, mdy, date, or a pattern as
-strptime has it, such as '%d/%m/%Y %H:%M'.
+strptime has it, such as '%d/%m/%Y %H:%M'. Without --tz, --date and --fold, the
+preset, the file's name and the order of the rows decide.
 
 DIR may be a set of partitions, where each row goes by its key, or a URL. There,
 standard input is appended when it has ended. A file is recognized whether it
@@ -98,7 +99,9 @@ func importArgs(_ *cobra.Command, args []string, _ string) ([]string, cobra.Shel
 }
 
 func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) error {
-	f.settle()
+	if err := f.settle(); err != nil {
+		return &usageError{err}
+	}
 	switch {
 	case f.list:
 		return a.listPresets(f)
@@ -117,7 +120,7 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column", "time-format",
 	"date-column", "date", "tz", "fold",
 	"symbol", "file-name", "columns", "delimiter", "skip-lines", "decimal", "thousands", "currency", "tick",
-	"rejects", "again", "dedupe", "key", "format", "raw-values"}
+	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values"}
 
 // originalSchema is what segments of the original engine hold, by the flags.
 func (f *importFlags) originalSchema() (*schema.Schema, error) {

@@ -12,10 +12,10 @@ import (
 	"example.com/ledger/schema"
 )
 
-// importPage returns the page about imports.
-func importPage(t *testing.T) string {
+// manualPage returns a page of the manual.
+func manualPage(t *testing.T, name string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/import.md")
+	page, err := os.ReadFile("../../../../docs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func importPage(t *testing.T) string {
 // TestImportPage runs the examples of the page: each file that it shows, and each
 // command, prints what the page says.
 func TestImportPage(t *testing.T) {
-	page := importPage(t)
+	page := manualPage(t, "import.md")
 	t.Chdir(t.TempDir())
 	var shown []string // presets
 	for _, block := range strings.Split(page, "```console\n")[1:] {
@@ -57,9 +57,10 @@ func TestImportPage(t *testing.T) {
 	}
 }
 
-// TestImportPageTimes reads the page's table of times.
+// TestImportPageTimes reads the table of times in the page about values.
 func TestImportPageTimes(t *testing.T) {
-	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| `(.+)` \\| (\\d.+) \\|$").FindAllStringSubmatch(importPage(t), -1)
+	page := manualPage(t, "values.md")
+	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| `(.+)` \\| (\\d.+) \\|$").FindAllStringSubmatch(page, -1)
 	var shown []string
 	for _, row := range rows {
 		format, err := walltime.ParseFormat(row[2])

@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/internal/importer"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -16,7 +16,7 @@ type importFlags struct {
 	importer.Settings
 	list       bool
 	rejects    string
-	fold       flagValue[walltime.Fold]
+	values     values.Options
 	unit       flagValue[schema.Unit]
 	durability flagValue[stream.Durability]
 	changed    func(flag string) bool
@@ -26,7 +26,6 @@ func (f *importFlags) add(cmd *cobra.Command) {
 	f.changed = cmd.Flags().Changed
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
-	f.fold = flagValue[walltime.Fold]{name: "which", parse: walltime.ParseFold}
 	flags := cmd.Flags()
 	flags.StringVarP(&f.Preset, "preset", "p", "", "what the files are, by `name`")
 	flags.BoolVar(&f.list, "list-presets", false, "list the presets, or with --preset what one does")
@@ -45,13 +44,12 @@ func (f *importFlags) add(cmd *cobra.Command) {
 	f.QtyScale = flags.Uint8("qty-scale", 0, "a new stream: `decimals` of quantities (the preset's)")
 	flags.Var(&f.durability, "durability", "a new stream: commit, sealed or os (commit)")
 	f.addCells(flags)
+	addValueFlags(cmd, &f.values)
 	f.addFormat(cmd)
 	f.addRaw(cmd, rawTimes)
 	complete(cmd, "preset", presetNames()...)
 	complete(cmd, "shape", shapes.Names()...)
 	complete(cmd, "unit", "ns", "us", "ms")
-	complete(cmd, "time-format", walltime.Names()...)
-	complete(cmd, "fold", "order", "earlier", "later")
 	complete(cmd, "durability", "commit", "sealed", "os")
 }
 
@@ -64,19 +62,12 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.Only, "only", nil, "only rows that have `COLUMN=VALUE`, as in type=trade,match")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "no rows that have `COLUMN=VALUE`, as in Date=Total")
 	flags.StringVar(&f.TimeColumn, "time-column", "", "the `column` of the records' time")
-	f.TimeFormat = flags.String("time-format", "auto", "its `format`: a name or a pattern, as above")
 	flags.StringVar(&f.DateColumn, "date-column", "", "the `column` of its date, if that is another")
-	flags.StringVar(&f.Date, "date", "", "the `day` of times of day, as in 2012-06-21 (from the file's name)")
-	flags.StringVar(&f.Zone, "tz", "", "the `zone` of times without one (the preset's, or UTC)")
-	flags.Var(&f.fold, "fold", "earlier or later, in an hour that clocks show twice (by the rows' order)")
 	flags.StringVar(&f.Symbol, "symbol", "", "the `symbol` of all rows (from the file's name)")
 	flags.StringVar(&f.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
 	flags.StringSliceVar(&f.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
 	f.Delimiter = flags.String("delimiter", ",", "csv: what is between cells; \\t is a tab")
 	f.SkipLines = flags.Int("skip-lines", 0, "csv: pass over `n` lines before the header")
-	flags.StringVar(&f.Numbers.Decimal, "decimal", ".", "the `sign` before the fraction of a number")
-	flags.StringVar(&f.Numbers.Thousands, "thousands", "", "the `sign` between thousands (none)")
-	flags.BoolVar(&f.Numbers.Currency, "currency", false, "numbers may have a currency's sign, as in $12.50")
 	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "time-unit" { // what a format was called when it was a unit only
 			name = "time-format"
@@ -86,12 +77,11 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 }
 
 // settle completes the settings after the flags have been parsed.
-func (f *importFlags) settle() {
-	f.Fold = f.fold.v
+func (f *importFlags) settle() error {
 	f.Unit, f.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
 	f.PxScale, f.QtyScale = ifGiven(f, "px-scale", f.PxScale), ifGiven(f, "qty-scale", f.QtyScale)
 	f.Delimiter, f.SkipLines = ifGiven(f, "delimiter", f.Delimiter), ifGiven(f, "skip-lines", f.SkipLines)
-	f.TimeFormat = ifGiven(f, "time-format", f.TimeFormat)
+	return f.SetValues(f.values)
 }
 
 func ifGiven[T any](f *importFlags, flag string, value *T) *T {

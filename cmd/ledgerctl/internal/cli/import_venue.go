@@ -119,7 +119,8 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 		a.note("%s", composedNote)
 	}
 	if r.Backward > r.Records/2 {
-		a.note("times go back in %d of %d records: the newest are first; what goes by the records' order, such as the open and the close of a candle, is exchanged", r.Backward, r.Records)
+		a.note("times go back in %d of %d records: the newest are first; "+
+			"candles and latest need --order time", r.Backward, r.Records)
 	}
 	if r.Rejected > 0 {
 		a.note("%s set aside in %s", plural(r.Rejected, "bad row"), f.rejects)

@@ -28,17 +28,17 @@ var flagClasses = map[string]string{
 		"partitions key max-lag max-lag-wait" + policyFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
 		policyFlagNames,
-	"append": "batch linger acks at# defaults learn raw" + listingFlagNames,
+	"append": "batch linger acks at# defaults learn raw" + valueFlagNames + listingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
-		"durability map set empty only skip time-column time-format date-column date tz fold symbol file-name " +
-		"columns delimiter skip-lines decimal thousands currency" + listingFlagNames,
+		"durability map set empty only skip time-column date-column symbol file-name " +
+		"columns delimiter skip-lines" + valueFlagNames + listingFlagNames,
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "columns null max-staleness" + listingFlagNames,
 	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
 	"query":     "memory select top having asof on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
 	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
-	"positions": "memory amendments method taker maker opening/ save/ partial output/" + rangeFlagNames,
+	"positions": "memory amendments method order taker maker opening/ save/ partial output/" + rangeFlagNames,
 	"book":      "memory amendments levels quotes records opening/ save/ partial output/" + rangeFlagNames,
 	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "memory amendments partial output/ max-staleness" + listingFlagNames,
@@ -67,6 +67,8 @@ var flagClasses = map[string]string{
 
 	"cluster backup": "wait stale",
 }
+
+const valueFlagNames = " tz time-format date fold decimal thousands currency round signed-qty"
 
 func eachFlag(parent *cobra.Command, f func(command string, flag *pflag.Flag)) {
 	for _, cmd := range parent.Commands() {

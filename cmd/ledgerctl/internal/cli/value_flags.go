@@ -1,0 +1,22 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/walltime"
+)
+
+// addValueFlags adds the flags that say how text spells values, and returns their names.
+func addValueFlags(cmd *cobra.Command, o *values.Options) (names []string) {
+	for _, p := range o.Params() {
+		if names = append(names, p.Name); p.Switch != nil {
+			cmd.Flags().BoolVar(p.Switch, p.Name, false, p.Help)
+		} else {
+			cmd.Flags().StringVar(p.Text, p.Name, "", p.Help)
+		}
+	}
+	complete(cmd, "time-format", walltime.Names()...)
+	complete(cmd, "fold", "earlier", "later")
+	return names
+}

@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+
+	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/values"
+)
+
+// appendParams returns the parameters of an append. All but the first apply only to text.
+func appendParams() []param {
+	params := []param{
+		{"raw", "boolean", "1: times, decimals and strings are the integers that are stored"},
+		{"learn", "string", "add unknown strings to the dictionary in these fields, as in sym,account"},
+	}
+	for _, p := range new(values.Options).Params() {
+		kind, help := "string", strings.ReplaceAll(p.Help, "`", "")
+		if p.Switch != nil {
+			kind, help = "boolean", "1: "+help
+		}
+		params = append(params, param{flagParam(p.Name), kind, help})
+	}
+	return params
+}
+
+func flagParam(flag string) string { return strings.ReplaceAll(flag, "-", "_") }
+
+// refuseTextParams is for a body of stored values, to which these parameters would not apply.
+func (c *call) refuseTextParams() error {
+	for _, p := range appendParams()[1:] {
+		if c.params.Get(p.name) != "" {
+			return badRequest("%s applies only to CSV and JSON lines, without raw=1", p.name)
+		}
+	}
+	return nil
+}
+
+// textOptions returns how a body of CSV or JSON lines is to be read.
+func (c *call) textOptions() (o records.Options, err error) {
+	if o.RawValues, err = c.bool("raw"); err != nil {
+		return o, err
+	} else if o.RawValues {
+		return o, c.refuseTextParams()
+	}
+	var given values.Options
+	for _, p := range given.Params() {
+		if p.Text != nil {
+			*p.Text = c.params.Get(flagParam(p.Name))
+		} else if *p.Switch, err = c.bool(flagParam(p.Name)); err != nil {
+			return o, err
+		}
+	}
+	if o.Rules, err = given.Rules(c.stream.Schema()); err != nil {
+		return o, badRequest("%s", flagsAsParams(err.Error()))
+	}
+	d, err := c.stream.Dictionary(c.r.Context())
+	if err != nil {
+		return o, err
+	}
+	encoder := records.NewEncoder(c.stream.Schema(), d)
+	if err := encoder.Learn(c.list("learn")...); err != nil {
+		return o, inParam("learn", err)
+	}
+	o.Texts = encoder
+	return o, nil
+}
+
+var quotedOrFlag = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|--learn |--[a-z][a-z-]*`)
+
+// flagsAsParams rewrites the flags in a message as parameters. Quoted input is left alone.
+func flagsAsParams(message string) string {
+	return quotedOrFlag.ReplaceAllStringFunc(message, func(match string) string {
+		switch match {
+		case "--learn ":
+			return "learn="
+		case "--raw-values":
+			return "raw=1"
+		case "--round", "--currency", "--signed-qty":
+			return flagParam(match[2:]) + "=1"
+		}
+		if flag, ok := strings.CutPrefix(match, "--"); ok {
+			return flagParam(flag)
+		}
+		return match
+	})
+}
+
+// inParams returns the error of a line with the wording of the HTTP API.
+func inParams(line *records.LineError) error {
+	return &records.LineError{Place: line.Place, Line: line.Line, Err: errors.New(flagsAsParams(line.Err.Error()))}
+}
