@@ -69,8 +69,8 @@ func Decimal() Conv {
 		return func(text, seq string) (int64, error) {
 			v, err := parse(text, seq)
 			if err == nil && uint64(v) > uint64(shapes.Sell) && seq == "" && text[0] <= '9' {
-				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, or keep the numbers with side=COLUMN:int",
-					v, sideTableHint)
+				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, "+
+					"or keep the numbers with side=COLUMN:int", v, sideTableHint)
 			}
 			return v, err
 		}, nil

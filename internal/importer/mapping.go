@@ -201,7 +201,8 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		}
 		return Table(table), schema.U8, nil
 	}
-	return Conv{}, 0, fmt.Errorf("%q is no kind, number of decimals, eN, int, text, side, sign, uuid, table or format of times", part)
+	return Conv{}, 0, fmt.Errorf("%q is no kind, number of decimals, eN, int, text, side, sign, "+
+		"uuid, table or format of times", part)
 }
 
 // A Filter keeps the rows that have one of Values in Column or, with Not, the others.

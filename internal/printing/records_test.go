@@ -48,6 +48,8 @@ func TestRecordsMatchSingleValues(t *testing.T) {
 			switch {
 			case i == 0 && v >= 1 && v <= 3:
 				line = append(line, texts[v-1])
+			case i == 0 && v != 0:
+				line = append(line, "(code "+strconv.FormatInt(v, 10)+")")
 			case i == 1 && v != 0:
 				line = append(line, string(units.AppendTime(nil, v, s.Unit())))
 			case i == 2 && v == -1:

@@ -64,7 +64,8 @@ func TestNumbers(t *testing.T) {
 			"1.23457E+15": "!spreadsheet", "1.2E+11": "!spreadsheet", "1.2345678901234568e+18": "!spreadsheet",
 			"9007199254740992.0": "!spreadsheet", "123456789012345.0": "123456789012345"}},
 		{"side:u8", values.Options{}, map[string]string{
-			"SELL": "1", "Buy": "0", "Sell Short": "1", "BUY_TO_COVER": "0", "2": "2", "long": "!one of", "true": "!one of"}},
+			"SELL": "1", "Buy": "0", "Sell Short": "1", "BUY_TO_COVER": "0", "2": "2",
+			"long": "!one of", "true": "!one of"}},
 		{"kind:u8", values.Options{}, map[string]string{"LIMIT": "1", "Post_Only": "11", "-": "!not a"}},
 		{"sym:u32", values.Options{}, map[string]string{"700": "700", "0": "0", "0700": "!not a", "1e3": "!not a"}},
 	} {
@@ -90,15 +91,17 @@ func TestTimes(t *testing.T) {
 			"2024-03-04 09:30:05 EST": "2024-03-04T14:30:05Z", "2024-07-04 09:30:05 EST": "!has EDT",
 			"2024-03-04 09:30:05 CST": "!--tz", "01/02/2024 10:00": "!--time-format", "2024-02-30 10:00:00": "!calendar",
 			"2024-03-04 14:30:05.0005": "!--round"},
-		{Round: true}: {"2024-03-04 14:30:05.9996": "2024-03-04T14:30:06Z", "1709562605.1229999": "2024-03-04T14:30:05.123Z"},
+		{Round: true}: {"2024-03-04 14:30:05.9996": "2024-03-04T14:30:06Z",
+			"1709562605.1229999": "2024-03-04T14:30:05.123Z"},
 		{Zone: "America/Chicago"}: {
 			"2024-11-03 01:30:00 CDT": "2024-11-03T06:30:00Z", "2024-11-03 01:30:00 CST": "2024-11-03T07:30:00Z",
 			"2024-11-03 01:30:00": "!--fold", "2024-07-01 10:00 CT": "2024-07-01T15:00:00Z",
 			"2024-07-01 10:00 EDT": "!has CDT", "2024-07-01": "2024-07-01T05:00:00Z"},
-		{Zone: "America/Chicago", Fold: "later"}:        {"2024-11-03 01:30:00": "2024-11-03T07:30:00Z"},
-		{Zone: "America/Sao_Paulo", TimeFormat: "date"}: {"2018-11-04": "2018-11-04T03:00:00Z", "2018-11-04 00:00": "!forward"},
-		{Zone: "America/Havana", TimeFormat: "%Y%m%d"}:  {"20241103": "2024-11-03T04:00:00Z"},
-		{Zone: "Pacific/Apia", TimeFormat: "date"}:      {"2011-12-30": "!skipped"},
+		{Zone: "America/Chicago", Fold: "later"}: {"2024-11-03 01:30:00": "2024-11-03T07:30:00Z"},
+		{Zone: "America/Sao_Paulo", TimeFormat: "date"}: {"2018-11-04": "2018-11-04T03:00:00Z",
+			"2018-11-04 00:00": "!forward"},
+		{Zone: "America/Havana", TimeFormat: "%Y%m%d"}: {"20241103": "2024-11-03T04:00:00Z"},
+		{Zone: "Pacific/Apia", TimeFormat: "date"}:     {"2011-12-30": "!skipped"},
 	} {
 		clock, err := values.NewLiveClock("ts", schema.Millisecond, rules(t, o))
 		if err != nil {
@@ -130,7 +133,8 @@ func TestStrings(t *testing.T) {
 		from  values.Origin
 		steps string // TEXT=WANT, in order
 	}{
-		{"0700 9988", false, 0, "0700=1,0001=!no,1=!no,0=!(code 0),000=!no,1.0=!no,(code 0)=0,(code 9)=9,(code 2)=!9988"},
+		{"0700 9988", false, 0,
+			"0700=1,0001=!no,1=!no,0=!(code 0),000=!no,1.0=!no,(code 0)=0,(code 9)=9,(code 2)=!9988"},
 		{"0700", true, 0, "0001=2,1=3,0=4,000=5,1e3=6,1.0=7,1=3,1.23457E+15=!spreadsheet"},
 		{"0", true, values.Listing, "0=0,(string 0)=1,(code 2)=2,A=3,(code 2)=2"},
 		{"A B", false, values.Typed, "2=2,0=0,1.5=!no"},

@@ -57,7 +57,8 @@ func (r *Reader) zoneOf(name, home, text string) (*time.Location, error) {
 		r.usedZone = true
 		return r.zone.loc, nil
 	case home == "":
-		return nil, fmt.Errorf("%s: the zone name %s is ambiguous or unknown; give the zone with --tz", quote(text), name)
+		return nil, fmt.Errorf("%s: the zone name %s is ambiguous or unknown; give the zone with --tz",
+			quote(text), name)
 	case r.homes[home] != nil:
 		return r.homes[home], nil
 	case r.homes == nil:

@@ -162,7 +162,8 @@ func (r *Reader) read(text string) (int64, error) {
 		return 0, err
 	}
 	if !w.timed && r.format.kind != kindDate {
-		return 0, fmt.Errorf("%s is a date without a time of day; if the day's first instant is meant, the format is date (--time-format date)", quote(text))
+		return 0, fmt.Errorf("%s is a date without a time of day; "+
+			"if the day's first instant is meant, the format is date (--time-format date)", quote(text))
 	}
 	return r.resolve(w, text)
 }

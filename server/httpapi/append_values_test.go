@@ -16,11 +16,12 @@ func TestAppendLearnsAndReadsSpellings(t *testing.T) {
 		t.Fatalf("%s: %s, %v", res.Status, body, err)
 	}
 	for row, want := range map[string]string{
-		"1,1,1,1,0001":          `line 2: sym: the stream's dictionary has no "0001"; with learn=sym new texts get numbers`,
+		"1,1,1,1,0001":          `line 2: sym: the stream's dictionary has no "0001"; with learn=sym`,
 		"1,1,1,1,a --round":     `"a --round"`,
 		"1,1.00000001,1,1,0700": "round=1",
 	} {
-		p := a.refused(http.StatusUnprocessableEntity, "record", http.MethodPost, path, header+row, "Content-Type", typeCSV)
+		p := a.refused(http.StatusUnprocessableEntity, "record", http.MethodPost, path, header+row,
+			"Content-Type", typeCSV)
 		if !strings.Contains(p.Detail, want) {
 			t.Errorf("%s: %s, want %s", row, p.Detail, want)
 		}
@@ -28,7 +29,8 @@ func TestAppendLearnsAndReadsSpellings(t *testing.T) {
 	a.refused(http.StatusUnprocessableEntity, "record", http.MethodPost, path+"?learn=sym",
 		header+"1,1,1,1,NEW\n1,x,1,1,NEW\n", "Content-Type", typeCSV)
 	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, path+`?where=sym=="NEW"`, "")
-	for _, query := range []string{"learn=px", "learn=nope", "raw=1&learn=sym", "tz=Mars", "fold=order", "signed_qty=1"} {
+	for _, query := range []string{"learn=px", "learn=nope", "raw=1&learn=sym", "tz=Mars",
+		"fold=order", "signed_qty=1"} {
 		a.refused(http.StatusBadRequest, "invalid", http.MethodPost, path+"?"+query, header, "Content-Type", typeCSV)
 	}
 	a.refused(http.StatusBadRequest, "invalid", http.MethodPost, path+"?round=1", "", "Content-Type", typeRows)

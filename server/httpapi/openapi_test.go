@@ -31,6 +31,8 @@ var samples = map[string]string{
 	"taker": "order", "maker": "order", "memory": "64MiB",
 	"reverse": "1", "field": "seq", "resets": "never", "right": "trades", "key": "seq", "compare": "px",
 	"ignore": "qty", "right_where": "qty > 0",
+	"learn": "id", "time_format": "auto", "date": "2026-10-12", "fold": "later", "decimal": ".", "thousands": "'",
+	"currency": "1", "round": "1", "signed_qty": "0",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
@@ -113,7 +115,7 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if strings.HasSuffix(path, "/book") && (name == "from" || name == "since") {
 			values.Set("quotes", "1")
 		}
-		if name == "tz" || name == "offset" {
+		if name == "tz" && body == "" || name == "offset" {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {
