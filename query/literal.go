@@ -63,7 +63,7 @@ func (l literal) bind(c column) (number, error) {
 		}
 		return t, nil
 	}
-	if n, ok := shapes.CodeOf(c.name, l.text); ok && c.scale == 0 {
+	if n, ok := shapes.ParseCode(c.name, l.text); ok && c.scale == 0 {
 		return place(false, n, c.kind), nil
 	}
 	if n, ok := readHex(l.text); ok && c.scale == 0 {

@@ -21,9 +21,12 @@ var ErrOpeningAmended = errors.New("query: the opening is out of date")
 // records are in one of them are exact then; where they are in several, records count in the
 // order of ts on either side of the opening.
 type Opening struct {
-	Seq       stream.Seq   `json:"seq"`
-	Seqs      []stream.Seq `json:"seqs,omitempty"`
-	Positions []Position   `json:"positions"`
+	Seq  stream.Seq   `json:"seq"`
+	Seqs []stream.Seq `json:"seqs,omitempty"`
+	// Latest is FillOrder.Latest, or 0 if it is unknown. With it, ByTime also refuses a fill that is
+	// earlier than dropped ones.
+	Latest    int64      `json:"latest,omitempty"`
+	Positions []Position `json:"positions"`
 }
 
 // A Lot is an open quantity at one price.

@@ -41,7 +41,7 @@ type Texts interface {
 //	sym == "BTC-USD" && acct not in ['alice', 'bob']
 //
 // Texts have no order: they are compared with == != and in. One that has no number
-// is an error, unless it can be read as the number itself. The condition holds
+// is an error, even if it is digits; "(code 7)" is the number itself. The condition holds
 // numbers, and does not change when texts are added. texts nil has none.
 func ParseWhereTexts(s *schema.Schema, text string, texts Texts) (Pred, error) {
 	return Scope{Schema: s, Texts: texts}.ParseWhere(text)

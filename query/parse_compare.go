@@ -222,14 +222,11 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 // literal replaces a dictionary string with its code.
 func (c *comparand) literal(f scopedField, t token) (literal, error) {
 	l := literal{form: formText, text: t.text, pos: t.pos}
-	if t.kind != tokString || !f.hasTexts() {
-		return l, nil
+	if t.kind != tokString {
+		return l, c.checkNotString(f, t)
 	}
-	if code, ok := f.texts.Number(f.name, t.text); ok {
-		return literal{mag: code, pos: t.pos}, c.checkUnordered(t.pos)
-	}
-	if _, _, _, msg := readDecimal(t.text, 0); msg != "" {
-		return l, badAt(t.pos, "%s has no text %v", c.name, t)
+	if f.hasTexts() {
+		return c.stringLiteral(f, t)
 	}
 	return l, nil
 }
@@ -251,7 +248,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		return e, c.checkCodes(c.left, e, e.tok.pos)
 	}
 	l, err := c.literal(f, e.tok)
-	code, named := shapes.CodeOf(f.name, l.text)
+	code, named := shapes.ParseCode(f.name, l.text)
 	_, relative := ago(l.text)
 	switch {
 	case err != nil:

@@ -180,8 +180,8 @@ func TestParseWhereTexts(t *testing.T) {
 		`sym not in ["BTC-USD"] || qty < 1`: Or(Not(In("sym", 1)), Lt("qty", 1)),
 		`sym == '7'`:                        Eq("sym", 3), // the text
 		`sym == 7`:                          Eq("sym", 7), // the number
-		`sym == '8'`:                        Eq("sym", 8), // as it prints where it has no text
-		`sym between 1 and '8'`:             Between("sym", 1, 8),
+		`sym == '(code 8)'`:                 Eq("sym", 8), // as it prints where it has no text
+		`sym between 1 and 8`:               Between("sym", 1, 8),
 		`sym <= 2`:                          Le("sym", 2),
 		`side == "sell"`:                    Eq("side", "sell"),
 	} {
@@ -206,10 +206,10 @@ func TestParseWhereTexts(t *testing.T) {
 		{`sym between 1 and "BTC-USD"`, 18, "no order"},
 		{`sym == BTC`, 7, `found "BTC": texts are written in quotes`},
 		{`sym == `, 7, "found the end"},
-		{`sym == '99999'`, 0, ""},
+		{`sym == '99999'`, 7, "sym has no text"},
 		{`sym == "BTC-USD`, 7, "the quote is not closed"},
 		{`side == "BTC-USD"`, 8, "needs a number"},
-		{`side == "Buy"`, 8, "needs a number"},
+		{`side == "Long"`, 8, "needs a number"},
 		{`sym == '1.5'`, 7, "sym has no text '1.5'"},
 	} {
 		_, err := ParseWhereTexts(fillLike, c.text, texts)

@@ -1,9 +1,11 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
+	"math"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
@@ -27,12 +29,17 @@ const (
 // sym, and the accounts of taker_acct and maker_acct.
 type PositionOptions struct {
 	Price      string // "" is "px"
-	Quantity   string // "" is "qty"; never negative
-	Side       string // of the taker, 0 for buy and 1 for sell; "" is "side"
+	Quantity   string // "" is "qty"; negative only in a sale
+	Side       string // of the taker, 0 for buy and 1 for sell; "" is "side", or without that field the quantity's sign
 	Instrument string // "" is "sym" if there is such a field, else all are one
 	Taker      string // the account that came in; "" is "taker_acct"
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
 	Method     CostMethod
+	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
+	// reverse where the records are stored newest first. Fills that are out of order are sorted in memory.
+	ByTime bool
+	// OnOrder, if not nil, is called once with ByTime.
+	OnOrder func(FillOrder)
 	// Opening are the positions to begin with; the records before its Seq are not
 	// read. With FIFO they need their Lots.
 	Opening *Opening
@@ -61,10 +68,10 @@ type Position struct {
 }
 
 // Positions returns each account's position and realised P&L in each instrument,
-// by account and instrument. It goes through the records by number. Account 0
+// by account and instrument. It goes through the records by number, or ByTime. Account 0
 // means one that isn't known, and has no position; records whose side is
-// neither 0 nor 1 are left out. A price or a quantity of 2^63 and more, and a
-// quantity below 0, is ErrInvalid.
+// neither 0 nor 1 are left out. A price or a quantity of 2^63 and more, a negative
+// quantity outside a sale, and a Dictionary with strings for sides, is ErrInvalid.
 //
 // Positions need all records from the first one on, or from Opening on: if any was
 // dropped that the condition on seq allows, the error is ErrIncomplete. With
@@ -87,47 +94,82 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if q.err != nil {
 		return nil, q.err
 	}
-	q = q.oneBudget()
-	fields := []string{
-		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"),
-		defaultTo(o.Side, "side"), defaultTo(o.Taker, "taker_acct"),
-	}
-	instrument := q.optional(&fields, o.Instrument, "sym")
-	maker := q.optional(&fields, o.Maker, "maker_acct")
-	px, err := lookup(q.s, fields[0], 0)
+	p, err := q.oneBudget().newPositionRun(o)
 	if err != nil {
 		return nil, err
 	}
-	qty, err := lookup(q.s, fields[1], 0)
+	a, err := p.newAccounts()
 	if err != nil {
 		return nil, err
 	}
-	a := &accounts{
-		method: o.Method, limit: q.groups, instrument: instrument, maker: maker,
-		px: px.scale, qty: qty.scale, mem: q.budget, keys: keytable.New(2, nil, q.budget),
-	}
-	if maker >= 0 {
-		if a.makerCodes, err = mergeCodes(a.mem, o.Dictionary, fields[maker], fields[3]); err != nil {
-			return nil, err
-		}
-	}
-	all := q.withHistory()
-	if o.Opening != nil {
-		if err := all.goOn(o.Opening); err != nil {
-			return nil, err
-		}
-		if err := a.open(o.Opening); err != nil {
-			return nil, err
-		}
-	}
-	edits, err := q.withHistory().amend(ctx, o.Amendments, fields, o.Opening)
-	if err != nil {
+	if p.edits, err = p.q.withHistory().amend(ctx, o.Amendments, p.fields, o.Opening); err != nil {
 		return nil, err
 	}
-	if err := edits.replay(ctx, all, fields, a.add); err != nil {
+	line := newTimeline(len(q.snapshots()))
+	err = p.edits.replay(ctx, p.all, p.fields, func(r *tradeRun) error {
+		if o.ByTime {
+			line.observe(r, r.cols[a.time])
+		}
+		return a.add(r)
+	})
+	if err == nil && o.ByTime {
+		a, err = p.inTimeOrder(ctx, a, line)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return a.positions(o.Lots)
+}
+
+// A positionRun is a query of positions that is bound to the schema.
+type positionRun struct {
+	q      *Query
+	all    *Query // of the records after the opening
+	o      PositionOptions
+	fields []string // price, quantity, side, taker, and the optional ones
+	edits  *tradeEdits
+	empty  accounts
+}
+
+func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
+	p := &positionRun{q: q, all: q.withHistory(), o: o, fields: []string{
+		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"),
+		defaultTo(o.Side, "side"), defaultTo(o.Taker, "taker_acct"),
+	}}
+	px, err := lookup(q.s, p.fields[0], 0)
+	if err != nil {
+		return nil, err
+	}
+	qty, err := lookup(q.s, p.fields[1], 0)
+	if err = cmp.Or(err, CheckStandardCodes(o.Dictionary, p.fields[2], "side")); err != nil {
+		return nil, err
+	}
+	a := &p.empty
+	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
+	if _, ok := q.s.Index("side"); !ok && o.Side == "" && qty.kind.Signed() {
+		a.bySign, p.fields[2] = true, p.fields[1]
+	}
+	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
+	a.maker = q.optional(&p.fields, o.Maker, "maker_acct")
+	if o.ByTime {
+		a.time, p.fields = len(p.fields), append(p.fields, "ts")
+	}
+	if a.maker >= 0 {
+		a.makerCodes, err = mergeCodes(a.mem, o.Dictionary, p.fields[a.maker], p.fields[3])
+	}
+	if err == nil && o.Opening != nil {
+		err = p.all.goOn(o.Opening)
+	}
+	return p, err
+}
+
+// newAccounts returns accounts with the opening positions.
+func (p *positionRun) newAccounts() (*accounts, error) {
+	a := p.empty
+	if a.keys = keytable.New(2, nil, a.mem); p.o.Opening == nil {
+		return &a, nil
+	}
+	return &a, a.open(p.o.Opening)
 }
 
 // optional adds a field to fields: name, or byDefault if there is such a field.
@@ -149,6 +191,8 @@ type accounts struct {
 	limit      int
 	instrument int // columns of the rows; -1 is none
 	maker      int
+	time       int
+	bySign     bool  // there is no field for the side
 	px, qty    uint8 // decimals
 	mem        *Budget
 	keys       *keytable.Table // numbers the pairs of account and instrument
@@ -175,14 +219,14 @@ func (a *accounts) add(r *tradeRun) error {
 		return err
 	}
 	for i := range px {
-		if qty[i] < 0 || px[i] < 0 && !r.rows.Columns[0].Kind.Signed() {
-			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.seq(i),
-				r.value(i, 0), r.value(i, 1))
-		}
-		if uint64(side[i]) > 1 || qty[i] == 0 {
-			continue
-		}
 		instrument, signed := int64(0), qty[i]*(1-2*side[i])
+		if qty[i] <= 0 || px[i] < 0 || uint64(side[i]) > 1 || a.bySign {
+			if signed, err = a.signedQuantity(r, i); err != nil {
+				return err
+			} else if signed == 0 {
+				continue
+			}
+		}
 		if a.instrument >= 0 {
 			instrument = r.cols[a.instrument][i]
 		}
@@ -197,6 +241,24 @@ func (a *accounts) add(r *tradeRun) error {
 		}
 	}
 	return nil
+}
+
+// signedQuantity returns what the taker buys, which is negative for a sale and 0 without a side.
+func (a *accounts) signedQuantity(r *tradeRun, i int) (int64, error) {
+	px, qty, side := r.cols[0][i], r.cols[1][i], r.cols[2][i]
+	switch columns := r.rows.Columns; {
+	case px < 0 && !columns[0].Kind.Signed(), qty < 0 && !columns[1].Kind.Signed(), qty == math.MinInt64:
+		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.seq(i),
+			r.value(i, 0), r.value(i, 1))
+	case a.bySign, qty < 0 && side == int64(shapes.Sell):
+		return qty, nil
+	case qty < 0:
+		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v: a negative quantity means a sale, but the "+
+			"side is not sell", ErrInvalid, r.seq(i), r.value(i, 0), r.value(i, 1))
+	case uint64(side) > 1:
+		return 0, nil
+	}
+	return qty * (1 - 2*side), nil
 }
 
 func (b *legBatch) add(account, instrument, px, qty int64) {

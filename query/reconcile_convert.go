@@ -64,7 +64,7 @@ func (f *comparedField) word(text string) (uint64, bool) {
 		if code, ok := f.vocabulary.Number(f.Name, text); ok {
 			return code, true
 		}
-	} else if code, ok := shapes.CodeOf(f.Name, text); ok {
+	} else if code, ok := shapes.ParseCode(f.Name, text); ok {
 		return code, true
 	}
 	v, err := f.ParseValue(text)

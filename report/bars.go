@@ -75,6 +75,9 @@ func bars(ctx context.Context, x *execution) error {
 		return err
 	}
 	list, err := q.Bars(ctx, o)
+	if err == nil {
+		err = x.checkBarOrder(list)
+	}
 	if err != nil {
 		return err
 	}

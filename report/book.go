@@ -71,7 +71,9 @@ func book(ctx context.Context, x *execution) (err error) {
 	if o.Records != query.Requests && x.hasField("venue_seq") {
 		o.Left = shapes.KindLeft
 	}
-	x.noteUnusualCodes(ctx)
+	if err := x.checkStandardCodes(ctx, "side", "kind"); err != nil {
+		return err
+	}
 	o.Amendments = amendmentModes[x.args["amendments"]]
 	if x.hasField("prior") {
 		o.Dictionary, err = x.idStrings(ctx, x.source)

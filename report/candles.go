@@ -125,6 +125,9 @@ func checkDistinctColumns(columns []printing.ResultColumn) error {
 
 func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
 	q, err := c.grouped(ctx, c.keys)
+	if err == nil {
+		err = c.checkVolume(ctx, c.options.Quantity)
+	}
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -145,7 +148,7 @@ func candles(ctx context.Context, x *execution) error {
 		return c.follow(ctx)
 	}
 	q, list, err := c.compute(ctx)
-	if err == nil && !x.args.has("order") && len(x.view.Snapshots) == 1 {
+	if err == nil && !x.args.has("order") {
 		err = c.noteOrder(ctx, q, list)
 	}
 	if err != nil {
@@ -171,8 +174,7 @@ func writeCandles(p *printing.Results, list iter.Seq[query.Candle], w Writer) er
 
 // noteOrder warns of candles that would differ if open and close were chosen by time.
 func (c *candleRun) noteOrder(ctx context.Context, q *query.Query, list iter.Seq[query.Candle]) error {
-	// An error here concerns records outside the query, which has already succeeded.
-	if sorted, err := query.TimesSorted(c.view.Snapshots[0]); err == nil && sorted {
+	if !slices.ContainsFunc(c.view.Snapshots, unsorted) {
 		return nil
 	}
 	options := c.options

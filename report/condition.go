@@ -29,7 +29,7 @@ type Condition struct {
 	AllowUnknown bool
 }
 
-// Bind parses the condition. It loads the dictionary only if a string needs it. unknown reports
+// Bind parses the condition. It needs the dictionary only for a string. unknown reports
 // that AllowUnknown applied, so the condition must be bound again for later records.
 func (c Condition) Bind(ctx context.Context, s *schema.Schema,
 	load func(context.Context) (*dictionary.Dictionary, error)) (_ query.Pred, unknown bool, err error) {
@@ -108,6 +108,7 @@ type lazyDictionary struct {
 	d                     *dictionary.Dictionary
 	err                   error
 	allowUnknown, unknown bool
+	peeked                bool // Stored has tried to load d
 }
 
 // failure returns the error of parsing a parameter, which may be the dictionary's.
@@ -142,10 +143,25 @@ func (l *lazyDictionary) Has(field string) bool {
 	return l.err == nil && (l.d.Has(field) || l.allowUnknown && !builtIn)
 }
 
+// Stored lets package query check that an unquoted number is not meant as a string. That check does not
+// need the dictionary, so a failure to load it is not kept.
+func (l *lazyDictionary) Stored(field, text string) (uint64, bool) {
+	if l.d == nil && !l.peeked {
+		l.peeked = true
+		if d, err := l.load(l.ctx); err == nil {
+			l.d = d
+		}
+	}
+	if l.d == nil {
+		return 0, false
+	}
+	return l.d.Number(field, text)
+}
+
 // Number implements query.Texts.
 func (l *lazyDictionary) Number(field, text string) (uint64, bool) {
 	code, ok := l.d.Number(field, text)
-	if _, err := strconv.ParseFloat(text, 64); !ok && l.allowUnknown && err != nil {
+	if _, err := strconv.ParseFloat(text, 64); !ok && l.allowUnknown && (err != nil || l.d.Has(field)) {
 		l.unknown = true
 		return math.MaxUint64, true
 	}

@@ -98,6 +98,9 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	if !x.args.has("order") {
+		x.noteNewestFirst()
+	}
 	if err := x.beginRows(p.Head()); err != nil {
 		return err
 	}

@@ -42,7 +42,6 @@ func levels(ctx context.Context, x *execution) error {
 	o := query.LevelOptions{Price: x.args["price"], Quantity: x.args["quantity"]}
 	if x.args.flag("sides") {
 		o.Side = "side"
-		x.noteUnusualCodes(ctx)
 	}
 	columns, keys, err := levelColumns(x, by, o)
 	if err != nil {
@@ -55,6 +54,9 @@ func levels(ctx context.Context, x *execution) error {
 	}
 	x.noteMixedKinds()
 	q, err := x.available(ctx)
+	if err == nil {
+		err = x.checkLevels(ctx, o)
+	}
 	if err != nil {
 		return err
 	}
@@ -82,6 +84,21 @@ func levels(ctx context.Context, x *execution) error {
 		}
 	}
 	return nil
+}
+
+// checkLevels refuses sides and quantities that would give wrong volumes.
+func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error {
+	if err := x.checkVolume(ctx, o.Quantity); err != nil || o.Side == "" {
+		return err
+	}
+	coded := []string{"side"}
+	if x.hasField("order") {
+		coded = append(coded, "kind")
+	}
+	if err := x.checkStandardCodes(ctx, coded...); err != nil {
+		return err
+	}
+	return x.checkSideNumbers(ctx)
 }
 
 // positiveDecimal returns an argument as a field with that scale would store it.

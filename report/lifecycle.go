@@ -69,7 +69,9 @@ func lifecycle(ctx context.Context, x *execution) error {
 	if err != nil {
 		return invalid("%v", err)
 	}
-	x.noteUnusualCodes(ctx)
+	if err := x.checkStandardCodes(ctx, "kind"); err != nil {
+		x.note("executions are not recognized: %s", bare(err))
+	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 )
 
@@ -25,6 +26,10 @@ fills need the fields px, qty, side and an account.
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
 
+The fills of a position count in the order of ts, even if the newest are stored
+first. --order seq takes them as they are stored. Without a field side, a
+negative quantity is a sale.
+
 ` + amendmentsHelp + `
 
 ` + partialHelp + `
@@ -38,6 +43,7 @@ record busts or corrects a trade that the file includes.`,
   ledgerctl positions data/trades --opening monday.json --save tuesday.json`,
 	Params: slices.Concat([]Param{
 		choice("method", "the cost `method`, fifo or average (fifo)", "fifo", "average"),
+		choice("order", "time or seq: the `order` in which fills count (time)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the account that came in"},
 		{Name: "maker", Type: Field, Help: "the `field` with the account that rested (maker_acct if there is one)"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`"},
@@ -64,11 +70,16 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 		saved.Seq, saved.Seqs = saved.Seqs[0], nil
 	}
 	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save"),
-		Dictionary: names}
+		Dictionary: names, ByTime: x.args["order"] != "seq"}
+	reordered := 0
+	saved.ByTime, o.OnOrder = o.ByTime, func(f query.FillOrder) { saved.Latest, reordered = f.Latest, f.Reordered }
 	if saved.Method == "average" {
 		o.Method, o.Lots = query.AverageCost, false
 	}
 	q, err := x.history(ctx)
+	if err == nil && !names.Has("side") {
+		err = x.checkSideNumbers(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +99,15 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	if errors.Is(err, query.ErrOpeningAmended) {
 		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
 			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+	} else if errors.Is(err, query.ErrOpeningLate) {
+		return nil, fmt.Errorf("%w includes later fills%s; use an earlier --opening or none, or --order seq",
+			ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningLate.Error()))
 	} else if err != nil {
 		return nil, err
+	}
+	if reordered > 0 && !x.args.has("order") {
+		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
+			units.Plural(uint64(reordered), "position"))
 	}
 	x.noteUnnamedMakers(ctx, names, o.Opening)
 	if amendments.note(ctx, q); x.args.flag("save") {
@@ -109,7 +127,9 @@ func positions(ctx context.Context, x *execution) error {
 		columns[i].Kind = 0 // a sum can exceed its field's kind
 	}
 	symbol, keys := x.symbolColumn()
-	x.noteUnusualCodes(ctx)
+	if !x.hasField("side") {
+		x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
+	}
 	x.noteMixedKinds()
 	names, err := x.accountNames(ctx)
 	if err != nil {

@@ -28,6 +28,8 @@ type savedPositions struct {
 	Where   string `json:"where"`
 	// Amended means that busts and corrections were applied.
 	Amended bool `json:"amended,omitempty"`
+	// ByTime means that fills counted in the order of ts. Older releases took them as stored.
+	ByTime bool `json:"by_time,omitempty"`
 	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
 	Accounts []string `json:"accounts,omitempty"`
 	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
@@ -130,10 +132,14 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 // checkRules refuses positions that were saved under other rules than o, if that changed them.
 func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.PositionOptions, n accountNames) error {
 	o.Amendments, o.Lots = &query.AmendmentOptions{Mode: o.Amendments.Mode}, o.Method == query.FIFO
+	o.OnOrder = nil
 	was, problem := o, "treats busts and corrections differently; change --amendments, or"
 	was.Amendments = &query.AmendmentOptions{Mode: query.IgnoreAmendments}
 	if s.Amended {
 		was.Amendments.Mode = query.ApplyAmendments
+	}
+	if was.ByTime = s.ByTime; s.ByTime != o.ByTime && s.Amended == o.Amendments.Mode.Applies(x.schema) {
+		problem = "counts fills in another order; change --order, or"
 	}
 	byCode := s.Accounts == nil && slices.ContainsFunc(s.Positions, n.conflict)
 	if byCode {
@@ -148,7 +154,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		if !differ && s.Amended != o.Amendments.Mode.Applies(x.schema) {
 			differ, err = q.HasAmendments(ctx)
 		}
-		if differ {
+		if differ || err == nil && o.ByTime && !s.ByTime && unsorted(snap) {
 			differ, err = positionsDiffer(ctx, q, was, o)
 		}
 		switch mem.Reset(); {

@@ -1,0 +1,69 @@
+package report
+
+import (
+	"context"
+	"strings"
+
+	"example.com/ledger/query"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// checkStandardCodes refuses a stream that stores sides or kinds as dictionary strings.
+func (x *execution) checkStandardCodes(ctx context.Context, fields ...string) error {
+	d, unreadable := x.source.Dictionary(ctx) // reported where the dictionary is required
+	for i := 0; i < len(fields) && unreadable == nil; i++ {
+		if err := query.CheckStandardCodes(d, fields[i], fields[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findLast returns a field of the last record of some partition for which p holds, within the query's
+// sequence numbers. It passes over what it cannot read, which is for the query itself to report.
+func (x *execution) findLast(ctx context.Context, p query.Pred, field string) (stream.Seq, query.Value, bool) {
+	for _, snap := range x.view.Snapshots {
+		q := query.From(snap).Seqs(x.bounds()).Where(p).OnMissing(func(*stream.DroppedError) {})
+		for rows, err := range q.Reverse().Limit(1).Rows(ctx, field) {
+			if err == nil {
+				return rows.Seq(0), rows.At(0, 0), true
+			}
+		}
+	}
+	return 0, query.Value{}, false
+}
+
+// checkSideNumbers refuses trades whose sides follow another convention, such as 1 and 2 in FIX, or 1
+// and -1. They look like a stream that has sales and unknown sides, but no purchase.
+func (x *execution) checkSideNumbers(ctx context.Context) error {
+	if !x.hasField("side") || x.hasField("kind") || strings.Contains(x.args["where"], "side") {
+		return nil
+	}
+	if _, _, buys := x.findLast(ctx, query.Eq("side", int(shapes.Buy)), "side"); buys {
+		return nil
+	}
+	seq, side, unknown := x.findLast(ctx, query.And(x.holds, query.Ne("side", int(shapes.Sell))), "side")
+	if _, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side"); !unknown || !sells {
+		return nil
+	}
+	return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
+		"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where 'side in [0, 1]'", seq, side)
+}
+
+// checkVolume refuses quantities whose sign stands for the side, because sales would reduce the volume.
+func (x *execution) checkVolume(ctx context.Context, quantity string) error {
+	i, ok := x.schema.Index(quantity)
+	if !ok || quantity != "qty" || !x.schema.Field(i).Kind.Signed() || strings.Contains(x.args["null"], quantity) {
+		return nil
+	}
+	signed := query.And(x.holds, query.Lt(quantity, 0))
+	if x.hasField("side") {
+		signed = query.And(signed, query.Eq("side", int(shapes.Sell)))
+	}
+	if seq, qty, found := x.findLast(ctx, signed, quantity); found {
+		return invalid("record %d has the negative quantity %v, which would reduce the volume; import or append "+
+			"the records with --signed-qty, or leave them out with --where 'qty >= 0'", seq, qty)
+	}
+	return nil
+}
