@@ -24,7 +24,7 @@ type Converter struct {
 }
 
 // NewConverter returns a Converter of records of schema s. Of the options Columns,
-// Raw, Texts, Nulls and Allocator count. A column that isn't there, or is named twice, is
+// Raw, Texts, MarkCodes, Nulls and Allocator count. A column that isn't there, or is named twice, is
 // segment.ErrField.
 func NewConverter(s *schema.Schema, o Options) (*Converter, error) {
 	columns, err := columnsOf(s, o.Columns, o.Raw)
@@ -32,7 +32,7 @@ func NewConverter(s *schema.Schema, o Options) (*Converter, error) {
 		return nil, err
 	}
 	if !o.Raw {
-		withTexts(columns, o.Texts)
+		withTexts(columns, o.Texts, o.MarkCodes)
 	}
 	withNulls(columns, o.Nulls)
 	c := &Converter{s: s, columns: columns, schema: schemaOf(s, columns), mem: o.Allocator}

@@ -33,6 +33,9 @@ type Options struct {
 	// and fields with a scale have none. The texts of one batch's column may have
 	// 2 GiB.
 	Texts map[string][]string
+	// MarkCodes writes a number other than 0 that has no text as "(code 7)", so that it differs from
+	// a text of digits.
+	MarkCodes bool
 	// Nulls are the values that stand for none, by field, as they are stored. They are
 	// null in Arrow. ts and seq have none.
 	Nulls map[string]int64

@@ -8,15 +8,16 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
 // withTexts makes strings of the columns whose numbers represent texts.
-func withTexts(columns []column, texts map[string][]string) {
+func withTexts(columns []column, texts map[string][]string, marked bool) {
 	for i, c := range columns {
 		if list := texts[c.field.Name]; len(list) > 0 && c.number >= 0 && c.field.Scale == 0 {
-			columns[i].typ, columns[i].texts = apache.BinaryTypes.String, list
+			columns[i].typ, columns[i].texts, columns[i].marked = apache.BinaryTypes.String, list, marked
 		}
 	}
 }
@@ -70,6 +71,9 @@ func texts[T segment.Int](mem memory.Allocator, col column, g segment.Segment, a
 			b.Append(text)
 		} else {
 			digits = col.field.AppendValue(digits[:0], int64(v))
+			if col.marked && v != 0 {
+				digits = append(digits[:0], codetext.Code(string(digits))...)
+			}
 			size += len(digits)
 			b.Append(string(digits))
 		}

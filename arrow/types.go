@@ -22,6 +22,7 @@ type column struct {
 	field  schema.Field
 	typ    apache.DataType
 	texts  []string // what its numbers represent; nil: themselves
+	marked bool     // Options.MarkCodes
 	null   *int64   // the value that stands for none; nil: there is none
 }
 

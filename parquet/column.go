@@ -8,6 +8,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/columns"
 	"example.com/ledger/schema"
 )
@@ -17,6 +18,7 @@ type column struct {
 	columns.Column
 	node     parquet.Node
 	text     []string // what its numbers stand for; nil: themselves
+	marked   bool     // Options.MarkCodes
 	nullable bool
 	null     int64 // the value that stands for none, where there is one
 	micros   int64 // what a time is multiplied by for microseconds; below 0 it is divided; 0: neither
@@ -35,7 +37,7 @@ type column struct {
 const wideBytes = 9
 
 func newColumn(from columns.Column, u schema.Unit, o Options) column {
-	c := column{Column: from}
+	c := column{Column: from, marked: o.MarkCodes}
 	f := from.Field
 	if from.Number >= 0 {
 		c.null, c.nullable = o.Nulls[f.Name]
@@ -125,7 +127,11 @@ func (c *column) label(v int64) string {
 	if uint64(v-1) < uint64(len(c.text)) {
 		return c.text[v-1]
 	}
-	return string(c.Field.AppendValue(nil, v))
+	digits := string(c.Field.AppendValue(nil, v))
+	if c.marked && v != 0 {
+		return codetext.Code(digits)
+	}
+	return digits
 }
 
 // compare orders two values as the column's type does.

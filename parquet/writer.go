@@ -37,6 +37,9 @@ type Options struct {
 	// column is strings then; a number that has no text is its digits. Raw, and fields
 	// with a scale, have none.
 	Texts map[string][]string
+	// MarkCodes writes a number other than 0 that has no text as "(code 7)", so that it differs from
+	// a text of digits.
+	MarkCodes bool
 	// Nulls are the values that stand for none, by field, as they are stored. They are
 	// null in the file. ts and seq have none.
 	Nulls map[string]int64

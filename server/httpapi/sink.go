@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/partition"
@@ -150,7 +151,7 @@ func (c *call) newArrowSink() (sink, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.Texts = d.Texts()
+		o.Texts, o.MarkCodes = codetext.EscapeAll(d.Texts()), true
 	}
 	convert, err := arrow.NewConverter(c.stream.Schema(), o)
 	if errors.Is(err, segment.ErrField) {

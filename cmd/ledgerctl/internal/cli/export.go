@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/report"
@@ -185,7 +186,7 @@ func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, 
 		if err != nil {
 			return nil, err
 		}
-		o.Texts = d.Texts()
+		o.Texts, o.MarkCodes = codetext.EscapeAll(d.Texts()), true
 	}
 	switch e.format {
 	case exporter.Arrow:

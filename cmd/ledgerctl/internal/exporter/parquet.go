@@ -21,5 +21,5 @@ func NewPortableParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, e
 }
 
 func parquetOptions(o arrow.Options) parquet.Options {
-	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, Nulls: o.Nulls}
+	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, MarkCodes: o.MarkCodes, Nulls: o.Nulls}
 }
