@@ -52,8 +52,8 @@ func hasString(f scopedField, text string) bool {
 
 // checkNotString refuses an unquoted number, which is a code, if it also spells one of the field's strings.
 func (c *comparand) checkNotString(f scopedField, t token) error {
-	if _, typedByUser := f.texts.(storedStrings); !typedByUser || f.id < 0 || f.scale > 0 || f.unit != 0 || !digits(t.text) ||
-		c.op != opEq && c.op != opNe && c.op != opIn {
+	if _, typedByUser := f.texts.(storedStrings); !typedByUser || f.id < 0 || f.scale > 0 || f.unit != 0 ||
+		!digits(t.text) || c.op != opEq && c.op != opNe && c.op != opIn {
 		return nil
 	}
 	for text := t.text; text == t.text || len(text) <= paddedMax && t.text != "0"; text = "0" + text {

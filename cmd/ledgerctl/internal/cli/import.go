@@ -50,8 +50,7 @@ data[].p for each element of a list.
 Times are found out where they can be only one: 2026-10-12 09:30:00+02 and the
 like, or a number since 1970 between 2000 and 2100. --time-format says more: s,
 ms, us, ns, midnight (seconds; midnight-ms, …), dmy, mdy, date, or a pattern as
-strptime has it, such as '%d/%m/%Y %H:%M'. Without --tz, --date and --fold, the
-preset, the file's name and the order of the rows decide.
+strptime has it, such as '%d/%m/%Y %H:%M'.
 
 DIR may be a set of partitions, where each row goes by its key, or a URL. There,
 standard input is appended when it has ended. A file is recognized whether it
