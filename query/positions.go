@@ -38,8 +38,8 @@ type PositionOptions struct {
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
 	// reverse where the records are stored newest first. Fills that are out of order are sorted in memory.
 	ByTime bool
-	// OnOrder, if not nil, is called once with ByTime.
-	OnOrder func(FillOrder)
+	// Order, if not nil, is filled in with ByTime.
+	Order *FillOrder
 	// Opening are the positions to begin with; the records before its Seq are not
 	// read. With FIFO they need their Lots.
 	Opening *Opening

@@ -116,14 +116,14 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, line *timeli
 	if err == nil && r.unsorted > 0 {
 		a, err = r.book(ctx)
 	}
-	if err == nil && p.o.OnOrder != nil {
+	if err == nil && p.o.Order != nil {
 		order := FillOrder{line.latest, r.unsorted}
 		if p.o.Opening != nil && p.o.Opening.Latest != 0 {
 			order.Latest = max(order.Latest, p.o.Opening.Latest)
 		} else if line.earliest > line.latest {
 			order.Latest = 0
 		}
-		p.o.OnOrder(order)
+		*p.o.Order = order
 	}
 	return a, err
 }

@@ -71,8 +71,7 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	}
 	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save"),
 		Dictionary: names, ByTime: x.args["order"] != "seq"}
-	reordered := 0
-	saved.ByTime, o.OnOrder = o.ByTime, func(f query.FillOrder) { saved.Latest, reordered = f.Latest, f.Reordered }
+	saved.ByTime, o.Order = o.ByTime, new(query.FillOrder)
 	if saved.Method == "average" {
 		o.Method, o.Lots = query.AverageCost, false
 	}
@@ -105,9 +104,9 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	} else if err != nil {
 		return nil, err
 	}
-	if reordered > 0 && !x.args.has("order") {
+	if saved.Latest = o.Order.Latest; o.Order.Reordered > 0 && !x.args.has("order") {
 		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
-			units.Plural(uint64(reordered), "position"))
+			units.Plural(uint64(o.Order.Reordered), "position"))
 	}
 	x.noteUnnamedMakers(ctx, names, o.Opening)
 	if amendments.note(ctx, q); x.args.flag("save") {

@@ -132,7 +132,7 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 // checkRules refuses positions that were saved under other rules than o, if that changed them.
 func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.PositionOptions, n accountNames) error {
 	o.Amendments, o.Lots = &query.AmendmentOptions{Mode: o.Amendments.Mode}, o.Method == query.FIFO
-	o.OnOrder = nil
+	o.Order = nil
 	was, problem := o, "treats busts and corrections differently; change --amendments, or"
 	was.Amendments = &query.AmendmentOptions{Mode: query.IgnoreAmendments}
 	if s.Amended {
