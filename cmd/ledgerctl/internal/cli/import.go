@@ -43,7 +43,7 @@ symbols are in dictionary.json.
 For csv and jsonl, and to change another preset, --map FIELD=COLUMN says what
 goes where, and after a colon each what the column holds: a kind and decimals
 for a stream that is made (px=price:i64:2), e4 for whole numbers of 10^-4, int,
-text, uuid, side, a table (side=Side:{1=buy,2=sell}), or a format of times.
+text, uuid, side, sign, a table (side=Side:{1=buy,2=sell}), or a time format.
 FIELD= fills it no more. In JSON a column is a path: data.p, bids[0][1], or
 data[].p for each element of a list.
 
@@ -98,7 +98,9 @@ func importArgs(_ *cobra.Command, args []string, _ string) ([]string, cobra.Shel
 }
 
 func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) error {
-	f.settle()
+	if err := f.settle(); err != nil {
+		return &usageError{err}
+	}
 	switch {
 	case f.list:
 		return a.listPresets(f)
@@ -117,7 +119,7 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column", "time-format",
 	"date-column", "date", "tz", "fold",
 	"symbol", "file-name", "columns", "delimiter", "skip-lines", "decimal", "thousands", "currency", "tick",
-	"rejects", "again", "dedupe", "key", "format", "raw-values"}
+	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values"}
 
 // originalSchema is what segments of the original engine hold, by the flags.
 func (f *importFlags) originalSchema() (*schema.Schema, error) {
