@@ -1,0 +1,212 @@
+package columnar
+
+import (
+	"io"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/pierrec/lz4/v4"
+)
+
+// Values of CompressionType in Arrow's Message.fbs.
+const (
+	arrowUncompressed = iota - 1
+	arrowLZ4
+	arrowZstd
+)
+
+const pairSize = 16 // of a FieldNode and of a Buffer
+
+// A batch locates the arrays of a record batch in the body of its message.
+type batch struct {
+	rows           int64
+	nodes, buffers []byte
+	codec          int64
+	body           *io.SectionReader
+}
+
+// newBatch reads a RecordBatch table, and sets the positions of the fields.
+func newBatch(t flatTable, body *io.SectionReader, fields []*arrowField) (*batch, error) {
+	b := &batch{t.number(0, 8, 0), t.structs(1, pairSize), t.structs(2, pairSize), arrowUncompressed, body}
+	if compression := t.table(3); compression.at != 0 {
+		if b.codec = compression.number(0, 1, arrowLZ4); b.codec != arrowLZ4 && b.codec != arrowZstd {
+			return nil, damaged("the unknown compression %d", b.codec)
+		}
+	}
+	counts, next, buffers := cursor{data: t.structs(4, 8)}, 0, len(b.buffers)/pairSize
+	for i, f := range fields {
+		if f.node, f.buffer = i, next; f.layout == layoutViews {
+			f.variadic = int(min(counts.fixed(8), uint64(buffers)))
+		}
+		if next += f.buffers + f.variadic; next > buffers {
+			break
+		}
+	}
+	if t.err != nil || counts.err != nil || len(b.nodes) != len(fields)*pairSize || next > buffers {
+		return nil, damaged("a record batch does not match the schema")
+	}
+	return b, nil
+}
+
+func pairAt(pairs []byte, i int) (first, second int64) {
+	return int64(le.Uint64(pairs[i*pairSize:])), int64(le.Uint64(pairs[i*pairSize+8:]))
+}
+
+// A bufferReader reads one buffer from start to end, and decompresses it on the way.
+type bufferReader struct {
+	mem        *budget
+	in         io.Reader
+	left       int64
+	compressed bool
+	data       []byte
+
+	zstd    *zstd.Decoder
+	lz4     *lz4.Reader
+	charged int64 // for the decompressors
+}
+
+func (r *bufferReader) open(mem *budget, b *batch, index int) error {
+	at, size := pairAt(b.buffers, index)
+	if size != 0 && (at < 0 || size < 0 || size > b.body.Size()-at) {
+		return damaged("a buffer is outside its batch")
+	}
+	r.mem, r.in, r.left, r.compressed = mem, io.NewSectionReader(b.body, at, size), size, false
+	if b.codec == arrowUncompressed || size == 0 {
+		return nil
+	}
+	head := make([]byte, min(size, 8+zstd.HeaderMaxSize))
+	if len(head) < 8 {
+		return errTruncated
+	}
+	if err := readAt(b.body, head, at); err != nil {
+		return err
+	}
+	r.in, r.left = io.NewSectionReader(b.body, at+8, size-8), int64(le.Uint64(head))
+	switch {
+	case r.left == -1: // stored as it is
+		r.left = size - 8
+		return nil
+	case r.left == 0:
+		return nil
+	case b.codec == arrowLZ4:
+		return r.openLZ4(head[8:])
+	}
+	return r.openZstd(head[8:])
+}
+
+// reserve charges the memory of a decompressor that refers back to a window of a size.
+func (r *bufferReader) reserve(window int64) error {
+	if more := 2*window + 256<<10 - r.charged; more > 0 {
+		if err := r.mem.charge(more, 1); err != nil {
+			return err
+		}
+		r.charged += more
+	}
+	return nil
+}
+
+func (r *bufferReader) openLZ4(frame []byte) error {
+	if len(frame) < 6 || le.Uint32(frame) != 0x184d2204 {
+		return damaged("a buffer is not an LZ4 frame")
+	}
+	if err := r.reserve(1 << (8 + 2*(frame[5]>>4&7))); err != nil {
+		return err
+	}
+	if r.lz4 == nil {
+		r.lz4 = lz4.NewReader(nil)
+	}
+	r.lz4.Reset(r.in)
+	r.in, r.compressed = r.lz4, true
+	return nil
+}
+
+func (r *bufferReader) openZstd(frame []byte) (err error) {
+	var h zstd.Header
+	if err := h.Decode(frame); err != nil {
+		return damaged("a buffer is not a zstd frame: %v", err)
+	}
+	window := h.WindowSize
+	if h.SingleSegment {
+		window = h.FrameContentSize
+	}
+	window = min(max(window, zstd.MinWindowSize), 1<<40)
+	charged := r.charged
+	if err := r.reserve(int64(window)); err != nil {
+		return err
+	}
+	if r.zstd == nil || r.charged > charged {
+		// A decoder without concurrency has no goroutines, and need not be closed.
+		r.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
+			zstd.WithDecoderMaxWindow(uint64(r.charged-256<<10)/2))
+	}
+	if err == nil {
+		err = r.zstd.Reset(r.in)
+	}
+	if err != nil {
+		return damaged("a compressed buffer: %v", err)
+	}
+	r.in, r.compressed = r.zstd, true
+	return nil
+}
+
+// take returns the next bytes, which are valid until the next call.
+func (r *bufferReader) take(n int64) ([]byte, error) {
+	if n > r.left {
+		return nil, errTruncated
+	}
+	if err := resize(r.mem, &r.data, n); err != nil || n == 0 {
+		return nil, err
+	}
+	_, err := io.ReadFull(r.in, r.data)
+	if r.left -= n; err == nil && r.compressed && r.left == 0 {
+		err = expectEnd(r.in)
+	}
+	if err != nil && r.compressed {
+		return nil, damaged("a compressed buffer: %v", err)
+	}
+	return r.data, truncated(err)
+}
+
+// A validity reads the bitmap of an array.
+type validity struct {
+	bufferReader
+	hasNulls bool
+}
+
+func (r *validity) openBitmap(mem *budget, b *batch, f *arrowField, rows int64) error {
+	length, nulls := pairAt(b.nodes, f.node)
+	if length < rows {
+		return damaged("an array has %d values, and its batch %d", length, rows)
+	}
+	if r.hasNulls = nulls != 0 && f.buffers > 0; !r.hasNulls {
+		return nil
+	}
+	return r.open(mem, b, f.buffer)
+}
+
+// apply marks the nulls among the next n rows. n is a multiple of 8, except at the end of the array.
+func (r *validity) apply(v *Vector, n int) error {
+	if !r.hasNulls {
+		return nil
+	}
+	bits, err := r.take(int64(n+7) / 8)
+	if err == nil {
+		err = v.allowNulls(r.mem, n)
+	}
+	if err != nil {
+		return err
+	}
+	for i := range v.nulls {
+		v.nulls[i] = v.nulls[i] || bits[i/8]>>(i%8)&1 == 0
+	}
+	return nil
+}
+
+// allowNulls gives each of n rows a null marker, unless they have one.
+func (v *Vector) allowNulls(mem *budget, n int) error {
+	if len(v.nulls) > 0 {
+		return nil
+	}
+	err := resize(mem, &v.nulls, n)
+	clear(v.nulls)
+	return err
+}

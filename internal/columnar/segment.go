@@ -1,0 +1,94 @@
+package columnar
+
+import (
+	"errors"
+	"io"
+	"os"
+
+	"example.com/ledger/internal/columns"
+	"example.com/ledger/segment"
+)
+
+// A segmentSource reads a copy of a segment file.
+type segmentSource struct {
+	mem     *budget
+	all     []columns.Column
+	segment segment.Segment
+	release func() error
+
+	chosen  []int
+	vectors []*Vector
+	reader  columns.Reader
+	row     int
+}
+
+// OpenSegment reads a segment file that describes itself, as export writes it.
+func OpenSegment(in io.Reader) (_ *Reader, err error) {
+	f, err := os.CreateTemp("", "ledger-import-*.seg")
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.Remove(f.Name()))
+		}
+	}()
+	_, err = io.Copy(f, in)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return nil, err
+	}
+	file, meta, err := segment.OpenSelf(f.Name())
+	if err != nil {
+		return nil, err
+	}
+	r := &Reader{Schema: meta.Schema.String()}
+	s := &segmentSource{mem: &r.mem, release: func() error {
+		file.Release()
+		file.Evict()
+		return os.Remove(f.Name())
+	}}
+	if s.all, err = columns.Choose(meta.Schema, nil); err != nil {
+		return nil, err
+	}
+	if s.segment, err = file.Acquire(); err != nil {
+		return nil, err
+	}
+	for _, from := range s.all {
+		field := from.Field
+		c := Column{Name: field.Name, Type: Int, Bits: 8 * field.Kind.Size(), Unsigned: !field.Kind.Signed()}
+		if from.IsTime() {
+			c.Type, c.PerSecond, c.Zoned = Timestamp, meta.Schema.Unit().PerSecond(), true
+		} else if field.Scale > 0 {
+			c.Type, c.Scale = Decimal, int(field.Scale)
+		}
+		r.Columns = append(r.Columns, c)
+	}
+	r.source = s
+	return r, nil
+}
+
+func (s *segmentSource) choose(columns []int, into []*Vector) { s.chosen, s.vectors = columns, into }
+
+func (s *segmentSource) next() (int, error) {
+	n := min(BatchRows, s.segment.Len()-s.row)
+	if n == 0 {
+		return 0, io.EOF
+	}
+	s.reader.SelectRange(s.segment, s.row, s.row+n)
+	s.row += n
+	for i, v := range s.vectors {
+		if err := v.resize(s.mem, false, n); err != nil {
+			return 0, err
+		}
+		if err := s.reader.Read(v.Ints, s.all[s.chosen[i]].Number); err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}
+
+func (s *segmentSource) close() error {
+	release := s.release
+	s.release = func() error { return nil }
+	return release()
+}
