@@ -68,6 +68,9 @@ type BookLevel struct {
 }
 
 // A Book is the resting orders of one instrument, by price.
+//
+// If Events have a field venue, each venue has its own orders and ids, which only its own records
+// change. The levels of a Book and of a BestQuote are then the sums over the venues.
 type Book struct {
 	Instrument uint64
 	Stream     int         // of several snapshots, the one that Seq is of
@@ -77,6 +80,8 @@ type Book struct {
 	// Unknown counts records about orders that the journal doesn't have: those that
 	// rested before it began.
 	Unknown int64
+	// Venues is the number of venues whose books were added up; at least 1.
+	Venues int
 }
 
 // A BestQuote is the best bid and offer of an instrument after a record.
@@ -107,20 +112,16 @@ func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := budget.Make[Book](r.q.budget, len(r.books))
+	out, err := budget.Make[Book](r.q.budget, r.index.n)
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(r.books, compareInstruments)
-	for i, s := range r.books {
-		sides, err := r.depth(&s.orderBook)
-		if err != nil {
+	for i, next := 0, 0; i < len(out); i++ {
+		if out[i], err = r.consolidate(r.books[next]); err != nil {
 			return nil, err
 		}
-		out[i] = Book{
-			Instrument: s.instrument, Stream: s.stream, Seq: s.seq, Time: s.time, Unknown: s.unknown,
-			Bids: sides[shapes.Buy], Asks: sides[shapes.Sell],
-		}
+		next += out[i].Venues
 	}
 	r.finish()
 	return out, nil
@@ -151,16 +152,18 @@ type bookReplay struct {
 	o          *BookOptions
 	fields     []string
 	instrument int // columns of the rows; -1 is none
+	venue      int
 	prior      int
 	flags      int
 	rules      bookRules
 	px, qty    uint8                       // decimals
 	yield      func(BestQuote, error) bool // of Quotes
 	books      []*bookState
-	index      idTable[*bookState] // by instrument
+	index      idTable[*bookState] // one book of each instrument
 	recent     [1024]*bookState    // a cache of index
 	zeros      []int64
 	priorCodes translation // to order ids
+	unresumed  *Query      // all records, if the checkpoint lacks the venues that they have
 
 	// For checkpoints.
 	scope            bookScope
@@ -171,16 +174,20 @@ type bookReplay struct {
 	unsaved, spacing uint64 // records since the last checkpoint, and between two
 }
 
-// A bookState is the book of one instrument.
+// A bookState is the book of one instrument on one venue.
 type bookState struct {
 	instrument uint64
+	venue      uint64
+	sibling    *bookState // the next in the ring of the instrument's books
 	stream     int
 	seq        stream.Seq
 	time       int64
 	orderBook
 }
 
-func compareInstruments(a, b *bookState) int { return cmp.Compare(a.instrument, b.instrument) }
+func compareInstruments(a, b *bookState) int {
+	return cmp.Or(cmp.Compare(a.instrument, b.instrument), cmp.Compare(a.venue, b.venue))
+}
 
 func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*bookReplay, error) {
 	if _, err := q.recordPlan(); err != nil {
@@ -225,6 +232,9 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if r.describe(); o.Amendments.Applies(q.s) {
 		r.flags = q.optional(&r.fields, "", "flags")
 	}
+	if r.venue = -1; !r.rules.match {
+		r.venue = q.optional(&r.fields, "", "venue")
+	}
 	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {
 		err = r.resume(o.From)
 	}
@@ -233,6 +243,11 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 
 // run applies the records.
 func (r *bookReplay) run(ctx context.Context) error {
+	if r.unresumed != nil {
+		if err := r.assignVenues(ctx, *r.unresumed); err != nil {
+			return err
+		}
+	}
 	for rows, err := range r.q.Rows(ctx, r.fields...) {
 		if err == nil {
 			err = r.add(rows)
@@ -270,15 +285,17 @@ func (r *bookReplay) optionalBits(rows *Rows, column int) []int64 {
 func (r *bookReplay) add(rows *Rows) error {
 	px, qty, id, kind, side, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(3), rows.Bits(4), rows.Bits(5)
 	prior, flags := r.optionalBits(rows, r.prior), r.optionalBits(rows, r.flags)
+	venues := r.optionalBits(rows, r.venue)
 	for i, instrument := range r.optionalBits(rows, r.instrument) {
 		if qty[i] < 0 || px[i] < 0 && !rows.Columns[0].Kind.Signed() {
 			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, rows.Seq(i),
 				rows.At(i, 0), rows.At(i, 1))
 		}
-		s := r.recent[uint64(instrument)%uint64(len(r.recent))]
-		if s == nil || s.instrument != uint64(instrument) || len(s.pending) == cap(s.pending) {
+		venue := uint64(venues[i])
+		s := *r.cached(uint64(instrument), venue)
+		if s == nil || s.instrument != uint64(instrument) || s.venue != venue || len(s.pending) == cap(s.pending) {
 			var err error
-			if s, err = r.book(uint64(instrument)); err != nil {
+			if s, err = r.book(uint64(instrument), venue); err != nil {
 				return err
 			}
 		}
@@ -301,26 +318,31 @@ func (r *bookReplay) add(rows *Rows) error {
 
 // quote applies a book's pending record, and yields the best levels if they changed.
 func (r *bookReplay) quote(s *bookState) error {
-	err := s.flush()
-	if err == nil && s.requote() && !r.yield(BestQuote{
+	best, changed, err := s.requoteVenues()
+	if changed && !r.yield(BestQuote{
 		Instrument: s.instrument, Stream: s.stream, Seq: s.seq, Time: s.time,
-		Bid: r.level(s.best[shapes.Buy]), Ask: r.level(s.best[shapes.Sell]),
+		Bid: r.level(best[shapes.Buy]), Ask: r.level(best[shapes.Sell]),
 	}, nil) {
 		return errQuotesEnded
 	}
 	return err
 }
 
-// book returns the book of an instrument with room for a pending record. It creates a missing book.
-func (r *bookReplay) book(instrument uint64) (s *bookState, err error) {
+// cached returns the place of a book in recent.
+func (r *bookReplay) cached(instrument, venue uint64) **bookState {
+	return &r.recent[(instrument+61*venue)%uint64(len(r.recent))]
+}
+
+// book returns a book with room for a pending record. It creates a missing book.
+func (r *bookReplay) book(instrument, venue uint64) (s *bookState, err error) {
 	slot, _ := r.index.find(instrument)
-	if s = slot.value; s == nil {
-		s = &bookState{instrument: instrument}
+	if s = slot.value.onVenue(venue); s == nil {
+		s = &bookState{instrument: instrument, venue: venue}
 		if err := cmp.Or(r.q.budget.Reserve(footprint[bookState]()), r.addBook(s)); err != nil {
 			return nil, err
 		}
 	}
-	r.recent[instrument%uint64(len(r.recent))] = s
+	*r.cached(instrument, venue) = s
 	switch n := len(s.pending); {
 	case n < cap(s.pending):
 	case 4*n > pendingLimit(s.mem, len(r.books)):
@@ -337,7 +359,11 @@ func (r *bookReplay) addBook(s *bookState) error {
 	}
 	s.bookRules, s.mem = r.rules, r.q.budget
 	slot, i := r.index.find(s.instrument)
-	slot.value = s
-	r.index.set(i, s.instrument, 1)
+	if first := slot.value; first != nil {
+		s.sibling, first.sibling = first.sibling, s
+	} else {
+		slot.value, s.sibling = s, s
+		r.index.set(i, s.instrument, 1)
+	}
 	return cmp.Or(r.index.reserve(s.mem), appendCharged(s.mem, &r.books, s))
 }

@@ -79,11 +79,13 @@ func (b *orderBook) requote() (changed bool) {
 	return changed
 }
 
-// depth returns the best levels of both sides, as many as the options ask for.
-func (r *bookReplay) depth(b *orderBook) (sides [2][]BookLevel, err error) {
+// depth returns the best levels of both sides over all venues, as many as the options ask for.
+func (r *bookReplay) depth(b *bookState) (sides [2][]BookLevel, err error) {
 	var levels [2]levelTable
-	if err := b.sumLevels(&levels, r.o.Depth); err != nil {
-		return sides, err
+	for s := range b.venues {
+		if err := s.sumLevels(&levels, r.o.Depth); err != nil {
+			return sides, err
+		}
 	}
 	for side, t := range levels {
 		var prices orderQueue

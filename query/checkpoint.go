@@ -35,6 +35,7 @@ type BookCheckpoint struct {
 	latest int64                 // the largest ts of its records
 	gaps   []stream.DroppedError // that were skipped
 	books  []*bookState
+	merged bool // an earlier release saved it, with one book for all venues of an instrument
 }
 
 // Seq returns the number of the first record that the books don't have, in the first snapshot.
@@ -61,6 +62,7 @@ func cloneBooks(books []*bookState) []*bookState {
 	all := make([]*bookState, len(books))
 	for i, s := range books {
 		c := *s
+		c.sibling = nil
 		c.orderBook = orderBook{orders: s.orders.clone(), arrivals: s.arrivals, unknown: s.unknown,
 			used: idSet{slices.Clip(slices.Clone(s.used.rising)), s.used.highest, s.used.flipped.clone()}}
 		all[i] = &c
@@ -130,7 +132,13 @@ func (r *bookReplay) resume(c *BookCheckpoint) error {
 	if err := r.q.budget.Reserve(bytesOfBooks(c.books)); err != nil {
 		return err
 	}
+	if c.merged && r.venue >= 0 {
+		r.unresumed = new(*r.q)
+	}
 	for _, s := range cloneBooks(c.books) {
+		if r.unresumed != nil {
+			s.venue = unknownVenue
+		}
 		if err := r.addBook(s); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 
 const (
 	checkpointFormat  = "ledger-book"
-	checkpointVersion = 1
+	checkpointVersion = 2 // has venues; written only if one is not 0, so that earlier releases read the rest
 )
 
 // checkpointFile is the JSON form of a BookCheckpoint, which docs/trading.md describes.
@@ -26,7 +26,8 @@ type checkpointFile struct {
 	bookScope
 	Latest   int64      `json:"latest"`
 	Gaps     []savedGap `json:"gaps,omitempty"`
-	Books    []byte     `json:"books"` // see bookState.encode
+	ByVenue  bool       `json:"by_venue,omitempty"` // venues were kept apart
+	Books    []byte     `json:"books"`              // see bookState.encode; in version 2 each follows its venue
 	Checksum uint32     `json:"checksum"`
 }
 
@@ -52,12 +53,18 @@ func (f *checkpointFile) checksum() uint32 {
 	for _, g := range f.Gaps {
 		head = appendUvarints(head, uint64(g.From), uint64(g.To))
 	}
+	if f.Version > 1 {
+		head = appendUvarints(head, uint64(f.Version))
+	}
 	return crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, f.Books)
 }
 
 // MarshalJSON implements json.Marshaler.
 func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
-	f := checkpointFile{Format: checkpointFormat, Version: checkpointVersion, bookScope: c.scope, Latest: c.latest}
+	f := checkpointFile{Format: checkpointFormat, Version: 1, bookScope: c.scope, Latest: c.latest, ByVenue: !c.merged}
+	if slices.ContainsFunc(c.books, func(s *bookState) bool { return s.venue != 0 }) {
+		f.Version = checkpointVersion
+	}
 	for i, p := range c.next {
 		f.Streams = append(f.Streams, savedPosition{hex.EncodeToString(p.Stream[:]), p.Lineage, p.Seq, c.last[i]})
 	}
@@ -65,6 +72,9 @@ func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
 		f.Gaps = append(f.Gaps, savedGap{g.From, g.To, g.Reason})
 	}
 	for _, s := range slices.SortedFunc(slices.Values(c.books), compareInstruments) {
+		if f.Version > 1 {
+			f.Books = appendUvarints(f.Books, s.venue)
+		}
 		f.Books = s.encode(f.Books)
 	}
 	f.Checksum = f.checksum()
@@ -85,8 +95,8 @@ func (c *BookCheckpoint) UnmarshalJSON(data []byte) error {
 func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 	var f checkpointFile
 	switch err := json.Unmarshal(data, &f); {
-	case f.Format == checkpointFormat && f.Version != checkpointVersion:
-		return nil, badCheckpoint("it has version %d, and this release reads version %d", f.Version, checkpointVersion)
+	case f.Format == checkpointFormat && (f.Version < 1 || f.Version > checkpointVersion):
+		return nil, badCheckpoint("it has version %d, and this release reads 1 to %d", f.Version, checkpointVersion)
 	case err != nil:
 		return nil, badCheckpoint("it is not a saved book: %w", err)
 	case f.Format != checkpointFormat || len(f.Streams) == 0:
@@ -94,7 +104,7 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 	case f.Checksum != f.checksum():
 		return nil, badCheckpoint("its checksum does not match")
 	}
-	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest}
+	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest, merged: f.Version == 1 && !f.ByVenue}
 	for _, p := range f.Streams {
 		id, err := hex.DecodeString(p.ID)
 		if err != nil || len(id) != 16 {
@@ -108,8 +118,13 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 	}
 	d := &bookDecoder{data: f.Books, mem: cmp.Or(mem, NewBudget(nil, MemoryDefault))}
 	for len(d.data) > 0 {
+		venue := uint64(0)
+		if f.Version > 1 {
+			venue = d.unsigned()
+		}
 		s := d.book(c.next)
-		d.require(len(c.books) == 0 || c.books[len(c.books)-1].instrument < s.instrument, "instruments out of order")
+		s.venue = venue
+		d.require(len(c.books) == 0 || compareInstruments(c.books[len(c.books)-1], s) < 0, "instruments out of order")
 		if d.err != nil {
 			return nil, d.err
 		}

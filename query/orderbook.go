@@ -142,6 +142,11 @@ func (b *orderBook) apply(o *orderRecord) {
 	if b.match && o.side > shapes.Sell && o.kind != shapes.Clear {
 		return // an engine refuses it
 	}
+	if side := o.id - shapes.TopBid; side <= 1 && !b.match && (o.kind == shapes.Limit || o.kind == shapes.Cancel) {
+		b.clearSide(shapes.Side(side))
+		b.enter(o, false) // a Cancel does not rest
+		return
+	}
 	if b.left != 0 && o.kind == b.left {
 		if i := b.find(o.id); i >= 0 {
 			b.reduce(i, max(0, b.orders.slots[i].amount-o.qty))
@@ -175,6 +180,15 @@ func (b *orderBook) apply(o *orderRecord) {
 		}
 	case shapes.Clear:
 		b.clear()
+	}
+}
+
+func (b *orderBook) clearSide(side shapes.Side) {
+	for i := range b.orders.slots {
+		// Removing an order may move another into its slot.
+		for r := &b.orders.slots[i]; r.amount != 0 && r.value.side() == side; {
+			b.reduce(i, math.MaxInt64)
+		}
 	}
 }
 

@@ -28,6 +28,9 @@ The journal has requests to an engine, which trade by price, then time (shape
 order), or a venue's events, which say themselves what traded (shape mbo, as
 import writes it). --records decides where the schema can't.
 
+Events with a field venue make one book for each symbol and venue. Levels and
+quotes are their sum; --where venue==N selects one venue.
+
 ` + partialHelp + `
 Orders that rested before the journal began are not in the book either; records
 about such are counted on standard error.
@@ -115,9 +118,12 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 	if err != nil {
 		return err
 	}
-	unknown := uint64(0)
+	unknown, venues := uint64(0), 0
 	for _, b := range books {
-		unknown += uint64(b.Unknown)
+		unknown, venues = unknown+uint64(b.Unknown), max(venues, b.Venues)
+	}
+	if venues > 1 {
+		x.note("the levels add up the books of up to %d venues; --where venue==N shows one", venues)
 	}
 	if unknown > 0 {
 		x.note("%s about orders that the journal doesn't have: they rested before it began",

@@ -1,0 +1,121 @@
+package query
+
+import (
+	"context"
+	"math"
+
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// unknownVenue is the venue of a book from a checkpoint that has no venues, until a record shows it.
+const unknownVenue = math.MaxUint64
+
+// venues yields all books of the instrument, s first.
+func (s *bookState) venues(yield func(*bookState) bool) {
+	for b := s; yield(b) && b.sibling != s; b = b.sibling {
+	}
+}
+
+// onVenue returns the instrument's book on a venue, or nil. s may be nil.
+func (s *bookState) onVenue(venue uint64) *bookState {
+	if s == nil {
+		return nil
+	}
+	if s.venue == unknownVenue && s.sibling == s {
+		s.venue = venue
+	}
+	for b := range s.venues {
+		if b.venue == venue {
+			return b
+		}
+	}
+	return nil
+}
+
+// consolidate returns the sum of an instrument's books.
+func (r *bookReplay) consolidate(first *bookState) (Book, error) {
+	book, last := Book{Instrument: first.instrument}, first
+	for s := range first.venues {
+		book.Venues++
+		book.Unknown += s.unknown
+		if s.stream == last.stream && s.seq > last.seq || s.stream != last.stream && s.time > last.time {
+			last = s
+		}
+	}
+	sides, err := r.depth(first)
+	book.Stream, book.Seq, book.Time = last.stream, last.seq, last.time
+	book.Bids, book.Asks = sides[shapes.Buy], sides[shapes.Sell]
+	return book, err
+}
+
+// bestOfVenues returns the best levels of all books of the instrument together.
+func (s *bookState) bestOfVenues() (best [2]priceLevel, err error) {
+	for b := range s.venues {
+		if !b.indexed { // it is new, or comes from a checkpoint
+			if err := b.reserve(); err != nil {
+				return best, err
+			}
+		}
+		for side, level := range b.best {
+			switch sum := &best[side]; {
+			case level.orders == 0:
+			case sum.orders == 0 || priceRank(shapes.Side(side), level.px) < priceRank(shapes.Side(side), sum.px):
+				*sum = level
+			case level.px == sum.px:
+				sum.qty.add(level.qty)
+				sum.orders += level.orders
+			}
+		}
+	}
+	return best, nil
+}
+
+// requoteVenues applies the pending record of one of an instrument's books. It returns the best levels
+// of all of them, and reports whether these changed.
+func (s *bookState) requoteVenues() (best [2]priceLevel, changed bool, err error) {
+	if s.sibling == s {
+		err = s.flush()
+		changed = err == nil && s.requote()
+		return s.best, changed, err
+	}
+	before, err := s.bestOfVenues()
+	if err == nil {
+		err = s.flush()
+	}
+	if err != nil || !s.requote() {
+		return before, false, err
+	}
+	best, err = s.bestOfVenues()
+	return best, err == nil && best != before, err
+}
+
+// assignVenues finds the venues of the books of a checkpoint that has none. It refuses the checkpoint
+// if a book may hold the orders of several venues.
+func (r *bookReplay) assignVenues(ctx context.Context, all Query) error {
+	all.whole, all.history, all.missing = false, false, func(*stream.DroppedError) {}
+	fields := []string{"venue"}
+	instruments := all.optional(&fields, r.o.Instrument, "sym")
+	confirmed := map[*bookState]bool{} // by a record that the checkpoint includes
+	for rows, err := range all.Rows(ctx, fields...) {
+		if err != nil {
+			return err
+		}
+		venues := rows.Bits(0)
+		for i, instrument := range r.optionalBits(rows, instruments) {
+			slot, _ := r.index.find(uint64(instrument))
+			s, included := slot.value, rows.Seq(i) < r.next[rows.Stream(i)]
+			if s == nil {
+				continue
+			}
+			if s.venue == unknownVenue {
+				s.venue, confirmed[s] = uint64(venues[i]), included
+			}
+			if s.venue != uint64(venues[i]) && (included || !confirmed[s]) {
+				return badCheckpoint("an earlier release saved it with one book for the venues %d and %d",
+					s.venue, venues[i])
+			}
+		}
+	}
+	return nil
+}
