@@ -215,7 +215,8 @@ func FuzzRead(f *testing.F) {
 func TestEveryByteChanged(t *testing.T) {
 	b, _ := randomBatch(2, 20)
 	all := variants(b)
-	for _, file := range [][]byte{all[0], all[2], all[7], all[9], asStream(ipc.WithDictionaryDeltas(true), indirect()...)} {
+	deltas := asStream(ipc.WithDictionaryDeltas(true), indirect()...)
+	for _, file := range [][]byte{all[0], all[2], all[7], all[9], deltas} {
 		for at := range file {
 			changed := bytes.Clone(file)
 			changed[at] ^= 0x41 << (at % 2)

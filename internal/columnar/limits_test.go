@@ -98,7 +98,8 @@ func TestHadoopLZ4(t *testing.T) {
 	h, block := onePage(format.FixedLenByteArray, []byte("AAPL")), make([]byte, 64)
 	block = block[:must(lz4.CompressBlock(h.page, block, nil))]
 	h.codec = format.Lz4
-	for _, h.page = range [][]byte{block, append(binary.BigEndian.AppendUint64(nil, 4<<32|uint64(len(block))), block...)} {
+	sizes := binary.BigEndian.AppendUint64(nil, 4<<32|uint64(len(block)))
+	for _, h.page = range [][]byte{block, append(sizes, block...)} {
 		if rows, err := readRows(h.bytes(), ""); err != nil || rows[0] != "AAPL" {
 			t.Errorf("%q, %v", rows, err)
 		}
@@ -117,6 +118,7 @@ func TestLimits(t *testing.T) {
 		deep = arrow.ListOf(deep)
 	}
 	schemaOnly, deepSchema := new(bytes.Buffer), arrow.NewSchema([]arrow.Field{{Name: "a", Type: deep}}, nil)
+	nested := write(schemaOnly, ipc.NewWriter(schemaOnly, ipc.WithSchema(deepSchema)))
 	// Its data buffer declares a terabyte.
 	views := bytes.Replace(asStream(ipc.WithZstd(), batchOf(arrayOf(arrow.BinaryTypes.StringView,
 		`["`+strings.Repeat("x", 77777)+`"]`))), le.AppendUint64(nil, 77777), le.AppendUint64(nil, 1<<40), 1)
@@ -144,7 +146,7 @@ func TestLimits(t *testing.T) {
 		"footer":        {[]byte("PAR1\xff\xff\xff\x7fPAR1"), ErrLimit, "64 MiB", false},
 		"arrow header":  {[]byte("\xff\xff\xff\xff\xff\xff\xff\x7f"), ErrLimit, "64 MiB", false},
 		"arrow rows":    {asStream(ipc.WithLZ4(), batchOf(array.NewNull(1<<30))), ErrLimit, "rows", false},
-		"arrow nesting": {write(schemaOnly, ipc.NewWriter(schemaOnly, ipc.WithSchema(deepSchema))), ErrLimit, "nesting", false},
+		"arrow nesting": {nested, ErrLimit, "nesting", false},
 		"arrow buffer":  {views, ErrLimit, "128 MiB", true},
 	} {
 		var before, after runtime.MemStats
