@@ -4,46 +4,41 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
-	"example.com/ledger/schema"
+	"example.com/ledger/internal/columnar"
 )
-
-// batchRows is how many rows are decoded at a time, at most.
-const batchRows = 1 << 12
 
 // A columnarTable reads the rows of Parquet, of Arrow IPC and of segments.
 type columnarTable struct {
+	file   *columnar.Reader
+	copy   *columnar.TempFile // nil unless the format is read from its end
 	fields []fileColumn
 	stream string // the schema of the stream that the file was exported from, "" if none
-	// read decodes the next rows: for each column a function that writes row i as a file
-	// of text would have it, valid until the next call. io.EOF comes at the end.
-	read   func() (cells []func(i int) string, rows int, err error)
-	free   []func() error
-	format []func(i int) string
-	at     int // of the rows at hand
-	rows   int
-	n      int
-	cells  []string
-	coded  bool // numbers that stand for texts are numbers here
+	coded  bool   // numbers that stand for texts are numbers here
+
+	textual []int         // the columns whose cells next fills
+	inputs  []columnInput // one for each binding
+	cells   []string
+	at      int // the current row of the batch
+	rows    int // of the batch
+	n       int
 }
 
-// A fileColumn is what a file says of one of its columns.
+// A fileColumn is a column with its values in the current batch.
 type fileColumn struct {
-	name     string
-	kind     schema.Kind // the nearest to its type
-	scale    uint8
-	text     bool
-	floating bool
-	partOf   string // the time column whose nanoseconds this column holds, or ""
+	columnar.Column
+	source  int              // the file's column that has the values
+	partOf  string           // the time column whose nanoseconds this column holds, or ""
+	values  *columnar.Vector // nil unless the column is read
+	scratch []byte
 }
 
-// newColumnar finds out by the first bytes what r is. The ends of Parquet and Arrow files
-// have to be read first: they are copied to a file without a name.
+func (c *fileColumn) text(row int) (string, error) { return c.Text(c.values, row, &c.scratch) }
+
+// newColumnar detects the format by the first bytes. Call selectColumns before reading rows.
 func newColumnar(r io.Reader) (*columnarTable, error) {
 	br := bufio.NewReader(r)
 	mark, err := br.Peek(6)
@@ -51,140 +46,117 @@ func newColumnar(r io.Reader) (*columnarTable, error) {
 		return nil, err
 	}
 	t := &columnarTable{}
-	open := t.openParquet
 	switch {
 	case bytes.HasPrefix(mark, []byte("PAR1")):
+		err = t.openCopy(br, columnar.OpenParquet)
+	case bytes.HasPrefix(mark, []byte("PARE")):
+		err = errors.New("encrypted Parquet is not supported")
 	case bytes.HasPrefix(mark, []byte("ARROW1")):
-		open = t.openArrow
+		err = t.openCopy(br, columnar.OpenArrowFile)
 	case bytes.HasPrefix(mark, []byte{0xff, 0xff, 0xff, 0xff}):
-		open = t.openStream
+		t.file, err = columnar.OpenArrowStream(br)
 	case bytes.HasPrefix(mark, []byte("OXLS")):
-		open = t.openSegment
+		t.coded = true
+		t.file, err = columnar.OpenSegment(br)
 	default:
-		return nil, errors.New("neither Parquet, Arrow IPC nor a segment, by its first bytes")
+		err = errors.New("neither Parquet, Arrow IPC nor a segment, by its first bytes")
 	}
-	if err := guarded(func() error { return open(br) }); err != nil {
+	if err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
-	t.cells = make([]string, len(t.fields))
+	for i, c := range t.file.Columns {
+		t.fields = append(t.fields, fileColumn{Column: c, source: i})
+	}
+	t.stream, t.cells = t.file.Schema, make([]string, len(t.fields))
+	t.useNanos()
 	return t, nil
 }
 
-// errDamaged: the libraries for Parquet and Arrow can't make sense of what the file says.
-var errDamaged = errors.New("the file is damaged, or of a kind that can't be read")
-
-// guarded makes an error of a panic: both libraries panic over some damaged files.
-func guarded(f func() error) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("%w: %v", errDamaged, r)
-		}
-	}()
-	return f()
-}
-
-// copied copies r to a file that can be read from its end.
-func (t *columnarTable) copied(r io.Reader) (*os.File, error) {
-	f, err := os.CreateTemp("", "ledger-import-*.tmp")
-	if err != nil {
-		return nil, err
-	}
-	_ = os.Remove(f.Name()) // where the system lets go of the name only at the end, Close does it
-	t.free = append(t.free, func() error {
-		err := f.Close()
-		if errors.Is(err, os.ErrClosed) {
-			err = nil // the reader has closed it
-		}
-		_ = os.Remove(f.Name())
+// openCopy copies r to a temporary file, because the footer is needed first.
+func (t *columnarTable) openCopy(r io.Reader, open func(io.ReaderAt, int64) (*columnar.Reader, error)) (err error) {
+	if t.copy, err = columnar.NewTempFile(); err != nil {
 		return err
-	})
-	_, err = io.Copy(f, r)
-	return f, err
+	}
+	size, err := io.Copy(t.copy, r)
+	if err == nil {
+		t.file, err = open(t.copy, size)
+	}
+	return err
 }
 
-// Close ends the use of what the rows are read from.
-func (t *columnarTable) Close() error {
-	var errs []error
-	for _, f := range slices.Backward(t.free) {
-		errs = append(errs, guarded(f))
+// Close releases the temporary files.
+func (t *columnarTable) Close() (err error) {
+	if t.file != nil {
+		err = t.file.Close()
 	}
-	t.free = nil
-	return errors.Join(errs...)
+	if t.copy != nil {
+		err = errors.Join(err, t.copy.Close())
+		t.copy = nil
+	}
+	return err
+}
+
+// selectColumns chooses the columns that are decoded. storedBytes is the size of the input on disk, or 0.
+func (t *columnarTable) selectColumns(columns []int, storedBytes int64) error {
+	var sources []int
+	for _, i := range columns {
+		if source := t.fields[i].source; !slices.Contains(sources, source) {
+			sources = append(sources, source)
+		}
+	}
+	vectors, err := t.file.Select(sources, storedBytes)
+	if err != nil {
+		return err
+	}
+	for _, i := range columns {
+		t.fields[i].values = vectors[slices.Index(sources, t.fields[i].source)]
+	}
+	return nil
 }
 
 func (t *columnarTable) columns() []string {
 	names := make([]string, len(t.fields))
 	for i, f := range t.fields {
-		names[i] = f.name
+		names[i] = f.Name
 	}
 	return names
 }
 
-func (t *columnarTable) row() int     { return t.n }
-func (t *columnarTable) text() []byte { return []byte(strings.Join(t.cells, ",")) }
-func (t *columnarTable) ready() bool  { return t.at < t.rows }
-
-func (t *columnarTable) next() (cells []string, err error) {
-	err = guarded(func() error {
-		for !t.ready() {
-			if t.format, t.rows, err = t.read(); err != nil {
-				t.rows = 0
-				return err
-			}
-			t.at = 0
-		}
-		for i, f := range t.format {
-			t.cells[i] = f(t.at)
-		}
-		return nil
-	})
-	t.at++
-	t.n++
-	return t.cells, err
-}
-
-// isText reports whether a column has texts.
+// isText reports whether a column has strings.
 func (t *columnarTable) isText(column string) bool {
-	return slices.ContainsFunc(t.fields, func(f fileColumn) bool { return f.name == column && f.text })
+	return slices.ContainsFunc(t.fields, func(f fileColumn) bool {
+		return f.Name == column && (f.Type == columnar.String || f.Type == columnar.UUID)
+	})
 }
 
-// record returns the schema of a stream for the rows: the one that our own exports name,
-// or the nearest to the types of the columns.
-func (t *columnarTable) record() (*schema.Schema, error) {
-	if t.stream != "" {
-		return parseSchema(t.stream)
-	}
-	var fields []schema.Field
-	for _, f := range t.fields {
-		if f.name == "seq" || f.name == "ts" {
-			continue
+func (t *columnarTable) row() int    { return t.n }
+func (t *columnarTable) ready() bool { return t.at+1 < t.rows }
+
+// text returns the current row. The columns that are not read are empty.
+func (t *columnarTable) text() []byte {
+	cells := make([]string, len(t.fields))
+	for i := range t.fields {
+		if c := &t.fields[i]; c.values != nil {
+			cells[i], _ = c.Text(c.values, t.at, new([]byte)) // a value without a text is in the row's error
 		}
-		if f.floating {
-			return nil, fmt.Errorf("the column %s has floating-point numbers, whose decimals it "+
-				"doesn't say: name its field with --map, as in px=%[1]s:2", f.name)
-		}
-		fields = append(fields, schema.Field{Name: f.name, Kind: f.kind, Scale: f.scale})
 	}
-	return schema.New(schema.Nanosecond, fields...)
+	return []byte(strings.Join(cells, ","))
 }
 
-// parseSchema reads what Schema.String writes.
-func parseSchema(text string) (*schema.Schema, error) {
-	words := strings.Fields(text)
-	if len(words) == 0 {
-		return nil, fmt.Errorf("%q is not a schema", text)
-	}
-	unit, err := schema.ParseUnit(words[0])
-	if err != nil {
-		return nil, err
-	}
-	var fields []schema.Field
-	for _, word := range words[1:] {
-		f, err := schema.ParseField(word)
-		if err != nil {
+// next moves to the next row. It fills only the cells in textual: the bindings read the typed values.
+func (t *columnarTable) next() (cells []string, err error) {
+	if t.at++; t.at >= t.rows {
+		t.at = 0
+		if t.rows, err = t.file.Next(); err != nil {
 			return nil, err
 		}
-		fields = append(fields, f)
+		for i := range t.inputs {
+			t.inputs[i].convertBatch(t.rows)
+		}
 	}
-	return schema.New(unit, fields...)
+	t.n++
+	for _, i := range t.textual {
+		t.cells[i], _ = t.fields[i].text(t.at) // without a text the cell is empty
+	}
+	return t.cells, nil
 }

@@ -3,15 +3,14 @@ package importer
 import (
 	"slices"
 
-	"github.com/parquet-go/parquet-go"
-
+	"example.com/ledger/internal/columnar"
 	ledgerparquet "example.com/ledger/parquet"
 	"example.com/ledger/schema"
 )
 
 // useNanos reads the times of a portable export or an archived table from their nanosecond columns,
 // because the timestamps of such a file are rounded down to microseconds.
-func (p *parquetFile) useNanos(t *columnarTable) {
+func (t *columnarTable) useNanos() {
 	s, err := parseSchema(t.stream)
 	if err != nil || s.Unit() != schema.Nanosecond { // only Ledger's own files are known to follow the rule
 		return
@@ -22,10 +21,9 @@ func (p *parquetFile) useNanos(t *columnarTable) {
 			continue
 		}
 		nanos, _ := ledgerparquet.NanosName(s, name)
-		if k := slices.Index(names, nanos); k >= 0 {
-			p.columns[i].leaf = p.columns[k].leaf
-			p.columns[i].text = func(v parquet.Value) string { return timeText(v.Int64(), 1e9, true) }
-			t.fields[k].partOf = name
+		if k := slices.Index(names, nanos); k >= 0 && t.fields[k].Type == columnar.Int {
+			t.fields[i].Column = columnar.Column{Name: name, Type: columnar.Timestamp, PerSecond: 1e9, Zoned: true}
+			t.fields[i].source, t.fields[k].partOf = k, name
 		}
 	}
 }

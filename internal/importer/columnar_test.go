@@ -12,6 +12,8 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
+
+	"example.com/ledger/internal/columnar"
 )
 
 // cellsOf reads a columnar file to its end: the names, and the rows with | between cells.
@@ -21,6 +23,14 @@ func cellsOf(b []byte) (names []string, rows []string, err error) {
 		return nil, nil, err
 	}
 	defer t.Close()
+	for i, c := range t.fields {
+		if c.Type != columnar.Unsupported {
+			t.textual = append(t.textual, i)
+		}
+	}
+	if err := t.selectColumns(t.textual, 0); err != nil {
+		return nil, nil, err
+	}
 	for {
 		cells, err := t.next()
 		if err == io.EOF {
@@ -74,19 +84,18 @@ func TestParquetTypes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := strings.Join(names, " "); got !=
-		"flag small big f32 price wide text zoned local day old id inner.p" {
+		"flag small big f32 price wide text zoned local day old id inner.p levels" {
 		t.Errorf("columns %s", got)
 	}
 	want := "true|-5|18446744073709551615|0.1|-1.23|-0.001|ä,b|2026-10-12T09:30:00.25Z|" +
 		"2026-10-12T09:30:00.25|2026-10-12|1970-01-02T00:00:00.0000005|" +
-		"01000000-0000-0000-0000-000000000002|0.00000001"
+		"01000000-0000-0000-0000-000000000002|0.00000001|"
 	if !slices.Equal(rows, []string{want, strings.Replace(want, text, "", 1)}) {
 		t.Errorf("rows\n%s\nwant\n%s", strings.Join(rows, "\n"), want)
 	}
 }
 
-// FuzzParquet: damaged files are errors, or other rows, never a panic. There is no such
-// promise for Arrow: its library believes the counts in a file, and takes memory for them.
+// FuzzParquet: damaged files are errors, or other rows, never a panic.
 func FuzzParquet(f *testing.F) {
 	for _, name := range []string{"duckdb.parquet", "polars.parquet"} {
 		b, err := os.ReadFile(filepath.Join("../../cmd/ledgerctl/internal/cli", "testdata", name))

@@ -2,18 +2,13 @@ package importer
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"strconv"
-	"strings"
-	"time"
-
-	"example.com/ledger/internal/walltime"
-	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 )
 
 // DBN, versions 1 to 3, little-endian. A file begins with
@@ -38,6 +33,7 @@ import (
 const (
 	dbnFixed     = 100
 	dbnMetaMax   = 256 << 20 // bytes; far above what any file has
+	dbnMapType   = 0x16
 	dbnSymbolV1  = 22
 	dbnTradeSize = 48
 	dbnOrderSize = 56
@@ -58,22 +54,16 @@ type dbnTable struct {
 	r       *bufio.Reader
 	kind    byte
 	extra   int // bytes after each record that aren't part of it
-	symbols map[uint32][]dbnSymbol
+	symbols dbnSymbols
 	rec     [1024]byte
 	n       int
 	passed  uint64 // records of other types
 	cells   []string
-}
-
-// A dbnSymbol is what an instrument_id means on the days [from, to), as yyyymmdd.
-type dbnSymbol struct {
-	from, to uint32
-	text     string
+	revised bool // a record differs from the one that earlier releases made
 }
 
 func newDBN(r io.Reader, kind byte) (*dbnTable, error) {
-	t := &dbnTable{r: bufio.NewReaderSize(r, 256<<10), kind: kind,
-		symbols: map[uint32][]dbnSymbol{}, cells: make([]string, len(dbnColumns))}
+	t := &dbnTable{r: bufio.NewReaderSize(r, 256<<10), kind: kind, cells: make([]string, len(dbnColumns))}
 	var head [8]byte
 	if _, err := io.ReadFull(t.r, head[:]); err != nil || string(head[:3]) != "DBN" {
 		return nil, errors.New("this is no DBN: it does not begin with DBN")
@@ -85,78 +75,25 @@ func newDBN(r io.Reader, kind byte) (*dbnTable, error) {
 	if size < dbnFixed || size > dbnMetaMax {
 		return nil, fmt.Errorf("DBN whose metadata has %d bytes", size)
 	}
-	meta, err := io.ReadAll(io.LimitReader(t.r, int64(size)))
-	if err == nil && len(meta) < int(size) {
-		err = io.ErrUnexpectedEOF
-	}
-	if err == nil {
-		err = t.metadata(meta, version)
-	}
-	if err != nil {
+	if err := t.metadata(&dbnCursor{r: t.r, left: int(size)}, version); err != nil {
 		return nil, fmt.Errorf("DBN metadata: %w", err)
 	}
 	return t, nil
-}
-
-// A dbnCursor takes values off the front of the metadata.
-type dbnCursor struct {
-	b   []byte
-	err error
-}
-
-func (c *dbnCursor) take(n int) []byte {
-	if c.err != nil || n > len(c.b) {
-		c.err = io.ErrUnexpectedEOF
-		return make([]byte, min(n, 1024))
-	}
-	b := c.b[:n]
-	c.b = c.b[n:]
-	return b
-}
-
-func (c *dbnCursor) u32() uint32 { return binary.LittleEndian.Uint32(c.take(4)) }
-
-func (t *dbnTable) metadata(b []byte, version byte) error {
-	at := 42
-	if version == 1 {
-		at += 8
-	}
-	idOut := b[at+1] == 0
-	if b[at+2] != 0 {
-		t.extra = 8
-	}
-	width := dbnSymbolV1
-	if version > 1 {
-		width = int(binary.LittleEndian.Uint16(b[at+3:]))
-	}
-	c := &dbnCursor{b: b[dbnFixed:]}
-	if n := c.u32(); n != 0 {
-		return fmt.Errorf("a schema definition of %d bytes, which none had so far", n)
-	}
-	for range 3 {
-		n := int(c.u32())
-		if n > len(c.b)/max(width, 1) {
-			return io.ErrUnexpectedEOF
-		}
-		c.take(n * width)
-	}
-	text := func() string { return strings.TrimRight(string(c.take(width)), "\x00") }
-	for n := c.u32(); n > 0 && c.err == nil; n-- {
-		raw := text()
-		for k := c.u32(); k > 0 && c.err == nil; k-- {
-			from, to, out := c.u32(), c.u32(), text()
-			if id, err := strconv.ParseUint(out, 10, 32); err == nil && idOut && c.err == nil {
-				t.symbols[uint32(id)] = append(t.symbols[uint32(id)], dbnSymbol{from, to, raw})
-			}
-		}
-	}
-	return c.err
 }
 
 func (t *dbnTable) columns() []string { return dbnColumns }
 func (t *dbnTable) row() int          { return t.n }
 func (t *dbnTable) ready() bool       { return t.r.Buffered() >= len(t.rec) }
 func (t *dbnTable) text() []byte      { return nil }
+
+// reviseFingerprint marks, after the last record, a DBN file whose records differ from those that earlier
+// releases made. An import of such a release is then refused instead of resumed.
+func (r *rowReader) reviseFingerprint() {
+	if t, ok := r.table.(*dbnTable); ok && t.revised {
+		r.mapping += " dbn=2"
+		r.in.mapping = r.mapping
+	}
+}
 
 func (t *dbnTable) next() ([]string, error) {
 	for {
@@ -172,6 +109,11 @@ func (t *dbnTable) next() ([]string, error) {
 		t.rec[0] = words
 		if _, err := io.ReadFull(t.r, t.rec[1:size]); err != nil {
 			return nil, fmt.Errorf("record %d: %w", t.n, io.ErrUnexpectedEOF)
+		}
+		if t.rec[1] == dbnMapType {
+			if err := t.symbols.update(t.rec[:size-t.extra]); err != nil {
+				return nil, fmt.Errorf("record %d: %w", t.n, err)
+			}
 		}
 		if t.rec[1] != t.kind {
 			t.passed++
@@ -198,24 +140,25 @@ func (t *dbnTable) fill(b []byte) {
 	le := binary.LittleEndian
 	u := func(v uint64) string { return strconv.FormatUint(v, 10) }
 	tail, price, size, act, side, flags := b[32:], le.Uint64(b[16:]), le.Uint32(b[24:]), b[28], b[29], b[30]
-	order, channel, depth := "0", "", u(uint64(b[31]))
+	order, channel, depth := uint64(0), "", u(uint64(b[31]))
+	action := ""
 	if t.kind == dbnOrderType {
 		tail, price, size, act, side, flags = b[40:], le.Uint64(b[24:]), le.Uint32(b[32:]), b[38], b[39], b[36]
-		order, channel, depth = u(le.Uint64(b[16:])), u(uint64(b[37])), ""
+		order, channel, depth = le.Uint64(b[16:]), u(uint64(b[37])), ""
+		if level, ok := dbnLevelOf(dbnUpdate{order, int64(price), size, dbnChar(act)}, side, flags); ok {
+			order, price, size, action = level.order, uint64(level.price), level.size, level.action
+			t.revised = true
+		}
 	}
 	recv := le.Uint64(tail)
 	id := le.Uint32(b[4:])
+	symbol, revised := t.symbols.at(id, recv)
+	t.revised = t.revised || revised
 	t.cells = append(t.cells[:0], dbnTime(recv), dbnTime(le.Uint64(b[8:])),
-		u(uint64(le.Uint16(b[2:]))), u(uint64(id)), t.symbol(id, recv),
-		order, dbnPrice(int64(price)), u(uint64(size)), u(uint64(flags)), channel,
-		dbnChar(act), dbnChar(side), depth,
+		u(uint64(le.Uint16(b[2:]))), u(uint64(id)), symbol,
+		u(order), dbnPrice(int64(price)), u(uint64(size)), u(uint64(flags)), channel,
+		cmp.Or(action, dbnChar(act)), dbnChar(side), depth,
 		strconv.FormatInt(int64(int32(le.Uint32(tail[8:]))), 10), u(uint64(le.Uint32(tail[12:]))))
-}
-
-// dbnDay is the day of a time in UTC, as yyyymmdd.
-func dbnDay(ns uint64) uint32 {
-	y, m, d := time.Unix(int64(ns/1e9), 0).UTC().Date()
-	return uint32(y*10000 + int(m)*100 + d)
 }
 
 func dbnChar(c byte) string { return string(rune(c)) }
@@ -234,95 +177,4 @@ func dbnPrice(v int64) string {
 		return ""
 	}
 	return strconv.FormatInt(v, 10)
-}
-
-// symbol is what the file says that an instrument means at a time, else its number.
-func (t *dbnTable) symbol(id uint32, ns uint64) string {
-	list := t.symbols[id]
-	if len(list) == 1 {
-		return list[0].text
-	}
-	if len(list) > 1 {
-		day := dbnDay(ns)
-		for _, s := range list {
-			if day >= s.from && day < s.to {
-				return s.text
-			}
-		}
-	}
-	return strconv.FormatUint(uint64(id), 10)
-}
-
-// dbnFlags turns a record's flag bits into those of package shapes; all eight are
-// kept next to them, in bits 16 to 23.
-func dbnFlags() Conv {
-	const last, snapshot, gap = 1 << 7, 1 << 5, 1 << 2
-	return Conv{about: "flags: last, snapshot and gap as shapes has them, all of them << 16",
-		bind: plainly(func(text, _ string) (int64, error) {
-			v, err := strconv.ParseUint(text, 10, 8)
-			if err != nil {
-				return 0, err
-			}
-			out := int64(v) << 16
-			if v&last == 0 {
-				out |= shapes.FlagMore
-			}
-			if v&snapshot != 0 {
-				out |= shapes.FlagSnapshot
-			}
-			if v&gap != 0 {
-				out |= shapes.FlagGap
-			}
-			return out, nil
-		})}
-}
-
-// dbnPx is a price of 10^-9. Where a record has none, 0 would be the low of its day:
-// only what clears a book, or changes nothing, needs no price.
-func dbnPx() Conv {
-	price := Scaled(9)
-	return Conv{about: "integer × 10^-9; only what clears a book, or changes nothing, needs none",
-		other: "action", bind: func(e *env, f schema.Field) (convert, error) {
-			parse, err := price.bind(e, f)
-			return func(text, action string) (int64, error) {
-				if text == "" && (action == "R" || action == "N") {
-					return 0, nil
-				}
-				return parse(text, "")
-			}, err
-		}}
-}
-
-func dbnRules(more ...Rule) []Rule {
-	sides := map[string]int64{"B": int64(shapes.Buy), "A": int64(shapes.Sell), "N": int64(shapes.NoSide)}
-	return append([]Rule{
-		{To: "ts", From: "ts_recv", As: Time(walltime.Must("ns"))},
-		{To: "venue_ts", From: "ts_event", As: Time(walltime.Must("ns"))},
-		{To: "px", From: "price", As: dbnPx()},
-		{To: "qty", From: "size", As: Integer()},
-		{To: "venue_seq", From: "sequence", As: Integer()},
-		{To: "flags", From: "flags", As: dbnFlags()},
-		{To: "sym", From: "symbol", As: Text()},
-		{To: "venue", From: "publisher_id", As: Integer()},
-		{To: "side", From: "side", As: Table(sides)},
-	}, more...)
-}
-
-func dbnTrades() Preset {
-	return Preset{Name: "dbn-trades",
-		About:  "Databento trades, DBN of version 1 to 3; records of other types are passed over",
-		Format: Format{Form: DBNTrades}, Shape: "trade", Px: 9, Qty: 0, Rules: dbnRules(),
-		Doc: "ts is ts_recv, venue_ts is ts_event; venue is the publisher"}
-}
-
-func dbnOrders() Preset {
-	return Preset{Name: "dbn-mbo",
-		About:  "Databento market by order, DBN of version 1 to 3; records of other types are passed over",
-		Format: Format{Form: DBNOrders}, Shape: "mbo", Px: 9, Qty: 0,
-		Rules: dbnRules(
-			Rule{To: "order", From: "order_id", As: Integer()},
-			Rule{To: "kind", From: "action", As: Table(map[string]int64{"A": int64(shapes.Limit),
-				"M": int64(shapes.Replace), "C": int64(shapes.Reduce),
-				"R": int64(shapes.Clear), "T": int64(shapes.Print), "F": KindFilled, "N": KindNone})}),
-		Doc: "ts is ts_recv, venue_ts is ts_event; venue is the publisher; F is kind 129, whose reduce follows, and N is kind 130"}
 }

@@ -103,7 +103,7 @@ func TestDBN(t *testing.T) {
 			want := []string{
 				"1704067200000000000 px=123.456789000 qty=100 order=9223372036854775808 venue_seq=99 venue_ts=1704067199999999000 flags=8388608 sym=MSFT venue=2 kind=1",
 				"1704153600000000000 px=0.000000001 qty=5 order=2 venue_seq=99 venue_ts=1704153599999999000 flags=2109440 sym=AAPL venue=2 kind=2 side=1",
-				"1704153600000000000 venue_seq=99 venue_ts=1704153599999999000 flags=8667136 sym=9 venue=2 kind=13 side=2",
+				"1704153600000000000 venue_seq=99 venue_ts=1704153599999999000 flags=8667136 sym=XNAS.ITCH#9 venue=2 kind=13 side=2",
 			}
 			if err != nil || !slices.Equal(got, want) || r.Skipped != 1 {
 				t.Errorf("version %d, %d more: %+v, %v\n%s\nwant\n%s", version, extra, r, err,
@@ -152,6 +152,8 @@ func TestDBNRefused(t *testing.T) {
 func FuzzDBN(f *testing.F) {
 	f.Add(slices.Concat(dbnHead(1, true), dbnOrder(8, 7, dbnDayOne, 1, 1, 1, 'A', 'B', 0)), true)
 	f.Add(slices.Concat(dbnHead(2, false), dbnTrade(7, dbnDayOne, 1, 1, 'A')), false)
+	f.Add(slices.Concat(dbnHead(3, false), dbnMapRecord(3, 0, 7, "A", 0, 1),
+		dbnOrder(0, 7, dbnDayOne, 0, 1, 1, 'A', 'B', dbnTopOfBook)), true)
 	f.Fuzz(func(t *testing.T, b []byte, orders bool) {
 		kind := byte(dbnTradeType)
 		if orders {

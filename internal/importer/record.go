@@ -7,18 +7,30 @@ import (
 // record fills rec from a row's cells.
 func (r *rowReader) record(rec []byte, cells []string) *RowError {
 	clear(rec)
+	typed, _ := r.table.(*columnarTable)
 	for i := range r.bindings {
 		b := &r.bindings[i]
 		var v int64
 		var err error
 		text, other := "", ""
-		if b.from >= 0 {
+		exact := false
+		switch {
+		case b.from < 0 || b.same >= 0:
+		case typed == nil:
 			text = cells[b.from]
+		default:
+			in := &typed.inputs[i]
+			if exact = in.shortcut != nil && in.exact[typed.at]; exact {
+				v = in.values[typed.at]
+			} else {
+				text, err = in.text(typed.at)
+			}
 		}
 		if b.other >= 0 {
 			other = cells[b.other]
 		}
 		switch {
+		case exact, err != nil:
 		case b.same >= 0:
 			v = r.values[b.same]
 		case b.empty && text == "":
@@ -35,6 +47,9 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 			}
 		}
 		if err != nil {
+			if typed != nil {
+				err = typed.inputs[i].advise(err, b.rule.To)
+			}
 			return &RowError{Column: b.rule.From, Text: text, Err: err}
 		}
 	}
