@@ -27,6 +27,9 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if im.o.SameSchema && im.o.Schema != nil && !im.schema.Equal(im.o.Schema) {
 		return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
 	}
+	if err := im.o.overrides.check(im.schema); err != nil {
+		return err
+	}
 	if err := im.o.noteDurability(ctx, im.dest); err != nil {
 		return err
 	}

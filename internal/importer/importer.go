@@ -59,6 +59,8 @@ type Options struct {
 	Dedupe  bool      // leave out rows whose key another row, or a record of the stream, has
 	Rejects io.Writer // nil to stop at a bad row; else bad rows go here, as JSON lines
 
+	overrides overrides // of a schema that the files determine
+
 	spoolMax int64 // for tests; 0 is the constant
 	twice    bool  // check all files before anything is appended, also for a new stream
 
@@ -236,7 +238,11 @@ func (im *importer) newSchema(inputs []input) (*schema.Schema, error) {
 		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
 	}
 	defer t.Close()
-	return t.record()
+	s, err := t.record(im.o.overrides, inputs[0].storedBytes())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
+	}
+	return s, nil
 }
 
 // ticks puts the steps that were given into the dictionary.
@@ -336,6 +342,7 @@ func (im *importer) useless() error {
 
 // finish takes what a reader counted into the report.
 func (im *importer) finish(r *rowReader) {
+	r.reviseFingerprint()
 	im.report.Rounded += r.env.rounded
 	im.report.Composed = im.report.Composed || r.env.composed
 	im.report.Skipped += r.skipped

@@ -87,7 +87,10 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 		err = fmt.Errorf("%w%s", err, t.hint)
 	}
 	r.values = make([]int64, len(r.bindings))
-	return err
+	if err != nil {
+		return err
+	}
+	return r.bindTypes()
 }
 
 func newTable(in io.Reader, p Preset, s *schema.Schema) (table, error) {

@@ -85,7 +85,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if len(f.Key) > 0 {
 		p.Key = f.Key
 	}
-	o.Preset = p
+	o.Preset, o.overrides = p, overrides{f.Unit, f.PxScale, f.QtyScale}
 	o.Schema, err = f.schema(p, fields)
 	return o, err
 }
@@ -211,7 +211,7 @@ func (f *Settings) schema(p Preset, fields []schema.Field) (*schema.Schema, erro
 			}
 		}
 	case p.Shape == "" && p.Fields == nil && fields == nil:
-		if flag := f.schemaFlag(); flag != "" {
+		if flag := f.schemaFlag(); flag != "" && p.Format.Form != Columnar {
 			return nil, fmt.Errorf("--%s: the files say what a new stream has; ledgerctl create makes another", flag)
 		}
 		return nil, nil
