@@ -147,7 +147,7 @@ func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, ent
 		f.unstored[n] = true
 	}
 	if all {
-		codes = slices.Sorted(maps.Keys(f.unstored))
+		codes = slices.Collect(maps.Keys(f.unstored))
 		clear(f.unstored)
 	}
 	for at := 0; at < len(rows) && len(f.unstored) > 0; at += e.schema.Width() {
@@ -156,6 +156,7 @@ func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, ent
 			codes = append(codes, n)
 		}
 	}
+	slices.Sort(codes) // so that they stay the same unless another client adds strings
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, n := range codes {

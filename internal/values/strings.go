@@ -76,11 +76,11 @@ func (s *stringCodes) lookUp(text string) (int64, error) {
 
 func (s *stringCodes) add(text string) (code uint64, err error) {
 	name := s.field.Name
-	if !s.Learn {
-		if err = fmt.Errorf("%s: the stream's dictionary has no %.40q; %s", name, text, s.Hint); text == "0" {
-			err = fmt.Errorf("%w; for no value, write %s", err, codetext.Code("0"))
-		}
-		return 0, err
+	switch {
+	case !s.Learn && text == "0": // how every release prints, and feeders write, no value
+		return 0, nil
+	case !s.Learn:
+		return 0, fmt.Errorf("%s: the stream's dictionary has no %.40q; %s", name, text, s.Hint)
 	}
 	taken := func(text string) bool {
 		_, ok := s.Dictionary.Number(name, text)
