@@ -66,7 +66,8 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringVar(&f.Symbol, "symbol", "", "the `symbol` of all rows (from the file's name)")
 	flags.StringVar(&f.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
 	flags.StringSliceVar(&f.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
-	f.Delimiter = flags.String("delimiter", "", "csv: what is between cells; \\t is a tab (detected)")
+	f.Delimiter = flags.String("delimiter", ",",
+		"csv: what is between cells, unless another is detected; \\t is a tab")
 	f.SkipLines = flags.Int("skip-lines", 0, "csv: pass over `n` lines before the header")
 	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "time-unit" { // what a format was called when it was a unit only

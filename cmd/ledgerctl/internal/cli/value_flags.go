@@ -2,6 +2,7 @@ package cli
 
 import (
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
@@ -16,7 +17,15 @@ func addValueFlags(cmd *cobra.Command, o *values.Options) (names []string) {
 			cmd.Flags().StringVar(p.Text, p.Name, "", p.Help)
 		}
 	}
+	// An empty option means its default. Flags keep the defaults and type names that they were released with.
+	cmd.Flag("decimal").DefValue, cmd.Flag("time-format").DefValue = ".", "auto"
+	cmd.Flag("fold").Value = foldValue{cmd.Flag("fold").Value}
 	complete(cmd, "time-format", walltime.Names()...)
 	complete(cmd, "fold", "earlier", "later")
 	return names
 }
+
+type foldValue struct{ pflag.Value }
+
+// Type implements pflag.Value.
+func (foldValue) Type() string { return "which" }
