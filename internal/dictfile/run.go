@@ -3,6 +3,7 @@ package dictfile
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -26,20 +27,29 @@ func (r runInfo) dataAt() int64 { return r.slotAt() + 4*r.slots() }
 func (r runInfo) blocks() int64 { return (r.Size + blockSize - 1) / blockSize }
 func (r runInfo) end() int64    { return r.At + r.Size + 4*r.blocks() }
 
-// home returns the first slot in which a string is looked for.
-func (r runInfo) home(text string) int64 {
+// home returns the first slot in which a string is looked for, and the string's tag, which is never 0.
+func (r runInfo) home(text string) (slot int64, tag byte) {
 	h := uint64(r.Seed)
 	for i := range len(text) {
 		h = (h ^ uint64(text[i])) * 0x9e3779b97f4a7c15
 		h ^= h >> 32
 	}
-	return int64(uint64(uint32(h)) * uint64(r.slots()) >> 32)
+	return int64(uint64(uint32(h)) * uint64(r.slots()) >> 32), byte(h) | 1
+}
+
+// next returns the slot that is probed after another.
+func (r runInfo) next(slot int64) int64 {
+	if slot+1 == r.slots() {
+		return 0
+	}
+	return slot + 1
 }
 
 // A run is a Source in a file: offsets, a hash table and entries, with a checksum for each block.
 type run struct {
 	runInfo
 	file *input
+	tags []byte // of each slot's string, in a run that this process wrote; they spare most reads of the body
 
 	body   atomic.Pointer[[]byte] // set once all of it has been verified
 	failed atomic.Pointer[error]
@@ -56,11 +66,13 @@ func appendRun(b []byte, base int64, entries []Entry) ([]byte, *run) {
 	}
 	body := make([]byte, r.dataAt(), size)
 	slots := body[r.slotAt():]
+	r.tags = make([]byte, r.slots())
 	for i, e := range entries {
-		slot := r.home(e.Text)
-		for le.Uint32(slots[4*slot:]) != 0 {
-			slot = (slot + 1) % r.slots()
+		slot, tag := r.home(e.Text)
+		for r.tags[slot] != 0 {
+			slot = r.next(slot)
 		}
+		r.tags[slot] = tag
 		le.PutUint32(slots[4*slot:], uint32(i+1))
 	}
 	for i, e := range entries {
@@ -71,7 +83,7 @@ func appendRun(b []byte, base int64, entries []Entry) ([]byte, *run) {
 	le.PutUint32(body[4*len(entries):], uint32(len(body)))
 	r.Size = int64(len(body))
 	r.body.Store(&body)
-	b = append(b, body...)
+	b = append(slices.Grow(b, int(r.end()-r.At)+blockSize), body...) // with room for a usual root
 	for i := range r.blocks() {
 		b = le.AppendUint32(b, r.checksum(i, body[i*blockSize:min((i+1)*blockSize, r.Size)]))
 	}
@@ -109,8 +121,14 @@ func decodeEntry(b []byte) (Entry, bool) {
 
 // Find implements Source.
 func (r *run) Find(text string) (int, bool) {
-	slot := r.home(text)
+	slot, tag := r.home(text)
 	for range r.slots() {
+		for r.tags != nil && r.tags[slot] != tag {
+			if r.tags[slot] == 0 {
+				return 0, false
+			}
+			slot = r.next(slot)
+		}
 		b := r.read(r.slotAt()+4*slot, 4)
 		if b == nil || le.Uint32(b) == 0 {
 			break
@@ -123,7 +141,7 @@ func (r *run) Find(text string) (int, bool) {
 		if r.Entry(int(index)).Text == text && r.Err() == nil {
 			return int(index), true
 		}
-		slot = (slot + 1) % r.slots()
+		slot = r.next(slot)
 	}
 	return 0, false
 }
