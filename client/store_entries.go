@@ -18,8 +18,12 @@ var dictionaries = dictionary.Internal(access.Key{})
 // downloadCost is about how long it takes to download one entry as part of a whole dictionary.
 const downloadCost = time.Microsecond
 
-// remoteEntries are the first entries of a large field, which are requested one by one. Once that has
-// taken as long as a download would, they are downloaded.
+// pageEntries is how many consecutive entries one request fetches. Neighbouring records often have
+// neighbouring codes.
+const pageEntries = 256
+
+// remoteEntries are the first entries of a large field, which are requested as they are needed. Once that
+// has taken as long as a download would, they are downloaded.
 type remoteEntries struct {
 	ctx    context.Context
 	source source
@@ -34,6 +38,9 @@ type remoteEntries struct {
 	err     error
 }
 
+// Remote implements dictfile.RemoteSource.
+func (*remoteEntries) Remote() {}
+
 // Len implements dictfile.Source.
 func (r *remoteEntries) Len() int { return r.count }
 
@@ -42,7 +49,8 @@ func (r *remoteEntries) Entry(index int) dictfile.Entry {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, ok := r.entries[index]; !ok && r.all == nil {
-		if r.lookUp(uint64(index+1), "") != index && r.all == nil && r.err == nil {
+		r.lookUp(uint64(index-index%pageEntries+1), "")
+		if _, ok = r.entries[index]; !ok && r.all == nil && r.err == nil {
 			r.err = fmt.Errorf("%w: the server lacks code %d of %s", wire.ErrStale, index+1, r.field)
 		}
 	}
@@ -67,7 +75,8 @@ func (r *remoteEntries) Find(text string) (int, bool) {
 	return index, ok && index >= 0 && index < r.count
 }
 
-// lookUp requests the entry of a code or a string and returns its index, or −1. It may set r.all instead.
+// lookUp requests a page from a code on, or the entry of a string. It returns the first index, or −1.
+// It may set r.all instead.
 func (r *remoteEntries) lookUp(code uint64, text string) int {
 	if r.err != nil || r.spent > time.Duration(r.count)*downloadCost {
 		r.download()
@@ -75,12 +84,18 @@ func (r *remoteEntries) lookUp(code uint64, text string) int {
 	}
 	request, began := r.source.read(wirecall.OpEntry), time.Now()
 	request.Field, request.Number, request.Text = r.field, code, text
+	if code != 0 {
+		request.Following = pageEntries - 1
+	}
 	var got wirecall.Entry
 	_, r.err = r.source.askDictionary(r.ctx, &request, &got)
 	if r.spent += time.Since(began); r.err != nil || got.Code == 0 || got.Code > uint64(r.count) {
 		return -1
 	}
 	r.entries[int(got.Code-1)] = dictfile.Entry(got.Entry)
+	for i, e := range got.Following {
+		r.entries[int(got.Code)+i] = dictfile.Entry(e)
+	}
 	return int(got.Code - 1)
 }
 

@@ -81,6 +81,9 @@ func (x *call) entry(ctx context.Context, s *store.Stream) (wirecall.Entry, erro
 		return wirecall.Entry{}, d.Err()
 	}
 	e := wirecall.Entry{Code: code, Entry: d.Entry(x.Field, code)}
+	for i := range min(x.Following, wirecall.BriefMax, d.Len(x.Field)-int(code)) {
+		e.Following = append(e.Following, d.Entry(x.Field, code+uint64(i)+1))
+	}
 	return e, d.Err()
 }
 

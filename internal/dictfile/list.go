@@ -16,6 +16,12 @@ type Source interface {
 	Err() error
 }
 
+// A RemoteSource is a Source in which a lookup may take a request to a server.
+type RemoteSource interface {
+	Source
+	Remote()
+}
+
 // A List has the entries of a field. Codes start at 1. A nil *List is empty, for reading.
 type List struct {
 	sources []Source // the codes up to stored
@@ -31,6 +37,13 @@ type List struct {
 
 // NewList returns a list that starts with the entries of s.
 func NewList(s Source) *List { return &List{sources: []Source{s}, stored: s.Len(), seen: s.Len()} }
+
+// Wrap replaces each source by the result of f, which has the same entries.
+func (l *List) Wrap(f func(Source) Source) {
+	for i := 0; l != nil && i < len(l.sources); i++ {
+		l.sources[i] = f(l.sources[i])
+	}
+}
 
 // Len returns the highest code.
 func (l *List) Len() int {

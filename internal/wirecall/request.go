@@ -49,9 +49,10 @@ type Request struct {
 	Config     store.Config       `json:"config,omitzero"`
 	Scan       store.ScanRequest  `json:"scan,omitzero"`
 	Query      report.Request     `json:"query,omitzero"`
-	Tag        string             `json:"tag,omitzero"`   // of the dictionary that the client has
-	Brief      bool               `json:"brief,omitzero"` // omit the entries of large fields
-	Text       string             `json:"text,omitzero"`  // of OpEntry, unless Number has a code
+	Tag        string             `json:"tag,omitzero"`       // of the dictionary that the client has
+	Brief      bool               `json:"brief,omitzero"`     // omit the entries of large fields
+	Text       string             `json:"text,omitzero"`      // of OpEntry, unless Number has a code
+	Following  int                `json:"following,omitzero"` // how many more entries OpEntry returns
 	Field      string             `json:"field,omitzero"`
 	Entries    []dictionary.Entry `json:"entries,omitzero"`
 	Partitions int                `json:"partitions,omitzero"`
@@ -97,4 +98,6 @@ const BriefMax = 2048
 type Entry struct {
 	Code  uint64           `json:"code"`
 	Entry dictionary.Entry `json:"entry,omitzero"`
+	// Following has the entries of the next codes, as far as they exist, and at most BriefMax.
+	Following []dictionary.Entry `json:"following,omitempty"`
 }
