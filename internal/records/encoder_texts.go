@@ -18,6 +18,7 @@ func (e *Encoder) Learn(fields ...string) error {
 			return fmt.Errorf("%s is a decimal; a number of a text is whole", name)
 		}
 		e.learn[name] = true
+		e.deferLookups(i)
 	}
 	return nil
 }
