@@ -130,8 +130,8 @@ func (d *Dictionary) Save(dir string) error { return d.SaveSome(dir, nil) }
 // SaveSome is Save without the texts of some fields that have higher numbers than
 // those here: texts that no record has yet. A later call writes them.
 func (d *Dictionary) SaveSome(dir string, upTo map[string]uint64) error {
-	if !d.dirty {
-		return nil
+	if err := d.Err(); err != nil || !d.dirty { // records may rest on a lookup that failed
+		return err
 	}
 	if some, left := d.only(upTo); left {
 		d.t.Detach()

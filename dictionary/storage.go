@@ -60,6 +60,9 @@ func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, e
 		d, err = fromTable(filepath.Join(dir, File), t, id)
 	}
 	if err != nil {
+		if file != nil && (previous == nil || file != previous.file) {
+			_ = file.file.Close()
+		}
 		return nil, err
 	}
 	d.dir, d.file = dir, file
@@ -96,7 +99,7 @@ func openTable(dir string, previous *Dictionary) (*dictfile.Table, *openFile, er
 	}
 	size, err := f.file.Size()
 	if err != nil {
-		return nil, nil, err
+		return nil, f, err
 	}
 	t, err := dictfile.Open(path, f, size, previous.t)
 	return t, f, err

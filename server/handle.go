@@ -308,6 +308,7 @@ func (r *Registry) retire(e *entry, used bool) {
 	} else {
 		r.log.Info("stream closed", "stream", e.name)
 	}
+	r.family(e.name).codes.Forget()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.forget(e)

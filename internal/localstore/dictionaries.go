@@ -27,7 +27,7 @@ var dictionaries = dictionary.Internal(access.Key{})
 
 type cachedDictionary struct {
 	d    *dictionary.Dictionary
-	file os.FileInfo // nil if there is none
+	file os.FileInfo // nil if there is none, or d is outdated; the next d still shares its open file
 }
 
 // largest returns the partition with the current copy, and whether another copy lags behind it.
@@ -49,15 +49,19 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 }
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
-	if c.d != nil && c.d.Err() != nil {
-		c.d = nil
-	}
-	if c.d == nil || file == nil || c.file == nil || !os.SameFile(c.file, file) ||
+	if c.d == nil || c.d.Err() != nil || file == nil || c.file == nil || !os.SameFile(c.file, file) ||
 		c.file.Size() != file.Size() || !c.file.ModTime().Equal(file.ModTime()) {
 		c.file = file
 		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
 	}
 	return err
+}
+
+// Forget empties the cache. A file is closed once no dictionary that was returned reads from it.
+func (c *Dictionaries) Forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.shared, c.draft = cachedDictionary{}, cachedDictionary{}
 }
 
 // Load returns the current dictionary, which must not be changed.
@@ -88,7 +92,7 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 		return nil, err
 	}
 	d := c.draft.d
-	c.draft.d = nil // until it matches the disk again
+	c.draft.file = nil // until it matches the disk again
 	dictionaries.List(d, field).ForgetChanges()
 	codes, err := assign(d, parts[index].Schema, field, entries)
 	if err = cmp.Or(d.Err(), err); err != nil {
@@ -110,7 +114,6 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 		return nil, err
 	}
 	_, c.draft.file, _ = largest(parts[index : index+1])
-	c.draft.d = d
 	return codes, nil
 }
 
