@@ -57,7 +57,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if im.end = r.Cursors().Published; im.compared != nil {
 		im.end = im.compared[0]
 	}
-	if im.dict, err = dictionary.Load(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
+	if im.dict, err = openDictionary(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
 		im.known, err = newKnown(k, r)
 	}
 	return err

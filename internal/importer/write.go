@@ -10,7 +10,6 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2/roaring64"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/stream"
 )
 
@@ -60,7 +59,7 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 // lockedDictionary reads the dictionary again, now that nobody else changes it. Records
 // that the checks have made keep their numbers of texts if no text has come in between.
 func (im *importer) lockedDictionary(id [16]byte, end stream.Seq, inputs []input) error {
-	d, err := dictionary.Load(im.o.Dir, id)
+	d, err := openDictionary(im.o.Dir, id)
 	if err != nil {
 		return err
 	}
