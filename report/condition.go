@@ -112,6 +112,9 @@ type lazyDictionary struct {
 
 // failure returns the error of parsing a parameter, which may be the dictionary's.
 func (l *lazyDictionary) failure(param string, err error) error {
+	if l.err == nil && l.d != nil {
+		l.err = l.d.Err()
+	}
 	switch {
 	case l.err != nil:
 		return fmt.Errorf("%w: %w", ErrDictionary, l.err)

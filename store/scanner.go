@@ -127,7 +127,11 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 func (s *scanner) bind(ctx context.Context, sch *schema.Schema) error {
 	r := s.request
 	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
-	holds, unknown, err := c.Bind(ctx, sch, s.source.Dictionary)
+	load := s.source.Dictionary
+	if source, ok := s.source.(OnDemandSource); ok {
+		load = source.DictionaryOnDemand
+	}
+	holds, unknown, err := c.Bind(ctx, sch, load)
 	if s.rebind = unknown; err == nil {
 		s.filter, err = query.NewFilter(sch, holds)
 	}

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -42,6 +43,9 @@ func (b *Batcher) Run(ctx context.Context, in *Prefetcher) error {
 			in.Free(c)
 			if c.Err == io.EOF {
 				return nil
+			}
+			if c.Err != nil && b.Encoder != nil {
+				return cmp.Or(b.Encoder.Err(), c.Err)
 			}
 			if c.Err != nil {
 				return c.Err

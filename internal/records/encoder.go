@@ -3,6 +3,7 @@ package records
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -63,6 +64,16 @@ func (e *Encoder) Check(record []byte) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.steps.See(record)
+}
+
+// Err returns the reason why a lookup has failed, if one has. It explains any error of the parser.
+func (e *Encoder) Err() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err := e.draft.Err(); err != nil {
+		return fmt.Errorf("cannot read the dictionary: %w", err)
+	}
+	return nil
 }
 
 // Composed reports whether a string had to be normalized to NFC.

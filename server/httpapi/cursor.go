@@ -58,7 +58,7 @@ func (c *call) conditionHash(r store.ScanRequest) (*uint32, error) {
 	var terms []query.Pred
 	if r.Where != "" {
 		condition := report.Condition{Where: r.Where, AllowUnknown: r.Follow}
-		holds, _, err := condition.Bind(c.r.Context(), c.stream.Schema(), c.stream.Dictionary)
+		holds, _, err := condition.Bind(c.r.Context(), c.stream.Schema(), c.stream.DictionaryOnDemand)
 		if err != nil {
 			return nil, err
 		}

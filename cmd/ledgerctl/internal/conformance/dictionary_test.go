@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -74,6 +75,11 @@ func TestLargeDictionary(t *testing.T) {
 			if s.location == directory {
 				c.copiesOrders(manyIDs + 20)
 			}
+			c.appendOrders("$S", 7, 8) // a known string keeps its code
+			codes := c.must("dump $S $FRESH --raw-values --where n==7").lines([]string{"id"})
+			if !slices.Equal(codes, []string{"8", "8"}) {
+				c.Errorf("the eighth string has the codes %q", codes)
+			}
 		})
 	}
 }
@@ -91,5 +97,31 @@ func (c *cell) copiesOrders(count int) {
 		if c.ok(err); !dictfile.Detect(b) {
 			c.Errorf("the dictionary of %s is not indexed", name)
 		}
+	}
+}
+
+// TestDamagedDictionaryBlock checks that a lookup that fails is not taken for a string that is absent.
+func TestDamagedDictionaryBlock(t *testing.T) {
+	c := &cell{t, &fixture{site: site{directory, false}, base: t.TempDir()}}
+	defer c.close(t)
+	c.root = filepath.Dir(c.dir())
+	c.must("create $S --field id:u32 --field n:i64")
+	c.appendOrders("$S", 0, manyIDs)
+	path := filepath.Join(c.dir(), dictionary.File)
+	b, err := os.ReadFile(path)
+	c.ok(err)
+	c.ok(os.WriteFile(path, bytes.ReplaceAll(b, []byte("order-0001500"), []byte("order-000150x")), 0o600))
+	input := "ts,id,n\n" + orderRows(1500, 1501)[0]
+	c.ok(os.WriteFile(filepath.Join(c.base, "in.csv"), []byte(input), 0o600))
+	for _, line := range []string{
+		"get $S 1500", `dump $S --raw-values --where id=="client-order-0001500"`, "append $S", "append $S --learn id",
+		"import $S $TMP/in.csv --preset csv --time-column ts --map id=id:text --map n=n",
+	} {
+		if err := c.pipe(input, line).err; err == nil || !strings.Contains(err.Error(), "checksum mismatch") {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+	if got := c.must("dump $S --raw-values").lines([]string{"id"}); len(got) != manyIDs {
+		t.Errorf("%d records, want %d", len(got), manyIDs)
 	}
 }
