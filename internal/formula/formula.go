@@ -3,6 +3,7 @@
 package formula
 
 import (
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -48,16 +49,21 @@ func suspect(cell string) bool {
 	return strings.ContainsRune(starts, first) && !number(cell)
 }
 
-// number reports whether a cell is a sign followed by a decimal number.
+// number reports whether a cell is a sign followed by a decimal number, which may have an exponent.
 func number(cell string) bool {
-	whole, fraction, _ := strings.Cut(cell[1:], ".")
-	return (cell[0] == '-' || cell[0] == '+') && whole != "" && strings.Trim(whole+fraction, digits) == ""
+	if cell[0] != '-' && cell[0] != '+' || strings.Trim(cell, digits+"+-.eE") != "" {
+		return false
+	}
+	_, err := strconv.ParseFloat(cell, 64)
+	return err == nil
 }
 
 // ticker reports whether a cell is +, - or @ and a name, which cannot call a function or another program.
 func ticker(cell string) bool {
 	letter := func(r rune) bool { return r < utf8.RuneSelf && unicode.IsLetter(r) }
-	other := func(r rune) bool { return !letter(r) && !strings.ContainsRune(digits+"#._-@", r) }
+	other := func(r rune) bool {
+		return !letter(r) && !strings.ContainsRune(digits+"#._-@", r) && (r != '=' || cell[0] != '@') // @ES=11
+	}
 	if name := cell[1:]; strings.Contains("+-@", cell[:1]) && !strings.ContainsFunc(name, other) {
 		return cell[0] == '@' || name == "" || letter(rune(name[0]))
 	}

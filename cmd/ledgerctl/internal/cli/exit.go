@@ -98,13 +98,13 @@ func (a *app) complain(err error, hint string) {
 		prefix = "\x1b[31m" + prefix + "\x1b[0m"
 	}
 	fmt.Fprint(terminal.Direct(a.errs), prefix, " ")
-	fmt.Fprintln(a.errs, text)
+	fmt.Fprintln(a.errs, terminal.OneLine(text))
 }
 
 // note tells something on standard error that is no error.
 func (a *app) note(format string, args ...any) {
 	if !a.quiet {
-		fmt.Fprintf(a.errs, format+"\n", args...)
+		fmt.Fprintln(a.errs, terminal.OneLine(fmt.Sprintf(format, args...)))
 	}
 }
 

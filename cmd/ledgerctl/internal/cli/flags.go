@@ -85,8 +85,8 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 		return a.part.begin(a, l, columns)
 	}
 	f, out := l.format.v.Choose(a.outTerminal), io.Writer(a.out)
-	if a.outTerminal && f != listing.Table {
-		out = terminal.Escaping(out)
+	if f != listing.Table { // which has escape sequences of its own
+		out = a.shown()
 	}
 	switch {
 	case f == listing.CSV && l.noEscape:
@@ -95,6 +95,14 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 		return listing.NewCSV(out, columns, formula.All)
 	}
 	return terminal.New(out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
+}
+
+// shown returns standard output, with control characters escaped if it is a terminal.
+func (a *app) shown() io.Writer {
+	if a.outTerminal {
+		return terminal.Escaping(a.out)
+	}
+	return a.out
 }
 
 // complete makes the shell complete a flag from a list.

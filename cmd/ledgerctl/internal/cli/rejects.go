@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+
+	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 )
 
 // rejects is the file for bad rows. It is made with the first of them; what an earlier
@@ -36,7 +38,7 @@ func (r *rejects) Write(p []byte) (n int, err error) {
 			return 0, err
 		}
 	}
-	return r.f.Write(p)
+	return terminal.Escaping(r.f).Write(p) // JSON passes some control characters, and reads these escapes
 }
 
 func (r *rejects) Close() error {

@@ -158,7 +158,7 @@ func (a *app) verifyObject(list []verified, ok bool) error {
 		object.Streams = append(object.Streams, verifiedStream{
 			v.Dir, v.OK, text, v.Segments, v.Journals, v.Records, v.Bytes, append([]verify.Note{}, v.Notes...)})
 	}
-	e := json.NewEncoder(a.out)
+	e := json.NewEncoder(a.shown())
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	return e.Encode(object)

@@ -3,6 +3,7 @@ package terminal
 import (
 	"fmt"
 	"io"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -19,6 +20,11 @@ func Direct(w io.Writer) io.Writer {
 	}
 	return w
 }
+
+// OneLine spells out line feeds and tabs, which Escaping passes on.
+func OneLine(s string) string { return lineEscapes.Replace(s) }
+
+var lineEscapes = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
 
 type escaping struct{ w io.Writer }
 
