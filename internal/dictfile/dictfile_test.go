@@ -120,12 +120,17 @@ func TestAgainstModel(t *testing.T) {
 }
 
 func TestCostDoesNotGrow(t *testing.T) {
-	const adds = 300
+	const adds, rounds = 300, 200
 	for _, n := range []int{20_000, 200_000} {
 		f := filled(t, n)
-		l := open(t, f, nil).Fields["f"]
-		if l.Entry(77).Text != orderID(76) || l.Find(orderID(n-1)) != uint64(n) || f.read > 10*blockSize {
-			t.Errorf("%d strings: two lookups read %d bytes", n, f.read)
+		for i := range rounds { // the seed is random, and a single search may probe many slots
+			l, k := open(t, f, nil).Fields["f"], i*(n/rounds)
+			if l.Entry(77).Text != orderID(76) || l.Find(orderID(k)) != uint64(k+1) {
+				t.Fatalf("%d strings: a lookup fails", n)
+			}
+		}
+		if f.read/rounds > 10*blockSize {
+			t.Errorf("%d strings: two lookups read %d bytes", n, f.read/rounds)
 		}
 		f.written = 0
 		for i := range adds {
