@@ -25,7 +25,8 @@ func TestCSVEscapesFormulas(t *testing.T) {
 	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
 	for _, c := range [][2]string{{"", "'=1+1"}, {"", "'@ES#"}, {"?no_escape=1", "'=1+1"}} {
 		body := "ts,px,qty,id,sym\n2026-10-12T09:30:00Z,1,-3,1," + c[1]
-		if res := a.do(http.MethodPost, recordsPath+c[0], body, "Content-Type", typeCSV); res.StatusCode != http.StatusOK {
+		res := a.do(http.MethodPost, recordsPath+c[0], body, "Content-Type", typeCSV)
+		if res.StatusCode != http.StatusOK {
 			t.Fatalf("%q: %s", c, res.Status)
 		}
 	}
