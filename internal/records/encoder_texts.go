@@ -21,6 +21,7 @@ func (e *Encoder) Learn(fields ...string) error {
 			return fmt.Errorf("%s is a time, and cannot hold strings", name)
 		}
 		e.learn[name] = true
+		e.deferLookups(i)
 	}
 	return nil
 }
