@@ -102,21 +102,3 @@ func covers(a, b *dictionary.Dictionary) bool {
 	}
 	return len(a.ClosedFields()) >= len(b.ClosedFields())
 }
-
-// Intern implements store.Driver.
-func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.Entry) (codes []uint64, err error) {
-	for _, e := range entries {
-		if err := checkUTF8(field, e.Text); err != nil {
-			return nil, err
-		}
-	}
-	r := d.whole().request(wirecall.OpIntern)
-	r.Field, r.Entries = field, entries
-	if err = d.do(ctx, r, &codes); errors.Is(err, errLegacy) {
-		return d.members()[0].legacyIntern(ctx, field, entries)
-	}
-	if err == nil && len(codes) != len(entries) {
-		return nil, fmt.Errorf("%w: %d codes for %d strings", wire.ErrProtocol, len(codes), len(entries))
-	}
-	return codes, err
-}

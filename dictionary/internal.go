@@ -31,6 +31,8 @@ func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uin
 
 func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }
 
+func (internalAPI) JSONSize(d *Dictionary) int64 { return metafile.DictionarySize(d.t) }
+
 func (internalAPI) LoadAll(d *Dictionary) error { return d.t.Load() }
 
 func (internalAPI) JSON(d *Dictionary) ([]byte, error) { return metafile.EncodeDictionaryJSON(d.t) }

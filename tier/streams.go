@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -87,6 +88,7 @@ func Streams(ctx context.Context, b bucket.Bucket, o Options) ([]StreamInfo, err
 		return nil, err
 	}
 	var out []StreamInfo
+	rootless := map[string]*store{}
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(cataloged, folders)))) {
 		if _, err := metafile.ParseID(id); err != nil {
 			continue
@@ -95,7 +97,7 @@ func Streams(ctx context.Context, b bucket.Bucket, o Options) ([]StreamInfo, err
 		r, err := s.newest(ctx, 0)
 		if errors.Is(err, ErrNone) {
 			if err = s.rootless(ctx); err == nil {
-				s.warn.damaged(fmt.Errorf("%s has no root and is skipped; its first upload did not finish", s.name("")))
+				rootless[id] = s
 				continue
 			}
 		}
@@ -110,5 +112,19 @@ func Streams(ctx context.Context, b bucket.Bucket, o Options) ([]StreamInfo, err
 		}
 		out = append(out, info)
 	}
+	warnRootless(rootless, out)
 	return out, nil
+}
+
+// warnRootless warns of the folders without a root, by ID, except those of sets, which hold only tables.
+func warnRootless(folders map[string]*store, streams []StreamInfo) {
+	for _, info := range streams {
+		if info.Set != nil {
+			delete(folders, info.Set.ID)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(folders)) {
+		s := folders[id]
+		s.warn.damaged(fmt.Errorf("%s has no root and is skipped; its first upload did not finish", s.name("")))
+	}
 }

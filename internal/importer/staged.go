@@ -29,7 +29,7 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 	}
 	interned := false
 	s.encode = func(rows []byte) error {
-		if !interned { // in one step, because each step rewrites the dictionary
+		if !interned { // all at once, so that a refusal leaves none
 			if err := im.encoder.CommitAll(ctx, im); err != nil {
 				return err
 			}

@@ -10,6 +10,10 @@ import (
 // DictionaryJSONMax is the size up to which a dictionary is stored as JSON. A larger one is indexed.
 const DictionaryJSONMax = 128 << 10
 
+// ClusterDictionaryMax is the DictionarySize beyond which a replicated stream takes no new strings, because
+// every checkpoint contains its dictionary.
+const ClusterDictionaryMax = 16 << 20
+
 type dictionaryJSON struct {
 	Version int                         `json:"version"`
 	Stream  string                      `json:"stream"`

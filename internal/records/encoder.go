@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 // An Interner stores dictionary entries. *store.Stream is one.
@@ -98,7 +96,7 @@ func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool
 			return err
 		}
 		if len(entries) > 0 {
-			codes, err := intern(ctx, to, e.schema.Field(field).Name, entries)
+			codes, err := to.InternEntries(ctx, e.schema.Field(field).Name, entries)
 			for i, n := range provisional {
 				if err != nil {
 					f.unstored[n] = true
@@ -131,20 +129,6 @@ func (e *Encoder) finalize(field int, rows []byte) error {
 		}
 	}
 	return nil
-}
-
-// intern stores entries in one step if it can, and in halves if a server refuses so large a request.
-func intern(ctx context.Context, to Interner, field string, entries []dictionary.Entry) ([]uint64, error) {
-	const alwaysFits = 4096
-	codes, err := to.InternEntries(ctx, field, entries)
-	if len(entries) <= alwaysFits || !errors.Is(err, stream.ErrOption) {
-		return codes, err
-	}
-	if codes, err = intern(ctx, to, field, entries[:len(entries)/2]); err != nil {
-		return nil, err
-	}
-	rest, err := intern(ctx, to, field, entries[len(entries)/2:])
-	return append(codes, rest...), err
 }
 
 // pending takes the entries of a field that the stream lacks in their present form: all, or those in rows.

@@ -20,10 +20,6 @@ var dictionaries = dictionary.Internal(access.Key{})
 // ErrTexts: texts that can't get numbers in that field.
 var ErrTexts = errors.New("state: no number for the text")
 
-// DictionaryMax is how many bytes a stream's dictionary may have as JSON for new texts to get numbers: it is
-// a part of each checkpoint.
-const DictionaryMax = 16 << 20
-
 // NewTexts is the body of command.Learn and command.Intern.
 type NewTexts struct {
 	Field string   `json:"field"`
@@ -131,7 +127,8 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
-	numbers, changes, err := dictionaries.Replicate(d, x.Field, x.Texts, highest, DictionaryMax, x.Details)
+	numbers, changes, err := dictionaries.Replicate(d, x.Field, x.Texts, highest,
+		metafile.ClusterDictionaryMax, x.Details)
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
