@@ -25,7 +25,8 @@ const (
 // A message is the header and the body of an IPC message.
 type message struct {
 	flatTable
-	body *io.SectionReader
+	body   *io.SectionReader
+	shared *decompressor
 }
 
 // An arrowSource reads the record batches of an IPC file or stream.
@@ -36,6 +37,7 @@ type arrowSource struct {
 	header   []byte
 	body     []byte
 	spill    *TempFile
+	shared   decompressor // of small buffers
 
 	fields  []*arrowField // one for each node of a batch
 	columns []*arrowField
@@ -72,7 +74,7 @@ func OpenArrowFile(file io.ReaderAt, size int64) (*Reader, error) {
 			return message{}, damaged("a batch is outside the file, or overlaps another")
 		}
 		unread -= header + length
-		return message{t, io.NewSectionReader(file, at+header, length)}, nil
+		return message{t, io.NewSectionReader(file, at+header, length), &a.shared}, nil
 	}
 	// Old writers left the version of the footer at its default.
 	if err := a.readSchema(r, footer.table(1), cmp.Or(footer.number(0, 2, 0), arrowV4)); err != nil {
@@ -89,12 +91,15 @@ func OpenArrowStream(in io.Reader) (*Reader, error) {
 	r.source = a
 	a.messages = func() (message, error) {
 		t, length, err := a.readHeader(in)
+		if err == io.EOF {
+			err = endOfStream(in)
+		}
 		if err != nil {
 			return message{}, err
 		}
 		body, err := a.readBody(in, length)
 		a.size += int64(len(a.header)) + length
-		return message{t, io.NewSectionReader(body, 0, length)}, truncated(err)
+		return message{t, io.NewSectionReader(body, 0, length), &a.shared}, truncated(err)
 	}
 	m, err := a.messages()
 	if err == nil && m.number(1, 1, 0) != messageSchema {
@@ -107,6 +112,15 @@ func OpenArrowStream(in io.Reader) (*Reader, error) {
 		return nil, errors.Join(truncated(err), a.close())
 	}
 	return r, nil
+}
+
+// endOfStream returns io.EOF, unless a second stream follows, whose rows would be lost.
+func endOfStream(in io.Reader) error {
+	var word [4]byte
+	if _, err := io.ReadFull(in, word[:]); err == nil && le.Uint32(word[:]) == continuation {
+		return damaged("a second Arrow stream follows the first; import each as a file of its own")
+	}
+	return io.EOF
 }
 
 // readHeader returns the next Message table and the length of its body, or io.EOF.
@@ -186,13 +200,13 @@ func (a *arrowSource) nextMessage() error {
 	switch m.number(1, 1, 0) {
 	case messageDictionary:
 		for _, c := range a.readers {
-			if err := c.updateDictionary(header, m.body); err != nil {
+			if err := c.updateDictionary(header, m); err != nil {
 				return inColumn(c.field.Name, err)
 			}
 		}
 		return m.err
 	case messageBatch:
-		b, err := newBatch(header, m.body, a.fields)
+		b, err := newBatch(header, m, a.fields)
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,6 @@ package columnar
 
 import (
 	"cmp"
-	"io"
 	"slices"
 	"strings"
 )
@@ -255,15 +254,15 @@ func (r *arrayReader) lookUp(v *Vector, n int, err error) error {
 }
 
 // updateDictionary applies a DictionaryBatch if the array uses that dictionary.
-func (r *arrayReader) updateDictionary(t flatTable, body *io.SectionReader) error {
+func (r *arrayReader) updateDictionary(t flatTable, m message) error {
 	f := r.field
 	if f.layout == layoutRuns {
-		return r.entries.reader.updateDictionary(t, body)
+		return r.entries.reader.updateDictionary(t, m)
 	}
 	if f.layout != layoutDictionary || f.dictionary != t.number(0, 8, 0) {
 		return nil
 	}
-	b, err := newBatch(t.table(1), body, []*arrowField{f.entries})
+	b, err := newBatch(t.table(1), m, []*arrowField{f.entries})
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,11 @@
 package columnar
 
 import (
+	"bytes"
+	"cmp"
 	"io"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/pierrec/lz4/v4"
 )
 
 // Values of CompressionType in Arrow's Message.fbs.
@@ -22,11 +23,13 @@ type batch struct {
 	nodes, buffers []byte
 	codec          int64
 	body           *io.SectionReader
+	shared         *decompressor
 }
 
 // newBatch reads a RecordBatch table, and sets the positions of the fields.
-func newBatch(t flatTable, body *io.SectionReader, fields []*arrowField) (*batch, error) {
-	b := &batch{t.number(0, 8, 0), t.structs(1, pairSize), t.structs(2, pairSize), arrowUncompressed, body}
+func newBatch(t flatTable, m message, fields []*arrowField) (*batch, error) {
+	b := &batch{t.number(0, 8, 0), t.structs(1, pairSize), t.structs(2, pairSize), arrowUncompressed,
+		m.body, m.shared}
 	if compression := t.table(3); compression.at != 0 {
 		if b.codec = compression.number(0, 1, arrowLZ4); b.codec != arrowLZ4 && b.codec != arrowZstd {
 			return nil, damaged("the unknown compression %d", b.codec)
@@ -58,10 +61,8 @@ type bufferReader struct {
 	left       int64
 	compressed bool
 	data       []byte
-
-	zstd    *zstd.Decoder
-	lz4     *lz4.Reader
-	charged int64 // for the decompressors
+	expanded   []byte       // all of a small compressed buffer
+	own        decompressor // of large buffers
 }
 
 func (r *bufferReader) open(mem *budget, b *batch, index int) error {
@@ -87,64 +88,30 @@ func (r *bufferReader) open(mem *budget, b *batch, index int) error {
 		return nil
 	case r.left == 0:
 		return nil
-	case b.codec == arrowLZ4:
-		return r.openLZ4(head[8:])
 	}
-	return r.openZstd(head[8:])
+	return r.decompress(b, head[8:])
 }
 
-// reserve charges the memory of a decompressor that refers back to a window of a size.
-func (r *bufferReader) reserve(window int64) error {
-	if more := 2*window + 256<<10 - r.charged; more > 0 {
-		if err := r.mem.charge(more, 1); err != nil {
-			return err
-		}
-		r.charged += more
-	}
-	return nil
-}
-
-func (r *bufferReader) openLZ4(frame []byte) error {
-	if len(frame) < 6 || le.Uint32(frame) != 0x184d2204 {
-		return damaged("a buffer is not an LZ4 frame")
-	}
-	if err := r.reserve(1 << (8 + 2*(frame[5]>>4&7))); err != nil {
-		return err
-	}
-	if r.lz4 == nil {
-		r.lz4 = lz4.NewReader(nil)
-	}
-	r.lz4.Reset(r.in)
-	r.in, r.compressed = r.lz4, true
-	return nil
-}
-
-func (r *bufferReader) openZstd(frame []byte) (err error) {
-	var h zstd.Header
-	if err := h.Decode(frame); err != nil {
-		return damaged("a buffer is not a zstd frame: %v", err)
-	}
-	window := h.WindowSize
-	if h.SingleSegment {
-		window = h.FrameContentSize
-	}
-	window = min(max(window, zstd.MinWindowSize), 1<<40)
-	charged := r.charged
-	if err := r.reserve(int64(window)); err != nil {
-		return err
-	}
-	if r.zstd == nil || r.charged > charged {
-		// A decoder without concurrency has no goroutines, and need not be closed.
-		r.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
-			zstd.WithDecoderMaxWindow(uint64(r.charged-256<<10)/2))
-	}
-	if err == nil {
-		err = r.zstd.Reset(r.in)
-	}
+// decompress replaces the input by its content. A buffer that is smaller than a decompressor is expanded
+// at once by that of the file, so that many small buffers do not need one each.
+func (r *bufferReader) decompress(b *batch, frame []byte) error {
+	window, err := frameWindow(b.codec, frame)
 	if err != nil {
-		return damaged("a compressed buffer: %v", err)
+		return err
 	}
-	r.in, r.compressed = r.zstd, true
+	if r.left > decompressorSize(window) {
+		r.in, err = r.own.open(r.mem, b.codec, window, r.in)
+		r.compressed = true
+		return err
+	}
+	in, err := b.shared.open(r.mem, b.codec, window, r.in)
+	if err = cmp.Or(err, resize(r.mem, &r.expanded, r.left)); err != nil {
+		return err
+	}
+	if err := readExactly(in, r.expanded); err != nil {
+		return damagedBuffer(err)
+	}
+	r.in = bytes.NewReader(r.expanded)
 	return nil
 }
 
@@ -161,7 +128,7 @@ func (r *bufferReader) take(n int64) ([]byte, error) {
 		err = expectEnd(r.in)
 	}
 	if err != nil && r.compressed {
-		return nil, damaged("a compressed buffer: %v", err)
+		return nil, damagedBuffer(err)
 	}
 	return r.data, truncated(err)
 }

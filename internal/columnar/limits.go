@@ -12,7 +12,7 @@ var ErrLimit = errors.New("limit exceeded")
 
 const (
 	memoryMin     = 128 << 20 // for pages, dictionaries and batches together
-	memoryPerByte = 16        // of the file on disk, if that allows more
+	memoryPerByte = 64        // of the file on disk, if that allows more
 	metadataMax   = 64 << 20  // a footer or an Arrow message header
 	pageHeaderMax = 4 << 20
 	namesMax      = 8 << 20 // all column names together

@@ -105,15 +105,25 @@ func rawLZ4(dst, src []byte) error {
 	return err
 }
 
-// hadoopLZ4 decodes blocks that each follow their two sizes, and reports whether src consists of those.
+// hadoopLZ4 decodes Hadoop's framing, and reports whether src has it. Each block is its size, followed
+// by one or more compressed parts with their lengths.
 func hadoopLZ4(dst, src []byte) bool {
-	for len(src) >= 8 {
-		size, stored := uint64(binary.BigEndian.Uint32(src)), uint64(binary.BigEndian.Uint32(src[4:]))
-		src = src[8:]
-		if size > uint64(len(dst)) || stored > uint64(len(src)) || rawLZ4(dst[:size], src[:stored]) != nil {
+	for left := uint64(0); len(src) >= 4; { // of the block
+		size := uint64(binary.BigEndian.Uint32(src))
+		if src = src[4:]; left == 0 {
+			if left = size; left > uint64(len(dst)) {
+				return false
+			}
+			continue
+		}
+		if size > uint64(len(src)) {
 			return false
 		}
-		dst, src = dst[size:], src[stored:]
+		n, err := lz4.UncompressBlock(src[:size], dst[:left])
+		if err != nil {
+			return false
+		}
+		dst, src, left = dst[n:], src[size:], left-uint64(n)
 	}
 	return len(dst)+len(src) == 0
 }

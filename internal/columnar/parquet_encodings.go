@@ -6,6 +6,9 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
+// plainDictionary is the deprecated name of the dictionary encodings, which many writers still use.
+const plainDictionary format.Encoding = 2
+
 // A decoder sets the first n values of a vector to the next values of a page.
 type decoder func(v *Vector, n int) error
 
@@ -15,7 +18,7 @@ func (c *chunkReader) decoder(encoding format.Encoding, data []byte, count int64
 	switch {
 	case encoding == format.Plain:
 		return c.plain(data), nil
-	case (encoding == format.RLEDictionary || encoding == format.PlainDictionary) && c.hasDictionary:
+	case (encoding == format.RLEDictionary || encoding == plainDictionary) && c.hasDictionary:
 		return c.indexed(data), nil
 	case encoding == format.RLE && stored == Bool:
 		in := cursor{data: data}

@@ -17,7 +17,10 @@ type pageHeader struct {
 	levelEncoding   format.Encoding
 	levels, repeats int64 // version 2: bytes of definition and repetition levels
 	uncompressed    bool
+	details         int64 // the id of the field with the header of the page's kind
 }
+
+var pageDetails = map[format.PageType]int64{format.DataPage: 5, format.DictionaryPage: 7, format.DataPageV2: 8}
 
 func readPageHeader(t *thrift) (h pageHeader) {
 	for id := range t.fields {
@@ -31,6 +34,7 @@ func readPageHeader(t *thrift) (h pageHeader) {
 		case 4:
 			h.checksum = uint32(t.integer())
 		case 5, 7, 8:
+			h.details = id
 			h.readDetails(t, id == 8)
 		}
 	}
@@ -146,6 +150,8 @@ func (c *chunkReader) nextPage() error {
 	switch {
 	case err != nil:
 		return err
+	case h.details != pageDetails[h.kind]: // checksums do not cover the header
+		return damaged("a page header does not match the type of its page")
 	case h.kind == format.DictionaryPage:
 		return c.readDictionary(&h)
 	case h.values < 0 || h.values > c.chunk.values:
@@ -172,7 +178,7 @@ func (c *chunkReader) nextPage() error {
 }
 
 func (c *chunkReader) readDictionary(h *pageHeader) error {
-	if c.hasDictionary || h.encoding != format.Plain && h.encoding != format.PlainDictionary {
+	if c.hasDictionary || h.encoding != format.Plain && h.encoding != plainDictionary {
 		return damaged("an invalid dictionary page")
 	}
 	if err := c.load(h, &c.dictionaryPage); err != nil {
