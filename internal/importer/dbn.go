@@ -107,6 +107,9 @@ func (t *dbnTable) next() ([]string, error) {
 			return nil, fmt.Errorf("record %d: %d bytes are too few for its head", t.n, size)
 		}
 		t.rec[0] = words
+		if next, _ := t.r.Peek(2); words == 'D' && string(next) == "BN" {
+			return nil, fmt.Errorf("record %d: a second DBN file begins here; import each as a file of its own", t.n)
+		}
 		if _, err := io.ReadFull(t.r, t.rec[1:size]); err != nil {
 			return nil, fmt.Errorf("record %d: %w", t.n, io.ErrUnexpectedEOF)
 		}

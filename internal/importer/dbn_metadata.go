@@ -63,7 +63,7 @@ func (t *dbnTable) metadata(c *dbnCursor, version byte) error {
 	if version == 1 {
 		at += 8
 	}
-	t.symbols = dbnSymbols{dataset: dbnText(b[:16]), instruments: map[uint32]*dbnInstrument{}}
+	t.symbols = dbnSymbols{instruments: map[uint32]*dbnInstrument{}}
 	idIn, idOut := b[at] == dbnInstrumentID, b[at+1] == dbnInstrumentID
 	if b[at+2] != 0 {
 		t.extra = 8

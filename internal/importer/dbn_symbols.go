@@ -22,7 +22,6 @@ const (
 
 // dbnSymbols says which symbol an instrument id stands for.
 type dbnSymbols struct {
-	dataset     string
 	inverse     bool // the metadata maps ids to symbols
 	instruments map[uint32]*dbnInstrument
 	bytes       int
@@ -137,7 +136,7 @@ func (in *dbnInstrument) mapped(ns uint64, listed string) string {
 	return listed
 }
 
-// at returns the symbol of an instrument at a time. An id without one becomes DATASET#ID. revised
+// at returns the symbol of an instrument at a time. An id without one becomes its digits. revised
 // reports whether earlier releases gave another answer.
 func (s *dbnSymbols) at(id uint32, ns uint64) (symbol string, revised bool) {
 	if in := s.instruments[id]; in != nil {
@@ -145,6 +144,7 @@ func (s *dbnSymbols) at(id uint32, ns uint64) (symbol string, revised bool) {
 		if symbol = in.mapped(ns, listed); symbol != "" {
 			return symbol, s.inverse || symbol != listed
 		}
+		revised = len(in.intervals) == 1 // they ignored the days of an only interval
 	}
-	return s.dataset + "#" + strconv.FormatUint(uint64(id), 10), true
+	return strconv.FormatUint(uint64(id), 10), revised
 }

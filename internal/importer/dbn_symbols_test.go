@@ -43,7 +43,7 @@ func TestDBNSymbols(t *testing.T) {
 				name(4, "ONE", dbnDayOne, dbnDayTwo), name(4, "TWO", dbnDayTwo, dayThree),
 				order(4, dbnDayOne), order(4, dbnDayTwo)))
 			symbols := regexp.MustCompile(`sym=\S+`).FindAllString(strings.Join(got, " "), -1)
-			want := "XNAS.ITCH#8 XNAS.ITCH#5 ESH4 5 ESM4 LIVE AAPL ONE TWO"
+			want := "8 5 ESH4 5 ESM4 LIVE AAPL ONE TWO"
 			if all := strings.ReplaceAll(strings.Join(symbols, " "), "sym=", ""); err != nil || all != "MSFT "+want {
 				t.Errorf("version %d, %d more bytes: %s, %v", version, extra, all, err)
 			}
@@ -112,10 +112,19 @@ func TestDBNLevels(t *testing.T) {
 	}
 }
 
+func TestDBNConcatenated(t *testing.T) {
+	file := append(dbnHead(3, false), dbnTrade(8, dbnDayOne, 1, 1, 'A')...)
+	_, _, err := importBytes(t, "dbn-trades", slices.Repeat(file, 2))
+	if err == nil || !strings.Contains(err.Error(), "record 2: a second DBN file") {
+		t.Error(err)
+	}
+}
+
 // Only files whose records differ from those of earlier releases get another fingerprint.
 func TestDBNFingerprint(t *testing.T) {
-	for id, revised := range map[uint32]bool{8: false, 9: true} {
-		file := append(dbnHead(3, false), dbnOrder(0, id, dbnDayOne, 1, 1, 1, 'A', 'B', 0)...)
+	for id, revised := range map[uint32]bool{8: false, 9: false, 5: true} {
+		file := slices.Concat(dbnHead(3, false), dbnMapRecord(3, 0, 5, "ESH4", 0, 0),
+			dbnOrder(0, id, dbnDayOne, 1, 1, 1, 'A', 'B', 0))
 		dir, _, err := importContent(t, "", Settings{Preset: "dbn-mbo"}, file)
 		saved := string(orFail(os.ReadFile(filepath.Join(dir, PositionFile))))
 		if err != nil || strings.Contains(saved, "dbn=2") != revised ||

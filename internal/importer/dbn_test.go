@@ -103,7 +103,7 @@ func TestDBN(t *testing.T) {
 			want := []string{
 				"1704067200000000000 px=123.456789000 qty=100 order=9223372036854775808 venue_seq=99 venue_ts=1704067199999999000 flags=8388608 sym=MSFT venue=2 kind=1",
 				"1704153600000000000 px=0.000000001 qty=5 order=2 venue_seq=99 venue_ts=1704153599999999000 flags=2109440 sym=AAPL venue=2 kind=2 side=1",
-				"1704153600000000000 venue_seq=99 venue_ts=1704153599999999000 flags=8667136 sym=XNAS.ITCH#9 venue=2 kind=13 side=2",
+				"1704153600000000000 venue_seq=99 venue_ts=1704153599999999000 flags=8667136 sym=9 venue=2 kind=13 side=2",
 			}
 			if err != nil || !slices.Equal(got, want) || r.Skipped != 1 {
 				t.Errorf("version %d, %d more: %+v, %v\n%s\nwant\n%s", version, extra, r, err,
