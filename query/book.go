@@ -40,6 +40,9 @@ type BookOptions struct {
 	// Left is a kind of the application whose quantity is what is left of the order;
 	// 0 is none.
 	Left shapes.Kind
+	// IgnoreVenue keeps one book for each instrument, for Events in which the records of one order
+	// have different values in the field venue.
+	IgnoreVenue bool
 	// Depth is the number of levels of a side that Books returns, 0 for all.
 	Depth int
 	// From is where Books begins, for a query of the same stream with the same condition
@@ -232,7 +235,7 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if r.describe(); o.Amendments.Applies(q.s) {
 		r.flags = q.optional(&r.fields, "", "flags")
 	}
-	if r.venue = -1; !r.rules.match {
+	if r.venue = -1; !r.rules.match && !o.IgnoreVenue {
 		r.venue = q.optional(&r.fields, "", "venue")
 	}
 	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {

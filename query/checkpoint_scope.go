@@ -23,6 +23,9 @@ func (r *bookReplay) describe() {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
 	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
 		r.rules.match, r.rules.left, r.o.Amendments.Applies(r.q.s))
+	if r.o.IgnoreVenue {
+		r.scope.Options += " ignore_venue=true"
+	}
 	terms := r.terms(r.q.pred.node())
 	if s := r.q.session; s != nil {
 		terms = append(terms, fmt.Sprintf("session(%v, %v, %v)", s.open, s.closing, s.zone))

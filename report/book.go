@@ -29,7 +29,8 @@ order), or a venue's events, which say themselves what traded (shape mbo, as
 import writes it). --records decides where the schema can't.
 
 Events with a field venue make one book for each symbol and venue. Levels and
-quotes are their sum; --where venue==N selects one venue.
+quotes are their sum; --where venue==N selects one venue. If the records
+of one order have different venues, use --ignore-venue.
 
 ` + partialHelp + `
 Orders that rested before the journal began are not in the book either; records
@@ -37,7 +38,7 @@ about such are counted on standard error.
 
 --save writes all resting orders to a file, and --opening continues from that
 file with the newer records, even if the older ones have been dropped. Both runs
-need the same stream, --where and --records.`,
+need the same stream, --where, --records and --ignore-venue.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
   ledgerctl book data/orders --to 5000 --where sym==3
@@ -48,6 +49,8 @@ need the same stream, --where and --records.`,
 			Help: "print `n` levels of each side (0: all)"},
 		{Name: "quotes", Type: Bool, Help: "print the best bid and offer at each change"},
 		choice("records", "requests or events: `what` the journal has (by its fields)", "requests", "events"),
+		{Name: "ignore_venue", Flag: "ignore-venue", Type: Bool,
+			Help: "keep one book for each symbol, whatever the field venue holds"},
 		{Name: "opening", Type: Input, Help: "begin with the book in this `file`"},
 		{Name: "save", Type: Output, Help: "also write the whole book to this `file`"},
 	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
@@ -70,7 +73,8 @@ need the same stream, --where and --records.`,
 var recordKinds = map[string]query.Records{"requests": query.Requests, "events": query.Events}
 
 func book(ctx context.Context, x *execution) (err error) {
-	o := query.BookOptions{Depth: int(x.args.number("levels")), Records: recordKinds[x.args["records"]]}
+	o := query.BookOptions{Depth: int(x.args.number("levels")), Records: recordKinds[x.args["records"]],
+		IgnoreVenue: x.args.flag("ignore_venue")}
 	if o.Records != query.Requests && x.hasField("venue_seq") {
 		o.Left = shapes.KindLeft
 	}
@@ -131,6 +135,9 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 		x.note("%s about orders that the journal doesn't have: they rested before it began",
 			units.Plural(unknown, "record"))
 	}
+	if unknown > 0 && venues > 1 {
+		x.note("if the records of one order have different venues, use --ignore-venue")
+	}
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
@@ -154,7 +161,8 @@ func useCheckpoints(x *execution, o *query.BookOptions) {
 	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
 		return
 	}
-	key := trackKey{x.view.ID, fmt.Sprint(x.holds, o.Records, o.Amendments, snap.Dropped()), x.args.flag("partial")}
+	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped())
+	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {
 		o.From = saved.BookCheckpoint

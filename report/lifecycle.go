@@ -19,6 +19,9 @@ field order is the id ORDER, and those of the stream FILLS that name it as
 taker or maker. filled is the quantity of its fills up to there. If FILLS has
 none, it counts the executions in ORDERS, hidden ones included.
 
+--where selects among the records of ORDERS, as in 'venue == 2' if several
+venues use the same id.
+
 ` + amendmentsHelp + `
 
 ` + partialHelp,
@@ -28,6 +31,7 @@ none, it counts the executions in ORDERS, hidden ones included.
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
 		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
+		{Name: "where", Type: Expression, Help: "only records of ORDERS for which this `condition` holds"},
 		amendmentsParam, partialParam, rawParam,
 	},
 	check: func(a Args) error {
@@ -64,6 +68,24 @@ func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
 	return "", invalid("%.40q is no order's number, which is a whole number from 0", id)
 }
 
+// noteVenues warns if the records of the stream of orders may be those of several venues' orders.
+func (x *execution) noteVenues(events []query.Event) {
+	field, ok := x.schema.Index("venue")
+	if !ok {
+		return
+	}
+	from, venues := x.schema.Offset(field), map[string]bool{}
+	for _, e := range events {
+		if !e.Fill {
+			venues[string(e.Record[from:][:x.schema.Field(field).Kind.Size()])] = true
+		}
+	}
+	if len(venues) > 1 {
+		x.note("%d venues have records with this id, which may be different orders; --where venue==N shows one",
+			len(venues))
+	}
+}
+
 func lifecycle(ctx context.Context, x *execution) error {
 	columns, err := printing.EventColumns(x.schema)
 	if err != nil {
@@ -96,10 +118,15 @@ func lifecycle(ctx context.Context, x *execution) error {
 	if o.Name, err = x.orderName(o); err != nil {
 		return err
 	}
-	events, err := query.Lifecycle(ctx, x.from(x.view), fills, x.args.number("order"), o)
+	orders, err := x.selection(ctx)
 	if err != nil {
 		return err
 	}
+	events, err := query.Lifecycle(ctx, orders, fills, x.args.number("order"), o)
+	if err != nil {
+		return err
+	}
+	x.noteVenues(events)
 	amendments.note(ctx, cmp.Or(fills, x.from(x.view)))
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))

@@ -39,9 +39,9 @@ var flagClasses = map[string]string{
 	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/" + rangeFlagNames,
-	"book":      "memory amendments levels quotes records opening/ save/ partial output/" + rangeFlagNames,
+	"book":      "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
-	"lifecycle": "memory amendments partial output/ max-staleness" + listingFlagNames,
+	"lifecycle": "memory amendments where partial output/ max-staleness" + listingFlagNames,
 	"latest":    "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":      "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "memory key compare ignore right-where partial output/ since until where max-staleness" +
