@@ -82,11 +82,11 @@ func (r *bufferReader) open(mem *budget, b *batch, index int) error {
 		return err
 	}
 	r.in, r.left = io.NewSectionReader(b.body, at+8, size-8), int64(le.Uint64(head))
-	switch {
-	case r.left == -1: // stored as it is
+	switch r.left {
+	case -1: // stored as it is
 		r.left = size - 8
 		return nil
-	case r.left == 0:
+	case 0:
 		return nil
 	}
 	return r.decompress(b, head[8:])

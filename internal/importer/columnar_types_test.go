@@ -45,7 +45,7 @@ func importContent(t *testing.T, dir string, s Settings, content []byte) (string
 }
 
 func arrayOf(t arrow.DataType, values string) arrow.Array {
-	a, _, err := array.FromJSON(memory.DefaultAllocator, t, strings.NewReader(values), array.WithUseNumber())
+	a, _, err := array.FromJSON(memory.DefaultAllocator, t, strings.NewReader(values))
 	return orFail(a, err)
 }
 
