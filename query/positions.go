@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"time"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
@@ -38,6 +39,9 @@ type PositionOptions struct {
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
 	// reverse where the records are stored newest first. Fills that are out of order are sorted in memory.
 	ByTime bool
+	// Tolerance lets a fill keep its place with ByTime if it is at most so much older than the one before it
+	// in its position. It does not apply where the records are stored newest first.
+	Tolerance time.Duration
 	// Order, if not nil, is filled in with ByTime.
 	Order *FillOrder
 	// Opening are the positions to begin with; the records before its Seq are not
@@ -105,10 +109,12 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if p.edits, err = p.q.withHistory().amend(ctx, o.Amendments, p.fields, o.Opening); err != nil {
 		return nil, err
 	}
-	line := newTimeline(len(q.snapshots()))
+	line := p.q.newTimeline()
 	err = p.edits.replay(ctx, p.all, p.fields, func(r *tradeRun) error {
 		if o.ByTime {
-			line.observe(r, r.cols[a.time])
+			if err := line.observe(r, r.cols[a.time]); err != nil {
+				return err
+			}
 		}
 		return a.add(r)
 	})

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
@@ -20,95 +20,57 @@ var ErrOpeningLate = errors.New("query: the opening includes later fills")
 // FillOrder describes the times of the fills that Positions has read.
 type FillOrder struct {
 	Latest    int64 // the highest ts, or Opening.Latest if that is higher
-	Reordered int   // positions whose fills were not stored in time order
-}
-
-// A timeline follows the direction of time in each snapshot.
-type timeline struct {
-	earliest, latest int64
-	last             int64
-	unsorted         bool
-	trends           []trend
-}
-
-// A trend is the direction of time in one snapshot.
-type trend struct {
-	last    int64
-	begun   bool
-	balance int  // steps forward minus steps back
-	falling bool // the records are newest first here
-	against int  // consecutive steps against falling
-}
-
-// turnSteps is the number of consecutive steps that show a change of direction, and not a late record.
-const turnSteps = 3
-
-func newTimeline(snapshots int) *timeline {
-	return &timeline{earliest: math.MaxInt64, latest: math.MinInt64, last: math.MinInt64,
-		trends: make([]trend, snapshots)}
-}
-
-func (t *timeline) observe(r *tradeRun, times []int64) {
-	for i, ts := range times {
-		t.earliest, t.latest = min(t.earliest, ts), max(t.latest, ts)
-		t.unsorted, t.last = t.unsorted || ts < t.last, ts
-		trend := &t.trends[r.rows.Stream(r.first+i)]
-		if trend.begun {
-			trend.balance += cmp.Compare(ts, trend.last)
-		}
-		trend.last, trend.begun = ts, true
-	}
-}
-
-// restart returns trends for another pass, which start in each snapshot's main direction.
-func (t *timeline) restart() []trend {
-	trends := make([]trend, len(t.trends))
-	for i := range trends {
-		trends[i].falling = t.trends[i].balance < 0
-	}
-	return trends
-}
-
-// step moves to the next record, and reports whether records with its time are stored newest first.
-func (t *trend) step(ts int64) bool {
-	if t.begun && ts != t.last {
-		if t.against++; ts < t.last == t.falling {
-			t.against = 0
-		} else if t.against == turnSteps {
-			t.falling, t.against = !t.falling, 0
-		}
-	}
-	t.last, t.begun = ts, true
-	return t.falling
+	Reordered int   // positions whose fills were not stored in time order, and were sorted
+	Tolerated int   // other positions with fills that are late within PositionOptions.Tolerance
 }
 
 // A timedLeg is a trade from the view of one party.
 type timedLeg struct {
 	account, instrument, px, qty int64
 	ts                           int64
-	rank                         int64 // orders equal times
+	rank                         int64 // orders equal times; negative where the newest records are first
 }
 
 // A holdingTimes is what is known about the order of one holding's fills.
 type holdingTimes struct {
-	opened, last int64 // the latest time in the opening, and since
+	opened, last int64 // the latest time in the opening, and the time at which the last fill counts
 	inOpening    bool
 	seen         bool
 	unsorted     bool
+	tolerated    bool
+}
+
+// countsAt returns the time at which the holding's next fill counts. One that is late within the
+// tolerance keeps its place.
+func (h *holdingTimes) countsAt(l timedLeg, tolerance uint64) int64 {
+	last := h.last
+	if !h.seen {
+		last = h.opened
+	}
+	if (h.seen || h.inOpening) && l.rank > 0 && l.ts < last && uint64(last-l.ts) <= tolerance {
+		h.tolerated = true
+		return last
+	}
+	return l.ts
 }
 
 // A reordering books the fills of some holdings by time. Only those fills are held in memory.
 type reordering struct {
 	*positionRun
-	line     *timeline
-	keys     *keytable.Table
-	holdings []holdingTimes
-	unsorted int
+	line      *timeline
+	keys      *keytable.Table
+	holdings  []holdingTimes
+	unsorted  int
+	tolerance uint64 // in the stream's unit
 }
 
 // inTimeOrder returns a, which was booked by sequence number, or else accounts that are booked by time.
 func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, line *timeline) (*accounts, error) {
 	r := &reordering{positionRun: p, line: line, keys: keytable.New(2, nil, a.mem)}
+	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
+	if err := line.end(); err != nil {
+		return nil, err
+	}
 	overlaps, err := r.readOpening(ctx, a)
 	if err == nil && (overlaps || line.unsorted) {
 		err = r.eachLeg(ctx, a, r.check)
@@ -117,7 +79,12 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, line *timeli
 		a, err = r.book(ctx)
 	}
 	if err == nil && p.o.Order != nil {
-		order := FillOrder{line.latest, r.unsorted}
+		order := FillOrder{Latest: line.latest, Reordered: r.unsorted}
+		for _, h := range r.holdings {
+			if h.tolerated && !h.unsorted {
+				order.Tolerated++
+			}
+		}
 		if p.o.Opening != nil && p.o.Opening.Latest != 0 {
 			order.Latest = max(order.Latest, p.o.Opening.Latest)
 		} else if line.earliest > line.latest {
@@ -134,6 +101,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 	if o == nil || earliest > r.line.latest || o.Latest != 0 && o.Latest <= earliest {
 		return false, nil
 	}
+	harmless := uint64(o.Latest-earliest) <= r.tolerance && !r.line.anyFalling()
 	for i, v := range r.q.snapshots() {
 		included := func(p Pred) *Query {
 			return From(v).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
@@ -141,9 +109,9 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 		}
 		err := new(tradeEdits).replay(ctx, included(Gt("ts", earliest)), r.fields, func(run *tradeRun) error {
 			overlaps = true
-			return a.timedLegs(run, make([]trend, 1), 0, r.noteOpened)
+			return a.timedLegs(run, func(int) bool { return false }, 0, r.noteOpened)
 		})
-		if err == nil && o.Latest != 0 && v.Oldest() > v.First() {
+		if err == nil && o.Latest != 0 && !harmless && v.Oldest() > v.First() {
 			err = checkSurvives(ctx, included(Le("ts", earliest)))
 		}
 		if err != nil {
@@ -187,12 +155,13 @@ func (r *reordering) holding(l timedLeg) (_ *holdingTimes, err error) {
 // check marks the holding of a leg that is out of order.
 func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	h, err := r.holding(l)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	switch l.ts = h.countsAt(l, r.tolerance); {
 	case h.inOpening && l.ts < h.opened:
 		return fmt.Errorf("%w of the same position than record %d", ErrOpeningLate, seq)
-	case h.seen && !h.unsorted && (l.ts < h.last || l.ts == h.last && l.rank < 0):
+	case h.seen && !h.unsorted && (l.ts < h.last || l.ts == h.last && l.rank < 0 && !r.line.doubtful()):
 		h.unsorted = true
 		r.unsorted++
 	}
@@ -206,12 +175,17 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i := range r.holdings {
+		r.holdings[i].seen = false
+	}
 	var held []timedLeg
 	err = r.eachLeg(ctx, a, func(_ stream.Seq, l timedLeg) error {
 		h, err := r.holding(l)
 		if err != nil || !h.unsorted {
 			return cmp.Or(err, a.addLeg(l))
 		}
+		l.ts = h.countsAt(l, r.tolerance)
+		h.last, h.seen = l.ts, true
 		if held, err = budget.Grow(a.mem, held, 1); err == nil {
 			held = append(held, l)
 		}
@@ -228,23 +202,24 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 
 // eachLeg reads the fills again. The first pass has reported what is missing.
 func (r *reordering) eachLeg(ctx context.Context, a *accounts, visit func(stream.Seq, timedLeg) error) error {
-	q, trends, count := *r.all, r.line.restart(), int64(0)
+	q, falling, count := *r.all, r.line.replay(), int64(0)
 	if q.missing != nil {
 		q.OnMissing(func(*stream.DroppedError) {})
 	}
 	return r.edits.replay(ctx, &q, r.fields, func(run *tradeRun) error {
 		first := count
 		count += int64(len(run.cols[0]))
-		return a.timedLegs(run, trends, first, visit)
+		return a.timedLegs(run, falling, first, visit)
 	})
 }
 
 // timedLegs visits the legs of a run, which follows count other records.
-func (a *accounts) timedLegs(r *tradeRun, trends []trend, count int64, visit func(stream.Seq, timedLeg) error) error {
+func (a *accounts) timedLegs(r *tradeRun, falling func(snapshot int) bool, count int64,
+	visit func(stream.Seq, timedLeg) error) error {
 	makers, err := a.makersOf(r)
 	for i := 0; i < len(r.cols[0]) && err == nil; i++ {
 		l := timedLeg{account: r.cols[3][i], px: r.cols[0][i], ts: r.cols[a.time][i], rank: count + int64(i) + 1}
-		if trends[r.rows.Stream(r.first+i)].step(l.ts) {
+		if falling(r.rows.Stream(r.first + i)) {
 			l.rank = -l.rank
 		}
 		if a.instrument >= 0 {

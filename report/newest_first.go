@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -27,6 +28,18 @@ func (x *execution) noteNewestFirst() {
 		return err == nil && lastErr == nil && schema.Time(last) < schema.Time(first)
 	}) {
 		x.note("the newest records are first, so these are not the latest in time; use --order time")
+	}
+}
+
+// noteFillOrder reports the positions whose result depends on --order, unless that was given.
+func (x *execution) noteFillOrder(o query.FillOrder) {
+	if o.Reordered > 0 && !x.args.has("order") {
+		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
+			units.Plural(uint64(o.Reordered), "position"))
+	}
+	if o.Tolerated > 0 {
+		x.note("the fills of %s are up to a minute out of time order, and count as stored; --order time sorts them",
+			units.Plural(uint64(o.Tolerated), "position"))
 	}
 }
 

@@ -9,9 +9,9 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
 	"example.com/ledger/query"
 )
 
@@ -27,7 +27,8 @@ fills need the fields px, qty, side and an account.
   average   it closes at the average cost
 
 The fills of a position count in the order of ts, even if the newest are stored
-first. --order seq takes them as they are stored. Without a field side, a
+first. One that is at most a minute late keeps its place, unless --order time is
+given. --order seq takes all as they are stored. Without a field side, a
 negative quantity is a sale.
 
 ` + amendmentsHelp + `
@@ -43,7 +44,7 @@ record busts or corrects a trade that the file includes.`,
   ledgerctl positions data/trades --opening monday.json --save tuesday.json`,
 	Params: slices.Concat([]Param{
 		choice("method", "the cost `method`, fifo or average (fifo)", "fifo", "average"),
-		choice("order", "time or seq: the `order` in which fills count (time)", "time", "seq"),
+		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the account that came in"},
 		{Name: "maker", Type: Field, Help: "the `field` with the account that rested (maker_acct if there is one)"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`"},
@@ -71,7 +72,10 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	}
 	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save"),
 		Dictionary: names, ByTime: x.args["order"] != "seq"}
-	saved.ByTime, o.Order = o.ByTime, new(query.FillOrder)
+	if !x.args.has("order") {
+		o.Tolerance = time.Minute // the clocks of a feed's sources differ
+	}
+	saved.ByTime, saved.Tolerance, o.Order = o.ByTime, int64(o.Tolerance), new(query.FillOrder)
 	if saved.Method == "average" {
 		o.Method, o.Lots = query.AverageCost, false
 	}
@@ -104,10 +108,8 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	} else if err != nil {
 		return nil, err
 	}
-	if saved.Latest = o.Order.Latest; o.Order.Reordered > 0 && !x.args.has("order") {
-		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
-			units.Plural(uint64(o.Order.Reordered), "position"))
-	}
+	saved.Latest = o.Order.Latest
+	x.noteFillOrder(*o.Order)
 	x.noteUnnamedMakers(ctx, names, o.Opening)
 	if amendments.note(ctx, q); x.args.flag("save") {
 		err = savePositions(x, saved, list)
@@ -126,8 +128,8 @@ func positions(ctx context.Context, x *execution) error {
 		columns[i].Kind = 0 // a sum can exceed its field's kind
 	}
 	symbol, keys := x.symbolColumn()
-	if !x.hasField("side") {
-		x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
+	if err := x.checkSigns(ctx); err != nil {
+		return err
 	}
 	x.noteMixedKinds()
 	names, err := x.accountNames(ctx)

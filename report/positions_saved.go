@@ -11,6 +11,7 @@ import (
 	"iter"
 	"reflect"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/query"
@@ -30,6 +31,8 @@ type savedPositions struct {
 	Amended bool `json:"amended,omitempty"`
 	// ByTime means that fills counted in the order of ts. Older releases took them as stored.
 	ByTime bool `json:"by_time,omitempty"`
+	// Tolerance is that of query.PositionOptions, in nanoseconds.
+	Tolerance int64 `json:"tolerance,omitempty"`
 	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
 	Accounts []string `json:"accounts,omitempty"`
 	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
@@ -138,8 +141,13 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	if s.Amended {
 		was.Amendments.Mode = query.ApplyAmendments
 	}
-	if was.ByTime = s.ByTime; s.ByTime != o.ByTime && s.Amended == o.Amendments.Mode.Applies(x.schema) {
+	was.ByTime, was.Tolerance = s.ByTime, time.Duration(s.Tolerance)
+	otherOrder := was.ByTime != o.ByTime || was.Tolerance != o.Tolerance
+	if otherOrder && s.Amended == o.Amendments.Mode.Applies(x.schema) {
 		problem = "counts fills in another order; change --order, or"
+		if !s.ByTime {
+			problem = "counts fills in another order, as they are stored; give --order seq, or"
+		}
 	}
 	byCode := s.Accounts == nil && slices.ContainsFunc(s.Positions, n.conflict)
 	if byCode {
@@ -154,7 +162,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		if !differ && s.Amended != o.Amendments.Mode.Applies(x.schema) {
 			differ, err = q.HasAmendments(ctx)
 		}
-		if differ || err == nil && o.ByTime && !s.ByTime && unsorted(snap) {
+		if differ || err == nil && o.ByTime && otherOrder && unsorted(snap) {
 			differ, err = positionsDiffer(ctx, q, was, o)
 		}
 		switch mem.Reset(); {

@@ -44,11 +44,30 @@ func (x *execution) checkSideNumbers(ctx context.Context) error {
 		return nil
 	}
 	seq, side, unknown := x.findLast(ctx, query.And(x.holds, query.Ne("side", int(shapes.Sell))), "side")
-	if _, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side"); !unknown || !sells {
+	if !unknown {
+		return nil
+	}
+	if _, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side"); !sells {
+		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
 		return nil
 	}
 	return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
 		"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where 'side in [0, 1]'", seq, side)
+}
+
+// checkSigns lets the sign of qty stand for a missing side only if some quantity is negative. Otherwise
+// the sides are probably in another field, or were not imported.
+func (x *execution) checkSigns(ctx context.Context) error {
+	if i, ok := x.schema.Index("qty"); !ok || x.hasField("side") || !x.schema.Field(i).Kind.Signed() {
+		return nil
+	}
+	_, _, signed := x.findLast(ctx, query.Lt("qty", 0), "qty")
+	if _, _, found := x.findLast(ctx, query.Gt("qty", 0), "qty"); found && !signed && !x.args.has("opening") {
+		return invalid("there is no field side and no negative quantity, so all fills would be purchases; " +
+			"import the file with --map side=COLUMN:side, or with --signed-qty if they are")
+	}
+	x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
+	return nil
 }
 
 // checkVolume refuses quantities whose sign stands for the side, because sales would reduce the volume.

@@ -21,9 +21,10 @@ type binding struct {
 	from, other int // columns; −1 for none
 	field       int // or timeField
 	convert     convert
-	same        int   // the binding that has read the same times from the same cells; −1 for none
-	empty       bool  // an empty cell stands for
-	emptyValue  int64 // this
+	same        int      // the binding that has read the same times from the same cells; −1 for none
+	empty       bool     // an empty cell stands for
+	emptyValue  int64    // this
+	instead     *binding // fills the field where the cell is empty; may be nil
 }
 
 // A boundFilter is a Filter whose column is found.
@@ -98,8 +99,11 @@ func (b *binder) rules(rules []Rule, p Preset) (err error) {
 	if _, json := b.r.table.(*jsonTable); json {
 		b.used[slices.Index(b.columns, seqColumn)] = true
 	}
+	if p.SignedQty {
+		err = b.bindMissingSide()
+	}
 	b.bindSign(p.SignedQty)
-	return nil
+	return err
 }
 
 // rule binds one rule. One whose field the stream lacks, and need not have, is passed
@@ -130,7 +134,7 @@ func (b *binder) rule(rule Rule, p Preset) error {
 	}
 	if text, ok := p.Empty[rule.To]; ok {
 		if next.empty = true; text != "" {
-			if next.emptyValue, err = next.convert(text, ""); err != nil {
+			if next.emptyValue, err = r.env.emptyValue(next.convert, text); err != nil {
 				return fmt.Errorf("an empty %s can't stand for %q: %w", rule.To, text, err)
 			}
 		}

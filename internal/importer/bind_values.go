@@ -55,13 +55,28 @@ func withSignedSide(rules []Rule) ([]Rule, error) {
 	return append(rules, Rule{To: values.SideField, From: rules[qty].From, As: Sign(), Must: true}), nil
 }
 
+// bindMissingSide takes the side from the sign of the quantity in the rows that have none.
+func (b *binder) bindMissingSide() error {
+	i, k := b.find(values.SideField), b.find(values.QuantityField)
+	if i < 0 || k < 0 || b.r.bindings[i].empty || b.r.bindings[k].from < 0 {
+		return nil
+	}
+	side, qty := &b.r.bindings[i], b.r.bindings[k]
+	b.r.env.origin = b.origin(qty.rule)
+	sign, err := Sign().bind(&b.r.env, b.r.schema.Field(side.field))
+	side.instead = &binding{rule: qty.rule, from: qty.from, other: -1, field: side.field, convert: sign, same: -1}
+	return err
+}
+
+// find returns the index of the binding that fills a field, or -1.
+func (b *binder) find(field string) int {
+	return slices.IndexFunc(b.r.bindings, func(b binding) bool { return b.rule.To == field })
+}
+
 // bindSign makes a negative quantity positive if its row is a sale, and an error if it is not. Next to a
 // side that is given as a number, it is stored as it is unless always is set.
 func (b *binder) bindSign(always bool) {
-	find := func(field string) int {
-		return slices.IndexFunc(b.r.bindings, func(b binding) bool { return b.rule.To == field })
-	}
-	i, k := find(values.SideField), find(values.QuantityField)
+	i, k := b.find(values.SideField), b.find(values.QuantityField)
 	if i < 0 || k < 0 || b.r.env.dict.Has(values.SideField) {
 		return
 	}
@@ -70,19 +85,20 @@ func (b *binder) bindSign(always bool) {
 		return
 	}
 	b.r.env.origin = b.origin(qty.rule)
-	parser, from, plain := b.r.env.parser(b.r.schema.Field(qty.field), false), b.r.env.origin, qty.convert
+	parser, column, plain := b.r.env.parser(b.r.schema.Field(qty.field), false), b.r.env.origin, qty.convert
 	qty.other = side.from
 	qty.convert = func(text, sideText string) (int64, error) {
 		if text != "" && text[0]-'0' <= 9 && text[len(text)-1]-'0' <= 9 {
 			return plain(text, "")
 		}
+		from := b.r.env.numberOrigin(column)
 		if sign, err := parser.Sign(text, from); err != nil || sign != shapes.Sell ||
 			!always && side.rule.As.listed && codetext.IsDigits(sideText) {
 			return plain(text, "")
 		}
 		v, _, err := parser.Magnitude(text, from)
-		if err != nil {
-			return 0, err
+		if err != nil || sideText == "" && side.from >= 0 && side.instead != nil {
+			return v, err
 		}
 		code := side.emptyValue
 		if sideText != "" || !side.empty {
@@ -94,10 +110,23 @@ func (b *binder) bindSign(always bool) {
 	}
 }
 
+// emptyValue converts the value of --empty. A number is spelled as in the file, or else with a point.
+func (e *env) emptyValue(c convert, text string) (int64, error) {
+	v, err := c(text, "")
+	if err != nil && e.numbers.Decimal != "" {
+		e.unquoted = true
+		defer func() { e.unquoted = false }()
+		if v, other := c(text, ""); other == nil {
+			return v, nil
+		}
+	}
+	return v, err
+}
+
 // rules returns the rules of the input's values.
 func (e *env) rules() values.Rules {
 	return values.Rules{Numbers: e.numbers, Round: e.round, Zone: e.times.Zone, Date: e.times.Date,
-		Fold: e.times.Fold, Rounded: e.tally}
+		Fold: e.times.Fold, Rounded: e.tally, DoubtPoint: e.doubt}
 }
 
 // parser returns the parser of the column that is being bound. If the field has strings, so has the
@@ -108,4 +137,13 @@ func (e *env) parser(f schema.Field, text bool) *values.Parser {
 		target.Dictionary, target.Learn = composing{e.dict, e}, true
 	}
 	return values.NewParser(f, e.rules(), target)
+}
+
+// numberOrigin adds to the origin of a column of numbers what is known about the current cell. The
+// separators of the flags do not apply to an unquoted JSON number.
+func (e *env) numberOrigin(from values.Origin) values.Origin {
+	if e.unquoted {
+		return from | values.Typed
+	}
+	return from
 }

@@ -35,8 +35,10 @@ type convert func(text, other string) (int64, error)
 // An env is what conversions know besides their cells: one for each input.
 type env struct {
 	numbers  Numbers
+	doubt    bool // see values.Rules.DoubtPoint
 	round    bool
 	origin   values.Origin  // of the column that is being bound
+	unquoted bool           // the current cell is an unquoted JSON number
 	tally    *atomic.Uint64 // of rounded values, until the last row
 	times    walltime.Options
 	dict     *dictionary.Dictionary
@@ -62,7 +64,7 @@ func plainly(c convert) func(*env, schema.Field) (convert, error) {
 func Decimal() Conv {
 	return Conv{about: "decimal", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
 		p := e.parser(f, false)
-		parse := parsing(p, e.origin)
+		parse := e.parsing(p, e.origin)
 		if f.Name != values.SideField || p.HasStrings() || e.origin&values.Listing != 0 {
 			return parse, nil
 		}
@@ -78,8 +80,12 @@ func Decimal() Conv {
 }
 
 // parsing returns the conversion of a listed Conv.
-func parsing(p *values.Parser, from values.Origin) convert {
+func (e *env) parsing(p *values.Parser, column values.Origin) convert {
 	return func(text, seq string) (int64, error) {
+		from := column
+		if !p.HasStrings() {
+			from = e.numberOrigin(column)
+		}
 		switch {
 		case text == "":
 			return 0, errEmpty
@@ -96,7 +102,7 @@ func Integer() Conv {
 	return Conv{about: "integer", whole: true, bind: func(e *env, f schema.Field) (convert, error) {
 		p := e.parser(f, false)
 		if p.HasStrings() {
-			return parsing(p, e.origin), nil
+			return e.parsing(p, e.origin), nil
 		}
 		return func(text, _ string) (int64, error) {
 			if text == "" {
@@ -121,7 +127,7 @@ func ScaledUnless(scale uint8, column string, unless ...string) Conv {
 	c.bind = func(e *env, f schema.Field) (convert, error) {
 		steps := values.NewParser(schema.Field{Name: f.Name, Kind: schema.I64}, values.Rules{}, values.Target{})
 		rules := e.rules()
-		rules.Numbers = Numbers{}
+		rules.Numbers, rules.DoubtPoint = Numbers{}, false
 		decimal := values.NewParser(f, rules, values.Target{})
 		return func(text, other string) (int64, error) {
 			if column != "" && slices.Contains(unless, other) {
@@ -227,7 +233,7 @@ func Sign() Conv {
 			if text == "" {
 				return 0, errEmpty
 			}
-			side, err := p.Sign(text, from)
+			side, err := p.Sign(text, e.numberOrigin(from))
 			return int64(side), err
 		})(e, f)
 	}}
@@ -255,8 +261,10 @@ func Fixed(v int64) Conv {
 // the stream's dictionary has.
 func Constant(text string, as Conv) Conv {
 	return Conv{about: fmt.Sprintf("%q", text), key: text, bind: func(e *env, f schema.Field) (convert, error) {
-		e.origin = 0
+		numbers, doubt := e.numbers, e.doubt
+		e.origin, e.numbers, e.doubt = 0, Numbers{}, false // the separators are only those of the file
 		c, err := as.bind(e, f)
+		e.numbers, e.doubt = numbers, doubt
 		if err != nil {
 			return nil, err
 		}
@@ -271,7 +279,10 @@ func Text() Conv {
 		if f.Name == values.SideField && !e.dict.Has(f.Name) {
 			return Side().bind(e, f)
 		}
-		return parsing(e.parser(f, true), e.origin&^values.Typed), nil
+		if f.Scale > 0 && !e.dict.Has(f.Name) {
+			return nil, fmt.Errorf("%s is a decimal, and cannot hold strings; --set takes numbers such as 1.5", f.Name)
+		}
+		return e.parsing(e.parser(f, true), e.origin&^values.Typed), nil
 	}}
 }
 

@@ -19,9 +19,9 @@ import (
 	"example.com/ledger/internal/ctxio"
 )
 
-// windowMax limits the window of zstd and the dictionary of xz, in bytes. It is the limit of the zstd
-// command, and twice what xz -9 needs.
-const windowMax = 128 << 20
+// windowMax limits the window of zstd and the dictionary of xz, in bytes. Earlier releases read
+// zstd --long=29, which needs this much.
+const windowMax = 512 << 20
 
 var errWindow = fmt.Errorf("decompressing it needs a window of more than %d MiB: decompress it first", windowMax>>20)
 

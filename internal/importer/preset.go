@@ -70,6 +70,8 @@ type Preset struct {
 	SignedQty   bool              // the sign of qty gives the side
 	Empty       map[string]string // by field: what an empty cell stands for; "" is 0
 	Doc         string            // what a reader of the records should know
+
+	separators bool // the user has named a separator of Numbers
 }
 
 // Schema returns what a stream gets that is made for the preset.

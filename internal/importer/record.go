@@ -8,6 +8,7 @@ import (
 func (r *rowReader) record(rec []byte, cells []string) *RowError {
 	clear(rec)
 	typed, _ := r.table.(*columnarTable)
+	json, _ := r.table.(*jsonTable)
 	for i := range r.bindings {
 		b := &r.bindings[i]
 		var v int64
@@ -17,7 +18,10 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 		switch {
 		case b.from < 0 || b.same >= 0:
 		case typed == nil:
-			text = cells[b.from]
+			if text = cells[b.from]; text == "" && b.instead != nil {
+				b, text = b.instead, cells[b.instead.from]
+			}
+			r.env.unquoted = json != nil && json.pick.Numbers()[b.from]
 		default:
 			in := &typed.inputs[i]
 			if exact = in.shortcut != nil && in.exact[typed.at]; exact {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 )
@@ -79,6 +80,9 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 		r.src = closers{r.src, []func() error{c.Close, r.src.Close}}
 	}
 	r.steps = dictionary.NewSteps(r.schema, d)
+	if t, ok := r.table.(*csvTable); ok {
+		r.env.doubt = values.Doubts(t.Detected()) && !p.separators
+	}
 	err = r.bind(p)
 	if t, ok := r.table.(*csvTable); ok {
 		t.bound(r.bindings, r.filters)
@@ -157,7 +161,8 @@ func (r *rowReader) failed(err error) error {
 func (r *rowReader) refuse(wrong *RowError) error {
 	wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.table.row(), r.place(), shorten(wrong.Text)
 	var err error = wrong
-	if r.rejects != nil && !errors.Is(wrong.Err, walltime.ErrOrder) && // which is about all rows
+	_, unreadable := errors.AsType[*values.LookupError](wrong.Err)
+	if r.rejects != nil && !unreadable && !errors.Is(wrong.Err, walltime.ErrOrder) && // which is about all rows
 		!errors.Is(wrong.Err, dictionary.ErrUnverified) {
 		err = r.reject(wrong)
 	}

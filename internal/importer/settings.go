@@ -135,7 +135,7 @@ func (f *Settings) format(p Preset) (Preset, error) {
 	if p.Numbers, err = f.Numbers.Validated(); err != nil {
 		return p, err
 	}
-	p.Round, p.SignedQty = f.Round, f.SignedQty
+	p.Round, p.SignedQty, p.separators = f.Round, f.SignedQty, f.Numbers.Named()
 	if f.FileName != "" {
 		if p.FileName, err = FilePattern(f.FileName); err != nil {
 			return p, fmt.Errorf("--file-name: %w", err)

@@ -44,6 +44,9 @@ func TestWindowLimits(t *testing.T) {
 	if _, err := decompressAll(good[:len(good)-3]); err == nil {
 		t.Error("a truncated file is accepted")
 	}
+	if got, err := decompressAll([]byte{0x28, 0xb5, 0x2f, 0xfd, 0, (28 - 10) << 3, 9, 0, 0, 'a'}); string(got) != "a" {
+		t.Errorf("zstd --long=28: %q, %v", got, err)
+	}
 	large := compressXZ(content, xz.WriterConfig{})
 	large[16] = 40 // the dictionary of the first block: 4 GiB
 	binary.LittleEndian.PutUint32(large[20:], crc32.ChecksumIEEE(large[12:20]))

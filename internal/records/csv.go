@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/values"
 )
 
 // csvSource reads CSV: a header names the columns, in any order.
@@ -115,7 +116,11 @@ func (c *csvSource) header() error {
 	}
 	c.columns = columns
 	c.in.LastRequired = c.in.LastRequired && columns[len(columns)-1] != columnSeq
-	return nil
+	if o := c.b.o; values.Doubts(c.in.Detected()) && !o.Separators {
+		o.DoubtPoint = true
+		c.b.convert, err = newConverter(c.b.s, o)
+	}
+	return err
 }
 
 func (c *csvSource) record(rec []byte, cells []string) error {

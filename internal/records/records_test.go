@@ -296,7 +296,7 @@ func TestTexts(t *testing.T) {
 	for in, want := range map[string]string{
 		"1,2,3,buy":  "1 200 3 1",
 		"1,2,3,7":    "1 200 3 2", // a text first
-		"1,2,3,8":    `line 2: side: the stream's dictionary has no "8"; use --learn side`,
+		"1,2,3,8":    `line 2: side: the stream's dictionary has no "8"; use --learn side, and --raw-values takes codes`,
 		"1,2,3,sell": `line 2: side: the stream's dictionary has no "sell"; use --learn side`,
 		"1,2,x,buy":  `line 2: not a decimal number: "x", for qty`,
 		"1,x,3,buy":  `line 2: not a decimal number: "x", for px`,
@@ -321,3 +321,5 @@ func TestTexts(t *testing.T) {
 		t.Errorf("raw values: %q, %v", got, err)
 	}
 }
+
+func (texts) Err() error { return nil }

@@ -79,6 +79,14 @@ type reading struct {
 // Titles returns the number of rows that ReadHeader skipped above the header.
 func (c *CSV) Titles() int { return len(c.titles) }
 
+// Detected returns the delimiter that ReadHeader has found, or "" if it was given.
+func (c *CSV) Detected() string {
+	if c.o.Delimiter != "" {
+		return ""
+	}
+	return c.delimiters[0]
+}
+
 // ReadHeader finds the delimiter and returns the header, or nil if an optional one is missing. If no row is
 // the required header, it returns the most similar one and found is false. Input without rows is io.EOF.
 func (c *CSV) ReadHeader() (header []string, found bool, err error) {

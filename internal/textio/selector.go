@@ -19,6 +19,7 @@ type Selector struct {
 	unwrap  bool    // paths began with []
 	json    jsonValue
 	cells   []string // of the value
+	numbers []bool   // by cell: it is an unquoted number
 	rows    []jsontext.Value
 	pending bool // the value is a row that Next has not returned yet
 }
@@ -27,7 +28,7 @@ type Selector struct {
 // elements of a list, as data[].price does, each element is a row; the other paths are
 // the same for all of them.
 func NewSelector(paths []string) (*Selector, error) {
-	s := &Selector{outer: newBranch(), cells: make([]string, len(paths))}
+	s := &Selector{outer: newBranch(), cells: make([]string, len(paths)), numbers: make([]bool, len(paths))}
 	for i, text := range paths {
 		p, err := parsePath(text)
 		if err != nil {
@@ -90,6 +91,10 @@ func (s *Selector) Next(cells []string) (ok bool, err error) {
 	return true, s.walk(row, s.inner, cells)
 }
 
+// Numbers tells for each cell of the current row that is not empty whether it is an unquoted number.
+// The slice is always the same.
+func (s *Selector) Numbers() []bool { return s.numbers }
+
 // walk takes from one value, which is all that text holds.
 func (s *Selector) walk(text []byte, b *branch, cells []string) error {
 	s.json.begin(text)
@@ -108,6 +113,7 @@ func (s *Selector) value(b *branch, cells []string) (err error) {
 	case b.each:
 		return s.elements(kind)
 	case b.cell >= 0:
+		s.numbers[b.cell] = kind == '0'
 		cells[b.cell], err = s.json.scalar()
 		return err
 	case kind == '{' && b.members != nil:

@@ -19,15 +19,17 @@ type quick struct {
 	max    int64 // of the field's kind
 	signed bool
 	point  byte
+	doubt  bool // three decimals are suspect, because the field has fewer
 }
 
-func newQuick(f schema.Field, n Numbers) quick {
+func newQuick(f schema.Field, r Rules) quick {
 	bits := 8 * f.Kind.Size()
 	if f.Kind.Signed() || bits == 64 {
 		bits--
 	}
-	q := quick{scale: int(f.Scale), max: int64(uint64(1)<<bits - 1), signed: f.Kind.Signed(), point: '0'}
-	if point := cmp.Or(n.Decimal, "."); len(point) == 1 {
+	q := quick{scale: int(f.Scale), max: int64(uint64(1)<<bits - 1), signed: f.Kind.Signed(), point: '0',
+		doubt: r.DoubtPoint && f.Scale < 3}
+	if point := cmp.Or(r.Numbers.Decimal, "."); len(point) == 1 {
 		q.point = point[0]
 	}
 	return q
@@ -48,7 +50,7 @@ func (q *quick) parse(text string) (v int64, ok bool) {
 	}
 	missing := q.scale
 	if i < len(text) {
-		if text[i] != q.point || i == 0 || i >= floatDigits {
+		if text[i] != q.point || i == 0 || i >= floatDigits || q.doubt && len(text) == i+4 {
 			return 0, false
 		}
 		for i++; i < len(text); i++ {
@@ -92,6 +94,10 @@ func (p *Parser) numeral(text string, from Origin) (numeral, error) {
 	d, ok := format.split(text)
 	if !ok {
 		return d, format.notNumber(text, p.field)
+	}
+	if p.quick.doubt && d.mayBeGrouped() {
+		return d, fmt.Errorf("%s: the point in %.40q may separate thousands in a file with semicolons; "+
+			"give --decimal . or else --decimal , --thousands .", p.field.Name, text)
 	}
 	return d, nil
 }

@@ -57,11 +57,15 @@ type Rules struct {
 	Date      string
 	Fold      walltime.Fold
 	Rounded   *atomic.Uint64 // counts the values that Round has changed; may be nil
+
+	Separators bool // the user has named a separator, if only the default one
+	DoubtPoint bool // the point of 1.000 may separate thousands: see Doubts
 }
 
 // Rules validates the options for records of schema s that are appended as they arrive.
 func (o Options) Rules(s *schema.Schema) (r Rules, err error) {
-	r = Rules{Round: o.Round, SignedQty: o.SignedQty, Date: o.Date, Rounded: new(atomic.Uint64)}
+	r = Rules{Round: o.Round, SignedQty: o.SignedQty, Date: o.Date, Rounded: new(atomic.Uint64),
+		Separators: o.Named()}
 	if r.Numbers, err = o.Validated(); err != nil {
 		return r, err
 	}
@@ -83,6 +87,10 @@ func (o Options) Rules(s *schema.Schema) (r Rules, err error) {
 	}
 	return r, nil
 }
+
+// Doubts reports whether a point may separate thousands in CSV with this detected delimiter. Spreadsheets
+// write semicolons where the decimal separator is a comma.
+func Doubts(detected string) bool { return detected == ";" }
 
 // LoadZone returns the time zone with that name, or nil if the name is empty.
 func LoadZone(name string) (zone *time.Location, err error) {

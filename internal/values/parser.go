@@ -53,7 +53,7 @@ type Target struct {
 // NewParser returns the parser of a field. The field has strings if the target has some or learns them.
 // The exception is side, which gets no first string because queries need its standard codes.
 func NewParser(f schema.Field, r Rules, t Target) *Parser {
-	p := &Parser{field: f, rules: r, quick: newQuick(f, r.Numbers), hint: t.Hint,
+	p := &Parser{field: f, rules: r, quick: newQuick(f, r), hint: t.Hint,
 		amount: f.Scale > 0 || f.Name == QuantityField || f.Name == dictionary.PriceField,
 		named:  f.Scale == 0 && shapes.NamesOf(f.Name) != nil}
 	switch {

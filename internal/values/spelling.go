@@ -21,6 +21,9 @@ type Numbers struct {
 	Currency  bool   // a currency symbol may precede or follow a number
 }
 
+// Named reports whether a separator is given. Validated forgets that of a decimal point.
+func (n Numbers) Named() bool { return n.Decimal != "" || n.Thousands != "" }
+
 // Validated returns n in its normal form. It refuses separators that are ambiguous.
 func (n Numbers) Validated() (Numbers, error) {
 	if n.Decimal == "." {
@@ -119,6 +122,11 @@ func (n Numbers) joinGroups(whole string) (string, bool) {
 		}
 	}
 	return strings.Join(groups, ""), true
+}
+
+// mayBeGrouped reports whether the point of d would also fit as a separator of thousands.
+func (d numeral) mayBeGrouped() bool {
+	return len(d.fraction) == 3 && d.mark == "" && d.whole != "" && len(d.whole) <= 3 && d.whole[0] != '0'
 }
 
 // notNumber returns the error for a text that split refuses, with the flag that might settle it.

@@ -15,11 +15,28 @@ type Dictionary interface {
 	Number(field, text string) (uint64, bool)
 	Text(field string, code uint64) (string, bool)
 	Assign(field, text string) (uint64, error)
+	Err() error
 }
 
+// A LookupError means that the dictionary could not be read. It says nothing about the value.
+type LookupError struct {
+	Field string
+	Err   error
+}
+
+func (e *LookupError) Error() string {
+	return fmt.Sprintf("%s: cannot read the stream's dictionary: %v", e.Field, e.Err)
+}
+
+// Unwrap returns the cause.
+func (e *LookupError) Unwrap() error { return e.Err }
+
 const (
-	cachedMax  = 4096 // strings of one field
-	sampledMax = 4096 // strings that are examined to see whether a field has strings of digits
+	cachedMax = 4096 // strings of one field
+
+	// A server sends a field of up to examinedMax strings at once. In a larger one each costs a request,
+	// so only a sample shows whether it has strings of digits.
+	examinedMax, sampleSize = 2048, 16
 )
 
 // stringCodes converts the values of a field that has strings.
@@ -32,6 +49,17 @@ type stringCodes struct {
 }
 
 func (s *stringCodes) code(text string, from Origin) (int64, error) {
+	code, err := s.resolve(text, from)
+	if err == nil && code != 0 && from&Typed == 0 && !strings.HasPrefix(text, "(") {
+		return code, nil // the string was found or added
+	}
+	if failure := s.Dictionary.Err(); failure != nil { // a lookup that fails finds nothing
+		return 0, &LookupError{s.field.Name, failure}
+	}
+	return code, err
+}
+
+func (s *stringCodes) resolve(text string, from Origin) (int64, error) {
 	switch {
 	case text == "0" && from&Listing != 0:
 		return 0, nil
@@ -79,6 +107,9 @@ func (s *stringCodes) add(text string) (code uint64, err error) {
 	switch {
 	case !s.Learn && text == "0": // how every release prints, and feeders write, no value
 		return 0, nil
+	case !s.Learn && codetext.IsDigits(text) && text[0] != '0':
+		return 0, fmt.Errorf("%s: the stream's dictionary has no %.40q; %s, and --raw-values takes codes",
+			name, text, s.Hint)
 	case !s.Learn:
 		return 0, fmt.Errorf("%s: the stream's dictionary has no %.40q; %s", name, text, s.Hint)
 	}
@@ -137,7 +168,11 @@ func (s *stringCodes) typed(text string) (int64, error) {
 func (s *stringCodes) hasDigits() bool {
 	if s.digits == nil {
 		s.digits = new(false)
-		for code := min(s.Dictionary.Len(s.field.Name), sampledMax); code > 0 && !*s.digits; code-- {
+		size, step := s.Dictionary.Len(s.field.Name), 1
+		if size > examinedMax {
+			step = size/sampleSize + 1
+		}
+		for code := size; code > 0 && !*s.digits; code -= step {
 			text, _ := s.Dictionary.Text(s.field.Name, uint64(code))
 			*s.digits = codetext.IsDigits(text)
 		}

@@ -3,6 +3,7 @@ package values
 import (
 	"strings"
 
+	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
@@ -16,6 +17,7 @@ type Clock struct {
 	detect   bool // the format is auto
 	optional bool // 0 means no time
 	live     bool
+	counting bool // a bare number was in the stream's unit, so the later ones are too
 }
 
 // NewClock returns the clock of a file that is checked as a whole. Call End after its last row.
@@ -43,6 +45,9 @@ func (c *Clock) Parse(text, date string) (int64, error) {
 	if text == "0" && c.optional && c.detect {
 		return 0, nil
 	}
+	if c.counting && codetext.IsDigits(text) {
+		return units.ParseTime(text, c.unit)
+	}
 	ts, err := c.Read(text, date)
 	if err != nil && c.detect {
 		return c.fallBack(text, err)
@@ -63,6 +68,7 @@ func (c *Clock) fallBack(text string, cause error) (int64, error) {
 	case !c.live:
 		return 0, cause
 	case numeric && !strings.Contains(text, "."):
+		c.counting = text != "0"
 		return units.ParseTime(text, c.unit)
 	}
 	if ts, err := c.ReadDate(text); err == nil {

@@ -103,11 +103,11 @@ func TestTimes(t *testing.T) {
 		{Zone: "America/Havana", TimeFormat: "%Y%m%d"}: {"20241103": "2024-11-03T04:00:00Z"},
 		{Zone: "Pacific/Apia", TimeFormat: "date"}:     {"2011-12-30": "!skipped"},
 	} {
-		clock, err := values.NewLiveClock("ts", schema.Millisecond, rules(t, o))
-		if err != nil {
-			t.Fatal(err)
-		}
 		for text, want := range cases {
+			clock, err := values.NewLiveClock("ts", schema.Millisecond, rules(t, o))
+			if err != nil {
+				t.Fatal(err)
+			}
 			ts, err := clock.Parse(text, "")
 			check(t, text, time.UnixMilli(ts).UTC().Format(time.RFC3339Nano), err, want)
 		}
@@ -134,7 +134,7 @@ func TestStrings(t *testing.T) {
 		steps string // TEXT=WANT, in order
 	}{
 		{"0700 9988", false, 0,
-			"0700=1,0001=!no,1=!no,0=!(code 0),000=!no,1.0=!no,(code 0)=0,(code 9)=9,(code 2)=!9988"},
+			"0700=1,0001=!no,1=!no,0=0,000=!no,1.0=!no,(code 0)=0,(code 9)=9,(code 2)=!9988"},
 		{"0700", true, 0, "0001=2,1=3,0=4,000=5,1e3=6,1.0=7,1=3,1.23457E+15=!spreadsheet"},
 		{"0", true, values.Listing, "0=0,(string 0)=1,(code 2)=2,A=3,(code 2)=2"},
 		{"A B", false, values.Typed, "2=2,0=0,1.5=!no"},

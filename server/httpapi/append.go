@@ -7,11 +7,13 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -160,7 +162,7 @@ func (c *call) bodyFormat() (o records.Options, err error) {
 	case typeCSV, typeLines, typeJSON:
 		return c.textOptions()
 	case typeRows:
-		return records.Options{Raw: true}, c.refuseTextParams()
+		return records.Options{Raw: true}, c.refuseParams(slices.Concat(dialectParams, valueParams()))
 	default:
 		return o, &statusError{http.StatusUnsupportedMediaType, "content_type",
 			fmt.Errorf("Content-Type is %.80q; want %s, %s or %s", t, typeCSV, typeLines, typeRows)}
@@ -194,6 +196,9 @@ func bodyError(err error) error {
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
 		return err
+	}
+	if failure, ok := errors.AsType[*values.LookupError](err); ok {
+		return failure
 	}
 	if line, ok := errors.AsType[*records.LineError](err); ok {
 		return inParams(line)

@@ -3,19 +3,25 @@ package httpapi
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/records"
 	"example.com/ledger/internal/values"
 )
 
-// appendParams returns the parameters of an append. All but the first apply only to text.
+// dialectParams apply to any CSV, also of stored values.
+var dialectParams = []param{paramDelimiter, paramNoEscape}
+
+// appendParams returns the parameters of an append.
 func appendParams() []param {
-	params := []param{
-		{"raw", "boolean", "1: times, decimals and strings are the integers that are stored"},
-		{"learn", "string", "add unknown strings to the dictionary in these fields, as in sym,account"},
-		paramDelimiter, paramNoEscape,
-	}
+	raw := param{"raw", "boolean", "1: times, decimals and strings are the integers that are stored"}
+	return slices.Concat([]param{raw}, dialectParams, valueParams())
+}
+
+// valueParams returns the parameters that say how text spells values.
+func valueParams() []param {
+	params := []param{{"learn", "string", "add unknown strings to the dictionary in these fields, as in sym,account"}}
 	for _, p := range new(values.Options).Params() {
 		kind, help := "string", strings.ReplaceAll(p.Help, "`", "")
 		if p.Switch != nil {
@@ -28,9 +34,9 @@ func appendParams() []param {
 
 func flagParam(flag string) string { return strings.ReplaceAll(flag, "-", "_") }
 
-// refuseTextParams is for a body of stored values, to which these parameters would not apply.
-func (c *call) refuseTextParams() error {
-	for _, p := range appendParams()[1:] {
+// refuseParams is for a body of stored values, to which these parameters would not apply.
+func (c *call) refuseParams(params []param) error {
+	for _, p := range params {
 		if c.params.Get(p.name) != "" {
 			return badRequest("%s applies only to CSV and JSON lines, without raw=1", p.name)
 		}
@@ -43,7 +49,7 @@ func (c *call) textOptions() (o records.Options, err error) {
 	if o.RawValues, err = c.bool("raw"); err != nil {
 		return o, err
 	} else if o.RawValues {
-		return o, c.refuseTextParams()
+		return o, c.refuseParams(valueParams())
 	}
 	var given values.Options
 	for _, p := range given.Params() {

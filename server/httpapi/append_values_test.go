@@ -5,6 +5,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/values"
+	"example.com/ledger/stream"
 )
 
 func TestAppendLearnsAndReadsSpellings(t *testing.T) {
@@ -37,5 +41,21 @@ func TestAppendLearnsAndReadsSpellings(t *testing.T) {
 	const want = "ts,px,sym\n2024-03-04T14:30:00.000000000Z,1.3,0700\n"
 	if got := a.get(path + "?format=csv&columns=ts,px,sym"); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAppendOfStoredValuesTakesDelimiter(t *testing.T) {
+	a := newAPI(t, 0)
+	const path = "/api/v1/streams/trades/records"
+	a.do(http.MethodPost, path+"?raw=1&delimiter=:", "ts:px:qty:id:sym\n1:2:3:4:0\n", "Content-Type", typeCSV)
+	if got := a.get(path + "?format=csv&columns=id"); got != "id\n4\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestUnreadableDictionaryIsNoBadLine(t *testing.T) {
+	err := &records.LineError{Place: "line", Line: 2, Err: &values.LookupError{Field: "sym", Err: stream.ErrCorrupt}}
+	if p := toProblem(bodyError(err)); p.Status != http.StatusServiceUnavailable || p.Code != "corrupt" {
+		t.Errorf("%+v", p)
 	}
 }

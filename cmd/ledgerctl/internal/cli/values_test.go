@@ -50,6 +50,7 @@ func TestEntrancesReadTheSameValues(t *testing.T) {
 			"02-01T00:00:00.000000000Z,1,0,1000,1.50"},
 		{"--round", "1709562605,1,sell,-40,0.30000000000000004", ",1,1,40,0.30"},
 		{"--signed-qty", "1709562605,1,1,(40),1", ",1,1,40,1.00"},
+		{"--signed-qty", "1709562605,1,,-40,1", ",1,1,40,1.00"},
 		{"", "1709562605,1,1,-40,1", ",1,1,-40,1.00"},
 		{"", "1709562605,1,BUY,-40,1", "!negative quantity"},
 		{"", "1709562605,1,buy,1,0.30000000000000004", "!--round"},
@@ -103,6 +104,9 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 	w.wantPiped("", `dump s0 --where 'side == "SELL"' --columns qty`, "qty\n40\n")
 	w.wantPiped(signed, "import bare"+importSame+"--map taker_acct=taker_acct --map qty=qty --map px=px:2", "")
 	w.wantPiped("", "positions bare", right)
+	w.wantPiped(words, "import other"+importSame+"--map taker_acct=taker_acct --map qty=qty --map px=px:2"+
+		" --map action=side:text", "")
+	w.wantPiped("", "positions other", "!no field side")
 
 	w.run("create old" + fillFields + " --field kind:u8 --field order:u64")
 	d, err := dictionary.Open("old")
@@ -201,4 +205,39 @@ func TestPositionsInTimeOrder(t *testing.T) {
 	w.run("positions saved --opening second.json")
 	add("saved", rows[:1])
 	w.wantPiped("", "positions saved --opening second.json", "!includes later fills")
+}
+
+func TestPointBetweenSemicolons(t *testing.T) {
+	w := newWorkspace(t)
+	const text = "ts;taker_acct;side;qty;px\n1709562605;1;buy;%s;12.50\n"
+	for i, c := range []struct{ qty, flags, want string }{
+		{"1.000", "", "!--thousands ."},
+		{"1000.000", "", ",1000,12.50"},
+		{"1.000", "--decimal .", ",1,12.50"},
+		{"1.000", "--delimiter ;", ",1,12.50"},
+	} {
+		for k, line := range []string{"append %s ", "import %s" + importSame} {
+			name := fmt.Sprintf("s%d%d", i, k)
+			w.run("create " + name + fillFields)
+			if line = fmt.Sprintf(line, name) + c.flags; c.want[0] == '!' {
+				w.wantPiped(fmt.Sprintf(text, c.qty), line, c.want)
+				continue
+			}
+			w.wantPiped(fmt.Sprintf(text, c.qty), line, "")
+			w.wantPiped("", "dump "+name, c.want)
+		}
+	}
+	w.wantPiped(fmt.Sprintf(text, "1"), "import s01"+importSame+"--set px=1,5", "!cannot hold strings")
+}
+
+func TestSeparatorsApplyOnlyToTheFilesText(t *testing.T) {
+	w := newWorkspace(t)
+	const (
+		rows = `{"ts":1709562605.5,"px":1.234,"qty":-2.500}` + "\n" + `{"ts":1709562606,"px":"1.234","qty":"-2,5"}` +
+			"\n" + `{"ts":1709562607,"qty":"1.000"}`
+		flags = " in.csv --preset jsonl --time-column ts --map px=px:3 --map qty=qty:1 --set fee=1.250 --signed-qty" +
+			" --empty px=0.25 --decimal , --thousands ."
+	)
+	w.wantPiped(rows, "import s"+flags, "")
+	w.wantPiped("", "dump s --columns px,qty,fee,side", "1.234,2.5,1.250,1\n1234.000,2.5,1.250,1\n0.250,1000.0,1.250,0\n")
 }
