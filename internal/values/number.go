@@ -97,7 +97,7 @@ func (p *Parser) numeral(text string, from Origin) (numeral, error) {
 	}
 	if p.quick.doubt && d.mayBeGrouped() {
 		return d, fmt.Errorf("%s: the point in %.40q may separate thousands in a file with semicolons; "+
-			"give --decimal . or else --decimal , --thousands .", p.field.Name, text)
+			"give --decimal , --thousands . if it does, and --decimal . if not", p.field.Name, text)
 	}
 	return d, nil
 }

@@ -239,5 +239,6 @@ func TestSeparatorsApplyOnlyToTheFilesText(t *testing.T) {
 			" --empty px=0.25 --decimal , --thousands ."
 	)
 	w.wantPiped(rows, "import s"+flags, "")
-	w.wantPiped("", "dump s --columns px,qty,fee,side", "1.234,2.5,1.250,1\n1234.000,2.5,1.250,1\n0.250,1000.0,1.250,0\n")
+	w.wantPiped("", "dump s --columns px,qty,fee,side",
+		"1.234,2.5,1.250,1\n1234.000,2.5,1.250,1\n0.250,1000.0,1.250,0\n")
 }
