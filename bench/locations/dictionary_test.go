@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -35,7 +36,10 @@ func serve(b *testing.B, root string, replicated bool) string {
 		must(o.Node.Lead(b.Context()))
 	}
 	registry := must(server.OpenRegistry(root, o))
-	s := server.New(registry, server.Options{})
+	token, path := server.NewToken(), filepath.Join(b.TempDir(), "token")
+	must(0, server.SaveToken(path, token))
+	b.Setenv("LEDGER_TOKEN_FILE", path)
+	s := server.New(registry, server.Options{Access: server.TokenAccess(token)})
 	go func() { _ = s.Serve(l) }() // a failure shows in the commands
 	b.Cleanup(func() { must(0, errors.Join(s.Shutdown(context.Background()), registry.Close())) })
 	return "ledger://" + l.Addr().String()
@@ -50,7 +54,9 @@ func BenchmarkDictionary(b *testing.B) {
 		if input != nil {
 			cmd.Stdin = input
 		}
-		must(cmd.Output())
+		if said, err := cmd.CombinedOutput(); err != nil {
+			panic(fmt.Sprintf("%v: %v: %s", args, err, said))
+		}
 		return time.Since(began).Seconds() * 1000
 	}
 	for _, site := range []struct {

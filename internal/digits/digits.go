@@ -1,4 +1,4 @@
-// Package digits prints integers and decimals eight digits at a time.
+// Package digits prints and parses integers and decimals eight digits at a time.
 //
 // Unlike strconv, its functions may overwrite spare capacity after the text that they append.
 package digits

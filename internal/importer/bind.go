@@ -20,6 +20,7 @@ type binding struct {
 	rule        Rule
 	from, other int // columns; −1 for none
 	field       int // or timeField
+	wordAt      int // the offset of a field of 64 bits, which every value fits; otherwise 0
 	convert     convert
 	same        int      // the binding that has read the same times from the same cells; −1 for none
 	empty       bool     // an empty cell stands for
@@ -119,7 +120,9 @@ func (b *binder) rule(rule Rule, p Preset) error {
 		if !ok {
 			return nil
 		}
-		next.field, f = i, r.schema.Field(i)
+		if next.field, f = i, r.schema.Field(i); f.Kind.Size() == 8 {
+			next.wordAt = r.schema.Offset(i)
+		}
 	}
 	var err, err2 error
 	next.from, err = b.column(rule.From)

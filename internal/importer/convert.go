@@ -163,13 +163,14 @@ func TableBy(other string, table map[string]int64) Conv {
 	if other != "" {
 		about += " by " + other
 	}
+	find := finder(table)
 	return Conv{about: about, other: other, key: about, bind: numeric(func(text, by string) (int64, error) {
 		if other != "" {
 			if v, ok := table[text+":"+by]; ok {
 				return v, nil
 			}
 		}
-		if v, ok := table[text]; ok {
+		if v, ok := find(text); ok {
 			return v, nil
 		}
 		if text == "" {
@@ -180,6 +181,26 @@ func TableBy(other string, table map[string]int64) Conv {
 		}
 		return 0, fmt.Errorf("%q is none of %s", shorten(text), about)
 	})}
+}
+
+// finder returns a lookup in table. For the few texts of a side, it is faster than the map.
+func finder(table map[string]int64) func(string) (int64, bool) {
+	var byFirst [256]struct {
+		text string
+		v    int64
+	}
+	for text, v := range table {
+		if text != "" {
+			byFirst[text[0]].text, byFirst[text[0]].v = text, v
+		}
+	}
+	return func(text string) (int64, bool) {
+		if text != "" && byFirst[text[0]].text == text {
+			return byFirst[text[0]].v, true
+		}
+		v, ok := table[text]
+		return v, ok
+	}
 }
 
 func lookUpFolded(table map[string]int64, text string) (code int64, found bool) {
@@ -268,7 +289,14 @@ func Constant(text string, as Conv) Conv {
 		if err != nil {
 			return nil, err
 		}
-		return func(string, string) (int64, error) { return c(text, "") }, nil
+		v, known := int64(0), false // converted at the first row, so that a file without rows adds no string
+		return func(string, string) (_ int64, err error) {
+			if !known {
+				v, err = c(text, "")
+				known = err == nil
+			}
+			return v, err
+		}, nil
 	}}
 }
 

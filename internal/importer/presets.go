@@ -126,8 +126,8 @@ func bitstamp() Preset {
 		Shape: "mbo", Px: 8, Qty: 8,
 		Doc: "ts is the local clock and venue_ts the exchange's, which goes back now and then; changed is kind 128: qty is what is left of the order",
 		Rules: []Rule{
-			{To: "ts", From: "timestamp", As: Time(walltime.Must("ms"))},
-			{To: "venue_ts", From: "exchange.timestamp", As: Time(walltime.Must("ms"))},
+			{To: "ts", From: "timestamp", As: presetTime("ms")},
+			{To: "venue_ts", From: "exchange.timestamp", As: presetTime("ms")},
 			{To: "px", From: "price", As: Decimal()},
 			{To: "qty", From: "volume", As: Scaled(8)},
 			{To: "order", From: "id", As: Integer()},
@@ -246,6 +246,6 @@ func ByName(name string) (Preset, bool) {
 // venueTime fills ts and, where the stream has it, venue_ts from the only time
 // that the file has.
 func venueTime(column, format string) []Rule {
-	f := walltime.Must(format)
-	return []Rule{{To: "ts", From: column, As: Time(f)}, {To: "venue_ts", From: column, As: Time(f)}}
+	c := presetTime(format)
+	return []Rule{{To: "ts", From: column, As: c}, {To: "venue_ts", From: column, As: c}}
 }

@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"encoding/binary"
+
 	"example.com/ledger/schema"
 )
 
@@ -43,12 +45,14 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 			v, err = b.convert(text, other)
 		}
 		r.values[i] = v
-		if err == nil {
-			if b.field == timeField {
-				schema.PutTime(rec, v)
-			} else {
-				err = r.schema.PutBits(rec, b.field, v)
-			}
+		switch {
+		case err != nil:
+		case b.wordAt > 0:
+			binary.LittleEndian.PutUint64(rec[b.wordAt:], uint64(v))
+		case b.field == timeField:
+			schema.PutTime(rec, v)
+		default:
+			err = r.schema.PutBits(rec, b.field, v)
 		}
 		if err != nil {
 			if typed != nil {

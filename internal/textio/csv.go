@@ -104,8 +104,8 @@ func (c *CSV) Next() ([]string, error) {
 	if c.fetched = false; c.err != nil {
 		return nil, c.err
 	}
-	for i := 0; i < len(c.cells) && !c.o.NoEscape; i++ {
-		if cell := c.cells[i]; cell != "" && cell[0] == '\'' {
+	if !c.o.NoEscape && strings.IndexByte(c.row.text, '\'') >= 0 {
+		for i, cell := range c.cells {
 			c.cells[i] = formula.Unescape(cell)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/ledger/internal/digits"
 	"example.com/ledger/schema"
 )
 
@@ -44,20 +45,16 @@ func (q *quick) parse(text string) (v int64, ok bool) {
 	if text == "" || len(text) > 18 {
 		return 0, false
 	}
-	i := 0
-	for ; i < len(text) && text[i]-'0' <= 9; i++ {
-		v = 10*v + int64(text[i]-'0')
-	}
+	v, i := digits.Parse(0, text)
 	missing := q.scale
 	if i < len(text) {
 		if text[i] != q.point || i == 0 || i >= floatDigits || q.doubt && len(text) == i+4 {
 			return 0, false
 		}
-		for i++; i < len(text); i++ {
-			digit := text[i] - '0'
-			if digit <= 9 && missing > 0 {
-				v, missing = 10*v+int64(digit), missing-1
-			} else if digit != 0 {
+		var kept int
+		v, kept = digits.Parse(v, text[i+1:min(len(text), i+1+missing)])
+		for i, missing = i+1+kept, missing-kept; i < len(text); i++ {
+			if text[i] != '0' {
 				return 0, false
 			}
 		}

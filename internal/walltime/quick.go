@@ -1,5 +1,7 @@
 package walltime
 
+import "example.com/ledger/internal/digits"
+
 // The two forms that nearly all large files use are read here in one pass. Any other text, and any
 // error, is left to the general code.
 
@@ -59,17 +61,11 @@ func pair(a, b byte) int64 {
 
 // quickCount reads a whole number of s, ms, us or ns since 1970 that has ten digits of seconds.
 func (r *Reader) quickCount(text string) (ts int64, ok bool) {
-	digits := len(text) - 10
-	if digits < 0 || digits > r.digits || digits%3 != 0 || text[0] == '0' || text[0] > '3' ||
-		r.format.kind == kindSince1970 && digits != r.format.digits {
+	places := len(text) - 10
+	if places < 0 || places > r.digits || places%3 != 0 || text[0] == '0' || text[0] > '3' ||
+		r.format.kind == kindSince1970 && places != r.format.digits {
 		return 0, false
 	}
-	for i := range len(text) {
-		digit := text[i] - '0'
-		if digit > 9 {
-			return 0, false
-		}
-		ts = 10*ts + int64(digit)
-	}
-	return ts * pow10[r.digits-digits], true
+	ts, count := digits.Parse(0, text)
+	return ts * pow10[r.digits-places], count == len(text)
 }
