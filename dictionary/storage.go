@@ -169,7 +169,7 @@ func amend(fsys disk.FS, dir string, f func(disk.File) (bool, error)) (done bool
 		return false, nil // replacing it may work
 	}
 	if done, err = f(file); done && err == nil {
-		err = fsys.SyncDir(dir) // whoever renamed the file may have been killed before this step
+		err = fsys.SyncDir(dir) // the process that renamed the file may have died before this step
 	}
 	return done, errors.Join(err, file.Close())
 }
