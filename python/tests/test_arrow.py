@@ -20,6 +20,7 @@ class ArrowTest(ServerTest):
                     got.validate(full=True)
                     self.assertTrue(got.equals(want, check_metadata=True), f"{step}: {got}\n{want}")
                 s.append([(5, 1, 0, 1, "1.25", 1, 1, 1, "AAPL", "sell", 7)])
+                s.append([(5, 1, 0, 1, 1, 1, 1, 1, sym, 0, 7) for sym in ("0", "(code 7)", "(string 0)", "(x)")])
                 s.append([[f.limits[end] for f in s.schema.columns[1:]] for end in (0, -1)], raw=True)
 
     def test_nulls_and_batches(self) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from decimal import Decimal
 from typing import Any, Literal
 
-from ._dictionary import Dictionary
+from ._dictionary import Dictionary, listed
 from ._scan import Step
 from ._schema import Field, Schema
 from ._target import Target
@@ -63,7 +63,7 @@ def _typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any
         return pa.Array.from_buffers(field_type(field, unit), len(stored), unscaled.buffers())
     if texts:
         codes = stored.dictionary_encode()
-        names = [texts[n - 1] if 0 < n <= len(texts) else str(n) for n in codes.dictionary.to_pylist()]
+        names = [listed(texts, n) for n in codes.dictionary.to_pylist()]
         return pa.array(names, pa.string()).take(codes.indices)
     return stored.view(field_type(field, unit))
 

@@ -1,6 +1,7 @@
 """The strings, such as symbols, that the codes in a stream's fields stand for."""
 
 import json
+import re
 import struct
 from typing import Any
 
@@ -22,10 +23,21 @@ class Dictionary:
 
     def decode(self, field: str, code: int) -> str | int | None:
         """Returns None for 0, and the code itself if it has no string or only reserves the code."""
-        texts = self.texts[field]
-        if not 0 < code <= len(texts):
-            return code or None
-        return code if texts[code - 1].rstrip("'") == f"(reserved code {code})" else texts[code - 1]
+        return _string(self.texts[field], code) or code or None
+
+
+def _string(texts: list[str], code: int) -> str | None:
+    if 0 < code <= len(texts) and texts[code - 1].rstrip("'") != f"(reserved code {code})":
+        return texts[code - 1]
+    return None
+
+
+def listed(texts: list[str], code: int) -> str:
+    """Spells a code as Ledger's exports do, so that it cannot be confused with a string of digits."""
+    text = _string(texts, code)
+    if text is None:
+        return f"(code {code})" if code else "0"
+    return f"(string {text})" if re.fullmatch(r"0|\(code -?[0-9]+\)|\(string .+\)", text) else text
 
 
 def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
