@@ -33,15 +33,15 @@ FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
 	internal/faults internal/kernel internal/mutants internal/packed internal/producer internal/tidy migrate parquet \
-	python schema
+	python schema internal/columnar internal/dictfile internal/textio internal/values internal/walltime
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure
 # race-quick also omits query models, and variants of concurrent tests that it runs.
 RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
 	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
-	TestLeaderDiesAtEveryBucketRequest \
-	TestConformance//plain TestConformance//tiered
+	TestLeaderDiesAtEveryBucketRequest TestRoundTrips TestInternBeyondOneRequest TestLargeDictionary/directory-set \
+	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
 	./internal/budget ./internal/digits ./internal/disk ./internal/framing ./internal/journal ./internal/kernel \
