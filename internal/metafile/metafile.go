@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -68,13 +69,18 @@ type Stream struct {
 	CreatedAt  time.Time        `json:"created_at"`
 	Tier       json.RawMessage  `json:"tier,omitempty"` // settings of package tier
 	Origin     *Origin          `json:"origin,omitempty"`
+
+	Schemas json.RawMessage `json:"schemas,omitempty"` // all versions of the schema, if there are several
+
+	Compaction json.RawMessage `json:"compaction,omitempty"` // settings of compaction by key
 }
 
 // A storedStream is a Stream as it is in the file, where the version must follow from the settings:
 // release a7945b9 reports any other file as corrupt, and its repair discards the tier and retention.
 type storedStream struct {
 	Stream
-	SealLayout string `json:"seal_layout,omitempty"` // overrides Layout, which stays "packed"
+	SealLayout string   `json:"seal_layout,omitempty"` // overrides Layout, which stays "packed"
+	Features   []string `json:"features,omitempty"`
 }
 
 const defaultJournals = 4
@@ -180,9 +186,11 @@ func decodeChecked(newest int, path string, b []byte, v any) error {
 
 // Encode returns the bytes of stream.json. Its version is at least s.Version.
 func (s Stream) Encode() ([]byte, error) {
-	f := storedStream{Stream: s}
+	f := storedStream{Stream: s, Features: s.features()}
 	switch {
 	case s.Version <= s.needs():
+	case s.Version >= VersionFeatures:
+		return nil, fmt.Errorf("the settings of stream %s lack the format features of its files", s.ID)
 	case s.Version >= VersionPacked:
 		f.Layout, f.SealLayout = "packed", s.Layout
 	default:
@@ -195,6 +203,8 @@ func (s Stream) Encode() ([]byte, error) {
 // needs returns the version that the settings need.
 func (s Stream) needs() int {
 	switch {
+	case len(s.features()) > 0:
+		return VersionFeatures
 	case s.Layout == "packed":
 		return VersionPacked
 	case s.Journals > 0:
@@ -208,11 +218,14 @@ func (s Stream) needs() int {
 // DecodeStream reads stream.json. path is for errors only.
 func DecodeStream(path string, b []byte) (Stream, error) {
 	var s storedStream
-	if err := openUpTo(VersionPacked, path, b, &s); err != nil {
+	if err := openUpTo(VersionFeatures, path, b, &s); err != nil {
+		return Stream{}, err
+	}
+	if err := checkFeatures(path, s.Features); err != nil {
 		return Stream{}, err
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schema == nil || s.Capacity < 1 ||
-		s.Version != s.needs() {
+		s.Version != s.needs() || !slices.Equal(s.Features, s.features()) {
 		return Stream{}, &disk.CorruptError{Path: path, Offset: -1,
 			Detail: "a field is missing or out of range", Err: err}
 	}

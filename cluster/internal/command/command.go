@@ -88,8 +88,14 @@ const (
 	Uploaded Kind = 21
 	// Expire allows old records to be deleted from the bucket: its body is the JSON of a state.Progress.
 	Expire Kind = 22
+	// AlterSchema changes the schema of a stream, or of its whole set: its body is the JSON of a state.NewSchema.
+	AlterSchema Kind = 23
+	// Compact starts a compaction pass on every node: its body is the JSON of a state.Pass.
+	Compact Kind = 24
+	// Compacted has the checksum of the base file that a node built: its body is the JSON of a state.Built.
+	Compacted Kind = 25
 
-	kindMax = Expire
+	kindMax = Compacted
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.

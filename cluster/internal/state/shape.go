@@ -14,7 +14,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelTiers
+const LevelMax = LevelChanges
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -35,9 +35,14 @@ const LevelSessions = 5
 // LevelTiers adds buckets: command.SetTier, command.Uploaded, command.Expire, and a drop's Tier.
 const LevelTiers = 6
 
+// LevelChanges adds schema changes and compaction by key.
+const LevelChanges = 7
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Kind >= command.AlterSchema:
+		return LevelChanges
 	case c.Kind >= command.SetTier:
 		return LevelTiers
 	case c.Kind >= command.Claim || c.Session.Node != 0 || c.New:
