@@ -100,9 +100,9 @@ func ColumnOf[T Int](g Segment, field string) (Column[T], error) {
 // ColumnAt is ColumnOf by the field's number, or TimeField. It panics if there
 // is no such field.
 func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
-	if want := kindOf(g.s, field); KindOf[T]() != want {
+	if want := kindOf(g.Schema(), field); KindOf[T]() != want {
 		var v T
-		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, columnField(g.s, field+1).Name, want, v)
+		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, columnField(g.Schema(), field+1).Name, want, v)
 	}
 	v, err := g.unpacked(field)
 	if err != nil {
@@ -116,12 +116,15 @@ func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
 // unpacked is Values with base and stride set in every layout: a packed column is copied.
 func (seg Segment) unpacked(field int) (Values, error) {
 	v, err := seg.Values(field)
-	if err != nil || v.packed == nil || v.n == 0 {
+	if err != nil || v.packed == nil && !v.converted || v.n == 0 {
 		return v, err
 	}
 	b := alignedBytes(v.n * v.kind.Size())
 	if err := disk.Guard(func() error { v.Copy(b, 0); return nil }); err != nil {
-		return Values{kind: v.kind}, in(seg.v.f.path, 0, 0, err)
+		if seg.v != nil {
+			err = in(seg.v.f.path, 0, 0, err)
+		}
+		return Values{kind: v.kind}, err
 	}
 	v.base, v.stride = b, v.kind.Size()
 	return v, nil

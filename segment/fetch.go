@@ -66,7 +66,9 @@ func (seg Segment) Ahead(fields []int) {
 	}
 	var wanted [columnsMax]bool
 	for _, field := range fields {
-		wanted[field+1] = true
+		if field, stored := seg.storedField(field); stored {
+			wanted[field+1] = true
+		}
 	}
 	from, to := 0, 0
 	for c, p := range seg.v.cols[:seg.v.n] { // whole ones, as their checksums need them

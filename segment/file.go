@@ -61,7 +61,13 @@ func openOn(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, err
 	if err != nil {
 		return nil, err
 	}
+	return f.withSchema(s, tag)
+}
+
+// withSchema checks a header that open has read against the schema and tag of its stream.
+func (f *File) withSchema(s *schema.Schema, tag uint32) (*File, error) {
 	f.s = s
+	var err error
 	switch {
 	case f.h.Legacy:
 		err = corrupt(offHeaderCRC, "header_crc", "none")
@@ -71,7 +77,7 @@ func openOn(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, err
 		err = f.checkSize()
 	}
 	if err != nil {
-		return nil, in(path, 0, 0, err)
+		return nil, in(f.path, 0, 0, err)
 	}
 	return f, nil
 }

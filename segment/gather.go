@@ -18,6 +18,9 @@ func (seg Segment) Record(dst []byte, i int) ([]byte, error) {
 	if err := seg.lease.Err(); err != nil {
 		return dst, err
 	}
+	if seg.m != nil {
+		return seg.Slice(i, i+1).projectedRows(dst)
+	}
 	width := seg.s.Width()
 	if seg.v == nil {
 		return append(dst, seg.rows[(seg.lo+i)*width:][:width]...), nil
@@ -44,6 +47,9 @@ func (seg Segment) Rows(dst []byte, lo, hi int) ([]byte, error) {
 	seg = seg.Slice(lo, hi)
 	if err := seg.lease.Err(); err != nil {
 		return dst, err
+	}
+	if seg.m != nil {
+		return seg.projectedRows(dst)
 	}
 	if seg.v == nil {
 		width := seg.s.Width()

@@ -32,6 +32,7 @@ type Segment struct {
 	first uint64 // number of the first record of the run
 	lo, n int    // the run, in records of the file
 
+	m      *schema.Mapping // from s to what callers see; nil if they see s
 	lease  *lease.Lease
 	sparse bool // see FromRecords
 }
@@ -77,7 +78,12 @@ func (seg Segment) RowOf(seq uint64) int {
 }
 
 // Schema returns what the records are.
-func (seg Segment) Schema() *schema.Schema { return seg.s }
+func (seg Segment) Schema() *schema.Schema {
+	if seg.m != nil {
+		return seg.m.To()
+	}
+	return seg.s
+}
 
 // Slice returns records [lo, hi), 0 ≤ lo ≤ hi ≤ Len. It panics outside.
 func (seg Segment) Slice(lo, hi int) Segment {
@@ -94,7 +100,8 @@ func (seg Segment) Slice(lo, hi int) Segment {
 // before; in a row file, all fields. An error is a *CorruptError, or ErrFault
 // where the file can't be read. Rows in memory are always right. Released records are ErrStale.
 func (seg Segment) Check(field int) error {
-	if err := seg.lease.Err(); err != nil || seg.v == nil {
+	field, stored := seg.storedField(field)
+	if err := seg.lease.Err(); err != nil || seg.v == nil || !stored {
 		return err
 	}
 	return seg.v.f.checkColumn(seg.v, field)
@@ -103,7 +110,8 @@ func (seg Segment) Check(field int) error {
 // WillNeed asks the system to read a field, or TimeField, of the run ahead. It
 // is a hint: rows in memory, and what can't be read, are passed over.
 func (seg Segment) WillNeed(field int) {
-	if seg.v == nil || seg.n == 0 || seg.lease.Err() != nil {
+	field, stored := seg.storedField(field)
+	if !stored || seg.v == nil || seg.n == 0 || seg.lease.Err() != nil {
 		return
 	}
 	if seg.v.geo.Layout == Rows {
@@ -134,7 +142,7 @@ func (seg Segment) index(name string) (int, error) {
 	if name == "ts" {
 		return TimeField, nil
 	}
-	i, ok := seg.s.Index(name)
+	i, ok := seg.Schema().Index(name)
 	if !ok {
 		return 0, fmt.Errorf("%w: %q", ErrField, name)
 	}

@@ -19,11 +19,18 @@ type Values struct {
 	packed *packedColumn
 	lo     int // value 0 in the packed column
 	lease  *lease.Lease
+
+	converted bool // the values are stored in the kind source, or are constant if source is 0
+	source    schema.Kind
+	constant  int64
 }
 
 // Values returns a field, or TimeField. The first use of a file's column checks its
 // CRC, in time proportional to the file. It panics if there is no such field.
 func (seg Segment) Values(field int) (Values, error) {
+	if seg.m != nil {
+		return seg.projectedValues(field)
+	}
 	v := Values{kind: kindOf(seg.s, field), n: seg.n, lease: seg.lease}
 	if err := seg.Check(field); err != nil {
 		return Values{kind: v.kind}, err
@@ -54,6 +61,9 @@ func (v *Values) At(i int) int64 {
 	if eager {
 		v.lease.Must()
 	}
+	if v.converted {
+		return v.convertedAt(i)
+	}
 	if v.packed != nil {
 		return v.unpack(i)
 	}
@@ -72,7 +82,7 @@ func (v *Values) unpack(i int) int64 {
 // does for all. The bytes must not be written to.
 func (v *Values) Slice() ([]byte, bool) {
 	v.lease.Must()
-	if v.packed != nil {
+	if v.packed != nil || v.converted {
 		return nil, false
 	}
 	size := v.kind.Size()
@@ -90,6 +100,10 @@ func (v *Values) Copy(dst []byte, lo int) {
 	if len(dst) == 0 {
 		return
 	}
+	if v.converted {
+		v.copyConverted(dst, lo)
+		return
+	}
 	size := v.kind.Size()
 	if v.packed != nil {
 		if n := len(dst) / size; lo < 0 || lo+n > v.n {
@@ -102,7 +116,7 @@ func (v *Values) Copy(dst []byte, lo int) {
 }
 
 // Packed reports whether the values are packed, in blocks that Block returns.
-func (v *Values) Packed() bool { return v.packed != nil }
+func (v *Values) Packed() bool { return v.packed != nil && !v.converted }
 
 // BlockEnd returns where the block of packed values ends that has value i, at most Len.
 func (v *Values) BlockEnd(i int) int {

@@ -1,6 +1,10 @@
 package stream
 
-import "example.com/ledger/segment"
+import (
+	"slices"
+
+	"example.com/ledger/segment"
+)
 
 // aheadBytes bounds what loops ask for ahead of records that are elsewhere.
 const aheadBytes = 64 << 20
@@ -34,7 +38,7 @@ func (a *ahead) after(p Part) {
 	for _, f := range fields {
 		width += 8
 		if f != segment.TimeField {
-			width += a.snap.s.Field(f).Kind.Size() - 8
+			width += p.file.Schema().Field(f).Kind.Size() - 8
 		}
 	}
 	for q, err := range a.snap.Parts(max(a.next, p.End), a.to) {
@@ -42,11 +46,12 @@ func (a *ahead) after(p Part) {
 		if err != nil || !q.far || width == 0 || len(a.queue) > 0 && a.bytes+size > aheadBytes {
 			return
 		}
-		g, err := q.Acquire()
+		g, err := q.acquireStored()
 		if err != nil {
 			return // the loop reports it
 		}
-		g.Ahead(fields)
+		// A later version has all stored fields of an earlier one, at the same indexes.
+		g.Ahead(slices.DeleteFunc(slices.Clone(fields), func(f int) bool { return f >= g.Schema().NumFields() }))
 		q.Release()
 		a.queue, a.bytes, a.next = append(a.queue, asked{q.End, size}), a.bytes+size, q.End
 	}

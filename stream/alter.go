@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -22,6 +24,9 @@ type Change struct {
 	Tier       *string // see Info; "" ends it
 	Backlog    *Backlog
 	Journals   *int // segments that may be in memory: see Options
+	// Schema adds a version of the schema without rewriting any record. Open handles keep their
+	// version: pass the Schema of the returned Info to WithSchema for the new one.
+	Schema *schema.Change `json:",omitempty"`
 }
 
 // Alter changes the settings of a stream that nobody has open for writing: it opens the
@@ -42,19 +47,21 @@ func alterOn(fsys disk.FS, dir string, c Change, o OpenOptions) (Info, error) {
 }
 
 // Alter changes the stream's settings, from here on: records that are there keep their
-// form. Appends may go on; a change of durability, capacity or layout, or fewer journals, seals
-// the active segment, and appends wait until that is done. Raising the durability syncs all sealed files
-// first. When it returns nil the change is on disk; after an error the stream is as it
+// form. Appends may go on; a change of schema, durability, capacity or layout, or fewer journals, seals
+// the active segment, and appends wait until that is done. A change of schema or a higher durability syncs all
+// sealed files first.
+//
+// When it returns nil the change is on disk; after an error the stream is as it
 // was, unless that is ErrPoisoned. Errors: ErrOption for a result that Create would
 // refuse, and those of Seal.
 func (s *Stream) Alter(c Change) (Info, error) {
 	s.alters.Lock()
 	defer s.alters.Unlock()
-	old := s.Info()
+	old := s.newestInfo()
 	info, err := old.with(c)
 	if err == nil {
 		if info.Durability == old.Durability && info.Capacity == old.Capacity && info.Layout == old.Layout &&
-			info.Journals >= old.Journals {
+			info.Journals >= old.Journals && info.History == old.History {
 			err = s.alterLightly(info)
 		} else {
 			err = s.alterDeeply(info)
@@ -64,6 +71,7 @@ func (s *Stream) Alter(c Change) (Info, error) {
 		return Info{}, fmt.Errorf("ledger: alter %s: %w", s.dir, err)
 	}
 	s.mu.Lock()
+	info = s.info
 	s.notifyReaders()
 	s.mu.Unlock()
 	if info.Tier != old.Tier {
@@ -153,10 +161,27 @@ func (s *Stream) alterDeeply(info Info) error {
 		return err
 	}
 	if info.Durability < s.info.Durability { // Commit < Sealed < Os
-		if err := s.syncUnprovenLocked(end); err != nil {
+		if err := s.syncFilesLocked(s.unproven(), end); err != nil {
 			return err
 		}
 	}
+	s.awaitQuietLocked()
+	if info.History != s.info.History {
+		var err error
+		if info, err = s.prepareSchemaLocked(info, end); err != nil {
+			return err
+		}
+	}
+	if err := s.storeInfoLocked(info); err != nil {
+		return err
+	}
+	s.awaitQuietLocked() // a waiting append may have asked for a journal meanwhile
+	s.useInfoLocked(info)
+	return s.renewRingLocked(info)
+}
+
+// awaitQuietLocked waits until no journal is being made or synced, and no segment is being sealed.
+func (s *Stream) awaitQuietLocked() {
 	for s.ring.making || s.sealer.busy || s.group.running {
 		if s.group.running {
 			s.idle.Wait()
@@ -164,18 +189,14 @@ func (s *Stream) alterDeeply(info Info) error {
 			s.room.Wait()
 		}
 	}
-	if err := s.storeInfoLocked(info); err != nil {
-		return err
-	}
-	s.info = info
-	return s.renewRingLocked(info)
 }
 
-// syncUnprovenLocked makes all records durable that are only in sealed files that may
+// syncFilesLocked makes all records below end durable. They are sealed, and files are those that may
 // not be on disk. Under mu, which it releases meanwhile.
-func (s *Stream) syncUnprovenLocked(end uint64) error {
+func (s *Stream) syncFilesLocked(files []*segment.File, end uint64) error {
+	files = slices.Clone(files)
 	s.mu.Unlock()
-	err := s.syncFiles(s.unproven())
+	err := s.syncFiles(files)
 	s.mu.Lock()
 	if err != nil {
 		s.poison(err)
@@ -247,7 +268,13 @@ func (i Info) with(c Change) (Info, error) {
 	if c.Journals != nil {
 		i.Journals = *c.Journals
 	}
-	o := Options{Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout,
+	if c.Schema != nil {
+		var err error
+		if i, err = i.withSchemaChange(*c.Schema); err != nil {
+			return i, err
+		}
+	}
+	o := Options{Schema: i.stored(), Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout,
 		SyncEvery: i.SyncEvery, Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals}
 	if i.Durability == Replicated && c.Durability == nil {
 		o.replica = &i.ID

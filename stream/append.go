@@ -23,7 +23,7 @@ const anySeq = math.MaxUint64
 // are being sealed. After an error nothing of the batch was appended, but for
 // ErrPoisoned: whether it is there is known then when the stream is opened again.
 //
-// Errors: ErrBatchSize, ErrBatchTooLarge, ErrNoSpace, ErrBusy, ErrPoisoned, ErrClosed.
+// Errors: ErrBatchSize, ErrBatchTooLarge, ErrNoSpace, ErrBusy, ErrPoisoned, ErrClosed, ErrSchemaChanged.
 func (s *Stream) Append(recs []byte) (first, end Seq, err error) {
 	return s.appendWait(anySeq, recs, nil)
 }
@@ -122,11 +122,13 @@ func (s *Stream) appendWait(want uint64, recs []byte, e *producer.Entry) (Seq, S
 // it waits for room.
 func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (first, end uint64, err error) {
 	n := 1
-	if len(recs) != s.width {
-		n = len(recs) / s.width
+	if w := s.view.width; len(recs) != w {
+		if n = len(recs) / w; n*w != len(recs) && !s.view.assumed {
+			return 0, 0, fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(recs), w)
+		}
 	}
-	if n*s.width != len(recs) {
-		return 0, 0, fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(recs), s.width)
+	if s.view.assumed {
+		return 0, 0, errVersionUnnamed
 	}
 	if err := s.usable(); err != nil {
 		return 0, 0, err
@@ -149,8 +151,13 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 		e.First = first
 	}
 	s.stamp(recs, first)
-	if s.stampsMore {
+	if s.view.stampsMore {
 		s.stampMore(recs)
+	}
+	if s.view.schema != s.schema {
+		if recs, err = s.storedLocked(recs); err != nil {
+			return first, first, err
+		}
 	}
 	if m != nil && n <= m.limit-m.n && e == nil {
 		rows := m.rows[m.n*s.width:][:len(recs)]
@@ -198,7 +205,7 @@ func (s *Stream) roomOrAnswerLocked(n int, e *producer.Entry) (old producer.Batc
 
 // stamp numbers the records and zeroes their padding.
 func (s *Stream) stamp(recs []byte, first uint64) {
-	w, pad := s.width, s.padding
+	w, pad := s.view.width, s.view.padding
 	for len(recs) >= w {
 		r := recs[:w]
 		binary.LittleEndian.PutUint64(r, first)

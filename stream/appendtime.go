@@ -10,14 +10,14 @@ import (
 // stampMore does for a batch what most streams need not: it zeroes padding that is in
 // several words, and gives the records the time of their append. Under mu.
 func (s *Stream) stampMore(recs []byte) {
-	if s.scattered {
-		s.schema.ClearPadding(recs)
+	if s.view.scattered {
+		s.view.schema.ClearPadding(recs)
 	}
 	if !s.info.AppendTime {
 		return
 	}
-	s.newestTime = max(s.newestTime, timeIn(s.now(), s.schema.Unit()))
-	for ; len(recs) >= s.width; recs = recs[s.width:] {
+	s.newestTime = max(s.newestTime, timeIn(s.now(), s.view.schema.Unit()))
+	for ; len(recs) >= s.view.width; recs = recs[s.view.width:] {
 		schema.PutTime(recs, s.newestTime)
 	}
 }

@@ -101,7 +101,6 @@ type backup struct {
 	dest   string
 	o      BackupOptions
 	info   Info
-	tag    uint32
 	have   map[uint64]*segment.File // in dest, by first number
 	again  uint64                   // from here on the stream has given numbers again since
 	rotten map[uint64]error         // segments in dest that don't check out
@@ -142,7 +141,6 @@ func (b *backup) run(dir string) error {
 		r.o.Remote = b.o.Remote
 	}
 	b.info = r.Info()
-	b.tag = b.info.Schema.Tag(b.info.ID)
 	if err := makeDirs(b.fsys, filepath.Clean(b.dest)); err != nil {
 		return err
 	}
@@ -172,6 +170,9 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	if err := b.diverged(uint64(n.End())); err != nil {
+		return err
+	}
+	if err := b.followSchema(n); err != nil {
 		return err
 	}
 	if err := b.sidecar(metafile.DictionaryFile, texts); err != nil {
@@ -265,7 +266,12 @@ func (b *backup) list() error {
 		return err
 	case info.ID != b.info.ID:
 		return fmt.Errorf("%w: %s is another stream", ErrExists, b.dest)
+	default:
+		if err := b.checkSchemas(info); err != nil {
+			return err
+		}
 	}
+	history := b.info.Versions()
 	entries, err := b.fsys.ReadDir(b.dest)
 	if err != nil {
 		return err
@@ -281,7 +287,7 @@ func (b *backup) list() error {
 		if !ok || !e.Regular {
 			continue
 		}
-		f, err := openSegment(b.fsys, filepath.Join(b.dest, e.Name), b.info.Schema, b.tag)
+		f, err := openSegmentIn(b.fsys, filepath.Join(b.dest, e.Name), history, b.info.ID)
 		if err == nil && !b.o.Quick {
 			err = checkWhole(f)
 		}
@@ -372,7 +378,7 @@ func (b *backup) image(p Part) (image []byte, h segment.Header, err error) {
 		}
 		return image, h, err
 	}
-	g, err := p.Acquire()
+	g, err := p.acquireStored()
 	if err != nil {
 		return nil, h, err
 	}
@@ -381,7 +387,7 @@ func (b *backup) image(p Part) (image []byte, h segment.Header, err error) {
 	if err != nil {
 		return nil, h, err
 	}
-	m := segment.Meta{ID: b.info.ID, Capacity: uint32(b.info.Capacity), Schema: b.info.Schema}
+	m := segment.Meta{ID: b.info.ID, Capacity: uint32(b.info.Capacity), Schema: g.Schema()}
 	return b.writer.Encode(m, b.info.Layout, rows, time.Now().UnixMilli(), segment.FlagDurable)
 }
 
@@ -444,7 +450,7 @@ func (b *backup) bring(p Part) (has bool, err error) {
 
 // readBack checks a file that was written for the segment with that header.
 func (b *backup) readBack(path string, want segment.Header) error {
-	f, err := openSegment(b.fsys, path, b.info.Schema, b.tag)
+	f, err := openSegmentIn(b.fsys, path, b.info.Versions(), b.info.ID)
 	if err != nil {
 		return err
 	}

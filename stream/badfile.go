@@ -36,7 +36,7 @@ func (d *dirState) hasMore(b badFile) bool {
 	case b.count > 0:
 		return found < b.count
 	case b.layout != segment.Packed && !d.packs():
-		return b.size > segment.Size(d.info.Schema, b.layout, found)
+		return b.size > segment.Size(d.storedAt(b.first), b.layout, found)
 	}
 	// The size of a packed file says nothing. But what replay found of its records is in a
 	// journal, which had room for all of them.
@@ -63,7 +63,7 @@ func (d *dirState) remains(fsys disk.FS, name string) (segment.Layout, uint64) {
 		return d.info.Layout, 0
 	}
 	h, err := segment.DecodeHeader(head)
-	if err == nil && h.Tag == d.tag {
+	if err == nil && d.history.StoredByTag(d.info.ID, h.Tag) != nil {
 		return h.Layout(), h.Count
 	}
 	if l, n := d.byFooter(fsys, path); n > 0 {
@@ -84,7 +84,9 @@ func (d *dirState) byFooter(fsys disk.FS, path string) (segment.Layout, uint64) 
 	}
 	defer f.Close()
 	size, err := f.Size()
-	b := make([]byte, segment.Header{Version: 2}.FooterSize(d.info.Schema))
+	first, _ := segment.ParseName(filepath.Base(path))
+	stored := d.storedAt(first)
+	b := make([]byte, segment.Header{Version: 2}.FooterSize(stored))
 	at := size - int64(len(b))
 	if err != nil || at < segment.HeaderSize {
 		return 0, 0
@@ -93,14 +95,14 @@ func (d *dirState) byFooter(fsys disk.FS, path string) (segment.Layout, uint64) 
 		return 0, 0
 	}
 	foot, err := segment.DecodeFooter(b)
-	if err != nil || foot.Meta.ID != d.info.ID || !foot.Meta.Schema.Equal(d.info.Schema) {
+	if err != nil || foot.Meta.ID != d.info.ID || !foot.Meta.Schema.Equal(stored) {
 		return 0, 0
 	}
 	if foot.Count == 0 { // the size says it
 		n := sort.Search(int(min(size, math.MaxInt32)), func(n int) bool {
-			return segment.Size(d.info.Schema, segment.Columns, uint64(n)) >= size
+			return segment.Size(stored, segment.Columns, uint64(n)) >= size
 		})
-		if segment.Size(d.info.Schema, segment.Columns, uint64(n)) != size {
+		if segment.Size(stored, segment.Columns, uint64(n)) != size {
 			n = 0
 		}
 		return segment.Columns, uint64(n)

@@ -15,15 +15,20 @@ import (
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
-var openSegment = segment.Internal(access.Key{}).Open
+var (
+	openSegment   = segment.Internal(access.Key{}).Open
+	openSegmentIn = segment.Internal(access.Key{}).OpenIn
+)
 
 // A dirState is what a stream's directory holds, read without changing anything.
 type dirState struct {
 	info     Info
-	tag      uint32
+	history  *schema.History
+	tag      uint32 // of the newest stored schema
 	drops    metafile.Drops
 	files    []*segment.File // that check out, by first number
 	open     openFiles       // all that were opened
@@ -122,7 +127,7 @@ func scanDirOnce(fsys disk.FS, d *dirState, known openFiles) (*dirState, error) 
 	if err = cmp.Or(err, outlined); err != nil {
 		return nil, err
 	}
-	d.info, d.tag = info, info.Schema.Tag(info.ID)
+	d.info, d.history, d.tag = info, info.Versions(), info.stored().Tag(info.ID)
 	// A fault is in a journal: they are mapped.
 	if err := disk.Guard(func() error { return d.read(fsys, known) }); err != nil {
 		d.release()
@@ -333,7 +338,7 @@ func (d *dirState) openAll(fsys disk.FS, names []disk.Entry, known openFiles) ([
 			if k, ok := known[e.Name]; ok && k.id == e.ID && k.Size() == e.Size {
 				files[i] = k.File
 			} else {
-				files[i], errs[i] = openSegment(fsys, filepath.Join(d.info.Dir, e.Name), d.info.Schema, d.tag)
+				files[i], errs[i] = openSegmentIn(fsys, filepath.Join(d.info.Dir, e.Name), d.history, d.info.ID)
 			}
 		}
 	}

@@ -29,8 +29,11 @@ func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {
 		}
 	}
 	if p.file == nil {
-		w := snap.s.Width()
+		w := snap.v.stored.Width()
 		i := int(uint64(seq)-p.mem.first) * w
+		if snap.v.history != nil {
+			return snap.projectedRecord(dst, segment.FromRows(snap.v.stored, uint64(seq), p.mem.rows[i:i+w]), 0)
+		}
 		return append(dst, p.mem.rows[i:i+w]...), nil
 	}
 	return snap.record(dst, p.file, int(uint64(seq)-p.file.Header().First))
@@ -39,10 +42,15 @@ func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {
 // record appends record i of a file.
 func (snap *Snapshot) record(dst []byte, f *segment.File, i int) ([]byte, error) {
 	f.Prefetch(i)
-	if _, err := snap.acquire(f); err != nil {
+	g, err := snap.acquire(f)
+	if err != nil {
 		return dst, err
 	}
-	dst, err := f.Record(dst, i)
+	if snap.v.history == nil {
+		dst, err = f.Record(dst, i)
+	} else {
+		dst, err = snap.projectedRecord(dst, g, i)
+	}
 	f.Release()
 	return dst, err
 }

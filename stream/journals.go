@@ -60,7 +60,7 @@ func (d *dirState) scanNewest(fsys disk.FS) error {
 		return err
 	}
 	f.scan = s
-	width := d.info.Schema.Width()
+	width := d.info.stored().Width()
 	d.rows = make([]byte, d.info.Capacity*width)
 	disk.Populate(d.rows[:min(int(s.End-f.header.First), d.info.Capacity)*width])
 	return nil
@@ -176,7 +176,7 @@ func (d *dirState) scan() error {
 // owns reports whether a journal has a header of this stream.
 func (d *dirState) owns(f *journalFile) bool {
 	h := f.header
-	return f.err == nil && f.valid && h.ID == d.info.ID && h.Tag == d.tag && int(h.Width) == d.info.Schema.Width()
+	return f.err == nil && f.valid && h.ID == d.info.ID && h.Tag == d.tag && int(h.Width) == d.info.stored().Width()
 }
 
 func (d *dirState) scanFrames(n int, b []byte, h journal.Header) (*journal.Scan, error) {

@@ -45,7 +45,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		_ = lock.Close()
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
-	return open(fsys, dir, lock, true, OpenOptions{WriteStallTimeout: o.WriteStallTimeout,
+	return open(fsys, dir, lock, true, OpenOptions{Schema: o.Schema, WriteStallTimeout: o.WriteStallTimeout,
 		RoomWait: o.RoomWait, Logger: o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		replica: o.replica != nil})
@@ -107,6 +107,12 @@ func create(fsys disk.FS, dir string, o Options) error {
 	if o.replica != nil {
 		info.ID = *o.replica
 	}
+	if o.History != nil {
+		if err := o.History.CheckTags(info.ID); err != nil {
+			return err
+		}
+		info = info.withHistory(o.History)
+	}
 	// What an interrupted creation or removal left goes first: another stream's consumers
 	// would be damage in this one.
 	if _, err := fsys.Stat(filepath.Join(dir, metafile.Removed)); err == nil {
@@ -121,7 +127,7 @@ func create(fsys disk.FS, dir string, o Options) error {
 			}
 		}
 	}
-	if err := journal.Make(fsys, dir, 0, o.Capacity, o.Schema.Width()); err != nil {
+	if err := journal.Make(fsys, dir, 0, o.Capacity, info.stored().Width()); err != nil {
 		return err
 	}
 	if err := makeCursors(fsys, dir); err != nil {
@@ -237,19 +243,24 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 	if serr != nil {
 		return nil, serr
 	}
-	if err := o.agree(v.info); err != nil {
+	handle, err := viewOf(v.info, o.Schema)
+	if err = cmp.Or(err, o.agree(v.info)); err != nil {
 		return nil, err
 	}
 	if err := v.refusal(); err != nil {
 		return nil, err
 	}
 	s := newStream(fsys, v.info, o)
+	s.view = handle
 	again := !created && !s.replica && v.numbersMayRepeat(fsys)
 	if again {
 		err = s.beginLineage(v)
 	}
 	if err == nil {
 		err = disk.Guard(func() error { return s.recover(v) }) // as in scanDir
+	}
+	if err == nil {
+		err = s.lowerVersionStarts()
 	}
 	if err == nil && !s.replica && (again || !s.report.Clean) {
 		err = s.rewindConsumers()
@@ -263,9 +274,6 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 }
 
 func (o OpenOptions) agree(i Info) error {
-	if o.Schema != nil && !o.Schema.Equal(i.Schema) {
-		return fmt.Errorf("%w: %v, not %v", ErrSchemaMismatch, i.Schema, o.Schema)
-	}
 	if o.Durability != nil && *o.Durability != i.Durability {
 		return fmt.Errorf("%w: %v, not %v", ErrDurabilityMismatch, i.Durability, *o.Durability)
 	}
@@ -283,13 +291,12 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	s := &Stream{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
+	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
 		writeStallTimeout: cmp.Or(o.RoomWait, o.WriteStallTimeout),
 		backlog:           cmp.Or(o.Backlog, info.Backlog), onSync: o.OnSync,
-		schema: info.Schema, width: info.Schema.Width(), tag: info.Schema.Tag(info.ID), id: info.ID,
-		commit: info.Durability == Commit, replica: info.Durability == Replicated, info: info}
-	s.padding, s.scattered = paddingOf(info.Schema)
-	s.stampsMore = s.scattered || info.AppendTime
+		id:     info.ID,
+		commit: info.Durability == Commit, replica: info.Durability == Replicated}}
+	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID}
 	s.events.log, s.events.hook = log, o.OnEvent
 	s.versions.leaked = func() { s.emit(Event{Kind: EventLeaked}) }

@@ -109,6 +109,9 @@ type Options struct {
 	Control func(*Stream) (io.Closer, error) // as in OpenOptions; not stored
 	Tier    func(*Stream) (Tier, error)      // as in OpenOptions; not stored
 
+	// History, if not nil, gives the new stream all schema versions of another one. Schema must be one of them.
+	History *schema.History
+
 	// RoomWait overrides WriteStallTimeout unless it is 0.
 	//
 	// Deprecated: Use WriteStallTimeout.
@@ -119,7 +122,8 @@ type Options struct {
 
 // OpenOptions are what an opener chooses; what the stream is was stored by Create.
 type OpenOptions struct {
-	// Schema, if not nil, must be equal to the stored one.
+	// Schema, if not nil, must be a version of the stream's schema. The handle appends and reads in that
+	// version. With nil it uses the newest, and refuses raw appends if there are several: see ErrSchemaChanged.
 	Schema *schema.Schema
 	// Durability, if not nil, must be the stored one.
 	Durability *Durability
@@ -180,12 +184,15 @@ type Info struct {
 	// Tier is a JSON object, the settings of package tier, or "". Retention drops segments of
 	// a tiered stream only where OpenOptions.Tier confirms that they are in its bucket.
 	Tier string
+	// History lists the versions of the schema, and is nil if there is only one: see Versions. Schema is the
+	// newest version, or in the Info of a Stream or Reader the version of that handle.
+	History *schema.History `json:",omitempty"`
 }
 
 // MemoryMax is how many bytes the records of all segments may take that are in memory at the
 // same time. Snapshots may keep some longer, and each journal file has as many and a little more.
 func (i Info) MemoryMax() int64 {
-	return int64(i.Journals) * int64(i.Capacity) * int64(i.Schema.Width())
+	return int64(i.Journals) * int64(i.Capacity) * int64(i.stored().Width())
 }
 
 func (o Options) withDefaults() Options {
@@ -215,10 +222,18 @@ func (o Options) validate() error {
 	if o.Journals < JournalsMin || o.Journals > JournalsMax {
 		bad("%d journals are not %d to %d", o.Journals, JournalsMin, JournalsMax)
 	}
-	if o.Schema != nil && o.Capacity > 0 && o.Capacity <= CapacityMax &&
-		journal.Size(o.Capacity, o.Schema.Width()) > math.MaxInt {
+	stored := o.Schema
+	if o.History != nil {
+		if _, n := o.History.Find(o.Schema); n == 0 {
+			bad("the schema %v is not a version in History", o.Schema)
+		} else {
+			stored = o.History.Newest().Stored
+		}
+	}
+	if stored != nil && o.Capacity > 0 && o.Capacity <= CapacityMax &&
+		journal.Size(o.Capacity, stored.Width()) > math.MaxInt {
 		bad("a segment of %d records of %d bytes is larger than this system can map",
-			o.Capacity, o.Schema.Width())
+			o.Capacity, stored.Width())
 	}
 	if o.Durability > Replicated {
 		bad("durability %d", o.Durability)
@@ -253,7 +268,7 @@ func (i Info) meta() metafile.Stream {
 	if journals == JournalsMin {
 		journals = 0
 	}
-	return metafile.Stream{ID: metafile.FormatID(i.ID), Schema: i.Schema, Capacity: i.Capacity,
+	return metafile.Stream{ID: metafile.FormatID(i.ID), Schema: i.stored(), Schemas: i.History, Capacity: i.Capacity,
 		Durability: i.Durability.String(),
 		Layout:     i.Layout.String(), SyncEvery: i.SyncEvery, Retention: i.Retention,
 		Backlog: metafile.Backlog(i.Backlog), Journals: journals, AppendTime: i.AppendTime,
@@ -293,5 +308,5 @@ func infoOf(dir, path string, m metafile.Stream) (Info, error) {
 	}
 	return Info{Dir: dir, ID: id, Schema: m.Schema, Capacity: m.Capacity, Durability: d, Layout: l,
 		SyncEvery: m.SyncEvery, Retention: m.Retention, Backlog: Backlog(m.Backlog), Journals: o.Journals,
-		AppendTime: m.AppendTime, Numbered: m.Numbered, CreatedAt: m.CreatedAt, Tier: tier}, nil
+		AppendTime: m.AppendTime, Numbered: m.Numbered, CreatedAt: m.CreatedAt, Tier: tier}.withHistory(m.Versions()), nil
 }

@@ -125,11 +125,12 @@ func (s *Stream) entryOf(o AppendOptions, recs []byte) (*producer.Entry, error) 
 	if len(recs) == 0 {
 		return nil, fmt.Errorf("%w: a numbered batch has at least one record", ErrBatchSize)
 	}
-	if len(recs)%s.width == 0 {
-		s.schema.ClearPadding(recs)
+	width := s.view.width // the checksum covers the records as they were sent
+	if len(recs)%width == 0 {
+		s.view.schema.ClearPadding(recs)
 	}
 	return &producer.Entry{ID: producer.ID(o.Producer), Batch: producer.Batch{Number: o.Number,
-		Count: uint64(len(recs) / s.width), Sum: producer.Sum(recs, s.width, s.summedFrom())}}, nil
+		Count: uint64(len(recs) / width), Sum: producer.Sum(recs, width, s.summedFrom())}}, nil
 }
 
 // repeated returns the answer to a batch that was appended before. With neither that
@@ -266,7 +267,7 @@ func producersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		if !ok || h.ID != info.ID || int(h.Width) != info.Schema.Width() {
+		if !ok || h.ID != info.ID || int(h.Width) != info.stored().Width() {
 			continue
 		}
 		scan, err := journal.Read(n, b, h, info.Capacity)

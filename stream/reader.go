@@ -26,12 +26,19 @@ import (
 // durable, on others all that are in the journal. After a power loss the last
 // acknowledged batches may not be known to be durable before a writer has
 // opened the stream.
+//
+// A Reader keeps one version of the schema: ReadOptions.Schema, or the newest when it was opened.
 type Reader struct {
-	fsys   disk.FS
-	dir    string
-	schema *schema.Schema
-	gone   gapLookup
-	o      ReadOptions
+	*readerState
+	view view
+}
+
+// readerState is what all handles of one reader share.
+type readerState struct {
+	fsys disk.FS
+	dir  string
+	gone gapLookup
+	o    ReadOptions
 
 	versions versions
 	mu       sync.Mutex // one scan at a time
@@ -65,10 +72,16 @@ func OpenReader(dir string) (*Reader, error) { return OpenReaderWith(dir, ReadOp
 // and how they check.
 func OpenReaderWith(dir string, o ReadOptions) (*Reader, error) {
 	r, err := openReaderOn(disk.OS(), dir)
-	if err == nil {
-		r.o = o
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	if r.view, err = viewOf(r.info, o.Schema); err != nil {
+		_ = r.Close()
+		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
+	}
+	r.o = o
+	r.o.Schema = nil // each handle has its own
+	return r, nil
 }
 
 // openReaderOn is OpenReader on another disk, for the tests of this module.
@@ -77,22 +90,27 @@ func openReaderOn(fsys disk.FS, dir string) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
 	}
-	r := &Reader{fsys: fsys, dir: dir, schema: info.Schema, gone: gapLookup{fsys, dir, info.ID},
-		pagePath: filepath.Join(dir, metafile.CursorFile)}
-	if err := r.rescan(); err != nil {
+	r := &Reader{readerState: &readerState{fsys: fsys, dir: dir, gone: gapLookup{fsys, dir, info.ID},
+		pagePath: filepath.Join(dir, metafile.CursorFile)}}
+	if err = r.rescan(); err == nil {
+		r.view, err = viewOf(r.info, nil)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
 	}
 	return r, nil
 }
 
-// Schema returns the stream's schema.
-func (r *Reader) Schema() *schema.Schema { return r.schema }
+// Schema returns the version of the stream's schema in which this handle reads.
+func (r *Reader) Schema() *schema.Schema { return r.view.schema }
 
-// Info returns what the stream was at the last scan.
+// Info returns what the stream was at the last scan. Its Schema is that of this handle.
 func (r *Reader) Info() Info {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.info
+	info := r.info
+	info.Schema = r.view.schema
+	return info
 }
 
 // Snapshot reads what changed and takes a snapshot of what is there now.
@@ -105,7 +123,11 @@ func (r *Reader) Snapshot() (*Snapshot, error) {
 	if err := r.refresh(); err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
-	return newSnapshot(r.versions.acquire(), r.schema, r.until(), &r.gone, r.o).withRemote(r.o.Remote), nil
+	n, err := r.versions.snapshotIn(r.view, r.until(), &r.gone, r.o)
+	if err != nil {
+		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
+	}
+	return n.withRemote(r.o.Remote), nil
 }
 
 // until is where a snapshot ends.
@@ -300,7 +322,8 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	r.unfollow()
 	r.info, r.open = d.info, d.open
 	p := d.plan
-	n := &version{drops: d.drops.Ranges, lineages: d.drops.Lineages, bad: d.bad, dir: r.dir, unread: d.unread}
+	n := &version{drops: d.drops.Ranges, lineages: d.drops.Lineages, bad: d.bad, dir: r.dir, unread: d.unread,
+		stored: d.info.stored(), history: d.info.History}
 	if d.dropsErr != nil {
 		n.unread = append(n.unread, d.dropsErr)
 	}
@@ -323,7 +346,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		if i == len(p.Live)-1 && !damaged {
 			room = max(room, d.info.Capacity) // for follow; untouched pages cost no memory
 		}
-		rows, ok := p.Rows(make([]byte, 0, room*d.info.Schema.Width()), l.First, l.End)
+		rows, ok := p.Rows(make([]byte, 0, room*n.stored.Width()), l.First, l.End)
 		if !ok || d.dropsErr != nil && i < len(p.Live)-1 {
 			continue
 		}

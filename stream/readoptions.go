@@ -1,5 +1,7 @@
 package stream
 
+import "example.com/ledger/schema"
+
 // ReadOptions are what a reader chooses. The zero value shows all that is published,
 // and checks each column once.
 type ReadOptions struct {
@@ -13,6 +15,8 @@ type ReadOptions struct {
 	// Remote, if not nil, has segments that retention dropped here because they are
 	// there: snapshots show them too, and so do tails. Package tier has one.
 	Remote Remote
+	// Schema, if not nil, is the version of the stream's schema in which records are read.
+	Schema *schema.Schema
 }
 
 // A Bound is where snapshots and tails end.

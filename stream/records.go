@@ -38,16 +38,18 @@ func fits[T any](s *schema.Schema) error {
 // come from a snapshot, a tail or a consumer; the values are the caller's own and
 // outlive the batch. It may be called from any number of goroutines. Errors:
 // ErrSchemaMismatch if T's memory isn't the record, ErrCorrupt, ErrStale; dst comes back as it was.
+// If the schema has several versions, the records are read in the one that T matches: see SchemaFor.
 func Records[T any](dst []T, b Batch) ([]T, error) {
 	if b.Len() == 0 {
 		return dst, nil
 	}
-	if err := fits[T](b.g.Schema()); err != nil {
+	g, err := recordsFor[T](b)
+	if err != nil {
 		return dst, err
 	}
 	n := len(dst)
 	all := slices.Grow(dst, b.Len())[:n+b.Len()]
-	if _, err := b.Rows(bytesOf(all[n:])[:0]); err != nil {
+	if _, err := g.Rows(bytesOf(all[n:])[:0], 0, g.Len()); err != nil {
 		return dst, err
 	}
 	return all, nil

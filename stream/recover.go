@@ -37,7 +37,7 @@ func (s *Stream) Report() OpenReport { return s.report }
 // the stream yet. A crash at any point leads here again.
 func (s *Stream) recover(v *dirState) error {
 	p := v.plan
-	s.gen, s.drops = p.Generation, v.drops
+	s.gen, s.drops = v.newestGeneration(), v.drops
 	s.session = max(v.cursor.Generation, p.Generation) + 1
 	if v.rows != nil {
 		s.ring.buffers.put(v.rows)

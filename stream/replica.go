@@ -87,7 +87,7 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 			_, err = s.Alter(Change{Durability: new(Commit)})
 		}
 		if err == nil {
-			to := s.Info()
+			to := s.newestInfo()
 			to.Durability, to.SyncEvery, to.Backlog = Replicated, 0, Backlog{}
 			err = s.alterDeeply(to)
 		}
@@ -103,7 +103,8 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 // replaceFile puts the sealed file tmp, which is in the stream's directory and was checked, in the
 // place of the one with the same records. Snapshots that are open keep the old one.
 func (s *Stream) replaceFile(tmp string) error {
-	f, err := openSegment(s.fsys, tmp, s.schema, s.tag)
+	history := s.newestInfo().Versions()
+	f, err := openSegmentIn(s.fsys, tmp, history, s.id)
 	if err != nil {
 		return err
 	}
@@ -129,7 +130,7 @@ func (s *Stream) replaceFile(tmp string) error {
 	}
 	err = disk.SyncNames(s.fsys, s.dir)
 	if err == nil {
-		f, err = openSegment(s.fsys, path, s.schema, s.tag)
+		f, err = openSegmentIn(s.fsys, path, history, s.id)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -154,7 +154,7 @@ func (s *Stream) choose(p retention.Policy) (chosen []retention.Dropped, at time
 			return nil, at, err
 		}
 	}
-	return p.Select(facts, total, s.now(), s.schema.Unit()), at, nil
+	return p.Select(facts, total, s.now(), s.view.schema.Unit()), at, nil
 }
 
 // unheld takes out of a choice what consumers hold, and reports it as an event.

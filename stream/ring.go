@@ -378,5 +378,5 @@ func (s *Stream) header(gen, first, base uint64) journal.Header {
 func (s *Stream) show(files []sealed, gone ...obsolete) {
 	mems := append(make([]*memtable, 0, len(s.live)), s.live...)
 	s.versions.install(&version{files: files, mems: mems, drops: s.drops.Ranges,
-		lineages: s.drops.Lineages}, gone...)
+		lineages: s.drops.Lineages, stored: s.schema, history: s.info.History}, gone...)
 }

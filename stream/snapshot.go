@@ -10,7 +10,6 @@ import (
 	"math/bits"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"sort"
 	"sync/atomic"
 
@@ -27,15 +26,16 @@ import (
 // unmapped, unlinked and used again until it is closed: close it. It may be
 // used from any number of goroutines, and after the stream was closed.
 type Snapshot struct {
-	v      *version
-	base   *version // what v was made of, where files are checked again
-	serial uint64   // of the process's snapshots, from 1
-	s      *schema.Schema
-	first  uint64
-	end    uint64
-	stats  scanCounters
-	closed atomic.Bool
-	lease  lease.Lease // ends at Close
+	v       *version
+	base    *version       // what v was made of, where files are checked again
+	serial  uint64         // of the process's snapshots, from 1
+	s       *schema.Schema // in which records are read
+	assumed bool           // see view
+	first   uint64
+	end     uint64
+	stats   scanCounters
+	closed  atomic.Bool
+	lease   lease.Lease // ends at Close
 
 	gone   *gapLookup
 	remote remoteHalf
@@ -107,7 +107,11 @@ func (s *Stream) SnapshotWith(o ReadOptions) (*Snapshot, error) {
 	if o.UpTo == Durable {
 		end = min(end, s.durableNow.Load())
 	}
-	return newSnapshot(s.versions.acquire(), s.schema, end, &s.gone, o).withRemote(s.remoteOf(o)), nil
+	n, err := s.versions.snapshotIn(s.view, end, &s.gone, o)
+	if err != nil {
+		return nil, err
+	}
+	return n.withRemote(s.remoteOf(o)), nil
 }
 
 // snapshotsTaken numbers the snapshots of the process.
@@ -157,7 +161,7 @@ func (snap *Snapshot) First() Seq { return Seq(snap.first) }
 // End is the number after the last record.
 func (snap *Snapshot) End() Seq { return Seq(snap.end) }
 
-// Schema returns the stream's schema.
+// Schema returns the version of the stream's schema in which the snapshot shows all records.
 func (snap *Snapshot) Schema() *schema.Schema { return snap.s }
 
 // Stats reports what reading this snapshot has done so far.
@@ -258,20 +262,36 @@ func (p Part) Bounds(field int) (lo, hi int64, ok bool) {
 	if p.file == nil {
 		return 0, 0, false
 	}
-	return p.file.Bounds(field)
+	m, err := p.n.mapping(p.file.Schema())
+	if err != nil {
+		return 0, 0, false // Acquire reports it
+	}
+	return p.file.ProjectedBounds(m, field)
 }
 
 // Acquire returns the part's records, mapping the file if it is not mapped yet.
 // Release ends their use.
 func (p Part) Acquire() (segment.Segment, error) {
+	g, err := p.acquireStored()
+	if err != nil || p.n.v.history == nil {
+		return g, err
+	}
+	if g, err = p.n.projected(g); err != nil {
+		p.Release()
+	}
+	return g, err
+}
+
+// acquireStored is Acquire in the schema in which the records were written.
+func (p Part) acquireStored() (segment.Segment, error) {
 	if p.n.closed.Load() {
 		return segment.Segment{}, ErrClosed
 	}
 	if p.file == nil {
 		lo := p.First - Seq(p.mem.first)
 		hi := p.End - Seq(p.mem.first)
-		w := Seq(p.n.s.Width())
-		return segment.FromRows(p.n.s, uint64(p.First), p.mem.rows[lo*w:hi*w]).Leased(&p.n.lease), nil
+		w := Seq(p.n.v.stored.Width())
+		return segment.FromRows(p.n.v.stored, uint64(p.First), p.mem.rows[lo*w:hi*w]).Leased(&p.n.lease), nil
 	}
 	g, err := p.n.acquire(p.file)
 	if err != nil {
@@ -419,69 +439,11 @@ func locate(files []sealed, seq uint64) int {
 // k in memory; below the segment's first if it has none.
 func (snap *Snapshot) memEnd(k int) uint64 {
 	m := snap.v.mems[k]
-	end := min(snap.end, m.first+uint64(len(m.rows)/snap.s.Width()))
+	end := min(snap.end, m.first+uint64(len(m.rows)/snap.v.stored.Width()))
 	if k+1 < len(snap.v.mems) {
 		end = min(end, snap.v.mems[k+1].first)
 	}
 	return end
-}
-
-// SegmentInfo describes one segment.
-type SegmentInfo struct {
-	File             string // name in the stream's directory; "" for one in memory
-	First            Seq
-	Count            uint64
-	MinTime, MaxTime int64 // in the stream's unit; 0 for an empty one
-	SealedAt         int64 // Unix milliseconds; 0 for one in memory
-	Bytes            int64 // of the file, or of the rows in memory
-	Layout           segment.Layout
-	State            string // "sealed", "sealing" or "active"
-}
-
-// Segments describes the segments, oldest first. Times of those in memory are
-// found by reading them.
-func (snap *Snapshot) Segments() ([]SegmentInfo, error) {
-	if snap.closed.Load() {
-		return nil, ErrClosed
-	}
-	var out []SegmentInfo
-	for _, f := range snap.v.files {
-		h := f.Header()
-		if h.First >= snap.end {
-			break
-		}
-		out = append(out, SegmentInfo{File: segment.Name(h.First), First: Seq(h.First),
-			Count: h.Count, MinTime: h.MinTime,
-			MaxTime: h.MaxTime, SealedAt: h.SealedAt, Bytes: f.Size(), Layout: f.Layout(), State: "sealed"})
-	}
-	for k, m := range snap.v.mems {
-		end, state := snap.memEnd(k), "active"
-		if k+1 < len(snap.v.mems) {
-			state = "sealing"
-		}
-		if m.first > end {
-			continue
-		}
-		rows := m.rows[:(end-m.first)*uint64(snap.s.Width())]
-		lo, hi := timeBounds(snap.s, rows)
-		out = append(out, SegmentInfo{First: Seq(m.first), Count: end - m.first, MinTime: lo, MaxTime: hi,
-			Bytes: int64(len(rows)), Layout: segment.Rows, State: state})
-	}
-	slices.SortStableFunc(out, func(a, b SegmentInfo) int { return cmp.Compare(a.First, b.First) })
-	return out, nil
-}
-
-// timeBounds returns the smallest and largest time of rows, 0 and 0 if there are none.
-func timeBounds(s *schema.Schema, rows []byte) (lo, hi int64) {
-	w := s.Width()
-	for i := 0; i+w <= len(rows); i += w {
-		t := schema.Time(rows[i:])
-		if i == 0 {
-			lo, hi = t, t
-		}
-		lo, hi = min(lo, t), max(hi, t)
-	}
-	return lo, hi
 }
 
 // unreadable is the error of records between the first and the last one that are neither

@@ -202,7 +202,7 @@ func (snap *Snapshot) timeFrom(seq Seq) (t int64, ok bool) {
 		case p.file != nil:
 			return p.file.Header().MinTime, true
 		default:
-			return schema.Time(p.mem.rows[int(uint64(p.First)-p.mem.first)*snap.s.Width():]), true
+			return schema.Time(p.mem.rows[int(uint64(p.First)-p.mem.first)*snap.v.stored.Width():]), true
 		}
 	}
 	return 0, false

@@ -33,7 +33,16 @@ import (
 
 // A Stream is a stream open for writing: the only writer of its directory.
 // Its methods may be called at the same time from any number of goroutines.
+//
+// A Stream appends and reads in one version of the schema for as long as it is open, even if Alter
+// adds versions. See OpenOptions.Schema and WithSchema.
 type Stream struct {
+	*engine
+	view view
+}
+
+// An engine is the state that all handles of an open stream share.
+type engine struct {
 	fsys              disk.FS
 	dir               string
 	lock              io.Closer
@@ -44,12 +53,10 @@ type Stream struct {
 	backlog           Backlog
 	outwaited         bool // under mu: the slowest consumer stands still and isn't waited for
 	onSync            func(time.Duration)
-	schema            *schema.Schema
+	schema            *schema.Schema // of journals and new segments; schema, width and tag change only in alterDeeply
 	width             int
-	padding           padding
-	scattered         bool  // padding is in several words
-	stampsMore        bool  // stampMore has something to do
-	newestTime        int64 // under mu: the largest ts, where the engine stamps it
+	converted         []byte // under mu: see storedLocked
+	newestTime        int64  // under mu: the largest ts, where the engine stamps it
 	tag               uint32
 	id                [16]byte
 	commit            bool // durability is Commit: published is durable
@@ -113,14 +120,14 @@ type counters struct {
 	sealErrors                                   uint64
 }
 
-// Schema returns the stream's schema.
-func (s *Stream) Schema() *schema.Schema { return s.schema }
+// Schema returns the version of the stream's schema in which this handle appends and reads.
+func (s *Stream) Schema() *schema.Schema { return s.view.schema }
 
-// Info returns what the stream is, as stored.
+// Info returns what the stream is, as stored. Its Schema is that of this handle.
 func (s *Stream) Info() Info {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.info
+	info := s.newestInfo()
+	info.Schema = s.view.schema
+	return info
 }
 
 // Cursors are three exclusive ends: Appended ≥ Published and Appended ≥ Durable.

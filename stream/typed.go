@@ -24,8 +24,14 @@ type Typed[T any] struct {
 // Fields named _ are padding, and must be written out where the record
 // has some at its end. The error is ErrSchemaMismatch, naming every difference. Readers
 // have no stream to bind to: see Records.
+//
+// If the schema has several versions, the result uses the one that T matches: see SchemaFor.
 func Bind[T any](s *Stream) (Typed[T], error) {
-	if err := fits[T](s.schema); err != nil {
+	version, err := SchemaFor[T](s.newestInfo().Versions(), named(s.view.schema, s.view.assumed))
+	if err == nil {
+		s, err = s.WithSchema(version)
+	}
+	if err != nil {
 		return Typed[T]{}, err
 	}
 	return Typed[T]{s}, nil
@@ -137,7 +143,8 @@ func (t Typed[T]) AppendWith(recs []T, o AppendOptions) (first, end Seq, err err
 // fewer than len(dst) only at the end of the snapshot, or with an error. Records
 // that are gone are ErrDropped, with what was read before them.
 func (t Typed[T]) Read(dst []T, n *Snapshot, from Seq) (int, error) {
-	if !n.s.Equal(t.s.schema) {
+	version := n.v.own(t.s.view.schema)
+	if version == nil {
 		return 0, fmt.Errorf("%w: the snapshot is of another schema", ErrSchemaMismatch)
 	}
 	buf := bytesOf(dst)
@@ -146,11 +153,15 @@ func (t Typed[T]) Read(dst []T, n *Snapshot, from Seq) (int, error) {
 		if err != nil {
 			return done, err
 		}
-		rows, err := b.Rows(buf[:done*n.s.Width()])
+		g, err := b.in(version)
 		if err != nil {
 			return done, err
 		}
-		done = len(rows) / n.s.Width()
+		rows, err := g.Rows(buf[:done*version.Width()], 0, g.Len())
+		if err != nil {
+			return done, err
+		}
+		done = len(rows) / version.Width()
 	}
 	return done, nil
 }

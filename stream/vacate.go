@@ -68,8 +68,13 @@ func (s *Stream) foreignJournal(f journalFile, size int64) bool {
 	if f.valid || f.err != nil {
 		return f.err != nil || f.header.ID != s.id
 	}
-	_, fits := journal.Capacity(size, s.width)
-	return size > 0 && !fits
+	h := s.info.Versions()
+	for n := 1; n <= h.Len(); n++ {
+		if _, fits := journal.Capacity(size, h.Version(n).Stored.Width()); fits {
+			return false
+		}
+	}
+	return size > 0
 }
 
 // vacateJournals quarantines foreign journals before recovery clears or reuses them.

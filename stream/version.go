@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -54,6 +55,9 @@ type version struct {
 	drops  []metafile.Drop
 
 	lineages []metafile.Lineage
+
+	stored  *schema.Schema  // of mems
+	history *schema.History // nil if there is one version
 
 	bad   []badFile // names without their content (of a Reader)
 	start *uint64   // where the records begin that must be there (of a Reader of a damaged stream)
@@ -110,7 +114,7 @@ func (v *version) release() {
 // touched, whatever was checked before. It holds no reference.
 func (v *version) unchecked() *version {
 	out := &version{number: v.number, files: make([]sealed, len(v.files)), mems: v.mems,
-		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start,
+		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
 		dir: v.dir, unread: v.unread, owner: v.owner}
 	for i, f := range v.files {
 		f.File = f.Unchecked()

@@ -9,8 +9,8 @@ import (
 )
 
 // Confirm returns those of the chosen segments that may be dropped here: the newest root lists
-// them as they are on this disk, and the bucket returns the checksum of each object. Pass it to
-// Stream.ConfirmDrops. Errors: ErrFenced, ErrForked and those of requests; then nothing may be.
+// them as they are on this disk, and the bucket returns the checksum of each object. Retention calls it
+// before it drops segments. Errors: ErrFenced, ErrForked and those of requests; then nothing may be.
 func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	end, err := t.begin(ctx)
 	if err != nil {

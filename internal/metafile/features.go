@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/schema"
 )
 
 // VersionFeatures is the version of a stream.json that lists format features. A feature is permanent,
@@ -22,7 +23,7 @@ var knownFeatures = []string{FeatureSchemas, FeatureCompaction}
 // features returns the format features that the settings use.
 func (s Stream) features() []string {
 	var used []string
-	if len(s.Schemas) > 0 {
+	if s.Schemas != nil {
 		used = append(used, FeatureSchemas)
 	}
 	if len(s.Compaction) > 0 {
@@ -39,4 +40,28 @@ func checkFeatures(path string, listed []string) error {
 		}
 	}
 	return nil
+}
+
+// HasFeatures reports whether the settings use a format feature.
+func (s Stream) HasFeatures() bool { return len(s.features()) > 0 }
+
+// Versions returns the history of the schema. Unlike Schemas it is never nil.
+func (s Stream) Versions() *schema.History {
+	if s.Schemas != nil {
+		return s.Schemas
+	}
+	return schema.NewHistory(s.Schema)
+}
+
+// WithVersions returns the settings with the schema history h.
+func (s Stream) WithVersions(h *schema.History) Stream {
+	if s.Schema, s.Schemas = h.Newest().Stored, h; h.Len() == 1 {
+		s.Schemas = nil
+	}
+	return s
+}
+
+// endsWithSchema reports whether a history, if there is one, has several versions and ends with Schema.
+func (s Stream) endsWithSchema() bool {
+	return s.Schemas == nil || s.Schemas.Len() > 1 && s.Schemas.Newest().Stored.Equal(s.Schema)
 }

@@ -70,7 +70,7 @@ type Stream struct {
 	Tier       json.RawMessage  `json:"tier,omitempty"` // settings of package tier
 	Origin     *Origin          `json:"origin,omitempty"`
 
-	Schemas json.RawMessage `json:"schemas,omitempty"` // all versions of the schema, if there are several
+	Schemas *schema.History `json:"schemas,omitempty"` // all versions of the schema, if there are several
 
 	Compaction json.RawMessage `json:"compaction,omitempty"` // settings of compaction by key
 }
@@ -225,7 +225,7 @@ func DecodeStream(path string, b []byte) (Stream, error) {
 		return Stream{}, err
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schema == nil || s.Capacity < 1 ||
-		s.Version != s.needs() || !slices.Equal(s.Features, s.features()) {
+		s.Version != s.needs() || !slices.Equal(s.Features, s.features()) || !s.endsWithSchema() {
 		return Stream{}, &disk.CorruptError{Path: path, Offset: -1,
 			Detail: "a field is missing or out of range", Err: err}
 	}

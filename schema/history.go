@@ -1,0 +1,283 @@
+package schema
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+)
+
+// VersionsMax is the largest number of versions in a History.
+const VersionsMax = 256
+
+// A History lists the versions of a stream's schema, numbered from 1. Each field has a slot, its
+// index in the stored records, which never changes. A name is never reused, so a current or former
+// name identifies one slot.
+//
+// A History is immutable and safe for concurrent use. Create it with NewHistory.
+type History struct {
+	versions []version
+	slots    map[string]int // by every name that a field has had
+	mappings sync.Map       // [2]*Schema to *Mapping
+}
+
+// A Version is one state of a stream's schema.
+type Version struct {
+	// From is the sequence number of the first record that is stored in this version.
+	From uint64
+	// Schema describes the records that programs append and read.
+	Schema *Schema
+	// Stored describes the records on disk. It is Schema plus the retired fields.
+	Stored *Schema
+}
+
+type version struct {
+	Version
+	slots []slotState
+}
+
+// NewHistory returns the history of a stream whose schema has never changed.
+func NewHistory(first *Schema) *History {
+	v := version{Version: Version{Schema: first, Stored: first}}
+	for _, f := range first.fields {
+		v.slots = append(v.slots, slotState{Field: f})
+	}
+	return historyOf([]version{v})
+}
+
+func historyOf(versions []version) *History {
+	h := &History{versions: versions, slots: map[string]int{}}
+	for _, v := range versions {
+		for i, s := range v.slots {
+			h.slots[s.Name] = i
+		}
+	}
+	return h
+}
+
+// Len returns the number of versions, which is also the number of the newest.
+func (h *History) Len() int { return len(h.versions) }
+
+// Version returns version n. It panics unless 1 ≤ n ≤ Len.
+func (h *History) Version(n int) Version { return h.versions[n-1].Version }
+
+// Newest returns the version in which new records are stored.
+func (h *History) Newest() Version { return h.Version(h.Len()) }
+
+// At returns the number of the version in which the record seq is stored.
+func (h *History) At(seq uint64) int {
+	n := h.Len()
+	for n > 1 && h.Version(n).From > seq {
+		n--
+	}
+	return n
+}
+
+// Prefix returns the history up to version n. It panics unless 1 ≤ n ≤ Len.
+func (h *History) Prefix(n int) *History {
+	if n == h.Len() {
+		return h
+	}
+	return historyOf(h.versions[:n:n])
+}
+
+// Find returns the history's own copy of s, and the number of the newest version whose Schema or
+// Stored equals s. It returns nil and 0 if there is none.
+func (h *History) Find(s *Schema) (*Schema, int) { return h.find(s.Equal) }
+
+// FindTag is Find for the schema with that Tag in the stream id.
+func (h *History) FindTag(id [16]byte, tag uint32) (*Schema, int) {
+	return h.find(func(s *Schema) bool { return s.Tag(id) == tag })
+}
+
+func (h *History) find(match func(*Schema) bool) (*Schema, int) {
+	for i, v := range slices.Backward(h.versions) {
+		if match(v.Stored) {
+			return v.Stored, i + 1
+		}
+		if v.Schema != v.Stored && match(v.Schema) {
+			return v.Schema, i + 1
+		}
+	}
+	return nil, 0
+}
+
+// StoredByTag returns the stored schema with that Tag in the stream id, or nil if there is none.
+func (h *History) StoredByTag(id [16]byte, tag uint32) *Schema {
+	for _, v := range slices.Backward(h.versions) {
+		if v.Stored.Tag(id) == tag {
+			return v.Stored
+		}
+	}
+	return nil
+}
+
+// CheckTags returns ErrSchema if two different schemas of the history have the same Tag in the stream id.
+func (h *History) CheckTags(id [16]byte) error {
+	seen := map[uint32]*Schema{}
+	for _, v := range h.versions {
+		for _, s := range []*Schema{v.Stored, v.Schema} {
+			tag := s.Tag(id)
+			if other := seen[tag]; other != nil && !other.Equal(s) {
+				return fmt.Errorf("%w: %v has the same checksum as the earlier %v; choose another field name",
+					ErrSchema, s, other)
+			}
+			seen[tag] = s
+		}
+	}
+	return nil
+}
+
+// Slot returns the index in the stored records of the field that has or had this name.
+func (h *History) Slot(name string) (int, bool) {
+	i, ok := h.slots[name]
+	return i, ok
+}
+
+// Names returns all names that the field with this name has had, oldest first, or nil if there is no such field.
+func (h *History) Names(name string) []string {
+	i, ok := h.slots[name]
+	if !ok {
+		return nil
+	}
+	var names []string
+	for _, v := range h.versions {
+		if i < len(v.slots) {
+			names = append(names, v.slots[i].Name)
+		}
+	}
+	return slices.Compact(names)
+}
+
+// Original returns the first name of a field, under which dictionaries and partition keys know it.
+// An unknown name is returned unchanged.
+func (h *History) Original(name string) string {
+	if names := h.Names(name); names != nil {
+		return names[0]
+	}
+	return name
+}
+
+// Index is s.Index for any current or former name of a field. s is a schema of the history.
+func (h *History) Index(s *Schema, name string) (int, bool) {
+	slot, known := h.slots[name]
+	i := slices.IndexFunc(s.fields, func(f Field) bool {
+		other, ok := h.slots[f.Name]
+		return known && ok && other == slot
+	})
+	return max(i, 0), i >= 0
+}
+
+// Default returns the value that a field gets when input omits it. Only fields that were added or
+// retired are optional; the default of a field of version 1 is 0.
+func (h *History) Default(name string) (value int64, optional bool) {
+	i, ok := h.slots[name]
+	if !ok {
+		return 0, false
+	}
+	s := h.versions[h.Len()-1].slots[i]
+	return s.initial, s.retired || i >= len(h.versions[0].slots)
+}
+
+// With returns the history with one more version, which starts at the sequence number from.
+//
+// It returns h itself if c changes nothing or is the change that produced the newest version, so that
+// a retry is harmless. Errors: ErrSchema, ErrNeedsMigration, and ErrRange for a default.
+func (h *History) With(c Change, from uint64) (*History, error) {
+	newest := h.versions[h.Len()-1]
+	if h.Len() > 1 {
+		before := h.Prefix(h.Len() - 1)
+		if again, err := before.next(c); err == nil && slices.Equal(again, newest.slots) {
+			return h, nil
+		}
+	}
+	slots, err := h.next(c)
+	if err != nil {
+		return nil, err
+	}
+	if slices.Equal(slots, newest.slots) {
+		return h, nil
+	}
+	return h.extend(slots, from)
+}
+
+// next returns the slots after the change c.
+func (h *History) next(c Change) ([]slotState, error) {
+	d := draft{before: h, slots: slices.Clone(h.versions[h.Len()-1].slots)}
+	err := d.apply(c)
+	return d.slots, err
+}
+
+func (h *History) extend(slots []slotState, from uint64) (*History, error) {
+	newest := h.Newest()
+	if h.Len() == VersionsMax {
+		return nil, needsMigration("a stream has at most %d schema versions", VersionsMax)
+	}
+	if from < newest.From {
+		return nil, fmt.Errorf("%w: a version from record %d cannot follow one from %d", ErrSchema, from, newest.From)
+	}
+	var stored, visible []Field
+	for _, s := range slots {
+		if stored = append(stored, s.Field); !s.retired {
+			visible = append(visible, s.Field)
+		}
+	}
+	v := version{Version: Version{From: from, Stored: newest.Stored}, slots: slots}
+	var err error
+	if !slices.Equal(stored, newest.Stored.fields) {
+		if v.Stored, err = New(newest.Stored.unit, stored...); err != nil {
+			return nil, err
+		}
+	}
+	if v.Schema = v.Stored; len(visible) < len(stored) {
+		if v.Schema, err = New(v.Stored.unit, visible...); err != nil {
+			return nil, err
+		}
+	}
+	return historyOf(append(slices.Clip(h.versions), v)), nil
+}
+
+// Change returns the change that leads to version n. It panics unless 2 ≤ n ≤ Len.
+func (h *History) Change(n int) Change {
+	return changeBetween(h.versions[n-2].slots, h.versions[n-1].slots)
+}
+
+func changeBetween(before, after []slotState) Change {
+	var c Change
+	for i, s := range after {
+		if i >= len(before) {
+			c.Add = append(c.Add, NewField{Field: s.Field, Default: s.initial})
+			continue
+		}
+		old := before[i]
+		if s.Kind != old.Kind {
+			c.Widen = append(c.Widen, Field{Name: old.Name, Kind: s.Kind, Scale: s.Scale})
+		}
+		if s.retired && !old.retired {
+			c.Retire = append(c.Retire, old.Name)
+		}
+		if s.Name != old.Name {
+			c.Rename = append(c.Rename, Rename{From: old.Name, To: s.Name})
+		}
+	}
+	return c
+}
+
+// Extends reports whether h has all versions of earlier, regardless of where they start.
+func (h *History) Extends(earlier *History) bool {
+	return earlier.Len() <= h.Len() && h.Newest().Stored.unit == earlier.Newest().Stored.unit &&
+		slices.EqualFunc(earlier.versions, h.versions[:earlier.Len()], func(a, b version) bool {
+			return slices.Equal(a.slots, b.slots)
+		})
+}
+
+// EndingAt returns the history of a copy that has no records from end on: no version starts after end.
+func (h *History) EndingAt(end uint64) *History {
+	if h.Newest().From <= end {
+		return h
+	}
+	versions := slices.Clone(h.versions)
+	for i := range versions {
+		versions[i].From = min(versions[i].From, end)
+	}
+	return historyOf(versions)
+}

@@ -1,0 +1,75 @@
+package stream
+
+import (
+	"fmt"
+
+	"example.com/ledger/schema"
+)
+
+// withSchemaChange returns i after the change c. The new version's start is provisional: alterDeeply sets it.
+func (i Info) withSchemaChange(c schema.Change) (Info, error) {
+	before := i.Versions()
+	h, err := before.With(c, before.Newest().From)
+	if err == nil {
+		err = h.CheckTags(i.ID)
+	}
+	if err != nil {
+		return i, fmt.Errorf("%w: %w", ErrOption, err)
+	}
+	return i.withHistory(h), nil
+}
+
+// prepareSchemaLocked makes all records below end durable in sealed files, because recovery ignores the
+// journals of earlier versions. It returns info with its newest version starting at end.
+// All records are sealed, and no background work is running.
+func (s *Stream) prepareSchemaLocked(info Info, end uint64) (Info, error) {
+	if err := s.syncFilesLocked(s.unsyncedFiles, end); err != nil {
+		return info, err
+	}
+	h, err := s.info.Versions().EndingAt(end).With(info.History.Change(info.History.Len()), end)
+	if err != nil {
+		return info, err
+	}
+	return info.withHistory(h), nil
+}
+
+// useInfoLocked makes info the stream's settings, and its newest schema that of new journals and segments.
+func (s *Stream) useInfoLocked(info Info) {
+	s.info = info
+	if stored := info.stored(); stored != s.schema {
+		s.schema, s.width, s.tag = stored, stored.Width(), stored.Tag(info.ID)
+	}
+}
+
+// lowerVersionStarts handles a restored copy whose stream.json is newer than its records: no version
+// may start beyond the end. A replica gets the missing records from its log or its peers instead.
+func (s *Stream) lowerVersionStarts() error {
+	h := s.info.History
+	if h == nil || s.replica || h.Newest().From <= s.appended {
+		return nil
+	}
+	info := s.info.withHistory(h.EndingAt(s.appended))
+	if err := replaceSettings(s.fsys, info); err != nil {
+		return err
+	}
+	s.info = info
+	s.show(s.versions.files())
+	return nil
+}
+
+// newestGeneration returns the highest generation of the stream's journals in any schema version.
+func (d *dirState) newestGeneration() uint64 {
+	newest := d.plan.Generation
+	for _, f := range d.journals {
+		h := f.header
+		if f.err == nil && f.valid && h.ID == d.info.ID && d.history.StoredByTag(h.ID, h.Tag) != nil && !d.owns(&f) {
+			newest = max(newest, h.Generation)
+		}
+	}
+	return newest
+}
+
+// storedAt returns the schema in which the record seq is stored.
+func (d *dirState) storedAt(seq uint64) *schema.Schema {
+	return d.history.Version(d.history.At(seq)).Stored
+}

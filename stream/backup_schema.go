@@ -1,0 +1,33 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+)
+
+// followSchema takes the schema versions of a snapshot, which may be newer than those at the start of
+// the backup. An existing copy gets them before any segment that needs them, so that it stays readable
+// if the backup is interrupted.
+func (b *backup) followSchema(n *Snapshot) error {
+	h := n.Versions()
+	b.info = b.info.withHistory(h)
+	if h.Len() == 1 {
+		return nil
+	}
+	copied, err := readInfo(b.fsys, b.dest)
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err != nil || copied.Versions().Len() == h.Len() {
+		return err
+	}
+	return replaceSettings(b.fsys, copied.withHistory(h))
+}
+
+// checkSchemas refuses a copy that has schema versions that the stream lacks.
+func (b *backup) checkSchemas(copied Info) error {
+	if !b.info.Versions().Extends(copied.Versions()) {
+		return fmt.Errorf("%w: %s has a schema version that the stream does not have", ErrExists, b.dest)
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package stream
+
+import (
+	"fmt"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// ErrSchemaChanged is returned when an operation is not possible in the schema version of a handle:
+// a value does not fit a field that was widened later, or a raw append does not name its version.
+var ErrSchemaChanged = schema.ErrChanged
+
+// A view is the schema version in which a handle appends and reads. It never changes.
+type view struct {
+	schema     *schema.Schema
+	width      int
+	padding    padding
+	scattered  bool // padding is in several words
+	stampsMore bool // stampMore has something to do
+	// assumed means that the stream had several versions and the caller named none.
+	assumed bool
+}
+
+// viewOf returns the view in the schema s of the stream i, or in its newest version if s is nil.
+func viewOf(i Info, s *schema.Schema) (view, error) {
+	v := view{schema: i.Schema, assumed: s == nil && i.History != nil}
+	if s != nil {
+		if v.schema, _ = i.Versions().Find(s); v.schema == nil {
+			return view{}, fmt.Errorf("%w: %v, not %v", ErrSchemaMismatch, i.Schema, s)
+		}
+	}
+	v.width = v.schema.Width()
+	v.padding, v.scattered = paddingOf(v.schema)
+	v.stampsMore = v.scattered || i.AppendTime
+	return v, nil
+}
+
+// Versions returns the history of the stream's schema. Unlike History it is never nil.
+func (i Info) Versions() *schema.History {
+	if i.History != nil {
+		return i.History
+	}
+	return schema.NewHistory(i.Schema)
+}
+
+// stored returns the schema in which new records are stored.
+func (i Info) stored() *schema.Schema {
+	if i.History != nil {
+		return i.History.Newest().Stored
+	}
+	return i.Schema
+}
+
+// withHistory returns i with the versions h.
+func (i Info) withHistory(h *schema.History) Info {
+	if i.Schema, i.History = h.Newest().Schema, h; h.Len() == 1 {
+		i.History = nil
+	}
+	return i
+}
+
+// WithSchema returns a handle of the same open stream that appends and reads in the version s of its
+// schema: the Schema or Stored of any schema.Version. All handles share everything else, so Close on
+// one of them closes the stream. The error is ErrSchemaMismatch.
+func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
+	v, err := viewOf(s.newestInfo(), version)
+	if err != nil {
+		return nil, err
+	}
+	return &Stream{engine: s.engine, view: v}, nil
+}
+
+// newestInfo is Info with the newest schema, not that of the handle.
+func (s *Stream) newestInfo() Info {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.info
+}
+
+// WithSchema is Stream.WithSchema for a reader.
+func (r *Reader) WithSchema(version *schema.Schema) (*Reader, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.done {
+		return nil, ErrClosed
+	}
+	if err := r.refresh(); err != nil {
+		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
+	}
+	v, err := viewOf(r.info, version)
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{readerState: r.readerState, view: v}, nil
+}
+
+// Versions returns the history of the stream's schema when the snapshot was taken. It is never nil.
+func (snap *Snapshot) Versions() *schema.History {
+	if snap.v.history != nil {
+		return snap.v.history
+	}
+	return schema.NewHistory(snap.s)
+}
+
+// snapshotIn takes a snapshot of the present version in the view v, unless o names another schema.
+func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOptions) (*Snapshot, error) {
+	present := vs.acquire()
+	s, assumed := v.schema, v.assumed
+	if o.Schema != nil {
+		s, assumed = o.Schema, false
+	}
+	if s = present.own(s); s == nil {
+		present.release()
+		if o.Schema != nil {
+			return nil, fmt.Errorf("%w: %v is not a version of its schema", ErrSchemaMismatch, o.Schema)
+		}
+		return nil, fmt.Errorf("%w: %v is no longer one of its versions; open it again", ErrSchemaChanged, v.schema)
+	}
+	snap := newSnapshot(present, s, end, gone, o)
+	snap.assumed = assumed
+	return snap, nil
+}
+
+// own returns the version's copy of the schema s, or nil if it does not have s. A stream with one
+// version has no mappings to look up, so there s itself is returned.
+func (v *version) own(s *schema.Schema) *schema.Schema {
+	if v.history != nil {
+		s, _ = v.history.Find(s)
+		return s
+	}
+	if s == v.stored || s.Equal(v.stored) {
+		return s
+	}
+	return nil
+}
+
+// mapping returns the conversion of records stored in the schema from to the snapshot's schema.
+func (snap *Snapshot) mapping(from *schema.Schema) (*schema.Mapping, error) {
+	if snap.v.history == nil {
+		return nil, nil
+	}
+	return snap.v.history.Mapping(from, snap.s)
+}
+
+// projected returns stored records in the snapshot's schema.
+func (snap *Snapshot) projected(g segment.Segment) (segment.Segment, error) {
+	m, err := snap.mapping(g.Schema())
+	if err != nil {
+		return segment.Segment{}, err
+	}
+	return g.Project(m), nil
+}
+
+// projectedRecord appends record i of stored records to dst in the snapshot's schema.
+func (snap *Snapshot) projectedRecord(dst []byte, g segment.Segment, i int) ([]byte, error) {
+	g, err := snap.projected(g)
+	if err != nil {
+		return dst, err
+	}
+	return g.Record(dst, i)
+}
+
+// storedLocked converts a stamped batch from the handle's version to the stored one. The result is valid
+// until mu is released.
+func (s *Stream) storedLocked(recs []byte) ([]byte, error) {
+	m, err := s.info.History.Mapping(s.view.schema, s.schema)
+	if m == nil {
+		return recs, err
+	}
+	converted, err := m.Append(s.converted[:0], recs)
+	if cap(converted) <= convertedKept {
+		s.converted = converted
+	}
+	return converted, err
+}
+
+// convertedKept bounds the conversion buffer that a stream keeps between appends, in bytes.
+const convertedKept = 4 << 20
+
+var errVersionUnnamed = fmt.Errorf("%w: it has several versions, so raw records must name theirs: "+
+	"use OpenOptions.Schema, WithSchema or Bind", ErrSchemaChanged)
