@@ -25,7 +25,9 @@ DATE   ?=
 DEMO   ?= data/demo
 # How many acknowledged orders the demo's process lives before it is killed.
 KILL   ?= $(if $(INPUT),40000,200000)
-FLAGS   = --dir $(DEMO) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
+# The symbols. A LOBSTER file has one, and its name starts with it.
+NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT))))),ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO)
+FLAGS   = --dir $(DEMO) --keep 0 --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
@@ -55,16 +57,21 @@ help: ## list the targets
 	@grep -E '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
-	@mkdir -p data bin && rm -rf $(DEMO)
+	@mkdir -p data bin && rm -rf $(DEMO) $(DEMO)-retention
 	@$(GO) build -o bin/ ./examples/exchange ./cmd/ledgerctl
 	@echo "== A trading day begins. The process is killed (SIGKILL) after $(KILL) acknowledged orders."
 	@bin/exchange $(FLAGS) --kill-after $(KILL) || true
-	@echo "== It is started again: recover, compare with what was acknowledged, go on."
+	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
 	@bin/exchange $(FLAGS)
-	@echo "== The same journals by command line."
-	bin/ledgerctl stat $(DEMO)/fills --format jsonl
+	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
-	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills
+	bin/ledgerctl query $(DEMO)/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym --format table
+	bin/ledgerctl book $(DEMO)/orders --levels 1 --format table
+	@echo "== Retention, on a copy: it drops whole segments and records which ones."
+	bin/ledgerctl backup $(DEMO)/fills $(DEMO)-retention/fills --quiet
+	bin/ledgerctl retain $(DEMO)-retention/fills --keep-records 10000 --yes --format table | sed -n '1,4p'
+	bin/ledgerctl query $(DEMO)-retention/fills --select 'count(), min(seq)' --format table
+	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills $(DEMO)-retention/fills --format table
 	@echo "== The day in a browser: bin/ledgerctl serve $(DEMO)"
 
 demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the machine, restore, verify; BUCKET=URL

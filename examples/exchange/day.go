@@ -15,17 +15,25 @@ import (
 // day is one run: recover what earlier runs left, trade to the end of the input,
 // report, audit, drop old segments, verify.
 func day(ctx context.Context, s *settings, out io.Writer) (err error) {
-	r := &report{w: out, quiet: s.quiet}
+	r := &report{w: out, quiet: s.quiet, names: s.names}
 	source, scale, closeSource, err := s.source()
 	if err != nil {
 		return err
 	}
 	defer closeSource()
+	if len(s.names) > 0 {
+		source = namedSource{source}
+	}
 	x, err := openExchange(s.dir, source, scale, s.batch)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, x.close()) }()
+	for _, journal := range []*stream.Stream{x.orders, x.fills} {
+		if err := s.names.save(journal); err != nil {
+			return err
+		}
+	}
 	r.title("Exchange in "+s.dir, s.String())
 	if s.killAfter > 0 {
 		x.kill = &killer{after: s.killAfter, out: out}

@@ -19,6 +19,7 @@ import (
 type report struct {
 	w     io.Writer
 	quiet bool
+	names symbolNames
 }
 
 func (r *report) section(title, about string) {
@@ -135,7 +136,7 @@ func (r *report) volumes(bySym []volume, all volume) {
 	row("symbol", "fills", "volume", "VWAP", "with prints", "volume", "VWAP")
 	for _, v := range bySym {
 		seen, both := v.visible, v.withHidden
-		row(strconv.FormatInt(both.sym, 10),
+		row(r.names.label(both.sym),
 			thousands(seen.fills), thousands(seen.volume), seen.vwap,
 			thousands(both.fills), thousands(both.volume), both.vwap)
 	}

@@ -21,6 +21,7 @@ type settings struct {
 	tz        string
 	orders    int
 	symbols   int
+	names     symbolNames
 	seed      uint64
 	batch     int
 	killAfter int
@@ -48,6 +49,8 @@ func (s *settings) flags(cmd *cobra.Command) {
 	f.IntVarP(&s.orders, "orders", "n", 0,
 		fmt.Sprintf("stop after so many orders; 0: the whole file (generator: %d)", ordersDefault))
 	f.IntVar(&s.symbols, "symbols", 8, "generator: number of symbols")
+	f.StringSliceVar((*[]string)(&s.names), "names", nil,
+		"comma-separated symbol names, which also set --symbols; one name with --input")
 	f.Uint64Var(&s.seed, "seed", 1, "generator: another seed is another day")
 	f.IntVar(&s.batch, "batch", 256, "orders journaled together")
 	f.IntVar(&s.killAfter, "kill-after", 0,
@@ -77,6 +80,19 @@ func (s *settings) check(given func(flag string) bool) error {
 	between := func(flag string, v, low, high int) {
 		if v < low || v > high {
 			bad("--%s %d: want %d to %d", flag, v, low, high)
+		}
+	}
+	if given("names") {
+		switch n := len(s.names); {
+		case n < 1 || n > math.MaxUint16:
+			bad("--names has %d names: want 1 to %d", n, math.MaxUint16)
+		case s.input != "" && n != 1:
+			bad("--names has %d names: a LOBSTER file has one symbol", n)
+		case given("symbols") && n != s.symbols:
+			bad("--names has %d names, but --symbols is %d: omit --symbols", n, s.symbols)
+		default:
+			s.symbols = n
+			errs = append(errs, s.names.check())
 		}
 	}
 	between("orders", s.orders, 0, math.MaxInt32)

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/examples/exchange/flow"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// symbolNames are the values of --names. The name at index i has dictionary code i+1.
+type symbolNames []string
+
+// check rejects names that a dictionary cannot hold, and duplicates.
+func (n symbolNames) check() error {
+	return n.assign(dictionary.New([16]byte{}))
+}
+
+// assign adds the names to d, and fails unless each gets the code of its position.
+func (n symbolNames) assign(d *dictionary.Dictionary) error {
+	for i, name := range n {
+		code, err := d.Assign(dictionary.SymbolField, name)
+		if err != nil {
+			return fmt.Errorf("--names: %w", err)
+		}
+		if code != uint64(i+1) {
+			return fmt.Errorf("--names: %q is name %d, but already has code %d", name, i+1, code)
+		}
+	}
+	return nil
+}
+
+// save writes the names to the stream's dictionary. Call it before appending: a code must be on disk before
+// any record that uses it. A stream that has records or names must already have exactly these names.
+func (n symbolNames) save(s *stream.Stream) error {
+	if len(n) == 0 {
+		return nil
+	}
+	d, err := dictionary.Of(s)
+	if err != nil {
+		return err
+	}
+	stored := d.Texts()[dictionary.SymbolField]
+	if len(stored) > 0 || s.Cursors().Appended > 0 {
+		if !slices.EqualFunc(stored, n, sameName) {
+			return fmt.Errorf("--names %q: %s was started with %q; use the same names or another --dir",
+				[]string(n), s.Info().Dir, stored)
+		}
+		return nil
+	}
+	if err := n.assign(d); err != nil {
+		return err
+	}
+	return d.Save(s.Info().Dir)
+}
+
+func sameName(stored, given string) bool {
+	composed, _ := dictionary.Composed(given)
+	return stored == composed
+}
+
+// label returns a symbol's name, or its number if the day has no names.
+func (n symbolNames) label(sym int64) string {
+	if sym < 1 || sym > int64(len(n)) {
+		return strconv.FormatInt(sym, 10)
+	}
+	return n[sym-1]
+}
+
+// namedSource turns a source's symbol numbers, which start at 0, into dictionary codes, which start at 1.
+type namedSource struct{ flow.Source }
+
+func (s namedSource) Next(o *shapes.Order) error {
+	if err := s.Source.Next(o); err != nil {
+		return err
+	}
+	o.Sym++
+	return nil
+}
