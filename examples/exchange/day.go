@@ -45,7 +45,13 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	}
 	if over {
 		r.section("The day is over", "its audit was done, and retention has taken its first records")
-	} else if err := tradeAndReport(ctx, s, x, r); err != nil {
+		if s.trades {
+			err = x.requireTrades()
+		}
+	} else {
+		err = tradeAndReport(ctx, s, x, r, scale)
+	}
+	if err != nil {
 		return err
 	}
 	if err := x.retain(s.keep, r); err != nil {
@@ -57,7 +63,7 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	return verifyBoth(ctx, x.journals, r)
 }
 
-func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report) error {
+func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, scale uint8) error {
 	if err := x.recover(); err != nil {
 		return err
 	}
@@ -87,6 +93,9 @@ func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report) er
 	r.endState(a)
 	if !a.ok() {
 		return fmt.Errorf("%w: see the checks", errDamage)
+	}
+	if s.trades {
+		return x.writeTrades(a.orders, s.names, scale)
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ type settings struct {
 	batch     int
 	killAfter int
 	keep      int
+	trades    bool
 	quiet     bool
 
 	day time.Time // noon of date in tz, because daylight saving can skip midnight
@@ -57,6 +58,7 @@ func (s *settings) flags(cmd *cobra.Command) {
 		"kill this process (SIGKILL) after so many acknowledged orders; 0: never")
 	f.IntVar(&s.keep, "keep", 2,
 		"retention at the end of the day: full segments to keep of each journal; 0 drops none")
+	f.BoolVar(&s.trades, "trades", false, "also write the stream trades: the fills with their accounts")
 	f.BoolVarP(&s.quiet, "quiet", "q", false, "print only the end state, and what is wrong")
 	cmd.MarkFlagRequired("dir")
 }
