@@ -9,7 +9,8 @@ before:
     - go vet ./...
 
 builds:
-  - id: ledgerctl
+  - &program
+    id: ledgerctl
     main: ./cmd/ledgerctl
     binary: ledgerctl
     env:
@@ -22,9 +23,13 @@ builds:
     mod_timestamp: "{{ .CommitTimestamp }}" # the same bytes again from the same commit
     goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
+  - <<: *program
+    id: exchange # generates the README's sample data
+    main: ./examples/exchange
+    binary: exchange
 
 archives:
-  - ids: [ledgerctl]
+  - ids: [ledgerctl, exchange]
     formats: [tar.gz]
     format_overrides:
       - goos: windows
@@ -34,8 +39,18 @@ archives:
       - LICENSE
       - README.md
       - CHANGELOG.md
-      - docs/*.* # README.md links to them
+      - CONTRIBUTING.md
+      - SECURITY.md
+      - docs/*.*
       - docs/**/*
+      # Files that the pages link to. TestArchiveLinks checks that none is missing.
+      - bench/README.md
+      - bench/queries/*.py
+      - bench/results/*.*
+      - cmd/ledgerctl/internal/querydriver/main.go
+      - examples/**/*
+      - importer/example_test.go
+      - wire/testdata/frames.golden
       - python/pyproject.toml # pip install ./python works in the unpacked archive
       - python/src/ledger_client/*.py
       - python/src/ledger_client/py.typed
