@@ -78,7 +78,7 @@ func planAdoption(fsys disk.FS, root, name string) (p adoption, err error) {
 			return p, fmt.Errorf("partition %d: %w", i, err)
 		}
 	}
-	return p, p.set.Check(p.infos[0].Schema)
+	return p, p.set.Check(p.infos[0].Versions())
 }
 
 func (p *adoption) add(fsys disk.FS, root, name string) error {
@@ -93,7 +93,10 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 			stream.ErrOption)
 	case info.AppendTime:
 		return fmt.Errorf("%w: it uses append time, and a cluster does not set timestamps", stream.ErrOption)
-	case !info.Schema.Equal(p.infos[0].Schema):
+	case info.Versions().Len() != p.infos[0].Versions().Len():
+		return fmt.Errorf("%w: its schema version differs from that of partition 0; finish the change with "+
+			"ledgerctl alter", stream.ErrSchemaMismatch)
+	case !info.Versions().Extends(p.infos[0].Versions()):
 		return fmt.Errorf("%w: it differs from partition 0", stream.ErrSchemaMismatch)
 	}
 	if err := checkPolicy(info.Retention); err != nil {
@@ -151,8 +154,8 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		return err
 	}
 	a := state.Adopted{Definition: state.Definition{
-		Name: name, ID: metafile.FormatID(info.ID), Schema: info.Schema,
-		Capacity: info.Capacity, Layout: info.Layout.String(), First: first},
+		Name: name, ID: metafile.FormatID(info.ID),
+		Capacity: info.Capacity, Layout: info.Layout.String(), First: first}.WithVersions(info.Versions()),
 		CreatedAt: info.CreatedAt, Next: next, Retention: info.Retention, Producers: producers}
 	if info.Tier != "" {
 		a.Tier = state.Tier{Settings: info.Tier, Generation: 1, Previous: ownerIn(fsys, dir)}

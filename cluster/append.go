@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,6 +38,10 @@ type AppendOptions struct {
 	// Session, if not nil, is the session of Producer that sends the batch. After a takeover by
 	// another instance the error is ErrFenced.
 	Session *Session
+	// Schema is the version of the records: the Schema or Stored of any schema.Version. nil always means
+	// version 1. Retry a numbered batch in the version in which it was first sent. If the stream has no
+	// such version the error is stream.ErrSchemaMismatch.
+	Schema *schema.Schema
 }
 
 // Append appends a batch of complete records to a stream and returns their numbers, [first,
@@ -62,11 +67,10 @@ func (n *Node) append(ctx context.Context, name string, recs []byte, o AppendOpt
 	if err != nil {
 		return 0, 0, err
 	}
-	c, err := st.batch(recs, o)
-	if err = errors.Join(err, n.room(), n.identify(ctx, st, &c, o)); err != nil {
+	c, err := n.appendCommand(ctx, e, st, Batch{Records: recs, AppendOptions: o})
+	if err = errors.Join(err, n.room()); err != nil {
 		return 0, 0, err
 	}
-	n.pack(&c, st.width)
 	x := e.do(ctx, newRequest(c, term))
 	if x.err != nil {
 		return 0, 0, n.explain(x.err)
@@ -122,23 +126,47 @@ func (n *Node) lookup(ctx context.Context, name string) (*engine, *listed, error
 	}
 }
 
+// appendCommand checks a batch and returns its command, ready for the log.
+func (n *Node) appendCommand(ctx context.Context, e *engine, l *listed, b Batch) (c command.Command, err error) {
+	if l, err = n.withVersion(ctx, e, l, b.Schema); err != nil {
+		return c, err
+	}
+	if c, err = l.batch(b.Records, b.AppendOptions); err != nil {
+		return c, err
+	}
+	width := cmp.Or(b.Schema, l.versions.Version(1).Schema).Width()
+	if have := len(b.Records) / width; b.Count != 0 && uint64(b.Count) != uint64(have) {
+		return c, fmt.Errorf("%w: %d records were announced, and %d came", stream.ErrBatchSize, b.Count, have)
+	}
+	if err = n.identify(ctx, l, &c, b.AppendOptions); err == nil {
+		n.pack(&c, width)
+	}
+	return c, err
+}
+
 // batch makes the command of an append.
 func (l *listed) batch(recs []byte, o AppendOptions) (command.Command, error) {
-	c := command.Command{Kind: command.Append, Stream: l.number, Body: recs}
-	switch count := len(recs) / l.width; {
+	sent, version := state.VersionOf(l.versions, o.Schema)
+	c := command.Command{Kind: command.Append, Stream: l.number, Body: recs, Version: version}
+	switch {
 	case o.Stream != [16]byte{} && o.Stream != l.id:
 		return c, stream.ErrStreamChanged
-	case len(recs) == 0 || len(recs)%l.width != 0:
-		return c, fmt.Errorf("%w: %d bytes, and a record has %d", stream.ErrBatchSize, len(recs), l.width)
+	case sent == nil:
+		return c, fmt.Errorf("%w: %v is not a version of %s", stream.ErrSchemaMismatch, o.Schema, l.name)
+	}
+	width := sent.Width()
+	switch count := len(recs) / width; {
+	case len(recs) == 0 || len(recs)%width != 0:
+		return c, fmt.Errorf("%w: %d bytes, and a record has %d", stream.ErrBatchSize, len(recs), width)
 	case count > l.batchMax || len(recs) > BatchBytesMax:
 		return c, fmt.Errorf("%w: %d records, and the stream takes %d at once", stream.ErrBatchTooLarge,
-			count, min(l.batchMax, BatchBytesMax/l.width))
+			count, min(l.batchMax, BatchBytesMax/width))
 	}
 	if o.At != nil {
 		c.HasAt, c.At = true, uint64(*o.At)
 	}
 	if o.Number != 0 {
-		c.Producer, c.Number, c.Sum = o.Producer, o.Number, l.sum(recs)
+		c.Producer, c.Number, c.Sum = o.Producer, o.Number, batchSum(sent, recs)
 	}
 	return c, nil
 }
@@ -159,13 +187,13 @@ func (n *Node) pack(c *command.Command, width int) {
 	}
 }
 
-// sum is what a numbered batch is known by: its padding doesn't count.
-func (l *listed) sum(recs []byte) uint64 {
-	if l.schema.Padded() {
+// batchSum is what a numbered batch in the schema s is known by: its padding doesn't count.
+func batchSum(s *schema.Schema, recs []byte) uint64 {
+	if s.Padded() {
 		recs = append([]byte(nil), recs...)
-		l.schema.ClearPadding(recs)
+		s.ClearPadding(recs)
 	}
-	return producer.Sum(recs, l.width, 8)
+	return producer.Sum(recs, s.Width(), 8)
 }
 
 // outcomeError turns the state's errors into those of package stream.

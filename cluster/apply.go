@@ -14,7 +14,6 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/packed"
 	"example.com/ledger/stream"
 )
 
@@ -30,8 +29,6 @@ type applier struct {
 	half     bool // an entry is applied in part: this is no state to begin with
 
 	saved uint64 // index of the last checkpoint
-
-	rows []byte // of a packed append
 
 	removed []*state.Stream // by this entry
 	altered []*state.Stream
@@ -188,10 +185,9 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
 			a.e.store.ShowSettings(o.Stream) // in case the disk was full
 		case command.Alter:
-			if err = a.e.store.Seal(o.Stream.Number, o.First); err == nil {
-				a.altered = append(a.altered, o.Stream) // when the entry is done
-				a.e.catalog.add(o.Stream)
-			}
+			err = a.alter(o.Stream)
+		case command.AlterSchema:
+			err = a.alter(o.Stream.Group()...)
 		case command.Level:
 			a.e.n.level.Store(a.state.Level)
 			err = a.e.n.o.knows(a.state.Level)
@@ -244,11 +240,19 @@ func (a *applier) create(streams []*state.Stream) error {
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
 	a.e.n.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
-	if !c.Packed {
-		return a.e.store.Append(o.Stream.Number, o.First, c.Body)
+	return a.e.store.Apply(o.Stream, c, o.First)
+}
+
+// alter ends the active segments of streams whose settings change. They get those when the entry is done.
+func (a *applier) alter(streams ...*state.Stream) error {
+	for _, st := range streams {
+		if err := a.e.store.Seal(st.Number, st.Next); err != nil {
+			return err
+		}
 	}
-	a.rows = packed.AppendRows(a.rows[:0], c.Body, o.Stream.Schema.Width())
-	return a.e.store.AppendOwned(o.Stream.Number, o.First, a.rows)
+	a.altered = append(a.altered, streams...)
+	a.e.catalog.add(streams...)
+	return nil
 }
 
 // reshape deletes the streams that an entry removed, and gives others their new settings. A

@@ -134,8 +134,9 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 			err = fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
 				stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)
 		}
-		if err == nil {
-			err = replica.New(fsys, dest, stream.OpenOptions{}).Sidecars(st)
+		if copies := replica.New(fsys, dest, stream.OpenOptions{}); err == nil {
+			// The node may be changing the schema: the copy gets the versions of the checkpoint.
+			err = errors.Join(copies.WriteVersions(st.Name, st.Versions()), copies.Sidecars(st))
 		}
 		if err != nil {
 			return r, err

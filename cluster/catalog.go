@@ -23,9 +23,8 @@ type listed struct {
 	set      [16]byte // the ID of its partition set, or zero
 	number   uint32
 	id       [16]byte
-	width    int
 	batchMax int
-	schema   *schema.Schema
+	versions *schema.History
 	policy   retention.Policy
 	tier     state.Tier
 }
@@ -38,7 +37,7 @@ func (c *catalog) add(streams ...*state.Stream) {
 	}
 	for _, st := range streams {
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
-			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention, tier: st.Tier}
+			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier}
 	}
 }
 

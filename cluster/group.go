@@ -40,18 +40,11 @@ func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Re
 	requests := make([]*request, len(batches))
 	propose := false
 	for i, b := range batches {
-		c, err := st.batch(b.Records, b.AppendOptions)
-		if have := len(b.Records) / st.width; err == nil && b.Count != 0 && uint64(b.Count) != uint64(have) {
-			err = fmt.Errorf("%w: %d records were announced, and %d came", stream.ErrBatchSize, b.Count, have)
-		}
-		if err == nil {
-			err = n.identify(ctx, st, &c, b.AppendOptions)
-		}
+		c, err := n.appendCommand(ctx, e, st, b)
 		if err != nil {
 			results[i].Err = err
 			continue
 		}
-		n.pack(&c, st.width)
 		requests[i] = newRequest(c, 0)
 		propose = e.queue.add(requests[i]) || propose
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -12,14 +13,15 @@ import (
 // operations fail with stream.ErrStreamChanged and leave the new stream untouched. For appends, see
 // AppendOptions.Stream. A Pinned is safe for concurrent use.
 type Pinned struct {
-	n    *Node
-	name string
-	id   [16]byte
+	n      *Node
+	name   string
+	id     [16]byte
+	schema *schema.Schema // see WithSchema
 }
 
 // Pin returns the stream with that name and ID. The zero ID stands for whichever stream has the name
 // when an operation starts.
-func (n *Node) Pin(name string, id [16]byte) Pinned { return Pinned{n, name, id} }
+func (n *Node) Pin(name string, id [16]byte) Pinned { return Pinned{n: n, name: name, id: id} }
 
 // Consumer is Node.ConsumerHeard for this stream only.
 func (p Pinned) Consumer(name string, moves uint64) *Consumer {

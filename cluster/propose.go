@@ -21,7 +21,8 @@ func newRequest(c command.Command, term uint64) *request {
 	b := make([]byte, command.EntryHead, command.EntryHead+c.Size())
 	return &request{entry: c.Append(b), term: term, done: make(chan result, 1),
 		alone: c.Kind == command.Create || c.Kind == command.Remove || c.Kind == command.Alter ||
-			c.Kind == command.CreateSet || c.Kind == command.GrowSet || c.Kind == command.RemoveSet}
+			c.Kind == command.CreateSet || c.Kind == command.GrowSet || c.Kind == command.RemoveSet ||
+			c.Kind == command.AlterSchema}
 }
 
 // do gets a request into the log and waits until it is applied here.

@@ -29,13 +29,22 @@ func (n *Node) Streams(ctx context.Context) ([]string, error) {
 }
 
 // Snapshot takes a snapshot of what a stream has on this node: committed records, maybe not the
-// newest ones, and those in its bucket. See Barrier. Close it. Errors: stream.ErrNotFound.
+// newest ones, and those in its bucket. See Barrier. Close it. It reads in the newest version of the
+// schema; for another, see Pinned.WithSchema. Errors: stream.ErrNotFound.
 func (n *Node) Snapshot(ctx context.Context, name string) (*stream.Snapshot, error) {
-	_, st, err := n.open(ctx, name)
+	return n.Pin(name, [16]byte{}).Snapshot(ctx)
+}
+
+// Snapshot is Node.Snapshot for this stream only.
+func (p Pinned) Snapshot(ctx context.Context) (*stream.Snapshot, error) {
+	_, st, err := p.n.open(ctx, p.name)
+	if err == nil {
+		err = p.check(st.Info().ID)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return st.SnapshotWith(n.readOptions(st))
+	return st.SnapshotWith(p.readOptions(st))
 }
 
 func (n *Node) open(ctx context.Context, name string) (*engine, *stream.Stream, error) {
@@ -71,27 +80,27 @@ func (p Pinned) Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Batc
 		for goOn := true; goOn; {
 			_, st, err := p.n.open(ctx, p.name)
 			if err == nil {
-				p.id = cmp.Or(p.id, st.Info().ID)
+				p.id, p.schema = cmp.Or(p.id, st.Info().ID), cmp.Or(p.schema, st.Schema())
 				err = p.check(st.Info().ID)
 			}
 			if err != nil {
 				yield(stream.Batch{}, err)
 				return
 			}
-			from, goOn = p.n.tail(ctx, p.name, st, from, yield)
+			from, goOn = p.tail(ctx, st, from, yield)
 		}
 	}
 }
 
 // tail yields what one engine has. It returns where the next one goes on, and whether it does.
-func (n *Node) tail(ctx context.Context, name string, st *stream.Stream, from stream.Seq,
+func (p Pinned) tail(ctx context.Context, st *stream.Stream, from stream.Seq,
 	yield func(stream.Batch, error) bool) (next stream.Seq, goOn bool) {
-	for b, err := range st.TailWith(ctx, from, n.readOptions(st)) {
+	for b, err := range st.TailWith(ctx, from, p.readOptions(st)) {
 		if errors.Is(err, stream.ErrClosed) {
 			return from, true
 		}
 		if err == nil {
-			if err := n.Serves(name); err != nil {
+			if err := p.n.Serves(p.name); err != nil {
 				yield(stream.Batch{}, err)
 				return from, false // whoever goes on would miss these records
 			}

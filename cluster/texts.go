@@ -101,7 +101,7 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 		err = errors.Join(p.checkShared(l.id, l.set), n.room())
 	}
 	if err == nil {
-		x.Details, err = n.usableDetails(ctx, l.schema, x.Details)
+		x.Details, err = n.usableDetails(ctx, l.versions, x.Details)
 	}
 	if err != nil {
 		return nil, err
@@ -147,13 +147,14 @@ func compareEntries(d *dictionary.Dictionary, field string,
 }
 
 // usableDetails validates new ticks, and returns the details that the cluster's level can store.
-func (n *Node) usableDetails(ctx context.Context, s *schema.Schema,
+func (n *Node) usableDetails(ctx context.Context, h *schema.History,
 	details []dictionary.Entry) ([]dictionary.Entry, error) {
 	if len(details) == 0 {
 		return nil, nil
 	}
 	ticks := false
-	px, priced := s.Index(dictionary.PriceField)
+	s := h.Newest().Stored
+	px, priced := h.Index(s, dictionary.PriceField)
 	for _, e := range details {
 		if ticks = ticks || e.Tick != ""; e.Tick == "" || !priced {
 			continue

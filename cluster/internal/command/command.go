@@ -21,7 +21,8 @@ import (
 //	      0  1   kind
 //	      1  1   flags: 1 a producer's number, 2 the first record's number, 4 packed, 8 a session,
 //	             16 the producer is new
-//	      2  2   zero
+//	      2  1   of an append: the schema version of its records, minus 1
+//	      3  1   of an append: 1 if its records have that version's retired fields
 //	      4  4   stream, by its number in the log's state
 //	      8  4   length of the body, bytes
 //	     12      with flag 1: producer 16, number 8, sum of the records 8
@@ -115,6 +116,14 @@ type Command struct {
 
 	Session producer.Session // that sends a numbered batch; its Node is 0 for none
 	New     bool             // the producer has never sent a batch
+	Version Version          // of an append's records
+}
+
+// A Version names the schema of an append's records. The zero value is the first one; any other needs format
+// level 7.
+type Version struct {
+	Index  uint8 // the version's number, minus 1
+	Stored bool  // with the retired fields
 }
 
 // Size is the length of the command in an entry.
@@ -150,7 +159,11 @@ func (c Command) Append(b []byte) []byte {
 	if c.New {
 		flags |= flagNew
 	}
-	b = append(b, byte(c.Kind), flags, 0, 0)
+	var stored byte
+	if c.Version.Stored {
+		stored = 1
+	}
+	b = append(b, byte(c.Kind), flags, c.Version.Index, stored)
 	b = binary.LittleEndian.AppendUint32(b, c.Stream)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.Body)))
 	if c.Number != 0 {
@@ -213,9 +226,12 @@ func decode(b []byte) (c Command, n int, err error) {
 	switch {
 	case c.Kind == 0 || c.Kind > kindMax:
 		return c, 0, fmt.Errorf("kind %d", c.Kind)
-	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew) != 0 || b[2] != 0 || b[3] != 0:
+	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew) != 0 || b[3] > 1:
 		return c, 0, errors.New("unknown flags")
+	case c.Kind != Append && b[2]|b[3] != 0:
+		return c, 0, errors.New("only an append has a schema version")
 	}
+	c.Version = Version{Index: b[2], Stored: b[3] == 1}
 	c.Packed, c.New = flags&flagPacked != 0, flags&flagNew != 0
 	n = headSize
 	if flags&flagNumbered != 0 {

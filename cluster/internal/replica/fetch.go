@@ -2,12 +2,14 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"hash/crc64"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
@@ -15,11 +17,12 @@ import (
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var openSegment = segment.Internal(access.Key{}).Open
+var openSegment = segment.Internal(access.Key{}).OpenIn
 
 // A Manifest is what another node has of a stream: its sealed files, which are the same on all
 // nodes, and where its records end.
@@ -30,6 +33,8 @@ type Manifest struct {
 	End   uint64         `json:"end"`
 
 	Capacity int `json:"capacity"` // records a segment, there
+	// Schemas is nil for a stream with one schema version. It may be newer than any checkpoint.
+	Schemas *schema.History `json:"schemas,omitempty"`
 }
 
 // A ManifestFile is a sealed file. Its head has the checksum of all else that is in it.
@@ -60,6 +65,10 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	defer snap.Close()
 	dir := st.Info().Dir
 	m := Manifest{ID: metafile.FormatID(st.Info().ID), End: uint64(snap.End()), Capacity: capacity}
+	versions := snap.Versions()
+	if versions.Len() > 1 {
+		m.Schemas = versions
+	}
 	if st.Info().Capacity != capacity {
 		return m, errors.New("the stream's capacity is just being changed")
 	}
@@ -77,7 +86,7 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 		if !ok {
 			continue
 		}
-		m.Files = append(m.Files, ManifestFile{Name: segment.Name(h.First), Size: h.Size(st.Schema()),
+		m.Files = append(m.Files, ManifestFile{Name: segment.Name(h.First), Size: sizeOf(versions, h),
 			Head: h.Append(nil)})
 	}
 	return m, nil
@@ -90,7 +99,7 @@ func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string,
 		return fmt.Errorf("%q is no sealed file", name)
 	}
 	path := filepath.Join(st.Info().Dir, name)
-	s, err := openSegment(fsys, path, st.Schema(), st.Schema().Tag(st.Info().ID))
+	s, err := openIn(fsys, st, path)
 	if err != nil {
 		return err
 	}
@@ -112,8 +121,9 @@ func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string,
 
 // SendRows writes the records [from, to) of an open stream to w. They get no checksum at the other node but
 // that of its own file, so those of sealed files are checked again here, whatever was read before.
+// They are sent in the schema in which the first of them is stored.
 func SendRows(st *stream.Stream, from, to uint64, w io.Writer) error {
-	snap, err := st.SnapshotWith(stream.ReadOptions{Recheck: true})
+	snap, err := st.SnapshotWith(stream.ReadOptions{Recheck: true, Schema: storedAt(st.Info().Versions(), from)})
 	if err != nil {
 		return err
 	}
@@ -168,7 +178,11 @@ func (s *Store) Fetch(ctx context.Context, from Source, want *state.Stream) erro
 	if m.End < want.Next { // nor has it ended all segments that are to be ended before
 		return fmt.Errorf("%s: the other node has records up to %d, and %d are needed", want.Name, m.End, want.Next)
 	}
-	f := fetcher{Store: s, from: from, want: want, tag: want.Schema.Tag(want.StreamID()), damaged: damaged}
+	f := fetcher{Store: s, from: from, want: want, versions: cmp.Or(m.Schemas, want.Versions().Prefix(1)),
+		damaged: damaged}
+	if err := checkVersions(want.Name+" at the other node", f.versions, want.Versions()); err != nil {
+		return err
+	}
 	if err := f.files(ctx, m); err != nil {
 		return err
 	}
@@ -177,10 +191,10 @@ func (s *Store) Fetch(ctx context.Context, from Source, want *state.Stream) erro
 
 type fetcher struct {
 	*Store
-	from    Source
-	want    *state.Stream
-	tag     uint32
-	damaged bool
+	from     Source
+	want     *state.Stream
+	versions *schema.History // of the other node
+	damaged  bool
 }
 
 // files gets the sealed files that aren't here, oldest first, after the drops.
@@ -203,10 +217,36 @@ func (f *fetcher) files(ctx context.Context, m Manifest) error {
 			missing = append(missing, x)
 		}
 	}
-	if err := f.downloadAll(ctx, dir, missing); err != nil {
+	return f.downloadVersions(ctx, dir, missing)
+}
+
+// downloadVersions fetches files and adds the other node's schema versions to stream.json, each after the files
+// before its start and before its own. An interruption then leaves a stream that the log can continue.
+func (f *fetcher) downloadVersions(ctx context.Context, dir string, files []ManifestFile) error {
+	own, err := f.settingsOf(f.want.Name)
+	if err != nil {
 		return err
 	}
-	return f.fsys.SyncDir(dir)
+	for n := own.Versions().Len() + 1; ; n++ {
+		last := n > f.versions.Len()
+		before := slices.IndexFunc(files, func(x ManifestFile) bool {
+			first, _ := segment.ParseName(x.Name)
+			return !last && first >= f.versions.Version(n).From
+		})
+		if before < 0 {
+			before = len(files)
+		}
+		if err := f.downloadAll(ctx, dir, files[:before]); err != nil {
+			return err
+		}
+		if err := f.fsys.SyncDir(dir); err != nil || last {
+			return err
+		}
+		if err := f.WriteVersions(f.want.Name, f.versions.Prefix(n)); err != nil {
+			return err
+		}
+		files = files[before:]
+	}
 }
 
 // agreed refuses a file that isn't the one that a majority of the nodes had at the checkpoint.
@@ -227,7 +267,7 @@ func (f *fetcher) has(ctx context.Context, path string, x ManifestFile) bool {
 
 // check proves that a file is right, and the one that a manifest has.
 func (f *fetcher) check(ctx context.Context, path string, x ManifestFile) error {
-	s, err := openSegment(f.fsys, path, f.want.Schema, f.tag)
+	s, err := openSegment(f.fsys, path, f.versions, f.want.StreamID())
 	if err != nil {
 		return err
 	}
@@ -243,18 +283,22 @@ const rowBytes = 16 << 20
 
 // rows appends the records that are in no sealed file yet.
 func (f *fetcher) rows(ctx context.Context, m Manifest) error {
-	st, err := openStream(f.fsys, f.Dir(f.want.Name), f.o)
+	st, err := f.openTrimmed(f.want.Name)
 	if errors.Is(err, stream.ErrCorrupt) { // its journals: all that they had is elsewhere
 		if err := f.setAside(f.Dir(f.want.Name), nil); err != nil {
 			return err
 		}
-		st, err = openStream(f.fsys, f.Dir(f.want.Name), f.o)
+		st, err = f.openTrimmed(f.want.Name)
 	}
 	if err != nil {
 		return err
 	}
+	h, err := handlesOf(st)
+	if err != nil {
+		return errors.Join(err, st.Close())
+	}
 	err = alter(st, m.Capacity, m.End) // the last segment before that is in a sealed file
-	width := uint64(f.want.Schema.Width())
+	width := uint64(h.writer.Schema().Width())
 	for at := uint64(st.Cursors().Appended); err == nil && at < f.want.Next; at = uint64(st.Cursors().Appended) {
 		to := min(f.want.Next, at+uint64(f.want.Capacity), at+max(1, rowBytes/width))
 		b := Buffer{Limit: int((to - at) * width)}
@@ -265,10 +309,10 @@ func (f *fetcher) rows(ctx context.Context, m Manifest) error {
 			err = fmt.Errorf("%d bytes arrived of the records [%d, %d)", b.Len(), at, to)
 			break
 		}
-		_, _, err = st.AppendAt(stream.Seq(at), b.Bytes())
+		_, _, err = h.writer.AppendAt(stream.Seq(at), b.Bytes())
 	}
 	if err == nil { // the other node has yet to come to that, or is past it
-		err = alter(st, f.want.Capacity, f.want.Next)
+		err = errors.Join(addVersions(st, f.want.Versions()), alter(st, f.want.Capacity, f.want.Next))
 	}
 	return errors.Join(err, st.Close())
 }

@@ -130,7 +130,7 @@ func (s *Store) Size(number uint32, h segment.Header) int64 {
 	if st == nil {
 		return 0
 	}
-	return h.Size(st.Schema())
+	return sizeOf(st.Info().Versions(), h)
 }
 
 // CheckFile reads a sealed file and proves it right: by its own checksums and, if sum isn't 0, by
@@ -144,7 +144,7 @@ func (s *Store) CheckFile(ctx context.Context, number uint32, h segment.Header, 
 }
 
 func (s *Store) check(ctx context.Context, st *stream.Stream, path string, h segment.Header, sum uint64) error {
-	f, err := openSegment(s.fsys, path, st.Schema(), st.Schema().Tag(st.Info().ID))
+	f, err := openIn(s.fsys, st, path)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (s *Store) Replace(ctx context.Context, from Source, number uint32, h segme
 	}
 	dir, name := st.Info().Dir, segment.Name(h.First)
 	tmp := filepath.Join(dir, name+disk.TempSuffix)
-	size := h.Size(st.Schema())
+	size := sizeOf(st.Info().Versions(), h)
 	var head bytes.Buffer
 	err := disk.Make(s.fsys, tmp, true, func(to disk.File) error {
 		w := &fileWriter{f: to, limit: size, head: &head}

@@ -4,6 +4,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +23,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -68,8 +70,9 @@ type Store struct {
 	o    stream.OpenOptions
 
 	mu      sync.RWMutex
-	streams map[uint32]*stream.Stream
-	scratch []byte
+	streams map[uint32]handles
+
+	scratch, converted []byte
 }
 
 // New returns a Store without streams. Of o, Logger, OnEvent and OnSync are used.
@@ -77,24 +80,31 @@ func New(fsys disk.FS, root string, o stream.OpenOptions) *Store {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Store{fsys: fsys, root: root, streams: make(map[uint32]*stream.Stream),
+	return &Store{fsys: fsys, root: root, streams: make(map[uint32]handles),
 		o: stream.OpenOptions{Logger: o.Logger, OnEvent: o.OnEvent, OnSync: o.OnSync}}
 }
 
 // Dir returns the directory of a stream.
 func (s *Store) Dir(name string) string { return partition.Path(s.root, name) }
 
-// Stream returns an open stream, or nil.
-func (s *Store) Stream(number uint32) *stream.Stream {
+// Stream returns an open stream in the newest version of its schema, or nil.
+func (s *Store) Stream(number uint32) *stream.Stream { return s.handles(number).reader }
+
+func (s *Store) handles(number uint32) handles {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.streams[number]
 }
 
-func (s *Store) put(number uint32, st *stream.Stream) {
+func (s *Store) put(number uint32, st *stream.Stream) error {
+	h, err := handlesOf(st)
+	if err != nil {
+		return errors.Join(err, st.Close())
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.streams[number] = st
+	s.streams[number] = h
+	return nil
 }
 
 // Open opens a stream that a checkpoint has. The error is ErrBehind, besides those of the disk,
@@ -108,7 +118,7 @@ func (s *Store) Open(want *state.Stream) error {
 			return err
 		}
 	}
-	st, err := openStream(s.fsys, s.Dir(want.Name), s.o)
+	st, err := s.openTrimmed(want.Name)
 	switch {
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrNotFound):
 		return fmt.Errorf("%w: %s: %w", ErrBehind, want.Name, err)
@@ -123,7 +133,9 @@ func (s *Store) Open(want *state.Stream) error {
 		_ = st.Close()
 		return fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d", ErrBehind, want.Name, end, want.Next)
 	}
-	s.put(want.Number, st)
+	if err := s.put(want.Number, st); err != nil {
+		return err
+	}
 	if err := s.Sidecars(want); err != nil {
 		return err
 	}
@@ -132,8 +144,8 @@ func (s *Store) Open(want *state.Stream) error {
 			return err
 		}
 	}
-	if st.Info().Capacity != want.Capacity {
-		return s.Alter(want) // the process ended between the checkpoint and this
+	if err := s.Alter(want); err != nil { // the process may have ended between the checkpoint and this
+		return err
 	}
 	if want.Sealed == want.Next && uint64(st.Cursors().Appended) == want.Next {
 		return st.Seal() // a node that took the checkpoint over never saw the entry that asked for it
@@ -146,6 +158,12 @@ func (s *Store) Alter(want *state.Stream) error {
 	st := s.Stream(want.Number)
 	if st == nil {
 		return nil
+	}
+	if err := addVersions(st, want.Versions()); err != nil {
+		return err
+	}
+	if err := s.put(want.Number, st); err != nil {
+		return err
 	}
 	return alter(st, want.Capacity, want.Next)
 }
@@ -210,8 +228,8 @@ func (s *Store) Create(want *state.Stream) error {
 		return err
 	}
 	st, err := createStream(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
-		Schema: want.Schema, Capacity: want.Capacity, Layout: layout, FirstSeq: stream.Seq(want.First),
-		Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
+		Schema: want.Schema, History: want.Schemas, Capacity: want.Capacity, Layout: layout,
+		FirstSeq: stream.Seq(want.First), Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
 	if errors.Is(err, stream.ErrExists) {
 		if err = s.Open(want.Empty()); !errors.Is(err, ErrBehind) {
 			return err
@@ -230,27 +248,28 @@ func (s *Store) Create(want *state.Stream) error {
 	if err != nil {
 		return err
 	}
-	s.put(want.Number, st)
-	return nil
+	return s.put(want.Number, st)
 }
 
 // Append appends the records whose first number is first, as far as the stream doesn't have
-// them. They are not changed. Errors: a *BadError, and those of stream.Append.
+// them. They are in the newest stored schema, and are not changed. Errors: a *BadError, and those of stream.Append.
 func (s *Store) Append(number uint32, first uint64, recs []byte) error {
 	s.scratch = append(s.scratch[:0], recs...)
-	return s.AppendOwned(number, first, s.scratch)
+	return s.appendIn(number, nil, first, s.scratch)
 }
 
-// AppendOwned is Append for records that may be changed.
-func (s *Store) AppendOwned(number uint32, first uint64, b []byte) error {
-	st := s.Stream(number)
+// appendIn is Append for records in the schema stored, unless that is nil. They may be changed.
+func (s *Store) appendIn(number uint32, stored *schema.Schema, first uint64, b []byte) error {
+	st := s.handles(number).writer
 	if st == nil {
 		return fmt.Errorf("%w: stream %d isn't open", ErrDiverged, number)
 	}
-	end, width := uint64(st.Cursors().Appended), st.Schema().Width()
+	stored = cmp.Or(stored, st.Schema())
+	end, width := uint64(st.Cursors().Appended), stored.Width()
 	if end > first {
 		have := min(end-first, uint64(len(b)/width))
-		if err := compare(st, first, b[:int(have)*width]); errors.Is(err, ErrDiverged) || errors.Is(err, stream.ErrCorrupt) {
+		err := compare(st, stored, first, b[:int(have)*width])
+		if errors.Is(err, ErrDiverged) || errors.Is(err, stream.ErrCorrupt) {
 			return &BadError{Name: s.NameOf(st.Info().Dir), From: first, Err: err}
 		} else if err != nil {
 			return err
@@ -260,6 +279,9 @@ func (s *Store) AppendOwned(number uint32, first uint64, b []byte) error {
 		}
 		first += have
 	}
+	if !stored.Equal(st.Schema()) {
+		return fmt.Errorf("%w: %s would store record %d in another schema version", ErrDiverged, st.Info().Dir, first)
+	}
 	_, _, err := st.AppendAt(stream.Seq(first), b)
 	if errors.Is(err, stream.ErrSeqMismatch) {
 		return fmt.Errorf("%w: %s: %w", ErrDiverged, st.Info().Dir, err)
@@ -268,14 +290,14 @@ func (s *Store) AppendOwned(number uint32, first uint64, b []byte) error {
 }
 
 // compare checks that a stream has these records. What retention has taken counts as equal.
-func compare(st *stream.Stream, first uint64, recs []byte) error {
-	snap, err := st.Snapshot()
+func compare(st *stream.Stream, stored *schema.Schema, first uint64, recs []byte) error {
+	snap, err := st.SnapshotWith(stream.ReadOptions{Schema: stored})
 	if err != nil {
 		return err
 	}
 	defer snap.Close()
-	width := st.Schema().Width()
-	st.Schema().ClearPadding(recs)
+	width := stored.Width()
+	stored.ClearPadding(recs)
 	var rows []byte
 	for b, err := range snap.Range(stream.Seq(first), stream.Seq(first)+stream.Seq(len(recs)/width)) {
 		if errors.Is(err, stream.ErrDropped) {
@@ -342,7 +364,7 @@ func (s *Store) Remove(gone *state.Stream) error {
 
 func (s *Store) remove(gone *state.Stream) error {
 	s.mu.Lock()
-	st := s.streams[gone.Number]
+	st := s.streams[gone.Number].reader
 	delete(s.streams, gone.Number)
 	s.mu.Unlock()
 	if st == nil { // or another one with its name is there
@@ -390,12 +412,7 @@ func (s *Store) Holds(gone *state.Stream) bool {
 
 // idOf returns the id of the stream in a directory.
 func (s *Store) idOf(name string) (string, error) {
-	path := filepath.Join(s.Dir(name), metafile.StreamFile)
-	b, err := streamdir.Read(s.fsys, path, streamdir.SmallMax)
-	if err != nil {
-		return "", err
-	}
-	info, err := metafile.DecodeStream(path, b)
+	info, err := s.settingsOf(name)
 	return info.ID, err
 }
 
@@ -439,7 +456,7 @@ func (s *Store) all() []*stream.Stream {
 	slices.Sort(numbers)
 	all := make([]*stream.Stream, len(numbers))
 	for i, n := range numbers {
-		all[i] = s.streams[n]
+		all[i] = s.streams[n].reader
 	}
 	return all
 }

@@ -26,8 +26,8 @@ type Set struct {
 	Streams    []uint32 `json:"streams"`          // the members' numbers, by partition
 
 	members []*Stream
-	route   func(record []byte) int // nil without a Key
-	rows    []byte                  // buffer for unpacking a batch
+	routes  map[command.Version]func(record []byte) int // made on demand
+	rows    []byte                                      // buffer for unpacking a batch
 }
 
 // NewSet is the body of command.CreateSet. The Definition has the set's name and ID, and the
@@ -78,8 +78,8 @@ func (x *Set) Layout() partition.Layout {
 	return partition.Layout{ID: id, Partitions: x.Partitions, Before: slices.Clone(x.Before), Key: x.Key}
 }
 
-// Check validates a set of records with that schema. Errors: stream.ErrOption, partition.ErrKey.
-func (x *Set) Check(records *schema.Schema) error {
+// Check validates a set whose members have the schema versions h. Errors: stream.ErrOption, partition.ErrKey.
+func (x *Set) Check(h *schema.History) error {
 	_, err := metafile.ParseID(x.ID)
 	if err = errors.Join(err, metafile.CheckName(x.Name)); err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
@@ -92,14 +92,27 @@ func (x *Set) Check(records *schema.Schema) error {
 		}
 		last = n
 	}
+	return x.checkKey(h)
+}
+
+// checkKey returns partition.ErrKey unless the newest version has the set's key.
+func (x *Set) checkKey(h *schema.History) (err error) {
 	if x.Key != "" {
-		_, err = x.Layout().Router(records, nil)
+		_, err = x.router(h, h.Newest().Schema)
 	}
 	return err
 }
 
+func (x *Set) router(h *schema.History, s *schema.Schema) (func(record []byte) int, error) {
+	l := x.Layout()
+	if i, ok := h.Index(s, l.Key); ok {
+		l.Key = s.Field(i).Name
+	}
+	return l.Router(s, nil)
+}
+
 // link connects a set and the streams that it lists.
-func (s *State) link(x *Set) (err error) {
+func (s *State) link(x *Set) error {
 	if len(x.Streams) == 0 || len(x.Streams) != x.Partitions {
 		return fmt.Errorf("set %s has %d streams for %d partitions", x.Name, len(x.Streams), x.Partitions)
 	}
@@ -113,10 +126,8 @@ func (s *State) link(x *Set) (err error) {
 		st.set, st.partition = x, i
 		x.members = append(x.members, st)
 	}
-	if err = x.Check(x.members[0].Schema); err == nil && x.Key != "" {
-		x.route, err = x.Layout().Router(x.members[0].Schema, nil)
-	}
-	return err
+	x.routes = map[command.Version]func([]byte) int{}
+	return x.Check(x.members[0].Versions())
 }
 
 // linkAll connects the sets and streams of a decoded checkpoint.
@@ -162,7 +173,7 @@ func (s *State) createSet(body []byte) Outcome {
 		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
 	}
 	x := &Set{Name: d.Name, ID: d.ID, Key: d.Key, Partitions: d.Partitions}
-	if err := x.Check(d.Schema); err != nil {
+	if err := x.Check(d.Versions()); err != nil {
 		return Outcome{Err: err}
 	}
 	if old := s.Lookup(d.Name); old != nil {
@@ -177,12 +188,16 @@ func (s *State) createSet(body []byte) Outcome {
 // addMembers creates the streams that a set lacks, with the settings of d.
 func (s *State) addMembers(x *Set, d Definition, seed string) (created []*Stream) {
 	for i := len(x.Streams); i < x.Partitions; i++ {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%s/%d", seed, i))
-		d.Name, d.ID = partition.Name(x.Name, i), metafile.FormatID([16]byte(sum[:16]))
+		d.Name, d.ID = partition.Name(x.Name, i), metafile.FormatID(memberID(seed, i))
 		st := s.newStream(d)
 		x.Streams, created = append(x.Streams, st.Number), append(created, st)
 	}
 	return created
+}
+
+func memberID(seed string, index int) [16]byte {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%d", seed, index))
+	return [16]byte(sum[:16])
 }
 
 // grow adds members to the set of first. They inherit its settings and consumer holds.
@@ -197,11 +212,16 @@ func (s *State) grow(first *Stream, body []byte) Outcome {
 	}
 	grown := *x
 	grown.Before, grown.Partitions = append(slices.Clone(x.Before), x.Partitions), g.Partitions
-	if err := grown.Check(first.Schema); err != nil {
+	h := first.Versions().EndingAt(0)
+	err := grown.Check(h)
+	for i := x.Partitions; err == nil && i < g.Partitions; i++ {
+		err = h.CheckTags(memberID(g.Seed, i))
+	}
+	if err != nil {
 		return Outcome{Err: err}
 	}
 	*x = grown
-	d := first.Definition
+	d := first.WithVersions(h)
 	d.First = 0
 	created := s.addMembers(x, d, g.Seed)
 	for _, st := range created {
@@ -217,18 +237,25 @@ func (s *State) grow(first *Stream, body []byte) Outcome {
 }
 
 // checkRouting returns partition.ErrKey if a record of a valid batch belongs to another partition.
-func (s *Stream) checkRouting(c command.Command) error {
+func (s *Stream) checkRouting(c command.Command, sent *schema.Schema) (err error) {
 	x := s.set
-	if x == nil || x.route == nil {
+	if x == nil || x.Key == "" {
 		return nil
 	}
-	rows, width := c.Body, s.Schema.Width()
+	route := x.routes[c.Version]
+	if route == nil {
+		if route, err = x.router(s.Versions(), sent); err != nil {
+			return err
+		}
+		x.routes[c.Version] = route
+	}
+	rows, width := c.Body, sent.Width()
 	if c.Packed {
 		x.rows = packed.AppendRows(x.rows[:0], c.Body, width)
 		rows = x.rows
 	}
 	for at := 0; at < len(rows); at += width {
-		if p := x.route(rows[at : at+width]); p != s.partition {
+		if p := route(rows[at : at+width]); p != s.partition {
 			return fmt.Errorf("%w: record %d of the batch belongs to partition %d of %d by its %s",
 				partition.ErrKey, at/width, p, x.Partitions, x.Key)
 		}

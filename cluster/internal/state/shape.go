@@ -41,7 +41,7 @@ const LevelChanges = 7
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
-	case c.Kind >= command.AlterSchema:
+	case c.Kind >= command.AlterSchema || c.Version != command.Version{}:
 		return LevelChanges
 	case c.Kind >= command.SetTier:
 		return LevelTiers
@@ -93,6 +93,9 @@ func (s *State) raise(body []byte) Outcome {
 func (s *State) fits(d Definition) error {
 	if d.Layout == segment.Packed.String() && s.Level < levelPacked {
 		return fmt.Errorf("%w: layout packed needs level %d", ErrLevel, levelPacked)
+	}
+	if d.Schemas != nil && s.Level < LevelChanges {
+		return fmt.Errorf("%w: a stream with several schema versions needs level %d", ErrLevel, LevelChanges)
 	}
 	return nil
 }

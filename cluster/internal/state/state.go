@@ -40,6 +40,9 @@ type Definition struct {
 	Capacity int            `json:"capacity"`
 	Layout   string         `json:"layout"`
 	First    uint64         `json:"first,omitempty"` // the first record's number
+
+	// Schemas is nil unless the schema has changed. Schema is then its newest Stored.
+	Schemas *schema.History `json:"schemas,omitempty"`
 }
 
 // A Stream is a stream as the log has it.
@@ -73,7 +76,9 @@ func (s *Stream) StreamID() [16]byte { return s.id }
 
 // Empty returns the stream as it was when it was created.
 func (s *Stream) Empty() *Stream {
-	return &Stream{Definition: s.Definition, Number: s.Number, CreatedAt: s.CreatedAt, Next: s.First, id: s.id,
+	h := s.Versions()
+	d := s.WithVersions(h.Prefix(h.At(s.First)))
+	return &Stream{Definition: d, Number: s.Number, CreatedAt: s.CreatedAt, Next: s.First, id: s.id,
 		set: s.set, partition: s.partition}
 }
 
@@ -115,7 +120,7 @@ type Outcome struct {
 	Kind       command.Kind
 	Stream     *Stream
 	First, End uint64    // of the records
-	Again      bool      // the batch was appended before, and gets its first answer
+	Again      bool      // the command was applied before; a batch gets its first answer
 	Newest     uint64    // the producer's newest number, where Err is one of package producer
 	Numbers    []uint64  // of the texts of command.Learn
 	Field      string    // of command.Learn
@@ -182,6 +187,8 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		}
 	case command.Alter:
 		o.Err = st.alter(c.Body)
+	case command.AlterSchema:
+		o = st.alterSchema(c.Body)
 	case command.Consumer:
 		o = st.consume(s.Clock, c.Body)
 	case command.Learn, command.Intern:
@@ -249,7 +256,11 @@ func mergeDrop(all []Dropped, d Dropped) []Dropped {
 func (s *Stream) BatchMax() int { return 2 * s.Capacity }
 
 func (s *Stream) append(c command.Command) Outcome {
-	width := s.Schema.Width()
+	sent := s.SchemaOf(c.Version)
+	if sent == nil {
+		return Outcome{Err: fmt.Errorf("%w: no schema version %d", ErrBatch, int(c.Version.Index)+1)}
+	}
+	width := sent.Width()
 	n, whole := uint64(len(c.Body)/width), len(c.Body)%width == 0
 	if c.Packed {
 		var count int
@@ -266,7 +277,7 @@ func (s *Stream) append(c command.Command) Outcome {
 			return Outcome{First: old.First, End: old.End(), Again: again, Newest: newest, Err: err}
 		}
 	}
-	if err := s.checkRouting(c); err != nil { // after the duplicate check, so that a retry survives GrowSet
+	if err := s.checkRouting(c, sent); err != nil { // after the duplicate check, so that a retry survives GrowSet
 		return Outcome{Err: err}
 	}
 	if c.HasAt && c.At != s.Next {
@@ -339,7 +350,7 @@ func (d Definition) Check() error {
 	case d.First > 1<<62:
 		return fmt.Errorf("first number %d is too high", d.First)
 	}
-	return nil
+	return d.checkVersions()
 }
 
 // checkStored is Check for an existing stream, which may be a partition.

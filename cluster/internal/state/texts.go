@@ -119,10 +119,11 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if c.Kind != command.Intern {
 		x.Details = nil
 	}
-	highest, err := highestText(s.Schema, x.Field)
+	highest, err := highestText(s.Schema, s.currentName(x.Field))
 	if err != nil {
 		return Outcome{Err: err}
 	}
+	x.Field = s.originalName(x.Field)
 	d, err := s.Dictionary()
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}

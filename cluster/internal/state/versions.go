@@ -1,0 +1,115 @@
+package state
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// NewSchema is the body of command.AlterSchema.
+type NewSchema struct {
+	Change schema.Change `json:"change"`
+}
+
+// Versions returns the history of the schema. Unlike Schemas it is never nil.
+func (d Definition) Versions() *schema.History {
+	if d.Schemas != nil {
+		return d.Schemas
+	}
+	return schema.NewHistory(d.Schema)
+}
+
+// WithVersions returns the definition with the schema history h.
+func (d Definition) WithVersions(h *schema.History) Definition {
+	if d.Schema, d.Schemas = h.Newest().Stored, h; h.Len() == 1 {
+		d.Schemas = nil
+	}
+	return d
+}
+
+// checkVersions returns an error unless a history, if there is one, ends with Schema.
+func (d Definition) checkVersions() error {
+	if h := d.Schemas; h != nil && (h.Len() < 2 || !h.Newest().Stored.Equal(d.Schema)) {
+		return errors.New("the schema is not the newest of its versions")
+	}
+	return nil
+}
+
+// SchemaOf returns the schema that an append names, or nil if the stream has no such version.
+func (d Definition) SchemaOf(v command.Version) *schema.Schema {
+	switch {
+	case d.Schemas == nil && v.Index == 0:
+		return d.Schema
+	case d.Schemas == nil || int(v.Index) >= d.Schemas.Len():
+		return nil
+	case v.Stored:
+		return d.Schemas.Version(int(v.Index) + 1).Stored
+	}
+	return d.Schemas.Version(int(v.Index) + 1).Schema
+}
+
+// VersionOf is the inverse of SchemaOf. It returns the history's own copy of s, or nil if h lacks it.
+func VersionOf(h *schema.History, s *schema.Schema) (*schema.Schema, command.Version) {
+	if first := h.Version(1).Schema; s == nil || s.Equal(first) {
+		return first, command.Version{}
+	}
+	own, n := h.Find(s)
+	if own == nil {
+		return nil, command.Version{}
+	}
+	return own, command.Version{Index: uint8(n - 1), Stored: own != h.Version(n).Schema}
+}
+
+// alterSchema adds a version to a stream, or to every member of its set, or changes nothing.
+// The active segments end here, on all nodes.
+func (s *Stream) alterSchema(body []byte) Outcome {
+	var x NewSchema
+	if err := json.Unmarshal(body, &x); err != nil {
+		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
+	}
+	group := s.Group()
+	histories := make([]*schema.History, len(group))
+	for i, st := range group {
+		before := st.Versions()
+		h, err := before.With(x.Change, st.Next)
+		if err == nil {
+			err = h.CheckTags(st.id)
+		}
+		if err == nil && s.set != nil {
+			err = s.set.checkKey(h)
+		}
+		if err != nil {
+			return Outcome{Err: fmt.Errorf("%w: %w", stream.ErrOption, err)}
+		}
+		if h == before { // the members of a set have the same versions
+			return Outcome{Again: true}
+		}
+		histories[i] = h
+	}
+	for i, st := range group {
+		st.Definition, st.Sealed = st.WithVersions(histories[i]), st.Next
+	}
+	return Outcome{}
+}
+
+// originalName returns the first name of a field, under which the dictionary knows it.
+func (d Definition) originalName(field string) string {
+	if d.Schemas == nil {
+		return field
+	}
+	return d.Schemas.Original(field)
+}
+
+// currentName returns the newest name of a field. An unknown name is returned unchanged.
+func (d Definition) currentName(field string) string {
+	if d.Schemas != nil {
+		if slot, ok := d.Schemas.Slot(field); ok {
+			return d.Schema.Field(slot).Name
+		}
+	}
+	return field
+}
