@@ -73,7 +73,7 @@ func TestMalformed(t *testing.T) {
 			t.Errorf("cut at %d: %v", i, err)
 		}
 	}
-	for _, at := range []int{0, 1, 2, 3} {
+	for _, at := range []int{0, 1, 3} { // byte 2 of an append is its schema version
 		bad := bytes.Clone(good)
 		bad[EntryHead+at] |= 0x80
 		if _, err := commandsOf(bad); !errors.Is(err, ErrMalformed) {
