@@ -78,9 +78,9 @@ func (t *Tier) carryTail(ctx context.Context, root *Root, s *source, end uint64)
 	t.tail.mu.Lock()
 	defer t.tail.mu.Unlock()
 	t.tail.epoch, t.tail.sent = 0, nil
-	step := tailMax / uint64(t.info.Schema.Width())
+	step := tailMax / newestWidth(s.snap)
 	for from := root.End; from < end; from += step {
-		err := t.shipPiece(ctx, root, s, from, min(end, from+step))
+		err := t.shipPieces(ctx, root, s, from, min(end, from+step))
 		if errors.Is(err, stream.ErrDropped) {
 			return nil // retention deleted them while the stream had no bucket
 		}

@@ -21,7 +21,8 @@ func (r *Root) pending(key string) bool {
 		tables = r.Tables[n-1].End
 	}
 	for format, next := range map[string]uint64{
-		"segments/%20d-": r.End, "parts/%20d-": parts, "parquet/%20d-": tables, "files/%20d-": r.Number + 1,
+		"segments/%20d-": r.End, "parts/%20d-": parts, "files/%20d-": r.Number + 1,
+		TableFolder(r.TableSchema) + "/%20d-": tables,
 	} {
 		var n uint64
 		if _, err := fmt.Sscanf(key, format, &n); err == nil {

@@ -12,7 +12,6 @@ import (
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
-	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -211,7 +210,7 @@ func (c *check) usedKeys(ctx context.Context) (map[string]bool, error) {
 // the segment of that key.
 func (t *Tier) localCopy(first uint64, key string) (localSegment, bool) {
 	path := segmentPath(t.dir, first)
-	f, err := segment.Open(path, t.info.Schema, t.info.Schema.Tag(t.info.ID))
+	f, err := t.openLocal(first)
 	if err != nil {
 		return localSegment{}, false
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"example.com/ledger/retention"
-	"example.com/ledger/segment"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -63,7 +62,7 @@ func (t *Tier) confirmOne(ctx context.Context, v *view, d retention.Dropped) (bo
 	if err != nil || !ok || e.First != d.First || e.end() != d.End {
 		return false, err
 	}
-	f, err := segment.Open(segmentPath(t.dir, d.First), t.info.Schema, t.info.Schema.Tag(t.info.ID))
+	f, err := t.openLocal(d.First)
 	if err != nil {
 		return false, err
 	}

@@ -45,9 +45,13 @@ type smallFiles struct {
 // readFiles reads what must not be ahead of the records: how far consumers and imports are.
 func (t *Tier) readFiles() (*smallFiles, error) {
 	f := &smallFiles{content: make(map[string][]byte)}
-	info := t.info
-	info.Dir = t.dir
-	f.producersAt = func(end uint64) ([]byte, error) { return producersUpTo(t.fsys, info, end) }
+	f.producersAt = func(end uint64) ([]byte, error) {
+		info, err := t.currentInfo() // the journals have the newest schema
+		if err != nil {
+			return nil, err
+		}
+		return producersUpTo(t.fsys, info, end)
+	}
 	if err := f.read(t, metafile.ImportsFile); err != nil {
 		return nil, err
 	}

@@ -54,6 +54,10 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 	if err != nil {
 		return err
 	}
+	versions, err := t.Versions()
+	if err != nil {
+		return err
+	}
 	gone, lost := streamdir.Dropped(local.drops), streamdir.Lost(local.drops)
 	v := &view{store: t.store, root: root}
 	for seq := root.first(); ; {
@@ -71,6 +75,9 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 		}
 		if !bad {
 			continue
+		}
+		if err := t.checkVersion(versions, e); err != nil {
+			return errors.Join(damaged, err)
 		}
 		if !dryRun {
 			if err := t.bringBack(ctx, e, report); damage(err) {
@@ -99,7 +106,7 @@ func (t *Tier) healLimit() (uint64, error) {
 
 // damaged reports whether the file of an entry isn't there, or isn't valid.
 func (t *Tier) damaged(ctx context.Context, v *view, e Entry) (bool, error) {
-	f, err := segment.Open(segmentPath(t.dir, e.First), t.info.Schema, t.info.Schema.Tag(t.info.ID))
+	f, err := t.openLocal(e.First)
 	if err == nil {
 		defer f.Evict()
 		err = f.Check(ctx)

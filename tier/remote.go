@@ -17,7 +17,7 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-var openSegment = segment.Internal(access.Key{}).Open
+var openSegment = segment.Internal(access.Key{}).OpenIn
 
 // refreshEvery is how old the newest known root may be for a new view.
 const refreshEvery = 10 * time.Second
@@ -29,7 +29,6 @@ type Reader struct {
 	ctx   context.Context // of all requests
 	t     *Tier
 	cache *Cache
-	tag   uint32
 
 	mu    sync.Mutex
 	at    time.Time // when the newest root was last asked for
@@ -39,7 +38,7 @@ type Reader struct {
 
 // NewReader returns a Reader whose columns are kept in c. When ctx ends, so do its requests.
 func (t *Tier) NewReader(ctx context.Context, c *Cache) *Reader {
-	return &Reader{ctx: ctx, t: t, cache: c, tag: t.info.Schema.Tag(t.info.ID), files: make(map[string]*segment.File)}
+	return &Reader{ctx: ctx, t: t, cache: c, files: make(map[string]*segment.File)}
 }
 
 // View returns what the newest root lists. It asks for that root where the known one may be
@@ -83,7 +82,7 @@ func (r *Reader) file(e Entry) (*segment.File, error) {
 	if f := r.files[key]; f != nil {
 		return f, nil
 	}
-	f, err := openSegment(&object{r: r, e: e, key: key}, r.t.store.name(key), r.t.info.Schema, r.tag)
+	f, err := r.t.openIn(&object{r: r, e: e, key: key}, r.t.store.name(key))
 	if err != nil {
 		return nil, err
 	}

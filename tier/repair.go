@@ -205,7 +205,11 @@ func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
 		return Entry{}, err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
-	return r.store.fetchStray(ctx, x, r.t.info.Schema, r.t.info.ID, filepath.Join(scratch, segment.Name(seq)))
+	versions, err := r.t.Versions()
+	if err != nil {
+		return Entry{}, err
+	}
+	return r.store.fetchStray(ctx, x, versions, r.t.info.ID, filepath.Join(scratch, segment.Name(seq)))
 }
 
 // commit stores the root after base, with new parts and the current small files.

@@ -73,7 +73,7 @@ type restore struct {
 	salvage bool
 	survey  *survey
 	root    *Root
-	rows    []byte            // the records after the root's
+	tail    []tailRows        // the records after the root's
 	end     uint64            // after all of them
 	newer   map[string][]byte // small files that are newer than the root's
 

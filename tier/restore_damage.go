@@ -99,7 +99,7 @@ func (r *restore) fillHoles(ctx context.Context, settings []byte, drops metafile
 	for _, hole := range r.holes(drops) {
 		var filled journal.Ranges
 		for _, x := range r.survey.straysIn(hole) {
-			e, err := r.store.fetchStray(ctx, x, s.Schema, id, filepath.Join(r.dest, segment.Name(x.first)))
+			e, err := r.store.fetchStray(ctx, x, s.Versions(), id, filepath.Join(r.dest, segment.Name(x.first)))
 			if err == nil {
 				filled, held = filled.Add(x.first, x.end), append(held, metafile.Drop{From: x.first, To: x.end})
 				r.report.Segments++
@@ -118,16 +118,18 @@ func (r *restore) fillHoles(ctx context.Context, settings []byte, drops metafile
 				return nil, err
 			}
 		}
-		r.skipTail(hole.To, s.Schema.Width())
+		r.skipTail(hole.To)
 	}
 	return held, nil
 }
 
 // skipTail drops the tail's records below seq, where a hole reaches beyond the root.
-func (r *restore) skipTail(seq uint64, width int) {
+func (r *restore) skipTail(seq uint64) {
 	r.end = max(r.end, seq)
-	keep := min(uint64(len(r.rows)), (r.end-seq)*uint64(width))
-	r.rows = r.rows[uint64(len(r.rows))-keep:]
+	r.tail = slices.DeleteFunc(r.tail, func(x tailRows) bool { return x.end <= seq })
+	if len(r.tail) > 0 {
+		r.tail[0] = r.tail[0].from(seq)
+	}
 }
 
 // noteUncommitted warns of segments after the restored records.

@@ -9,7 +9,7 @@ const newestTries = 3
 // replaces, so it starts over if such a root has been committed meanwhile.
 func (r *restore) readNewest(ctx context.Context) error {
 	for try := 1; ; try++ {
-		r.rows, r.report = nil, RestoreReport{}
+		r.tail, r.report = nil, RestoreReport{}
 		if err := r.inspect(ctx); err != nil {
 			return err
 		}

@@ -2,13 +2,46 @@ package tier
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
+
+// tailRows are the records [first, end) of a piece.
+type tailRows struct {
+	first, end uint64
+	rows       []byte
+}
+
+func (x tailRows) width() uint64 { return uint64(len(x.rows)) / (x.end - x.first) }
+
+// from returns the records from seq on, which must be below end.
+func (x tailRows) from(seq uint64) tailRows {
+	seq = max(seq, x.first)
+	return tailRows{seq, x.end, x.rows[(seq-x.first)*x.width():]}
+}
+
+// tailByVersion joins the pieces that have the same schema version.
+func (r *restore) tailByVersion(h *schema.History) (runs []tailRows, err error) {
+	for _, x := range r.tail {
+		if versionEnd(h, x.first, x.end) != x.end || x.width() != uint64(storedAt(h, x.first).Width()) {
+			return nil, r.store.corrupt(tailPrefix,
+				fmt.Errorf("the records [%d, %d) do not have the schema that stream.json gives them", x.first, x.end))
+		}
+		if n := len(runs) - 1; n >= 0 && h.At(runs[n].first) == h.At(x.first) {
+			runs[n].end, runs[n].rows = x.end, append(runs[n].rows, x.rows...)
+		} else {
+			runs = append(runs, x)
+		}
+	}
+	return runs, nil
+}
 
 // readTail fetches the records that came after the newest root's.
 func (r *restore) readTail(ctx context.Context) error {
@@ -26,8 +59,7 @@ func (r *restore) readTail(ctx context.Context) error {
 		if err != nil {
 			return r.tolerate(r.store.needed(p.key, p.first, p.end, err))
 		}
-		width := uint64(len(rows)) / (p.end - p.first)
-		r.rows = append(r.rows, rows[(r.end-p.first)*width:]...)
+		r.tail = append(r.tail, tailRows{p.first, p.end, rows}.from(r.end))
 		r.end = p.end
 		for name, b := range files {
 			// Two leaders may have written the chain. The producers always belong to the piece's end.
@@ -41,7 +73,7 @@ func (r *restore) readTail(ctx context.Context) error {
 
 // seal makes segments of the records that weren't sealed, and returns the ranges with theirs.
 func (r *restore) seal(settings []byte, held []metafile.Drop) ([]metafile.Drop, error) {
-	if len(r.rows) == 0 {
+	if len(r.tail) == 0 {
 		return held, nil
 	}
 	s, err := metafile.DecodeStream(metafile.StreamFile, settings)
@@ -56,11 +88,21 @@ func (r *restore) seal(settings []byte, held []metafile.Drop) ([]metafile.Drop, 
 	if err != nil {
 		return held, err
 	}
-	meta := segment.Meta{ID: id, Capacity: uint32(s.Capacity), Schema: s.Schema}
+	runs, err := r.tailByVersion(s.Versions())
+	for _, x := range runs {
+		meta := segment.Meta{ID: id, Capacity: uint32(s.Capacity), Schema: storedAt(s.Versions(), x.first)}
+		if held, err = r.sealRows(meta, layout, x.rows, held); err != nil {
+			break
+		}
+	}
+	return held, err
+}
+
+// sealRows is seal for records of one schema version.
+func (r *restore) sealRows(meta segment.Meta, layout segment.Layout, rows []byte,
+	held []metafile.Drop) ([]metafile.Drop, error) {
 	var w segment.Writer
-	for rows := r.rows; len(rows) > 0; {
-		part := rows[:min(len(rows), s.Capacity*s.Schema.Width())]
-		rows = rows[len(part):]
+	for part := range slices.Chunk(rows, int(meta.Capacity)*meta.Schema.Width()) {
 		image, h, err := w.Encode(meta, layout, part, time.Now().UnixMilli(), segment.FlagDurable)
 		if err == nil {
 			err = disk.Replace(r.fsys, filepath.Join(r.dest, segment.Name(h.First)), disk.Content(image))

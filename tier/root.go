@@ -18,10 +18,12 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Versions of a root. A cluster writes the second: an older release would lose its Index.
+// Versions of a root. A cluster writes the second: an older release would lose its Index. The third
+// is for a stream with several schema versions, which an older release cannot read.
 const (
 	rootVersion        = 1
 	rootVersionIndexed = 2
+	rootVersionAltered = 3
 )
 
 // Limits of what is read from a bucket.
@@ -55,6 +57,10 @@ type Root struct {
 	// Index is the log entry whose state the files have, if the owner is a cluster. It never decreases
 	// for one owner.
 	Index uint64 `json:"index,string,omitzero"`
+
+	Altered     bool   `json:"altered,omitzero"`           // the stream has several schema versions
+	TableSchema int    `json:"table_schema,omitzero"`      // as Table.Schema, for all Tables
+	TablesDue   uint64 `json:"tables_due,string,omitzero"` // see TableState
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -129,9 +135,11 @@ func (r Ref) key() string { return fmt.Sprintf("files/%020d-%s", r.Root, r.SHA25
 
 // crc is the checksum in the header: of the footer, which has those of the columns, or of a
 // row file's records.
-func (e Entry) crc() uint32 {
+func (e Entry) crc() uint32 { return e.header().CRC }
+
+func (e Entry) header() segment.Header {
 	h, _ := segment.DecodeHeader(e.Header) // checked when the entry was read or made
-	return h.CRC
+	return h
 }
 
 // key says first number, count and the checksum of the footer, which has those of the
@@ -187,13 +195,16 @@ func (r *Root) encode() ([]byte, error) {
 	if r.Version = rootVersion; r.Index > 0 {
 		r.Version = rootVersionIndexed
 	}
+	if r.Altered {
+		r.Version = rootVersionAltered
+	}
 	return metafile.EncodeSidecar(r)
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
 	r := new(Root)
-	if err := metafile.DecodeSidecarUpTo(rootVersionIndexed, "", b, r); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionAltered, "", b, r); err != nil {
 		return nil, err
 	}
 	if _, err := metafile.ParseID(r.Stream); err != nil {
@@ -226,8 +237,9 @@ func decodeRoot(b []byte) (*Root, error) {
 
 // validKey reports whether a key is one that an expiry may delete.
 func validKey(key string) bool {
+	_, _, table := cutTableFolder(key)
 	return path.Clean(key) == key && (strings.HasPrefix(key, "segments/") || strings.HasPrefix(key, "parts/") ||
-		strings.HasPrefix(key, "files/") || strings.HasPrefix(key, "parquet/"))
+		strings.HasPrefix(key, "files/") || table)
 }
 
 // checkEntries returns an error unless the entries are in order, from at on; and their end.

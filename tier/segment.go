@@ -9,13 +9,14 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"
 )
 
 // storeSegment checks a whole file, stores it, and returns what a root says of it.
 func (t *Tier) storeSegment(ctx context.Context, l localSegment) (Entry, error) {
-	f, err := segment.Open(l.path, t.info.Schema, t.info.Schema.Tag(t.info.ID))
+	f, err := t.openIn(t.fsys, l.path)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -51,11 +52,11 @@ func (t *Tier) prove(ctx context.Context, f *segment.File, body bucket.Content) 
 	if err := f.Check(ctx); err != nil {
 		return Entry{}, err
 	}
-	return t.describe(body)
+	return describe(f.Schema(), body)
 }
 
-// describe makes the entry of a file.
-func (t *Tier) describe(body bucket.Content) (Entry, error) {
+// describe makes the entry of a file with the schema s.
+func describe(s *schema.Schema, body bucket.Content) (Entry, error) {
 	sum := sha256.New()
 	if _, err := io.Copy(sum, io.NewSectionReader(body, 0, body.Size())); err != nil {
 		return Entry{}, err
@@ -68,7 +69,7 @@ func (t *Tier) describe(body bucket.Content) (Entry, error) {
 	if _, err := body.ReadAt(tail, body.Size()-int64(len(tail))); err != nil && !errors.Is(err, io.EOF) {
 		return Entry{}, err
 	}
-	return newEntry(t.info.Schema, head, tail, body.Size(), Sum(sum.Sum(nil)))
+	return newEntry(s, head, tail, body.Size(), Sum(sum.Sum(nil)))
 }
 
 // readPiece is how much of an object is read by one request where all of it is wanted.

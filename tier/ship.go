@@ -53,10 +53,10 @@ func (t *Tier) shipTail(ctx context.Context, src *source) (_ stream.Seq, err err
 		s.epoch, s.sent = root.Epoch, make(map[string]Sum)
 	}
 	from, to := max(s.end, root.End), src.durable
-	if from >= to || (to-from)*uint64(t.info.Schema.Width()) > tailMax {
+	if from >= to || (to-from)*newestWidth(snap) > tailMax {
 		return stream.Seq(from), nil
 	}
-	if err := t.shipPiece(ctx, root, src, from, to); err != nil {
+	if err := t.shipPieces(ctx, root, src, from, to); err != nil {
 		return stream.Seq(from), err
 	}
 	s.end = to
@@ -65,6 +65,23 @@ func (t *Tier) shipTail(ctx context.Context, src *source) (_ stream.Seq, err err
 		err = t.sweepTail(ctx, root)
 	}
 	return stream.Seq(to), err
+}
+
+// newestWidth returns the width of the newest stored schema, which has the most fields.
+func newestWidth(snap *stream.Snapshot) uint64 {
+	return uint64(snap.Versions().Newest().Stored.Width())
+}
+
+// shipPieces stores the records [from, to), with one piece for each schema version.
+func (t *Tier) shipPieces(ctx context.Context, root *Root, src *source, from, to uint64) error {
+	for from < to {
+		end := versionEnd(src.snap.Versions(), from, to)
+		if err := t.shipPiece(ctx, root, src, from, end); err != nil {
+			return err
+		}
+		from = end
+	}
+	return nil
 }
 
 // shipPiece stores the records [from, to). It omits only the small files that both the root and the
@@ -89,6 +106,9 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 		return err
 	}
 	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
+	if src.files.altered() {
+		head.Version = tailVersionAltered
+	}
 	p, packed, err := encodePiece(head, fresh, rows)
 	if err == nil {
 		err = t.store.putBytes(ctx, p.key, packed)

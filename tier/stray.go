@@ -11,7 +11,7 @@ import (
 
 // fetchStray downloads an unlisted segment to path and returns its entry. No root vouches for it, so all
 // of it is checked: it must be a valid segment of the stream, with the records that its key names.
-func (s *store) fetchStray(ctx context.Context, x stray, sc *schema.Schema, id [16]byte, path string) (Entry, error) {
+func (s *store) fetchStray(ctx context.Context, x stray, h *schema.History, id [16]byte, path string) (Entry, error) {
 	o, err := s.locate(ctx, x.key)
 	if err != nil {
 		return Entry{}, err
@@ -27,7 +27,7 @@ func (s *store) fetchStray(ctx context.Context, x stray, sc *schema.Schema, id [
 	if err != nil {
 		return Entry{}, err
 	}
-	e, err := newEntry(sc, head, tail, o.Size, o.SHA256)
+	e, err := newEntry(storedAt(h, x.first), head, tail, o.Size, o.SHA256)
 	if err == nil && e.key() != x.key {
 		err = errors.New("not the records that its key names")
 	}
@@ -37,7 +37,7 @@ func (s *store) fetchStray(ctx context.Context, x stray, sc *schema.Schema, id [
 	if _, err := s.download(ctx, disk.OS(), e, path); err != nil {
 		return Entry{}, err
 	}
-	f, err := segment.Open(path, sc, sc.Tag(id))
+	f, err := segment.OpenIn(path, h, id)
 	if err == nil {
 		defer f.Evict()
 		err = f.Check(ctx)

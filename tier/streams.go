@@ -50,7 +50,7 @@ func (s *store) rootless(ctx context.Context) error {
 				return err
 			}
 			folder, name, _ := strings.Cut(strings.TrimPrefix(o.Key, s.prefix), "/")
-			if folder == "segments" && cataloged || folder == "tail" || folder == "parquet" ||
+			if folder == "segments" && cataloged || folder == "tail" || strings.HasPrefix(folder, tableFolder) ||
 				folder == "files" && name > fmt.Sprintf("%020d", 2) {
 				found = true
 				return nil

@@ -19,11 +19,12 @@ type Table struct {
 	End    uint64 `json:"end,string"`
 	Size   int64  `json:"size,string"`
 	SHA256 Sum    `json:"sha256"`
+	Schema int    `json:"schema,omitzero"` // the schema version of its columns; 0 for version 1
 }
 
 // Key returns the name of the table's object below the stream's id.
 func (b Table) Key() string {
-	return fmt.Sprintf("parquet/%020d-%d-%s.parquet", b.First, b.End, b.SHA256)
+	return fmt.Sprintf("%s/%020d-%d-%s.parquet", TableFolder(b.Schema), b.First, b.End, b.SHA256)
 }
 
 // checkTables returns an error unless the tables are in order, and of records that are there.
@@ -32,6 +33,9 @@ func (r *Root) checkTables() error {
 	for _, b := range r.Tables {
 		if b.First < at || b.End <= b.First || b.End > r.End || b.Size <= 0 {
 			return fmt.Errorf("table %d is out of order", b.First)
+		}
+		if b.Schema != r.TableSchema {
+			return fmt.Errorf("table %d has schema version %d, not %d", b.First, max(1, b.Schema), max(1, r.TableSchema))
 		}
 		at = b.End
 	}
@@ -54,7 +58,12 @@ func (t *Tier) Tables(ctx context.Context) (list []Table, first, end stream.Seq,
 // AddTable stores a table of the records [first, end), which the bucket must have, and lists it:
 // each table begins where the one before ends, or later. Errors: ErrFenced, stream.ErrRange.
 func (t *Tier) AddTable(ctx context.Context, first, end stream.Seq, body bucket.Content) error {
-	b := Table{First: uint64(first), End: uint64(end), Size: body.Size()}
+	return t.AddTableIn(ctx, 1, first, end, body)
+}
+
+// AddTableIn is AddTable for a table with the columns of a schema version, which must be that of TableState.
+func (t *Tier) AddTableIn(ctx context.Context, version int, first, end stream.Seq, body bucket.Content) error {
+	b := Table{First: uint64(first), End: uint64(end), Size: body.Size(), Schema: tableSchema(version)}
 	return t.failed("add a table", t.addTable(ctx, b, body))
 }
 
@@ -79,33 +88,12 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 
 // listTable commits a root that lists a stored table, unless another run has listed it.
 func (t *Tier) listTable(ctx context.Context, b Table) error {
-	done, err := t.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	for {
-		base, err := t.refresh(ctx)
-		if err == nil && base == nil {
-			err = ErrNone
+	return t.changeRoot(ctx, func(base *Root) (*Root, error) {
+		if slices.Contains(base.Tables, b) {
+			return nil, nil
 		}
-		if err == nil {
-			err = t.claim(base)
-		}
-		if err == nil && slices.Contains(base.Tables, b) {
-			return nil
-		}
-		var next *Root
-		if err == nil {
-			next, err = base.with(b)
-		}
-		if err == nil {
-			err = t.commit(ctx, next)
-		}
-		if !errors.Is(err, errOutrun) {
-			return err
-		}
-	}
+		return base.with(b)
+	})
 }
 
 // with returns the next root, with one more table.

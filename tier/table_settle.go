@@ -16,8 +16,10 @@ const tableFolder = "parquet"
 
 // ParseTableKey is the inverse of Table.Key. The result has no Size.
 func ParseTableKey(key string) (b Table, ok bool) {
-	parts := strings.Split(strings.TrimSuffix(strings.TrimPrefix(key, tableFolder+"/"), ".parquet"), "-")
-	if len(parts) != 3 {
+	var name string
+	b.Schema, name, ok = cutTableFolder(key)
+	parts := strings.Split(strings.TrimSuffix(name, ".parquet"), "-")
+	if !ok || len(parts) != 3 {
 		return b, false
 	}
 	b.First, _ = strconv.ParseUint(parts[0], 10, 64) // the comparison below catches errors
@@ -37,7 +39,8 @@ func (t *Tier) SettleTables(ctx context.Context) (lost []Table, err error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := t.Objects(tableFolder).List(ctx, tableFolder+"/")
+	folder := TableFolder(t.seen().TableSchema)
+	keys, err := t.Objects(folder).List(ctx, folder+"/")
 	if err == nil {
 		err = t.settleTables(ctx, keys)
 	}
@@ -45,7 +48,8 @@ func (t *Tier) SettleTables(ctx context.Context) (lost []Table, err error) {
 		return nil, t.failed("unlisted tables", err)
 	}
 	for _, b := range before {
-		if _, found := slices.BinarySearch(keys, b.Key()); !found && b.End > t.seen().Floor {
+		if _, found := slices.BinarySearch(keys, b.Key()); !found && b.End > t.seen().Floor &&
+			b.Schema == t.seen().TableSchema {
 			lost = append(lost, b)
 		}
 	}

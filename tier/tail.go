@@ -78,10 +78,15 @@ type tailFile struct {
 	Size int    `json:"size"`
 }
 
-const tailVersion = 1
+// Versions of a piece. The second is for a stream with several schema versions. Its records have the stored
+// schema of one of them, the one that stream.json gives to their sequence numbers.
+const (
+	tailVersion        = 1
+	tailVersionAltered = 2
+)
 
 func encodePiece(h tailHead, files map[string][]byte, rows []byte) (piece, []byte, error) {
-	h.Version = tailVersion
+	h.Version = max(h.Version, tailVersion)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		h.Files = append(h.Files, tailFile{name, len(files[name])})
 	}
@@ -110,7 +115,7 @@ func decodePiece(p piece, packed []byte) (h tailHead, files map[string][]byte, r
 	if err := json.Unmarshal(line, &h); err != nil {
 		return h, nil, nil, err
 	}
-	if h.Version > tailVersion {
+	if h.Version > tailVersionAltered {
 		return h, nil, nil, ErrVersion
 	}
 	files = make(map[string][]byte)
@@ -198,7 +203,7 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 // compare is ErrForked if the piece's rows differ from the stream's records, starting at from. It skips
 // the records that retention deleted while the stream had no bucket, or another one.
 func (p piece) compare(snap *stream.Snapshot, from uint64, rows []byte) error {
-	width := uint64(snap.Schema().Width())
+	width := uint64(storedAt(snap.Versions(), p.first).Width())
 	forked := fmt.Errorf("%w: [%d, %d), the newest ones", ErrForked, from, p.end)
 	if uint64(len(rows)) != (p.end-p.first)*width {
 		return forked
@@ -209,7 +214,7 @@ func (p piece) compare(snap *stream.Snapshot, from uint64, rows []byte) error {
 			continue
 		}
 		if err == nil {
-			mine, err = b.Rows(mine[:0])
+			mine, err = storedRows(mine[:0], b)
 		}
 		if err != nil {
 			return err
@@ -221,11 +226,11 @@ func (p piece) compare(snap *stream.Snapshot, from uint64, rows []byte) error {
 	return nil
 }
 
-// rowsOf returns records in row form.
+// rowsOf returns records in row form, as they are stored.
 func rowsOf(snap *stream.Snapshot, from, to uint64) (rows []byte, err error) {
 	for b, err := range snap.Range(stream.Seq(from), stream.Seq(to)) {
 		if err == nil {
-			rows, err = b.Rows(rows)
+			rows, err = storedRows(rows, b)
 		}
 		if err != nil {
 			return nil, err

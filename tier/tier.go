@@ -24,6 +24,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 	"golang.org/x/time/rate"
@@ -66,7 +67,9 @@ type Tier struct {
 	fsys  disk.FS
 	o     Options
 	store *store
-	info  stream.Info
+	info  stream.Info // as it was at Open: see currentInfo
+
+	versions atomic.Pointer[schema.History] // as last read
 
 	limiter *rate.Limiter
 	read    atomic.Int64 // bytes of segments, since uploads last rested
@@ -98,8 +101,10 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 	if info.Durability == stream.Replicated && o.Owner == "" {
 		o.Owner = streamdir.ClusterOf(disk.OS(), dir)
 	}
-	return &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth),
-		store: newStore(b, metafile.FormatID(info.ID), o)}, nil
+	t := &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth),
+		store: newStore(b, metafile.FormatID(info.ID), o)}
+	t.versions.Store(info.Versions())
+	return t, nil
 }
 
 // turnWait is how long another process may have the turn: ledgerctl serve, as a rule.

@@ -130,7 +130,7 @@ func (t *Tier) waiting(ctx context.Context, s *source, end uint64) (todo []local
 			break
 		}
 		todo = append(todo, localSegment{segmentPath(t.dir, h.First), h})
-		bytes += h.Size(s.snap.Schema())
+		bytes += h.Size(storedAt(s.snap.Versions(), h.First))
 	}
 	return todo, nil
 }
@@ -173,7 +173,7 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 	next := base.clone()
 	next.Owner, next.Epoch = t.state.Owner, t.state.Epoch
 	next.Number, next.Name = base.Number+1, t.name()
-	next.Set = cmp.Or(files.set, base.Set)
+	next.Set, next.Altered = cmp.Or(files.set, base.Set), base.Altered || files.altered()
 	for _, e := range more {
 		if e.First < next.End || e.First < next.Floor {
 			return nil, fmt.Errorf("%w: from %d", ErrForked, e.First)

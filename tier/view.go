@@ -82,7 +82,7 @@ func (v *view) compare(ctx context.Context, h segment.Header) error {
 	if err != nil || !ok || e.First >= h.End() {
 		return err
 	}
-	if e.First != h.First || e.Count != h.Count || e.crc() != h.CRC {
+	if e.First != h.First || e.Count != h.Count || e.crc() != h.CRC || e.header().Tag != h.Tag {
 		return fmt.Errorf("%w: segment [%d, %d) here, [%d, %d) there", ErrForked, h.First, h.End(), e.First, e.end())
 	}
 	return nil

@@ -55,18 +55,26 @@ type Result struct {
 
 // Update brings the table up to the files that the bucket's newest root lists: new ones are
 // appended, those that have expired are taken out, and old snapshots are forgotten after a day.
-// s is the stream's schema; name is not stored. Only the copy of the stream that owns the
+// s is the stream's schema, and is replaced by the table's version if that has changed; name is not stored.
+// Only the copy of the stream that owns the
 // bucket may: others get tier.ErrFenced. If other writers commit first five times in a row, the error is
 // table.ErrCommitFailed. After every error but ErrChanged the next call goes on.
 //
 // UpdateArchive also accepts a set, and keeps the tables of names.
 func Update(ctx context.Context, t *tier.Tier, s *schema.Schema, name string) (Report, error) {
+	v, err := tables.VersionOf(ctx, t)
+	if err != nil {
+		return Report{}, err
+	}
+	if v.Newest > 1 {
+		s = v.Schema
+	}
 	allNanos, err := tables.AllNanos(ctx, s, t)
 	if err != nil {
 		return Report{}, err
 	}
 	m := &mirror{c: &catalog{o: t.Objects(folder), folder: folder, owner: t.CheckOwner}, tiers: []*tier.Tier{t},
-		schema: schemaOf(s, allNanos), keep: snapshotsKept}
+		schema: schemaOf(s, allNanos), version: v.Number, keep: snapshotsKept}
 	return m.update(ctx)
 }
 
@@ -88,6 +96,7 @@ type mirror struct {
 	tiers   []*tier.Tier
 	isSet   bool
 	schema  *iceberg.Schema
+	version int // of the stream's schema
 	rebuild bool
 	keep    time.Duration // how long old snapshots stay
 }
@@ -107,9 +116,13 @@ func mirrorOf(ctx context.Context, a *tables.Archive, o Options) (*mirror, error
 			c.others = append(c.others, t.Objects(folder))
 		}
 	}
-	allNanos, err := tables.AllNanos(ctx, a.Schema(), tiers...)
-	return &mirror{c: c, tiers: tiers, isSet: a.IsSet(), schema: schemaOf(a.Schema(), allNanos), rebuild: o.Rebuild,
-		keep: snapshotsKept}, err
+	v, err := tables.VersionOf(ctx, tiers...)
+	if err != nil {
+		return nil, err
+	}
+	allNanos, err := tables.AllNanos(ctx, v.Schema, tiers...)
+	return &mirror{c: c, tiers: tiers, isSet: a.IsSet(), schema: schemaOf(v.Schema, allNanos), version: v.Number,
+		rebuild: o.Rebuild, keep: snapshotsKept}, err
 }
 
 // change calls f, again if another writer commits first, and then corrects the hint.
@@ -159,17 +172,21 @@ func (m *mirror) try(ctx context.Context) (report Report, err error) {
 	if err != nil {
 		return report, err
 	}
+	replace, err := m.replacesFiles(ctx, base, sources)
+	if err != nil {
+		return report, err
+	}
 	d := &draft{c: m.c, base: base}
 	d.addSafeguards()
 	var p plan
-	if m.rebuild {
+	if m.rebuild || replace {
 		d.reset(m.schema)
 		p = compare(nil, sources, nil).plan
 	} else if err = d.checkShape(m.schema); err == nil {
 		p, err = m.c.planFor(ctx, base, sources)
 	}
 	if err == nil {
-		err = p.apply(ctx, d, progress(sources))
+		err = p.apply(ctx, d, m.withVersion(progress(sources)))
 	}
 	if err == nil && len(d.updates) > 0 {
 		err = d.expire(m.keep)

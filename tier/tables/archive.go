@@ -69,7 +69,7 @@ func (a *Archive) opened() []member {
 	return slices.DeleteFunc(slices.Clone(a.members), func(m member) bool { return m.err != nil })
 }
 
-// Schema returns the schema of the records.
+// Schema returns the schema of the records when the archive was opened. For that of the files, see VersionOf.
 func (a *Archive) Schema() *schema.Schema { return a.opened()[0].info.Schema }
 
 // Tiers returns the Tier of the stream, or of each partition in order.
@@ -96,8 +96,8 @@ func (a *Archive) Objects(folder string) *tier.Objects {
 // CheckOwner returns tier.ErrFenced unless this copy may write to Objects.
 func (a *Archive) CheckOwner(ctx context.Context) error { return a.opened()[0].tier.CheckOwner(ctx) }
 
-// read calls f with a snapshot that includes the bucket's records.
-func (m member) read(ctx context.Context, f func(*stream.Snapshot) error) (err error) {
+// read calls f with a snapshot in the schema s that includes the bucket's records.
+func (m member) read(ctx context.Context, s *schema.Schema, f func(*stream.Snapshot) error) (err error) {
 	r := m.reader
 	if r == nil {
 		remote := tier.NewRemote(ctx, m.info.Dir, m.options)
@@ -107,7 +107,11 @@ func (m member) read(ctx context.Context, f func(*stream.Snapshot) error) (err e
 		}
 		defer func() { err = errors.Join(err, r.Close()) }()
 	}
-	snap, err := r.Snapshot()
+	view, err := r.WithSchema(s)
+	if err != nil {
+		return err
+	}
+	snap, err := view.Snapshot()
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/tier"
 )
 
-// dataFolder holds the files of records, below a stream's ID.
+// dataFolder holds the files of records in the first schema version, below a stream's ID.
 const dataFolder = "parquet"
 
 // A file is the Parquet file of the records [from, to).
@@ -43,9 +43,9 @@ func (f *file) checkEnd(snap *stream.Snapshot) error {
 }
 
 // store writes the file and adds it to the bucket. The snapshot must have passed checkEnd.
-func (f *file) store(ctx context.Context, snap *stream.Snapshot, o parquet.Options) error {
+func (f *file) store(ctx context.Context, snap *stream.Snapshot, o Options) error {
 	return withTemp(func(temp *os.File) error {
-		w, err := parquet.NewWriter(temp, snap.Schema(), o)
+		w, err := parquet.NewWriter(temp, snap.Schema(), o.Parquet)
 		if err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (f *file) store(ctx context.Context, snap *stream.Snapshot, o parquet.Optio
 		if f.size, err = temp.Seek(0, io.SeekEnd); err != nil {
 			return err
 		}
-		return f.tier.AddTable(ctx, f.from, f.to, io.NewSectionReader(temp, 0, f.size))
+		return f.tier.AddTableIn(ctx, o.version.Number, f.from, f.to, io.NewSectionReader(temp, 0, f.size))
 	})
 }
 

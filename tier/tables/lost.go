@@ -42,18 +42,19 @@ func (m member) copyHidden(ctx context.Context, b tier.Table) error {
 		if tier.Sum(sum.Sum(nil)) != b.SHA256 {
 			return tier.ErrCorrupt
 		}
-		return m.tier.AddTable(ctx, stream.Seq(b.First), stream.Seq(b.End), io.NewSectionReader(temp, 0, b.Size))
+		return m.tier.AddTableIn(ctx, b.Schema, stream.Seq(b.First), stream.Seq(b.End),
+			io.NewSectionReader(temp, 0, b.Size))
 	})
 }
 
 // rewrite encodes the records again. That succeeds only if the bytes come out the same.
 func (m member) rewrite(ctx context.Context, b tier.Table, o Options) error {
-	return m.read(ctx, func(snap *stream.Snapshot) error {
+	return m.read(ctx, o.version.Schema, func(snap *stream.Snapshot) error {
 		f := &file{tier: m.tier, from: stream.Seq(b.First), to: stream.Seq(b.End)}
 		if err := f.checkEnd(snap); err != nil {
 			return err
 		}
-		err := f.store(ctx, snap, o.Parquet)
+		err := f.store(ctx, snap, o)
 		if errors.Is(err, stream.ErrRange) || err == nil && f.size == 0 {
 			return fmt.Errorf("%w: the same file cannot be written again; restore the object", tier.ErrCorrupt)
 		}

@@ -30,7 +30,11 @@ type NameFile struct {
 
 // NameFiles returns the name files that the bucket has, in the order of their fields.
 func (a *Archive) NameFiles(ctx context.Context) (files []NameFile, err error) {
-	o, s := a.Objects(NamesFolder), a.Schema()
+	v, err := VersionOf(ctx, tiersOf(a.opened())...)
+	if err != nil {
+		return nil, err
+	}
+	o, s := a.Objects(NamesFolder), v.Schema
 	keys, err := o.List(ctx, NamesFolder+"/")
 	if err != nil {
 		return nil, err
@@ -72,26 +76,28 @@ const namePasses = 4
 // publishNames updates the name files from the dictionaries, and returns their URLs. It checks again after
 // a write, which may have replaced the newer file of a concurrent run. readable are the members whose buckets
 // could be read.
-func (a *Archive) publishNames(ctx context.Context, readable []member) (urls []string, err error) {
+func (a *Archive) publishNames(ctx context.Context, readable []member, v Version) (urls []string, err error) {
 	wrote := true
 	for pass := 0; pass < namePasses && wrote && err == nil; pass++ {
-		urls, wrote, err = a.publishFields(ctx, readable)
+		urls, wrote, err = a.publishFields(ctx, readable, v)
 	}
 	return urls, err
 }
 
-func (a *Archive) publishFields(ctx context.Context, readable []member) (urls []string, wrote bool, err error) {
+func (a *Archive) publishFields(ctx context.Context, readable []member,
+	v Version) (urls []string, wrote bool, err error) {
 	known, err := a.knownNames(ctx, readable)
 	if err != nil {
 		return nil, false, fmt.Errorf("names for the tables: %w", err)
 	}
-	o, s := a.Objects(NamesFolder), a.Schema()
+	o, s := a.Objects(NamesFolder), v.Schema
 	for _, field := range s.Fields() {
-		if len(known[field.Name]) == 0 || field.Scale > 0 || field.IsTime() {
+		names := known[v.history.Original(field.Name)]
+		if len(names) == 0 || field.Scale > 0 || field.IsTime() {
 			continue
 		}
 		f := nameFileOf(s, field)
-		replaced, err := a.publish(ctx, o, f, known[field.Name])
+		replaced, err := a.publish(ctx, o, f, names)
 		if err != nil {
 			return urls, wrote, fmt.Errorf("%s: %w", o.URL(f.Key), err)
 		}

@@ -58,6 +58,11 @@ func (f NameFile) decode() (names map[uint64]string) {
 	if err != nil || len(file.Schema().Columns()) != 2 {
 		return nil
 	}
+	node, _ := codeType(f.Field.Kind)
+	code, hasCode := file.Schema().Lookup(f.Field.Name)
+	if _, ok := file.Schema().Lookup(f.Column); !ok || !hasCode || code.Node.Type().Kind() != node.Type().Kind() {
+		return nil // it is for another schema version
+	}
 	r := parquetgo.NewReader(file)
 	defer r.Close()
 	names, rows := make(map[uint64]string), make([]parquetgo.Row, 1)

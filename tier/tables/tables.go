@@ -26,6 +26,11 @@ type Options struct {
 	// Remainder also writes the records after the last whole file, up to the end of the bucket's
 	// segments. The next file continues after them.
 	Remainder bool
+	// NewestSchema gives the table the newest version of the stream's schema, if it has an earlier one: see
+	// Version. All files are written again, into another folder. Any later run finishes an interrupted one.
+	NewestSchema bool
+
+	version Version
 }
 
 // A Report is what Update did.
@@ -58,6 +63,7 @@ func Update(ctx context.Context, t *tier.Tier, r *stream.Reader, o Options) (Rep
 type Result struct {
 	Streams []StreamResult // one for a stream, or one for each partition
 	Names   []string       // URLs of the name files
+	Version Version        // of the files; zero if no bucket could be read
 }
 
 // Update is the function Update for all streams of the archive. If a partition fails, the others are
@@ -65,9 +71,14 @@ type Result struct {
 func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 	result := Result{Streams: make([]StreamResult, len(a.members))}
 	errs, due := make([]error, len(a.members)), make([]work, len(a.members))
+	var err error
+	if o.version, err = a.chooseVersion(ctx, o, errs); err != nil {
+		return result, errors.Join(append(errs, err)...)
+	}
+	result.Version = o.version
 	var readable []member
 	for i, m := range a.members {
-		if errs[i] = m.err; errs[i] == nil {
+		if errs[i] == nil {
 			due[i], errs[i] = m.begin(ctx, &result.Streams[i])
 		}
 		if errs[i] == nil {
@@ -78,19 +89,16 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 		return result, errors.Join(errs...)
 	}
 	// The dictionaries are read after the ends and published before the files, so every visible code has its name.
-	var namesErr, err error
-	result.Names, namesErr = a.publishNames(ctx, readable)
+	var namesErr error
+	result.Names, namesErr = a.publishNames(ctx, readable, o.version)
 	o.Parquet.Iceberg, o.Parquet.Portable = true, false
-	var tiers []*tier.Tier
-	for _, m := range a.opened() {
-		tiers = append(tiers, m.tier)
-	}
-	if o.Parquet.AllNanos, err = AllNanos(ctx, a.Schema(), tiers...); err != nil {
+	if o.Parquet.AllNanos, err = AllNanos(ctx, o.version.Schema, tiersOf(a.opened())...); err != nil {
 		return result, errors.Join(append(errs, namesErr, err)...)
 	}
 	for i, m := range a.members {
 		if errs[i] == nil {
-			report := &result.Streams[i]
+			report, o := &result.Streams[i], o
+			o.Remainder = o.Remainder || o.lastEnd(report.End, due[i].end) < due[i].owed
 			errs[i] = errors.Join(m.restore(ctx, due[i].lost, o, report), m.update(ctx, due[i].end, o, report))
 		}
 	}
@@ -100,6 +108,7 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 // work is what a run has to do for one stream.
 type work struct {
 	end  stream.Seq   // of the bucket's records
+	owed stream.Seq   // the files of an earlier schema version had the records below
 	lost []tier.Table // listed files that were deleted
 }
 
@@ -113,11 +122,23 @@ func (m member) begin(ctx context.Context, report *StreamResult) (work, error) {
 	if err != nil {
 		return work{}, err
 	}
+	state, err := m.tier.TableState(ctx)
+	if err != nil {
+		return work{}, err
+	}
 	if report.End = max(report.End, first); len(list) > 0 {
 		report.End = max(report.End, stream.Seq(list[len(list)-1].End))
 	}
-	report.Folder, report.Waiting = m.tier.Objects(dataFolder).URL(dataFolder), uint64(end-report.End)
-	return work{end, lost}, nil
+	report.Folder, report.Waiting = m.tier.Objects(dataFolder).URL(tier.TableFolder(state.Version)), uint64(end-report.End)
+	return work{end, state.Due, lost}, nil
+}
+
+// lastEnd returns the end of the last file that is due, or from if none is.
+func (o Options) lastEnd(from, end stream.Seq) stream.Seq {
+	for o.nextEnd(from, end) > from {
+		from = o.nextEnd(from, end)
+	}
+	return from
 }
 
 // nextEnd returns the end of the file that starts at from, or from itself if no file is due.
@@ -139,7 +160,7 @@ func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
 // after that file.
 func (m member) update(ctx context.Context, end stream.Seq, o Options, report *StreamResult) error {
 	for o.nextEnd(report.End, end) > report.End {
-		err := m.read(ctx, func(snap *stream.Snapshot) error { return m.write(ctx, snap, end, o, report) })
+		err := m.read(ctx, o.version.Schema, func(snap *stream.Snapshot) error { return m.write(ctx, snap, end, o, report) })
 		if err != nil && !errors.Is(err, stream.ErrRange) {
 			return err
 		}
@@ -157,7 +178,11 @@ func (m member) write(ctx context.Context, snap *stream.Snapshot, end stream.Seq
 		f := &file{tier: m.tier, from: report.End, to: to}
 		err := f.checkEnd(snap)
 		if err == nil {
-			err = f.store(ctx, snap, o.Parquet)
+			err = f.store(ctx, snap, o)
+		}
+		if errors.Is(err, stream.ErrSchemaChanged) {
+			err = fmt.Errorf("%w; the table has schema version %d, and --newest-schema gives it version %d",
+				err, o.version.Number, o.version.Newest)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)

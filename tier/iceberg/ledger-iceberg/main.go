@@ -41,6 +41,7 @@ func main() {
 	every := flags.Duration("every", 0, "go on, and look for new records so often; at least 1s (once)")
 	records := flags.Uint64("records", tables.Records, "records of a file; smaller files are there sooner, and scan slower")
 	remainder := flags.Bool("remainder", false, "also write the records that do not fill a file")
+	newest := flags.Bool("newest-schema", false, "after a schema change, write all files again with the new columns")
 	rebuild := flags.Bool("rebuild", false, "discard what other engines changed, and list all of Ledger's files again")
 	if err := flags.Parse(os.Args[1:]); errors.Is(err, flag.ErrHelp) {
 		return
@@ -60,7 +61,8 @@ func main() {
 		os.Exit(2)
 	}
 	tier.SetDefaultLogger(slog.New(slog.NewTextHandler(os.Stderr, nil)))
-	files, o := tables.Options{Records: *records, Remainder: *remainder}, iceberg.Options{Rebuild: *rebuild}
+	files := tables.Options{Records: *records, Remainder: *remainder, NewestSchema: *newest}
+	o := iceberg.Options{Rebuild: *rebuild}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	for {
@@ -123,6 +125,10 @@ func update(ctx context.Context, dir string, files tables.Options, o iceberg.Opt
 		if r.Folder == "" { // its bucket could not be read
 			return filesErr
 		}
+	}
+	if v := result.Version; v.Number < v.Newest {
+		fmt.Fprintf(os.Stderr, "%s: the table has schema version %d; --newest-schema gives it version %d\n",
+			dir, v.Number, v.Newest)
 	}
 	report, err := iceberg.UpdateArchive(ctx, archive, o)
 	for _, url := range report.Names {

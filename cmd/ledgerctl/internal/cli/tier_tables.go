@@ -24,6 +24,9 @@ table. Records that do not fill a file wait for the next run, unless you pass
 The files hold dictionary codes. Join them with names/FIELD.parquet for symbol
 names. ts is in microseconds; the exact time of a nanosecond stream is in ts_ns.
 
+The files keep their columns when the schema changes. --newest-schema writes
+them all again with the new columns, into another folder.
+
 ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
 		Example: `  ledgerctl tier tables data/fills --remainder
   duckdb -c "select sym_name, sum(qty)
@@ -50,10 +53,15 @@ ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
 		for _, url := range result.Names {
 			a.note("names: %s", url)
 		}
+		if v := result.Version; v.Number < v.Newest {
+			a.note("the files have schema version %d; --newest-schema writes them again in version %d", v.Number, v.Newest)
+		}
 		return err
 	})
 	cmd.Flags().Uint64Var(&o.Records, "records", tables.Records, "records of a file: fewer are there sooner, and scan slower")
 	cmd.Flags().BoolVar(&o.Remainder, "remainder", false, "also write the records that do not fill a file")
+	cmd.Flags().BoolVar(&o.NewestSchema, "newest-schema", false,
+		"after a schema change, write all files again with the new columns")
 	return cmd
 }
 

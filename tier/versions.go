@@ -1,0 +1,113 @@
+package tier
+
+import (
+	"errors"
+	"fmt"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+)
+
+// currentInfo reads the stream's settings again. Those in t.info are from Open, and the schema may have
+// changed since.
+func (t *Tier) currentInfo() (stream.Info, error) {
+	info, err := stream.ReadInfo(t.dir)
+	if err == nil && info.ID != t.info.ID {
+		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, t.dir)
+	}
+	if err == nil {
+		t.versions.Store(info.Versions())
+	}
+	return info, err
+}
+
+// Versions returns the current schema history of the stream in the Tier's directory. It sends no request.
+func (t *Tier) Versions() (*schema.History, error) {
+	info, err := t.currentInfo()
+	if err != nil {
+		return nil, err
+	}
+	return info.Versions(), nil
+}
+
+// openIn opens a segment of any schema version. If that fails, it tries again with the versions that the
+// stream has gained since they were last read.
+func (t *Tier) openIn(fsys disk.FS, path string) (*segment.File, error) {
+	known := t.versions.Load()
+	f, err := openSegment(fsys, path, known, t.info.ID)
+	if err == nil {
+		return f, nil
+	}
+	if now, verr := t.Versions(); verr == nil && now.Len() != known.Len() {
+		return openSegment(fsys, path, now, t.info.ID)
+	}
+	return nil, err
+}
+
+// openLocal opens the sealed segment on this disk that starts at first.
+func (t *Tier) openLocal(first uint64) (*segment.File, error) {
+	return t.openIn(t.fsys, segmentPath(t.dir, first))
+}
+
+// checkVersion returns ErrForked unless the stream has the schema version of a segment in the bucket.
+func (t *Tier) checkVersion(h *schema.History, e Entry) error {
+	if h.StoredByTag(t.info.ID, e.header().Tag) == nil {
+		return fmt.Errorf("%w: the records from %d have a schema version that this copy lacks; restore the stream",
+			ErrForked, e.First)
+	}
+	return nil
+}
+
+// storedAt returns the schema in which the record seq is stored.
+func storedAt(h *schema.History, seq uint64) *schema.Schema { return h.Version(h.At(seq)).Stored }
+
+// versionEnd returns the end of the records below end that are stored in the same version as seq.
+func versionEnd(h *schema.History, seq, end uint64) uint64 {
+	if n := h.At(seq); n < h.Len() {
+		return min(end, h.Version(n+1).From)
+	}
+	return end
+}
+
+// storedRows appends a batch's records to dst as they are stored, whatever the version of its snapshot.
+func storedRows(dst []byte, b stream.Batch) ([]byte, error) {
+	return b.Segment().Stored().Rows(dst, 0, b.Len())
+}
+
+// altered reports whether the files are those of a stream with several schema versions.
+func (f *smallFiles) altered() bool {
+	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
+	return err == nil && m.Schemas != nil
+}
+
+// levelVersions gives all partitions of a restored set the schema versions that any of them has. Each is
+// uploaded on its own, so a bucket may have a change for some of them only.
+func levelVersions(dest string, partitions int) error {
+	all := make([]*schema.History, partitions)
+	var longest *schema.History
+	for i := range all {
+		m, err := readStreamFile(partition.Dir(dest, i))
+		if err != nil {
+			return err
+		}
+		if all[i] = m.Versions(); i == 0 || all[i].Len() > longest.Len() {
+			longest = all[i]
+		}
+	}
+	var errs []error
+	for i, h := range all {
+		if longest.Len() > 1 && !longest.Extends(h) {
+			return fmt.Errorf("%w: partition %d has other schema versions", stream.ErrSchemaMismatch, i)
+		}
+		for n := h.Len() + 1; n <= longest.Len() && errors.Join(errs...) == nil; n++ {
+			change := stream.Change{Schema: new(longest.Change(n))}
+			_, err := stream.Alter(partition.Dir(dest, i), change, stream.OpenOptions{})
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
