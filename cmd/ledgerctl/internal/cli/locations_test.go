@@ -63,7 +63,7 @@ var flagClasses = map[string]string{
 	"tier status":  "format no-escape",
 	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run bucket", "tier adopt": "yes",
-	"tier tables":    "records remainder",
+	"tier tables":    "records remainder newest-schema",
 	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
 	"cluster status": "format no-escape", "cluster recover": "yes",
 	"bench": "duration format no-escape", "man": "dir/",
