@@ -27,6 +27,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -54,6 +55,8 @@ type Dictionary struct {
 	dir  string               // of the stream; "" if it is unknown
 	file *openFile            // nil unless entries are read on demand
 	held map[string]codes.Set // by field: codes beyond the list that records hold
+
+	versions *schema.History // nil if the schema has one version
 }
 
 // ErrClosed: a field's texts are closed, and the text is none of them.
@@ -78,6 +81,7 @@ func Load(dir string, id [16]byte) (*Dictionary, error) {
 	d, err := decode(path, b, id)
 	if err == nil {
 		d.dir = dir
+		d.loadVersions()
 	}
 	return d, err
 }
@@ -85,6 +89,7 @@ func Load(dir string, id [16]byte) (*Dictionary, error) {
 // SetEntries gives a field that has no texts those of another dictionary, as they are:
 // number n is entry n−1. A text that is there twice is an error.
 func (d *Dictionary) SetEntries(field string, list []Entry) error {
+	field = d.keyForChange(field)
 	l := &dictfile.List{}
 	for _, e := range list {
 		if l.Find(e.Text) != 0 {
@@ -157,6 +162,7 @@ func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool)
 	some := *d.t
 	some.Fields = maps.Clone(some.Fields)
 	for field, n := range upTo {
+		field = d.OriginalName(field)
 		if all := d.t.Fields[field]; n < uint64(all.Len()) {
 			some.Fields[field], left = all.First(int(n)), true
 		}
@@ -167,7 +173,7 @@ func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool)
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {
 	return &Dictionary{t: d.t.Clone(), composed: maps.Clone(d.composed), dirty: d.dirty, dir: d.dir,
-		held: maps.Clone(d.held)}
+		held: maps.Clone(d.held), versions: d.versions}
 }
 
 // Err returns the reason why a lookup has failed, in a dictionary that reads its entries on demand: see
@@ -178,14 +184,20 @@ func (d *Dictionary) Err() error { return d.t.Err() }
 func (d *Dictionary) Has(field string) bool { return d.Len(field) > 0 }
 
 // Len returns how many texts a field has: its highest number.
-func (d *Dictionary) Len(field string) int { return d.t.Fields[field].Len() }
+func (d *Dictionary) Len(field string) int { return d.t.Fields[d.OriginalName(field)].Len() }
 
-// Texts returns the texts of each field that has some: number n is entry n−1.
+// Texts returns the texts of each field that has some: number n is entry n−1. A field that was
+// renamed appears under each of its names.
 func (d *Dictionary) Texts() map[string][]string {
 	all := map[string][]string{}
 	for field, list := range d.t.Fields {
 		for i := range uint64(list.Len()) {
 			all[field] = append(all[field], list.Entry(i+1).Text)
+		}
+		if texts := all[field]; texts != nil {
+			for _, name := range d.names(field) {
+				all[name] = texts
+			}
 		}
 	}
 	return all
@@ -205,6 +217,7 @@ func (d *Dictionary) Text(field string, n uint64) (string, bool) {
 // Number returns the number of a field's text, and whether it has one. A text that isn't
 // there as it is written is looked up as Composed.
 func (d *Dictionary) Number(field, text string) (uint64, bool) {
+	field = d.OriginalName(field)
 	n := d.t.Fields[field].Find(text)
 	if n == 0 {
 		n = d.findEquivalent(field, text)
@@ -228,11 +241,12 @@ func (d *Dictionary) Learn(dir, field, text string) (uint64, error) {
 // Close makes the texts that a field has its codes: numbers 1 to Len, of which no other
 // text becomes one. Save writes that.
 func (d *Dictionary) Close(field string) {
+	field = d.keyForChange(field)
 	d.dirty = d.dirty || !d.t.Closed[field]
 	d.t.Closed[field] = true
 }
 
-// ClosedFields returns the fields that accept no new strings, sorted.
+// ClosedFields returns the fields that accept no new strings, sorted, by their original names.
 func (d *Dictionary) ClosedFields() []string { return d.t.ClosedFields() }
 
 // Assign returns the number of a field's text, and gives it the next one if it
@@ -243,6 +257,7 @@ func (d *Dictionary) ClosedFields() []string { return d.t.ClosedFields() }
 // happens after its file was lost or replaced by an older copy. If those records cannot be
 // read, the error is ErrUnverified. Text reports no text for a skipped code.
 func (d *Dictionary) Assign(field, text string) (uint64, error) {
+	field = d.keyForChange(field)
 	if n, ok := d.Number(field, text); ok {
 		return n, nil
 	}
@@ -290,7 +305,9 @@ func check(text string) error {
 }
 
 // Entry returns what is known of a field's number, which must have a text.
-func (d *Dictionary) Entry(field string, n uint64) Entry { return Entry(d.t.Fields[field].Entry(n)) }
+func (d *Dictionary) Entry(field string, n uint64) Entry {
+	return Entry(d.t.Fields[d.OriginalName(field)].Entry(n))
+}
 
 // Widen says that prices and quantities of so many decimals have been seen with a
 // field's number. Numbers without a text are passed over.
@@ -306,7 +323,7 @@ func (d *Dictionary) Widen(field string, n uint64, px, qty uint8) {
 }
 
 func (d *Dictionary) set(field string, n uint64, e Entry) {
-	d.t.Fields[field].Set(n, dictfile.Entry(e))
+	d.t.Fields[d.OriginalName(field)].Set(n, dictfile.Entry(e))
 	d.dirty = true
 }
 
@@ -328,7 +345,7 @@ func (d *Dictionary) SetTick(field, text, tick string) error {
 	return nil
 }
 
-// Lens returns how many texts each field has that has some.
+// Lens returns how many texts each field has that has some, by its original name.
 func (d *Dictionary) Lens() map[string]int {
 	lens := map[string]int{}
 	for field, list := range d.t.Fields {

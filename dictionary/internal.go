@@ -26,7 +26,7 @@ func (internalAPI) OpenOnDemand(dir string, id [16]byte, previous *Dictionary) (
 }
 
 func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir string, id [16]byte) error {
-	return mirror(fsys, d, field, codes, dir, id)
+	return mirror(fsys, d, d.OriginalName(field), codes, dir, id)
 }
 
 func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }

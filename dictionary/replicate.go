@@ -15,6 +15,7 @@ import (
 // and set the ticks of the entries with the same texts. changed has the new and the changed codes.
 func (d *Dictionary) replicate(field string, texts []string, highest uint64, sizeMax int64,
 	details []Entry) (numbers, changed []uint64, err error) {
+	field = d.OriginalName(field)
 	_, existed := d.t.Fields[field]
 	before, list := metafile.DictionarySize(d.t), d.t.List(field)
 	known, replaced := list.Len(), map[uint64]dictfile.Entry{}

@@ -32,12 +32,12 @@ type step struct {
 // prices by symbol. Where a symbol of the dictionary has a tick that no price of
 // the stream can have, See says so.
 func NewSteps(s *schema.Schema, d *Dictionary) *Steps {
-	sym, ok1 := s.Index(SymbolField)
-	px, ok2 := s.Index(PriceField)
+	sym, ok1 := d.index(s, SymbolField)
+	px, ok2 := d.index(s, PriceField)
 	if !ok1 || !ok2 {
 		return nil
 	}
-	qty, ok := s.Index(QuantityField)
+	qty, ok := d.index(s, QuantityField)
 	if !ok {
 		qty = -1
 	}

@@ -66,6 +66,7 @@ func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, e
 		return nil, err
 	}
 	d.dir, d.file = dir, file
+	d.loadVersions()
 	return d, nil
 }
 

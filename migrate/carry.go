@@ -92,7 +92,7 @@ func (m *migration) renameTexts(members map[string]any) map[string]any {
 		if s.old < 0 {
 			continue
 		}
-		name, old := m.convert.to.Field(i).Name, m.convert.from.Field(s.old).Name
+		name, old := m.convert.to.Field(i).Name, m.old.Versions().Original(m.convert.from.Field(s.old).Name)
 		if list, ok := fields[old]; ok {
 			texts[name] = list
 		}

@@ -50,7 +50,8 @@ func readTemplate(dir string, n int) (t template, err error) {
 func (t template) create(dir string) error {
 	i := t.info
 	err := createOne(dir, stream.Options{Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability,
-		Layout: i.Layout, SyncEvery: i.SyncEvery, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime})
+		Layout: i.Layout, SyncEvery: i.SyncEvery, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime,
+		History: i.History})
 	if err != nil {
 		return err
 	}

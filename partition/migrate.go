@@ -34,7 +34,11 @@ func migrateAll(ctx context.Context, dir, dest string, o migrate.Options) ([]mig
 	if err != nil {
 		return nil, err
 	}
-	old, err := schemaOf(Dir(dir, 0))
+	dirs, err := Dirs(dir)
+	if err != nil {
+		return nil, err
+	}
+	old, err := sourceSchema(dirs, &set)
 	if err != nil {
 		return nil, err
 	}

@@ -89,7 +89,9 @@ type Stream struct {
 	commit bool
 	key    KeyFunc
 	parts  []*stream.Stream
-	spread sync.Pool // *spreading
+	spread *sync.Pool // *spreading
+
+	assumed bool // the schema has several versions, and the caller named none
 }
 
 // Create makes the partitions in the directory dir. When it returns they are on disk.
@@ -107,6 +109,9 @@ func Create(dir string, o Options) (*Stream, error) {
 	if _, err := set.keyOf(o.Schema, o.KeyFunc); err != nil {
 		return nil, err
 	}
+	if o.History != nil {
+		set.Key = o.History.Original(set.Key)
+	}
 	if err := makeDir(dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
@@ -121,7 +126,7 @@ func Create(dir string, o Options) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
-	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{
+	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{Schema: o.Schema,
 		WriteStallTimeout: o.WriteStallTimeout, RoomWait: o.RoomWait, Backlog: o.Backlog, Logger: o.Logger,
 		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier}})
 }
@@ -176,14 +181,16 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
-	s := &Stream{dir: dir, lock: lock}
-	s.spread.New = func() any { return &spreading{} }
+	s := &Stream{dir: dir, lock: lock, spread: &sync.Pool{New: func() any { return &spreading{} }}}
 	defer func() {
 		if err != nil {
 			_ = s.Close()
 		}
 	}()
 	if s.set, err = readSettings(dir); err != nil {
+		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
+	}
+	if err := finishChange(dir, s.set.Partitions, o.OpenOptions); err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	s.parts = make([]*stream.Stream, s.set.Partitions)
@@ -202,7 +209,9 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 		}
 		s.commit = s.commit || p.Info().Durability == stream.Commit
 	}
-	s.key, err = s.set.keyOf(s.schema, o.KeyFunc)
+	h := s.parts[0].Info().Versions()
+	s.assumed = o.Schema == nil && h.Len() > 1
+	s.key, err = s.set.keyIn(h, s.schema, o.KeyFunc)
 	return s, err
 }
 

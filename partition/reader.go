@@ -42,6 +42,9 @@ func OpenReaderWith(dir string, o stream.ReadOptions) (*Reader, error) {
 		}
 		r.parts = append(r.parts, p)
 	}
+	if err := r.useCommonVersion(); err != nil {
+		return nil, errors.Join(fmt.Errorf("ledger: open %s: %w", dir, err), r.Close())
+	}
 	return r, nil
 }
 
@@ -59,7 +62,7 @@ func (r *Reader) Len() int { return len(r.parts) }
 // Partition returns the reader of partition i, from 0 on.
 func (r *Reader) Partition(i int) *stream.Reader { return r.parts[i] }
 
-// Key returns the field by which records are spread; "" is a function of the program.
+// Key returns the field by which records are spread, under its original name; "" is a function of the program.
 func (r *Reader) Key() string { return r.set.Key }
 
 // ID returns the id of the set of partitions.

@@ -7,7 +7,6 @@ import (
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/migrate"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -39,7 +38,7 @@ func spreadAll(ctx context.Context, dir, dest string, o SpreadOptions) ([]migrat
 	if err != nil {
 		return nil, err
 	}
-	old, err := schemaOf(from[0])
+	old, err := sourceSchema(from, &set)
 	if err != nil {
 		return nil, err
 	}
@@ -103,12 +102,4 @@ func spreadFrom(dir string) (set settings, from []string, err error) {
 		return set, nil, err
 	}
 	return settings{ID: metafile.FormatID(r.Info().ID), Partitions: 1}, []string{dir}, r.Close()
-}
-
-func schemaOf(dir string) (*schema.Schema, error) {
-	r, err := stream.OpenReader(dir)
-	if err != nil {
-		return nil, err
-	}
-	return r.Schema(), r.Close()
 }

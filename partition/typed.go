@@ -14,7 +14,15 @@ type Typed[T any] struct{ s *Stream }
 // Bind checks once that T's memory is the partitions' record: see stream.Bind. The error is
 // stream.ErrSchemaMismatch, naming every difference.
 func Bind[T any](s *Stream) (Typed[T], error) {
-	if _, err := stream.Bind[T](s.parts[0]); err != nil { // all have the same schema
+	named := s.schema
+	if s.assumed {
+		named = nil
+	}
+	version, err := stream.SchemaFor[T](s.parts[0].Info().Versions(), named)
+	if err == nil {
+		s, err = s.WithSchema(version)
+	}
+	if err != nil {
 		return Typed[T]{}, err
 	}
 	return Typed[T]{s}, nil

@@ -74,6 +74,9 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	info = s.info
 	s.notifyReaders()
 	s.mu.Unlock()
+	if info.History != old.History {
+		s.saveSchemas(info.History)
+	}
 	if info.Tier != old.Tier {
 		s.stopTier()
 		s.startTier()

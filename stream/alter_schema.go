@@ -1,8 +1,13 @@
 package stream
 
 import (
+	"bytes"
 	"fmt"
+	"path/filepath"
 
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 )
 
@@ -72,4 +77,20 @@ func (d *dirState) newestGeneration() uint64 {
 // storedAt returns the schema in which the record seq is stored.
 func (d *dirState) storedAt(seq uint64) *schema.Schema {
 	return d.history.Version(d.history.At(seq)).Stored
+}
+
+// saveSchemas brings the second copy of the history up to date. Only repair needs it, so a failure is
+// an event, and the next Open retries.
+func (s *Stream) saveSchemas(h *schema.History) {
+	if h == nil {
+		return
+	}
+	b, err := metafile.Schemas{ID: metafile.FormatID(s.id), Schemas: h}.Encode()
+	old, _ := streamdir.Read(s.fsys, filepath.Join(s.dir, metafile.SchemasFile), streamdir.SmallMax)
+	if err == nil && !bytes.Equal(old, b) {
+		err = streamdir.Replace(s.fsys, s.dir, metafile.SchemasFile, disk.Content(b))
+	}
+	if err != nil {
+		s.emit(Event{Kind: EventLost, Err: fmt.Errorf("%s is not up to date: %w", metafile.SchemasFile, err)})
+	}
 }

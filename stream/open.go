@@ -270,6 +270,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 		return nil, err
 	}
 	s.takeUpTime()
+	s.saveSchemas(s.info.History)
 	return s, nil
 }
 

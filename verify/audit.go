@@ -211,7 +211,7 @@ func (a *audit) takeBack() {
 
 // valid reports whether a sealed file has nothing wrong and is of this stream.
 func (a *audit) valid(f *segmentFile) bool {
-	return !f.bad() && f.walk.headOK && !f.walk.header.Legacy && f.walk.header.Tag == a.tag &&
+	return !f.bad() && f.walk.headOK && !f.walk.header.Legacy && a.ownTag(f.walk.header.Tag) &&
 		f.walk.header.First == f.first
 }
 
@@ -245,12 +245,13 @@ func (a *audit) auditJournals() {
 		case h.Generation != 0 && a.known && h.ID != a.id:
 			a.problem(Problem{File: j.name, Kind: KindForeign, Offset: 40,
 				Detail: fmt.Sprintf("of stream %x", h.ID)})
+		case a.earlierJournal(h):
 		case h.Generation != 0 && a.known && (h.Tag != a.tag || int(h.Width) != a.schema.Width()):
 			a.problem(Problem{File: j.name, Kind: KindForeign, Offset: 56,
 				Detail: fmt.Sprintf("tag is %08x, width %d, the stream's %08x and %d", h.Tag,
 					h.Width, a.tag, a.schema.Width())})
 		case h.Generation == 0 && a.known && len(j.data) >= journal.FramesAt:
-			if _, whole := journal.Capacity(j.size, a.schema.Width()); !whole {
+			if !a.journalSize(j.size) {
 				a.problem(Problem{File: j.name, Kind: KindSize, Offset: j.size,
 					Detail: fmt.Sprintf("%d bytes is no size of a journal of records of %d bytes",
 						j.size, a.schema.Width())})

@@ -53,12 +53,7 @@ var errOtherStream = errors.New("ledger: the backup is of another stream")
 
 // fits reports whether the backup is of the stream, as far as anything says what that is.
 func (b *backup) fits(r *planner) error {
-	tag := b.stream.Schema.Tag(b.id)
-	other := r.known && (b.id != r.id || tag != r.tag)
-	for _, t := range r.tags {
-		other = other || !r.known && t != tag
-	}
-	if other {
+	if r.known && b.id != r.id || !b.hasVersionsOf(r) {
 		return fmt.Errorf("%w: %s is a copy of %s", errOtherStream, b.dir, b.stream.ID)
 	}
 	return nil
@@ -88,7 +83,7 @@ func (r *planner) fromBackup(found []journalRun, end uint64) error {
 			return err
 		}
 		h, err := segment.DecodeHeader(head)
-		if err != nil || h.Legacy || h.Tag != r.tag {
+		if err != nil || h.Legacy || !r.ownTag(h.Tag) {
 			continue
 		}
 		wanted := r.wanted(found, lost, h.First, min(h.End(), end))
@@ -105,7 +100,7 @@ func (r *planner) fromBackup(found []journalRun, end uint64) error {
 		for _, g := range wanted {
 			r.drops = r.drops.Without(g.From, g.To)
 			r.gone, r.returned = streamdir.Dropped(r.drops), true
-			r.write(h.Layout(), h.Flags, h.SealedAt, g, "from "+path,
+			r.write(k.schema, h.Layout(), h.Flags, h.SealedAt, g, "from "+path,
 				func() ([]byte, error) { return k.rows(g.From, g.To) })
 		}
 	}

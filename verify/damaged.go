@@ -19,10 +19,10 @@ func (d *dirState) readDamaged(fsys disk.FS, f *segmentFile) error {
 	var err error
 	if f.blank, err = streamdir.Blank(fsys, path); err == nil && !f.blank && d.known {
 		var b []byte
-		if b, err = d.readImage(fsys, path); err == nil {
-			x, ok := salvageSegment(b, d.schema, d.stream, f.first)
+		if b, err = d.readImage(fsys, path, f.first); err == nil {
+			x, ok := salvageSegment(b, f.schema, d.stream, f.first)
 			if f.count = x.header.Count; !ok {
-				f.count = d.footerCount(b)
+				f.count = d.footerCount(b, f.schema)
 			}
 			f.written, err = d.wrote(fsys, f)
 		}
@@ -39,8 +39,8 @@ func (d *dirState) readDamaged(fsys disk.FS, f *segmentFile) error {
 
 // footerCount returns how many records the footer says that ends the image of a damaged
 // packed file, or 0.
-func (d *dirState) footerCount(image []byte) uint64 {
-	at := len(image) - streamEntry - (1+d.schema.NumFields())*columnEntry
+func (d *dirState) footerCount(image []byte, s *schema.Schema) uint64 {
+	at := len(image) - streamEntry - (1+s.NumFields())*columnEntry
 	if at < headerSize {
 		return 0
 	}
@@ -54,13 +54,13 @@ func (d *dirState) footerCount(image []byte) uint64 {
 // readImage returns the part of a sealed file that salvageSegment can prove something of:
 // up to the end that a right header says, and nothing of a file that is larger than any
 // segment of the stream. So a repair needs no more memory than the writer did.
-func (d *dirState) readImage(fsys disk.FS, path string) ([]byte, error) {
+func (d *dirState) readImage(fsys disk.FS, path string, first uint64) ([]byte, error) {
 	head, size, err := streamdir.ReadHead(fsys, path, headerSize)
 	if err != nil {
 		return nil, err
 	}
 	if h, err := segment.DecodeHeader(head); err == nil && !h.Legacy {
-		if n := h.Size(d.schema); n > 0 && n < size {
+		if n := h.Size(d.schemaOf(head, first)); n > 0 && n < size {
 			size = n
 		}
 	}
@@ -77,8 +77,8 @@ func (d *dirState) imageMax() int64 {
 	most := segment.Size(d.schema, segment.Rows, uint64(d.stream.Capacity))
 	most = max(most, segment.Size(d.schema, segment.Columns, uint64(d.stream.Capacity)))
 	for _, f := range d.segments {
-		if f.walk != nil && f.walk.headOK && f.walk.header.Tag == d.tag {
-			if n := f.walk.header.Size(d.schema); n <= f.size {
+		if f.walk != nil && f.walk.headOK && d.ownTag(f.walk.header.Tag) {
+			if n := f.walk.header.Size(f.schema); n <= f.size {
 				most = max(most, n)
 			}
 		}
@@ -94,7 +94,7 @@ func (d *dirState) wrote(fsys disk.FS, f *segmentFile) (bool, error) {
 	}
 	// A journal has its tag at the same place.
 	if len(f.raw) == headerSize && string(f.raw[:4]) != "OXLJ" &&
-		binary.LittleEndian.Uint32(f.raw[56:]) == d.tag {
+		d.ownTag(binary.LittleEndian.Uint32(f.raw[56:])) {
 		return true, nil
 	}
 	file, err := fsys.Open(filepath.Join(d.dir, f.name))
@@ -103,14 +103,14 @@ func (d *dirState) wrote(fsys disk.FS, f *segmentFile) (bool, error) {
 	}
 	defer file.Close()
 	src := &source{ctx: context.Background(), r: file, size: f.size}
-	footer := int64(streamEntry + (1+d.schema.NumFields())*columnEntry)
+	footer := int64(streamEntry + (1+f.schema.NumFields())*columnEntry)
 	if at := f.size - footer; at >= headerSize {
 		id := make([]byte, len(d.id))
 		if err := src.read(id, at); err != nil || bytes.Equal(id, d.id[:]) {
 			return err == nil, err
 		}
 	}
-	width := int64(d.schema.Width())
+	width := int64(f.schema.Width())
 	if f.size < headerSize+2*width {
 		return false, nil
 	}

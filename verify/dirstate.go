@@ -24,12 +24,14 @@ type dirState struct {
 	stream    metafile.Stream // as stored, or as far as the files tell
 	streamErr error           // stream.json is missing or doesn't check out
 
-	streamBytes []byte
-	tags        []uint32 // of sealed files, where streamErr is not nil
-	known       bool     // id, schema and tag below are known
-	id          [16]byte
-	schema      *schema.Schema
-	tag         uint32
+	streamBytes  []byte
+	tags         []uint32 // of sealed files, where streamErr is not nil
+	known        bool     // id, schema and tag below are known
+	id           [16]byte
+	schema       *schema.Schema // the newest stored one
+	history      *schema.History
+	versionsLost bool // the schema has changed, and nothing says how
+	tag          uint32
 
 	cursorPage []byte
 	cursor     metafile.Cursors // zero if the page doesn't count
@@ -47,12 +49,13 @@ type dirState struct {
 
 // A segmentFile is one sealed file, walked through.
 type segmentFile struct {
-	name  string
-	first uint64 // as the name says
-	size  int64
-	raw   []byte // its header
-	walk  *segmentWalk
-	err   error // a failed read
+	name   string
+	schema *schema.Schema // see schemaOf
+	first  uint64         // as the name says
+	size   int64
+	raw    []byte // its header
+	walk   *segmentWalk
+	err    error // a failed read
 
 	// Of a file whose header is damaged:
 	count   uint64 // the records that it proves
@@ -179,6 +182,7 @@ func checkStream(m metafile.Stream) error {
 
 func (d *dirState) setStream(m metafile.Stream) {
 	d.stream, d.schema, d.known = m, m.Schema, true
+	d.history = m.Versions()
 	d.id, _ = metafile.ParseID(m.ID)
 	d.tag = d.schema.Tag(d.id)
 }
@@ -195,7 +199,8 @@ func (d *dirState) readSegments(ctx context.Context, fsys disk.FS, before *dirSt
 	var total, done int64
 	for _, e := range d.entries {
 		if first, ok := segment.ParseName(e.Name); ok && e.Regular {
-			d.segments = append(d.segments, &segmentFile{name: e.Name, first: first, size: e.Size})
+			d.segments = append(d.segments, &segmentFile{name: e.Name, first: first, size: e.Size,
+				schema: d.schemaOf(nil, first)})
 			total += e.Size
 		}
 	}
@@ -240,13 +245,14 @@ func (d *dirState) readSegment(ctx context.Context, fsys disk.FS, f *segmentFile
 	src := &source{ctx: ctx, r: file, size: f.size}
 	f.raw = make([]byte, min(f.size, headerSize))
 	if f.err = src.read(f.raw, 0); f.err == nil {
+		f.schema = d.schemaOf(f.raw, f.first)
 		if before != nil {
 			if o := before.file(f.name); o != nil && o.size == f.size && bytes.Equal(o.raw, f.raw) && !o.bad() {
 				f.walk = o.walk
 				return nil
 			}
 		}
-		f.walk = &segmentWalk{src: src, name: f.name, schema: d.schema, quiet: true}
+		f.walk = &segmentWalk{src: src, name: f.name, schema: f.schema, quiet: true}
 		f.err = f.walk.run()
 		f.walk.src = nil
 	}

@@ -34,7 +34,7 @@ func (d *dirState) foreign(fsys disk.FS) bool {
 	others := false
 	for _, j := range d.journals {
 		if h, ok, err := journal.DecodeHeaders(j.data); ok && err == nil {
-			if h.ID == d.id && h.Tag == d.tag {
+			if h.ID == d.id && d.ownTag(h.Tag) {
 				return false
 			}
 			others = true
@@ -45,7 +45,7 @@ func (d *dirState) foreign(fsys disk.FS) bool {
 			continue
 		}
 		h, err := segment.DecodeHeader(readPart(fsys, filepath.Join(d.dir, e.Name), headerSize))
-		if err == nil && h.Tag == d.tag {
+		if err == nil && d.ownTag(h.Tag) {
 			return false
 		}
 		others = others || err == nil && !h.Legacy
@@ -57,6 +57,8 @@ func (d *dirState) foreign(fsys disk.FS) bool {
 func (d *dirState) infer(fsys disk.FS) error {
 	votes := map[[16]byte]int{}
 	found := map[[16]byte]segment.Meta{}
+	var footers []segment.Meta
+	defer func() { d.inferVersions(fsys, footers) }()
 	layout := segment.Columns // a packed stream may have files of columns, too
 	for _, e := range d.entries {
 		if _, ok := segment.ParseName(e.Name); !ok || !e.Regular {
@@ -73,7 +75,7 @@ func (d *dirState) infer(fsys disk.FS) error {
 				layout = segment.Packed
 			}
 			votes[m.ID]++
-			found[m.ID] = m
+			found[m.ID], footers = m, append(footers, m)
 		case errors.Is(err, segment.ErrCorrupt), errors.Is(err, segment.ErrRows), errors.Is(err,
 			segment.ErrVersion), notExist(err):
 		default:

@@ -176,6 +176,8 @@ func kindOf(r io.ReaderAt, path string) (string, error) {
 	switch base {
 	case metafile.StreamFile:
 		return FileStream, nil
+	case metafile.SchemasFile:
+		return FileSchemas, nil
 	case metafile.DropsFile:
 		return FileDrops, nil
 	case metafile.Reserve:

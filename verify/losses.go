@@ -202,7 +202,7 @@ func (r *planner) seal(all []journalRun, w, sealedEnd uint64) []journal.Range {
 		if g.From >= g.To {
 			continue
 		}
-		r.write(layout, flags, r.do.now.UnixMilli(), g, "from "+journal.Name(run[0].scan.N),
+		r.write(r.schema, layout, flags, r.do.now.UnixMilli(), g, "from "+journal.Name(run[0].scan.N),
 			func() ([]byte, error) { return rowsOfFrames(run, end), nil })
 	}
 	return r.have.Gaps(0, end)

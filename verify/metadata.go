@@ -20,9 +20,12 @@ func describeSmall(kind string, b []byte) []Range {
 		return describeCursors(b)
 	}
 	var err error
-	if kind == FileStream {
+	switch kind {
+	case FileStream:
 		_, err = metafile.DecodeStream("", b)
-	} else {
+	case FileSchemas:
+		_, err = metafile.DecodeSchemas("", b)
+	default:
 		_, err = metafile.DecodeDrops("", b)
 	}
 	return describeObject("object", b, err)

@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/producer"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -38,6 +39,7 @@ type keeper struct {
 	first, end uint64
 	rows       func(from, to uint64) ([]byte, error)
 	header     segment.Header
+	schema     *schema.Schema
 	sound      bool // the file is right as it is
 	link       bool // it is a link to the file
 }
@@ -69,7 +71,7 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	}
 	if !a.known {
 		r.do.leave = append(r.do.leave, Action{Op: OpLeave, File: metafile.StreamFile,
-			Detail: "no column file and no good part of it says what the stream's records are"})
+			Detail: r.whyUnknown()})
 		return r.do, nil
 	}
 	if err := r.linkedFiles(); err != nil {
@@ -183,7 +185,7 @@ func (r *planner) streamFile() error {
 	m.CreatedAt = r.do.now
 	rows := 0
 	for _, f := range r.segments {
-		if f.err == nil && f.walk.headOK && f.walk.header.Tag == r.tag {
+		if f.err == nil && f.walk.headOK && r.ownTag(f.walk.header.Tag) {
 			if at := time.UnixMilli(f.walk.header.SealedAt).UTC(); at.Before(m.CreatedAt) {
 				m.CreatedAt = at
 			}
@@ -262,7 +264,7 @@ func (r *planner) decide(f *segmentFile) (*keeper, error) {
 			return nil, nil
 		}
 	}
-	if f.err == nil && f.walk.headOK && !f.walk.header.Legacy && f.walk.header.Tag != r.tag {
+	if f.err == nil && f.walk.headOK && !f.walk.header.Legacy && !r.ownTag(f.walk.header.Tag) {
 		r.aside(f.name, 0, 0, "of another stream")
 		return nil, nil
 	}
@@ -295,7 +297,7 @@ func lacks(r journal.Ranges, from, to uint64) bool {
 
 // right reports whether a file is one of this stream and whole.
 func (r *planner) right(f *segmentFile) bool {
-	if f.bad() || !f.walk.headOK || f.walk.header.Legacy || f.walk.header.Tag != r.tag {
+	if f.bad() || !f.walk.headOK || f.walk.header.Legacy || !r.ownTag(f.walk.header.Tag) {
 		return false
 	}
 	return !slices.ContainsFunc(r.report.Problems, func(p Problem) bool {
@@ -314,27 +316,28 @@ func (r *planner) stays(h segment.Header) {
 // image returns what records of a sealed file can be proven, or nil. first is what its
 // name says.
 func (r *planner) image(path string, first uint64) (*keeper, error) {
-	b, err := r.readImage(r.do.fsys, path)
+	b, err := r.readImage(r.do.fsys, path, first)
 	if err != nil {
 		return nil, err
 	}
-	x, ok := salvageSegment(b, r.schema, r.stream, first)
+	s := r.schemaOf(b, first)
+	x, ok := salvageSegment(b, s, r.stream, first)
 	if !ok {
 		return nil, nil
 	}
 	h := x.header
-	return &keeper{name: filepath.Base(path), first: h.First, end: h.End(), header: h,
+	return &keeper{name: filepath.Base(path), first: h.First, end: h.End(), header: h, schema: s,
 		sound: bytes.Equal(b, x.image),
 		rows: func(from, to uint64) ([]byte, error) {
-			b, err := r.readImage(r.do.fsys, path)
+			b, err := r.readImage(r.do.fsys, path, first)
 			if err != nil {
 				return nil, err
 			}
-			y, ok := salvageSegment(b, r.schema, r.stream, first)
+			y, ok := salvageSegment(b, s, r.stream, first)
 			if !ok || y.header != h {
 				return nil, fmt.Errorf("%s: %w: it has changed meanwhile", path, disk.ErrCorrupt)
 			}
-			return rowsOf(nil, y.image, r.schema, h, from, to), nil
+			return rowsOf(nil, y.image, s, h, from, to), nil
 		}}, nil
 }
 
@@ -354,7 +357,7 @@ func (r *planner) restore(keepers []keeper) {
 			if k.link {
 				from = "from what the link leads to"
 			}
-			r.write(k.header.Layout(), k.header.Flags, k.header.SealedAt, g, from,
+			r.write(k.schema, k.header.Layout(), k.header.Flags, k.header.SealedAt, g, from,
 				func() ([]byte, error) { return k.rows(g.From, g.To) })
 		}
 	}
@@ -366,11 +369,11 @@ func (r *planner) restore(keepers []keeper) {
 }
 
 // write plans a sealed file of the records of a range.
-func (r *planner) write(l segment.Layout, flags uint32, sealedAt int64, g journal.Range,
+func (r *planner) write(s *schema.Schema, l segment.Layout, flags uint32, sealedAt int64, g journal.Range,
 	detail string, rows func() ([]byte, error)) {
 	name := segment.Name(g.From)
 	r.claimName(name)
-	m := segment.Meta{ID: r.id, Capacity: uint32(r.stream.Capacity), Schema: r.schema}
+	m := segment.Meta{ID: r.id, Capacity: uint32(r.stream.Capacity), Schema: s}
 	flags &= segment.FlagDurable
 	r.do.images = append(r.do.images, image{
 		Action: Action{Op: OpRebuild, File: name, FromSeq: g.From, ToSeq: g.To, Detail: detail},

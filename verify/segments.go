@@ -31,7 +31,7 @@ func (a *audit) proven() uint64 {
 	}
 	for _, f := range a.segments {
 		if f.walk != nil && f.walk.headOK && f.walk.header.Flags&segment.FlagDurable != 0 &&
-			f.walk.header.Tag == a.tag {
+			a.ownTag(f.walk.header.Tag) {
 			w = max(w, f.end())
 		}
 	}
@@ -61,7 +61,7 @@ func (a *audit) auditSegment(f *segmentFile, proven uint64) {
 		a.problem(Problem{File: f.name, Kind: KindHeader, Offset: 60, FromSeq: h.First, ToSeq: f.end(),
 			Detail: "a header of the original engine, without a CRC, has no place in a stream"})
 		a.claim(f, h.First, f.end())
-	case a.known && h.Tag != a.tag:
+	case a.known && !a.ownTag(h.Tag):
 		a.problem(Problem{File: f.name, Kind: KindForeign, Offset: 56,
 			Detail: fmt.Sprintf("tag is %08x, the stream's %08x: of another stream or schema", h.Tag, a.tag)})
 	default:
@@ -77,8 +77,8 @@ func (a *audit) obsolete(f *segmentFile) bool {
 		return a.gone.Has(f.first)
 	}
 	h := f.walk.header
-	right := f.walk.headOK && !h.Legacy && h.Tag == a.tag && h.First == f.first &&
-		a.schema != nil && h.Size(a.schema) == f.size
+	right := f.walk.headOK && !h.Legacy && a.ownTag(h.Tag) && h.First == f.first &&
+		f.schema != nil && h.Size(f.schema) == f.size
 	if !right {
 		return a.gone.Has(f.first)
 	}
@@ -121,8 +121,8 @@ func (a *audit) unsyncedEnd(f *segmentFile) bool {
 	if !f.walk.headOK {
 		return f.size < headerSize || len(f.raw) == headerSize && [headerSize]byte(f.raw) == [headerSize]byte{}
 	}
-	return f.walk.header.Flags&segment.FlagDurable == 0 && a.schema != nil &&
-		f.size < f.walk.header.Size(a.schema)
+	return f.walk.header.Flags&segment.FlagDurable == 0 && f.schema != nil &&
+		f.size < f.walk.header.Size(f.schema)
 }
 
 // held reports whether a journal has the records [first, end), so that what is
@@ -141,14 +141,14 @@ func (a *audit) auditGoodHeader(f *segmentFile, proven uint64) {
 		return
 	}
 	a.ranges(f.name, f.walk.ranges)
-	if m := f.walk.footer; m != nil && a.known && (m.Meta.ID != a.id || !m.Meta.Schema.Equal(a.schema)) {
+	if m := f.walk.footer; m != nil && a.known && (m.Meta.ID != a.id || !m.Meta.Schema.Equal(f.schema)) {
 		a.problem(Problem{File: f.name, Kind: KindForeign,
 			Offset:  f.size - int64(streamEntry+columnEntry*len(m.Columns)),
 			FromSeq: h.First, ToSeq: h.End(), Detail: "the footer's id or columns are not the stream's"})
 	}
-	if a.known && int(h.Width) != a.schema.Width() && h.Layout() == segment.Rows {
+	if a.known && int(h.Width) != f.schema.Width() && h.Layout() == segment.Rows {
 		a.problem(Problem{File: f.name, Kind: KindHeader, Offset: 6, FromSeq: h.First, ToSeq: h.End(),
-			Detail: fmt.Sprintf("width is %d, the stream's %d", h.Width, a.schema.Width())})
+			Detail: fmt.Sprintf("width is %d, the stream's %d", h.Width, f.schema.Width())})
 	}
 	for from, ok := a.gone.Next(h.First); ok && from < h.End(); {
 		to := min(a.gone.Skip(from), h.End())
@@ -183,7 +183,7 @@ func (a *audit) countOf(f *segmentFile) uint64 {
 // in the layout that its header says, if it says any, or else in the stream's. That of a
 // packed file allows any, but its header may be right.
 func (a *audit) countBySize(f *segmentFile) uint64 {
-	if a.schema == nil {
+	if f.schema == nil {
 		return 0
 	}
 	if h, err := segment.DecodeHeader(f.raw); err == nil && h.Layout() == segment.Packed {
@@ -203,7 +203,7 @@ func (a *audit) countBySize(f *segmentFile) uint64 {
 	if l == segment.Packed {
 		return math.MaxUint64
 	}
-	return countBySize(a.schema, l, f.size)
+	return countBySize(f.schema, l, f.size)
 }
 
 // countBySize returns the largest number of records whose file is not larger

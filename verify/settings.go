@@ -14,6 +14,9 @@ import (
 // got its tier after the backup, the backup's retention would delete records without an upload.
 func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	m := from.stream
+	if r.known && r.history.Len() > m.Versions().Len() {
+		m = m.WithVersions(r.history)
+	}
 	tiered := slices.ContainsFunc(r.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Tier })
 	if tiered && len(m.Tier) == 0 && !m.Retention.IsZero() {
 		m.Retention = retention.Policy{}

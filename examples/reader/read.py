@@ -17,6 +17,7 @@ import struct
 import sys
 import zlib
 
+FEATURES = {"schemas"}
 KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 CODES = {1: "b", 2: "B", 3: "h", 4: "H", 5: "i", 6: "I", 7: "q", 8: "Q"}
 UNITS = {"ns": 1, "us": 2, "ms": 3}
@@ -56,7 +57,7 @@ def read_json(path):
     check(at >= 8 and re.fullmatch(rb"[0-9a-f]{8}", digits), path, "no checksum")
     check(int(digits, 16) == zlib.crc32(data[at + 8 :], zlib.crc32(data[:at])), path, "bad checksum")
     value = json.loads(data)
-    check(value["version"] <= 4, path, "of a later release")
+    check(value["version"] <= 5, path, "of a later release")
     return value
 
 
@@ -99,57 +100,24 @@ def unpack(column, count, code):
     return values
 
 
-class Stream:
-    def __init__(self, dir):
-        self.dir = dir
-        about = read_json(os.path.join(dir, "stream.json"))
-        self.id = bytes.fromhex(about["id"])
-        self.capacity = about["capacity"]
-        self.commit = about["durability"] == "commit"
-        fields = about["schema"]["fields"] or []
+class Version:
+    """One version of the schema, and how to decode its sealed files."""
+
+    def __init__(self, id: bytes, schema: dict) -> None:
+        fields = schema["fields"] or []
         self.names = [f["name"] for f in fields]
         self.codes = "q" + "".join(KINDS[f["kind"]] for f in fields)
-        canonical = struct.pack("BB", UNITS[about["schema"]["unit"]], len(fields))
+        canonical = struct.pack("BB", UNITS[schema["unit"]], len(fields))
         for f, code in zip(fields, self.codes[1:]):
             kind = next(k for k, c in CODES.items() if c == code)
             canonical += struct.pack("12sBB", f["name"].encode(), kind, f.get("scale", 0))
-        self.tag = zlib.crc32(self.id + canonical)
+        self.tag = zlib.crc32(id + canonical)
         layout, end = "<Q", 8  # a record, with its padding
         for code in self.codes:
             size = struct.calcsize("<" + code)
             pad = -end % size
             layout, end = layout + "x" * pad + code, end + pad + size
         self.record = struct.Struct(layout + "x" * (-end % 8))
-
-    def drops(self):
-        path = os.path.join(self.dir, "drops.json")
-        if not os.path.exists(path):
-            return []
-        about = read_json(path)
-        check(about["id"] == self.id.hex(), path, "another stream's")
-        return [(int(r["from"]), int(r["to"]), r["reason"]) for r in about["ranges"]]
-
-    # Sealed segments.
-
-    def segment(self, name):
-        """The numbers that a sealed file holds, whether it is known to be on disk, and how to read its records."""
-        path = os.path.join(self.dir, name)
-        with open(path, "rb") as file:
-            head = file.read(64)
-        check(len(head) == 64 and head[:4] == b"OXLS", path, "no header")
-        version, width, first, count, least, most, crc, flags, tag, header_crc = struct.unpack("<4xHHQQqqII8xII", head)
-        check(header_crc == zlib.crc32(head[:60]), path, "bad header checksum")
-        check(version in (1, 2, 3), path, "of a later release")
-        check((width, first, tag) == (self.record.size, int(name[:20]), self.tag), path, "not of this stream")
-        decode = (self.rows, self.columns, self.packed)[version - 1]
-
-        def records():
-            found = list(decode(path, read(path), first, count, crc, flags))
-            bounds = (min(r[1] for r in found), max(r[1] for r in found))
-            check(bounds == (least, most), path, "times outside the header's bounds")
-            return found
-
-        return first, first + count, flags & 2 != 0, records
 
     def rows(self, path, data, first, count, crc, _):
         check(len(data) == 64 + count * self.record.size, path, "wrong size")
@@ -200,6 +168,61 @@ class Stream:
             at += size
         check(at == place, path, "the columns end elsewhere than the footer begins")
         return zip(*values)
+
+
+class Stream:
+    def __init__(self, dir):
+        self.dir = dir
+        about = read_json(os.path.join(dir, "stream.json"))
+        self.id = bytes.fromhex(about["id"])
+        self.capacity = about["capacity"]
+        self.commit = about["durability"] == "commit"
+        for feature in about.get("features", []):
+            check(feature in FEATURES, "stream.json", "uses the unknown feature " + feature)
+        history = about.get("schemas", [{"schema": about["schema"]}])
+        self.versions = {v.tag: v for v in (Version(self.id, h["schema"]) for h in history)}
+        newest = Version(self.id, about["schema"])
+        self.record, self.tag = newest.record, newest.tag  # of the journals
+        self.defaults = (0, 0) + tuple(int(history[-1].get("defaults", {}).get(name, 0)) for name in newest.names)
+        self.names = [name for name in newest.names if name not in history[-1].get("retired", [])]
+        self.visible = [0, 1] + [2 + newest.names.index(name) for name in self.names]
+
+    def newest(self, record: tuple[int, ...]) -> list[int]:
+        """A record of any version in the newest one: fields are only added at the end."""
+        whole = record + self.defaults[len(record) :]
+        return [whole[i] for i in self.visible]
+
+    def drops(self):
+        path = os.path.join(self.dir, "drops.json")
+        if not os.path.exists(path):
+            return []
+        about = read_json(path)
+        check(about["id"] == self.id.hex(), path, "another stream's")
+        return [(int(r["from"]), int(r["to"]), r["reason"]) for r in about["ranges"]]
+
+    # Sealed segments.
+
+    def segment(self, name):
+        """The numbers that a sealed file holds, whether it is known to be on disk, and how to read its records."""
+        path = os.path.join(self.dir, name)
+        with open(path, "rb") as file:
+            head = file.read(64)
+        check(len(head) == 64 and head[:4] == b"OXLS", path, "no header")
+        version, width, first, count, least, most, crc, flags, tag, header_crc = struct.unpack("<4xHHQQqqII8xII", head)
+        check(header_crc == zlib.crc32(head[:60]), path, "bad header checksum")
+        check(version in (1, 2, 3), path, "of a later release")
+        check(tag in self.versions, path, "not of this stream")
+        schema = self.versions[tag]
+        check((width, first) == (schema.record.size, int(name[:20])), path, "not of this stream")
+        decode = (schema.rows, schema.columns, schema.packed)[version - 1]
+
+        def records():
+            found = list(decode(path, read(path), first, count, crc, flags))
+            bounds = (min(r[1] for r in found), max(r[1] for r in found))
+            check(bounds == (least, most), path, "times outside the header's bounds")
+            return found
+
+        return first, first + count, flags & 2 != 0, records
 
     # Journals.
 
@@ -314,7 +337,7 @@ def main(dir):
         elif end > seq:
             for record in what():
                 if record[0] >= seq:
-                    out.write(",".join(map(str, record)) + "\n")
+                    out.write(",".join(map(str, stream.newest(record))) + "\n")
         seq = max(seq, end)
     out.flush()
 

@@ -62,17 +62,21 @@ func withSnapshot(dir string, bucket stream.Remote, f func(stream.Info, *stream.
 	if err != nil {
 		return err
 	}
-	snap, err := r.Snapshot()
+	stored, err := r.WithSchema(r.Info().Versions().Newest().Stored) // retired fields hold codes, too
+	if err != nil {
+		return errors.Join(err, r.Close())
+	}
+	snap, err := stored.Snapshot()
 	if err == nil {
-		err = errors.Join(f(r.Info(), snap), snap.Close())
+		err = errors.Join(f(stored.Info(), snap), snap.Close())
 	}
 	return errors.Join(err, r.Close())
 }
 
-// InSnapshot is InDir for a snapshot of the stream's local records.
+// InSnapshot is InDir for a snapshot of the stream's local records, which must be in the newest stored schema.
 func InSnapshot(info stream.Info, snap *stream.Snapshot, field string, from uint64) (Set, error) {
 	set := newSet(from)
-	index, ok := info.Schema.Index(field)
+	index, ok := snap.Versions().Index(snap.Schema(), field)
 	if !ok {
 		return set, nil
 	}

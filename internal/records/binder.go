@@ -25,6 +25,9 @@ type binder struct {
 	invalid error  // of the options
 	all     uint32 // a bit for each field and, above them, for the time
 
+	blank    []byte // a record with the default of each field
+	optional uint32 // a bit for each field that input may omit
+
 	// Of the record at hand.
 	seen   uint32
 	origin values.Origin
@@ -38,6 +41,7 @@ func newBinder(s *schema.Schema, o Options) *binder {
 		}
 		b.o.Texts = nil
 	}
+	b.blank, b.optional = defaultRecord(s, o.Versions)
 	b.convert, b.invalid = newConverter(s, b.o)
 	return b
 }
@@ -54,7 +58,7 @@ func (b *binder) column(name string) (int, error) {
 	case "seq":
 		return columnSeq, nil
 	}
-	if i, ok := b.s.Index(name); ok {
+	if i, ok := b.o.index(b.s, name); ok {
 		return i, nil
 	}
 	if name == "partition" { // as dump prints it; the key decides it again
@@ -79,7 +83,7 @@ func (b *binder) names(set uint32) string {
 
 // begin starts a record.
 func (b *binder) begin(rec []byte) {
-	clear(rec)
+	copy(rec, b.blank)
 	b.seen, b.origin = 0, 0
 	b.convert.sideNamed, b.convert.sign = false, shapes.NoSide
 }
@@ -145,7 +149,7 @@ func (e *MissingError) Error() string { return "no value for " + e.Fields }
 
 // end checks that nothing is missing.
 func (b *binder) end() error {
-	missing := b.all &^ b.seen
+	missing := b.all &^ b.seen &^ b.optional
 	if b.convert.signed {
 		missing &^= 1 << b.convert.side
 	}

@@ -40,13 +40,13 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 				return c, err
 			}
 		} else {
-			parser = values.NewParser(f, o.Rules, target)
+			parser = values.NewParser(values.SpelledAs(f, o.Versions), o.Rules, target)
 		}
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
 	}
 	c.parsers = c.parsers[1:]
-	side, hasSide := s.Index(values.SideField)
-	qty, hasQty := s.Index(values.QuantityField)
+	side, hasSide := o.index(s, values.SideField)
+	qty, hasQty := o.index(s, values.QuantityField)
 	if hasSide && hasQty && !c.raw && !c.parsers[side].HasStrings() && !c.parsers[qty].HasStrings() {
 		c.side, c.qty, c.signed = side, qty, o.SignedQty
 	} else if o.SignedQty {

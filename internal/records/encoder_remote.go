@@ -13,7 +13,7 @@ import (
 // deferLookups makes a field that learns treat strings as new instead of asking a server about each.
 // Commit gets their codes in one request, whether they are new or not.
 func (e *Encoder) deferLookups(field int) {
-	name := e.schema.Field(field).Name
+	name := e.draft.OriginalName(e.schema.Field(field).Name)
 	narrow := e.schema.PutUint(make([]byte, e.schema.Width()), field, math.MaxInt32) != nil // few spare codes
 	ticks := e.steps != nil && name == dictionary.SymbolField
 	if narrow || ticks || slices.Contains(e.draft.ClosedFields(), name) {

@@ -11,7 +11,7 @@ import (
 // Learn lets fields accept new strings. Call it before parsing.
 func (e *Encoder) Learn(fields ...string) error {
 	for _, name := range fields {
-		i, ok := e.schema.Index(name)
+		i, ok := e.index(name)
 		switch {
 		case !ok:
 			return fmt.Errorf("no field %.40q in this stream; it has %s", name, e.schema)
@@ -20,7 +20,7 @@ func (e *Encoder) Learn(fields ...string) error {
 		case e.schema.Field(i).IsTime():
 			return fmt.Errorf("%s is a time, and cannot hold strings", name)
 		}
-		e.learn[name] = true
+		e.learn[e.schema.Field(i).Name] = true
 		e.deferLookups(i)
 	}
 	return nil

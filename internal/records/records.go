@@ -28,6 +28,10 @@ type Options struct {
 	Defaults  bool  // fields that are missing are 0
 	Texts     Texts // what stands for numbers in text input; nil: nothing does
 
+	// Versions, if not nil, is the history that the schema belongs to. Text input may then use former
+	// field names, and omit added or retired fields, which get their defaults.
+	Versions *schema.History
+
 	Delimiter string // between the cells of CSV; "" detects it
 	NoEscape  bool   // see textio.CSVOptions
 }

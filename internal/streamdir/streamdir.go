@@ -50,7 +50,7 @@ func OwnsTemp(name string) bool {
 func ownsFinished(name string) bool {
 	switch name {
 	case metafile.StreamFile, metafile.Removed, metafile.DropsFile, metafile.CursorFile,
-		metafile.Reserve, metafile.ProducersFile, metafile.MigrationFile:
+		metafile.Reserve, metafile.ProducersFile, metafile.MigrationFile, metafile.SchemasFile:
 		return true
 	}
 	_, isSegment := segment.ParseName(name)

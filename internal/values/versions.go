@@ -1,0 +1,20 @@
+package values
+
+import (
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// SpelledAs returns f under the name that decides how its values are spelled. A field such as side keeps
+// accepting "buy" and "sell" after it is renamed. h may be nil.
+func SpelledAs(f schema.Field, h *schema.History) schema.Field {
+	if h == nil || shapes.NamesOf(f.Name) != nil {
+		return f
+	}
+	for _, name := range h.Names(f.Name) {
+		if shapes.NamesOf(name) != nil {
+			f.Name = name
+		}
+	}
+	return f
+}

@@ -1,0 +1,134 @@
+package verify
+
+import (
+	"bytes"
+	"encoding/binary"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// FileSchemas is the kind of schemas.json in a FileMap.
+const FileSchemas = "schemas"
+
+// ownTag reports whether a file with this tag belongs to the stream, in any version of its schema.
+func (d *dirState) ownTag(tag uint32) bool {
+	return tag == d.tag || d.known && d.history.StoredByTag(d.id, tag) != nil
+}
+
+// schemaOf returns the schema of the sealed file that starts with the bytes head and whose name says first:
+// the version of its tag, or that of its first record if the tag is corrupt. It is nil for an unknown stream.
+func (d *dirState) schemaOf(head []byte, first uint64) *schema.Schema {
+	if !d.known {
+		return nil
+	}
+	if len(head) >= headerSize {
+		if s := d.history.StoredByTag(d.id, binary.LittleEndian.Uint32(head[56:])); s != nil {
+			return s
+		}
+	}
+	return d.history.Version(d.history.At(first)).Stored
+}
+
+// earlierJournal reports whether a journal is of an earlier version. Its records were sealed before
+// the schema changed, so recovery ignores it.
+func (d *dirState) earlierJournal(h journal.Header) bool {
+	if !d.known || h.ID != d.id || h.Tag == d.tag {
+		return false
+	}
+	s := d.history.StoredByTag(d.id, h.Tag)
+	return s != nil && s.Width() == int(h.Width)
+}
+
+// journalSize reports whether an unused journal of some version has this size.
+func (d *dirState) journalSize(size int64) bool {
+	for n := 1; n <= d.history.Len(); n++ {
+		if _, whole := journal.Capacity(size, d.history.Version(n).Stored.Width()); whole {
+			return true
+		}
+	}
+	return false
+}
+
+// inferVersions completes what infer found out without stream.json. It takes the history from its second
+// copy. If the schema has evidently changed and that copy is missing or too old, the stream stays unknown:
+// a guess would give old records wrong defaults, and old clients a wrong version.
+func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
+	path := filepath.Join(d.dir, metafile.SchemasFile)
+	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
+	changed := !notExist(err) || bytes.Contains(d.streamBytes, []byte(`"schemas"`))
+	copied, err := metafile.DecodeSchemas(path, b)
+	if err == nil && (d.known && copied.ID == d.stream.ID || !d.known && d.provenBy(copied)) {
+		m := d.stream
+		if !d.known { // the files are in rows, or there are none
+			m = d.fromJournals(copied.ID)
+		}
+		d.setStream(m.WithVersions(copied.Schemas))
+	}
+	unknownFooter := func(m segment.Meta) bool { return m.ID == d.id && !d.ownTag(m.Schema.Tag(m.ID)) }
+	if changed && d.stream.Schemas == nil ||
+		d.known && (slices.ContainsFunc(footers, unknownFooter) || d.hasUnknownJournal(d.history, d.id)) {
+		d.known, d.schema, d.history, d.tag, d.stream, d.versionsLost = false, nil, nil, 0, metafile.Stream{}, true
+	}
+}
+
+// provenBy reports whether the tag of every sealed file is one of the copied history.
+func (d *dirState) provenBy(copied metafile.Schemas) bool {
+	id, _ := metafile.ParseID(copied.ID) // it was decoded
+	return !slices.ContainsFunc(d.tags, func(tag uint32) bool { return copied.Schemas.StoredByTag(id, tag) == nil })
+}
+
+// fromJournals returns the settings of the stream id as far as its journals tell.
+func (d *dirState) fromJournals(id string) metafile.Stream {
+	m := metafile.Stream{ID: id, Capacity: 1 << 16, Durability: streamdir.Durabilities[modeCommit],
+		Layout: segment.Columns.String()}
+	newest := uint64(0)
+	for _, j := range d.journals {
+		h, ok, err := journal.DecodeHeaders(j.data)
+		if !ok || err != nil || metafile.FormatID(h.ID) != id || h.Generation < newest {
+			continue
+		}
+		newest = h.Generation
+		m.Durability = streamdir.Durabilities[min(int(h.Mode), len(streamdir.Durabilities)-1)]
+		if c, ok := journal.Capacity(j.size, int(h.Width)); ok {
+			m.Capacity = c
+		}
+	}
+	return m
+}
+
+// hasUnknownJournal reports whether the stream id has a journal in a version that h lacks.
+func (d *dirState) hasUnknownJournal(h *schema.History, id [16]byte) bool {
+	return slices.ContainsFunc(d.journals, func(j *journalFile) bool {
+		header, ok, err := journal.DecodeHeaders(j.data)
+		return ok && err == nil && header.ID == id && h.StoredByTag(id, header.Tag) == nil
+	})
+}
+
+// whyUnknown explains why a repair cannot write stream.json.
+func (d *dirState) whyUnknown() string {
+	if d.versionsLost {
+		return "the schema has changed, and only stream.json and " + metafile.SchemasFile + " record its versions and " +
+			"defaults: put a copy of one of them back, or repair from a backup that was taken after the last change"
+	}
+	return "no column file and no good part of it says what the stream's records are"
+}
+
+// hasVersionsOf reports whether the backup's schema history agrees with the stream's files.
+func (b *backup) hasVersionsOf(r *planner) bool {
+	h := b.stream.Versions()
+	if r.known && (r.streamErr == nil || r.stream.Schemas != nil) {
+		return r.history.Extends(h) || h.Extends(r.history)
+	}
+	if r.known {
+		return h.StoredByTag(b.id, r.tag) != nil
+	}
+	unknown := func(tag uint32) bool { return h.StoredByTag(b.id, tag) == nil }
+	return !slices.ContainsFunc(r.tags, unknown) && !r.hasUnknownJournal(h, b.id) && (!r.versionsLost || h.Len() > 1)
+}
