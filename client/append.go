@@ -432,7 +432,8 @@ func (s *Stream) restore(ctx context.Context) error {
 			return nil
 		}
 		var refused *wire.Error
-		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) {
+		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) ||
+			errors.Is(err, stream.ErrSchemaMismatch) {
 			return err
 		}
 		return nil // the next turn tries again

@@ -32,7 +32,7 @@ func (p *part) openProducer(ctx context.Context, id stream.ProducerID, fresh boo
 			return err
 		}
 		for try := 0; ; try++ { // the server may not have noticed the end of the previous connection
-			s, err := c.open(ctx, p.name, StreamOptions{Producer: id, ID: p.id}, fresh)
+			s, err := c.open(ctx, p.name, StreamOptions{Producer: id, ID: p.id, Schema: p.d.schema}, fresh)
 			if err == nil {
 				p.producer = &legacyProducer{s, context.AfterFunc(p.d.ctx, func() { _ = c.Close() })}
 				return nil

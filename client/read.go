@@ -7,6 +7,7 @@ import (
 	"iter"
 	"sync"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -20,8 +21,9 @@ type Batch struct {
 	Published stream.Seq // readers saw the records below when it was sent
 	Durable   stream.Seq // the records below were on disk
 
-	count int
-	next  stream.Position
+	count  int
+	schema *schema.Schema
+	next   stream.Position
 }
 
 // Next returns the position after the batch, to go on from later with Resume.
@@ -82,7 +84,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 			from := m.From
 			if err == nil {
 				var left bool
-				if left, err = l.records(ctx, s.opened.ID, &m, yield); left {
+				if left, err = l.records(ctx, s, &m, yield); left {
 					return
 				}
 			}
@@ -197,9 +199,9 @@ func (f *flow) take(ctx context.Context) (answer, error) {
 	}
 }
 
-// records yields what a Read of the stream with the id stored is answered with over one
+// records yields what a Read of the stream is answered with over one
 // link, and moves its From on. left is true when the loop was left.
-func (l *link) records(ctx context.Context, stored [16]byte, m *wire.Read,
+func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 	yield func(Batch, error) bool) (left bool, err error) {
 	f := &flow{more: make(chan struct{}, 1)}
 	id, err := l.ask(m, f)
@@ -233,10 +235,10 @@ func (l *link) records(ctx context.Context, stored [16]byte, m *wire.Read,
 			l.fail(err)
 			return false, err
 		}
-		b := Batch{First: stream.Seq(r.First), Rows: r.Rows, count: int(r.Count),
+		b := Batch{First: stream.Seq(r.First), Rows: r.Rows, count: int(r.Count), schema: s.schema,
 			Published: stream.Seq(r.Published), Durable: stream.Seq(r.Durable)}
 		m.From, m.Lineage = uint64(b.End()), r.Lineage
-		b.next = stream.Position{Stream: stored, Lineage: r.Lineage, Seq: b.End()}
+		b.next = stream.Position{Stream: s.opened.ID, Lineage: r.Lineage, Seq: b.End()}
 		if !yield(b, nil) {
 			return true, nil
 		}

@@ -21,7 +21,7 @@ func (r *readHandle) on(ctx context.Context, l *link) (uint32, error) {
 	}
 	if r.own == nil {
 		r.own = &Stream{client: s.client, name: s.name, id: s.opened.ID, schema: s.schema, stale: s.stale,
-			opening: make(chan struct{}, 1)}
+			wanted: s.wanted, opening: make(chan struct{}, 1)}
 		r.own.ctx, r.own.cancel = context.WithCancel(s.ctx)
 	}
 	return r.own.handle(ctx, l)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -119,17 +120,26 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	var opened wirecall.Opened
 	err := b.attempt(ctx, func(l *link) error {
 		d.codes.link = l
-		return l.openStore(ctx, r, &opened)
+		err := l.openStore(ctx, r, &opened)
+		if err == nil && lacksVersion(opened, o.Schema) && b.client.ClusterID() != "" { // a follower may lack it yet
+			r.MaxStaleness = new(time.Duration)
+			err = l.openStore(ctx, r, &opened)
+		}
+		return err
 	})
 	if errors.Is(err, errLegacy) {
 		opened, err = b.legacyOpen(ctx, name, o)
 	}
-	if d.schema = opened.Schema; err == nil {
+	if d.history = historyOf(opened); d.history != nil {
+		d.schema = d.history.Newest().Schema
+	}
+	if err == nil {
 		err = d.update(opened)
 	}
 	if err != nil {
 		return nil, err
 	}
+	d.root, d.views = d, map[string]*driver{d.schema.String(): d}
 	d.ctx, d.cancel = context.WithCancel(b.client.ctx)
 	return d, nil
 }

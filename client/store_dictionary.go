@@ -22,6 +22,12 @@ type dictionaryCache struct {
 	link   *link  // of the last response
 }
 
+func (c *dictionaryCache) lastLink() *link {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.link
+}
+
 // Dictionary implements report.Source. The server sends it only if it has changed.
 func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
 	return s.dictionary(ctx, false)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,16 +22,20 @@ import (
 // A driver is an open stream or set. Calls name it by name and ID, so they need no handle.
 type driver struct {
 	*backend
-	name   string
-	schema *schema.Schema
-	stale  *time.Duration
-	codes  dictionaryCache
-	ctx    context.Context // ends when the driver or the client is closed
-	cancel context.CancelFunc
+	name    string
+	schema  *schema.Schema
+	history *schema.History
+	root    *driver // that Open returned
+	stale   *time.Duration
+	codes   dictionaryCache
+	ctx     context.Context // ends when the driver or the client is closed
+	cancel  context.CancelFunc
 
 	mu     sync.Mutex
 	layout partition.Layout
 	parts  []*part
+	opened wirecall.Opened    // with all of parts
+	views  map[string]*driver // of the root: itself and the results of WithSchema, by schema
 }
 
 // update adds new partitions. It ignores the layout of a node that lags.
@@ -38,17 +44,21 @@ func (d *driver) update(o wirecall.Opened) error {
 	if o.Schema == nil || o.Layout.Partitions < 0 || len(o.BatchMax) != n || len(o.IDs) != 16*n {
 		return fmt.Errorf("%w: the description of %s is inconsistent", wire.ErrProtocol, d.name)
 	}
+	d.addParts(o)
+	return nil
+}
+
+func (d *driver) addParts(o wirecall.Opened) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i := len(d.parts); i < n; i++ {
+	for i := len(d.parts); i < len(o.BatchMax); i++ {
 		p := &part{source: source{d: d, name: d.name, id: [16]byte(o.IDs[16*i:])}, busy: semaphore.NewWeighted(1)}
 		if o.Layout.Partitions > 0 {
 			p.name = partition.Name(d.name, i)
 		}
 		p.setBatchMax(o.BatchMax[i])
-		d.layout, d.parts = o.Layout, append(d.parts, p)
+		d.layout, d.parts, d.opened = o.Layout, append(d.parts, p), o
 	}
-	return nil
 }
 
 // whileOpen calls f with a context that also ends when the stream is closed.
@@ -112,8 +122,13 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 // Close implements store.Driver.
 func (d *driver) Close() error {
 	d.cancel()
-	for _, p := range d.members() {
-		p.close()
+	d.root.mu.Lock()
+	views := slices.Collect(maps.Values(d.root.views))
+	d.root.mu.Unlock()
+	for _, view := range views {
+		for _, p := range view.members() {
+			p.close()
+		}
 	}
 	return nil
 }
@@ -127,7 +142,7 @@ type source struct {
 }
 
 func (s source) request(op string) wirecall.Request {
-	return wirecall.Request{Op: op, Name: s.name, ID: s.id}
+	return wirecall.Request{Op: op, Name: s.name, ID: s.id, SchemaTag: s.d.schemaTag(s.id)}
 }
 
 // read is request with the staleness bound.
@@ -139,5 +154,5 @@ func (s source) read(op string) wirecall.Request {
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.
 func (s source) openHandle(ctx context.Context) (*Stream, error) {
-	return s.d.client.open(ctx, s.name, StreamOptions{ID: s.id, MaxStaleness: s.d.stale}, false)
+	return s.d.client.open(ctx, s.name, StreamOptions{ID: s.id, MaxStaleness: s.d.stale, Schema: s.d.schema}, false)
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,7 +84,8 @@ func (p *part) Describe(ctx context.Context) (store.Description, error) {
 	if errors.Is(err, errLegacy) {
 		return p.legacyDescribe(ctx)
 	}
-	d.Config.Schema, d.Stats.FilesErr, d.Stats.ConsumersErr = p.d.schema, d.FilesErr.Err(), d.ConsumersErr.Err()
+	d.Config.Schema = cmp.Or(d.Config.Schema, p.d.schema)
+	d.Stats.FilesErr, d.Stats.ConsumersErr = d.FilesErr.Err(), d.ConsumersErr.Err()
 	return d.Description, err
 }
 

@@ -23,6 +23,8 @@ type Stream struct {
 	client   *Client
 	name     string
 	schema   *schema.Schema
+	wanted   *schema.Schema // StreamOptions.Schema
+	history  *schema.History
 	opened   wire.Opened // as it was at first
 	producer stream.ProducerID
 	instance [16]byte
@@ -77,9 +79,10 @@ type StreamOptions struct {
 	// wire.ErrStale if all do. With 0 each read sees all that was acknowledged before, which costs the
 	// node a question to a majority. The bound holds for all of a Tail. Without it nodes read what they have.
 	MaxStaleness *time.Duration
-	// Schema, if not nil, is the schema that the program was written for. Any difference in time unit,
-	// field names, kinds or scales is stream.ErrSchemaMismatch. Set it unless records are built from
-	// Stream.Schema: bytes alone do not show which schema they were made for.
+	// Schema, if not nil, is the schema that the program was written for. Unless a version of the stream's
+	// schema has the same time unit, field names, kinds and scales, the error is stream.ErrSchemaMismatch. Set it
+	// unless records are built from Stream.Schema: bytes alone do not show which schema they were made for.
+	// Without it the Stream uses version 1. It keeps its version for life, also across reconnects.
 	Schema *schema.Schema
 	// ID, if not zero, is the ID that the stream must have. Otherwise the error is stream.ErrStreamChanged.
 	ID [16]byte
@@ -112,7 +115,7 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
-		declared: o.NewProducer, ordered: o.StopOnError,
+		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema,
 	}
 	_, _ = rand.Read(s.instance[:])
 	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {
@@ -131,7 +134,12 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 			_, err = s.handle(ctx, l)
 		}
 		if err == nil && o.Schema != nil && !o.Schema.Equal(s.schema) {
-			return nil, fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, name, s.schema, o.Schema)
+			if o.ID != [16]byte{} || !l.welcome.Versions {
+				return nil, s.mismatch(s.schema, o.Schema)
+			}
+			s.release()
+			o.ID = s.ID() // the tag that names a version depends on it
+			return c.open(ctx, name, o, fresh)
 		}
 		if err == nil {
 			return s, nil
@@ -197,6 +205,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	if l.welcome.StreamIDs {
 		open.Stream = s.id
 	}
+	s.nameVersion(l, open)
 	err := l.call(asked, open, &opened)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
 		l.fail(errLost)
@@ -207,19 +216,15 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	} else if err == nil {
 		err = s.checkStream(l, &opened)
 	}
+	first := s.schema == nil
+	if err == nil {
+		err = s.useSchema(&opened)
+	}
 	if err != nil {
 		return 0, err
 	}
-	if s.schema == nil {
-		var sch schema.Schema
-		if err := json.Unmarshal(opened.Schema, &sch); err != nil {
-			return 0, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
-		}
-		if sch.Width() != int(opened.Width) {
-			return 0, fmt.Errorf("%w: a record has %d bytes by its schema and %d by the server",
-				wire.ErrProtocol, sch.Width(), opened.Width)
-		}
-		s.schema, s.opened = &sch, opened
+	if first {
+		s.opened = opened
 		if s.appends.base = opened.Newest + 1; s.repeat && opened.Newest > 0 {
 			s.appends.base--
 		}
@@ -233,7 +238,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 // Name returns the stream's name.
 func (s *Stream) Name() string { return s.name }
 
-// Schema returns the stream's schema.
+// Schema returns the version of the stream's schema in which s appends and reads.
 func (s *Stream) Schema() *schema.Schema { return s.schema }
 
 // ID returns the stream's own id, which a backup keeps and a successor of the same name doesn't have.

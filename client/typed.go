@@ -18,9 +18,15 @@ type Typed[T any] struct {
 // Bind checks that T has the layout of the stream's records, by the rules of stream.Bind. The error
 // is stream.ErrSchemaMismatch. A struct has no scales or time unit: set StreamOptions.Schema to check
 // those too. The result stays valid across reconnects, because a Stream never moves to another stream.
+// A Stream has one schema version, so a struct for another one needs StreamOptions.Schema.
 func Bind[T any](s *Stream) (Typed[T], error) {
-	if err := stream.CheckType[T](s.schema); err != nil {
+	version, err := stream.SchemaFor[T](s.history, s.wanted)
+	if err != nil {
 		return Typed[T]{}, fmt.Errorf("%s: %w", s.name, err)
+	}
+	if !sameFields(s.history, version, s.schema) {
+		return Typed[T]{}, fmt.Errorf("%w: %s is open with schema %q, and the struct is for %q: "+
+			"set StreamOptions.Schema", stream.ErrSchemaMismatch, s.name, s.schema, version)
 	}
 	return Typed[T]{s}, nil
 }
@@ -50,6 +56,9 @@ func (t Typed[T]) AppendAsync(ctx context.Context, recs []T) (*Pending, error) {
 func (t Typed[T]) Records(dst []T, b Batch) ([]T, error) {
 	if len(b.Rows) > 0 && b.next.Stream != t.s.ID() {
 		return dst, fmt.Errorf("%w: the batch was not read from %s", stream.ErrStreamChanged, t.s.name)
+	}
+	if len(b.Rows) > 0 && b.schema != t.s.schema && !b.schema.Equal(t.s.schema) {
+		return dst, fmt.Errorf("%w: the batch was read in another version of %s", stream.ErrSchemaMismatch, t.s.name)
 	}
 	count := len(b.Rows) / t.s.schema.Width()
 	all := slices.Grow(dst, count)[:len(dst)+count]

@@ -49,7 +49,7 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, seal, retain, alter or stats
+	Do      string           `json:"do"` // hello, seal, retain, alter, alter-schema or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
@@ -65,6 +65,7 @@ type answer struct {
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
+	Schemas  bool                `json:"schemas,omitempty"` // of hello: the writer knows doAlterSchema
 }
 
 // carryOut does what a request asks for. It is the only place that does, whoever asks.
@@ -73,11 +74,12 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	case r.Version != version:
 		return a, errors.New("ledger: the writer is of another release: use its ledgerctl")
 	case r.Do == "hello":
+		a.Schemas = true
 	case r.Do == "seal":
 		a.From, a.To, err = seal(s)
 	case r.Do == "retain":
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
-	case r.Do == "alter":
+	case r.Do == "alter", r.Do == doAlterSchema:
 		var info stream.Info
 		info, err = s.Alter(r.Change)
 		a.Info = &info

@@ -93,7 +93,14 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 
 // Alter is stream.Stream.Alter.
 func (s *Stream) Alter(c stream.Change) (stream.Info, error) {
-	a, err := s.do(request{Do: "alter", Change: c})
+	r := request{Do: "alter", Change: c}
+	if c.Schema != nil {
+		if err := s.CheckSchemaChanges(); err != nil {
+			return stream.Info{}, err
+		}
+		r.Do = doAlterSchema
+	}
+	a, err := s.do(r)
 	if err != nil || a.Info == nil {
 		return stream.Info{}, err
 	}

@@ -60,9 +60,9 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 		return nil, registry.Store(who).Remove(ctx, x.Name)
 	}
 	o := store.OpenOptions{Write: x.Write, MaxStaleness: x.MaxStaleness}
-	s, err := registry.OpenID(ctx, who, x.Name, x.ID, o)
+	s, err := x.open(ctx, o)
 	if x.readsDictionary() && errors.Is(err, wire.ErrStale) { // an election must not end a tail
-		s, err = registry.OpenID(ctx, who, x.Name, x.ID, store.OpenOptions{})
+		s, err = x.open(ctx, store.OpenOptions{})
 	}
 	if err != nil {
 		return nil, err
@@ -75,6 +75,9 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	case wirecall.OpOpen:
 		parts, err := s.Parts(ctx)
 		o := wirecall.Opened{Schema: s.Schema(), Layout: s.Layout()}
+		if h := s.Versions(); h.Len() > 1 {
+			o.History = h
+		}
 		for _, part := range parts {
 			id := part.ID()
 			o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
@@ -93,7 +96,7 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	case wirecall.OpGrow:
 		return nil, s.Grow(ctx, x.Partitions)
 	}
-	if s.Partitions() > 0 {
+	if s.Partitions() > 0 && (x.Op != wirecall.OpAlter || x.Change.Schema == nil) {
 		return nil, fmt.Errorf("%w: %.40q is not an operation on a whole set", stream.ErrOption, x.Op)
 	}
 	return x.onPart(ctx, s)

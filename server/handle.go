@@ -32,6 +32,7 @@ type Handle struct {
 	registry *Registry
 	entry    *entry
 	released bool
+	assumed  bool // the stream had several schema versions when it was opened, and UseSchema was not called
 }
 
 // Name returns the stream's name.
@@ -123,6 +124,7 @@ type entry struct {
 	syncs syncTimes
 
 	id        [16]byte    // of the stream
+	versioned bool        // its schema had several versions when it was opened
 	directory os.FileInfo // that it was opened in; nil if unknown
 
 	layout     partition.Layout // of the set, for a partition that is open for writing
@@ -154,7 +156,7 @@ func (r *Registry) open(e *entry) {
 	view, err := r.openView(e)
 	<-r.slots
 	if err == nil {
-		e.id = view.Info().ID
+		e.id, e.versioned = view.Info().ID, view.Info().History != nil
 		e.directory, _ = os.Stat(r.dir(e.name))
 	}
 	r.mu.Lock()

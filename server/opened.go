@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -23,6 +24,8 @@ type opened struct {
 	name string
 	id   [16]byte // of the stream that the client was told of
 	seat *seat    // of the producer that numbers appends; nil if nobody does
+
+	schema *schema.Schema // the version in which it appends and reads; nil only while it is being opened
 
 	unseated error // why the handle named a producer and got no seat
 
@@ -64,7 +67,7 @@ func (o *opened) handle(ctx context.Context, old *Handle) (*Handle, error) {
 		o.use.Release()
 		o.use = nil
 	}
-	h, err := o.conn.server.registry.AcquireID(ctx, o.name, o.id)
+	h, err := o.conn.server.registry.acquireIn(ctx, o.name, o.id, o.schema)
 	o.use = h
 	return h, err
 }
@@ -116,11 +119,18 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 		return nil, err
 	}
 	o.id = h.entry.id
-	if err := o.fresh(ctx); err != nil {
+	var tag *uint32
+	if m.Tagged {
+		tag = &m.Tag
+	}
+	if err = o.selectVersion(h, tag); err == nil {
+		err = o.fresh(ctx)
+	}
+	if err != nil {
 		o.close()
 		return nil, err
 	}
-	answer, err := describe(h)
+	answer, err := describe(h, m.History)
 	if err == nil && m.Producer != (stream.ProducerID{}) {
 		answer.Newest, err = o.takeSeat(ctx, h, m)
 	}
@@ -179,24 +189,28 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 }
 
 // describe returns what a client learns of a stream.
-func describe(h *Handle) (*wire.Opened, error) {
+func describe(h *Handle, withHistory bool) (*wire.Opened, error) {
 	n, err := h.Snapshot()
 	if err != nil {
 		return nil, err
 	}
 	defer n.Close()
 	info, now := h.Settings(), h.Cursors()
-	text, err := json.Marshal(info.Schema)
+	text, err := json.Marshal(h.Schema())
+	var history []byte
+	if err == nil && withHistory && info.History != nil {
+		history, err = json.Marshal(info.History)
+	}
 	if err != nil {
 		return nil, err
 	}
-	width := info.Schema.Width()
+	width := h.Schema().Width()
 	return &wire.Opened{
 		Durability: info.Durability, ReadOnly: h.Writable() != nil, ID: info.ID,
 		Lineage: n.Position(0).Lineage, First: uint64(n.First()), Published: uint64(n.End()),
 		Durable:  uint64(now.Durable),
 		BatchMax: uint32(min(2*info.Capacity, (wire.BodyMax-wire.AppendFields)/width)),
-		Width:    uint32(width), Schema: text,
+		Width:    uint32(width), Schema: text, History: history,
 	}, nil
 }
 

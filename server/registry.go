@@ -241,7 +241,7 @@ func (r *Registry) acquire(ctx context.Context, name string) (*Handle, error) {
 			r.release(e)
 			continue
 		}
-		return &Handle{View: e.view, registry: r, entry: e}, nil
+		return &Handle{View: e.view, registry: r, entry: e, assumed: e.versioned}, nil
 	}
 }
 

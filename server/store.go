@@ -120,6 +120,7 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	} else if err != nil {
 		return nil, err
 	}
+	d.useNewest()
 	if o.MaxStaleness != nil && b.r.o.Node == nil { // a read-only server on a node's directory cannot tell
 		err = d.logs[0].with(ctx, RoleRead|RoleAppend, func(h *Handle) error { return h.Fresh(ctx, 0) })
 	}
@@ -133,6 +134,9 @@ type driver struct {
 	name  string
 	stale *time.Duration
 	write bool
+
+	history *schema.History
+	schema  *schema.Schema
 
 	mu     sync.Mutex
 	layout partition.Layout
@@ -189,9 +193,6 @@ func (d *driver) Layout() partition.Layout {
 	return d.layout
 }
 
-// Schema implements store.Driver.
-func (d *driver) Schema() *schema.Schema { return d.members()[0].info.Schema }
-
 // Log implements store.Driver.
 func (d *driver) Log(index int) store.Log { return d.members()[index] }
 
@@ -210,7 +211,7 @@ func (d *driver) withFiles(ctx context.Context, f func([]stream.Info) error) err
 			return err
 		}
 		defer h.Release()
-		infos = append(infos, l.info)
+		infos = append(infos, h.Info()) // acquiring a reader has refreshed it
 	}
 	return f(infos)
 }

@@ -110,12 +110,16 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 }
 
 // Settings is Info with the settings in force. A cluster keeps the retention policy in its own state.
+// Schema is the newest version.
 func (h *Handle) Settings() stream.Info {
 	info := h.Info()
 	if _, writes := h.View.(*stream.Stream); !writes { // a reader has the settings of its last snapshot
 		if now, err := stream.ReadInfo(h.Dir()); err == nil && now.ID == info.ID {
 			info = now
 		}
+	}
+	if info.History != nil {
+		info.Schema = info.History.Newest().Schema
 	}
 	if node := h.registry.o.Node; node != nil {
 		if p, err := node.Retention(h.Name()); err == nil {

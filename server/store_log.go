@@ -30,7 +30,7 @@ func (l *log) with(ctx context.Context, role Role, f func(*Handle) error) error 
 		if err := l.d.who.Check(role, l.name); err != nil {
 			return err
 		}
-		h, err := l.d.r.AcquireID(ctx, l.name, l.info.ID)
+		h, err := l.d.r.acquireIn(ctx, l.name, l.info.ID, l.d.schema)
 		if err != nil {
 			return err
 		}

@@ -12,11 +12,16 @@ import (
 
 // Describe returns the settings and statistics of each partition.
 func (s *Stream) Describe(ctx context.Context) ([]Description, error) {
-	return each(ctx, s, func(l Log) (Description, error) {
+	var configs []Config
+	all, err := each(ctx, s, func(l Log) (Description, error) {
 		d, err := l.Describe(ctx)
-		d.Config = s.withLayout(d.Config)
+		d.Config, configs = s.withLayout(d.Config), append(configs, d.Config)
 		return d, err
 	})
+	if err == nil {
+		s.learnVersions(configs)
+	}
+	return all, err
 }
 
 func (s *Stream) withLayout(c Config) Config {
@@ -54,11 +59,23 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 
 // Alter changes the settings of one partition after the other, and returns the first one's. If it
 // is interrupted, call it again.
+//
+// After a change of the schema, open handles keep their version: pass the result's Schema to WithSchema
+// for the new one. The schema of a set changes only as a whole. A refused change is stream.ErrOption, and
+// also schema.ErrNeedsMigration if it could lose a value.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
+	switch {
+	case c.Schema != nil && s.member != whole:
+		return Config{}, fmt.Errorf("%w: %s is one partition; change the schema of the whole set %s",
+			stream.ErrOption, s.Name(), s.name)
+	case c.Schema != nil && s.Partitions() > 0:
+		return s.alterSet(ctx, c)
+	}
 	configs, err := each(ctx, s, func(l Log) (Config, error) { return l.Alter(ctx, c) })
 	if err != nil {
 		return Config{}, err
 	}
+	s.learnVersions(configs)
 	return s.withLayout(configs[0]), nil
 }
 

@@ -25,7 +25,8 @@ var ErrPartial = errors.New("some partitions accepted their records of the batch
 // returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
 //
 // Each partition accepts all or none of its records. If only some partitions do, the error wraps
-// ErrPartial and the result lists them.
+// ErrPartial and the result lists them. If the stream had several schema versions at Open and the handle
+// names none, the error is stream.ErrSchemaChanged.
 func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 	return s.AppendWith(ctx, rows, stream.AppendOptions{})
 }
@@ -33,6 +34,9 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 // AppendWith is Append with conditions. Number and At need a plain stream or one partition. A
 // partition refuses records of another partition with partition.ErrKey. With Async, call Sync later.
 func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+	if s.assumed {
+		return nil, s.errVersionUnnamed()
+	}
 	if width := s.Schema().Width(); len(rows)%width != 0 {
 		return nil, fmt.Errorf("%w: %d bytes, and a record of %s has %d", stream.ErrBatchSize, len(rows), s.name, width)
 	}
@@ -68,7 +72,7 @@ func (s *Stream) Router() (func(record []byte) int, error) {
 // split returns the records of each partition.
 func (s *Stream) split(rows []byte) ([][]byte, error) {
 	layout, width := s.driver.Layout(), s.Schema().Width()
-	route, err := layout.Router(s.Schema(), s.keyFunc)
+	route, err := s.Router()
 	if err != nil {
 		return nil, err
 	}

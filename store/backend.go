@@ -38,7 +38,14 @@ type Backend interface {
 // A Driver is an open stream or set at a Backend.
 type Driver interface {
 	extension
+	// Schema returns the version in which the driver appends and reads: after Open, the newest of Versions.
 	Schema() *schema.Schema
+	// Versions returns the history at Open, or the one given to WithSchema.
+	Versions() *schema.History
+	// WithSchema returns the same open stream in the version s of h. Close on either closes both.
+	WithSchema(h *schema.History, s *schema.Schema) Driver
+	// AlterSchema changes the schema of all partitions of a set, and returns the first one's settings.
+	AlterSchema(ctx context.Context, c schema.Change) (Config, error)
 	// Layout returns the last known layout. For a plain stream only the ID is set.
 	Layout() partition.Layout
 	// Refresh updates the layout after partitions may have been added.

@@ -25,14 +25,22 @@ type Config struct {
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
 	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
 
+	// History lists the versions of the schema, of which Schema is the newest. It is nil if there is only one.
+	// A stream that Create makes has only Schema.
+	History *schema.History `json:"history,omitempty"`
+
 	Partitions int    `json:"partitions,omitempty"` // 0 for a plain stream
 	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
 }
 
 // ConfigOf returns the settings of one partition or plain stream, except FirstSeq.
 func ConfigOf(i stream.Info) Config {
+	if i.History != nil {
+		i.Schema = i.History.Newest().Schema
+	}
 	return Config{
-		Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
+		History: i.History,
+		Schema:  i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
 		Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime, Tier: i.Tier,
 	}
 }

@@ -29,7 +29,8 @@ func New(b Backend) *Store { return &Store{b} }
 
 // OpenOptions configure an open stream.
 type OpenOptions struct {
-	// Schema, if not nil, must equal the stream's, or Open fails with stream.ErrSchemaMismatch.
+	// Schema, if not nil, is the version of the stream's schema that the handle uses for life. If there is
+	// no such version, Open fails with stream.ErrSchemaMismatch. Without it the handle uses the newest at Open.
 	Schema *schema.Schema
 	// Write makes Open fail if the stream cannot be appended to. In a directory it takes the
 	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
@@ -56,6 +57,7 @@ func (s *Store) Create(ctx context.Context, name string, c Config) error {
 	case c.Tier != "":
 		return fmt.Errorf("%w: create %s: set the tier afterwards", stream.ErrOption, name)
 	}
+	c.History = nil
 	return s.backend.Create(ctx, name, c)
 }
 
@@ -67,9 +69,11 @@ func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, 
 		return nil, err
 	}
 	st := &Stream{store: s, name: set, driver: d, keyFunc: o.KeyFunc, member: whole, closed: new(atomic.Bool)}
-	if o.Schema != nil && !o.Schema.Equal(d.Schema()) {
-		err = fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, name, d.Schema(), o.Schema)
-	} else if member {
+	st.known, st.assumed = &knownVersions{history: d.Versions()}, d.Versions().Len() > 1
+	if o.Schema != nil {
+		st, err = st.WithSchema(o.Schema)
+	}
+	if err == nil && member {
 		st, err = st.Partition(index)
 	}
 	if err != nil {

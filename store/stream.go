@@ -25,6 +25,8 @@ type Stream struct {
 	member  int
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool
+	known   *knownVersions
+	assumed bool // the stream had several schema versions at Open, and the caller named none
 }
 
 // Name returns the stream's name in its store.
@@ -35,7 +37,7 @@ func (s *Stream) Name() string {
 	return s.name
 }
 
-// Schema returns the schema of the records.
+// Schema returns the version of the schema in which the handle appends and reads. It never changes.
 func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
 
 // Partitions returns the number of partitions of a set, and 0 for a plain stream or one partition.

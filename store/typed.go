@@ -13,14 +13,19 @@ import (
 // Typed appends and reads a stream's records as values of the struct T. Create it with Bind.
 type Typed[T any] struct{ s *Stream }
 
-// Bind checks that T has the layout of the stream's records, by the rules of stream.Bind. The error
+// Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
 // is stream.ErrSchemaMismatch. OpenOptions.Schema also checks scales and the time unit.
 func Bind[T any](s *Stream) (Typed[T], error) {
-	if err := stream.CheckType[T](s.Schema()); err != nil {
+	version, err := stream.SchemaFor[T](s.Versions(), s.named())
+	if err != nil {
 		return Typed[T]{}, fmt.Errorf("%s: %w", s.Name(), err)
 	}
-	return Typed[T]{s}, nil
+	s, err = s.WithSchema(version)
+	return Typed[T]{s}, err
 }
+
+// Stream returns the handle in the version of T.
+func (t Typed[T]) Stream() *Stream { return t.s }
 
 func (t Typed[T]) bytes(values []T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*t.s.Schema().Width())
@@ -36,10 +41,10 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 	return t.s.AppendWith(ctx, t.bytes(values), o)
 }
 
-// Decode returns a copy of the records of one step of Stream.Scan or Stream.Consume.
+// Decode returns a copy of the records of one step of Scan or Consume of t.Stream.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
 	if r.Len() > 0 && !r.Segment.Schema().Equal(t.s.Schema()) {
-		return nil, fmt.Errorf("%w: the records are not from %s", stream.ErrSchemaMismatch, t.s.Name())
+		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound", stream.ErrSchemaMismatch, t.s.Name())
 	}
 	values := make([]T, r.Len())
 	rows, err := r.AppendRows(t.bytes(values)[:0])

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/producer"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -79,6 +80,7 @@ var codes = []struct {
 	{12, ErrProducerBusy}, {13, ErrFenced}, {CodeRewound, stream.ErrRewound}, {15, stream.ErrStreamChanged},
 	{CodeNotLeader, ErrNotLeader}, {17, ErrDiverged}, {18, ErrStale},
 	{CodeDropped, stream.ErrDropped},
+	{60, stream.ErrSchemaChanged}, {61, schema.ErrNeedsMigration}, {62, stream.ErrSchemaMismatch},
 	{33, stream.ErrPoisoned}, {34, stream.ErrNoSpace}, {35, stream.ErrBusy}, {36, stream.ErrSeqMismatch},
 	{37, stream.ErrBatchSize}, {38, stream.ErrBatchTooLarge}, {39, stream.ErrNotDurable},
 	{40, stream.ErrExists},
@@ -205,6 +207,8 @@ func (m *Error) Unwrap() (errs []error) {
 			errs = append(errs, &stream.RewoundError{To: stream.Seq(m.A), From: stream.Seq(m.B)})
 		case stream.ErrProducer, stream.ErrProducerWindow, stream.ErrProducerGap, stream.ErrProducerUnknown:
 			errs = append(errs, &stream.ProducerError{Number: m.A, Newest: m.B, Err: c.err})
+		case schema.ErrNeedsMigration:
+			errs = append(errs, c.err, stream.ErrOption)
 		default:
 			errs = append(errs, c.err)
 		}

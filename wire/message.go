@@ -64,6 +64,7 @@ func (m *Hello) decode(b []byte) error {
 //	                      2: a Commit may have moves
 //	                      4: an Open may have a stream ID
 //	                      8: the server accepts Call and Release
+//	                      16: an Open may name a schema version
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -78,6 +79,7 @@ type Welcome struct {
 
 	StreamIDs bool
 	Calls     bool
+	Versions  bool
 }
 
 // Type returns TypeWelcome.
@@ -85,7 +87,8 @@ func (*Welcome) Type() Type { return TypeWelcome }
 
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
-	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)))
+	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)|
+		bitIf(m.Versions, 16)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -97,7 +100,8 @@ func (m *Welcome) decode(b []byte) error {
 		return err
 	}
 	*m = Welcome{Version: le.Uint16(b), ReadOnly: b[2]&1 != 0, Moves: b[2]&2 != 0, BodyMax: le.Uint32(b[4:]),
-		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0}
+		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0,
+		Versions: b[2]&16 != 0}
 	return nil
 }
 
@@ -118,7 +122,10 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      4: reads may lack only what was acknowledged of late:
 //	                      within bits 8 to 31, in milliseconds
 //	                      8: it has a stream ID; only if the Welcome allows it
+//	                      16: it has a tag; only if the Welcome allows it
+//	                      32: Opened may have the history; the same
 //	    36   16 stream    with flag 8: the ID that the stream must have
+//	          4 tag       with flag 16: of the handle's schema version; without it, version 1
 //	            name      of the stream, 1 to 64 bytes, then "@3" for a partition
 type Open struct {
 	Producer stream.ProducerID
@@ -129,6 +136,9 @@ type Open struct {
 	Stale    time.Duration // in whole milliseconds, at most StaleMax
 	Name     string
 	Stream   [16]byte // zero: any
+	Tagged   bool     // by Tag
+	Tag      uint32   // schema.Schema.Tag in the stream
+	History  bool
 }
 
 // StaleMax is the largest Stale of an Open.
@@ -141,10 +151,14 @@ func (m *Open) appendBody(b []byte) []byte {
 	b = append(b, m.Producer[:]...)
 	b = append(b, m.Instance[:]...)
 	pinned := m.Stream != [16]byte{}
-	flags := bitIf(m.Takeover, 1) | bitIf(m.Fresh, 2) | bitIf(m.Bounded, 4) | bitIf(pinned, 8)
+	flags := bitIf(m.Takeover, 1) | bitIf(m.Fresh, 2) | bitIf(m.Bounded, 4) | bitIf(pinned, 8) |
+		bitIf(m.Tagged, 16) | bitIf(m.History, 32)
 	b = le.AppendUint32(b, flags|uint32(max(0, min(m.Stale, StaleMax))/time.Millisecond)<<8)
 	if pinned {
 		b = append(b, m.Stream[:]...)
+	}
+	if m.Tagged {
+		b = le.AppendUint32(b, m.Tag)
 	}
 	return append(b, m.Name...)
 }
@@ -160,12 +174,20 @@ func (m *Open) decode(b []byte) error {
 		}
 		name, id = b[52:], [16]byte(b[36:])
 	}
+	tagged, tag := b[32]&16 != 0, uint32(0)
+	if tagged {
+		if err := fixed(TypeOpen, name, 4, true); err != nil {
+			return err
+		}
+		name, tag = name[4:], le.Uint32(name)
+	}
 	if set, _, _ := partition.SplitName(string(name)); len(set) > 64 {
 		return malformed(TypeOpen, "a name of %d bytes", len(name))
 	}
 	*m = Open{Producer: stream.ProducerID(b[:16]), Instance: [16]byte(b[16:]),
 		Takeover: b[32]&1 != 0, Fresh: b[32]&2 != 0, Bounded: b[32]&4 != 0,
-		Stale: time.Duration(le.Uint32(b[32:])>>8) * time.Millisecond, Name: string(name), Stream: id}
+		Stale: time.Duration(le.Uint32(b[32:])>>8) * time.Millisecond, Name: string(name), Stream: id,
+		Tagged: tagged, Tag: tag, History: b[32]&32 != 0}
 	return nil
 }
 
@@ -175,7 +197,8 @@ func (m *Open) decode(b []byte) error {
 //	     0    4 handle     for requests on this connection, from 1
 //	     4    1 durability 0 Commit, 1 Sealed, 2 Os, 3 Replicated
 //	     5    1 flags      1: can't be appended to
-//	     6    2 zero
+//	                       2: it has a history
+//	     6    2 length     with flag 2: of the schema
 //	     8   16 id         of the stream
 //	    24    8 lineage    another one where numbers may have come again
 //	    32    8 first      the oldest record's number
@@ -184,7 +207,8 @@ func (m *Open) decode(b []byte) error {
 //	    56    8 newest     number of the producer; 0 if it has none
 //	    64    4 batch      the most records that one append may have
 //	    68    4 width      of a record, in bytes
-//	    72      schema     as stream.json has it, in JSON
+//	    72      schema     of the handle, in JSON as in stream.json
+//	            history    with flag 2: all versions of the schema, in JSON
 type Opened struct {
 	Handle     uint32
 	Durability stream.Durability
@@ -198,6 +222,7 @@ type Opened struct {
 	BatchMax   uint32
 	Width      uint32
 	Schema     []byte
+	History    []byte // only if the Open asked for it, and there are several versions
 }
 
 // Type returns TypeOpened.
@@ -205,14 +230,16 @@ func (*Opened) Type() Type { return TypeOpened }
 
 func (m *Opened) appendBody(b []byte) []byte {
 	b = le.AppendUint32(b, m.Handle)
-	b = append(b, byte(m.Durability), byte(bitIf(m.ReadOnly, 1)), 0, 0)
+	versioned := len(m.History) > 0
+	b = append(b, byte(m.Durability), byte(bitIf(m.ReadOnly, 1)|bitIf(versioned, 2)))
+	b = le.AppendUint16(b, uint16(bitIf(versioned, uint32(len(m.Schema)))))
 	b = append(b, m.ID[:]...)
 	for _, v := range [...]uint64{m.Lineage, m.First, m.Published, m.Durable, m.Newest} {
 		b = le.AppendUint64(b, v)
 	}
 	b = le.AppendUint32(b, m.BatchMax)
 	b = le.AppendUint32(b, m.Width)
-	return append(b, m.Schema...)
+	return append(append(b, m.Schema...), m.History...)
 }
 
 func (m *Opened) decode(b []byte) error {
@@ -224,6 +251,12 @@ func (m *Opened) decode(b []byte) error {
 		Lineage: le.Uint64(b[24:]), First: le.Uint64(b[32:]), Published: le.Uint64(b[40:]),
 		Durable: le.Uint64(b[48:]), Newest: le.Uint64(b[56:]),
 		BatchMax: le.Uint32(b[64:]), Width: le.Uint32(b[68:]), Schema: b[72:],
+	}
+	if n := int(le.Uint16(b[6:])); b[5]&2 != 0 {
+		if n >= len(m.Schema) {
+			return malformed(TypeOpened, "a schema of %d bytes and a history in %d", n, len(m.Schema))
+		}
+		m.Schema, m.History = m.Schema[:n], m.Schema[n:]
 	}
 	return nil
 }

@@ -104,7 +104,16 @@ func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (drop
 }
 
 // Alter implements store.Log.
-func (l *log) Alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
+func (l *log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
+	if c.Schema != nil {
+		if err := refusePartition(l.info.Dir); err != nil {
+			return store.Config{}, err
+		}
+	}
+	return l.alter(ctx, c)
+}
+
+func (l *log) alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
 	err = l.maintain(ctx, func(s *control.Stream) error {
 		info, err := s.Alter(c)
 		config = store.ConfigOf(info)

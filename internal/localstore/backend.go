@@ -144,7 +144,7 @@ func (b *Backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	if err := d.open(ctx, o); err != nil {
 		return nil, cmp.Or(err, b.release(d))
 	}
-	return d, nil
+	return newHandle(d), nil
 }
 
 // release ends one use of a driver. The caller holds mu.

@@ -26,8 +26,8 @@ func Locate(db *store.Store, name string) (dir string, plain bool) {
 	return dir, err == nil
 }
 
-// Exclusively calls f with the writer of a plain stream in a directory. Every other change through
-// the store waits until f returns, so f must not make one.
+// Exclusively calls f with the writer of a plain stream in a directory, in the version of s. Every other
+// change through the store waits until f returns, so f must not make one.
 func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
 	src, ok := s.Source().(source)
 	if !ok || src.d.Layout().Partitions > 0 {
@@ -44,5 +44,9 @@ func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
 	if src.d.writer == nil {
 		return fmt.Errorf("%w: %s", stream.ErrClosed, s.Name())
 	}
-	return f(src.d.logs()[0].writer.Load())
+	w, err := src.d.logs()[0].writer.Load().WithSchema(src.schema)
+	if err != nil {
+		return err
+	}
+	return f(w)
 }

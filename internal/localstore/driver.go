@@ -12,8 +12,6 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
-	"example.com/ledger/report"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -58,17 +56,8 @@ func (d *driver) open(ctx context.Context, o store.OpenOptions) error {
 
 func (d *driver) logs() []*log { return d.state.Load().logs }
 
-// Schema implements store.Driver.
-func (d *driver) Schema() *schema.Schema { return d.logs()[0].info.Schema }
-
 // Layout implements store.Driver.
 func (d *driver) Layout() partition.Layout { return d.state.Load().layout }
-
-// Log implements store.Driver.
-func (d *driver) Log(index int) store.Log { return d.logs()[index] }
-
-// Source implements store.Driver.
-func (d *driver) Source() report.Source { return source{d: d} }
 
 // Refresh implements store.Driver.
 func (d *driver) Refresh(context.Context) (err error) {
@@ -171,9 +160,10 @@ func (d *driver) closeWriter() error {
 	return err
 }
 
+// infos returns the settings of each partition, with its current schema versions.
 func (d *driver) infos() (infos []stream.Info) {
 	for _, l := range d.logs() {
-		infos = append(infos, l.info)
+		infos = append(infos, l.latest())
 	}
 	return infos
 }

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -23,6 +24,8 @@ type log struct {
 	info   stream.Info // when it was opened
 	bucket *tier.Remote
 	writer atomic.Pointer[stream.Stream]
+
+	appending, reading versionCache
 
 	numbering sync.Mutex // makes Appended.Repeated exact
 
@@ -51,8 +54,11 @@ func (l *log) view() (View, error) {
 	return r, nil
 }
 
-func (l *log) snapshot() (*stream.Snapshot, error) {
+func (l *log) snapshot(version *schema.Schema) (*stream.Snapshot, error) {
 	v, err := l.view()
+	if err == nil {
+		v, err = l.reading.get(v, version)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +74,17 @@ func (l *log) current() (stream.Info, error) {
 	return info, cmp.Or(context.Cause(l.d.life), err)
 }
 
+// latest is current with a fallback to the settings at Open. The next operation reports the error.
+func (l *log) latest() stream.Info {
+	if w := l.writer.Load(); w != nil {
+		return w.Info()
+	}
+	if info, err := l.current(); err == nil {
+		return info
+	}
+	return l.info
+}
+
 func (l *log) close() (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,12 +98,16 @@ func (l *log) close() (err error) {
 func (l *log) ID() [16]byte { return l.info.ID }
 
 // Source implements store.Log.
-func (l *log) Source() report.Source { return source{l.d, l} }
+func (l versionedLog) Source() report.Source { return source{l.d, l.log, l.schema} }
 
 // Append implements store.Log.
-func (l *log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
-	err = l.d.withWriter(func() (err error) {
-		w := l.writer.Load()
+func (l versionedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+	err = l.d.withWriter(func() error {
+		view, err := l.appending.get(l.writer.Load(), l.schema)
+		if err != nil {
+			return err
+		}
+		w := view.(*stream.Stream)
 		if err := CheckRouting(l.d.Layout(), l.index, w, rows, o); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -34,6 +35,8 @@ var sentinels = map[string]error{
 	"tiered":          stream.ErrTiered,
 	"replicated":      stream.ErrReplicated,
 	"schema_mismatch": stream.ErrSchemaMismatch,
+	"schema":          schema.ErrSchema,
+	"schema_range":    schema.ErrRange,
 }
 
 // A Failure is an error that keeps its message, and its identity for errors.Is and errors.As.

@@ -14,7 +14,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The operations. Those from OpDescribe on need a plain stream or one partition.
+// The operations. Those from OpDescribe on need a plain stream or one partition, except OpAlter
+// with only a change of the schema.
 const (
 	OpList       = "list"
 	OpCreate     = "create"
@@ -44,6 +45,8 @@ type Request struct {
 	Name         string         `json:"name,omitzero"`
 	ID           [16]byte       `json:"id,omitzero"` // that the stream must have
 	MaxStaleness *time.Duration `json:"max_staleness_ns,omitzero"`
+	// SchemaTag selects the version of the schema by its tag with ID. Without it the version is 1.
+	SchemaTag *uint32 `json:"schema_tag,omitzero"`
 
 	Write      bool               `json:"write,omitzero"`
 	Config     store.Config       `json:"config,omitzero"`
@@ -73,6 +76,8 @@ type Opened struct {
 	Layout   partition.Layout `json:"layout"`
 	IDs      []byte           `json:"ids"`       // 16 bytes per partition
 	BatchMax []int            `json:"batch_max"` // per partition
+	// History is set if the schema has several versions. Schema is the version of the request.
+	History *schema.History `json:"history,omitzero"`
 }
 
 // Description is the value of OpDescribe. The errors replace those in Stats.

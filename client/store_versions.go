@@ -1,0 +1,65 @@
+package client
+
+import (
+	"context"
+
+	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// Versions implements store.Driver.
+func (d *driver) Versions() *schema.History { return d.history }
+
+// historyOf returns the history in the response to OpOpen, or nil if that is malformed.
+func historyOf(o wirecall.Opened) *schema.History {
+	if o.History == nil && o.Schema != nil {
+		return schema.NewHistory(o.Schema)
+	}
+	return o.History
+}
+
+// lacksVersion reports whether the caller names a version that the response to OpOpen does not have.
+func lacksVersion(o wirecall.Opened, version *schema.Schema) bool {
+	if version == nil || historyOf(o) == nil {
+		return false
+	}
+	_, n := historyOf(o).Find(version)
+	return n == 0
+}
+
+// schemaTag returns the tag that names the driver's version in a call, or nil for version 1.
+func (d *driver) schemaTag(id [16]byte) *uint32 {
+	if d.history.Len() == 1 || d.schema.Equal(d.history.Version(1).Schema) {
+		return nil
+	}
+	return new(d.schema.Tag(id))
+}
+
+// WithSchema implements store.Driver. Each version has its own driver, because a wire handle has one version.
+func (d *driver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
+	root := d.root
+	root.mu.Lock()
+	view := root.views[s.String()]
+	if view == nil {
+		view = &driver{backend: d.backend, name: d.name, schema: s, history: h, stale: d.stale, root: root,
+			ctx: d.ctx, cancel: d.cancel}
+		view.codes.link = d.codes.lastLink()
+		root.views[s.String()] = view
+	}
+	root.mu.Unlock()
+	d.mu.Lock()
+	opened := d.opened
+	d.mu.Unlock()
+	view.addParts(opened)
+	return view
+}
+
+// AlterSchema implements store.Driver.
+func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (config store.Config, err error) {
+	r := d.whole().request(wirecall.OpAlter)
+	r.Change = stream.Change{Schema: &c}
+	err = d.change(ctx, r, &config)
+	return config, err
+}

@@ -1,0 +1,125 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// knownVersions is the longest history that the handles of one Open have seen.
+type knownVersions struct {
+	mu      sync.Mutex
+	history *schema.History
+}
+
+// learn keeps h if it has more versions. h is nil for a stream with one version.
+func (k *knownVersions) learn(h *schema.History) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if h != nil && h.Len() > k.history.Len() {
+		k.history = h
+	}
+}
+
+// Versions returns the history of the schema as of Open, or of the last Alter or Describe. It is never
+// nil. A set has the versions that all its partitions have; for where they start, use Describe.
+func (s *Stream) Versions() *schema.History {
+	s.known.mu.Lock()
+	defer s.known.mu.Unlock()
+	return s.known.history
+}
+
+// WithSchema returns a handle of the same open stream that appends, reads and queries in another version:
+// the Schema or Stored of any of Versions. Close on either handle closes both. The error is
+// stream.ErrSchemaMismatch.
+func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
+	h := s.Versions()
+	var own *schema.Schema
+	if version != nil {
+		own, _ = h.Find(version)
+	}
+	if own == nil {
+		return nil, fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, s.Name(),
+			h.Newest().Schema, version)
+	}
+	view := *s
+	if view.assumed = false; !own.Equal(s.Schema()) {
+		view.driver = s.driver.WithSchema(h, own)
+	}
+	return &view, nil
+}
+
+// named returns the handle's schema, or nil if it is only assumed.
+func (s *Stream) named() *schema.Schema {
+	if s.assumed {
+		return nil
+	}
+	return s.Schema()
+}
+
+func (s *Stream) errVersionUnnamed() error {
+	return fmt.Errorf("%w: %s has several versions, so raw records must name theirs: "+
+		"use OpenOptions.Schema, WithSchema or Bind", stream.ErrSchemaChanged, s.Name())
+}
+
+// CommonVersions returns the history that all partitions have. They differ only during a change.
+func CommonVersions(histories ...*schema.History) *schema.History {
+	shortest := histories[0]
+	for _, h := range histories {
+		if h.Len() < shortest.Len() {
+			shortest = h
+		}
+	}
+	return shortest
+}
+
+// learnVersions notes the history in the settings of each partition.
+func (s *Stream) learnVersions(configs []Config) {
+	histories := make([]*schema.History, len(configs))
+	for i, c := range configs {
+		if histories[i] = c.History; c.History == nil {
+			return
+		}
+	}
+	if len(histories) > 0 && s.member == whole {
+		s.known.learn(CommonVersions(histories...))
+	}
+}
+
+// alterSet changes the schema of a set, and any other settings. The schema is checked first and changed
+// last, because that cannot be undone.
+func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) {
+	change := *c.Schema
+	if c.Schema = nil; c != (stream.Change{}) {
+		if err := s.checkChange(ctx, change); err != nil {
+			return Config{}, err
+		}
+		if _, err := s.Alter(ctx, c); err != nil {
+			return Config{}, err
+		}
+	}
+	if err := s.usable(ctx); err != nil {
+		return Config{}, err
+	}
+	config, err := s.driver.AlterSchema(ctx, change)
+	if err != nil {
+		return Config{}, err
+	}
+	s.known.learn(config.History)
+	return s.withLayout(config), nil
+}
+
+func (s *Stream) checkChange(ctx context.Context, c schema.Change) error {
+	if _, err := s.Describe(ctx); err != nil {
+		return err
+	}
+	h := s.Versions()
+	h, err := h.With(c, h.Newest().From)
+	if err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	return nil // CHECKCHANGE
+}
