@@ -44,13 +44,17 @@ func lockDest(fsys disk.FS, dest string) (io.Closer, error) {
 	return lock, nil
 }
 
-// checkNotNewer refuses a destination whose copy of a stream has more records than the source. A copy
-// that cannot be read passes: copying repairs or reports it.
+// checkNotNewer refuses a destination whose copy of a stream has more records or schema versions than the
+// source. A copy that cannot be read passes: copying repairs or reports it.
 func checkNotNewer(fsys disk.FS, dest string, st *state.Stream) error {
 	dir := partition.Path(dest, st.Name)
 	if end := endOfCopy(fsys, dir); !st.Removed && end > st.Next {
 		return fmt.Errorf("%w: %s has records up to %d, and this backup only up to %d: "+
 			"back up a current node, or to another directory", stream.ErrExists, dir, end, st.Next)
+	}
+	if info, err := readInfo(fsys, dir); err == nil && !st.Removed && !st.Versions().Extends(info.Versions()) {
+		return fmt.Errorf("%w: %s has a schema version that this backup lacks: "+
+			"back up a current node, or to another directory", stream.ErrExists, dir)
 	}
 	return nil
 }

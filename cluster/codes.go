@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/codes"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
+	"example.com/ledger/stream"
 )
 
 // learnUnused proposes new dictionary values so that none gets a code that records hold, as they do
@@ -120,7 +121,7 @@ func (n *Node) heldIn(ctx context.Context, name, field string, from uint64) (cod
 	if err != nil {
 		return codes.Set{}, err
 	}
-	snap, err := st.Snapshot()
+	snap, err := st.SnapshotWith(stream.ReadOptions{Schema: st.Info().Versions().Newest().Stored})
 	if err != nil {
 		return codes.Set{}, err
 	}

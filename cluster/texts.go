@@ -44,7 +44,7 @@ func (p Pinned) withDictionary(ctx context.Context, f func(*dictionary.Dictionar
 		}
 		d, err := st.Dictionary()
 		if err == nil {
-			f(d, st.StreamID())
+			f(d.WithVersions(st.Schemas), st.StreamID())
 		}
 		return err
 	})

@@ -63,9 +63,6 @@ func restoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string, 
 	if len(errs) > 0 {
 		return reports, errors.Join(errs...)
 	}
-	if err := levelVersions(dest, set.Layout.Partitions); err != nil {
-		return reports, fmt.Errorf("ledger: restore %s: %w", dest, err)
-	}
 	if err := disk.Replace(fsys, filepath.Join(dest, partition.SettingsFile), disk.Content(layout)); err != nil {
 		return reports, err
 	}

@@ -1,12 +1,10 @@
 package tier
 
 import (
-	"errors"
 	"fmt"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
-	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -82,32 +80,4 @@ func storedRows(dst []byte, b stream.Batch) ([]byte, error) {
 func (f *smallFiles) altered() bool {
 	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
 	return err == nil && m.Schemas != nil
-}
-
-// levelVersions gives all partitions of a restored set the schema versions that any of them has. Each is
-// uploaded on its own, so a bucket may have a change for some of them only.
-func levelVersions(dest string, partitions int) error {
-	all := make([]*schema.History, partitions)
-	var longest *schema.History
-	for i := range all {
-		m, err := readStreamFile(partition.Dir(dest, i))
-		if err != nil {
-			return err
-		}
-		if all[i] = m.Versions(); i == 0 || all[i].Len() > longest.Len() {
-			longest = all[i]
-		}
-	}
-	var errs []error
-	for i, h := range all {
-		if longest.Len() > 1 && !longest.Extends(h) {
-			return fmt.Errorf("%w: partition %d has other schema versions", stream.ErrSchemaMismatch, i)
-		}
-		for n := h.Len() + 1; n <= longest.Len() && errors.Join(errs...) == nil; n++ {
-			change := stream.Change{Schema: new(longest.Change(n))}
-			_, err := stream.Alter(partition.Dir(dest, i), change, stream.OpenOptions{})
-			errs = append(errs, err)
-		}
-	}
-	return errors.Join(errs...)
 }

@@ -39,7 +39,7 @@ func mustSchema() *schema.Schema {
 // grow appends n records to the stream in dir, which is made if it isn't there, and seals them.
 func grow(t *testing.T, dir string, n int) {
 	t.Helper()
-	s, err := stream.Open(dir, stream.OpenOptions{})
+	s, err := stream.Open(dir, stream.OpenOptions{Schema: fills})
 	if errors.Is(err, stream.ErrNotFound) {
 		s, err = stream.Create(dir, stream.Options{Schema: fills, Capacity: 64, Durability: stream.Os})
 	}

@@ -26,14 +26,15 @@ func (m *mirror) withVersion(p iceberg.Properties) iceberg.Properties {
 // replaces its columns and all its files, so no engine reads a file without one of the table's columns. Until
 // the new files have all of the table's records, the error is stream.ErrBusy.
 func (m *mirror) replacesFiles(ctx context.Context, base *table.Table, sources []source) (bool, error) {
+	version := max(1, m.version)
 	for _, s := range sources {
 		state, err := s.tier.TableState(ctx) // after the list, so the list is not of a later version
 		if err != nil {
 			return false, err
 		}
 		_, end := s.bounds()
-		if state.Begun && state.Version != m.version || end < uint64(state.Due) ||
-			len(s.list) > 0 && max(1, s.list[0].Schema) != m.version {
+		if state.Begun && state.Version != version || end < uint64(state.Due) ||
+			len(s.list) > 0 && max(1, s.list[0].Schema) != version {
 			return false, fmt.Errorf("%w: the files of a new schema version are not all written; the table stays "+
 				"as it is until a later run", stream.ErrBusy)
 		}

@@ -69,7 +69,7 @@ func (f *fixture) learn(field string, names ...string) {
 
 // grow appends, seals and uploads n records.
 func (f *fixture) grow(n int) {
-	st, err := stream.Open(f.dir, stream.OpenOptions{})
+	st, err := stream.Open(f.dir, stream.OpenOptions{Schema: f.schema})
 	check(f.T, err)
 	for s := f.schema; n > 0; n-- {
 		rec, k := make([]byte, s.Width()), int64(st.Cursors().Appended)

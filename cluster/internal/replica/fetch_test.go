@@ -46,11 +46,11 @@ func (p peer) apply(t *testing.T, s *state.State, log []command.Command) {
 		case c.Kind == command.Create:
 			err = p.store.Create(o.Stream)
 		case c.Kind == command.Append:
-			err = p.store.Append(1, o.First, c.Body)
+			err = p.store.Apply(o.Stream, c, o.First)
 		default:
-			err = p.store.Seal(1, o.First)
+			err = p.store.Seal(1, o.Stream.Next)
 		}
-		if err == nil && c.Kind == command.Alter {
+		if err == nil && (c.Kind == command.Alter || c.Kind == command.AlterSchema) {
 			err = p.store.Alter(o.Stream)
 		}
 		if err != nil {

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/command"
@@ -134,6 +135,11 @@ func (s *Store) WriteVersions(name string, h *schema.History) error {
 	}
 	b, err := m.WithVersions(h).Encode()
 	if err != nil {
+		return err
+	}
+	// The second copy would be out of date. Opening the stream writes it again.
+	err = s.fsys.Remove(filepath.Join(s.Dir(name), metafile.SchemasFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return disk.Replace(s.fsys, filepath.Join(s.Dir(name), metafile.StreamFile), disk.Content(b))

@@ -10,9 +10,12 @@ import (
 )
 
 // aside is what others ask of the leader at the same time as a client: that a segment ends, a new
-// capacity, a number for a text, or an append that counts on the term.
+// capacity or schema, a number for a text, or an append that counts on the term.
 func (w *world) aside(n *node) []core.Proposal {
 	c := command.Command{Stream: 1 + w.rng.Uint32N(2)}
+	if w.evolving && w.chance(0.3) {
+		return w.changeSchema(n, c.Stream)
+	}
 	switch w.rng.IntN(6) {
 	case 0, 1:
 		c.Kind = command.Seal

@@ -13,18 +13,20 @@ import (
 // A client appends numbered batches, one after the other, and reads. It sends a batch again
 // until it knows what became of it, and asks any node.
 type client struct {
-	w      *world
-	id     byte
-	stream uint32 // that it appends to: 1, or 2, which is quiet
-	number uint64 // of the batch that it is at
-	size   uint64 // of it, in records
-	at     uint64 // where it must begin, if it must
-	must   bool
-	began  int64  // when the batch was sent first, -1 if it wasn't yet
-	node   uint64 // that it asks next
-	call   *call
-	acked  int
-	once   bool // it asks when it is told to
+	w       *world
+	id      byte
+	stream  uint32 // that it appends to: 1, or 2, which is quiet
+	number  uint64 // of the batch that it is at
+	size    uint64 // of it, in records
+	at      uint64 // where it must begin, if it must
+	must    bool
+	began   int64  // when the batch was sent first, -1 if it wasn't yet
+	node    uint64 // that it asks next
+	call    *call
+	acked   int
+	version command.Version // of the batch: a retry keeps it
+	width   uint64          // of its records
+	once    bool            // it asks when it is told to
 }
 
 // A call is one try of a client at one node.
@@ -39,9 +41,6 @@ type call struct {
 func sortCalls(calls []*call) {
 	slices.SortFunc(calls, func(a, b *call) int { return a.seq - b.seq })
 }
-
-// width is that of the records: number, time and one field.
-const width = 24
 
 func (w *world) newClient(stream uint32) {
 	c := &client{w: w, id: byte(len(w.clients) + 1), stream: stream, number: 1, size: 1, began: -1, node: 1}
@@ -72,12 +71,15 @@ func (c *client) next() {
 
 // append proposes the client's batch.
 func (c *client) append(n *node, call *call) {
-	body := make([]byte, width*c.size)
+	if c.width == 0 {
+		c.chooseVersion(n)
+	}
+	body := make([]byte, c.width*c.size)
 	for i := range c.size {
-		binary.LittleEndian.PutUint64(body[i*width+16:], uint64(c.id)<<56|c.number<<8|i)
+		binary.LittleEndian.PutUint64(body[i*c.width+16:], uint64(c.id)<<56|c.number<<8|i)
 	}
 	x := command.Command{Kind: command.Append, Stream: c.stream, Producer: [16]byte{c.id}, Number: c.number, Sum: c.number, Body: body,
-		At: c.at, HasAt: c.must}
+		At: c.at, HasAt: c.must, Version: c.version}
 	if c.began < 0 {
 		c.began = c.w.now
 	}
@@ -184,6 +186,10 @@ func (c *call) done(o state.Outcome) {
 	if c.over {
 		return // nobody waits for it any more
 	}
+	if o.End-o.First != c.client.size {
+		w.fail("batch %d of producer %d has %d records, not %d", c.client.number, c.client.id, o.End-o.First, c.client.size)
+	}
+	c.client.width = 0
 	w.record(c.client, answer{first: o.First})
 	w.acknowledged(batch{c.client.id, c.client.number}, o.First)
 	w.truth.committed[c.client.stream] = max(w.truth.committed[c.client.stream], o.End)

@@ -34,6 +34,7 @@ func (n *node) install() {
 	if n.w.chance(0.2) {
 		n.release = 1
 	}
+	n.release = max(n.release, n.w.firstLevel())
 	n.w.say("node %d gets release %d", n.id, n.release)
 	n.die("another release")
 }

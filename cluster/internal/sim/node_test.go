@@ -79,7 +79,7 @@ func (w *world) node(id uint64) *node {
 // newNode makes a node with an empty disk, or with the genesis checkpoint.
 func (w *world) newNode(checkpoint []byte) *node {
 	n := &node{w: w, id: uint64(len(w.nodes) + 1), disk: sim.New(), pace: tick}
-	n.release = 1 + uint32(n.id%newLevel) // a cluster is upgraded one node after the other
+	n.release = max(w.firstLevel(), 1+uint32(n.id%newLevel)) // a cluster is upgraded one node after the other
 	f := n.disk.FS()
 	err := errors.Join(f.Mkdir(logDir), f.SyncDir("/"))
 	if checkpoint != nil {

@@ -218,7 +218,7 @@ func (w *world) end() {
 	w.net = network{delay: 2 * millisecond}
 	for _, n := range w.nodes {
 		n.frozen, n.stalled, n.full, n.pace = 0, 0, 0, tick
-		n.release = newLevel
+		n.release = max(newLevel, w.firstLevel())
 		n.disk.SetHook(nil)
 		n.limit()
 	}

@@ -23,7 +23,7 @@ var (
 )
 
 // genesisState is what the first nodes begin with.
-func genesisState(voters int) ([]byte, error) {
+func genesisState(voters int, level uint32) ([]byte, error) {
 	s := new(state.State)
 	sch, err := schema.New(schema.Nanosecond, schema.Field{Name: "price", Kind: schema.I64})
 	if err != nil {
@@ -38,7 +38,7 @@ func genesisState(voters int) ([]byte, error) {
 			return nil, o.Err
 		}
 	}
-	s.Index, s.Term = genesis, 1
+	s.Index, s.Term, s.Level = genesis, 1, level
 	for id := range uint64(voters) {
 		s.Members.All = append(s.Members.All, state.Member{ID: id + 1})
 		s.Members.Conf.Voters = append(s.Members.Conf.Voters, id+1)
@@ -72,6 +72,7 @@ func newPlan(rng *rand.Rand) plan {
 func newWorld(t *testing.T, seed uint64, b bug) *world {
 	cryptotest.SetGlobalRandom(t, seed) // raft draws its election timeouts from it
 	w := &world{seed: seed, rng: rand.New(rand.NewPCG(seed, 7)), bug: b, decoded: make(map[string]*state.State)}
+	w.evolving = b == noBug && seed%3 == 0
 	w.truth.init()
 	w.plan = newPlan(w.rng)
 	if wants := b.wants(); wants != nil {
@@ -108,7 +109,7 @@ func (w *world) history(t *testing.T) (s stats, story string) {
 
 // live is the history: a cluster begins, is in trouble for a while, and gets well.
 func (w *world) live() {
-	checkpoint, err := genesisState(w.plan.nodes)
+	checkpoint, err := genesisState(w.plan.nodes, w.firstLevel())
 	if err != nil {
 		w.fail("genesis: %v", err)
 	}
@@ -191,6 +192,9 @@ func TestHistories(t *testing.T) {
 		sum.add(s)
 	}
 	t.Logf("%d histories: %+v", n, sum)
+	if n >= 40 && sum.versions == 0 {
+		t.Error("no history changed a schema")
+	}
 }
 
 // TestReplay: a seed makes the same history each time.

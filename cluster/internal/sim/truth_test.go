@@ -22,6 +22,7 @@ type truth struct {
 	batches   map[batch]uint64         // first records' numbers of acknowledged batches
 	places    map[batch]uint64         // and of all
 	ends      [2][]uint64              // of sealed segments by stream
+	starts    [2][]uint64              // of schema versions by stream
 	texts     map[text]uint64          // numbers
 	committed [3]uint64                // by stream: so many records were acknowledged or read
 }
@@ -145,6 +146,8 @@ func (w *world) done(n *node, c command.Command, term uint64, o state.Outcome) {
 		return
 	case c.Kind == command.Learn:
 		w.learned(c, o.Numbers)
+	case c.Kind == command.AlterSchema:
+		w.changed(n, o)
 	case c.Kind == command.Seal, c.Kind == command.Alter:
 		n.shelves[c.Stream-1].seal(o.First, w.bug)
 	case o.Err == nil && !o.Again:

@@ -25,16 +25,17 @@ type world struct {
 	queue  queue
 	events int
 
-	nodes   []*node
-	clients []*client
-	eager   client // see early
-	net     network
-	truth   truth
-	plan    plan
-	bug     bug
-	decoded map[string]*state.State // checkpoints, by their bytes
-	calm    bool                    // faults have ended
-	raised  bool                    // the format level has risen
+	nodes    []*node
+	clients  []*client
+	eager    client // see early
+	net      network
+	truth    truth
+	plan     plan
+	bug      bug
+	decoded  map[string]*state.State // checkpoints, by their bytes
+	calm     bool                    // faults have ended
+	raised   bool                    // the format level has risen
+	evolving bool                    // all nodes know schema changes from the start, and some are made
 
 	calls []porcupine.Operation // that were answered
 	log   []line                // the newest of what happened
@@ -44,6 +45,7 @@ type world struct {
 // stats say what a history had in it, so that a test can hold that it had something.
 type stats struct {
 	events, elections, acknowledged, reads, crashes, powerCuts, snapshots, changes, flips, lost, unknown, levels int
+	versions                                                                                                     int
 }
 
 func (s *stats) add(o stats) {
@@ -59,6 +61,7 @@ func (s *stats) add(o stats) {
 	s.lost += o.lost
 	s.unknown += o.unknown
 	s.levels += o.levels
+	s.versions += o.versions
 }
 
 // An event is what is going to happen.

@@ -92,23 +92,10 @@ func (x *Set) Check(h *schema.History) error {
 		}
 		last = n
 	}
-	return x.checkKey(h)
-}
-
-// checkKey returns partition.ErrKey unless the newest version has the set's key.
-func (x *Set) checkKey(h *schema.History) (err error) {
 	if x.Key != "" {
-		_, err = x.router(h, h.Newest().Schema)
+		_, err = x.Layout().RouterIn(h, h.Newest().Schema, nil)
 	}
 	return err
-}
-
-func (x *Set) router(h *schema.History, s *schema.Schema) (func(record []byte) int, error) {
-	l := x.Layout()
-	if i, ok := h.Index(s, l.Key); ok {
-		l.Key = s.Field(i).Name
-	}
-	return l.Router(s, nil)
 }
 
 // link connects a set and the streams that it lists.
@@ -244,7 +231,7 @@ func (s *Stream) checkRouting(c command.Command, sent *schema.Schema) (err error
 	}
 	route := x.routes[c.Version]
 	if route == nil {
-		if route, err = x.router(s.Versions(), sent); err != nil {
+		if route, err = x.Layout().RouterIn(s.Versions(), sent, nil); err != nil {
 			return err
 		}
 		x.routes[c.Version] = route

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -80,7 +81,7 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 			err = h.CheckTags(st.id)
 		}
 		if err == nil && s.set != nil {
-			err = s.set.checkKey(h)
+			err = partition.CheckChange(s.set.Layout(), h)
 		}
 		if err != nil {
 			return Outcome{Err: fmt.Errorf("%w: %w", stream.ErrOption, err)}
