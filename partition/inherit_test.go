@@ -36,7 +36,7 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 		r := must[*stream.Reader](t)(stream.OpenReader(Dir(dir, 2)))
 		for field, value := range reflect.ValueOf(want).Fields() {
 			switch field.Name {
-			case "Dir", "ID", "CreatedAt", "Numbered": // not settings
+			case "Dir", "ID", "CreatedAt", "Numbered", "History": // not settings
 				continue
 			}
 			got := reflect.ValueOf(r.Info()).FieldByName(field.Name)

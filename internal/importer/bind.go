@@ -52,13 +52,21 @@ func (r *rowReader) bind(p Preset) error {
 	b := &binder{r: r, columns: r.table.columns(), used: map[int]bool{}, filled: map[string]bool{}}
 	rules := slices.Clone(p.Rules)
 	for _, f := range r.schema.Fields() {
-		if p.same(f.Name) && slices.Contains(b.columns, f.Name) {
-			rules = append(rules, Rule{To: f.Name, From: f.Name, As: r.sameConv(f)})
+		if !p.same(f.Name) {
+			continue
+		}
+		column, err := b.columnOf(f.Name)
+		if err != nil {
+			return err
+		}
+		if column != "" {
+			rules = append(rules, Rule{To: f.Name, From: column, As: r.sameConv(column, r.spelled(f))})
 		}
 	}
 	if err := b.rules(rules, p); err != nil {
 		return err
 	}
+	b.bindFormerKeys(p)
 	for _, f := range p.Filters {
 		column, err := b.column(f.Column)
 		if err != nil {
@@ -72,7 +80,7 @@ func (r *rowReader) bind(p Preset) error {
 		}
 	}
 	for _, f := range r.schema.Fields() {
-		if !b.filled[f.Name] {
+		if value, _ := r.versions.optional(f.Name); !b.filled[f.Name] && value == 0 {
 			r.unfilled = append(r.unfilled, f.Name)
 		}
 	}
@@ -120,7 +128,7 @@ func (b *binder) rule(rule Rule, p Preset) error {
 		if !ok {
 			return nil
 		}
-		if next.field, f = i, r.schema.Field(i); f.Kind.Size() == 8 {
+		if next.field, f = i, r.spelled(r.schema.Field(i)); f.Kind.Size() == 8 {
 			next.wordAt = r.schema.Offset(i)
 		}
 	}
@@ -141,6 +149,9 @@ func (b *binder) rule(rule Rule, p Preset) error {
 				return fmt.Errorf("an empty %s can't stand for %q: %w", rule.To, text, err)
 			}
 		}
+	}
+	if value, ok := r.versions.optional(rule.To); ok && !next.empty && !r.env.dict.Has(rule.To) {
+		next.empty, next.emptyValue = true, value
 	}
 	if rule.As.time && f.Kind == schema.I64 && f.Scale == 0 && !next.empty {
 		next.same = slices.IndexFunc(r.bindings, func(o binding) bool {
@@ -167,7 +178,9 @@ func (b *binder) check(p Preset) error {
 		return fmt.Errorf("no column goes into a field; the stream has %s, the file %s", s,
 			strings.Join(b.columns, ", "))
 	}
-	if _, ok := s.Index("side"); ok && !b.filled["side"] && shapes.Buy == 0 {
+	side := p.versions.current("side")
+	_, optional := p.versions.optional(side)
+	if _, ok := s.Index(side); ok && !b.filled[side] && !optional && shapes.Buy == 0 {
 		return errors.New("nothing fills side, and 0 means buy: map its column, " +
 			"take it from the sign of qty with --signed-qty, or give --set side=none")
 	}

@@ -70,6 +70,7 @@ func (b *binder) bindMissingSide() error {
 
 // find returns the index of the binding that fills a field, or -1.
 func (b *binder) find(field string) int {
+	field = b.r.versions.current(field)
 	return slices.IndexFunc(b.r.bindings, func(b binding) bool { return b.rule.To == field })
 }
 

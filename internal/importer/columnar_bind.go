@@ -74,7 +74,7 @@ func (r *rowReader) bindTypes() error {
 func (r *rowReader) bindType(t *columnarTable, b *binding, in *columnInput) (err error) {
 	c, f, as := &t.fields[b.from], schema.Field{Name: "ts", Kind: schema.I64}, b.rule.As
 	if b.field != timeField {
-		f = r.schema.Field(b.field)
+		f = r.spelled(r.schema.Field(b.field))
 	}
 	number := as.about == Decimal().about || as.about == Integer().about
 	in.column, in.text = c, c.text

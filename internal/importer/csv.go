@@ -126,20 +126,23 @@ func (t *csvTable) noHeader() error {
 func (t *csvTable) foldFields(p Preset, s *schema.Schema) error {
 	free := slices.Clone(t.names)
 	for i, name := range free {
-		if _, field := s.Index(name); field || slices.Contains(t.needed, name) {
+		if _, field := s.Index(p.versions.current(name)); field || slices.Contains(t.needed, name) {
 			free[i] = ""
 		}
 	}
 	for _, f := range s.Fields() {
-		if !p.same(f.Name) || slices.Contains(t.names, f.Name) {
+		names := p.versions.names(f.Name)
+		if !p.same(f.Name) || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(t.names, name) }) {
 			continue
 		}
-		i, err := textio.FindColumn(free, f.Name)
-		if err != nil {
-			return fmt.Errorf("%w, as in --map %s=COLUMN", err, f.Name)
-		}
-		if i >= 0 {
-			t.names[i], t.folded = f.Name, append(t.folded, f.Name)
+		for _, name := range names {
+			i, err := textio.FindColumn(free, name)
+			if err != nil {
+				return fmt.Errorf("%w, as in --map %s=COLUMN", err, f.Name)
+			}
+			if i >= 0 {
+				t.names[i], t.folded = name, append(t.folded, name)
+			}
 		}
 	}
 	return nil

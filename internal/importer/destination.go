@@ -23,8 +23,10 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	} else if err != nil {
 		return err
 	}
-	im.schema = im.dest.Schema()
-	if im.o.SameSchema && im.o.Schema != nil && !im.schema.Equal(im.o.Schema) {
+	if err := im.useVersions(); err != nil {
+		return err
+	}
+	if im.o.SameSchema && im.o.Schema != nil && !im.versions.has(im.schema, im.o.Schema) {
 		return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
 	}
 	if err := im.o.overrides.check(im.schema); err != nil {
@@ -51,7 +53,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		im.dict, err = im.dest.DictionaryOnDemand(ctx)
 		return err
 	}
-	r, err := stream.OpenReader(im.o.Dir)
+	r, err := stream.OpenReaderWith(im.o.Dir, stream.ReadOptions{Schema: im.schema})
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,7 @@ func (im *importer) findEnds(ctx context.Context) error {
 func (im *importer) hasNewKey(record []byte) bool {
 	return !im.direct && slices.ContainsFunc(im.known.keys.fields, func(field int) bool {
 		name, code := im.schema.Field(field).Name, im.schema.Uint(record, field)
-		return code > uint64(im.texts[name]) && code <= uint64(im.dict.Len(name))
+		return code > uint64(im.texts[im.dict.OriginalName(name)]) && code <= uint64(im.dict.Len(name))
 	})
 }
 

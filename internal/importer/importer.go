@@ -89,7 +89,7 @@ type Report struct {
 	Spread   bool       // over partitions: First means nothing
 	Unit     schema.Unit
 	Unused   []string // columns that are not kept
-	Unfilled []string // fields that nothing fills: 0
+	Unfilled []string // fields that nothing fills: 0, but not those that have another default
 	Composed bool     // a text was in decomposed Unicode, and is kept in the composed form
 }
 
@@ -104,17 +104,18 @@ type importer struct {
 	direct  bool               // a plain stream in a directory, whose files the import writes itself
 	encoder *textinput.Encoder // of dict, unless direct
 
-	o      Options
-	schema *schema.Schema
-	width  int
-	dict   *dictionary.Dictionary
-	texts  map[string]int // how many the dictionary on disk had of each field
-	end    stream.Seq     // of the stream when the dictionary was read
-	known  *known         // the stream's keys; nil if there are none, or no key
-	report Report
-	stats  stats
-	spool  *spool
-	rows   []byte // records read and not yet appended
+	o        Options
+	schema   *schema.Schema
+	versions versions
+	width    int
+	dict     *dictionary.Dictionary
+	texts    map[string]int // how many the dictionary on disk had of each field
+	end      stream.Seq     // of the stream when the dictionary was read
+	known    *known         // the stream's keys; nil if there are none, or no key
+	report   Report
+	stats    stats
+	spool    *spool
+	rows     []byte // records read and not yet appended
 
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper
@@ -215,7 +216,11 @@ func (im *importer) store(ctx context.Context, inputs []input) error {
 	}
 	unused := false
 	err = localstore.Exclusively(im.dest, func(s *stream.Stream) error {
-		err := im.write(ctx, s, inputs)
+		s, err := s.WithSchema(im.schema)
+		if err != nil {
+			return err
+		}
+		err = im.write(ctx, s, inputs)
 		unused = created && s.Cursors().Appended == 0
 		return err
 	})
@@ -240,6 +245,7 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 	im.width = im.schema.Width()
 	im.report.Unit = im.schema.Unit()
 	im.stats.init(im.schema, im.o.Preset.Key)
+	im.stats.findFields(im.versions)
 	switch keyless := im.o.Dedupe && im.stats.keys == nil; {
 	case keyless && len(im.o.Preset.Key) > 0:
 		return fmt.Errorf("the key %q is not up to %d fields of the stream: name them with --key, as in trade,sym",
@@ -281,8 +287,8 @@ func (im *importer) ticks(d *dictionary.Dictionary) error {
 	if len(im.o.Ticks) == 0 {
 		return nil
 	}
-	_, px := im.schema.Index("px")
-	if _, sym := im.schema.Index("sym"); !px || !sym {
+	_, px := im.schema.Index(im.versions.current("px"))
+	if _, sym := im.schema.Index(im.versions.current("sym")); !px || !sym {
 		return errors.New("ticks need the fields px and sym, and the stream lacks one of them")
 	}
 	for _, text := range slices.Sorted(maps.Keys(im.o.Ticks)) {

@@ -71,7 +71,8 @@ type Preset struct {
 	Empty       map[string]string // by field: what an empty cell stands for; "" is 0
 	Doc         string            // what a reader of the records should know
 
-	separators bool // the user has named a separator of Numbers
+	separators bool     // the user has named a separator of Numbers
+	versions   versions // of the destination
 }
 
 // Schema returns what a stream gets that is made for the preset.
@@ -121,7 +122,9 @@ func (p Preset) wanted(s *schema.Schema) []string {
 	}
 	for _, f := range s.Fields() {
 		if p.same(f.Name) {
-			add(f.Name)
+			for _, name := range p.versions.names(f.Name) {
+				add(name)
+			}
 		}
 	}
 	if p.Same {

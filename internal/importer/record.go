@@ -8,7 +8,7 @@ import (
 
 // record fills rec from a row's cells.
 func (r *rowReader) record(rec []byte, cells []string) *RowError {
-	clear(rec)
+	copy(rec, r.blank)
 	typed, _ := r.table.(*columnarTable)
 	json, _ := r.table.(*jsonTable)
 	for i := range r.bindings {
@@ -20,7 +20,7 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 		switch {
 		case b.from < 0 || b.same >= 0:
 		case typed == nil:
-			if text = cells[b.from]; text == "" && b.instead != nil {
+			for text = cells[b.from]; text == "" && b.instead != nil; {
 				b, text = b.instead, cells[b.instead.from]
 			}
 			r.env.unquoted = json != nil && json.pick.Numbers()[b.from]

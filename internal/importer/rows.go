@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	textinput "example.com/ledger/internal/records"
 	"example.com/ledger/internal/values"
 	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
@@ -25,6 +26,8 @@ type rowReader struct {
 	hash     hash.Hash
 	table    table
 	schema   *schema.Schema
+	versions versions
+	blank    []byte // a record with the default of each field
 	bindings []binding
 	values   []int64 // of the row at hand, one a binding
 	filters  []boundFilter
@@ -41,7 +44,7 @@ type rowReader struct {
 
 // open begins to read an input. Texts get their numbers from d.
 func (im *importer) open(in *input, d *dictionary.Dictionary) (*rowReader, error) {
-	r := &rowReader{in: in, schema: im.schema, hash: sha256.New(), rejects: im.o.Rejects}
+	r := &rowReader{in: in, schema: im.schema, versions: im.versions, hash: sha256.New(), rejects: im.o.Rejects}
 	src, err := in.open()
 	if err != nil {
 		return nil, err
@@ -72,7 +75,9 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	}
 	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol,
 		times: walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
-	r.mapping = p.fingerprint(symbol, date, zone.String(), r.schema)
+	r.mapping = p.fingerprint(symbol, date, zone.String(), r.versions.first(r.schema))
+	p = r.versions.adapt(p)
+	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)
 	if r.table, err = newTable(r.all, p, r.schema, r.in.once); err != nil {
 		return err
 	}

@@ -9,10 +9,10 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// sameConv is the conversion of a column that has the name of its field.
-func (r *rowReader) sameConv(f schema.Field) Conv {
+// sameConv is the conversion of a column that has a name of its field.
+func (r *rowReader) sameConv(column string, f schema.Field) Conv {
 	if t, ok := r.table.(*columnarTable); ok {
-		if i := slices.Index(t.columns(), f.Name); i >= 0 {
+		if i := slices.Index(t.columns(), column); i >= 0 {
 			return t.sameConv(&t.fields[i], f, r.env.dict.Has(f.Name))
 		}
 	}

@@ -22,14 +22,18 @@ type stats struct {
 
 func (st *stats) init(s *schema.Schema, key []string) {
 	st.s, st.keys = s, newKeys(s, key)
+	st.seen = seen{seed: maphash.MakeSeed(), size: seenRecords}
+}
+
+// findFields finds the fields that the statistics look at, by any name that they have had.
+func (st *stats) findFields(v versions) {
 	field := func(name string) int {
-		if i, ok := s.Index(name); ok {
+		if i, ok := st.s.Index(v.current(name)); ok {
 			return i
 		}
 		return -1
 	}
 	st.qty, st.venue, st.sym, st.flags = field("qty"), field("venue_ts"), field("sym"), field("flags")
-	st.seen = seen{seed: maphash.MakeSeed(), size: seenRecords}
 }
 
 // duplicate notes the key of a record, and reports whether one before had it.

@@ -48,11 +48,11 @@ func (im *importer) stored(ctx context.Context, e extent) iter.Seq2[[]byte, erro
 			r.Until = new(e.hi + 1)
 		}
 		if text, ok := im.dict.Text(dictionary.SymbolField, e.symbol); ok && !e.mixed {
-			if e.symbol > uint64(im.texts[dictionary.SymbolField]) {
+			if e.symbol > uint64(im.texts[im.dict.OriginalName(dictionary.SymbolField)]) {
 				return // the symbol is new
 			}
 			if !strings.ContainsAny(text, `"\`) {
-				r.Where = dictionary.SymbolField + ` == "` + text + `"`
+				r.Where = im.versions.current(dictionary.SymbolField) + ` == "` + text + `"`
 			}
 		}
 		parts, err := im.dest.Parts(ctx)

@@ -41,7 +41,7 @@ func newBinder(s *schema.Schema, o Options) *binder {
 		}
 		b.o.Texts = nil
 	}
-	b.blank, b.optional = defaultRecord(s, o.Versions)
+	b.blank, b.optional = DefaultRecord(s, o.Versions)
 	b.convert, b.invalid = newConverter(s, b.o)
 	return b
 }

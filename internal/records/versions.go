@@ -14,8 +14,8 @@ func (o Options) index(s *schema.Schema, name string) (int, bool) {
 	return o.Versions.Index(s, name)
 }
 
-// defaultRecord returns a record of s with the defaults of h, which may be nil, and a bit for each optional field.
-func defaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional uint32) {
+// DefaultRecord returns a record of s with the defaults of h, which may be nil, and a bit for each optional field.
+func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional uint32) {
 	record = make([]byte, s.Width())
 	for i := 0; h != nil && i < s.NumFields(); i++ {
 		if value, ok := h.Default(s.Field(i).Name); ok && s.PutBits(record, i, value) == nil {

@@ -1,0 +1,15 @@
+package reader
+
+import (
+	"testing"
+
+	"example.com/ledger/internal/schematest/evolved"
+)
+
+func TestSchemaVersions(t *testing.T) {
+	for seed := range uint64(4) {
+		dir := t.TempDir()
+		m := evolved.Create(t, dir, seed)
+		same(t, dir, m.Len())
+	}
+}

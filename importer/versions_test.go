@@ -1,0 +1,76 @@
+package importer_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/importer"
+	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
+)
+
+type changedFill struct {
+	Seq    uint64
+	TS     int64
+	Ticker uint32
+	Dir    uint8
+	Acct   uint8 // retired
+	Fee    int16
+}
+
+func TestImportAcrossASchemaChange(t *testing.T) {
+	for _, partitions := range []int{0, 1} {
+		root := t.TempDir()
+		db, err := connect.Open(t.Context(), root, connect.Options{})
+		evolved.Must(t, err)
+		c := store.Config{Schema: evolved.Schema(t, "sym:u32", "side:u8", "acct:u8"), Partitions: partitions}
+		if partitions > 0 {
+			c.Key = "sym"
+		}
+		evolved.Must(t, db.Create(t.Context(), "fills", c))
+		imports := func(content string, appended uint64, maps ...string) {
+			t.Helper()
+			path := filepath.Join(root, "input")
+			evolved.Must(t, os.WriteFile(path, []byte(content), 0o600))
+			o := importer.Options{Files: []string{path}, Preset: "csv", TimeColumn: "ts", Map: maps}
+			if content[0] == '{' {
+				o.Preset = "jsonl"
+			}
+			if r, err := importer.Import(t.Context(), db, "fills", o); err != nil || r.Appended != appended {
+				t.Fatalf("%q: %+v, %v", content, r, err)
+			}
+		}
+		const first = "ts,sym,side,acct\n2026-01-01T00:00:01Z,A,buy,1\n"
+		imports(first, 1, "sym=sym:text")
+		s, err := db.Open(t.Context(), "fills", store.OpenOptions{})
+		evolved.Must(t, err)
+		_, err = s.Alter(t.Context(), stream.Change{Schema: &schema.Change{Retire: []string{"acct"},
+			Rename: []schema.Rename{{From: "sym", To: "ticker"}, {From: "side", To: "dir"}},
+			Add:    []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.I16}, Default: -1}}}})
+		evolved.Must(t, err)
+		imports(first, 0, "sym=sym:text")
+		imports("ts,Sym,side,acct\n2026-01-01T00:00:02Z,B,sell,2\n", 1, "sym=Sym:text")
+		imports("ts,ticker,dir,fee\n2026-01-01T00:00:03Z,A,sell,3\n2026-01-01T00:00:04Z,B,buy,\n", 2)
+		imports(`{"ts":"2026-01-01T00:00:05Z","sym":"B","side":"sell"}`, 1)
+
+		fills, err := store.Bind[changedFill](s)
+		evolved.Must(t, err)
+		got := ""
+		for batch, err := range fills.Scan(t.Context(), store.ScanRequest{}) {
+			evolved.Must(t, err)
+			for _, f := range batch {
+				got += fmt.Sprintln(f.Ticker, f.Dir, f.Acct, f.Fee)
+			}
+		}
+		if want := "1 0 1 -1\n2 1 2 -1\n1 1 0 3\n2 0 0 -1\n2 1 0 -1\n"; got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
+		evolved.Must(t, s.Close())
+		evolved.Must(t, db.Close())
+	}
+}

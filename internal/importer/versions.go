@@ -1,0 +1,134 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"example.com/ledger/internal/values"
+	"example.com/ledger/schema"
+)
+
+// An import into a stream whose schema has changed writes records of the newest stored schema, so that
+// a column of a retired field is kept. Options and columns may use any name that a field has had.
+
+// useVersions makes the import use the newest stored schema of the open destination.
+func (im *importer) useVersions() (err error) {
+	h := im.dest.Versions()
+	if im.schema = im.dest.Schema(); h.Len() == 1 {
+		return nil
+	}
+	view, err := im.dest.WithSchema(h.Newest().Stored)
+	if err != nil {
+		return err
+	}
+	im.dest, im.schema, im.versions = view, view.Schema(), versions{h}
+	im.o.Preset.Key = im.versions.currentNames(im.o.Preset.Key)
+	return nil
+}
+
+// versions is the destination's schema history. It is empty if the schema has never changed.
+type versions struct{ h *schema.History }
+
+// names returns all names of a field, the current one last.
+func (v versions) names(field string) []string {
+	if v.h != nil {
+		if names := v.h.Names(field); names != nil {
+			return names
+		}
+	}
+	return []string{field}
+}
+
+func (v versions) current(field string) string {
+	names := v.names(field)
+	return names[len(names)-1]
+}
+
+func (v versions) currentNames(fields []string) []string {
+	fields = slices.Clone(fields)
+	for i, field := range fields {
+		fields[i] = v.current(field)
+	}
+	return fields
+}
+
+// has reports whether wanted is the schema s or one of its versions.
+func (v versions) has(s, wanted *schema.Schema) bool {
+	if v.h == nil {
+		return s.Equal(wanted)
+	}
+	_, n := v.h.Find(wanted)
+	return n > 0
+}
+
+// first returns version 1 of s. Fingerprints use it, so that an imported file is recognized after a change.
+func (v versions) first(s *schema.Schema) *schema.Schema {
+	if v.h == nil {
+		return s
+	}
+	return v.h.Version(1).Schema
+}
+
+// optional returns the default of a field that input may omit.
+func (v versions) optional(field string) (int64, bool) {
+	if v.h == nil {
+		return 0, false
+	}
+	return v.h.Default(field)
+}
+
+// adapt returns p with the current names of its fields.
+func (v versions) adapt(p Preset) Preset {
+	if p.versions = v; v.h == nil {
+		return p
+	}
+	p.Rules, p.Drop = slices.Clone(p.Rules), v.currentNames(p.Drop)
+	for i := range p.Rules {
+		p.Rules[i].To = v.current(p.Rules[i].To)
+	}
+	empty := map[string]string{}
+	for field, text := range p.Empty {
+		empty[v.current(field)] = text
+	}
+	p.Empty = empty
+	return p
+}
+
+// columnOf returns the column that has a current or former name of a field, or "".
+func (b *binder) columnOf(field string) (string, error) {
+	if _, json := b.r.table.(*jsonTable); json { // its columns are all wanted keys: see bindFormerKeys
+		return field, nil
+	}
+	absent := func(name string) bool { return !slices.Contains(b.columns, name) }
+	found := slices.DeleteFunc(b.r.versions.names(field), absent)
+	switch len(found) {
+	case 0:
+		return "", nil
+	case 1:
+		return found[0], nil
+	}
+	return "", fmt.Errorf("the columns %s and %s are both names of the field %s: choose one with --map %[3]s=COLUMN",
+		found[0], found[1], field)
+}
+
+// bindFormerKeys makes a JSON row that lacks the key of a field use a former name of that field.
+func (b *binder) bindFormerKeys(p Preset) {
+	if _, json := b.r.table.(*jsonTable); !json {
+		return
+	}
+	for i := range b.r.bindings {
+		own := &b.r.bindings[i]
+		if own.rule.From != own.rule.To || !p.same(own.rule.To) {
+			continue
+		}
+		names := b.r.versions.names(own.rule.To)
+		for _, name := range names[:len(names)-1] {
+			former := *own
+			former.from = slices.Index(b.columns, name)
+			own.instead, b.used[former.from] = &former, true
+		}
+	}
+}
+
+// spelled returns f under the name that decides how its values are spelled.
+func (r *rowReader) spelled(f schema.Field) schema.Field { return values.SpelledAs(f, r.versions.h) }

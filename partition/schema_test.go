@@ -1,0 +1,134 @@
+package partition_test
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/migrate"
+	"example.com/ledger/partition"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+type quoteV1 struct {
+	Seq  uint64
+	TS   int64
+	Size int16
+	Sym  int16
+	_    [4]byte
+}
+
+type quoteV2 struct {
+	Seq    uint64
+	TS     int64
+	Size   int64
+	Ticker int32
+	Fee    uint32
+}
+
+// quoteChange moves, widens and renames the key.
+var quoteChange = schema.Change{
+	Widen:  []schema.Field{{Name: "size", Kind: schema.I64}, {Name: "sym", Kind: schema.I32}},
+	Rename: []schema.Rename{{From: "sym", To: "ticker"}},
+	Add:    []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.U32}, Default: 7}},
+}
+
+func createQuotes(t *testing.T) (*partition.Stream, string) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "quotes")
+	s, err := partition.Create(dir, partition.Options{Partitions: 3, Key: "sym",
+		Options: stream.Options{Schema: evolved.Schema(t, "size:i16", "sym:i16"), Capacity: 16}})
+	evolved.Must(t, err)
+	return s, dir
+}
+
+// appendBoth appends the keys -5 to 4 in version 1 and, if the set has it, in version 2.
+func appendBoth(t *testing.T, s *partition.Stream) {
+	t.Helper()
+	old, err := partition.Bind[quoteV1](s)
+	evolved.Must(t, err)
+	current, missing := partition.Bind[quoteV2](s)
+	for key := int16(-5); key < 5; key++ {
+		_, err = old.Append([]quoteV1{{Sym: key}})
+		if evolved.Must(t, err); missing == nil {
+			_, err = current.Append([]quoteV2{{Ticker: int32(key), Fee: 7}})
+			evolved.Must(t, err)
+		}
+	}
+}
+
+func checkQuotes(t *testing.T, dir string, want int) {
+	t.Helper()
+	r, err := partition.OpenReader(dir)
+	evolved.Must(t, err)
+	defer func() { evolved.Must(t, r.Close()) }()
+	snap, err := r.Snapshot()
+	evolved.Must(t, err)
+	defer func() { evolved.Must(t, snap.Close()) }()
+	for e, err := range snap.Records() {
+		evolved.Must(t, err)
+		q, err := stream.RecordOf[quoteV2](r.Schema(), e.Record)
+		if want--; err != nil || q.Fee != 7 || e.ID.Partition != partition.Of(uint64(q.Ticker), 3) {
+			t.Fatalf("%v: %+v, %v", e.ID, q, err)
+		}
+	}
+	if want != 0 {
+		t.Fatalf("%d records are missing", want)
+	}
+}
+
+func TestKeysKeepTheirPartitionAcrossAChange(t *testing.T) {
+	s, dir := createQuotes(t)
+	appendBoth(t, s)
+	_, err := s.AlterSchema(quoteChange)
+	evolved.Must(t, err)
+	appendBoth(t, s)
+	_, err = s.AlterSchema(schema.Change{Retire: []string{"ticker"}})
+	if !errors.Is(err, partition.ErrKey) || !errors.Is(err, schema.ErrNeedsMigration) {
+		t.Errorf("retiring the key: %v", err)
+	}
+	evolved.Must(t, s.Close())
+	checkQuotes(t, dir, 30)
+
+	_, err = partition.Migrate(t.Context(), dir, dir+"2", migrate.Options{})
+	evolved.Must(t, err)
+	copied, err := partition.Open(dir+"2", partition.OpenOptions{})
+	evolved.Must(t, err)
+	evolved.Must(t, copied.Close())
+	checkQuotes(t, dir+"2", 30)
+
+	evolved.Must(t, partition.Grow(dir, 4))
+	if h, err := partition.Versions(dir); err != nil || h.Len() != 2 {
+		t.Fatalf("after Grow: %v", err)
+	}
+}
+
+func TestOpenFinishesAnInterruptedChange(t *testing.T) {
+	s, dir := createQuotes(t)
+	appendBoth(t, s)
+	interrupted := errors.New("interrupted")
+	err := partition.ChangeSchema(dir, quoteChange, func(i int, c schema.Change) error {
+		if i == 2 {
+			return interrupted
+		}
+		_, err := s.Partition(i).Alter(stream.Change{Schema: &c})
+		return err
+	})
+	if !errors.Is(err, interrupted) {
+		t.Fatal(err)
+	}
+	evolved.Must(t, s.Close())
+	r, err := partition.OpenReader(dir)
+	evolved.Must(t, err)
+	if !r.Partition(0).Schema().Equal(s.Schema()) {
+		t.Errorf("a reader uses %v, which not all partitions have", r.Partition(0).Schema())
+	}
+	evolved.Must(t, r.Close())
+	s, err = partition.Open(dir, partition.OpenOptions{})
+	evolved.Must(t, err)
+	appendBoth(t, s)
+	evolved.Must(t, s.Close())
+	checkQuotes(t, dir, 30)
+}
