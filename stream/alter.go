@@ -252,7 +252,7 @@ func (i Info) with(c Change) (Info, error) {
 	if i.Durability == Replicated && c.Durability == nil {
 		o.replica = &i.ID
 	}
-	return i, o.validate()
+	return i, errors.Join(o.validate(), i.Compaction.excludes(i.Retention, i.Tier))
 }
 
 // unproven are the sealed files that were not known to be on disk when they got

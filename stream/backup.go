@@ -180,6 +180,9 @@ func (b *backup) run(dir string) error {
 	if err := b.producers(uint64(n.End())); err != nil {
 		return err
 	}
+	if err := b.base(n); err != nil {
+		return err
+	}
 	held, err := b.segments(n)
 	if err != nil {
 		return err
@@ -316,7 +319,7 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 	b.again = b.givenAgain(n)
 	b.report.EndSeq = n.End()
 	var now []journal.Range // what the copy has as the stream has it
-	for p, err := range n.Parts(n.First(), n.End()) {
+	for p, err := range n.Parts(max(n.First(), n.Horizon()), n.End()) {
 		if err == nil {
 			err = b.ctx.Err()
 		}
@@ -325,6 +328,8 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 			has, err = b.bring(p)
 		}
 		switch gap, dropped := errors.AsType[*DroppedError](err); {
+		case overtaken(err):
+			return nil, fmt.Errorf("compaction overtook the backup; run it again: %w", err)
 		case dropped: // before the snapshot, or retention overtook us
 			b.gaps = append(b.gaps, metafile.Drop{From: uint64(gap.From), To: uint64(gap.To), Reason: gap.Reason})
 		case errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault):
@@ -463,6 +468,9 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	}
 	drops := b.drops(n, held)
 	if err := writeDrops(b.fsys, b.dest, drops); err != nil {
+		return err
+	}
+	if err := b.removeCompacted(n); err != nil {
 		return err
 	}
 	info := b.settings(drops)

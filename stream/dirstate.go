@@ -293,7 +293,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 				Detail: "overlaps " + filepath.Base(a.Path())}
 		}
 	}
-	return nil
+	return d.listBases(fsys, entries)
 }
 
 // takeBack takes the records of valid files out of what drops.json names as lost to

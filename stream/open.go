@@ -102,7 +102,7 @@ func create(fsys disk.FS, dir string, o Options) error {
 	}
 	info := Info{Dir: dir, Schema: o.Schema, Capacity: o.Capacity, Durability: o.Durability, Layout: o.Layout,
 		SyncEvery: o.SyncEvery, Retention: o.Retention, Backlog: o.Backlog, Journals: o.Journals, AppendTime: o.AppendTime,
-		CreatedAt: orNow(o.Now)().UTC()}
+		CreatedAt: orNow(o.Now)().UTC(), Compaction: o.Compaction}
 	_, _ = rand.Read(info.ID[:]) // never fails
 	if o.replica != nil {
 		info.ID = *o.replica
@@ -194,6 +194,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	go s.syncer()
 	go s.deleteObsoleteFiles()
 	s.ticks.done.Go(s.retainPeriodically)
+	s.ticks.done.Go(s.compactInBackground)
 	s.mu.Lock()
 	s.startTicksLocked()
 	s.kickMaker()
@@ -290,7 +291,8 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 		commit: info.Durability == Commit, replica: info.Durability == Replicated, info: info}
 	s.padding, s.scattered = paddingOf(info.Schema)
 	s.stampsMore = s.scattered || info.AppendTime
-	s.gone = gapLookup{fsys, info.Dir, info.ID}
+	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}
+	s.compactor.sealed = make(chan struct{}, 1)
 	s.events.log, s.events.hook = log, o.OnEvent
 	s.versions.leaked = func() { s.emit(Event{Kind: EventLeaked}) }
 	s.room, s.idle = sync.NewCond(&s.mu), sync.NewCond(&s.mu)

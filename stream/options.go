@@ -97,6 +97,9 @@ type Options struct {
 	Backlog           Backlog       // standing: appends wait for named consumers
 	FirstSeq          Seq           // the first record's number, for a stream that goes on with another's
 
+	// Compaction, unless it is zero, keeps only the newest record of each key. It cannot be changed later.
+	Compaction Compaction
+
 	Logger  *slog.Logger     // nil discards
 	OnEvent func(Event)      // nil for none; called in order, in a goroutine of its own
 	Now     func() time.Time // nil means time.Now; for sealed_at and ages
@@ -180,6 +183,8 @@ type Info struct {
 	// Tier is a JSON object, the settings of package tier, or "". Retention drops segments of
 	// a tiered stream only where OpenOptions.Tier confirms that they are in its bucket.
 	Tier string
+
+	Compaction Compaction `json:",omitzero"` // see Options
 }
 
 // MemoryMax is how many bytes the records of all segments may take that are in memory at the
@@ -195,6 +200,7 @@ func (o Options) withDefaults() Options {
 	if o.Capacity == 0 {
 		o.Capacity = CapacityDefault
 	}
+	o.Compaction = o.Compaction.withDefaults()
 	return o
 }
 
@@ -244,7 +250,7 @@ func (o Options) validate() error {
 	if err := o.Retention.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("%w: %w", ErrOption, err))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, o.Compaction.Validate(o.Schema, o.Retention))...)
 }
 
 // meta returns the stored form of an Info.
@@ -258,7 +264,7 @@ func (i Info) meta() metafile.Stream {
 		Layout:     i.Layout.String(), SyncEvery: i.SyncEvery, Retention: i.Retention,
 		Backlog: metafile.Backlog(i.Backlog), Journals: journals, AppendTime: i.AppendTime,
 		Numbered:  i.Numbered && i.Durability != Replicated, // a cluster has a log that knows them
-		CreatedAt: i.CreatedAt, Tier: json.RawMessage(i.Tier)}
+		CreatedAt: i.CreatedAt, Tier: json.RawMessage(i.Tier), Compaction: i.Compaction.stored()}
 }
 
 // infoOf is the inverse of Info.meta. path is for errors only.
@@ -280,7 +286,7 @@ func infoOf(dir, path string, m metafile.Stream) (Info, error) {
 	}
 	o := Options{Schema: m.Schema, Capacity: m.Capacity, Durability: d, Layout: l,
 		SyncEvery: m.SyncEvery, Retention: m.Retention, Backlog: Backlog(m.Backlog),
-		Journals: m.Journals}.withDefaults()
+		Journals: m.Journals, Compaction: Compaction(m.Compaction)}.withDefaults()
 	if d == Replicated {
 		o.replica = &id
 	}
@@ -293,5 +299,6 @@ func infoOf(dir, path string, m metafile.Stream) (Info, error) {
 	}
 	return Info{Dir: dir, ID: id, Schema: m.Schema, Capacity: m.Capacity, Durability: d, Layout: l,
 		SyncEvery: m.SyncEvery, Retention: m.Retention, Backlog: Backlog(m.Backlog), Journals: o.Journals,
-		AppendTime: m.AppendTime, Numbered: m.Numbered, CreatedAt: m.CreatedAt, Tier: tier}, nil
+		AppendTime: m.AppendTime, Numbered: m.Numbered, CreatedAt: m.CreatedAt, Tier: tier,
+		Compaction: o.Compaction}, nil
 }

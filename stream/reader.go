@@ -77,7 +77,7 @@ func openReaderOn(fsys disk.FS, dir string) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
 	}
-	r := &Reader{fsys: fsys, dir: dir, schema: info.Schema, gone: gapLookup{fsys, dir, info.ID},
+	r := &Reader{fsys: fsys, dir: dir, schema: info.Schema, gone: gapLookup{fsys, dir, info.ID, info.compactionKey()},
 		pagePath: filepath.Join(dir, metafile.CursorFile)}
 	if err := r.rescan(); err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
@@ -105,7 +105,14 @@ func (r *Reader) Snapshot() (*Snapshot, error) {
 	if err := r.refresh(); err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
-	return newSnapshot(r.versions.acquire(), r.schema, r.until(), &r.gone, r.o).withRemote(r.o.Remote), nil
+	if !r.info.Compaction.IsZero() {
+		return r.pinnedSnapshot()
+	}
+	return r.newSnapshot(), nil
+}
+
+func (r *Reader) newSnapshot() *Snapshot {
+	return newSnapshot(r.versions.acquire(), r.schema, r.until(), &r.gone, r.o).withRemote(r.o.Remote)
 }
 
 // until is where a snapshot ends.
@@ -342,7 +349,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		}
 	}
 	r.end = end
-	var gone []obsolete
+	gone := r.switchBase(n, d.drops.Base)
 	if old := r.versions.present.Load(); old != nil {
 		for _, f := range old.files {
 			if !kept[f.File] {

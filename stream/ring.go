@@ -377,6 +377,7 @@ func (s *Stream) header(gen, first, base uint64) journal.Header {
 // show installs a version of these files and the live segments. Under mu.
 func (s *Stream) show(files []sealed, gone ...obsolete) {
 	mems := append(make([]*memtable, 0, len(s.live)), s.live...)
+	gone = append(gone, s.switchBaseLocked()...)
 	s.versions.install(&version{files: files, mems: mems, drops: s.drops.Ranges,
-		lineages: s.drops.Lineages}, gone...)
+		lineages: s.drops.Lineages, base: s.compactor.base}, gone...)
 }

@@ -39,6 +39,7 @@ type Snapshot struct {
 
 	gone   *gapLookup
 	remote remoteHalf
+	pinned pinnedFiles
 }
 
 // A gapLookup finds out why a file that a snapshot shows is not there any more: a
@@ -48,6 +49,7 @@ type gapLookup struct {
 	fsys disk.FS
 	dir  string
 	id   [16]byte
+	key  []int // the fields by which it is compacted
 }
 
 // of returns the reason, or nil if none is known.
@@ -142,6 +144,7 @@ func (snap *Snapshot) Close() error {
 	snap.lease.End(&errSnapshotClosed)
 	runtime.SetFinalizer(snap, nil)
 	snap.remote.close()
+	snap.unpin()
 	if snap.base != nil {
 		snap.v.evict()
 		snap.base.release()
@@ -169,6 +172,9 @@ func (snap *Snapshot) Stats() ScanStats {
 func (snap *Snapshot) Dropped() []DroppedError {
 	out := make([]DroppedError, 0, len(snap.v.drops))
 	for _, d := range snap.v.drops {
+		if d.Compacted() {
+			continue
+		}
 		if snap.remote.source == nil || !tiered(d) { // else it is in the bucket
 			out = append(out, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
@@ -233,6 +239,8 @@ type Part struct {
 	far   bool
 	First Seq // of its records in the range
 	End   Seq
+
+	inBase bool // the records are a run of the base file, and index is their position there
 }
 
 // Len is the number of records.
@@ -266,6 +274,9 @@ func (p Part) Bounds(field int) (lo, hi int64, ok bool) {
 func (p Part) Acquire() (segment.Segment, error) {
 	if p.n.closed.Load() {
 		return segment.Segment{}, ErrClosed
+	}
+	if p.inBase {
+		return p.acquireFromBase()
 	}
 	if p.file == nil {
 		lo := p.First - Seq(p.mem.first)
@@ -318,6 +329,13 @@ func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter
 		seq, end := uint64(from), min(uint64(to), snap.end)
 		hint := 0
 		for seq < end {
+			if b := snap.v.base; b.covers(seq) {
+				if !snap.baseParts(seq, min(end, b.Horizon), yield) {
+					return
+				}
+				seq = b.Horizon
+				continue
+			}
 			p, at := snap.find(seq, hint)
 			hint = p.index + 1
 			if at > seq { // nothing here holds seq
@@ -488,7 +506,7 @@ func timeBounds(s *schema.Schema, rows []byte) (lo, hi int64) {
 // there nor known to be gone, and of small files that can't be read.
 func (snap *Snapshot) unreadable() error {
 	errs := snap.v.unread
-	for _, err := range snap.Parts(snap.First(), snap.End()) {
+	for _, err := range snap.Parts(max(snap.First(), snap.Horizon()), snap.End()) {
 		if err != nil && !errors.Is(err, ErrDropped) {
 			errs = append(errs[:len(errs):len(errs)], err)
 		}

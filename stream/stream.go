@@ -92,6 +92,7 @@ type Stream struct {
 
 	ticks         ticks
 	obsoleteFiles obsoleteFiles
+	compactor     compactor
 
 	page      disk.Mapping // the cursors page
 	pageMoves bool         // stores into it may need room on disk

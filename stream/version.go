@@ -52,6 +52,7 @@ type version struct {
 	files  []sealed // by first number
 	mems   []*memtable
 	drops  []metafile.Drop
+	base   *base // nil unless records were compacted
 
 	lineages []metafile.Lineage
 
@@ -111,7 +112,7 @@ func (v *version) release() {
 func (v *version) unchecked() *version {
 	out := &version{number: v.number, files: make([]sealed, len(v.files)), mems: v.mems,
 		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start,
-		dir: v.dir, unread: v.unread, owner: v.owner}
+		dir: v.dir, unread: v.unread, owner: v.owner, base: v.base.unchecked()}
 	for i, f := range v.files {
 		f.File = f.Unchecked()
 		out.files[i] = f
@@ -123,6 +124,9 @@ func (v *version) unchecked() *version {
 func (v *version) evict() {
 	for _, f := range v.files {
 		f.Evict()
+	}
+	if v.base != nil {
+		v.base.file.Evict()
 	}
 }
 
@@ -210,6 +214,9 @@ func (v *version) first(end uint64) uint64 {
 	}
 	if len(v.mems) > 0 {
 		end = min(end, v.mems[0].first)
+	}
+	if v.base != nil {
+		end = min(end, v.base.From)
 	}
 	if v.start != nil {
 		end = min(end, *v.start)

@@ -25,7 +25,7 @@ func (s Stream) features() []string {
 	if len(s.Schemas) > 0 {
 		used = append(used, FeatureSchemas)
 	}
-	if len(s.Compaction) > 0 {
+	if s.Compaction != (Compaction{}) {
 		used = append(used, FeatureCompaction)
 	}
 	return used

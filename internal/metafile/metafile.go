@@ -72,7 +72,7 @@ type Stream struct {
 
 	Schemas json.RawMessage `json:"schemas,omitempty"` // all versions of the schema, if there are several
 
-	Compaction json.RawMessage `json:"compaction,omitempty"` // settings of compaction by key
+	Compaction Compaction `json:"compaction,omitzero"`
 }
 
 // A storedStream is a Stream as it is in the file, where the version must follow from the settings:
