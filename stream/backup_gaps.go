@@ -17,6 +17,9 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 		{To: n.end, Reason: metafile.ReasonLoss + ": damaged when it was copied"},
 	})
 	drops := metafile.Drops{ID: metafile.FormatID(b.info.ID), Lineages: n.v.lineages}
+	if n.v.base != nil {
+		drops.Base = &n.v.base.Base
+	}
 	now := time.Now().UTC()
 	for _, gap := range held.Gaps(0, n.end) {
 		for _, d := range reasons { // the first reason for a record wins

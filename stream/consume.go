@@ -130,6 +130,9 @@ func (g *gapLookup) consumer(name string) (*Consumer, error) {
 // Where somebody sets the consumer's position meanwhile, the loop goes on there after the
 // batch that it is dealing with. Where somebody removes the consumer, the loop ends with
 // ErrConsumerRemoved.
+//
+// On a compacted stream nothing is committed below the horizon, and a consumer that may
+// have missed a deletion gets ErrCompacted: discard its state, and set Restart.
 func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		r, err := OpenReaderWith(dir, o.Read)
@@ -214,6 +217,8 @@ func (c *Consumer) dealtWith(b Batch, err error) error {
 		return c.reset(false, rewound.To)
 	case err != nil:
 		return nil // the tail knows whether it goes on
+	case b.End() < b.n.Horizon():
+		return nil // a later base may lack tombstones for the records read so far
 	}
 	return c.CommitPosition(b.Next())
 }

@@ -21,6 +21,9 @@ func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {
 	if i < len(files) && files[i].first <= uint64(seq) {
 		return snap.record(dst, files[i].File, int(uint64(seq)-files[i].first))
 	}
+	if snap.v.base.covers(uint64(seq)) {
+		return snap.getFromBase(dst, seq)
+	}
 	p, at := snap.find(uint64(seq), i)
 	if at > uint64(seq) {
 		var err error

@@ -14,13 +14,19 @@ import (
 	"example.com/ledger/segment"
 )
 
+// A retiredFile is a segment or a base file that drops.json no longer needs.
+type retiredFile interface {
+	Path() string
+	Evict() bool
+}
+
 // obsoleteFiles unlinks files that retention took, when no snapshot shows them.
 type obsoleteFiles struct {
 	using sync.Mutex // one retention at a time
 
 	mu    sync.Mutex
-	files []*segment.File     // to be unlinked
-	late  func(*segment.File) // unlinks one after the stream was closed; nil before
+	files []retiredFile     // to be unlinked
+	late  func(retiredFile) // unlinks one after the stream was closed; nil before
 
 	work chan struct{} // holds one: there are files
 	stop chan struct{}
@@ -29,7 +35,7 @@ type obsoleteFiles struct {
 
 // add takes a file that no version shows any more. The last snapshot that did may
 // have been closed anywhere, so it waits for nothing.
-func (o *obsoleteFiles) add(f *segment.File) {
+func (o *obsoleteFiles) add(f retiredFile) {
 	o.mu.Lock()
 	late := o.late
 	if late == nil {
@@ -46,7 +52,7 @@ func (o *obsoleteFiles) add(f *segment.File) {
 	}
 }
 
-func (o *obsoleteFiles) take() []*segment.File {
+func (o *obsoleteFiles) take() []retiredFile {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	files := o.files
@@ -55,7 +61,7 @@ func (o *obsoleteFiles) take() []*segment.File {
 }
 
 // end makes what snapshots release from now on be unlinked by late, and so what is left.
-func (o *obsoleteFiles) end(late func(*segment.File)) {
+func (o *obsoleteFiles) end(late func(retiredFile)) {
 	o.mu.Lock()
 	o.late = late
 	files := o.files
@@ -78,6 +84,9 @@ func (o *obsoleteFiles) end(late func(*segment.File)) {
 // one can't be, on a full disk say, what is sealed is dropped.
 func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
 	if err := p.Validate(); err != nil {
+		return nil, err
+	}
+	if err := s.Info().Compaction.excludes(p, ""); err != nil {
 		return nil, err
 	}
 	if err := s.awaitSealer(); err != nil {
@@ -207,6 +216,11 @@ func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) err
 		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at})
 		gone[d.First] = true
 	}
+	return s.replaceDrops(drops, gone)
+}
+
+// replaceDrops writes drops.json, and retires the segments that begin at the numbers in gone.
+func (s *Stream) replaceDrops(drops metafile.Drops, gone map[uint64]bool) error {
 	err := saveDrops(s.fsys, s.dir, drops)
 	_, final := errors.AsType[*disk.SyncDirError](err)
 	if err != nil && !final {
@@ -258,8 +272,14 @@ func (s *Stream) deleteObsoleteFiles() {
 // deleteLate unlinks a file that a snapshot held beyond Close. The lock may be another
 // writer's by then, and the directory another stream's: so drops.json is asked again.
 // What stays is unlinked at the next Open.
-func (s *Stream) deleteLate(f *segment.File) {
-	if _, dropped := errors.AsType[*DroppedError](s.gone.of(f.Header())); dropped {
+func (s *Stream) deleteLate(f retiredFile) {
+	var dropped bool
+	if g, isSegment := f.(*segment.File); isSegment {
+		dropped = errors.Is(s.gone.of(g.Header()), ErrDropped)
+	} else {
+		dropped = s.gone.replacedBase(f.Path())
+	}
+	if dropped {
 		f.Evict()
 		_ = s.fsys.Remove(f.Path())
 	}
@@ -295,6 +315,7 @@ func (s *Stream) applyPolicyLocked() {
 	s.mu.Unlock()
 	defer s.mu.Lock()
 	s.checkRoom(least)
+	s.compactor.noteSealed()
 	if p.IsZero() || tiered || s.replica { // what a replica drops is in the log
 		return
 	}

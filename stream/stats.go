@@ -35,6 +35,8 @@ type Stats struct {
 
 	Tier *TierStats // of a tiered stream that is open with OpenOptions.Tier; else nil
 
+	Base Base `json:",omitzero"` // of a compacted stream; Records, Dropped and Bytes include it
+
 	SinceOpen // what happened since the stream was opened: they begin with 0 each time
 
 	Sealing   int   // segments that wait to be sealed
@@ -163,6 +165,7 @@ func (st *Stats) add(n *Snapshot) error {
 	}
 	st.Segments = len(segs)
 	st.FirstSeq, st.FilesErr = n.First(), n.unreadable()
+	st.addBase(n)
 	for _, g := range segs {
 		if g.Count > 0 && (st.Records == 0 || g.MinTime < st.MinTime) {
 			st.MinTime = g.MinTime
@@ -199,6 +202,8 @@ func (snap *Snapshot) timeFrom(seq Seq) (t int64, ok bool) {
 	for p, err := range snap.Parts(max(seq, snap.First()), snap.End()) {
 		switch {
 		case err != nil:
+		case p.inBase:
+			return p.baseTime()
 		case p.file != nil:
 			return p.file.Header().MinTime, true
 		default:

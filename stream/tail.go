@@ -16,7 +16,8 @@ import (
 // Records that retention took before the tail came to them are told by a
 // *DroppedError with their range, after which the loop may go on. The last
 // pair has the context's error, ErrClosed when the stream was closed and all
-// was yielded, ErrPoisoned, or damage.
+// was yielded, ErrPoisoned, or damage. On a compacted stream it is ErrCompacted
+// if tombstones expired before the tail came to them.
 func (s *Stream) Tail(ctx context.Context, from Seq) iter.Seq2[Batch, error] {
 	return s.TailWith(ctx, from, ReadOptions{})
 }
@@ -89,7 +90,14 @@ func (s *Stream) tail(ctx context.Context, from Seq, o ReadOptions, yield func(B
 // next one goes on, and whether the loop does.
 func (snap *Snapshot) tail(ctx context.Context, from Seq, yield func(Batch, error) bool) (next Seq, goOn bool) {
 	next = from
+	if err := snap.CheckTombstones(from); err != nil {
+		yield(Batch{}, err)
+		return next, false
+	}
 	for b, err := range snap.Range(from, snap.End()) {
+		if overtaken(err) {
+			return next, true
+		}
 		var dropped *DroppedError
 		if errors.As(err, &dropped) {
 			// Only what is at or above from is news.
@@ -107,7 +115,7 @@ func (snap *Snapshot) tail(ctx context.Context, from Seq, yield func(Batch, erro
 			return next, false
 		}
 	}
-	return next, true
+	return max(next, min(snap.Horizon(), snap.End())), true
 }
 
 // awaitEnd waits until end, which is published or durable, is above from.

@@ -38,12 +38,15 @@ type Drops struct {
 
 	// Lineages are those after the first one, oldest first.
 	Lineages []Lineage `json:"lineages,omitempty"`
+
+	// Base names the base file of a compacted stream. It is nil before the first pass.
+	Base *Base `json:"base,omitempty"`
 }
 
 // Add returns the drops with one more range. Numbers that were given up before
 // keep their first reason.
 func (d Drops) Add(n Drop) Drops {
-	out := Drops{Version: version, ID: d.ID, Ranges: slices.Clone(d.Ranges), Lineages: d.Lineages}
+	out := Drops{Version: version, ID: d.ID, Ranges: slices.Clone(d.Ranges), Lineages: d.Lineages, Base: d.Base}
 	for _, old := range d.Ranges {
 		if n.From >= n.To {
 			break
@@ -78,7 +81,7 @@ func (d Drops) Add(n Drop) Drops {
 // Without returns the drops without what damage took of [from, to): a file has these
 // records again. What retention took stays.
 func (d Drops) Without(from, to uint64) Drops {
-	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages}
+	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages, Base: d.Base}
 	for _, r := range d.Ranges {
 		if !r.ByDamage() || r.To <= from || to <= r.From {
 			out.Ranges = append(out.Ranges, r)
@@ -123,6 +126,9 @@ func DecodeDrops(path string, b []byte) (Drops, error) {
 			return Drops{}, &disk.CorruptError{Path: path, Offset: -1,
 				Detail: fmt.Sprintf("range %d is out of order", i)}
 		}
+	}
+	if !d.baseMatches() {
+		return Drops{}, &disk.CorruptError{Path: path, Offset: -1, Field: "base", Detail: "not the compacted range"}
 	}
 	return d, nil
 }

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -55,7 +56,7 @@ func ownsFinished(name string) bool {
 	}
 	_, isSegment := segment.ParseName(name)
 	_, isJournal := journal.ParseName(name)
-	return isSegment || isJournal || metafile.Sidecar(name)
+	return isSegment || isJournal || basefile.IsName(name) || metafile.Sidecar(name)
 }
 
 // Dropped returns the numbers that drops.json names as gone.

@@ -1,0 +1,91 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/segment"
+)
+
+// base copies the stream's base file unless the copy has it, and forgets the segments that it replaces.
+// A corrupt base ends the backup before the copy changes.
+func (b *backup) base(snap *Snapshot) error {
+	if snap.v.base == nil {
+		return nil
+	}
+	image, err := snap.baseImage()
+	if err != nil {
+		return err
+	}
+	if image.Horizon > snap.end {
+		return fmt.Errorf("%w: compaction passed the end of the copy; run the backup again", ErrCompacted)
+	}
+	for first := range b.have {
+		if first < image.Horizon {
+			delete(b.have, first)
+		}
+	}
+	for first := range b.rotten {
+		if first < image.Horizon {
+			delete(b.rotten, first)
+		}
+	}
+	path := filepath.Join(b.dest, image.Name())
+	_, found := b.fsys.Stat(path)
+	if found == nil && !b.o.Quick {
+		found = verifyBase(b.fsys, path, image.Header)
+	}
+	if found == nil {
+		b.report.Kept++
+		return nil
+	}
+	err = streamdir.Replace(b.fsys, b.dest, image.Name(), func(f disk.File) error {
+		if err := errors.Join(image.Verify(), b.ctx.Err()); err != nil {
+			return err
+		}
+		if err := image.CopyTo(f); err != nil {
+			return err
+		}
+		return verifyBase(b.fsys, path+disk.TempSuffix, image.Header)
+	})
+	if err != nil {
+		return err
+	}
+	b.report.Copied++
+	b.report.Bytes += image.Size()
+	if !errors.Is(found, fs.ErrNotExist) {
+		b.report.Replaced++
+		b.damaged = append(b.damaged, fmt.Errorf("was damaged in the copy, and has been copied again: %w", found))
+	}
+	return nil
+}
+
+// verifyBase returns an error unless the file at path is intact and has that header.
+func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
+	h, err := basefile.Verify(fsys, path)
+	if err == nil && h != want {
+		return &CorruptError{Path: path, Offset: -1, From: want.From, To: want.Horizon, Detail: "another base file"}
+	}
+	return err
+}
+
+// removeCompacted unlinks the files that the copy's base replaces, once its drops.json names that base.
+func (b *backup) removeCompacted(snap *Snapshot) error {
+	if snap.v.base == nil {
+		return nil
+	}
+	b.report.FirstSeq = Seq(snap.v.base.From)
+	_, err := removeFiles(b.fsys, b.dest, func(name string) bool {
+		first, isSegment := segment.ParseName(name)
+		return isSegment && first < snap.v.base.Horizon || basefile.IsName(name) && name != baseName(&snap.v.base.Base)
+	})
+	if err != nil {
+		return err
+	}
+	return b.fsys.SyncDir(b.dest)
+}

@@ -1,0 +1,200 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"sync"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/segment"
+)
+
+// A base is the base file that drops.json names.
+type base struct {
+	metafile.Base
+	file *basefile.File
+	born int64 // number of the first version that shows it
+}
+
+// nextBase returns the base that drops.json names: old if that is the same file, and nil if there is none.
+func nextBase(old *base, fsys disk.FS, dir string, named *metafile.Base, born int64) *base {
+	switch {
+	case named == nil:
+		return nil
+	case old != nil && old.Horizon == named.Horizon && old.Checksum == named.Checksum:
+		return old
+	}
+	return &base{Base: *named, born: born, file: basefile.NewFile(fsys, filepath.Join(dir, baseName(named)))}
+}
+
+func baseName(named *metafile.Base) string { return basefile.Name(named.Horizon, named.Checksum) }
+
+// covers reports whether seq is in the compacted range. b may be nil.
+func (b *base) covers(seq uint64) bool { return b != nil && b.From <= seq && seq < b.Horizon }
+
+// unchecked returns the base with a file whose blocks are verified again. b may be nil.
+func (b *base) unchecked() *base {
+	if b == nil {
+		return nil
+	}
+	return &base{Base: b.Base, file: b.file.Unchecked()}
+}
+
+// acquire maps the file and confirms that it is the named one. Release b.file unless there is an error.
+func (b *base) acquire(id [16]byte) (*basefile.Image, error) {
+	image, err := b.file.Acquire()
+	if err == nil && (image.ID != id || image.Checksum != b.Checksum || image.From != b.From ||
+		image.Horizon != b.Horizon || image.Purge != b.Purge) {
+		b.file.Release()
+		err = &CorruptError{Path: b.file.Path(), Offset: -1, From: b.From, To: b.Horizon,
+			Detail: "not the base file that " + metafile.DropsFile + " names"}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = &CorruptError{Path: b.file.Path(), Offset: -1, From: b.From, To: b.Horizon,
+			Detail: "the base file is missing; see verify and repair", Err: errBaseMissing}
+	}
+	return image, err
+}
+
+var errBaseMissing = errors.New("no such file")
+
+// switchBaseLocked makes the base in s.drops the one that new versions show, and returns what that retires.
+func (s *Stream) switchBaseLocked() []obsolete {
+	old := s.compactor.base
+	s.compactor.base = nextBase(old, s.fsys, s.dir, s.drops.Base, s.versions.next())
+	if old == nil || old == s.compactor.base {
+		return nil
+	}
+	return []obsolete{{born: old.born, free: func() { s.obsoleteFiles.add(old.file) }}}
+}
+
+// switchBase sets the base of the Reader's next version, and returns what that retires.
+func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
+	var old *base
+	if v := r.versions.present.Load(); v != nil {
+		old = v.base
+	}
+	if next.base = nextBase(old, r.fsys, r.dir, named, 0); old == nil || old == next.base {
+		return nil
+	}
+	return []obsolete{{free: func() { old.file.Evict() }}}
+}
+
+// listBases prepares a writer's recovery: the named base must be intact, and the others are leftovers.
+func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
+	if !d.alone || d.info.Compaction.IsZero() {
+		return nil
+	}
+	named := nextBase(nil, fsys, d.info.Dir, d.drops.Base, 0)
+	for _, e := range entries {
+		if e.Regular && basefile.IsName(e.Name) && (named == nil || e.Name != baseName(&named.Base)) {
+			d.obsolete = append(d.obsolete, e.Name)
+		}
+	}
+	if named == nil {
+		return nil
+	}
+	defer named.file.Evict()
+	if _, err := named.acquire(d.info.ID); err != nil {
+		return err
+	}
+	named.file.Release()
+	return nil
+}
+
+// replacedBase reports whether the stream's drops.json names another base file than that at path.
+func (g *gapLookup) replacedBase(path string) bool {
+	drops, err := readDrops(g.fsys, g.dir, g.id)
+	return err == nil && drops.Base != nil && baseName(drops.Base) != filepath.Base(path)
+}
+
+// pinnedFiles are the mappings that a snapshot of a compacted stream holds until it is closed.
+type pinnedFiles struct {
+	mu       sync.Mutex
+	image    *basefile.Image
+	segments []*segment.File
+}
+
+// baseImage maps the snapshot's base file, which must exist.
+func (snap *Snapshot) baseImage() (*basefile.Image, error) {
+	p, b := &snap.pinned, snap.v.base
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if snap.closed.Load() {
+		return nil, ErrClosed
+	}
+	if p.image != nil {
+		return p.image, nil
+	}
+	image, err := b.acquire(snap.gone.id)
+	if errors.Is(err, errBaseMissing) {
+		if changed := snap.gone.changed(); changed != nil {
+			return nil, changed
+		}
+		if snap.gone.replacedBase(b.file.Path()) {
+			return nil, &DroppedError{From: Seq(b.From), To: Seq(b.Horizon), Reason: metafile.ReasonCompacted}
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if image.Tag != snap.s.Tag(snap.gone.id) || image.Width != snap.s.Width() {
+		b.file.Release()
+		return nil, &CorruptError{Path: b.file.Path(), Offset: -1, Field: "tag", Detail: "of another schema"}
+	}
+	p.image = image
+	return image, nil
+}
+
+// unpin releases what a closed snapshot has pinned.
+func (snap *Snapshot) unpin() {
+	p := &snap.pinned
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.image != nil {
+		snap.v.base.file.Release()
+	}
+	for _, f := range p.segments {
+		f.Release()
+	}
+	p.image, p.segments = nil, nil
+}
+
+// pinsMax bounds the segments that a Reader's snapshot maps in advance.
+const pinsMax = 1024
+
+// pin maps the files that the next pass of another process would unlink. It reports false if a pass has
+// already done so. Other errors are left to the reads that they concern.
+func (snap *Snapshot) pin() bool {
+	if snap.v.base != nil {
+		if _, err := snap.baseImage(); errors.Is(err, ErrDropped) {
+			return false
+		}
+	}
+	for _, f := range snap.v.files[:min(len(snap.v.files), pinsMax)] {
+		_, err := f.Acquire()
+		if err == nil {
+			snap.pinned.segments = append(snap.pinned.segments, f.File)
+		} else if errors.Is(snap.gone.of(f.Header()), ErrDropped) {
+			return false
+		}
+	}
+	return true
+}
+
+// pinnedSnapshot is Snapshot for a compacted stream. Under mu.
+func (r *Reader) pinnedSnapshot() (*Snapshot, error) {
+	for tries := 1; ; tries++ {
+		snap := r.newSnapshot()
+		if snap.pin() || tries == scansMax {
+			return snap, nil
+		}
+		if err := errors.Join(snap.Close(), r.rescan()); err != nil {
+			return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
+		}
+	}
+}

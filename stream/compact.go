@@ -1,0 +1,208 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/metafile"
+)
+
+// EventCompacted reports a pass that replaced the records [From, To) by a base file of Bytes bytes.
+// With Err, a background pass failed and will be retried.
+const EventCompacted EventKind = "compacted"
+
+// A CompactReport describes what Compact did, and the base file afterwards.
+type CompactReport struct {
+	Passes   int    `json:"passes"`   // 0 if there was nothing to do
+	Segments int    `json:"segments"` // merged into the base
+	Removed  uint64 `json:"removed"`  // superseded records and expired tombstones
+	Base     Base   `json:"base"`
+	// HeldBy names the consumer whose hold kept segments from being compacted, if there is one.
+	HeldBy string `json:"held_by,omitempty"`
+}
+
+// A compactor is a Stream's state of compaction.
+type compactor struct {
+	passes sync.Mutex    // one at a time; taken before obsoleteFiles.using
+	sealed chan struct{} // holds one: a segment was sealed
+	base   *base         // under Stream.mu; nil before the first pass
+}
+
+// A passPlan is what one pass is to do.
+type passPlan struct {
+	horizon uint64
+	expired uint64 // tombstones below are omitted
+	exact   bool   // the horizon must not be lowered to save memory
+}
+
+// Compact merges the sealed segments into the base file, which keeps the newest record of each key and omits
+// expired tombstones. It leaves the newest sealed segment and whatever a consumer holds. Appends continue,
+// and open snapshots keep their records. If there is nothing to do, no file changes.
+// Errors: ErrNotCompacted, ErrReplicated, ErrCorrupt, and ErrDropped if records were lost.
+func (s *Stream) Compact(ctx context.Context) (CompactReport, error) {
+	if s.Info().Compaction.IsZero() {
+		return CompactReport{}, fmt.Errorf("%w: %s", ErrNotCompacted, s.dir)
+	}
+	if s.replica {
+		return CompactReport{}, ErrReplicated
+	}
+	if err := s.awaitSealer(); err != nil {
+		return CompactReport{}, err
+	}
+	report, err := s.compact(ctx, false)
+	if err != nil {
+		err = fmt.Errorf("ledger: compact %s: %w", s.dir, err)
+	}
+	return report, err
+}
+
+// compact runs passes until the segments that are eligible now are merged.
+func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactReport, err error) {
+	s.compactor.passes.Lock()
+	defer s.compactor.passes.Unlock()
+	for end := s.published.Load(); ; report.Passes++ {
+		limit, holder, err := s.heldFrom()
+		if err != nil {
+			return report, err
+		}
+		next, err := s.planPass(min(limit, end), s.now())
+		if err != nil {
+			return report, err
+		}
+		if report.Base = next.old; next.limited && limit < end {
+			report.HeldBy = holder
+		}
+		if !next.useful || onlyIfDue && !next.due || report.Passes > 0 && next.horizon == uint64(next.old.Horizon) {
+			return report, next.blocked
+		}
+		header, err := s.buildBase(ctx, next.passPlan)
+		if err != nil {
+			return report, err
+		}
+		segments, err := s.commitBase(header, s.now().UTC())
+		if err != nil {
+			return report, err
+		}
+		report.Segments += segments
+		report.Removed += baseOf(header).Removed() - next.old.Removed()
+	}
+}
+
+// heldFrom returns the first sequence number that a consumer holds, and its name.
+func (s *Stream) heldFrom() (from uint64, name string, err error) {
+	list, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	from, name, ok := held(list)
+	if !ok {
+		from = seqEnd
+	}
+	return from, name, err
+}
+
+// A nextPass is the largest pass that is possible now.
+type nextPass struct {
+	passPlan
+	old     Base
+	ends    []uint64 // of the segments to merge
+	useful  bool     // it would change the base
+	due     bool     // it is worth its cost
+	limited bool     // by the caller
+	blocked error    // the gap at which it stops
+}
+
+// planPass plans a pass whose horizon is at most limit.
+func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error) {
+	s.mu.Lock()
+	err, named, lifetime := s.usable(), s.drops.Base, s.info.Compaction.TombstoneLifetime
+	s.mu.Unlock()
+	if err != nil {
+		return next, err
+	}
+	snap, err := s.Snapshot()
+	if err != nil {
+		return next, err
+	}
+	defer func() { err = errors.Join(err, snap.Close()) }()
+	next.horizon = snap.compactsFrom()
+	expires := false
+	if snap.v.base != nil {
+		image, err := snap.baseImage()
+		if err != nil {
+			return next, err
+		}
+		next.old, next.expired = baseOf(image.Header), named.Expired(now, lifetime)
+		expires = image.OldestTombstone < next.expired
+	}
+	bytes := int64(0)
+	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
+		if f.first != next.horizon {
+			next.blocked = fmt.Errorf("a pass cannot cross missing records, which may have superseded others: %w",
+				snap.missing(next.horizon, f.first))
+			break
+		}
+		if next.limited = f.end > limit; next.limited {
+			break
+		}
+		next.horizon, next.ends, bytes = f.end, append(next.ends, f.end), bytes+f.Size()
+	}
+	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes || expires && bytes == 0
+	return next, nil
+}
+
+// compactsFrom returns the sequence number of the first record that no pass has reached.
+func (snap *Snapshot) compactsFrom() uint64 {
+	if snap.v.base != nil {
+		return snap.v.base.Horizon
+	}
+	if drops := snap.v.drops; len(drops) > 0 && drops[0].Reason == metafile.ReasonBefore {
+		return drops[0].To
+	}
+	return 0
+}
+
+func baseOf(h basefile.Header) Base {
+	return Base{From: Seq(h.From), Horizon: Seq(h.Horizon), Purge: Seq(h.Purge), Records: h.Count, Bytes: h.Size()}
+}
+
+// noteSealed wakes the background compaction. It does not block.
+func (c *compactor) noteSealed() {
+	select {
+	case c.sealed <- struct{}{}:
+	default:
+	}
+}
+
+// compactInBackground runs the passes that are due until the stream is closed. It returns only when no pass
+// is running, so that Close keeps the directory locked until then.
+func (s *Stream) compactInBackground() {
+	settings := s.Info().Compaction
+	if settings.IsZero() {
+		return
+	}
+	defer func() {
+		<-s.ticks.stop
+		s.compactor.passes.Lock()
+		defer s.compactor.passes.Unlock()
+	}()
+	wait, sealed := retainInterval, s.compactor.sealed
+	for !settings.Manual && !s.replica {
+		select {
+		case <-s.ticks.stop:
+			return
+		case <-sealed:
+		case <-time.After(wait): // tombstones expire and holds end without a seal
+		}
+		wait, sealed = retainInterval, s.compactor.sealed
+		_, err := s.compact(context.Background(), true)
+		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
+			return
+		}
+		if err != nil {
+			s.emit(Event{Kind: EventCompacted, Err: fmt.Errorf("compaction failed and will be retried: %w", err)})
+			wait, sealed = retainRetry, nil
+		}
+	}
+}

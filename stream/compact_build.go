@@ -1,0 +1,194 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/compaction"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// passRows is how many records a pass reads at a time.
+const passRows = 512
+
+// A baseBuilder feeds one pass from a snapshot.
+type baseBuilder struct {
+	ctx  context.Context
+	stop <-chan struct{} // closed by Stream.Close
+	snap *Snapshot
+	pass *compaction.Pass
+	rows []byte
+}
+
+// buildBase writes a base file and makes it durable. It is not part of the stream until commitBase. The
+// caller holds compactor.passes.
+func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Header, err error) {
+	rule, err := s.Info().compactionRule()
+	if err != nil {
+		return h, err
+	}
+	if s.durableNow.Load() <= plan.horizon { // the record at the horizon must survive a power loss, too
+		if err := s.Sync(); err != nil {
+			return h, err
+		}
+	}
+	snap, err := s.Snapshot()
+	if err != nil {
+		return h, err
+	}
+	defer func() { err = errors.Join(err, snap.Close()) }()
+	first := snap.compactsFrom()
+	b := &baseBuilder{ctx: ctx, stop: s.ticks.stop, snap: snap, pass: compaction.NewPass(rule, snap.s, first)}
+	horizon, err := b.index(first, plan)
+	if err != nil {
+		return h, err
+	}
+	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
+	if old := snap.v.base; old != nil {
+		h.From, h.Purge = old.From, old.Purge
+	}
+	temp := basefile.Name(horizon, 0) + disk.TempSuffix
+	if _, err := streamdir.Vacate(s.fsys, s.dir, temp, streamdir.Regular); err != nil {
+		return h, err
+	}
+	err = disk.Make(s.fsys, filepath.Join(s.dir, temp), true, func(f disk.File) (err error) {
+		h, err = b.write(basefile.NewWriter(f, h), first, plan.expired)
+		return err
+	})
+	if err != nil {
+		return h, err
+	}
+	return h, s.placeBase(temp, h.Name())
+}
+
+// placeBase gives a synced base file its name, durably.
+func (s *Stream) placeBase(temp, name string) error {
+	_, err := streamdir.Vacate(s.fsys, s.dir, name, streamdir.Regular)
+	if err == nil {
+		err = s.fsys.Rename(filepath.Join(s.dir, temp), filepath.Join(s.dir, name))
+	}
+	if err != nil {
+		return errors.Join(err, s.fsys.Remove(filepath.Join(s.dir, temp)))
+	}
+	if err = disk.SyncNames(s.fsys, s.dir); err != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.poison(err)
+		return s.fail
+	}
+	return nil
+}
+
+func (b *baseBuilder) interrupted() error {
+	select {
+	case <-b.stop:
+		return ErrClosed
+	default:
+		return b.ctx.Err()
+	}
+}
+
+// index reads the keys of the new segments, and returns the horizon up to which they fit in memory.
+func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ error) {
+	horizon = first
+	for p, err := range b.snap.Parts(Seq(first), Seq(plan.horizon)) {
+		if err != nil {
+			return 0, err
+		}
+		if !p.complete() {
+			break
+		}
+		if !plan.exact && !b.pass.Fits(p.Len()) {
+			return horizon, nil
+		}
+		err := b.read(p, func(seq uint64) uint64 { return seq }, func(rows []byte) error {
+			b.pass.Index(rows)
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+		horizon = uint64(p.End)
+	}
+	if horizon != plan.horizon {
+		return 0, fmt.Errorf("%w: no sealed segment ends at %d", ErrRange, plan.horizon)
+	}
+	return horizon, nil
+}
+
+// read passes the rows of a part to take, in pieces. next returns where a piece should start.
+func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows []byte) error) error {
+	g, err := p.Acquire()
+	if err != nil {
+		return err
+	}
+	defer p.Release()
+	for seq := next(uint64(p.First)); seq < uint64(p.End); {
+		lo := int(seq - uint64(p.First))
+		hi := min(lo+passRows, g.Len())
+		if b.rows, err = g.Rows(b.rows[:0], lo, hi); err != nil {
+			return err
+		}
+		if err := errors.Join(b.interrupted(), take(b.rows)); err != nil {
+			return err
+		}
+		seq = next(uint64(p.First) + uint64(hi))
+	}
+	return nil
+}
+
+// write streams the old base and the new segments through the pass.
+func (b *baseBuilder) write(out *basefile.Writer, first, expired uint64) (basefile.Header, error) {
+	b.pass.Start(out, expired)
+	for rows, err := range b.snap.BaseRows(0, Seq(first)) {
+		if err == nil {
+			err = errors.Join(b.interrupted(), b.pass.KeepOld(rows))
+		}
+		if err != nil {
+			return basefile.Header{}, err
+		}
+	}
+	for p, err := range b.snap.Parts(Seq(first), Seq(out.Header.Horizon)) {
+		if err == nil {
+			err = b.read(p, b.pass.NextSurvivor, b.pass.KeepNew)
+		}
+		if err != nil {
+			return basefile.Header{}, err
+		}
+	}
+	return out.Finish()
+}
+
+// commitBase names a built base file in drops.json, and retires the files that it replaces. It returns the
+// number of segments among them. The caller holds compactor.passes.
+func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ error) {
+	s.obsoleteFiles.using.Lock()
+	defer s.obsoleteFiles.using.Unlock()
+	s.mu.Lock()
+	err, drops, lifetime := s.usable(), s.drops, s.info.Compaction.TombstoneLifetime
+	s.mu.Unlock()
+	gone := make(map[uint64]bool)
+	for _, f := range s.versions.files() {
+		if f.end <= h.Horizon {
+			gone[f.first] = true
+		}
+	}
+	if err == nil {
+		named := metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}
+		err = s.replaceDrops(drops.WithBase(named, at, lifetime), gone)
+	}
+	if err != nil {
+		if !errors.Is(err, ErrPoisoned) { // otherwise drops.json may name it
+			err = errors.Join(err, s.fsys.Remove(filepath.Join(s.dir, h.Name())))
+		}
+		return 0, err
+	}
+	s.emit(Event{Kind: EventCompacted, From: Seq(h.From), To: Seq(h.Horizon), Bytes: h.Size()})
+	return len(gone), s.deleteObsolete()
+}
