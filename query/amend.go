@@ -252,6 +252,10 @@ func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
 		return nil
 	}
 	for i, v := range a.q.snapshots() {
+		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
+			return fmt.Errorf("%w: record %d amends trade %d, which compaction may have removed",
+				ErrOpeningAmended, m.Seq, m.Trade)
+		}
 		for _, err := range v.Parts(0, a.opening.end(i)) {
 			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
 				return fmt.Errorf("%w: record %d amends trade %d, which may be among the missing records [%d, %d)",

@@ -178,6 +178,7 @@ func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*r
 		b := &rightBatch{keys: make([][]uint64, len(j.keys)), values: make([][]int64, j.values())}
 		var failure error
 		right := j.right
+		right.joined = true
 		right.missing = func(d *stream.DroppedError) { failure = cmp.Or(failure, j.gap(*d)) }
 		for rows, err := range right.Rows(ctx, j.fields...) {
 			if failure == nil && err != nil {

@@ -32,6 +32,9 @@ func watchDrops(q *Query, routed bool) *droppedRanges {
 				r.add(i, &d)
 			}
 		}
+		if d, ok := source.v.Compacted(); ok {
+			r.add(i, &d)
+		}
 	}
 	report := q.missing
 	q.missing = func(d *stream.DroppedError) {

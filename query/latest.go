@@ -33,6 +33,9 @@ type LatestOptions struct {
 //
 // A dropped range may hide a key or its newest record. It is ErrIncomplete unless OnMissing is set
 // or the filter on seq excludes it. If the filter lists the keys, the scan stops once it has them all.
+//
+// On a compacted stream the result is complete if Keys is the compaction key, the filter uses only those
+// fields, and the order is by sequence number. Any other search treats the compacted range as dropped.
 func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, error) {
 	if q.err != nil {
 		return nil, q.err
@@ -115,6 +118,7 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 	if s.p.where == never {
 		return 0, nil // no record was considered, so a reader must not skip any
 	}
+	q.newest = l.unaffected(s)
 	readable, err := q.readableParts(from, to)
 	possible := l.possibleKeys(s)
 	if err != nil || l.table.Len() == possible {
@@ -127,13 +131,19 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 		}
 		return err == nil && l.table.Len() != possible
 	})
-	return stream.Seq(to), errors.Join(failed, err)
+	if err = errors.Join(failed, err); err == nil && q.newest && l.table.Len() != possible {
+		err = l.scanBase(ctx, s, from, snapshot)
+	}
+	return stream.Seq(to), err
 }
 
 // readableParts reports all dropped ranges within [from, to), and returns the other parts.
 func (q *Query) readableParts(from, to uint64) (readable []part, err error) {
 	if err := q.begin(from, to); err != nil {
 		return nil, err
+	}
+	if q.newest { // scanBase reads the rest
+		from = max(from, uint64(q.v.Horizon()))
 	}
 	for _, pt := range parts(nil, q.v, max(from, uint64(q.v.Oldest())), to) {
 		if d, ok := errors.AsType[*stream.DroppedError](pt.err); !ok {

@@ -171,6 +171,9 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 	if f.rows, err = budget.Grow(mem, f.rows, len(seqs)*f.q.s.Width()); err != nil || len(seqs) == 0 {
 		return err
 	}
+	if seqs, err = f.base(ctx, seqs); err != nil || len(seqs) == 0 {
+		return err
+	}
 	between := func(from, to stream.Seq) []uint64 {
 		i, _ := slices.BinarySearch(seqs, uint64(from))
 		j, _ := slices.BinarySearch(seqs, uint64(to))

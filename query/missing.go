@@ -14,7 +14,8 @@ var ErrIncomplete = errors.New("query: records are missing")
 // Complete makes it an error, ErrIncomplete, if any record that the condition on
 // seq allows was dropped, from the stream's very first one on. Use it where an
 // answer about a part of the records would be a wrong one: totals of an account,
-// say. Positions, Lifecycle and the order book are always complete.
+// say. Records that compaction removed count as dropped. Positions, Lifecycle and the
+// order book are always complete.
 func (q *Query) Complete() *Query {
 	q.whole = true
 	return q
@@ -41,6 +42,11 @@ func (q *Query) withHistory() *Query {
 // begin is called before anything is read: what needs all history needs the
 // records before the snapshot's first one, too.
 func (q *Query) begin(from, to uint64) error {
+	if (q.whole || q.history || q.joined) && !q.newest {
+		if err := q.missCompacted(from, to); err != nil {
+			return err
+		}
+	}
 	if !q.whole && !q.history {
 		return nil
 	}

@@ -37,6 +37,8 @@ type Query struct {
 	whole    bool // Complete
 	history  bool // the answer depends on all records from the first one on
 	missing  func(*stream.DroppedError)
+	joined   bool // it is the right side of a join, whose matches compaction may have removed
+	newest   bool // it needs only records that compaction keeps
 	err      error
 
 	budget    *Budget

@@ -161,7 +161,7 @@ func useCheckpoints(x *execution, o *query.BookOptions) {
 	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
 		return
 	}
-	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped())
+	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon())
 	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {
