@@ -45,7 +45,7 @@ func (b *backend) legacyManage(ctx context.Context, change wire.Change) error {
 
 func (b *backend) legacyCreate(ctx context.Context, name string, c store.Config) error {
 	if c.Partitions != 0 || c.AppendTime || c.SyncEvery != 0 || c.Backlog != (stream.Backlog{}) ||
-		c.Journals != 0 && c.Journals != stream.JournalsMin ||
+		!c.Compaction.IsZero() || c.Journals != 0 && c.Journals != stream.JournalsMin ||
 		c.Durability != stream.Commit && c.Durability != stream.Replicated {
 		return fmt.Errorf("%w: settings other than capacity, layout, retention and the first sequence number are %w",
 			stream.ErrOption, errLegacy)

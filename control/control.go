@@ -14,6 +14,7 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -49,7 +50,7 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, seal, retain, alter or stats
+	Do      string           `json:"do"` // hello, seal, retain, compact, alter or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
@@ -65,6 +66,8 @@ type answer struct {
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
+
+	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
 
 // carryOut does what a request asks for. It is the only place that does, whoever asks.
@@ -77,6 +80,8 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.From, a.To, err = seal(s)
 	case r.Do == "retain":
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
+	case r.Do == "compact":
+		a.Compacted, err = s.Compact(context.Background())
 	case r.Do == "alter":
 		var info stream.Info
 		info, err = s.Alter(r.Change)

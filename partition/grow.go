@@ -43,6 +43,9 @@ func grow(dir string, n int) error {
 	if err != nil {
 		return err
 	}
+	if !t.info.Compaction.IsZero() {
+		return ErrGrowCompacted
+	}
 	if t.info.Durability == stream.Replicated {
 		return fmt.Errorf("%w; run ledgerctl alter ledger://HOST:PORT/NAME --partitions %d", stream.ErrReplicated, n)
 	}

@@ -10,6 +10,7 @@
 package partition
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -105,6 +106,9 @@ func Create(dir string, o Options) (*Stream, error) {
 	_, _ = rand.Read(id[:]) // never fails
 	set := settings{ID: metafile.FormatID(id), Partitions: o.Partitions, Key: o.Key}
 	if _, err := set.keyOf(o.Schema, o.KeyFunc); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(o.Compaction.Validate(o.Schema, o.Retention), CheckCompaction(o.Compaction, o.Key)); err != nil {
 		return nil, err
 	}
 	if err := makeDir(dir); err != nil {

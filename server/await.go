@@ -53,7 +53,7 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		tail = h.pinned().Tail(ctx, published) // is woken by the append
 	}
 	for _, err := range tail {
-		if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrRewound) {
+		if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrRewound) || errors.Is(err, stream.ErrCompacted) {
 			return nil // whoever reads on finds out
 		}
 		if err != nil && ctx.Err() != nil {

@@ -121,6 +121,8 @@ func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
 		return single(s.Seal(ctx))
 	case wirecall.OpRetain:
 		return single(s.Retain(ctx, x.Policy, x.DryRun))
+	case wirecall.OpCompact:
+		return single(s.Compact(ctx))
 	case wirecall.OpAlter:
 		return s.Alter(ctx, x.Change)
 	case wirecall.OpVerify:

@@ -197,6 +197,9 @@ func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost i
 	if next >= to {
 		return nil, m, nil
 	}
+	if err := compactedFrom(n, next); err != nil {
+		return nil, m, err
+	}
 	to = min(to, next+stream.Seq(atMost))
 	for b, err := range n.Range(next, to) {
 		if err == nil {

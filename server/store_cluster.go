@@ -36,7 +36,11 @@ func refuseInCluster(c store.Config) error {
 
 func createReplicated(ctx context.Context, node *cluster.Node, name string, c store.Config) error {
 	err := refuseInCluster(c)
-	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq}
+	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq,
+		Compaction: c.Compaction}
+	if err == nil {
+		err = c.Compaction.Validate(c.Schema, c.Retention)
+	}
 	if err == nil && c.Partitions == 0 {
 		err = node.Create(ctx, name, o)
 	} else if err == nil {

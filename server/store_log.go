@@ -142,6 +142,7 @@ func (l *log) Verify(ctx context.Context, progress func(done, total int64)) (*ve
 type maintainer interface {
 	Seal() (from, to stream.Seq, err error)
 	Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error)
+	Compact(ctx context.Context) (stream.CompactReport, error)
 	Alter(c stream.Change) (stream.Info, error)
 }
 

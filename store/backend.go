@@ -77,6 +77,7 @@ type Log interface {
 	Consumer(name string) Consumer
 	Seal(ctx context.Context) (from, to stream.Seq, err error)
 	Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error)
+	Compact(ctx context.Context) (stream.CompactReport, error)
 	Alter(ctx context.Context, c stream.Change) (Config, error)
 	Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error)
 }

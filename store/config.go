@@ -25,6 +25,8 @@ type Config struct {
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
 	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
 
+	Compaction stream.Compaction `json:"compaction,omitzero"`
+
 	Partitions int    `json:"partitions,omitempty"` // 0 for a plain stream
 	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
 }
@@ -34,6 +36,7 @@ func ConfigOf(i stream.Info) Config {
 	return Config{
 		Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
 		Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime, Tier: i.Tier,
+		Compaction: i.Compaction,
 	}
 }
 
@@ -42,7 +45,7 @@ func (c Config) StreamOptions() stream.Options {
 	return stream.Options{
 		Schema: c.Schema, Capacity: c.Capacity, Durability: c.Durability, Layout: c.Layout, SyncEvery: c.SyncEvery,
 		Retention: c.Retention, Backlog: c.Backlog, Journals: c.Journals, AppendTime: c.AppendTime,
-		FirstSeq: c.FirstSeq,
+		FirstSeq: c.FirstSeq, Compaction: c.Compaction,
 	}
 }
 

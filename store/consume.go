@@ -31,6 +31,8 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 		switch {
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, err
+		case start == Start{} && records.Cursor[0].inBase():
+			return records.Cursor[0].Next.Seq, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), nil
 		case records.Cursor != nil:
@@ -125,7 +127,7 @@ func positionOf(ctx context.Context, part *Stream, c Consumer, start *Start) (st
 }
 
 func (c *consumption) run(ctx context.Context, where string, yield func(Records, error) bool) error {
-	r := ScanRequest{Resume: c.committed, Where: where, Follow: true, Checkpoints: true}
+	r := ScanRequest{Resume: slices.Clone(c.committed), Where: where, Follow: true, Checkpoints: true}
 	for records, err := range c.stream.Scan(ctx, r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
 			return err // never commit past corruption
@@ -146,6 +148,8 @@ func (c *consumption) run(ctx context.Context, where string, yield func(Records,
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
 	for i, span := range cursor {
 		switch old := c.committed[i].Next; {
+		case span.inBase() && span.Next.Seq > old.Seq: // a later base may lack tombstones for the records read so far
+			continue
 		case span.Next.Seq > old.Seq:
 			err = c.consumers[i].Commit(ctx, span.Next)
 		case span.Next.Seq < old.Seq: // rewound
@@ -154,7 +158,7 @@ func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
 		if err != nil {
 			return c.stream.inPartition(i, err)
 		}
+		c.committed[i] = span
 	}
-	c.committed = slices.Clone(cursor)
 	return nil
 }

@@ -54,6 +54,8 @@ type Cursor []Span
 type Span struct {
 	Next stream.Position `json:"next"`
 	End  stream.Seq      `json:"end"`
+	// Horizon is 0 unless the stream is compacted. It lets a scan continue in the compacted range.
+	Horizon stream.Seq `json:"horizon,omitzero"`
 }
 
 // Remaining returns how many sequence numbers are left. For a following scan, 0 means caught up.

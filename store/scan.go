@@ -9,6 +9,7 @@ import (
 	"math"
 	"strconv"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -66,6 +67,8 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 //   - *stream.DroppedError, for a gap. A dropped prefix is reported only if From or Resume is in it.
 //   - *stream.RewoundError, if sequence numbers that were passed now belong to other records.
 //   - stream.ErrCorrupt or stream.ErrFault, for a segment that cannot be read.
+//
+// On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	if err := s.usable(ctx); err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
@@ -83,11 +86,18 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 	if _, err := s.single(ctx, "a sequence number"); err != nil {
 		return nil, err
 	}
-	for records, err := range s.Scan(ctx, ScanRequest{From: &seq, To: new(seq + 1)}) {
+	compacted := false
+	for records, err := range s.Scan(ctx, ScanRequest{From: &seq, To: new(seq + 1), Checkpoints: true}) {
 		if err != nil {
 			return nil, err
 		}
-		return records.AppendRows(nil)
+		if records.Len() > 0 {
+			return records.AppendRows(nil)
+		}
+		compacted = records.Cursor[0].Horizon != 0 && records.Cursor[0].End > seq
+	}
+	if compacted {
+		return nil, &stream.DroppedError{From: seq, To: seq + 1, Reason: metafile.ReasonCompacted}
 	}
 	end, err := s.Locate(ctx, Start{End: true})
 	return nil, cmp.Or(err, fmt.Errorf("%w: record %d: the next one is %d", stream.ErrNotFound, seq, end))

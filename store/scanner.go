@@ -150,7 +150,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	r := s.request
 	if s.cursor = slices.Clone(r.Resume); len(s.cursor) == 0 {
 		for i, snap := range v.Snapshots {
-			s.cursor = append(s.cursor, Span{snap.Position(v.Start(i)), snap.End()})
+			s.cursor = append(s.cursor, Span{Next: snap.Position(v.Start(i)), End: snap.End()})
 		}
 	}
 	if r.From != nil || r.To != nil {
@@ -194,10 +194,13 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 			return errLagging
 		}
 		if span.Next, span.End = now, min(span.End, snap.End()); ok {
-			span.Next.Seq = rewound.To
+			span.Next.Seq, span.Horizon = rewound.To, 0
 			if err := s.emit(Records{}, rewound); err != nil {
 				return err
 			}
+		}
+		if err := s.followCompaction(span, snap); err != nil {
+			return err
 		}
 	}
 	return nil

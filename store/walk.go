@@ -114,6 +114,9 @@ func (w *walker) send(p piece) error {
 
 // missing joins adjacent gaps: retention that overtakes a scan drops one segment after another.
 func (w *walker) missing(d *stream.DroppedError) error {
+	if err := errOvertaken(d); err != nil {
+		return err
+	}
 	if g := w.gap; g != nil && g.Reason == d.Reason && (g.To == d.From || d.To == g.From) {
 		g.From, g.To = min(g.From, d.From), max(g.To, d.To)
 		return nil

@@ -28,6 +28,11 @@ type Copy struct {
 	writer segment.Writer
 	rows   []byte // not yet in a segment
 	reader *stream.Reader
+
+	step    []byte // the rows of one step
+	next    uint64 // the sequence number after the last record or gap
+	reached uint64 // by the scan
+	sparse  *sparse
 }
 
 // New starts a copy of the records from a sequence number on. The caller removes it.
@@ -37,7 +42,7 @@ func New(id [16]byte, s *schema.Schema, from stream.Seq) (*Copy, error) {
 		return nil, err
 	}
 	c := &Copy{dir: dir, meta: segment.Meta{ID: id, Capacity: uint32(segmentBytes / s.Width()), Schema: s},
-		drops: metafile.Drops{ID: metafile.FormatID(id)}}
+		drops: metafile.Drops{ID: metafile.FormatID(id)}, next: uint64(from)}
 	c.drop(0, from, metafile.ReasonBefore)
 	return c, nil
 }
@@ -49,13 +54,20 @@ func (c *Copy) Add(step store.Records, problem error) (err error) {
 		c.drops.Lineages = []metafile.Lineage{{ID: step.Cursor[0].Next.Lineage, From: uint64(step.Cursor[0].End)}}
 	}
 	if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
+		err := errors.Join(c.skipTo(uint64(gap.From)), c.finishBase())
 		c.drop(gap.From, gap.To, gap.Reason)
-		return c.seal(len(c.rows))
+		c.next = max(c.next, uint64(gap.To))
+		return errors.Join(err, c.seal(len(c.rows)))
 	} else if problem != nil {
 		return problem
 	}
 	c.Records += int64(step.Len())
-	c.rows, err = step.AppendRows(c.rows)
+	if len(step.Cursor) == 1 && step.Cursor[0].Horizon != 0 {
+		c.reached = uint64(min(step.Cursor[0].Next.Seq, step.Cursor[0].End))
+	}
+	if c.step, err = step.AppendRows(c.step[:0]); err == nil {
+		err = c.addRows(c.step)
+	}
 	for full := int(c.meta.Capacity) * c.meta.Schema.Width(); err == nil && len(c.rows) >= full; {
 		err = c.seal(full)
 	}
@@ -93,7 +105,8 @@ func (c *Copy) write(name string, encode func() ([]byte, error)) error {
 func (c *Copy) Snapshot() (*stream.Snapshot, error) {
 	settings := metafile.Stream{ID: c.drops.ID, Schema: c.meta.Schema, Capacity: int(c.meta.Capacity),
 		Durability: stream.Os.String(), Layout: segment.Columns.String(), CreatedAt: time.Now().UTC()}
-	err := errors.Join(c.seal(len(c.rows)),
+	err := errors.Join(c.skipTo(c.reached), c.finishBase(), c.seal(len(c.rows)))
+	err = errors.Join(err,
 		c.write(metafile.StreamFile, settings.Encode), c.write(metafile.DropsFile, c.drops.Encode))
 	if c.rows, c.writer = nil, (segment.Writer{}); err == nil {
 		c.reader, err = stream.OpenReader(c.dir)
@@ -109,5 +122,5 @@ func (c *Copy) Remove() (err error) {
 	if c.reader != nil {
 		err = c.reader.Close()
 	}
-	return errors.Join(err, os.RemoveAll(c.dir))
+	return errors.Join(err, c.finishBase(), os.RemoveAll(c.dir))
 }

@@ -31,6 +31,8 @@ var sentinels = map[string]error{
 	"range":           stream.ErrRange,
 	"not_found":       stream.ErrNotFound,
 	"corrupt":         stream.ErrCorrupt,
+	"compacted":       stream.ErrCompacted,
+	"not_compacted":   stream.ErrNotCompacted,
 	"tiered":          stream.ErrTiered,
 	"replicated":      stream.ErrReplicated,
 	"schema_mismatch": stream.ErrSchemaMismatch,

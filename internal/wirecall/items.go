@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -30,6 +31,8 @@ const (
 const (
 	itemHeader = 5  // kind and length
 	spanBytes  = 40 // ID, lineage, next and end
+	// withHorizons, in a step's number of spans, means that each span is followed by its horizon.
+	withHorizons = 1 << 31
 	// itemMax bounds what a client buffers for one item.
 	itemMax = 1 << 30
 )
@@ -119,10 +122,17 @@ func (i Item) Row(row *report.Row, columns int) error {
 
 // AppendStep appends a step of a scan. If the records cannot be read, b is unchanged.
 func AppendStep(b []byte, r store.Records) ([]byte, error) {
-	out := le.AppendUint32(le.AppendUint32(begin(b, KindStep), uint32(len(r.Cursor))), uint32(len(r.Partitions)))
+	spans := uint32(len(r.Cursor))
+	if slices.ContainsFunc(r.Cursor, func(s store.Span) bool { return s.Horizon != 0 }) {
+		spans |= withHorizons
+	}
+	out := le.AppendUint32(le.AppendUint32(begin(b, KindStep), spans), uint32(len(r.Partitions)))
 	for _, span := range r.Cursor {
 		out = le.AppendUint64(append(out, span.Next.Stream[:]...), span.Next.Lineage)
 		out = le.AppendUint64(le.AppendUint64(out, uint64(span.Next.Seq)), uint64(span.End))
+		if spans&withHorizons != 0 {
+			out = le.AppendUint64(out, uint64(span.Horizon))
+		}
 	}
 	for _, index := range r.Partitions {
 		out = le.AppendUint16(out, uint16(index))
@@ -140,13 +150,20 @@ func (i Item) Step(s *schema.Schema) (r store.Records, err error) {
 		return r, i.malformed()
 	}
 	spans, indexes, b := uint64(le.Uint32(i.Data)), uint64(le.Uint32(i.Data[4:])), i.Data[8:]
-	if spans == 0 || spans*spanBytes+indexes*2 > uint64(len(b)) {
+	size := uint64(spanBytes)
+	if spans&withHorizons != 0 {
+		spans, size = spans&^withHorizons, spanBytes+8
+	}
+	if spans == 0 || spans*size+indexes*2 > uint64(len(b)) {
 		return r, i.malformed()
 	}
 	cursor := make(store.Cursor, spans)
 	for k := range cursor {
 		next := stream.Position{Stream: [16]byte(b), Lineage: le.Uint64(b[16:]), Seq: stream.Seq(le.Uint64(b[24:]))}
-		cursor[k], b = store.Span{Next: next, End: stream.Seq(le.Uint64(b[32:]))}, b[spanBytes:]
+		if cursor[k] = (store.Span{Next: next, End: stream.Seq(le.Uint64(b[32:]))}); size > spanBytes {
+			cursor[k].Horizon = stream.Seq(le.Uint64(b[spanBytes:]))
+		}
+		b = b[size:]
 	}
 	var partitions []int
 	for range indexes {

@@ -34,6 +34,7 @@ const (
 	OpProducer   = "producer"
 	OpSeal       = "seal"
 	OpRetain     = "retain"
+	OpCompact    = "compact"
 	OpAlter      = "alter"
 	OpVerify     = "verify"
 )

@@ -16,6 +16,7 @@ import (
 
 // A cursor's text has one item per partition, joined by "_". In an event's ID an item is
 // STREAM.LINEAGE.SEQ. For a page of records, .END.HASH follows, where HASH identifies the condition.
+// On a compacted stream an item may end with -HORIZON.
 
 // formatCursor returns the text of a page's cursor, or of an event's ID if hash is nil.
 func formatCursor(cursor store.Cursor, hash *uint32) string {
@@ -23,6 +24,9 @@ func formatCursor(cursor store.Cursor, hash *uint32) string {
 	for i, span := range cursor {
 		if items[i] = fmt.Sprintf("%x.%x.%d", span.Next.Stream, span.Next.Lineage, span.Next.Seq); hash != nil {
 			items[i] += fmt.Sprintf(".%d.%x", span.End, *hash)
+		}
+		if span.Horizon != 0 {
+			items[i] += fmt.Sprintf("-%d", span.Horizon)
 		}
 	}
 	return strings.Join(items, "_")
@@ -32,6 +36,11 @@ func formatCursor(cursor store.Cursor, hash *uint32) string {
 func parseCursor(text string) (cursor store.Cursor, hash *uint32, err error) {
 	bad := badRequest("%.80q is no place in a stream that this API gave", text)
 	for item := range strings.SplitSeq(text, "_") {
+		item, suffix, compacted := strings.Cut(item, "-")
+		horizon, err := strconv.ParseUint(suffix, 10, 64)
+		if compacted && err != nil {
+			return nil, nil, bad
+		}
 		parts := strings.Split(item, ".")
 		id, err := hex.DecodeString(parts[0])
 		if err != nil || len(id) != 16 || len(parts) != 3 && len(parts) != 5 || len(cursor) == partition.Max {
@@ -47,7 +56,7 @@ func parseCursor(text string) (cursor store.Cursor, hash *uint32, err error) {
 			hash = new(uint32(numbers[3]))
 		}
 		next := stream.Position{Stream: [16]byte(id), Lineage: numbers[0], Seq: stream.Seq(numbers[1])}
-		cursor = append(cursor, store.Span{Next: next, End: stream.Seq(numbers[2])})
+		cursor = append(cursor, store.Span{Next: next, End: stream.Seq(numbers[2]), Horizon: stream.Seq(horizon)})
 	}
 	return cursor, hash, nil
 }

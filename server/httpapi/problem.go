@@ -69,6 +69,7 @@ var classes = []struct {
 	{stream.ErrNotFound, http.StatusNotFound, "not_found"},
 	{query.ErrIncomplete, http.StatusGone, "incomplete"},
 	{stream.ErrDropped, http.StatusGone, "dropped"},
+	{stream.ErrCompacted, http.StatusGone, "compacted"},
 	{stream.ErrRewound, http.StatusConflict, "rewound"},
 	{stream.ErrStreamChanged, http.StatusConflict, "stream_changed"},
 	{stream.ErrSeqMismatch, http.StatusPreconditionFailed, "seq_mismatch"},

@@ -32,6 +32,7 @@ type createFlags struct {
 	syncEvery  *flagValue[time.Duration]
 	policy     policyFlags
 	backlog    backlogFlags
+	compaction compactFlags
 	firstSeq   uint64
 	appendTime bool
 	partitions int
@@ -62,6 +63,7 @@ the one of its key's value. DIR names the set, and DIR@0 its first partition.
 
 The rules from --before on are the stream's standing retention policy: it is
 applied by every writer, to whole segments, and never to the one being filled.
+--compact-by keeps the newest record of each key instead: see ledgerctl compact.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster. docs/locations.md
 lists the settings that a cluster refuses.`,
@@ -99,6 +101,7 @@ lists the settings that a cluster refuses.`,
 	flags.StringVar(&f.key, "key", "", "the `field` by whose value they are spread: one value, one order")
 	f.policy.add(cmd)
 	f.backlog.add(cmd)
+	f.compaction.add(cmd)
 	complete(cmd, "shape", shapes.Names()...)
 	_ = cmd.MarkFlagDirname("like") // it is there
 	complete(cmd, "unit", "ns", "us", "ms")
@@ -120,6 +123,10 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	if err != nil {
 		return err
 	}
+	compaction, err := f.compaction.value()
+	if err != nil {
+		return err
+	}
 	if f.capacity < 1 {
 		return usagef("--capacity must be at least 1")
 	}
@@ -133,7 +140,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	c := store.Config{
 		Schema: s, Capacity: f.capacity, Durability: f.durability.v, Layout: f.layout.v, SyncEvery: f.syncEvery.v,
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
-		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key,
+		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
 	if err := db.Create(ctx, name, c); err != nil {
 		return asUsage(err)
@@ -166,6 +173,9 @@ func settings(i store.Config) string {
 	}
 	if !i.Retention.IsZero() {
 		text += ", retention: " + policyText(i.Retention, i.Schema.Unit())
+	}
+	if !i.Compaction.IsZero() {
+		text += ", compacted " + compactionText(i.Compaction)
 	}
 	if i.Journals > stream.JournalsMin {
 		text += fmt.Sprintf(", %d journals", i.Journals)

@@ -151,6 +151,8 @@ func (a *app) hint(err error) string {
 		return "make room and run it again"
 	case errors.Is(err, stream.ErrPoisoned):
 		return "look after the disk, then run it again: what was acknowledged is kept"
+	case errors.Is(err, stream.ErrCompacted):
+		return "discard what was read and start from the beginning; with --to, dump reads the range as it is"
 	case errors.Is(err, stream.ErrDropped):
 		return "ledgerctl stat " + dir + " tells the first record that is there"
 	case errors.Is(err, fs.ErrPermission):

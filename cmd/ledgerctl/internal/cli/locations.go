@@ -36,7 +36,8 @@ const (
 // an entry, a reading command takes streams, and any other takes local paths.
 var argKinds = map[string][]argKind{
 	"create": {streamArg}, "append": {streamArg}, "import": {streamArg, localArg}, "seal": {streamArg},
-	"get": {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
+	"compact": {streamArg},
+	"get":     {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
 	"retain": {streamArg}, "verify": {streamArg},
 
 	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg},

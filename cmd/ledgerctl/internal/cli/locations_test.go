@@ -25,6 +25,7 @@ const (
 // The marks are: / a path, # refused on partitions. The conformance suite has what a cluster refuses.
 var flagClasses = map[string]string{
 	"create": "shape field like/ unit capacity journals durability layout sync-every first-seq append-time " +
+		"compact-by tombstone tombstone-lifetime " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
 		policyFlagNames,

@@ -82,7 +82,7 @@ reconcile exits with 4 if the streams differ.`,
 		[]*cobra.Command{newExport(a), newLs(a), newStat(a), newSegments(a), newConsumers(a)})
 	a.addStaleness(reads...)
 	add(groupRead, append(reads, newInspect(a))...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), newRetain(a), newAlter(a),
+	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), newRetain(a), newCompact(a), newAlter(a),
 		newTier(a), newRm(a), newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
 	root.SetHelpCommand(newHelp())
