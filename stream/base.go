@@ -2,7 +2,6 @@ package stream
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 	"sync"
@@ -10,6 +9,7 @@ import (
 	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -116,6 +116,7 @@ func (g *gapLookup) replacedBase(path string) bool {
 type pinnedFiles struct {
 	mu       sync.Mutex
 	image    *basefile.Image
+	stored   *schema.Schema // of the image's rows
 	segments []*segment.File
 }
 
@@ -142,7 +143,8 @@ func (snap *Snapshot) baseImage() (*basefile.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	if image.Tag != snap.s.Tag(snap.gone.id) || image.Width != snap.s.Width() {
+	if p.stored = snap.Versions().StoredByTag(snap.gone.id, image.Tag); p.stored == nil ||
+		image.Width != p.stored.Width() {
 		b.file.Release()
 		return nil, &CorruptError{Path: b.file.Path(), Offset: -1, Field: "tag", Detail: "of another schema"}
 	}
@@ -186,15 +188,15 @@ func (snap *Snapshot) pin() bool {
 	return true
 }
 
-// pinnedSnapshot is Snapshot for a compacted stream. Under mu.
+// pinnedSnapshot takes a snapshot, and pins its files if the stream is compacted. Under mu.
 func (r *Reader) pinnedSnapshot() (*Snapshot, error) {
 	for tries := 1; ; tries++ {
-		snap := r.newSnapshot()
-		if snap.pin() || tries == scansMax {
-			return snap, nil
+		snap, err := r.versions.snapshotIn(r.view, r.until(), &r.gone, r.o)
+		if err != nil || r.info.Compaction.IsZero() || snap.pin() || tries == scansMax {
+			return snap, err
 		}
 		if err := errors.Join(snap.Close(), r.rescan()); err != nil {
-			return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
+			return nil, err
 		}
 	}
 }

@@ -20,6 +20,8 @@ type Base struct {
 	Purge   Seq    `json:"purge"`
 	Records uint64 `json:"records"` // that remain
 	Bytes   int64  `json:"bytes"`   // of the base file
+	MinTime int64  `json:"min_ts"`  // of the records that remain
+	MaxTime int64  `json:"max_ts"`
 }
 
 // Removed returns the number of records that compaction has removed.
@@ -55,8 +57,12 @@ func (snap *Snapshot) Horizon() Seq {
 // CompactionKey returns the names of the key fields in the snapshot's schema, or nil unless the stream
 // is compacted by key.
 func (snap *Snapshot) CompactionKey() (names []string) {
-	for _, field := range snap.gone.key {
-		names = append(names, snap.s.Field(field).Name)
+	for _, name := range snap.gone.key {
+		if h := snap.v.history; h != nil {
+			field, _ := h.Index(snap.s, name) // a key field cannot be retired
+			name = snap.s.Field(field).Name
+		}
+		names = append(names, name)
 	}
 	return names
 }
@@ -76,10 +82,18 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 // are valid until the next iteration. An error ends the loop.
 func (snap *Snapshot) BaseRows(from, to Seq) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		var rows []byte
+		var rows, converted []byte
 		for block, err := range snap.baseBlocks(uint64(from), min(uint64(to), snap.end)) {
 			if err == nil {
 				rows, err = block.image.AppendRows(rows[:0], block.index, uint64(from), min(uint64(to), snap.end))
+			}
+			var m *schema.Mapping
+			if err == nil {
+				m, err = snap.mapping(snap.pinned.stored)
+			}
+			if m != nil {
+				converted, err = m.Append(converted[:0], rows)
+				rows, converted = converted, rows
 			}
 			if err != nil {
 				yield(nil, err)
@@ -139,7 +153,7 @@ func (snap *Snapshot) baseParts(from, to uint64, yield func(Part, error) bool) b
 	return true
 }
 
-// acquireFromBase copies the part's records.
+// acquireFromBase copies the part's records, in the schema of the base file.
 func (p Part) acquireFromBase() (segment.Segment, error) {
 	image, err := p.n.baseImage()
 	if err != nil {
@@ -149,7 +163,7 @@ func (p Part) acquireFromBase() (segment.Segment, error) {
 	if err != nil {
 		return segment.Segment{}, err
 	}
-	return segment.FromRows(p.n.s, uint64(p.First), rows).Leased(&p.n.lease), nil
+	return segment.FromRows(p.n.pinned.stored, uint64(p.First), rows).Leased(&p.n.lease), nil
 }
 
 // getFromBase is Get in the compacted range.
@@ -162,7 +176,11 @@ func (snap *Snapshot) getFromBase(dst []byte, seq Seq) ([]byte, error) {
 
 // baseTime returns the ts of a part's first record.
 func (p Part) baseTime() (ts int64, ok bool) {
-	row, err := p.n.getFromBase(nil, p.First)
+	g, err := p.acquireFromBase()
+	if err != nil {
+		return 0, false
+	}
+	row, err := g.Record(nil, 0)
 	if err != nil {
 		return 0, false
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/metafile"
 )
 
@@ -30,6 +31,7 @@ type compactor struct {
 	passes sync.Mutex    // one at a time; taken before obsoleteFiles.using
 	sealed chan struct{} // holds one: a segment was sealed
 	base   *base         // under Stream.mu; nil before the first pass
+	staged *stagedBase   // under passes; only a replica has one
 }
 
 // A passPlan is what one pass is to do.
@@ -106,11 +108,11 @@ func (s *Stream) heldFrom() (from uint64, name string, err error) {
 type nextPass struct {
 	passPlan
 	old     Base
-	ends    []uint64 // of the segments to merge
-	useful  bool     // it would change the base
-	due     bool     // it is worth its cost
-	limited bool     // by the caller
-	blocked error    // the gap at which it stops
+	bounded uint64 // a horizon up to which the keys are sure to fit in memory
+	useful  bool   // it would change the base
+	due     bool   // it is worth its cost
+	limited bool   // by the caller
+	blocked error  // the gap at which it stops
 }
 
 // planPass plans a pass whose horizon is at most limit.
@@ -136,7 +138,8 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		next.old, next.expired = baseOf(image.Header), named.Expired(now, lifetime)
 		expires = image.OldestTombstone < next.expired
 	}
-	bytes := int64(0)
+	first, bytes := next.horizon, int64(0)
+	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
 		if f.first != next.horizon {
 			next.blocked = fmt.Errorf("a pass cannot cross missing records, which may have superseded others: %w",
@@ -146,7 +149,10 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		if next.limited = f.end > limit; next.limited {
 			break
 		}
-		next.horizon, next.ends, bytes = f.end, append(next.ends, f.end), bytes+f.Size()
+		if f.first == first || f.end-first <= compaction.KeysMax {
+			next.bounded = f.end
+		}
+		next.horizon, bytes = f.end, bytes+f.Size()
 	}
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes || expires && bytes == 0
 	return next, nil
@@ -164,7 +170,10 @@ func (snap *Snapshot) compactsFrom() uint64 {
 }
 
 func baseOf(h basefile.Header) Base {
-	return Base{From: Seq(h.From), Horizon: Seq(h.Horizon), Purge: Seq(h.Purge), Records: h.Count, Bytes: h.Size()}
+	return Base{
+		From: Seq(h.From), Horizon: Seq(h.Horizon), Purge: Seq(h.Purge), Records: h.Count, Bytes: h.Size(),
+		MinTime: h.MinTime, MaxTime: h.MaxTime,
+	}
 }
 
 // noteSealed wakes the background compaction. It does not block.

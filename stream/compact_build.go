@@ -29,7 +29,9 @@ type baseBuilder struct {
 // buildBase writes a base file and makes it durable. It is not part of the stream until commitBase. The
 // caller holds compactor.passes.
 func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Header, err error) {
-	rule, err := s.Info().compactionRule()
+	info := s.Info()
+	versions := info.Versions()
+	rule, err := info.Compaction.rule(versions)
 	if err != nil {
 		return h, err
 	}
@@ -38,7 +40,8 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 			return h, err
 		}
 	}
-	snap, err := s.Snapshot()
+	version := versions.At(plan.horizon)
+	snap, err := s.SnapshotWith(ReadOptions{Schema: versions.Version(version).Stored})
 	if err != nil {
 		return h, err
 	}
@@ -48,6 +51,10 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	horizon, err := b.index(first, plan)
 	if err != nil {
 		return h, err
+	}
+	if versions.At(horizon) != version { // the horizon was lowered into another version
+		plan.horizon, b.pass = horizon, nil
+		return s.buildBase(ctx, plan)
 	}
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {

@@ -3,6 +3,7 @@ package stream
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"example.com/ledger/internal/compaction"
@@ -73,11 +74,11 @@ func (c Compaction) Validate(s *schema.Schema, keep retention.Policy) error {
 	if _, err := compaction.Parse(s, c.Key, c.Tombstone); err != nil {
 		return fmt.Errorf("%w: %w", ErrOption, err)
 	}
-	return c.excludes(keep, "")
+	return c.CheckSettings(keep, "")
 }
 
-// excludes refuses the settings that cannot be combined with compaction.
-func (c Compaction) excludes(keep retention.Policy, tier string) error {
+// CheckSettings returns an ErrOption if c excludes that retention policy or those tier settings.
+func (c Compaction) CheckSettings(keep retention.Policy, tier string) error {
 	switch {
 	case c.IsZero():
 		return nil
@@ -91,18 +92,46 @@ func (c Compaction) excludes(keep retention.Policy, tier string) error {
 
 func (c Compaction) stored() metafile.Compaction { return metafile.Compaction(c) }
 
-// compactionRule returns the rule of a compacted stream.
-func (i Info) compactionRule() (*compaction.Rule, error) {
-	if i.Compaction.IsZero() {
-		return nil, ErrNotCompacted
+// CheckVersions returns an error if a stream with these settings cannot have the schema history h: it
+// retires a field that compaction uses, or widens the key beyond its limit.
+func (c Compaction) CheckVersions(h *schema.History) error {
+	if c.IsZero() {
+		return nil
 	}
-	return compaction.Parse(i.Schema, i.Compaction.Key, i.Compaction.Tombstone)
+	rule, err := c.rule(h)
+	if err != nil {
+		return err
+	}
+	for _, slot := range rule.Fields() {
+		name := h.Newest().Stored.Field(slot).Name
+		if _, visible := h.Newest().Schema.Index(name); !visible {
+			return fmt.Errorf("%s cannot be retired: the compaction key or the tombstone filter uses it", name)
+		}
+	}
+	return rule.Check(h.Newest().Stored)
 }
 
-func (i Info) compactionKey() []int {
-	rule, err := i.compactionRule()
-	if err != nil {
-		return nil // the stream is not compacted: its settings were validated
+func (o Options) validateCompaction() error {
+	if o.History == nil {
+		return o.Compaction.Validate(o.Schema, o.Retention)
 	}
-	return rule.Key
+	if err := o.Compaction.Validate(o.History.Version(1).Schema, o.Retention); err != nil {
+		return err
+	}
+	if err := o.Compaction.CheckVersions(o.History); err != nil {
+		return fmt.Errorf("%w: %w", ErrOption, err)
+	}
+	return nil
+}
+
+// rule returns the rule, which applies to every stored schema of h.
+func (c Compaction) rule(h *schema.History) (*compaction.Rule, error) {
+	return compaction.Parse(h.Version(1).Schema, c.Key, c.Tombstone)
+}
+
+func (i Info) compactionKey() []string {
+	if i.Compaction.IsZero() {
+		return nil
+	}
+	return strings.Split(strings.Join(strings.Fields(i.Compaction.Key), ""), ",")
 }

@@ -86,7 +86,7 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
-	if err := s.Info().Compaction.excludes(p, ""); err != nil {
+	if err := s.Info().Compaction.CheckSettings(p, ""); err != nil {
 		return nil, err
 	}
 	if err := s.awaitSealer(); err != nil {
@@ -163,7 +163,7 @@ func (s *Stream) choose(p retention.Policy) (chosen []retention.Dropped, at time
 			return nil, at, err
 		}
 	}
-	return p.Select(facts, total, s.now(), s.schema.Unit()), at, nil
+	return p.Select(facts, total, s.now(), s.view.schema.Unit()), at, nil
 }
 
 // unheld takes out of a choice what consumers hold, and reports it as an event.

@@ -15,17 +15,25 @@ import (
 // day is one run: recover what earlier runs left, trade to the end of the input,
 // report, audit, drop old segments, verify.
 func day(ctx context.Context, s *settings, out io.Writer) (err error) {
-	r := &report{w: out, quiet: s.quiet}
+	r := &report{w: out, quiet: s.quiet, names: s.names}
 	source, scale, closeSource, err := s.source()
 	if err != nil {
 		return err
 	}
 	defer closeSource()
+	if len(s.names) > 0 {
+		source = namedSource{source}
+	}
 	x, err := openExchange(s.dir, source, scale, s.batch)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, x.close()) }()
+	for _, journal := range []*stream.Stream{x.orders, x.fills} {
+		if err := s.names.save(journal); err != nil {
+			return err
+		}
+	}
 	r.title("Exchange in "+s.dir, s.String())
 	if s.killAfter > 0 {
 		x.kill = &killer{after: s.killAfter, out: out}
@@ -37,7 +45,13 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	}
 	if over {
 		r.section("The day is over", "its audit was done, and retention has taken its first records")
-	} else if err := tradeAndReport(ctx, s, x, r); err != nil {
+		if s.trades {
+			err = x.requireTrades()
+		}
+	} else {
+		err = tradeAndReport(ctx, s, x, r, scale)
+	}
+	if err != nil {
 		return err
 	}
 	if err := x.retain(s.keep, r); err != nil {
@@ -49,7 +63,7 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	return verifyBoth(ctx, x.journals, r)
 }
 
-func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report) error {
+func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, scale uint8) error {
 	if err := x.recover(); err != nil {
 		return err
 	}
@@ -79,6 +93,9 @@ func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report) er
 	r.endState(a)
 	if !a.ok() {
 		return fmt.Errorf("%w: see the checks", errDamage)
+	}
+	if s.trades {
+		return x.writeTrades(a.orders, s.names, scale)
 	}
 	return nil
 }
