@@ -1,0 +1,184 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// A baseFile is what reading one base file found.
+type baseFile struct {
+	path   string
+	header basefile.Header
+	errs   []error // one for each corrupt block, or one for the whole file
+}
+
+func readBase(ctx context.Context, fsys disk.FS, path string) *baseFile {
+	b, f := &baseFile{path: path}, basefile.NewFile(fsys, path)
+	image, err := f.Acquire()
+	if err != nil {
+		b.errs = append(b.errs, err)
+		return b
+	}
+	defer f.Evict()
+	defer f.Release()
+	if b.header = image.Header; image.Name() != filepath.Base(path) {
+		b.errs = append(b.errs, &disk.CorruptError{Offset: -1, Detail: "its header belongs to " + image.Name()})
+	}
+	for i := 0; i < image.Blocks() && ctx.Err() == nil; i++ {
+		if _, err := image.AppendRows(nil, i, 0, 0); err != nil {
+			b.errs = append(b.errs, err)
+		}
+	}
+	return b
+}
+
+// readNamedBase reads the base file that drops.json names.
+func (d *dirState) readNamedBase(ctx context.Context, fsys disk.FS) error {
+	if named := d.drops.Base; named != nil {
+		d.base = readBase(ctx, fsys, filepath.Join(d.dir, basefile.Name(named.Horizon, named.Checksum)))
+	}
+	return ctx.Err()
+}
+
+// ownsBase reports whether a base file is of this stream and of one of its schemas.
+func (d *dirState) ownsBase(h basefile.Header) bool {
+	stored := d.stream.Versions().StoredByTag(d.id, h.Tag)
+	return h.ID == d.id && stored != nil && stored.Width() == h.Width
+}
+
+// auditBase checks the named base file, and notes the others.
+func (a *audit) auditBase() {
+	name := ""
+	if a.base != nil {
+		name = filepath.Base(a.base.path)
+	}
+	for _, e := range a.entries {
+		if e.Regular && basefile.IsName(e.Name) && e.Name != name {
+			a.note(e.Name, "a base file that drops.json does not name; the next writer removes it")
+		}
+	}
+	if a.base == nil {
+		return
+	}
+	named, h := a.drops.Base, a.base.header
+	whole := Problem{File: name, Offset: -1, FromSeq: named.From, ToSeq: named.Horizon}
+	a.report.Records += h.Count
+	for _, err := range a.base.errs {
+		p := whole
+		p.Kind, p.Detail = KindRead, detailOf(err)
+		if corrupt, ok := errors.AsType[*disk.CorruptError](err); ok {
+			if p.Kind, p.Offset = KindRecords, corrupt.Offset; corrupt.To > corrupt.From {
+				p.FromSeq, p.ToSeq = corrupt.From, corrupt.To
+			}
+		} else if notExist(err) {
+			p.Kind, p.Detail = KindMissing, "drops.json names this base file"
+		}
+		a.problem(p)
+	}
+	if len(a.base.errs) == 0 && a.known && (!a.ownsBase(h) || h.From != named.From || h.Purge != named.Purge) {
+		whole.Kind, whole.Detail = KindForeign, "not the base file of this stream"
+		a.problem(whole)
+	}
+}
+
+// planBase decides which base file the repaired stream has. If the named one is bad or drops.json is lost, it
+// takes the newest intact one of the stream or the backup. The records after its horizon count as missing.
+func (r *planner) planBase() error {
+	if r.base != nil {
+		name := filepath.Base(r.base.path)
+		if !slices.ContainsFunc(r.report.Problems, func(p Problem) bool { return p.File == name }) {
+			return nil
+		}
+	}
+	best, err := r.newestBase()
+	if err != nil || r.base == nil && best == nil {
+		return err
+	}
+	if r.dropsErr != nil {
+		r.drops = metafile.Drops{}
+	}
+	r.drops.Ranges, r.drops.Base = slices.DeleteFunc(slices.Clone(r.drops.Ranges), metafile.Drop.Compacted), nil
+	if best != nil {
+		if err := r.takeBase(best); err != nil {
+			return err
+		}
+	}
+	if r.base != nil && !notExist(errors.Join(r.base.errs...)) {
+		r.aside(filepath.Base(r.base.path), 0, 0, "a corrupt base file; its intact blocks are still in it")
+	}
+	r.gone, r.returned = streamdir.Dropped(r.drops), true
+	return nil
+}
+
+// newestBase returns the intact base file with the highest horizon that the stream can use, or nil.
+func (r *planner) newestBase() (best *baseFile, _ error) {
+	dirs := []string{r.dir}
+	if r.do.backup != nil {
+		dirs = append(dirs, r.do.backup.dir)
+	}
+	for _, dir := range dirs {
+		entries, err := r.do.fsys.ReadDir(dir)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			if !e.Regular || !basefile.IsName(e.Name) {
+				continue
+			}
+			b := readBase(r.ctx, r.do.fsys, filepath.Join(dir, e.Name))
+			if h := b.header; len(b.errs) == 0 && r.ownsBase(h) && r.needs(h) &&
+				(best == nil || cmp.Or(cmp.Compare(h.Horizon, best.header.Horizon),
+					cmp.Compare(h.Purge, best.header.Purge)) > 0) {
+				best = b
+			}
+		}
+	}
+	return best, r.ctx.Err()
+}
+
+// needs reports whether the segments lack the start of a base's range.
+func (r *planner) needs(h basefile.Header) bool {
+	return r.base != nil || !slices.ContainsFunc(r.segments, func(f *segmentFile) bool { return f.first == h.From })
+}
+
+// takeBase plans to name a base file in drops.json, and to copy it if it is the backup's.
+func (r *planner) takeBase(b *baseFile) error {
+	h := b.header
+	r.drops = r.drops.Without(h.From, h.Horizon).WithBase(
+		metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}, r.do.now, 0)
+	if b.path == filepath.Join(r.dir, h.Name()) {
+		return nil
+	}
+	data, err := streamdir.Read(r.do.fsys, b.path, h.Size())
+	if err != nil {
+		return err
+	}
+	r.made[h.Name()] = true
+	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: data,
+		Action: Action{Op: OpRebuild, File: h.Name(), FromSeq: h.From, ToSeq: h.Horizon, Detail: "from " + b.path}})
+	return nil
+}
+
+// withBase adds the base that planBase chose to a drops.json that is written from scratch.
+func (r *planner) withBase(d metafile.Drops) metafile.Drops {
+	if r.drops.Base == nil || !r.returned {
+		return d
+	}
+	return d.WithBase(*r.drops.Base, r.do.now, 0)
+}
+
+// lostCompaction warns if rebuilt settings cannot continue the compaction of a stream that has a base.
+func (r *planner) lostCompaction(m metafile.Stream) string {
+	if r.base == nil || m.Compaction.Key != "" {
+		return ""
+	}
+	return "; the compaction settings are lost, so the records stay readable but are no longer compacted"
+}
