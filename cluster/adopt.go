@@ -152,8 +152,11 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 	}
 	a := state.Adopted{Definition: state.Definition{
 		Name: name, ID: metafile.FormatID(info.ID), Schema: info.Schema,
-		Capacity: info.Capacity, Layout: info.Layout.String(), First: first},
+		Capacity: info.Capacity, Layout: info.Layout.String(), First: first, Compaction: info.Compaction},
 		CreatedAt: info.CreatedAt, Next: next, Retention: info.Retention, Producers: producers}
+	if a.Passes, err = passesIn(fsys, dir); err != nil {
+		return err
+	}
 	if info.Tier != "" {
 		a.Tier = state.Tier{Settings: info.Tier, Generation: 1, Previous: ownerIn(fsys, dir)}
 	}

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/producer"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -197,6 +198,8 @@ type StreamOptions struct {
 	Capacity int            // records a segment; 0 means stream.CapacityDefault
 	Layout   segment.Layout // of sealed segments
 	FirstSeq stream.Seq     // the first record's number
+
+	Compaction stream.Compaction // see stream.Options; it needs format level 7
 }
 
 // Create makes a stream on all nodes. When it returns nil the stream is there on this one.
@@ -216,11 +219,17 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 		o.Capacity = stream.CapacityDefault
 	}
 	d := state.Definition{Name: name, ID: randomID(), Schema: o.Schema, Capacity: o.Capacity,
-		Layout: o.Layout.String(), First: uint64(o.FirstSeq)}
+		Layout: o.Layout.String(), First: uint64(o.FirstSeq), Compaction: o.Compaction}
 	if err := d.Check(); err != nil {
 		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
+	if err := o.Compaction.Validate(o.Schema, retention.Policy{}); err != nil {
+		return nil, d, err
+	}
 	e, err := n.leading(ctx)
+	if err == nil && !o.Compaction.IsZero() { // an older release would ignore the setting
+		err = n.requireLevel(ctx, state.LevelChanges, "compacted streams")
+	}
 	if err = errors.Join(err, n.room()); err != nil {
 		return nil, d, err
 	}

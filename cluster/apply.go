@@ -200,6 +200,11 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 			a.e.shown.set(o.Stream)
 		case command.Learn, command.Intern: // before any record that holds the numbers
 			err = a.e.store.Learn(o.Stream, o.Field, o.Changed)
+		case command.Compact:
+			signal(a.e.toCompact)
+		case command.Compacted:
+			err = a.e.store.CommitPass(a.e.ctx, o.Stream, time.Unix(0, a.state.Clock))
+			a.e.health.learn(o.Stream, a.e.n.id.Node)
 		case command.Sums:
 			a.e.health.learn(o.Stream, a.e.n.id.Node)
 		case command.Remove, command.RemoveSet:

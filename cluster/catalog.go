@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // A catalog is the streams by name, for appends.
@@ -28,6 +29,8 @@ type listed struct {
 	schema   *schema.Schema
 	policy   retention.Policy
 	tier     state.Tier
+
+	compaction stream.Compaction
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -38,7 +41,8 @@ func (c *catalog) add(streams ...*state.Stream) {
 	}
 	for _, st := range streams {
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
-			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention, tier: st.Tier}
+			width: st.Schema.Width(), batchMax: st.BatchMax(), schema: st.Schema, policy: st.Retention, tier: st.Tier,
+			compaction: st.Compaction}
 	}
 }
 

@@ -25,6 +25,8 @@ import (
 // of it, if nobody else is doing some. Applying has a goroutine of its own: a stream may have
 // to wait for its disk.
 type engine struct {
+	toCompact chan struct{} // holds one: a compaction pass has started
+
 	n      *Node
 	ctx    context.Context
 	stop   context.CancelFunc
@@ -78,7 +80,8 @@ func (n *Node) newEngine() (*engine, error) {
 		return nil, fmt.Errorf("the log: %w", err)
 	}
 	e := &engine{n: n, log: log, toWrite: make(chan struct{}, 1), toApply: make(chan struct{}, 1), looks: make(chan look),
-		store: replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent})}
+		toCompact: make(chan struct{}, 1),
+		store:     replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent})}
 	e.ctx, e.stop = context.WithCancel(n.ctx)
 	if err := e.open(s); err != nil {
 		e.stop()
@@ -92,6 +95,7 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
 	e.done.Go(e.showLoop)
 	e.done.Go(e.superviseTiers)
+	e.done.Go(e.compactLoop)
 	return e, nil
 }
 

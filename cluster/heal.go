@@ -209,7 +209,7 @@ func (e *engine) scrub() time.Duration {
 		return time.Duration(float64(size) / float64(e.n.o.ScrubRate) * float64(time.Second))
 	}
 	*at = damagedFile{}
-	return e.n.o.scrubRest
+	return e.n.o.scrubRest + e.scrubBases()
 }
 
 // A pacedSource sends files at a bounded rate.

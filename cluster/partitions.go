@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 // Errors: those of Create, partition.ErrKey, and ErrLevel until the cluster is upgraded.
 func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOptions, partitions int, key string) error {
 	e, d, err := n.define(ctx, name, o)
-	if err == nil {
+	if err = cmp.Or(err, partition.CheckCompaction(o.Compaction, key)); err == nil {
 		err = n.requireLevel(ctx, state.LevelSets, "partitions")
 	}
 	if err != nil {

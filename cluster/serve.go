@@ -34,6 +34,7 @@ type question struct {
 	Session *sessionQuestion `json:"session,omitempty"` // opSession
 	Tier    *tierQuestion    `json:"tier,omitempty"`    // opTier
 	Reach   *reachQuestion   `json:"reach,omitempty"`   // opReach
+	Built   *state.Built     `json:"built,omitempty"`   // opBuilt
 }
 
 const (
@@ -119,6 +120,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.serveTier(ctx, r.Tier, w)
 	case opReach:
 		return json.NewEncoder(w).Encode(respond(TierReport{}, n.reaches(ctx, r.Reach)))
+	case opBuilt:
+		return n.logBuilt(ctx, from.Node, r.Number, r.Built)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
 
@@ -32,6 +33,9 @@ func (n *Node) SetTier(ctx context.Context, name, settings string) error {
 	}
 	if l.set != [16]byte{} && l.name == name {
 		return fmt.Errorf("%w: %s is one partition; a replicated set has one bucket", stream.ErrOption, name)
+	}
+	if err := l.compaction.CheckSettings(retention.Policy{}, settings); err != nil {
+		return err
 	}
 	if err := n.requireLevel(ctx, state.LevelTiers, "buckets"); err != nil {
 		return err

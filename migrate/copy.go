@@ -84,7 +84,7 @@ type run struct {
 
 // runs returns what the old stream has.
 func (m *migration) runs(n *stream.Snapshot) (list []run, total uint64, err error) {
-	for p, err := range n.Parts(n.Oldest(), n.End()) {
+	for p, err := range n.Parts(max(n.Oldest(), n.Horizon()), n.End()) {
 		switch {
 		case errors.Is(err, stream.ErrTiered) && !m.o.SkipStranded:
 			return nil, 0, err
@@ -235,9 +235,12 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 	if len(held) > 0 {
 		m.report.FirstSeq = stream.Seq(held[0].From)
 	}
-	d := metafile.Drops{ID: m.meta.ID, Lineages: m.drops.Lineages}
+	d := m.withBase(metafile.Drops{ID: m.meta.ID, Lineages: m.drops.Lineages})
 	for _, gap := range held.Gaps(0, uint64(n.End())) {
 		for _, old := range m.drops.Ranges {
+			if old.Compacted() { // withBase has named the range as the snapshot has it
+				continue
+			}
 			if tiered(old) { // the bucket has let it go, and never had it of the new stream
 				old.Reason = metafile.ReasonRetention
 				if m.o.SkipStranded {

@@ -106,6 +106,7 @@ type migration struct {
 	meta      metafile.Stream // of the new stream
 	seg       segment.Meta
 	drops     metafile.Drops           // of the old stream
+	base      *metafile.Base           // of the new stream, if it has one
 	firsts    []uint64                 // of the segments in dest, sorted
 	have      map[uint64]*segment.File // the same, by first number
 	fresh     map[uint64]bool          // those of them that this run has written
@@ -207,6 +208,9 @@ func (m *migration) run(r *stream.Reader) error {
 	if err := m.begin(); err != nil {
 		return err
 	}
+	if err := m.copyBase(n); err != nil {
+		return err
+	}
 	if err := m.list(); err != nil {
 		return err
 	}
@@ -265,6 +269,9 @@ func (m *migration) settle() error {
 			return fmt.Errorf("retention before %d: %w", *at, err)
 		}
 		m.meta.Retention.BeforeTime = &ts
+	}
+	if err := m.settleCompaction(); err != nil {
+		return err
 	}
 	var id [16]byte
 	was, found, err := m.earlier()

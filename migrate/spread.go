@@ -58,6 +58,9 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 			return nil, err
 		}
 		x.readers = append(x.readers, r)
+		if !r.Info().Compaction.IsZero() {
+			return nil, fmt.Errorf("%s: %w", dir, errSpreadCompacted)
+		}
 		if _, err := needsBucket(fsys, dir, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}

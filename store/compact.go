@@ -23,7 +23,7 @@ func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 // followCompaction checks a span against the passes that ran since its last page.
 func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	switch r := s.request; {
-	case snap.CompactionKey() == nil:
+	case snap.CompactionKey() == nil && snap.Horizon() == 0:
 		return nil
 	case r.Reverse || r.To != nil || span.Horizon == fixedRange && !r.Follow:
 		span.Horizon = fixedRange

@@ -86,7 +86,7 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 
 // listBases prepares a writer's recovery: the named base must be intact, and the others are leftovers.
 func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
-	if !d.alone || d.info.Compaction.IsZero() {
+	if !d.alone || d.info.Compaction.IsZero() && d.drops.Base == nil {
 		return nil
 	}
 	named := nextBase(nil, fsys, d.info.Dir, d.drops.Base, 0)

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 )
 
 // EventCompacted reports a pass that replaced the records [From, To) by a base file of Bytes bytes.
@@ -141,6 +142,9 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 	first, bytes := next.horizon, int64(0)
 	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
+		if f.end <= first { // put back after it was lost
+			continue
+		}
 		if f.first != next.horizon {
 			next.blocked = fmt.Errorf("a pass cannot cross missing records, which may have superseded others: %w",
 				snap.missing(next.horizon, f.first))
@@ -163,10 +167,7 @@ func (snap *Snapshot) compactsFrom() uint64 {
 	if snap.v.base != nil {
 		return snap.v.base.Horizon
 	}
-	if drops := snap.v.drops; len(drops) > 0 && drops[0].Reason == metafile.ReasonBefore {
-		return drops[0].To
-	}
-	return 0
+	return streamdir.Dropped(metafile.Drops{Ranges: snap.v.drops}).Skip(0) // a lost prefix superseded nothing
 }
 
 func baseOf(h basefile.Header) Base {

@@ -182,7 +182,7 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, f := range s.versions.files() {
-		if f.end <= h.Horizon {
+		if h.From <= f.first && f.end <= h.Horizon {
 			gone[f.first] = true
 		}
 	}

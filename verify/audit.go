@@ -49,6 +49,7 @@ func auditDir(d *dirState) *audit {
 	a.auditNames()
 	a.takeBack()
 	a.auditSegments()
+	a.auditBase()
 	a.auditOverlaps()
 	a.auditJournals()
 	a.auditRecovery()

@@ -37,6 +37,7 @@ type dirState struct {
 	dropsErr   error
 	journals   []*journalFile
 	segments   []*segmentFile
+	base       *baseFile         // that drops names; nil if there is none
 	sidecars   map[string][]byte // content, of those that are there
 	consumers  []*consumerFile
 	producers  []byte           // the file of producers, if there is one
@@ -121,7 +122,10 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 		!notExist(err) && err != errUnread {
 		return nil, err
 	}
-	return v, v.readDrops(fsys)
+	if err := v.readDrops(fsys); err != nil {
+		return nil, err
+	}
+	return v, v.readNamedBase(ctx, fsys)
 }
 
 // readSidecars reads the files next to the engine's.

@@ -245,7 +245,7 @@ func (r *planner) dropsFile(lost []journal.Range) error {
 	case r.dropsErr == nil && old.ID == "" && len(old.Ranges) > 0:
 		unread = "with the stream's id"
 	case r.dropsErr != nil || old.ID != "" && old.ID != metafile.FormatID(r.id):
-		old, unread = metafile.Drops{Lineages: r.lineages()},
+		old, unread = r.withBase(metafile.Drops{Lineages: r.lineages()}),
 			"what it said can't be read: the gaps between the files that are there are named again"
 	}
 	if len(lost) == 0 && unread == "" && !r.returned {

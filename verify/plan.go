@@ -75,6 +75,9 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	if err := r.linkedFiles(); err != nil {
 		return nil, err
 	}
+	if err := r.planBase(); err != nil {
+		return nil, err
+	}
 	keepers, err := r.files()
 	if err != nil {
 		return nil, err
@@ -104,6 +107,9 @@ func (a *audit) forbidden() error {
 	}
 	for _, j := range a.journals {
 		errs = append(errs, j.err)
+	}
+	if a.base != nil {
+		errs = append(errs, a.base.errs...)
 	}
 	for _, c := range a.consumers {
 		errs = append(errs, c.err)
@@ -196,7 +202,7 @@ func (r *planner) streamFile() error {
 		m.Layout = segment.Rows.String()
 	}
 	return r.writeStream(m, fmt.Sprintf("%s, capacity %d, %s, %s, no retention: check it, and alter what isn't so",
-		m.Schema, m.Capacity, m.Durability, m.Layout))
+		m.Schema, m.Capacity, m.Durability, m.Layout)+r.lostCompaction(m))
 }
 
 func (r *planner) writeStream(m metafile.Stream, detail string) error {

@@ -63,6 +63,8 @@ type settings struct {
 	AppendTime bool             `json:"append_time"`
 	CreatedAt  time.Time        `json:"created_at"`
 	Schema     *schema.Schema   `json:"schema"`
+
+	Compaction stream.Compaction `json:"compaction,omitzero"`
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -203,6 +205,7 @@ func (c *call) facts() error {
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
+			Compaction: i.Compaction,
 		}
 		all = append(all, f)
 		return nil

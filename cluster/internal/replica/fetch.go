@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -30,6 +31,8 @@ type Manifest struct {
 	End   uint64         `json:"end"`
 
 	Capacity int `json:"capacity"` // records a segment, there
+
+	BaseSize int64 `json:"base_size,omitempty"` // of the base file that Drops names
 }
 
 // A ManifestFile is a sealed file. Its head has the checksum of all else that is in it.
@@ -66,7 +69,10 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	if b, err := streamdir.Read(fsys, filepath.Join(dir, metafile.DropsFile), streamdir.SmallMax); err == nil {
 		m.Drops = b
 	}
-	for p, err := range snap.Parts(snap.First(), snap.End()) {
+	if err := m.addBase(snap); err != nil {
+		return Manifest{}, err
+	}
+	for p, err := range snap.Parts(max(snap.First(), snap.Horizon()), snap.End()) {
 		if errors.Is(err, stream.ErrDropped) { // Drops lists the range
 			continue
 		}
@@ -86,6 +92,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 // SendFile writes a sealed file of an open stream to w, if it is right. Errors besides w's: stream.ErrCorrupt,
 // those of the disk.
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
+	if basefile.IsName(name) {
+		return sendBase(fsys, filepath.Join(st.Info().Dir, name), w)
+	}
 	if _, ok := segment.ParseName(name); !ok {
 		return fmt.Errorf("%q is no sealed file", name)
 	}
@@ -118,6 +127,9 @@ func SendRows(st *stream.Stream, from, to uint64, w io.Writer) error {
 		return err
 	}
 	defer snap.Close()
+	if r, ok := snap.Compacted(); ok && stream.Seq(from) < r.To {
+		return &r
+	}
 	var rows []byte
 	for b, err := range snap.Range(stream.Seq(from), stream.Seq(to)) {
 		if err == nil {
@@ -169,6 +181,9 @@ func (s *Store) Fetch(ctx context.Context, from Source, want *state.Stream) erro
 		return fmt.Errorf("%s: the other node has records up to %d, and %d are needed", want.Name, m.End, want.Next)
 	}
 	f := fetcher{Store: s, from: from, want: want, tag: want.Schema.Tag(want.StreamID()), damaged: damaged}
+	if err := f.base(ctx, m); err != nil { // before the drops that name it
+		return err
+	}
 	if err := f.files(ctx, m); err != nil {
 		return err
 	}

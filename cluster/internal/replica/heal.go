@@ -53,7 +53,7 @@ func (s *Store) headers(number uint32, from uint64) func(func(segment.Header, er
 			return
 		}
 		defer snap.Close()
-		for p, err := range snap.Parts(stream.Seq(from), snap.End()) {
+		for p, err := range snap.Parts(max(stream.Seq(from), snap.Horizon()), snap.End()) {
 			if errors.Is(err, stream.ErrDropped) {
 				continue
 			}

@@ -123,6 +123,10 @@ func (s *Store) Open(want *state.Stream) error {
 		_ = st.Close()
 		return fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d", ErrBehind, want.Name, end, want.Next)
 	}
+	if baseID(st).Before(want.Passes.Base) {
+		_ = st.Close()
+		return fmt.Errorf("%w: %s lacks the base file at %d", ErrBehind, want.Name, want.Passes.Base.Horizon)
+	}
 	s.put(want.Number, st)
 	if err := s.Sidecars(want); err != nil {
 		return err
@@ -211,7 +215,7 @@ func (s *Store) Create(want *state.Stream) error {
 	}
 	st, err := createStream(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
 		Schema: want.Schema, Capacity: want.Capacity, Layout: layout, FirstSeq: stream.Seq(want.First),
-		Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
+		Compaction: want.Compaction, Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
 	if errors.Is(err, stream.ErrExists) {
 		if err = s.Open(want.Empty()); !errors.Is(err, ErrBehind) {
 			return err
@@ -314,7 +318,7 @@ func (s *Store) Cut(of *BadError) error {
 			names = append(names, e.Name)
 		}
 	}
-	return s.setAside(dir, names)
+	return s.setAside(dir, append(names, basesAfter(entries, of.From)...))
 }
 
 // Seal ends the active segment at the number at, unless the stream has gone on from there.

@@ -94,6 +94,9 @@ func (s *State) fits(d Definition) error {
 	if d.Layout == segment.Packed.String() && s.Level < levelPacked {
 		return fmt.Errorf("%w: layout packed needs level %d", ErrLevel, levelPacked)
 	}
+	if !d.Compaction.IsZero() && s.Level < LevelChanges {
+		return fmt.Errorf("%w: compaction needs level %d", ErrLevel, LevelChanges)
+	}
 	return nil
 }
 
@@ -120,6 +123,7 @@ type Adopted struct {
 	Sidecars  []Sidecar
 	Producers []byte // their file
 	Tier      Tier
+	Passes    Passes
 }
 
 // A Sidecar is a file next to a stream that the engine doesn't read, such as its dictionary.
@@ -131,7 +135,8 @@ type Sidecar struct {
 // Adopt adds a stream to the state of a cluster that is about to begin.
 func (s *State) Adopt(a Adopted) error {
 	st := &Stream{Definition: a.Definition, Number: uint32(len(s.streams)) + 1, CreatedAt: a.CreatedAt, Next: a.Next,
-		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars, Tier: a.Tier}
+		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars, Tier: a.Tier,
+		Passes: a.Passes}
 	if a.Tier.Settings != "" && s.Level < LevelTiers {
 		return fmt.Errorf("%w: a bucket needs level %d", ErrLevel, LevelTiers)
 	}

@@ -40,6 +40,8 @@ type Definition struct {
 	Capacity int            `json:"capacity"`
 	Layout   string         `json:"layout"`
 	First    uint64         `json:"first,omitempty"` // the first record's number
+
+	Compaction stream.Compaction `json:"compaction,omitzero"`
 }
 
 // A Stream is a stream as the log has it.
@@ -55,6 +57,7 @@ type Stream struct {
 	Sidecars  []Sidecar        `json:"sidecars,omitempty"`  // its dictionary, and what it had before the cluster
 	Dropped   []Dropped        `json:"dropped,omitempty"`   // ascending, and apart
 	Tier      Tier             `json:"tier,omitzero"`
+	Passes    Passes           `json:"passes,omitzero"`
 	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
 	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
 	Native bool `json:"native,omitempty"`
@@ -154,6 +157,9 @@ func (s *State) Do(c command.Command) Outcome {
 	if st.Removed {
 		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: %s was removed", ErrNotFound, st.Name)}
 	}
+	if err := st.refuseOnCompacted(c); err != nil {
+		return Outcome{Kind: c.Kind, Stream: st, Err: err}
+	}
 	return s.change(st, c)
 }
 
@@ -196,6 +202,10 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		o.Err = st.setTier(c.Body)
 	case command.Uploaded, command.Expire:
 		o.Err = st.advance(c)
+	case command.Compact:
+		o = st.startPass(s.Clock, c.Body)
+	case command.Compacted:
+		o = st.reportPass(s.Members, c.Body)
 	case command.Sums:
 		o.Err = st.report(s.Members, c.Body)
 	case command.Remove, command.RemoveSet:
