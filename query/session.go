@@ -80,6 +80,11 @@ func timesOf(all []*stream.Snapshot) (lo, hi int64, err error) {
 		if err != nil {
 			return lo, hi, err
 		}
+		base, err := v.Base()
+		if err != nil {
+			return lo, hi, err
+		}
+		segments = append(segments, stream.SegmentInfo{Count: base.Records, MinTime: base.MinTime, MaxTime: base.MaxTime})
 		for _, s := range append(segments, tiered...) {
 			if s.Count > 0 {
 				lo, hi = min(lo, s.MinTime), max(hi, s.MaxTime)

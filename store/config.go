@@ -29,6 +29,8 @@ type Config struct {
 	// A stream that Create makes has only Schema.
 	History *schema.History `json:"history,omitempty"`
 
+	Compaction stream.Compaction `json:"compaction,omitzero"`
+
 	Partitions int    `json:"partitions,omitempty"` // 0 for a plain stream
 	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
 }
@@ -42,6 +44,7 @@ func ConfigOf(i stream.Info) Config {
 		History: i.History,
 		Schema:  i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
 		Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime, Tier: i.Tier,
+		Compaction: i.Compaction,
 	}
 }
 
@@ -50,7 +53,7 @@ func (c Config) StreamOptions() stream.Options {
 	return stream.Options{
 		Schema: c.Schema, Capacity: c.Capacity, Durability: c.Durability, Layout: c.Layout, SyncEvery: c.SyncEvery,
 		Retention: c.Retention, Backlog: c.Backlog, Journals: c.Journals, AppendTime: c.AppendTime,
-		FirstSeq: c.FirstSeq,
+		FirstSeq: c.FirstSeq, Compaction: c.Compaction,
 	}
 }
 

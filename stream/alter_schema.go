@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"path/filepath"
 
@@ -16,7 +17,7 @@ func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	before := i.Versions()
 	h, err := before.With(c, before.Newest().From)
 	if err == nil {
-		err = h.CheckTags(i.ID)
+		err = cmp.Or(h.CheckTags(i.ID), i.Compaction.CheckVersions(h))
 	}
 	if err != nil {
 		return i, fmt.Errorf("%w: %w", ErrOption, err)

@@ -90,8 +90,8 @@ func openReaderOn(fsys disk.FS, dir string) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
 	}
-	r := &Reader{readerState: &readerState{fsys: fsys, dir: dir, gone: gapLookup{fsys, dir, info.ID},
-		pagePath: filepath.Join(dir, metafile.CursorFile)}}
+	r := &Reader{readerState: &readerState{fsys: fsys, dir: dir,
+		gone: gapLookup{fsys, dir, info.ID, info.compactionKey()}, pagePath: filepath.Join(dir, metafile.CursorFile)}}
 	if err = r.rescan(); err == nil {
 		r.view, err = viewOf(r.info, nil)
 	}
@@ -123,7 +123,7 @@ func (r *Reader) Snapshot() (*Snapshot, error) {
 	if err := r.refresh(); err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
-	n, err := r.versions.snapshotIn(r.view, r.until(), &r.gone, r.o)
+	n, err := r.pinnedSnapshot()
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
@@ -365,7 +365,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		}
 	}
 	r.end = end
-	var gone []obsolete
+	gone := r.switchBase(n, d.drops.Base)
 	if old := r.versions.present.Load(); old != nil {
 		for _, f := range old.files {
 			if !kept[f.File] {

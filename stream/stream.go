@@ -99,6 +99,7 @@ type engine struct {
 
 	ticks         ticks
 	obsoleteFiles obsoleteFiles
+	compactor     compactor
 
 	page      disk.Mapping // the cursors page
 	pageMoves bool         // stores into it may need room on disk

@@ -53,6 +53,7 @@ type version struct {
 	files  []sealed // by first number
 	mems   []*memtable
 	drops  []metafile.Drop
+	base   *base // nil unless records were compacted
 
 	lineages []metafile.Lineage
 
@@ -115,7 +116,7 @@ func (v *version) release() {
 func (v *version) unchecked() *version {
 	out := &version{number: v.number, files: make([]sealed, len(v.files)), mems: v.mems,
 		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
-		dir: v.dir, unread: v.unread, owner: v.owner}
+		dir: v.dir, unread: v.unread, owner: v.owner, base: v.base.unchecked()}
 	for i, f := range v.files {
 		f.File = f.Unchecked()
 		out.files[i] = f
@@ -127,6 +128,9 @@ func (v *version) unchecked() *version {
 func (v *version) evict() {
 	for _, f := range v.files {
 		f.Evict()
+	}
+	if v.base != nil {
+		v.base.file.Evict()
 	}
 }
 
@@ -214,6 +218,9 @@ func (v *version) first(end uint64) uint64 {
 	}
 	if len(v.mems) > 0 {
 		end = min(end, v.mems[0].first)
+	}
+	if v.base != nil {
+		end = min(end, v.base.From)
 	}
 	if v.start != nil {
 		end = min(end, *v.start)
