@@ -11,8 +11,13 @@ import (
 )
 
 // TestMigrationPage: the commands of docs/migration.md print what the page says.
-func TestMigrationPage(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "migration.md"))
+func TestMigrationPage(t *testing.T) { runPage(t, "migration.md") }
+
+func TestSchemaChangesPage(t *testing.T) { runPage(t, "schema-changes.md") }
+
+// runPage runs the commands of a page in docs, and compares their output with the page.
+func runPage(t *testing.T, name string) {
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", name))
 	if err != nil {
 		t.Fatal(err)
 	}
