@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // A catalog is the streams by name, for appends.
@@ -27,6 +28,8 @@ type listed struct {
 	versions *schema.History
 	policy   retention.Policy
 	tier     state.Tier
+
+	compaction stream.Compaction
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -37,7 +40,7 @@ func (c *catalog) add(streams ...*state.Stream) {
 	}
 	for _, st := range streams {
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
-			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier}
+			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier, compaction: st.Compaction}
 	}
 }
 

@@ -26,7 +26,7 @@ func (s Stream) features() []string {
 	if s.Schemas != nil {
 		used = append(used, FeatureSchemas)
 	}
-	if len(s.Compaction) > 0 {
+	if s.Compaction != (Compaction{}) {
 		used = append(used, FeatureCompaction)
 	}
 	return used

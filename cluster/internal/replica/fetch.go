@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -35,6 +36,8 @@ type Manifest struct {
 	Capacity int `json:"capacity"` // records a segment, there
 	// Schemas is nil for a stream with one schema version. It may be newer than any checkpoint.
 	Schemas *schema.History `json:"schemas,omitempty"`
+
+	BaseSize int64 `json:"base_size,omitempty"` // of the base file that Drops names
 }
 
 // A ManifestFile is a sealed file. Its head has the checksum of all else that is in it.
@@ -75,7 +78,10 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	if b, err := streamdir.Read(fsys, filepath.Join(dir, metafile.DropsFile), streamdir.SmallMax); err == nil {
 		m.Drops = b
 	}
-	for p, err := range snap.Parts(snap.First(), snap.End()) {
+	if err := m.addBase(snap); err != nil {
+		return Manifest{}, err
+	}
+	for p, err := range snap.Parts(max(snap.First(), snap.Horizon()), snap.End()) {
 		if errors.Is(err, stream.ErrDropped) { // Drops lists the range
 			continue
 		}
@@ -95,6 +101,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 // SendFile writes a sealed file of an open stream to w, if it is right. Errors besides w's: stream.ErrCorrupt,
 // those of the disk.
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
+	if basefile.IsName(name) {
+		return sendBase(fsys, filepath.Join(st.Info().Dir, name), w)
+	}
 	if _, ok := segment.ParseName(name); !ok {
 		return fmt.Errorf("%q is no sealed file", name)
 	}
@@ -128,6 +137,9 @@ func SendRows(st *stream.Stream, from, to uint64, w io.Writer) error {
 		return err
 	}
 	defer snap.Close()
+	if r, ok := snap.Compacted(); ok && stream.Seq(from) < r.To {
+		return &r
+	}
 	var rows []byte
 	for b, err := range snap.Range(stream.Seq(from), stream.Seq(to)) {
 		if err == nil {
@@ -181,6 +193,9 @@ func (s *Store) Fetch(ctx context.Context, from Source, want *state.Stream) erro
 	f := fetcher{Store: s, from: from, want: want, versions: cmp.Or(m.Schemas, want.Versions().Prefix(1)),
 		damaged: damaged}
 	if err := checkVersions(want.Name+" at the other node", f.versions, want.Versions()); err != nil {
+		return err
+	}
+	if err := f.base(ctx, m); err != nil { // before the drops that name it
 		return err
 	}
 	if err := f.files(ctx, m); err != nil {
