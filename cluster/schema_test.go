@@ -265,3 +265,26 @@ func TestTierOfAlteredReplica(t *testing.T) {
 	e.restore(s, dest)
 	e.wantRecordsIn(dest)
 }
+
+func TestSchemaChangeOfCompactedStream(t *testing.T) {
+	b := newBench(t, 1)
+	n, o := b.leader(), smallOrders
+	o.Compaction.Key = "n"
+	b.ok(n.Create(b.ctx, "orders", o))
+	b.append("orders", 1, records(0, 100))
+	b.is(n.AlterSchema(b.ctx, "orders", schema.Change{Add: addFee.Add, Retire: []string{"n"}}), stream.ErrOption)
+	b.alterSchema("orders", addFee)
+	b.append("orders", 2, records(0, 100))
+	b.alterSchema("orders", nToID)
+	_, err := n.Compact(b.ctx, "orders")
+	b.ok(err)
+	b.append("orders", 3, records(100, 10))
+	b.stop(0)
+	b.start(0)
+	late := b.nodes[b.learner()]
+	got, err := valuesOf(func() (*stream.Snapshot, error) {
+		return late.Pin("orders", [16]byte{}).WithSchema(orders).Snapshot(b.ctx)
+	})
+	b.ok(err)
+	b.equal(got, append(upTo(100)[64:], upTo(110)...)) // the pass ends before the newest segment
+}

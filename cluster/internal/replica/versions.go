@@ -133,7 +133,10 @@ func (s *Store) WriteVersions(name string, h *schema.History) error {
 	if err != nil || m.Versions().Len() == h.Len() {
 		return err
 	}
-	b, err := m.WithVersions(h).Encode()
+	if m = m.WithVersions(h); !m.HasFeatures() { // no file of a later version is left
+		m.Version = min(m.Version, metafile.VersionPacked)
+	}
+	b, err := m.Encode()
 	if err != nil {
 		return err
 	}

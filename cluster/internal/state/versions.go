@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -66,7 +67,8 @@ func VersionOf(h *schema.History, s *schema.Schema) (*schema.Schema, command.Ver
 }
 
 // alterSchema adds a version to a stream, or to every member of its set, or changes nothing.
-// The active segments end here, on all nodes.
+// The active segments end here, on all nodes. It must refuse all that stream.Stream.Alter would: a node
+// stops if its files cannot follow the state.
 func (s *Stream) alterSchema(body []byte) Outcome {
 	var x NewSchema
 	if err := json.Unmarshal(body, &x); err != nil {
@@ -78,7 +80,7 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 		before := st.Versions()
 		h, err := before.With(x.Change, st.Next)
 		if err == nil {
-			err = h.CheckTags(st.id)
+			err = cmp.Or(h.CheckTags(st.id), st.Compaction.CheckVersions(h))
 		}
 		if err == nil && s.set != nil {
 			err = partition.CheckChange(s.set.Layout(), h)
