@@ -10,7 +10,6 @@ import (
 	"example.com/ledger/internal/codes"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
-	"example.com/ledger/stream"
 )
 
 // learnUnused proposes new dictionary values so that none gets a code that records hold, as they do
@@ -121,7 +120,10 @@ func (n *Node) heldIn(ctx context.Context, name, field string, from uint64) (cod
 	if err != nil {
 		return codes.Set{}, err
 	}
-	snap, err := st.SnapshotWith(stream.ReadOptions{Schema: st.Info().Versions().Newest().Stored})
+	if st, err = st.WithSchema(st.Info().Versions().Newest().Stored); err != nil { // retired fields hold codes, too
+		return codes.Set{}, err
+	}
+	snap, err := st.Snapshot()
 	if err != nil {
 		return codes.Set{}, err
 	}

@@ -242,6 +242,8 @@ func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
 	e.root = root
 	e.join()
 	e.write(3)
+	_, err = e.leader().Learn(e.ctx, "orders", "a", "text") // an adopted stream's records are searched for codes
+	e.ok(err)
 	e.learner()
 	e.change()
 	e.write(3)

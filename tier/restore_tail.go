@@ -17,6 +17,7 @@ import (
 type tailRows struct {
 	first, end uint64
 	rows       []byte
+	tag        uint32 // as in tailHead
 }
 
 func (x tailRows) width() uint64 { return uint64(len(x.rows)) / (x.end - x.first) }
@@ -24,13 +25,14 @@ func (x tailRows) width() uint64 { return uint64(len(x.rows)) / (x.end - x.first
 // from returns the records from seq on, which must be below end.
 func (x tailRows) from(seq uint64) tailRows {
 	seq = max(seq, x.first)
-	return tailRows{seq, x.end, x.rows[(seq-x.first)*x.width():]}
+	return tailRows{seq, x.end, x.rows[(seq-x.first)*x.width():], x.tag}
 }
 
 // tailByVersion joins the pieces that have the same schema version.
-func (r *restore) tailByVersion(h *schema.History) (runs []tailRows, err error) {
+func (r *restore) tailByVersion(h *schema.History, id [16]byte) (runs []tailRows, err error) {
 	for _, x := range r.tail {
-		if versionEnd(h, x.first, x.end) != x.end || x.width() != uint64(storedAt(h, x.first).Width()) {
+		s := storedAt(h, x.first)
+		if versionEnd(h, x.first, x.end) != x.end || x.width() != uint64(s.Width()) || x.tag != 0 && x.tag != s.Tag(id) {
 			return nil, r.store.corrupt(tailPrefix,
 				fmt.Errorf("the records [%d, %d) do not have the schema that stream.json gives them", x.first, x.end))
 		}
@@ -59,7 +61,7 @@ func (r *restore) readTail(ctx context.Context) error {
 		if err != nil {
 			return r.tolerate(r.store.needed(p.key, p.first, p.end, err))
 		}
-		r.tail = append(r.tail, tailRows{p.first, p.end, rows}.from(r.end))
+		r.tail = append(r.tail, tailRows{p.first, p.end, rows, h.Tag}.from(r.end))
 		r.end = p.end
 		for name, b := range files {
 			// Two leaders may have written the chain. The producers always belong to the piece's end.
@@ -88,7 +90,7 @@ func (r *restore) seal(settings []byte, held []metafile.Drop) ([]metafile.Drop, 
 	if err != nil {
 		return held, err
 	}
-	runs, err := r.tailByVersion(s.Versions())
+	runs, err := r.tailByVersion(s.Versions(), id)
 	for _, x := range runs {
 		meta := segment.Meta{ID: id, Capacity: uint32(s.Capacity), Schema: storedAt(s.Versions(), x.first)}
 		if held, err = r.sealRows(meta, layout, x.rows, held); err != nil {

@@ -107,7 +107,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	}
 	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
 	if src.files.altered() {
-		head.Version = tailVersionAltered
+		head.Version, head.Tag = tailVersionAltered, storedAt(src.snap.Versions(), from).Tag(t.info.ID)
 	}
 	p, packed, err := encodePiece(head, fresh, rows)
 	if err == nil {

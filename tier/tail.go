@@ -71,6 +71,7 @@ type tailHead struct {
 	End     uint64     `json:"end,string"`
 	Files   []tailFile `json:"files"`
 	Index   uint64     `json:"index,string,omitzero"` // as in Root
+	Tag     uint32     `json:"tag,string,omitzero"`   // of the records' schema, from version 2 on
 }
 
 type tailFile struct {
@@ -79,7 +80,7 @@ type tailFile struct {
 }
 
 // Versions of a piece. The second is for a stream with several schema versions. Its records have the stored
-// schema of one of them, the one that stream.json gives to their sequence numbers.
+// schema of one of them: the sequence numbers select it, and the tag confirms it.
 const (
 	tailVersion        = 1
 	tailVersionAltered = 2

@@ -202,3 +202,17 @@ func TestRestoreOfVersionBeyondTheEnd(t *testing.T) {
 		t.Errorf("restored up to %d, want %d", report.End, uploaded+1)
 	}
 }
+
+func TestTailOfUnknownVersionIsCorrupt(t *testing.T) {
+	e := newEvolving(t, 0)
+	h := e.s.Info().Versions()
+	renamed, err := h.With(schema.Change{Rename: []schema.Rename{{From: "a", To: "c"}}}, 0)
+	noError(t, err)
+	s, id := renamed.Newest().Stored, e.tr.info.ID
+	r := &restore{store: e.tr.store, tail: []tailRows{{0, 1, make([]byte, s.Width()), s.Tag(id)}}}
+	_, err = r.tailByVersion(renamed, id)
+	noError(t, err)
+	if _, err := r.tailByVersion(h, id); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("got %v, want ErrCorrupt", err)
+	}
+}
