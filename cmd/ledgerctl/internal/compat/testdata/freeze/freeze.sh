@@ -84,6 +84,15 @@ dictionary() { # three commits, of which the last changes an entry of the first
 	printf 'ts,sym,px\n1700000000000000000,ORDER-004001,1\n' | ctl append orders --learn sym
 	printf 'ts,sym,px\n1700000000000000000,ORDER-000007,1.5\n' | ctl append orders
 }
+altered() {
+	create node/fills
+	killed altered node
+	create tiered
+	mkdir bucket
+	ctl tier set tiered "file://$PWD/bucket"
+	program altered bucket
+	ctl retain tiered --before-seq 250 --yes
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -112,3 +121,4 @@ freeze 15ac80d sets
 freeze 84b67b8 sessions
 freeze 0578aa0 tiers
 freeze 6900696 dictionary
+freeze 8e9e549 altered
