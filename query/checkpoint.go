@@ -2,10 +2,8 @@ package query
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"slices"
 
@@ -171,6 +169,9 @@ func (r *bookReplay) accepts(c *BookCheckpoint) error {
 	switch was, is := c.scope, r.scope; {
 	case was.Options != is.Options:
 		return badCheckpoint("it was created with other options: %.200q, not %q", was.Options, is.Options)
+	case was.Fields != is.Fields:
+		return badCheckpoint("the schema has changed: it was created with the field changes %.200q, not %q",
+			was.Fields, is.Fields)
 	case was.Where != is.Where:
 		return badCheckpoint("it was created with another condition: %.200q, not %.200q", was.Where, is.Where)
 	case was.From != is.From && is.From != c.Seq():
@@ -181,18 +182,4 @@ func (r *bookReplay) accepts(c *BookCheckpoint) error {
 		return badCheckpoint("it includes a record with ts %d, but the query ends at ts %d", c.latest, is.Through)
 	}
 	return nil
-}
-
-// ChecksumBefore returns a checksum of the record before next, or 0 if it cannot be read. Saved with
-// a state, it reveals a rewound history where lineages do not, as in a downloaded copy.
-func ChecksumBefore(v *stream.Snapshot, next stream.Seq) uint32 {
-	rec, err := v.Get(nil, next-1)
-	if err != nil {
-		return 0
-	}
-	var values []byte
-	for id := colTime; id < v.Schema().NumFields(); id++ {
-		values = binary.AppendVarint(values, storedBits(v.Schema(), rec, id))
-	}
-	return crc32.ChecksumIEEE(values)
 }

@@ -15,12 +15,14 @@ type bookScope struct {
 	Options string     `json:"options"`
 	Where   string     `json:"where"` // without the bounds below
 	From    stream.Seq `json:"from"`
-	Through int64      `json:"through"` // the largest ts that the condition allows
+	Through int64      `json:"through"`          // the largest ts that the condition allows
+	Fields  string     `json:"fields,omitempty"` // see FieldChanges
 }
 
 // describe sets scope and end.
 func (r *bookReplay) describe() {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
+	r.scope.Fields = FieldChanges(r.q.snapshots()[0])
 	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
 		r.rules.match, r.rules.left, r.o.Amendments.Applies(r.q.s))
 	if r.o.IgnoreVenue {
