@@ -71,7 +71,7 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	if c.link = from; r.Tag != "" && got.Tag == r.Tag {
 		return c.newest, nil
 	}
-	d := dictionary.New(s.d.members()[0].id)
+	d := dictionary.New(s.d.members()[0].id).WithVersions(s.d.history)
 	for field, entries := range got.Fields {
 		if err := d.SetEntries(field, entries); err != nil {
 			return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)

@@ -155,13 +155,13 @@ func saveBook(x *execution, c *query.BookCheckpoint) error {
 }
 
 // useCheckpoints lets the query start from a cached book and add to the cache. The key includes
-// the gaps, so that the result does not depend on which queries ran before a drop.
+// the gaps and the schema, so that the result does not depend on which queries ran before a drop or a change.
 func useCheckpoints(x *execution, o *query.BookOptions) {
 	cache, snap := x.o.Books, x.view.Snapshots[0]
 	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
 		return
 	}
-	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped())
+	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), x.schema)
 	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {

@@ -66,6 +66,7 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
 		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"], Accounts: []string{names.taker, names.maker}}
 	_, to := x.bounds()
+	saved.Fields = query.FieldChanges(x.view.Snapshots[0])
 	saved.Seqs = x.view.Ends()
 	if saved.Seqs[0] = min(saved.Seqs[0], to); !x.view.Partitioned {
 		saved.Seq, saved.Seqs = saved.Seqs[0], nil

@@ -35,6 +35,8 @@ type savedPositions struct {
 	Tolerance int64 `json:"tolerance,omitempty"`
 	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
 	Accounts []string `json:"accounts,omitempty"`
+	// Fields is query.FieldChanges.
+	Fields string `json:"fields,omitempty"`
 	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
 	Last []uint32 `json:"last,omitempty"`
 	query.Opening
@@ -90,6 +92,10 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
 	case got.Accounts != nil && !slices.Equal(got.Accounts, s.Accounts):
 		return nil, fmt.Errorf("%w has the positions of another --taker or --maker: %.40q", ErrState, got.Accounts)
+	case got.Fields != s.Fields:
+		return nil, fmt.Errorf("%w was saved with another version of the schema, in which fills count differently "+
+			"(field changes %.200q, now %q); use that version, or save the positions again without --opening",
+			ErrState, got.Fields, s.Fields)
 	case got.Where != s.Where:
 		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
 			ErrState, got.Where)

@@ -154,7 +154,7 @@ func (o *opened) appendChain(node *cluster.Node, group []*request, answers []wir
 			break
 		}
 		b := cluster.Batch{Records: r.m.Rows, Count: r.m.Count}
-		b.Stream = o.id
+		b.Stream, b.Schema = o.id, o.schema
 		if r.m.Want != wire.AnySeq {
 			b.At = (*stream.Seq)(&r.m.Want)
 		}
@@ -211,9 +211,13 @@ func (o *opened) refuse(r *request, err error, answers []wire.Message, i int) {
 // appendByNode is Handle.Append for a stream of a cluster.
 func (h *Handle) appendByNode(ctx context.Context, recs []byte,
 	o stream.AppendOptions) (first, end stream.Seq, err error) {
+	if h.assumed {
+		return 0, 0, fmt.Errorf("%w: %s has several versions, so raw records must name theirs: call UseSchema",
+			stream.ErrSchemaChanged, h.Name())
+	}
 	first, end, err = h.registry.o.Node.AppendWith(ctx, h.Name(), recs,
 		cluster.AppendOptions{Producer: o.Producer, Number: o.Number, At: o.At, Stream: h.entry.id,
-			NewProducer: o.NewProducer})
+			NewProducer: o.NewProducer, Schema: h.Schema()})
 	return first, end, fromCluster(err)
 }
 

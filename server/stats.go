@@ -106,5 +106,5 @@ func textsOf(ctx context.Context, h *Handle, who *Principal) (map[string][]dicti
 			texts[field] = append(texts[field], d.Entry(field, uint64(i+1)))
 		}
 	}
-	return texts, nil
+	return h.inVersion(texts), nil
 }

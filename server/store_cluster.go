@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,11 +101,17 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	if valueOr(c.Layout, info.Layout) != info.Layout {
 		err = fmt.Errorf("%w: a cluster does not support changing --layout: it is fixed at creation", stream.ErrOption)
 	}
+	err = cmp.Or(err, checkSchemaChange(info, c))
 	if err == nil && c.Capacity != nil {
 		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity)
 	}
 	if err == nil && c.Retention != nil {
 		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention)
+	}
+	if err == nil && c.Schema != nil {
+		err = s.h.pinned().AlterSchema(s.ctx, *c.Schema)
+		now := s.h.Settings()
+		info.Schema, info.History = now.Schema, now.History
 	}
 	return info, err
 }

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/localstore"
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -141,5 +144,45 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 }
 
 func (d *driver) alterSchema(ctx context.Context, c schema.Change) error {
-	return nil // ALTERSET
+	if node := d.r.o.Node; node != nil {
+		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+		defer cancel()
+		return fromCluster(node.Pin(d.name, d.Layout().ID).AlterSchema(ctx, c))
+	}
+	family := d.r.family(d.name)
+	family.changing.Lock() // no partition is added meanwhile
+	defer family.changing.Unlock()
+	if err := d.Refresh(ctx); err != nil {
+		return err
+	}
+	return partition.ChangeSchema(d.r.dir(d.name), c, func(index int, c schema.Change) error {
+		if err := d.Refresh(ctx); err != nil {
+			return err
+		}
+		_, err := d.members()[index].Alter(ctx, stream.Change{Schema: &c})
+		return err
+	})
+}
+
+// checkSchemaChange returns why the cluster would refuse the change of a schema in c, if any.
+func checkSchemaChange(info stream.Info, c stream.Change) error {
+	if c.Schema == nil || c == (stream.Change{Schema: c.Schema}) {
+		return nil // no other setting precedes it, so the cluster decides
+	}
+	h := info.Versions()
+	if _, err := h.With(*c.Schema, h.Newest().From); err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	return nil
+}
+
+// inVersion returns the texts of the fields that the handle's version has, under their names in it.
+func (h *Handle) inVersion(texts map[string][]dictionary.Entry) map[string][]dictionary.Entry {
+	if h.Info().History != nil {
+		maps.DeleteFunc(texts, func(field string, _ []dictionary.Entry) bool {
+			_, visible := h.Schema().Index(field)
+			return !visible
+		})
+	}
+	return texts
 }

@@ -26,7 +26,7 @@ func (s *Stream) Describe(ctx context.Context) ([]Description, error) {
 
 func (s *Stream) withLayout(c Config) Config {
 	if c.Partitions = s.Partitions(); c.Partitions > 0 {
-		c.Key = s.driver.Layout().Key
+		c.Key = KeyIn(s.driver.Layout(), c.History, c.Schema)
 	}
 	return c
 }

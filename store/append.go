@@ -66,7 +66,11 @@ func (s *Stream) Router() (func(record []byte) int, error) {
 	if s.Partitions() == 0 {
 		return func([]byte) int { return 0 }, nil
 	}
-	return s.driver.Layout().Router(s.Schema(), s.keyFunc)
+	if s.keyFunc != nil && s.keyed != nil && !keepsPlaces(s.Versions(), s.keyed, s.Schema()) {
+		return nil, fmt.Errorf("%w: the key function is for %q; open %s with %q and a function for it",
+			partition.ErrKey, s.keyed, s.name, s.Schema())
+	}
+	return s.driver.Layout().RouterIn(s.Versions(), s.Schema(), s.keyFunc)
 }
 
 // split returns the records of each partition.

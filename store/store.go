@@ -39,7 +39,8 @@ type OpenOptions struct {
 	// sees all that was acknowledged before it, as it always does at other locations. The bound holds
 	// for the whole life of a following scan or query: see client.Stream.Tail.
 	MaxStaleness *time.Duration
-	// KeyFunc routes appends to a set of partitions that was created with one.
+	// KeyFunc routes appends to a set of partitions that was created with one. It gets records in the
+	// version of Schema, so set that too if the schema has changed.
 	KeyFunc partition.KeyFunc
 }
 
@@ -72,6 +73,9 @@ func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, 
 	st.known, st.assumed = &knownVersions{history: d.Versions()}, d.Versions().Len() > 1
 	if o.Schema != nil {
 		st, err = st.WithSchema(o.Schema)
+	}
+	if err == nil && o.KeyFunc != nil {
+		st.keyed = st.named()
 	}
 	if err == nil && member {
 		st, err = st.Partition(index)

@@ -22,6 +22,7 @@ type Stream struct {
 	name    string // without a partition
 	driver  Driver
 	keyFunc partition.KeyFunc
+	keyed   *schema.Schema // the version that keyFunc is for; nil if the caller named none of several
 	member  int
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -121,5 +122,27 @@ func (s *Stream) checkChange(ctx context.Context, c schema.Change) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
-	return nil // CHECKCHANGE
+	return partition.CheckChange(s.Layout(), h)
+}
+
+// KeyIn returns the name of a set's key in the version s of h. A layout has the key's original name.
+func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
+	if h == nil {
+		return l.Key
+	}
+	if i, ok := h.Index(s, l.Key); ok {
+		return s.Field(i).Name
+	}
+	return l.Key
+}
+
+// keepsPlaces reports whether b has every field of a at the same offset and with the same kind.
+func keepsPlaces(h *schema.History, a, b *schema.Schema) bool {
+	for i := 0; a != b && i < a.NumFields(); i++ {
+		f := a.Field(i)
+		if k, ok := h.Index(b, f.Name); !ok || b.Offset(k) != a.Offset(i) || b.Field(k).Kind != f.Kind {
+			return false
+		}
+	}
+	return true
 }

@@ -28,6 +28,8 @@ var dictionaries = dictionary.Internal(access.Key{})
 type cachedDictionary struct {
 	d    *dictionary.Dictionary
 	file os.FileInfo // nil if there is none, or d is outdated; the next d still shares its open file
+
+	versions int // of the schema, that d is known to have
 }
 
 // largest returns the partition with the current copy, and whether another copy lags behind it.
@@ -53,6 +55,10 @@ func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error
 		c.file.Size() != file.Size() || !c.file.ModTime().Equal(file.ModTime()) {
 		c.file = file
 		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
+		c.versions = 0
+	}
+	if h := part.History; err == nil && h != nil && h.Len() > c.versions { // a field may have a new name
+		c.d, c.versions = c.d.WithVersions(h), h.Len()
 	}
 	return err
 }
@@ -92,9 +98,10 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 		return nil, err
 	}
 	d := c.draft.d
+	field = d.OriginalName(field)
 	c.draft.file = nil // until it matches the disk again
 	dictionaries.List(d, field).ForgetChanges()
-	codes, err := assign(d, parts[index].Schema, field, entries)
+	codes, err := assign(d, parts[index].Versions(), field, entries)
 	if err = cmp.Or(d.Err(), err); err != nil {
 		return nil, err
 	}
@@ -117,8 +124,9 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	return codes, nil
 }
 
-func assign(d *dictionary.Dictionary, s *schema.Schema, field string, entries []dictionary.Entry) ([]uint64, error) {
-	i, ok := s.Index(field)
+func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
+	s := h.Newest().Stored
+	i, ok := h.Index(s, field)
 	if !ok || s.Field(i).Scale > 0 {
 		return nil, fmt.Errorf("%w: %q is no field of whole numbers", stream.ErrOption, field)
 	}

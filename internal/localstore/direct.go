@@ -44,7 +44,7 @@ func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
 	if src.d.writer == nil {
 		return fmt.Errorf("%w: %s", stream.ErrClosed, s.Name())
 	}
-	w, err := src.d.logs()[0].writer.Load().WithSchema(src.schema)
+	w, err := src.d.logs()[0].writer.Load().WithSchema(src.of.schema)
 	if err != nil {
 		return err
 	}

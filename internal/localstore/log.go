@@ -98,12 +98,12 @@ func (l *log) close() (err error) {
 func (l *log) ID() [16]byte { return l.info.ID }
 
 // Source implements store.Log.
-func (l versionedLog) Source() report.Source { return source{l.d, l.log, l.schema} }
+func (l versionedLog) Source() report.Source { return source{l.d, l.log, l.of} }
 
 // Append implements store.Log.
 func (l versionedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
 	err = l.d.withWriter(func() error {
-		view, err := l.appending.get(l.writer.Load(), l.schema)
+		view, err := l.appending.get(l.writer.Load(), l.of.schema)
 		if err != nil {
 			return err
 		}
@@ -144,6 +144,7 @@ func CheckRouting(layout partition.Layout, index int, w *stream.Stream, rows []b
 			lookup = err
 		}
 	}
+	layout.Key = store.KeyIn(layout, w.Info().History, w.Schema())
 	route, err := layout.Router(w.Schema(), nil)
 	for width := w.Schema().Width(); err == nil && len(rows) >= width; rows = rows[width:] {
 		if want := route(rows); want != index {

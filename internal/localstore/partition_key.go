@@ -1,8 +1,11 @@
 package localstore
 
-import "example.com/ledger/report"
+import (
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+)
 
 var _ report.KeyedSource = source{}
 
 // PartitionKey implements report.KeyedSource.
-func (s source) PartitionKey() string { return s.d.Layout().Key }
+func (s source) PartitionKey() string { return store.KeyIn(s.d.Layout(), s.of.history, s.of.schema) }

@@ -6,15 +6,14 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/report"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
 // A source reads a driver's stream, or only one of its partitions.
 type source struct {
-	d      *driver
-	only   *log
-	schema *schema.Schema
+	d    *driver
+	only *log
+	of   *handle
 }
 
 func (s source) logs() []*log {
@@ -34,7 +33,7 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 		v.ID, v.Partitioned = s.only.info.ID, false
 	}
 	for _, l := range s.logs() {
-		snap, err := l.snapshot(s.schema)
+		snap, err := l.snapshot(s.of.schema)
 		if err != nil {
 			v.Close()
 			return nil, err

@@ -43,15 +43,15 @@ func (h *handle) WithSchema(history *schema.History, s *schema.Schema) store.Dri
 }
 
 // Log implements store.Driver.
-func (h *handle) Log(index int) store.Log { return versionedLog{h.logs()[index], h.schema} }
+func (h *handle) Log(index int) store.Log { return versionedLog{h.logs()[index], h} }
 
 // Source implements store.Driver.
-func (h *handle) Source() report.Source { return source{d: h.driver, schema: h.schema} }
+func (h *handle) Source() report.Source { return source{d: h.driver, of: h} }
 
 // A versionedLog is a log that appends and reads in one version.
 type versionedLog struct {
 	*log
-	schema *schema.Schema
+	of *handle
 }
 
 // InVersion returns a writer or reader in the version s of its schema.
@@ -87,12 +87,12 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 	if err := d.Refresh(ctx); err != nil {
 		return store.Config{}, err
 	}
-	for i, l := range d.logs() { // the set must not record a change that one of its writers cannot make
+	for i, l := range d.logs() { // no partition may get a change that the writer of another cannot make
 		if err := l.maintain(ctx, (*control.Stream).CheckSchemaChanges); err != nil {
 			return store.Config{}, fmt.Errorf("partition %d: %w", i, err)
 		}
 	}
-	err := changeSchema(d.dir, c, func(index int, c schema.Change) error {
+	err := partition.ChangeSchema(d.dir, c, func(index int, c schema.Change) error {
 		if err := d.Refresh(ctx); err != nil {
 			return err
 		}
@@ -105,8 +105,6 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 	info, err := d.logs()[0].current()
 	return store.ConfigOf(info), err
 }
-
-func changeSchema(string, schema.Change, func(int, schema.Change) error) error { return nil }
 
 // refusePartition returns an error if dir is the directory of one partition of a set.
 func refusePartition(dir string) error {

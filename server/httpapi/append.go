@@ -44,7 +44,7 @@ type appended struct {
 
 // append appends the body's records as one batch.
 func (c *call) append() error {
-	if err := c.checkSchema(); err != nil {
+	if err := c.selectVersion(); err != nil {
 		return err
 	}
 	o, err := c.bodyFormat()
@@ -54,6 +54,7 @@ func (c *call) append() error {
 	if err := c.bodyDialect(&o); err != nil {
 		return err
 	}
+	o.Versions = c.stream.Versions()
 	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func (c *call) append() error {
 	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
 		return err
 	}
-	done, err := c.appendRows(rows, o.Texts)
+	done, err := c.appendRows(rows, o)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) || errors.Is(err, store.ErrPartial) {
 		return &fateError{err}
 	}
@@ -108,7 +109,7 @@ func (c *call) acknowledge(done []store.Appended, rounded uint64) error {
 }
 
 // appendRows appends under the conditions that the request's headers have.
-func (c *call) appendRows(rows []byte, texts records.Texts) (_ []store.Appended, err error) {
+func (c *call) appendRows(rows []byte, body records.Options) (_ []store.Appended, err error) {
 	var o stream.AppendOptions
 	if text := c.r.Header.Get("Ledger-Producer"); text != "" {
 		if o.Producer, o.Number, err = parseProducer(text); err != nil {
@@ -127,10 +128,13 @@ func (c *call) appendRows(rows []byte, texts records.Texts) (_ []store.Appended,
 		}
 		o.At = (*stream.Seq)(&seq)
 	}
-	if t, ok := texts.(*records.Encoder); ok {
+	if t, ok := body.Texts.(*records.Encoder); ok {
 		if err := t.Commit(c.r.Context(), c.stream, rows); err != nil {
 			return nil, err
 		}
+	}
+	if !body.Raw {
+		return c.appendText(rows, o)
 	}
 	return c.stream.AppendWith(c.r.Context(), rows, o)
 }

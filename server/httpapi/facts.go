@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -63,6 +64,7 @@ type settings struct {
 	AppendTime bool             `json:"append_time"`
 	CreatedAt  time.Time        `json:"created_at"`
 	Schema     *schema.Schema   `json:"schema"`
+	Versions   []versionFacts   `json:"schema_versions,omitempty"` // only if there are several
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -203,6 +205,7 @@ func (c *call) facts() error {
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
+			Versions: versionsOf(i.History),
 		}
 		all = append(all, f)
 		return nil
@@ -211,6 +214,7 @@ func (c *call) facts() error {
 		return err
 	}
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
+		layout.Key = store.KeyIn(layout, c.stream.Versions(), c.stream.Schema())
 		return c.json(sumFacts(c.name, layout, all))
 	}
 	return c.json(all[0])

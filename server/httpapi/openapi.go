@@ -133,6 +133,8 @@ func schemas() object {
 		"retention": object{"type": "object"}, "schema": object{"type": "object"},
 		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
 		"key": text, "partitions": list(ref("Stream")),
+		"schema_versions": list(of("version from_seq schema",
+			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),
 	}
 	for name := range strings.FieldsSeq("records segments bytes dropped quarantined consumers lag capacity width") {
 		facts[name] = whole

@@ -73,6 +73,7 @@ var classes = []struct {
 	{stream.ErrStreamChanged, http.StatusConflict, "stream_changed"},
 	{stream.ErrSeqMismatch, http.StatusPreconditionFailed, "seq_mismatch"},
 	{stream.ErrSchemaMismatch, http.StatusPreconditionFailed, "schema_mismatch"},
+	{stream.ErrSchemaChanged, http.StatusConflict, "schema_changed"},
 	{stream.ErrProducerWindow, http.StatusConflict, "producer_window"},
 	{stream.ErrProducerGap, http.StatusConflict, "producer_gap"},
 	{stream.ErrProducerUnknown, http.StatusConflict, "producer_unknown"},

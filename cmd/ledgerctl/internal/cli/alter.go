@@ -25,13 +25,14 @@ type alterFlags struct {
 	keepAll    bool
 	partitions int
 	backlog    backlogFlags
+	fields     fieldFlags
 }
 
 func newAlter(a *app) *cobra.Command {
 	f := &alterFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "alter DIR [flags]",
-		Short: "Change a stream's settings from here on",
+		Short: "Change a stream's fields or settings from here on",
 		Long: `Change a stream's durability, capacity, layout, syncing or standing retention
 policy from here on. The active segment is sealed; records that are there keep
 their form. Raising the durability syncs all that is there first.
@@ -39,12 +40,19 @@ their form. Raising the durability syncs all that is there first.
 Rules replace the policy that the stream had: give all that are to hold. Of a
 cluster's stream, ledger://SERVERS/NAME, --capacity and the rules can change.
 
+--add, --change, --rename and --drop make a new version of the schema. No record
+is rewritten, and programs for earlier versions keep appending and reading.
+--change only widens a field, and --drop hides one but keeps its values. A name
+is never used twice. For any other change, use migrate.
+
 --partitions adds some to a directory of partitions. A key stays in its own or
 goes on in a new one; its older records stay where they are, and have an order
 with the newer ones only by ts.
 
 ` + controlHelp,
-		Example: `  ledgerctl alter data/fills --durability sealed --sync-every 100ms
+		Example: `  ledgerctl alter data/fills --add fee:i64:8=0
+  ledgerctl alter data/fills --change px:i64:2 --rename qty=size
+  ledgerctl alter data/fills --durability sealed --sync-every 100ms
   ledgerctl alter data/fills --max-age 30d --max-bytes 10GiB
   ledgerctl alter data/fills --keep-all`,
 		Args:              a.oneStream,
@@ -53,6 +61,7 @@ with the newer ones only by ts.
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	f.syncEvery = durationFlag()
 	flags := cmd.Flags()
+	f.fields.register(cmd, "retire the field of this `name`", "a `field` with a wider kind, as in px:i64:2")
 	flags.Var(&f.durability, "durability", "commit, sealed or os")
 	f.capacity = flagValue[int]{name: "records", parse: parseCapacity}
 	flags.Var(&f.capacity, "capacity", "`records` a segment, from the next one on")
@@ -82,6 +91,8 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 			return a.grow(ctx, s, dir, f.partitions)
 		case unchanged:
 			return usagef("what is to change? give at least one flag")
+		case c.Schema != nil:
+			return a.alterSchema(ctx, s, dir, c)
 		}
 		return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
 			now, err := part.Alter(ctx, c)
@@ -115,6 +126,11 @@ func parseCapacity(s string) (int, error) {
 // change is what the flags ask for.
 func (f *alterFlags) change(u schema.Unit) (stream.Change, error) {
 	var c stream.Change
+	if fields, err := f.fields.parse(); err != nil {
+		return c, err
+	} else if !fields.IsZero() {
+		c.Schema = &fields
+	}
 	if f.durability.set() {
 		c.Durability = &f.durability.v
 	}

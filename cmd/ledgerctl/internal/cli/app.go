@@ -34,6 +34,7 @@ type app struct {
 	stream  string                    // the directory it is about, for hints
 	part    *partListing              // where a verb is run for each partition; nil elsewhere
 	stores  map[string]*store.Store   // that the command has opened, by location
+	version flagValue[int]            // --schema-version
 	stale   *flagValue[time.Duration] // --max-staleness
 	shared  bool                      // stores belongs to a Runner and outlives the command
 }

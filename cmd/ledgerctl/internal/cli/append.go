@@ -44,6 +44,9 @@ them; the stream's other fields too, unless --defaults makes what is missing 0.
 JSON lines are objects with the same names: {"ts":"…","px":"64123.50","qty":5}.
 A seq column is read over: the stream numbers its records.
 
+After a change of the schema, former names are accepted, and added fields that
+are missing get their defaults. --raw then needs --schema-version.
+
 Values are spelled as for import. A time may also be a date alone, or a bare
 number in the stream's unit. Numbers are exact: a digit more than the field's
 scale is refused, unless --round is given. In a field that has strings, such as
@@ -79,6 +82,7 @@ those of each batch as soon as it is as durable as the stream promises.`,
 	flags.BoolVar(&f.input.Defaults, "defaults", false, "fields that are missing are 0")
 	flags.StringSliceVar(&f.learn, "learn", nil, "give new texts in these `fields` numbers of their own")
 	flags.BoolVar(&f.input.Raw, "raw", false, "input is record bytes, as the stream holds them")
+	a.addSchemaVersion(cmd)
 	f.addRaw(cmd, "times and scaled fields in the input are integers, as they are stored")
 	f.addFormat(cmd)
 	addDelimiter(cmd, &f.input.Delimiter)
@@ -98,6 +102,9 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 		return usagef("--batch must be at least 1")
 	}
 	s, err := a.open(ctx, location, store.OpenOptions{Write: true})
+	if err == nil {
+		s, err = a.forInput(s, f.input.Raw)
+	}
 	if err != nil {
 		return err
 	}
@@ -107,6 +114,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	case f.given && f.batch > s.BatchMax():
 		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
 	}
+	f.input.Versions = s.Versions()
 	if f.input.Rules, err = f.values.Rules(s.Schema()); err != nil {
 		return &usageError{err}
 	}

@@ -135,6 +135,8 @@ func (a *app) hint(err error) string {
 	case errors.Is(err, report.ErrDictionary):
 		return "with --raw-values numbers are printed as they are stored; " +
 			"numbers in place of texts need no dictionary"
+	case errors.Is(err, stream.ErrSchemaChanged):
+		return schemaChangedHint(dir)
 	case errors.Is(err, stream.ErrVersion):
 		return "a newer ledgerctl reads it"
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):

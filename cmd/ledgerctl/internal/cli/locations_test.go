@@ -15,7 +15,7 @@ import (
 
 const (
 	listingFlagNames = " no-escape format raw-values"
-	rangeFlagNames   = " from# to# since until where max-staleness" + listingFlagNames
+	rangeFlagNames   = " from# to# since until where max-staleness schema-version" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
 	nodeFlagNames    = " node node-advertise node-ca/ node-cert/ node-key/"
@@ -27,26 +27,26 @@ var flagClasses = map[string]string{
 	"create": "shape field like/ unit capacity journals durability layout sync-every first-seq append-time " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
-		policyFlagNames,
-	"append": "batch linger acks at# defaults learn raw delimiter" + valueFlagNames + listingFlagNames,
+		" add drop rename change" + policyFlagNames,
+	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column date-column symbol file-name " +
 		"columns delimiter skip-lines" + valueFlagNames + listingFlagNames,
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
-	"get":       "columns null max-staleness" + listingFlagNames,
-	"tail":      "lines follow since where columns null max-staleness" + listingFlagNames,
+	"get":       "schema-version columns null max-staleness" + listingFlagNames,
+	"tail":      "schema-version lines follow since where columns null max-staleness" + listingFlagNames,
 	"query":     "memory select top having asof on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
 	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/" + rangeFlagNames,
 	"book":      "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
-	"lifecycle": "memory amendments where partial output/ max-staleness" + listingFlagNames,
+	"lifecycle": "schema-version memory amendments where partial output/ max-staleness" + listingFlagNames,
 	"latest":    "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":      "memory field by resets output/" + rangeFlagNames,
-	"reconcile": "memory key compare ignore right-where partial output/ since until where max-staleness" +
+	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
 		listingFlagNames,
-	"export":    "output/ portable columns null from to since until where max-staleness" + listingFlagNames,
+	"export":    "schema-version output/ portable columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
@@ -56,7 +56,7 @@ var flagClasses = map[string]string{
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,
-	"stat": "max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
+	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
 	"inspect": "format no-escape", "verify": "format no-escape",
 	"repair": "apply from/ format no-escape", "rm": "yes",
 	"backup":       "quick self-contained",

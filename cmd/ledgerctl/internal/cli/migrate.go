@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,13 +16,13 @@ import (
 )
 
 type migrateFlags struct {
-	add, drop, rename, change []string
-	unit                      flagValue[schema.Unit]
-	capacity                  flagValue[int]
-	layout                    flagValue[segment.Layout]
-	quick, skipStranded       bool
-	partitions                int
-	key                       string
+	fieldFlags
+	unit                flagValue[schema.Unit]
+	capacity            flagValue[int]
+	layout              flagValue[segment.Layout]
+	quick, skipStranded bool
+	partitions          int
+	key                 string
 }
 
 func newMigrate(a *app) *cobra.Command {
@@ -63,10 +62,7 @@ its disk at first, and the same bucket.`,
 		ValidArgsFunction: directories(false),
 	}, func(ctx context.Context, args []string) error { return a.migrate(ctx, args[0], args[1], f) })
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.add, "add", nil, "a new `field` at the end, as in fee:i64:8, or fee:i64:8=0.5 (0)")
-	flags.StringArrayVar(&f.drop, "drop", nil, "leave out the field of this `name`")
-	flags.StringArrayVar(&f.rename, "rename", nil, "give a field another name, as in `old=new`")
-	flags.StringArrayVar(&f.change, "change", nil, "a `field` with another kind or scale, as in px:i64:4")
+	f.register(cmd, "leave out the field of this `name`", "a `field` with another kind or scale, as in px:i64:4")
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
 	flags.Var(&f.unit, "unit", "what ts counts: ns, us or ms")
 	f.capacity = flagValue[int]{name: "records", parse: parseCapacity}
@@ -79,9 +75,7 @@ its disk at first, and the same bucket.`,
 	flags.StringVar(&f.key, "key", "", "the `field` by which partitions are chosen (that of DIR)")
 	complete(cmd, "unit", "ns", "us", "ms")
 	complete(cmd, "layout", layouts...)
-	for _, name := range []string{"drop", "rename", "change", "key"} {
-		completeWith(cmd, name, completeColumns)
-	}
+	completeWith(cmd, "key", completeColumns)
 	return cmd
 }
 
@@ -166,17 +160,13 @@ func migrationHint(err error, dir string) error {
 
 // options turns the flags, which say what is different, into what the new stream is.
 func (f *migrateFlags) options(old *schema.Schema) (o migrate.Options, err error) {
+	c, err := f.parse()
+	if err != nil {
+		return o, err
+	}
 	e := fieldEdits{fields: old.Fields(), renamed: map[string]string{}, values: map[string]int64{}}
-	for _, step := range []struct {
-		flag  string
-		texts []string
-		do    func(string) error
-	}{{"change", f.change, e.change}, {"drop", f.drop, e.drop}, {"rename", f.rename, e.rename}, {"add", f.add, e.add}} {
-		for _, text := range step.texts {
-			if err := step.do(text); err != nil {
-				return o, usagef("--%s: %w", step.flag, err)
-			}
-		}
+	if err := e.apply(c); err != nil {
+		return o, err
 	}
 	unit := old.Unit()
 	if f.unit.set() {
@@ -200,58 +190,39 @@ type fieldEdits struct {
 	values  map[string]int64
 }
 
-func (e *fieldEdits) find(name string) (int, error) {
+func (e *fieldEdits) find(flag, name string) (int, error) {
 	i := slices.IndexFunc(e.fields, func(f schema.Field) bool { return f.Name == name })
 	if i < 0 {
-		return i, errors.New("no field " + name + " in this stream")
+		return i, usagef("--%s: no field %s in this stream", flag, name)
 	}
 	return i, nil
 }
 
-func (e *fieldEdits) change(text string) error {
-	f, err := schema.ParseField(text)
-	if err != nil {
-		return err
-	}
-	i, err := e.find(f.Name)
-	if err == nil {
-		e.fields[i] = f
-	}
-	return err
-}
-
-func (e *fieldEdits) drop(name string) error {
-	i, err := e.find(name)
-	if err == nil {
-		e.fields = slices.Delete(e.fields, i, i+1)
-	}
-	return err
-}
-
-func (e *fieldEdits) rename(text string) error {
-	name, to, ok := strings.Cut(text, "=")
-	if !ok {
-		return errors.New("want old=new")
-	}
-	i, err := e.find(name)
-	if err == nil {
-		e.fields[i].Name, e.renamed[to] = to, name
-	}
-	return err
-}
-
-func (e *fieldEdits) add(text string) error {
-	text, value, given := strings.Cut(text, "=")
-	f, err := schema.ParseField(text)
-	if err != nil {
-		return err
-	}
-	e.values[f.Name] = 0 // also where the old stream has a field of that name
-	if given {
-		if e.values[f.Name], err = schema.ParseDecimal(value, f.Kind, f.Scale); err != nil {
+func (e *fieldEdits) apply(c schema.Change) error {
+	for _, f := range c.Widen {
+		i, err := e.find("change", f.Name)
+		if err != nil {
 			return err
 		}
+		e.fields[i] = f
 	}
-	e.fields = append(e.fields, f)
+	for _, name := range c.Retire {
+		i, err := e.find("drop", name)
+		if err != nil {
+			return err
+		}
+		e.fields = slices.Delete(e.fields, i, i+1)
+	}
+	for _, r := range c.Rename {
+		i, err := e.find("rename", r.From)
+		if err != nil {
+			return err
+		}
+		e.fields[i].Name, e.renamed[r.To] = r.To, r.From
+	}
+	for _, n := range c.Add {
+		e.values[n.Field.Name] = n.Default // also where the old stream has a field of that name
+		e.fields = append(e.fields, n.Field)
+	}
 	return nil
 }

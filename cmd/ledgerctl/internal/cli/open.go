@@ -62,6 +62,9 @@ func (a *app) open(ctx context.Context, location string, o store.OpenOptions) (*
 // withStream calls f with the stream at a location.
 func (a *app) withStream(ctx context.Context, location string, f func(*store.Stream) error) error {
 	s, err := a.open(ctx, location, store.OpenOptions{})
+	if err == nil {
+		s, err = a.inVersion(s)
+	}
 	if err != nil {
 		return err
 	}

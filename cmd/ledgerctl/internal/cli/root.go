@@ -78,8 +78,11 @@ reconcile exits with 4 if the streams differ.`,
 	}
 	add(groupWrite, newCreate(a), newAppend(a), newImport(a), newSeal(a))
 	a.stale = durationFlag()
+	a.version = flagValue[int]{name: "n", parse: parseCapacity}
 	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
-		[]*cobra.Command{newExport(a), newLs(a), newStat(a), newSegments(a), newConsumers(a)})
+		[]*cobra.Command{newExport(a)})
+	a.addSchemaVersion(reads...)
+	reads = append(reads, newLs(a), newStat(a), newSegments(a), newConsumers(a))
 	a.addStaleness(reads...)
 	add(groupRead, append(reads, newInspect(a))...)
 	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), newRetain(a), newAlter(a),

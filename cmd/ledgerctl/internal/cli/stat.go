@@ -12,7 +12,7 @@ import (
 )
 
 func newStat(a *app) *cobra.Command {
-	l := &listFlags{}
+	l, versions := &listFlags{}, false
 	cmd := a.verb(&cobra.Command{
 		Use:   "stat DIR [flags]",
 		Short: "Show a stream's settings and statistics",
@@ -43,8 +43,13 @@ error; the exit code is 3 then.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
-		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return a.stat(ctx, part, l) })
+		show := a.stat
+		if versions {
+			show = a.versions
+		}
+		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return show(ctx, part, l) })
 	})
+	cmd.Flags().BoolVar(&versions, "versions", false, "list the versions of the schema instead")
 	l.addFormat(cmd)
 	l.addRaw(cmd, rawTimes)
 	return cmd
@@ -72,6 +77,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	if err := w.Write(&row.Row); err != nil {
 		return err
 	}
+	a.noteVersions(d.Config)
 	if s.Unsynced > 0 {
 		a.note("%s more in the journals, not known to be on disk: the writer syncs them; if it has died, the next one that opens the stream does",
 			plural(s.Unsynced, "record"))

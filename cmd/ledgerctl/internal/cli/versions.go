@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"example.com/ledger/internal/listing"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
+)
+
+// addSchemaVersion adds --schema-version to commands that append or read records.
+func (a *app) addSchemaVersion(commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		cmd.Flags().Var(&a.version, "schema-version", "use version `n` of the schema: see stat --versions (the newest)")
+	}
+}
+
+// inVersion returns s in the version that --schema-version names, if any.
+func (a *app) inVersion(s *store.Stream) (*store.Stream, error) {
+	h := s.Versions()
+	switch {
+	case !a.version.set():
+		return s, nil
+	case a.version.v > h.Len():
+		return nil, usagef("--schema-version %d: the newest version of %s is %d", a.version.v, a.stream, h.Len())
+	}
+	return s.WithSchema(h.Version(a.version.v).Schema)
+}
+
+// forInput returns s in the version of the input. Text is matched by name, also with retired fields.
+func (a *app) forInput(s *store.Stream, raw bool) (*store.Stream, error) {
+	h := s.Versions()
+	switch {
+	case a.version.set():
+		return a.inVersion(s)
+	case raw && h.Len() > 1:
+		return nil, usagef("%w: %s has %d versions, and record bytes do not show theirs: give --schema-version; "+
+			"ledgerctl stat %[2]s --versions lists them", stream.ErrSchemaChanged, a.stream, h.Len())
+	}
+	return s.WithSchema(h.Newest().Stored)
+}
+
+// alterSchema makes a change that includes the schema, in all partitions.
+func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string, c stream.Change) error {
+	before := s.Versions().Len()
+	now, err := s.Alter(ctx, c)
+	if errors.Is(err, schema.ErrNeedsMigration) {
+		if connect.IsRemote(location) {
+			location = "DIR"
+		}
+		return usagef("%w: ledgerctl migrate %s NEW %s", err, location, spellChange(*c.Schema))
+	} else if err != nil {
+		return asUsage(err)
+	}
+	if n := s.Versions().Len(); n > before {
+		a.note("altered %s: schema version %d: %s", location, n, now.Schema)
+	} else {
+		a.note("%s already has schema version %d: %s", location, n, now.Schema)
+	}
+	if c != (stream.Change{Schema: c.Schema}) {
+		a.note("altered %s: %s", location, settings(now))
+	}
+	return nil
+}
+
+// versions lists the versions of a plain stream's or one partition's schema.
+func (a *app) versions(ctx context.Context, part *store.Stream, l *listFlags) error {
+	d, err := describe(ctx, part)
+	if err != nil {
+		return err
+	}
+	h := stream.Info{Schema: d.Config.Schema, History: d.Config.History}.Versions()
+	w := a.listing(l, []listing.Column{{Name: "version", Kind: listing.Number}, {Name: "from_seq", Kind: listing.Exact},
+		{Name: "width", Kind: listing.Number}, {Name: "schema"}, {Name: "change", Null: true}})
+	var row listing.Row
+	for n := 1; n <= h.Len(); n++ {
+		v := h.Version(n)
+		row.Reset()
+		row.Int(int64(n))
+		row.Uint(max(v.From, uint64(d.Stats.StartSeq)))
+		row.Int(int64(v.Schema.Width()))
+		row.Text(v.Schema.String())
+		if n == 1 {
+			row.Empty()
+		} else {
+			row.Text(spellChange(h.Change(n)))
+		}
+		if err := w.Write(&row); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+// noteVersions points to stat --versions, once for a set.
+func (a *app) noteVersions(c store.Config) {
+	if c.History != nil && (a.part == nil || a.part.partition == 0) {
+		a.note("the schema has %d versions; --versions lists them", c.History.Len())
+	}
+}
+
+// schemaChangedHint is the hint for a value that does not fit the version in which a command reads.
+func schemaChangedHint(dir string) string {
+	return fmt.Sprintf("run it again with the newest version; ledgerctl stat %s --versions lists them", dir)
+}
