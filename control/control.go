@@ -14,6 +14,7 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -49,7 +50,7 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, seal, retain, alter, alter-schema or stats
+	Do      string           `json:"do"` // hello, seal, retain, compact, alter, alter-schema or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
@@ -66,6 +67,8 @@ type answer struct {
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
 	Schemas  bool                `json:"schemas,omitempty"` // of hello: the writer knows doAlterSchema
+
+	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
 
 // carryOut does what a request asks for. It is the only place that does, whoever asks.
@@ -79,6 +82,8 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.From, a.To, err = seal(s)
 	case r.Do == "retain":
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
+	case r.Do == "compact":
+		a.Compacted, err = s.Compact(context.Background())
 	case r.Do == "alter", r.Do == doAlterSchema:
 		var info stream.Info
 		info, err = s.Alter(r.Change)

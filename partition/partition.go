@@ -112,6 +112,9 @@ func Create(dir string, o Options) (*Stream, error) {
 	if o.History != nil {
 		set.Key = o.History.Original(set.Key)
 	}
+	if err := CheckCompaction(o.Compaction, set.Key); err != nil {
+		return nil, err
+	}
 	if err := makeDir(dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}

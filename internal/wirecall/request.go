@@ -35,6 +35,7 @@ const (
 	OpProducer   = "producer"
 	OpSeal       = "seal"
 	OpRetain     = "retain"
+	OpCompact    = "compact"
 	OpAlter      = "alter"
 	OpVerify     = "verify"
 )

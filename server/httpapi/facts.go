@@ -65,6 +65,8 @@ type settings struct {
 	CreatedAt  time.Time        `json:"created_at"`
 	Schema     *schema.Schema   `json:"schema"`
 	Versions   []versionFacts   `json:"schema_versions,omitempty"` // only if there are several
+
+	Compaction stream.Compaction `json:"compaction,omitzero"`
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -205,7 +207,8 @@ func (c *call) facts() error {
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
-			Versions: versionsOf(i.History),
+			Versions:   versionsOf(i.History),
+			Compaction: i.Compaction,
 		}
 		all = append(all, f)
 		return nil

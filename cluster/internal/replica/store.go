@@ -133,6 +133,10 @@ func (s *Store) Open(want *state.Stream) error {
 		_ = st.Close()
 		return fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d", ErrBehind, want.Name, end, want.Next)
 	}
+	if baseID(st).Before(want.Passes.Base) {
+		_ = st.Close()
+		return fmt.Errorf("%w: %s lacks the base file at %d", ErrBehind, want.Name, want.Passes.Base.Horizon)
+	}
 	if err := s.put(want.Number, st); err != nil {
 		return err
 	}
@@ -228,7 +232,7 @@ func (s *Store) Create(want *state.Stream) error {
 		return err
 	}
 	st, err := createStream(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
-		Schema: want.Schema, History: want.Schemas, Capacity: want.Capacity, Layout: layout,
+		Schema: want.Schema, History: want.Schemas, Capacity: want.Capacity, Layout: layout, Compaction: want.Compaction,
 		FirstSeq: stream.Seq(want.First), Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
 	if errors.Is(err, stream.ErrExists) {
 		if err = s.Open(want.Empty()); !errors.Is(err, ErrBehind) {
@@ -336,7 +340,7 @@ func (s *Store) Cut(of *BadError) error {
 			names = append(names, e.Name)
 		}
 	}
-	return s.setAside(dir, names)
+	return s.setAside(dir, append(names, basesAfter(entries, of.From)...))
 }
 
 // Seal ends the active segment at the number at, unless the stream has gone on from there.

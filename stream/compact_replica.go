@@ -1,0 +1,105 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/compaction"
+)
+
+// A stagedBase is a base file that a replica has built, and that its cluster has not yet agreed on.
+type stagedBase struct {
+	plan   compaction.Plan
+	header basefile.Header
+}
+
+// BaseID identifies the stream's base file.
+func (internalAPI) BaseID(s *Stream) compaction.BaseID { return s.baseID() }
+
+func (s *Stream) baseID() compaction.BaseID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return compaction.IDOf(s.drops.Base)
+}
+
+// PlanPass returns a replica's next pass, whose horizon is at most limit. ok is false if there is nothing to
+// do. limited reports that the limit keeps segments from being compacted.
+func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
+	onlyIfDue bool) (plan compaction.Plan, ok, limited bool, _ error) {
+	if !onlyIfDue {
+		if err := s.awaitSealer(); err != nil {
+			return plan, false, false, err
+		}
+	}
+	after := s.baseID() // first: if a pass ends meanwhile, the log refuses the plan
+	next, err := s.planPass(limit, now)
+	if err != nil || !next.useful || onlyIfDue && !next.due {
+		return plan, false, next.limited, errors.Join(err, next.blocked)
+	}
+	return compaction.Plan{After: after, Horizon: next.bounded, Expired: next.expired}, true, next.limited, nil
+}
+
+// StageBase builds the base file of a plan, unless that is done.
+func (internalAPI) StageBase(ctx context.Context, s *Stream, plan compaction.Plan) (compaction.BaseID, error) {
+	s.compactor.passes.Lock()
+	defer s.compactor.passes.Unlock()
+	return s.stageBase(ctx, plan)
+}
+
+func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compaction.BaseID, _ error) {
+	if err := s.awaitSealer(); err != nil {
+		return id, err
+	}
+	if now := s.baseID(); now != plan.After {
+		return id, fmt.Errorf("%w: the pass follows the base at %d, and the stream has another at %d",
+			ErrRange, plan.After.Horizon, now.Horizon)
+	}
+	c := &s.compactor
+	if c.staged != nil && c.staged.plan != plan {
+		err := s.fsys.Remove(filepath.Join(s.dir, c.staged.header.Name()))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return id, err
+		}
+		c.staged = nil
+	}
+	if c.staged == nil {
+		h, err := s.buildBase(ctx, passPlan{horizon: plan.Horizon, expired: plan.Expired, exact: true})
+		if err != nil {
+			return id, err
+		}
+		if h.Horizon == plan.After.Horizon && h.Checksum == plan.After.Checksum { // never remove the named file
+			return id, fmt.Errorf("%w: the pass changes nothing", ErrRange)
+		}
+		c.staged = &stagedBase{plan, h}
+	}
+	h := c.staged.header
+	return compaction.BaseID{Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}, nil
+}
+
+// CommitBase completes a pass that the cluster has agreed on, and builds the file first if necessary. It does
+// nothing if the stream has that base or a later one. The error is ErrCorrupt if the replica's result differs.
+func (internalAPI) CommitBase(ctx context.Context, s *Stream, plan compaction.Plan, agreed compaction.BaseID,
+	at time.Time) error {
+	s.compactor.passes.Lock()
+	defer s.compactor.passes.Unlock()
+	if !s.baseID().Before(agreed) {
+		return nil
+	}
+	built, err := s.stageBase(ctx, plan)
+	if err != nil {
+		return err
+	}
+	header := s.compactor.staged.header
+	if built != agreed {
+		return &CorruptError{Path: filepath.Join(s.dir, header.Name()), Offset: -1, From: header.From,
+			To: header.Horizon, Detail: "differs from the base file that a quorum built"}
+	}
+	s.compactor.staged = nil
+	_, err = s.commitBase(header, at.UTC())
+	return err
+}

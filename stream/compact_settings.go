@@ -1,0 +1,137 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/compaction"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+)
+
+// TombstoneLifetimeDefault applies where Compaction.TombstoneLifetime is 0.
+const TombstoneLifetimeDefault = 24 * time.Hour
+
+// Compaction makes a stream keep only the newest record of each key, under its original sequence number.
+// It is chosen at creation and excludes retention rules and a tier. The zero value is no compaction.
+// Fields keep the names that they had at creation. See docs/compaction.md.
+type Compaction struct {
+	// Key lists the key fields, separated by commas. Together they have at most 16 bytes.
+	Key string `json:"key"`
+	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares
+	// fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses.
+	Tombstone string `json:"tombstone,omitempty"`
+	// TombstoneLifetime is how long a tombstone stays readable after the pass that first reaches it.
+	TombstoneLifetime time.Duration `json:"tombstone_lifetime_ns,omitempty"`
+	// Manual turns background passes off.
+	Manual bool `json:"manual,omitempty"`
+}
+
+// IsZero reports whether compaction is off.
+func (c Compaction) IsZero() bool { return c == Compaction{} }
+
+// Errors of compaction, for errors.Is.
+var (
+	// ErrCompacted means that a reader may have missed a deletion, because the tombstone has expired.
+	// The reader must discard its state and read from the beginning.
+	ErrCompacted = errors.New("ledger: compaction removed tombstones that this reader has not seen")
+	// ErrNotCompacted is returned by Compact for a stream without Options.Compaction. It matches ErrOption.
+	ErrNotCompacted = disk.Sentinel("ledger: the stream was not created with compaction by key", ErrOption)
+)
+
+var (
+	errCompactedRetention = fmt.Errorf("%w: a compacted stream cannot have retention rules: they would delete live keys",
+		ErrOption)
+	errCompactedTier = fmt.Errorf("%w: a compacted stream cannot have a tier: it would keep what compaction removes",
+		ErrOption)
+)
+
+func (c Compaction) withDefaults() Compaction {
+	if c.Tombstone != "" && c.TombstoneLifetime == 0 {
+		c.TombstoneLifetime = TombstoneLifetimeDefault
+	}
+	return c
+}
+
+// Validate returns an ErrOption unless c is zero or suits a new stream with that schema and retention.
+func (c Compaction) Validate(s *schema.Schema, keep retention.Policy) error {
+	switch {
+	case c.IsZero():
+		return nil
+	case c.Key == "":
+		return fmt.Errorf("%w: compaction needs a key", ErrOption)
+	case s == nil:
+		return fmt.Errorf("%w: compaction needs a schema", ErrOption)
+	case c.TombstoneLifetime < 0:
+		return fmt.Errorf("%w: the tombstone lifetime %v is negative", ErrOption, c.TombstoneLifetime)
+	case c.TombstoneLifetime > 0 && c.Tombstone == "":
+		return fmt.Errorf("%w: a tombstone lifetime needs a tombstone filter", ErrOption)
+	}
+	if _, err := compaction.Parse(s, c.Key, c.Tombstone); err != nil {
+		return fmt.Errorf("%w: %w", ErrOption, err)
+	}
+	return c.CheckSettings(keep, "")
+}
+
+// CheckSettings returns an ErrOption if c excludes that retention policy or those tier settings.
+func (c Compaction) CheckSettings(keep retention.Policy, tier string) error {
+	switch {
+	case c.IsZero():
+		return nil
+	case tier != "":
+		return errCompactedTier
+	case !keep.IsZero():
+		return errCompactedRetention
+	}
+	return nil
+}
+
+func (c Compaction) stored() metafile.Compaction { return metafile.Compaction(c) }
+
+// CheckVersions returns an error if a stream with these settings cannot have the schema history h: it
+// retires a field that compaction uses, or widens the key beyond its limit.
+func (c Compaction) CheckVersions(h *schema.History) error {
+	if c.IsZero() {
+		return nil
+	}
+	rule, err := c.rule(h)
+	if err != nil {
+		return err
+	}
+	for _, slot := range rule.Fields() {
+		name := h.Newest().Stored.Field(slot).Name
+		if _, visible := h.Newest().Schema.Index(name); !visible {
+			return fmt.Errorf("%s cannot be retired: the compaction key or the tombstone filter uses it", name)
+		}
+	}
+	return rule.Check(h.Newest().Stored)
+}
+
+func (o Options) validateCompaction() error {
+	if o.History == nil {
+		return o.Compaction.Validate(o.Schema, o.Retention)
+	}
+	if err := o.Compaction.Validate(o.History.Version(1).Schema, o.Retention); err != nil {
+		return err
+	}
+	if err := o.Compaction.CheckVersions(o.History); err != nil {
+		return fmt.Errorf("%w: %w", ErrOption, err)
+	}
+	return nil
+}
+
+// rule returns the rule, which applies to every stored schema of h.
+func (c Compaction) rule(h *schema.History) (*compaction.Rule, error) {
+	return compaction.Parse(h.Version(1).Schema, c.Key, c.Tombstone)
+}
+
+func (i Info) compactionKey() []string {
+	if i.Compaction.IsZero() {
+		return nil
+	}
+	return strings.Split(strings.Join(strings.Fields(i.Compaction.Key), ""), ",")
+}
