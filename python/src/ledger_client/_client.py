@@ -32,13 +32,12 @@ class Client:
     def stream(self, name: str, *, schema: str | None = None, learn: Iterable[str] = ()) -> Stream:
         """Opens a stream, a partition set, or a partition such as "fills@3".
 
-        schema, such as "ns px:i64:2 qty:u32", is checked against the stream's. learn names the fields that take
-        new strings, besides sym and those that already have strings.
+        schema, such as "ns px:i64:2 qty:u32", selects one of the stream's versions; without it the version is 1.
+        learn names the fields that take new strings, besides sym and those that already have strings.
         """
         nodes = self._nodes
         target = nodes.run(lambda c, deadline: describe(c, name, None, nodes.max_staleness, deadline))
-        target.check_schema(schema)
-        return Stream(nodes, target, learn)
+        return Stream(nodes, target.with_schema(schema), learn)
 
     def close(self) -> None:
         """Closes all connections. Calls in other threads fail. Flush producers first."""

@@ -46,7 +46,9 @@ def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float
         stats = c.ask(Type.STATS, struct.pack("<I", shared_handle(c, target, deadline)), Type.STATS, deadline)
         return Dictionary("", json.loads(stats[4:]).get("texts"))
     got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
-    return known if got["tag"] == known.tag else Dictionary(got["tag"], got.get("fields"))
+    if got["tag"] == known.tag:
+        return known
+    return Dictionary(got["tag"], {target.name_of(name): texts for name, texts in (got.get("fields") or {}).items()})
 
 
 def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:

@@ -137,7 +137,7 @@ class Encoder:
         return to_integer(value, field, self._schema.unit)
 
     def _check_ticks(self, rows: list[list[int]]) -> None:
-        if not self._dictionary or not self._dictionary.ticks or "px" not in self._schema.names:
+        if not self._dictionary or not self._dictionary.ticks or not {"sym", "px"} <= set(self._schema.names):
             return
         sym, px = self._schema.index("sym") - 1, self._schema.index("px") - 1
         scale = self._schema.columns[px + 1].scale

@@ -187,7 +187,7 @@ class Pipeline:
         flags = TAKEOVER if self._takeover and not self._claimed else 0
         if self._declare and self._untouched():
             flags |= NEW_PRODUCER
-        opened = open_handle(c, target.name, deadline, stream_id=target.id, producer=producer, flags=flags)
+        opened = open_handle(c, target.name, deadline, of=target, producer=producer, flags=flags)
         if not self._claimed:
             self.newest = opened.newest_batch
         elif opened.newest_batch > self.newest + sum(b._doubts > 0 for b in self.queue):

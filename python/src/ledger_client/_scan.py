@@ -99,7 +99,7 @@ class Scan:
                 yield step
 
     def _probe(self, c: Connection, max_staleness: float) -> None:
-        describe(c, self.target.name, self.target.id, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
+        describe(c, self.target.name, self.target, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
 
     def _by_call(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
         request = {**self.filters, "follow": self.follow}
@@ -123,7 +123,7 @@ class Scan:
         """Uses Read and Tail, for servers without Call."""
         if self.filters:
             raise UnsupportedError(f"{c.address} is too old for where, since and until: upgrade the server")
-        opened = open_handle(c, self.target.name, retry.deadline, stream_id=self.target.id, max_staleness=max_staleness)
+        opened = open_handle(c, self.target.name, retry.deadline, of=self.target, max_staleness=max_staleness)
         try:
             yield from self._ranges(c, opened)
         finally:

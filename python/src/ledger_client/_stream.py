@@ -27,6 +27,7 @@ class Stream:
 
     def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
         self.name, self.id, self.schema = target.name, target.id, target.schema
+        self.versions = tuple(v.schema for v in target.versions) or (target.schema,)  # at open, oldest first
         self.batch_max = target.batch_max  # the most records in one append
         self._nodes, self._target = nodes, target
         self._encoder = Encoder(nodes, target, learn)
@@ -161,7 +162,7 @@ class Stream:
         return result
 
     def _reopen(self) -> Target:
-        self._target = self._nodes.run(lambda c, deadline: describe(c, self.name, self.id, 0, deadline))
+        self._target = self._nodes.run(lambda c, deadline: describe(c, self.name, self._target, 0, deadline))
         return self._target
 
     def _scan(

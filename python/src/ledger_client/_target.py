@@ -4,14 +4,15 @@ import base64
 import contextlib
 import json
 import struct
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from . import _call
 from ._connection import Connection
 from ._errors import LedgerError, ProtocolError, StreamChangedError, UnsupportedError
 from ._schema import Schema, schema_from_json
-from ._wire import BOUNDED, HAS_STREAM_ID, WITH_ID, Code, Type
+from ._versions import Version, tag, versions_from_json
+from ._wire import BOUNDED, HAS_STREAM_ID, HAS_VERSIONS, WITH_ID, WITH_TAG, Code, Type
 
 
 @dataclass(frozen=True)
@@ -23,10 +24,33 @@ class Target:
     schema: Schema
     batch_max: int
     parts: tuple["Target", ...] = ()  # of a set
-    key: str = ""  # the field that routes the records of a set
+    key: str = ""  # the field that routes the records of a set, by its original name
+    versions: tuple[Version, ...] = ()  # if the schema has several
+    version: Version | None = None  # None for version 1
 
     def call(self, op: str, max_staleness: float | None = None, **arguments: Any) -> dict[str, Any]:
+        if self.version:
+            arguments["schema_tag"] = tag(self.schema, self.id)
         return {"op": op, "name": self.name, "id": list(self.id), **_call.staleness(max_staleness), **arguments}
+
+    def name_of(self, original: str) -> str:
+        """Returns the name that a field has in the target's version."""
+        return self.version.names.get(original, original) if self.version else original
+
+    def in_version(self, version: Version | None) -> "Target":
+        if not version:
+            return self
+        parts = tuple(part.in_version(version) for part in self.parts)
+        return replace(self, schema=version.schema, version=version, parts=parts)
+
+    def with_schema(self, expected: str | None) -> "Target":
+        """Returns the target in the version that expected spells out."""
+        if expected is not None and expected.split() != str(self.schema).split():
+            for version in self.versions:
+                if expected.split() == str(version.schema).split():
+                    return self.in_version(version)
+            replace(self, schema=self.versions[-1].schema if self.versions else self.schema).check_schema(expected)
+        return self
 
     def require_single(self, what: str) -> None:
         if self.parts:
@@ -51,15 +75,19 @@ def open_handle(
     name: str,
     deadline: float,
     *,
-    stream_id: bytes | None = None,
+    of: Target | None = None,
     producer: bytes = bytes(32),
     flags: int = 0,
     max_staleness: float | None = None,
 ) -> Opened:
-    """Sends Open. producer is the producer ID followed by the instance ID."""
+    """Sends Open, for the stream and version of a target if given. producer is the producer ID and the instance ID."""
+    stream_id = of.id if of else None
     expected = stream_id if stream_id and c.flags & HAS_STREAM_ID else b""
     if expected:
         flags |= WITH_ID
+    if of and of.version and c.flags & HAS_VERSIONS:
+        flags |= WITH_TAG
+        expected += struct.pack("<I", tag(of.schema, of.id))
     if max_staleness is not None:
         flags |= BOUNDED | int(max_staleness * 1000) << 8
     body = c.ask(Type.OPEN, producer + struct.pack("<I", flags) + expected + name.encode(), Type.OPENED, deadline)
@@ -72,6 +100,9 @@ def open_handle(
     schema = schema_from_json(json.loads(body[72:]))
     if schema.record.size != width:
         raise ProtocolError(f"{name}: a record has {width} bytes, but {schema.record.size} by its schema")
+    if of and str(schema) != str(of.schema):
+        c.close()
+        raise StreamChangedError(Code.CHANGED, f"{name} no longer has the schema {str(of.schema)!r}")
     return Opened(Target(name, found, schema, batch_max), handle, durability, oldest, published, newest)
 
 
@@ -85,20 +116,25 @@ def release_handle(c: Connection, handle: int) -> None:
 
 def shared_handle(c: Connection, target: Target, deadline: float) -> int:
     """Returns a handle without a producer, which stays open with the connection."""
-    key = target.name + "/" + target.id.hex()
+    key = target.name + "/" + target.id.hex() + "/" + str(target.schema)
     if key not in c.handles:
-        c.handles[key] = open_handle(c, target.name, deadline, stream_id=target.id).handle
+        c.handles[key] = open_handle(c, target.name, deadline, of=target).handle
     return c.handles[key]
 
 
-def describe(c: Connection, name: str, stream_id: bytes | None, max_staleness: float | None, deadline: float) -> Target:
+def describe(c: Connection, name: str, of: Target | None, max_staleness: float | None, deadline: float) -> Target:
+    """Opens a stream in version 1, or an earlier target again."""
     if not _call.has_calls(c):
-        return open_handle(c, name, deadline, stream_id=stream_id, max_staleness=max_staleness).target
-    call = {"op": "open", "name": name, "id": list(stream_id or bytes(16)), **_call.staleness(max_staleness)}
+        return open_handle(c, name, deadline, of=of, max_staleness=max_staleness).target
+    call = {"op": "open", "name": name, "id": list(of.id if of else bytes(16)), **_call.staleness(max_staleness)}
     opened = _call.value(c, call, deadline)
     schema, layout = schema_from_json(opened["schema"]), opened["layout"]
     ids, limits = base64.b64decode(opened["ids"]), opened["batch_max"]
-    if not layout["Partitions"]:
-        return Target(name, ids, schema, limits[0])
-    parts = tuple(Target(f"{name}@{i}", ids[16 * i : 16 * i + 16], schema, limit) for i, limit in enumerate(limits))
-    return Target(name, bytes(layout["ID"]), schema, min(limits), parts, layout["Key"])
+    target = Target(name, ids, schema, limits[0], versions=versions_from_json(opened.get("history", [])))
+    if layout["Partitions"]:
+        parts = tuple(
+            replace(target, name=f"{name}@{i}", id=ids[16 * i : 16 * i + 16], batch_max=limit)
+            for i, limit in enumerate(limits)
+        )
+        target = replace(target, id=bytes(layout["ID"]), batch_max=min(limits), parts=parts, key=layout["Key"])
+    return target.in_version(of.version if of else None)

@@ -77,7 +77,7 @@ class Writer:
 
 
 def _route(target: Target, rows: list[list[int]], indexes: Iterable[int]) -> dict[int, list[int]]:
-    key = target.schema.index(target.key) - 1
+    key = target.schema.index(target.name_of(target.key)) - 1
     batches: dict[int, list[int]] = {}
     for i in indexes:
         batches.setdefault(partition_of(rows[i][key], len(target.parts)), []).append(i)

@@ -18,6 +18,7 @@ const (
 	appendGroup   = "`append`, `import`"
 	consumerGroup = "`consumers --position`"
 	adminGroup    = "`create`, `seal`, `alter`, `retain`, `rm`"
+	schemaGroup   = "`alter --add`, `--change`, `--rename`, `--drop`"
 	growGroup     = "`alter --partitions`"
 	fileGroup     = "`backup`, `repair`, `inspect`, `migrate`, `tier`"
 	settingGroup  = "[settings of a single writer](#what-a-cluster-refuses)"
@@ -31,6 +32,7 @@ var refusals = []struct{ group, location, reason string }{
 	{appendGroup, readOnly, "only reads"},
 	{consumerGroup, readOnly, "only reads"},
 	{adminGroup, readOnly, "only reads"},
+	{schemaGroup, readOnly, "only reads"},
 	{growGroup, anySingle, "partitions"},
 	{growGroup, readOnly, "only reads"},
 	{settingGroup, readOnly, "only reads"},

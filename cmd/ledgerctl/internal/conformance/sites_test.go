@@ -109,7 +109,7 @@ func (c *cell) seed() {
 		n = 3
 	}
 	c.model = model{next: make([]int, n), active: make([]int, n)}
-	c.must("create $S --durability os --layout packed " + c.createFlags())
+	c.must("create $S --durability os --layout packed " + c.firstFlags())
 	for i := range 4 {
 		rs := c.model.upcoming(phase)
 		if i == 2 {
@@ -120,7 +120,7 @@ func (c *cell) seed() {
 				rs[j].second -= 3600
 			}
 		}
-		c.add("$S", rs)
+		c.addPhase(i, rs)
 		c.must("seal $S")
 		c.model.seal()
 	}
