@@ -132,3 +132,18 @@ func (b *binder) bindFormerKeys(p Preset) {
 
 // spelled returns f under the name that decides how its values are spelled.
 func (r *rowReader) spelled(f schema.Field) schema.Field { return values.SpelledAs(f, r.versions.h) }
+
+// withoutRetired returns a record of the newest stored schema with 0 in its retired fields.
+func (v versions) withoutRetired(record []byte) []byte {
+	if v.h == nil || v.h.Newest().Schema == v.h.Newest().Stored {
+		return record
+	}
+	newest := v.h.Newest()
+	record = slices.Clone(record)
+	for i := range newest.Stored.NumFields() {
+		if _, visible := newest.Schema.Index(newest.Stored.Field(i).Name); !visible {
+			_ = newest.Stored.PutUint(record, i, 0) // every kind holds 0
+		}
+	}
+	return record
+}
