@@ -145,6 +145,11 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 
 func (d *driver) alterSchema(ctx context.Context, c schema.Change) error {
 	if node := d.r.o.Node; node != nil {
+		if h, err := d.history.With(c, d.history.Newest().From); err == nil { // other refusals are the leader's
+			if err := partition.CheckChange(d.Layout(), h); err != nil {
+				return err
+			}
+		}
 		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 		defer cancel()
 		return fromCluster(node.Pin(d.name, d.Layout().ID).AlterSchema(ctx, c))

@@ -70,7 +70,7 @@ func (s *Stream) Router() (func(record []byte) int, error) {
 		return nil, fmt.Errorf("%w: the key function is for %q; open %s with %q and a function for it",
 			partition.ErrKey, s.keyed, s.name, s.Schema())
 	}
-	return s.driver.Layout().RouterIn(s.Versions(), s.Schema(), s.keyFunc)
+	return s.Layout().Router(s.Schema(), s.keyFunc)
 }
 
 // split returns the records of each partition.

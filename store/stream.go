@@ -42,7 +42,12 @@ func (s *Stream) Name() string {
 func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
 
 // Partitions returns the number of partitions of a set, and 0 for a plain stream or one partition.
-func (s *Stream) Partitions() int { return s.Layout().Partitions }
+func (s *Stream) Partitions() int {
+	if s.member != whole {
+		return 0
+	}
+	return s.driver.Layout().Partitions
+}
 
 // Partition returns one partition of a set, which behaves like a plain stream. It is valid until s
 // is closed. The error is stream.ErrNotFound.
@@ -106,12 +111,15 @@ func (s *Stream) ID() [16]byte {
 	return s.driver.Layout().ID
 }
 
-// Layout returns the last known layout of a set. For any other stream only the ID is set.
+// Layout returns the last known layout of a set, with the name that the key has in Schema. For any other
+// stream only the ID is set.
 func (s *Stream) Layout() partition.Layout {
 	if s.member != whole {
 		return partition.Layout{ID: s.ID()}
 	}
-	return s.driver.Layout()
+	l := s.driver.Layout()
+	l.Key = KeyIn(l, s.Versions(), s.Schema())
+	return l
 }
 
 // Source gives access to snapshots, for package query. At a remote location, taking a view

@@ -125,7 +125,7 @@ func (s *Stream) checkChange(ctx context.Context, c schema.Change) error {
 	return partition.CheckChange(s.Layout(), h)
 }
 
-// KeyIn returns the name of a set's key in the version s of h. A layout has the key's original name.
+// KeyIn returns the name of a set's key in the version s of h. l may have any name of the key.
 func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
 	if h == nil {
 		return l.Key

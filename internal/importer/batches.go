@@ -21,7 +21,7 @@ func (s *sender) cut(ctx context.Context, src source, l partition.Layout, encode
 	put batchFunc) (err error) {
 	route, width := func([]byte) int { return 0 }, s.im.width
 	if l.Partitions > 0 {
-		if route, err = l.RouterIn(s.im.dest.Versions(), s.im.schema, nil); err != nil {
+		if route, err = l.Router(s.im.schema, nil); err != nil {
 			return err
 		}
 	}

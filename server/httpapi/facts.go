@@ -17,7 +17,6 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
-	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -217,7 +216,6 @@ func (c *call) facts() error {
 		return err
 	}
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
-		layout.Key = store.KeyIn(layout, c.stream.Versions(), c.stream.Schema())
 		return c.json(sumFacts(c.name, layout, all))
 	}
 	return c.json(all[0])

@@ -58,20 +58,19 @@ func parseNewField(text string) (n schema.NewField, err error) {
 	return n, err
 }
 
-// spellChange returns the flags that ask for a change.
-func spellChange(c schema.Change) string {
-	var words []string
+// spellChange returns the flags that ask for a change, without their dashes.
+func spellChange(c schema.Change) (words []string) {
 	for _, f := range c.Widen {
-		words = append(words, "--change", f.String())
+		words = append(words, "change "+f.String())
 	}
 	for _, name := range c.Retire {
-		words = append(words, "--drop", name)
+		words = append(words, "drop "+name)
 	}
 	for _, r := range c.Rename {
-		words = append(words, "--rename", r.From+"="+r.To)
+		words = append(words, "rename "+r.From+"="+r.To)
 	}
 	for _, n := range c.Add {
-		words = append(words, "--add", n.Field.String()+"="+string(n.Field.AppendValue(nil, n.Default)))
+		words = append(words, "add "+n.Field.String()+"="+string(n.Field.AppendValue(nil, n.Default)))
 	}
-	return strings.Join(words, " ")
+	return words
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -54,7 +55,8 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 		if connect.IsRemote(location) {
 			location = "DIR"
 		}
-		return usagef("%w: ledgerctl migrate %s NEW %s", err, location, spellChange(*c.Schema))
+		return usagef("%w: ledgerctl migrate %s NEW --%s", err, location,
+			strings.Join(spellChange(*c.Schema), " --"))
 	} else if err != nil {
 		return asUsage(err)
 	}
@@ -89,7 +91,7 @@ func (a *app) versions(ctx context.Context, part *store.Stream, l *listFlags) er
 		if n == 1 {
 			row.Empty()
 		} else {
-			row.Text(spellChange(h.Change(n)))
+			row.Text(strings.Join(spellChange(h.Change(n)), "; "))
 		}
 		if err := w.Write(&row); err != nil {
 			return err

@@ -256,6 +256,7 @@ func (v *versioned) rowOf(ts int64) []byte {
 	route, err := v.first.Router()
 	v.ok(err)
 	record := bytes.Repeat([]byte{0x55}, s.Width())
+	schema.PutSeq(record, 0)
 	schema.PutTime(record, ts)
 	for key := int64(0); v.set && route(record) != 1; key++ {
 		v.ok(s.PutInt(record, 1, key))
@@ -380,7 +381,7 @@ func TestRefusedSchemaChanges(t *testing.T) {
 		want := newTable("version change")
 		for range all {
 			want.add(1, "")
-			want.add(2, "--rename b=key")
+			want.add(2, "rename b=key")
 		}
 		v.equal(v.command("stat $S $FRESH --versions"), want)
 		if now, err := v.first.Describe(v.Context()); err != nil || v.set && now[0].Config.Key != "key" {
@@ -405,7 +406,7 @@ func TestStateAcrossChange(t *testing.T) {
 	c.must("alter $S --rename sym=ticker")
 	for name, line := range queries {
 		line += " --opening $TMP/" + name
-		c.refused(c.command(line), "-sym")
+		c.refused(c.command(line), "sym")
 		c.must(line + " --schema-version 2")
 	}
 }
