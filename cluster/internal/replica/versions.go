@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/command"
@@ -132,8 +133,16 @@ func (s *Store) WriteVersions(name string, h *schema.History) error {
 	if err != nil || m.Versions().Len() == h.Len() {
 		return err
 	}
-	b, err := m.WithVersions(h).Encode()
+	if m = m.WithVersions(h); !m.HasFeatures() { // no file of a later version is left
+		m.Version = min(m.Version, metafile.VersionPacked)
+	}
+	b, err := m.Encode()
 	if err != nil {
+		return err
+	}
+	// The second copy would be out of date. Opening the stream writes it again.
+	err = s.fsys.Remove(filepath.Join(s.Dir(name), metafile.SchemasFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return disk.Replace(s.fsys, filepath.Join(s.Dir(name), metafile.StreamFile), disk.Content(b))
