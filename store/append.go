@@ -141,7 +141,8 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 }
 
 // Intern returns the codes of strings in a field, and durably assigns codes to new ones. A set has
-// one dictionary. The error is stream.ErrOption for a string or field that cannot have a code.
+// one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
+// stream.ErrSchemaChanged for a code that fits only a later version of the field.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	entries := make([]dictionary.Entry, len(values))
 	for i, value := range values {
@@ -155,5 +156,12 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 	if err := s.usable(ctx); err != nil {
 		return nil, err
 	}
-	return s.driver.Intern(ctx, field, entries)
+	codes, err := s.driver.Intern(ctx, field, entries)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkCodes(field, entries, codes); err != nil {
+		return nil, err
+	}
+	return codes, nil
 }

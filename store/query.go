@@ -10,8 +10,8 @@ import (
 
 // QueryOptions are rarely needed settings of QueryWith.
 type QueryOptions struct {
-	// Streams supplies parameters of type report.Stream from any store. If the stores differ, the
-	// query runs in this process and downloads the remote records.
+	// Streams supplies parameters of type report.Stream from any store. If the stores differ, or one of
+	// them has an earlier schema version, the query runs in this process and downloads the remote records.
 	Streams map[string]*Stream
 	// Progress is as in report.Options. It is not called for a query on a server.
 	Progress func(done, total int64)
@@ -46,7 +46,7 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 			prefix, _ = definition.Params[at].SplitStream(r.Args[param])
 		}
 		r.Args[param], given[other.Name()] = prefix+other.Name(), other
-		remote = remote && other.store == s.store
+		remote = remote && other.store == s.store && other.isNewest() // a server opens it in that version
 	}
 	if remote {
 		return executor.Query(ctx, r, w)

@@ -162,11 +162,11 @@ func TestConsumerFollowsReset(t *testing.T) {
 func TestConfigIsComplete(t *testing.T) {
 	c := store.Config{Schema: tickSchema, Capacity: 1, Durability: stream.Os, Layout: segment.Rows, SyncEvery: 1,
 		Retention: retention.Policy{MaxAge: 1}, Backlog: stream.Backlog{Records: 1}, Journals: 4, AppendTime: true,
-		FirstSeq: 1, Tier: "{}"}
+		FirstSeq: 1, Tier: "{}", Compaction: stream.Compaction{Key: "sym"}}
 	var info stream.Info
 	config, options := reflect.ValueOf(c), reflect.ValueOf(c.StreamOptions())
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(info)) {
-		if slices.Contains([]string{"Dir", "ID", "Numbered", "CreatedAt"}, field.Name) {
+		if slices.Contains([]string{"Dir", "ID", "Numbered", "CreatedAt", "History"}, field.Name) {
 			continue
 		}
 		value := config.FieldByName(field.Name)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -146,3 +147,18 @@ func keepsPlaces(h *schema.History, a, b *schema.Schema) bool {
 	}
 	return true
 }
+
+// checkCodes refuses a code that the field cannot hold in the handle's version, because it was widened later.
+func (s *Stream) checkCodes(field string, entries []dictionary.Entry, codes []uint64) error {
+	i, ok := s.Versions().Index(s.Schema(), field)
+	for k := 0; ok && k < len(codes); k++ {
+		if f := s.Schema().Field(i); !f.Kind.Fits(int64(codes[k]), schema.U64) {
+			return fmt.Errorf("%w: %.80q has the code %d, which does not fit %v; use a newer version",
+				stream.ErrSchemaChanged, entries[k].Text, codes[k], f)
+		}
+	}
+	return nil
+}
+
+// isNewest reports whether the handle has the newest of its Versions.
+func (s *Stream) isNewest() bool { return s.Schema().Equal(s.Versions().Newest().Schema) }

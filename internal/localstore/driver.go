@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -160,10 +161,12 @@ func (d *driver) closeWriter() error {
 	return err
 }
 
-// infos returns the settings of each partition, with its current schema versions.
-func (d *driver) infos() (infos []stream.Info) {
+// infos returns the settings of each partition at Open, with the schema versions h.
+func (d *driver) infos(h *schema.History) (infos []stream.Info) {
 	for _, l := range d.logs() {
-		infos = append(infos, l.latest())
+		info := l.info
+		info.History = h
+		infos = append(infos, info)
 	}
 	return infos
 }
@@ -171,7 +174,7 @@ func (d *driver) infos() (infos []stream.Info) {
 // Intern implements store.Driver.
 func (d *driver) Intern(_ context.Context, field string, entries []dictionary.Entry) (codes []uint64, err error) {
 	err = d.withWriter(func() (err error) {
-		codes, err = d.codes.Intern(d.infos(), field, entries)
+		codes, err = d.codes.Intern(d.infos(d.logs()[0].latest().History), field, entries)
 		return err
 	})
 	return codes, err

@@ -144,7 +144,9 @@ func CheckRouting(layout partition.Layout, index int, w *stream.Stream, rows []b
 			lookup = err
 		}
 	}
-	layout.Key = store.KeyIn(layout, w.Info().History, w.Schema())
+	if _, ok := w.Schema().Index(layout.Key); !ok { // it was renamed
+		layout.Key = store.KeyIn(layout, w.Info().History, w.Schema())
+	}
 	route, err := layout.Router(w.Schema(), nil)
 	for width := w.Schema().Width(); err == nil && len(rows) >= width; rows = rows[width:] {
 		if want := route(rows); want != index {

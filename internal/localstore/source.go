@@ -45,18 +45,20 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 
 // Dictionary implements report.Source.
 func (s source) Dictionary(context.Context) (*dictionary.Dictionary, error) {
-	if _, err := s.logs()[0].current(); err != nil {
+	info, err := s.logs()[0].current()
+	if err != nil {
 		return nil, err
 	}
-	return s.d.codes.Load(s.d.infos())
+	return s.d.codes.Load(s.d.infos(info.History))
 }
 
 // DictionaryOnDemand implements store.OnDemandSource.
 func (s source) DictionaryOnDemand(context.Context) (*dictionary.Dictionary, error) {
-	if _, err := s.logs()[0].current(); err != nil {
+	info, err := s.logs()[0].current()
+	if err != nil {
 		return nil, err
 	}
-	return s.d.codes.OnDemand(s.d.infos())
+	return s.d.codes.OnDemand(s.d.infos(info.History))
 }
 
 // Wait implements report.Source.

@@ -24,8 +24,8 @@ type handle struct {
 // newHandle returns a handle in the newest version.
 func newHandle(d *driver) *handle {
 	var histories []*schema.History
-	for _, info := range d.infos() {
-		histories = append(histories, info.Versions())
+	for _, l := range d.logs() {
+		histories = append(histories, l.latest().Versions())
 	}
 	h := store.CommonVersions(histories...)
 	return &handle{driver: d, history: h, schema: h.Newest().Schema}

@@ -3,11 +3,13 @@ package conformance
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,6 +21,7 @@ import (
 	"example.com/ledger/internal/schematest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -34,8 +37,16 @@ type versioned struct {
 	want   *schematest.Model
 }
 
-// atEverySite runs a test wherever a schema can change.
-func atEverySite(t *testing.T, test func(v *versioned)) {
+var versionTests = []struct {
+	name string
+	run  func(*versioned)
+}{
+	{"chains", (*versioned).chains}, {"padding", (*versioned).fieldInPadding}, {"retry", (*versioned).retry},
+	{"refusals", (*versioned).refusals}, {"dictionary", (*versioned).dictionary}, {"consumer", (*versioned).consumer},
+}
+
+// TestSchemaVersions runs wherever a schema can change. The tests of one site share its servers.
+func TestSchemaVersions(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)
@@ -47,31 +58,41 @@ func atEverySite(t *testing.T, test func(v *versioned)) {
 				t.Parallel()
 				c := &cell{t, &fixture{site: s, base: t.TempDir()}}
 				defer c.close(t)
-				v := c.startVersioned()
-				v.random = rand.New(rand.NewPCG(uint64(i), uint64(k)))
-				test(v)
+				c.startEmpty()
+				for _, test := range versionTests {
+					t.Run(test.name, func(t *testing.T) {
+						test.run((&cell{t, c.fixture}).newVersioned(rand.New(rand.NewPCG(uint64(i), uint64(k)))))
+					})
+				}
 			})
 		}
 	}
 }
 
-func (c *cell) startVersioned() *versioned {
+func (c *cell) startEmpty() {
 	c.root = filepath.Dir(c.dir())
-	create := "create $S --durability os --capacity 32 --field a:i16 --field b:u8 --field c:i8"
-	if c.set {
-		create += " --partitions 3 --key b"
-	}
-	c.must(create)
+	c.ok(os.Mkdir(c.root, 0o700))
 	switch c.location {
 	case served:
 		c.serve("")
 	case replicated:
 		c.startCluster()
 	}
+}
+
+func (c *cell) newVersioned(random *rand.Rand) *versioned {
+	create := "create $S --capacity 32 --field a:i16 --field b:u8 --field c:i8"
+	if c.set {
+		create += " --partitions 3 --key b"
+	}
+	c.must(create)
 	db, err := connect.Open(c.Context(), c.root, connect.Options{})
 	c.ok(err)
-	c.stops = append(c.stops, db.Close)
-	v := &versioned{cell: c, db: db}
+	c.Cleanup(func() {
+		c.ok(db.Close())
+		c.must("rm $S --yes")
+	})
+	v := &versioned{cell: c, db: db, random: random}
 	v.first = v.open(nil)
 	v.want = schematest.New(v.first.Schema())
 	v.want.Keep = []string{"b"}
@@ -83,6 +104,13 @@ func (v *versioned) open(version *schema.Schema) *store.Stream {
 	s, err := v.db.Open(v.Context(), "s", store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)})
 	v.ok(err)
 	return s
+}
+
+func (v *versioned) dial() *client.Client {
+	c, err := client.Dial(v.Context(), strings.TrimPrefix(v.root, "ledger://"), client.Options{Token: token})
+	v.ok(err)
+	v.Cleanup(func() { v.ok(c.Close()) })
+	return c
 }
 
 func (v *versioned) is(err, want error) {
@@ -100,9 +128,11 @@ func (v *versioned) post(body string, headers ...string) (string, error) {
 			api = v.apis[i]
 		}
 	}
-	r, err := http.NewRequestWithContext(v.Context(), http.MethodPost,
-		api+"/api/v1/streams/s"+v.expand("$PART")+"/records?"+strings.Repeat("raw=1", strings.Count(headers[1], "csv")),
-		strings.NewReader(body))
+	address := api + v.expand("/api/v1/streams/s$PART/records")
+	if !slices.Contains(headers, typeRows) {
+		address += "?raw=1"
+	}
+	r, err := http.NewRequestWithContext(v.Context(), http.MethodPost, address, strings.NewReader(body))
 	v.ok(err)
 	r.Close = true
 	r.Header.Set("Authorization", "Bearer "+token)
@@ -208,27 +238,50 @@ func (v *versioned) readIn(n int, s *store.Stream) {
 	}
 }
 
-// TestSchemaChains appends and reads in every version while the schema changes at random.
-func TestSchemaChains(t *testing.T) {
-	atEverySite(t, func(v *versioned) {
-		handles := []*store.Stream{v.first}
-		for step := range 5 {
-			for range 3 {
-				n := 1 + v.random.IntN(len(handles))
-				v.appendIn(n, handles[n-1], step < 3)
-			}
-			for i, s := range handles {
-				v.readIn(i+1, s)
-			}
-			c := v.want.RandomChange(v.random)
-			now, err := v.open(nil).Alter(v.Context(), stream.Change{Schema: &c})
-			if v.ok(err); !now.Schema.Equal(v.want.Newest().Schema) {
-				v.Fatalf("Alter returned %v, want %v", now.Schema, v.want.Newest().Schema)
-			}
-			handles = append(handles, v.open(now.Schema))
+// exportNewest reads the columnar exports back.
+func (v *versioned) exportNewest() {
+	s := v.want.Newest().Schema
+	rows, _ := v.want.Rows(v.want.Newest(), 0, v.want.Len())
+	for _, format := range []string{"parquet", "arrow"} {
+		v.must("export $S $FRESH -o $TMP/all." + format)
+		v.must("create $TMP/" + format + " --durability os --field " +
+			strings.Join(strings.Fields(s.String())[1:], " --field "))
+		v.must(fmt.Sprintf("import $TMP/%s $TMP/all.%[1]s -p %[1]s", format))
+		v.equal(v.command("dump --raw-values $TMP/"+format), tableOf(s, rows))
+	}
+	v.must("export $S $FRESH -o $TMP/all.seg")
+	f, _, err := segment.OpenSelf(v.expand("$TMP/all.seg"))
+	v.ok(err)
+	defer f.Evict()
+	g, err := f.Acquire()
+	v.ok(err)
+	defer f.Release()
+	got, err := g.Rows(nil, 0, g.Len())
+	v.equal(result{table: tableOf(s, got), err: err}, tableOf(s, rows))
+}
+
+// chains appends and reads in every version while the schema changes at random.
+func (v *versioned) chains() {
+	handles := []*store.Stream{v.first}
+	for step := range 5 {
+		for range 3 {
+			n := 1 + v.random.IntN(len(handles))
+			v.appendIn(n, handles[n-1], step < 3)
 		}
-		v.must("verify $S")
-	})
+		for i, s := range handles {
+			v.readIn(i+1, s)
+		}
+		c := v.want.RandomChange(v.random)
+		now, err := v.open(nil).Alter(v.Context(), stream.Change{Schema: &c})
+		if v.ok(err); !now.Schema.Equal(v.want.Newest().Schema) {
+			v.Fatalf("Alter returned %v, want %v", now.Schema, v.want.Newest().Schema)
+		}
+		handles = append(handles, v.open(now.Schema))
+	}
+	v.must("verify $S")
+	if !v.set {
+		v.exportNewest()
+	}
 }
 
 type (
@@ -273,121 +326,175 @@ func (v *versioned) holdsFees(fees ...int) {
 	v.equal(v.command("dump $S $FRESH"), want)
 }
 
-// TestFieldInPadding adds a field that leaves the width unchanged, so that only the version tells records apart.
-func TestFieldInPadding(t *testing.T) {
-	atEverySite(t, func(v *versioned) {
-		ctx := v.Context()
-		_, err := v.first.Append(ctx, v.rowOf(1))
-		v.ok(err)
-		v.must("alter $S --add fee:u32=7") // in a directory, through the writer's control socket
-		_, err = v.first.Append(ctx, v.rowOf(2))
-		v.ok(err)
-		unnamed := v.open(nil)
-		_, err = unnamed.Append(ctx, v.rowOf(3))
-		v.is(err, stream.ErrSchemaChanged)
-		old, err := store.Bind[before](unnamed)
-		v.ok(err)
-		_, err = old.Append(ctx, []before{{TS: 3}})
-		v.ok(err)
-		newer, err := store.Bind[after](unnamed)
-		v.ok(err)
-		_, err = newer.Append(ctx, []after{{TS: 4, Fee: 9}})
-		v.ok(err)
-		v.holdsFees(7, 7, 7, 9)
-		if v.location == directory {
-			return
-		}
-		v.refused(v.pipe(string(v.rowOf(5)), "append $S --raw"), "--schema-version")
-		_, err = v.post(string(v.rowOf(5)), "Content-Type", typeRows)
-		v.ok(err)
-		c, err := client.Dial(ctx, strings.TrimPrefix(v.root, "ledger://"), client.Options{Token: token})
-		v.ok(err)
-		defer func() { v.ok(c.Close()) }()
-		s, err := c.Open(ctx, v.expand("s$PART"))
-		v.ok(err)
-		_, _, err = s.Append(ctx, v.rowOf(6))
-		v.ok(err)
-		_, err = client.Bind[after](s)
-		v.is(err, stream.ErrSchemaMismatch)
-		v.holdsFees(7, 7, 7, 9, 7, 7)
-	})
+// fieldInPadding adds a field that leaves the width unchanged, so that only the version tells records apart.
+func (v *versioned) fieldInPadding() {
+	ctx := v.Context()
+	_, err := v.first.Append(ctx, v.rowOf(1))
+	v.ok(err)
+	v.must("alter $S --add fee:u32=7") // in a directory, through the writer's control socket
+	_, err = v.first.Append(ctx, v.rowOf(2))
+	v.ok(err)
+	unnamed := v.open(nil)
+	_, err = unnamed.Append(ctx, v.rowOf(3))
+	v.is(err, stream.ErrSchemaChanged)
+	old, err := store.Bind[before](unnamed)
+	v.ok(err)
+	_, err = old.Append(ctx, []before{{TS: 3}})
+	v.ok(err)
+	newer, err := store.Bind[after](unnamed)
+	v.ok(err)
+	_, err = newer.Append(ctx, []after{{TS: 4, Fee: 9}})
+	v.ok(err)
+	v.holdsFees(7, 7, 7, 9)
+	if v.location == directory {
+		return
+	}
+	v.refused(v.pipe(string(v.rowOf(5)), "append $S --raw"), "--schema-version")
+	_, err = v.post(string(v.rowOf(5)), "Content-Type", typeRows)
+	v.ok(err)
+	s, err := v.dial().Open(ctx, v.expand("s$PART"))
+	v.ok(err)
+	_, _, err = s.Append(ctx, v.rowOf(6))
+	v.ok(err)
+	_, err = client.Bind[after](s)
+	v.is(err, stream.ErrSchemaMismatch)
+	v.holdsFees(7, 7, 7, 9, 7, 7)
 }
 
-func TestRetryAcrossChange(t *testing.T) {
-	atEverySite(t, func(v *versioned) {
-		retry := func(s *store.Stream) store.Appended {
-			if v.set {
-				s, _ = s.Partition(1)
-			}
-			o := stream.AppendOptions{Producer: stream.ProducerID{1}, Number: 1, NewProducer: true}
-			done, err := s.AppendWith(v.Context(), v.rowOf(1), o)
-			v.ok(err)
-			return done[0]
-		}
-		text := csvOf(tableOf(v.first.Schema(), v.rowOf(2)))
-		post := func(body string) (string, error) {
-			return v.post(body, "Content-Type", "text/csv", "Ledger-Producer", strings.Repeat("2", 32)+"/1")
-		}
-		first := retry(v.first)
-		if v.location != directory {
-			_, err := post(text)
-			v.ok(err)
-		}
-		v.must("alter $S --add fee:u32=7 --change a:i64 --rename b=key")
-		if again := retry(v.open(v.first.Schema())); !again.Repeated || again.Range != first.Range {
-			v.Errorf("the retry returned %+v after %+v", again, first)
-		}
-		if v.location == directory {
-			v.holdsFees(7)
-			return
-		}
-		if seq, err := post(text); err != nil || seq != "1" {
-			v.Errorf("the retry over HTTP returned %q, %v", seq, err)
-		}
-		_, err := post(strings.NewReplacer("ts,", "fee,ts,", "\n2,", "\n8,2,").Replace(text))
-		v.refused(result{err: err}, "status 409")
-		v.holdsFees(7, 7)
-	})
-}
-
-func TestRefusedSchemaChanges(t *testing.T) {
-	atEverySite(t, func(v *versioned) {
-		narrow := &schema.Change{Widen: []schema.Field{{Name: "a", Kind: schema.I8}}}
-		for _, c := range []stream.Change{{Schema: narrow}, {Schema: narrow, Capacity: new(64)}} {
-			_, err := v.first.Alter(v.Context(), c)
-			v.is(err, schema.ErrNeedsMigration)
-			v.is(err, stream.ErrOption)
-		}
-		v.refused(v.command("alter $S --change a:i16:2"), "NEW --change a:i16:2")
-		v.refused(v.command("alter $S --drop nothing"), "no field")
-		v.refused(v.command("dump $S --schema-version 2"), "newest version")
+func (v *versioned) retry() {
+	retry := func(s *store.Stream) store.Appended {
 		if v.set {
-			v.refused(v.command("alter $S@1 --add fee:u32"), "whole set")
-			v.refused(v.command("alter $S --drop b --capacity 64"), "partition key")
-			v.refused(v.command("alter $S --drop b"), "partition key")
+			s, _ = s.Partition(1)
 		}
-		if v.set && v.location == directory {
-			v.refused(v.command("alter $S/001 --add fee:u32"), "whole set")
-		}
-		all, err := v.first.Describe(v.Context())
+		o := stream.AppendOptions{Producer: stream.ProducerID{1}, Number: 1, NewProducer: true}
+		done, err := s.AppendWith(v.Context(), v.rowOf(1), o)
 		v.ok(err)
-		for _, d := range all {
-			if d.Config.History != nil || d.Config.Capacity != 32 {
-				v.Errorf("a refused change left %+v", d.Config)
-			}
+		return done[0]
+	}
+	text := csvOf(tableOf(v.first.Schema(), v.rowOf(2)))
+	post := func(body string) (string, error) {
+		return v.post(body, "Content-Type", "text/csv", "Ledger-Producer", strings.Repeat("2", 32)+"/1")
+	}
+	first := retry(v.first)
+	if v.location != directory {
+		_, err := post(text)
+		v.ok(err)
+	}
+	v.must("alter $S --add fee:u32=7 --change a:i64 --rename b=key")
+	if again := retry(v.open(v.first.Schema())); !again.Repeated || again.Range != first.Range {
+		v.Errorf("the retry returned %+v after %+v", again, first)
+	}
+	if v.location == directory {
+		v.holdsFees(7)
+		return
+	}
+	if seq, err := post(text); err != nil || seq != "1" {
+		v.Errorf("the retry over HTTP returned %q, %v", seq, err)
+	}
+	_, err := post(strings.NewReplacer("ts,", "fee,ts,", "\n2,", "\n8,2,").Replace(text))
+	v.refused(result{err: err}, "status 409")
+	v.holdsFees(7, 7)
+}
+
+func (v *versioned) refusals() {
+	narrow := &schema.Change{Widen: []schema.Field{{Name: "a", Kind: schema.I8}}}
+	for _, c := range []stream.Change{{Schema: narrow}, {Schema: narrow, Capacity: new(64)}} {
+		_, err := v.first.Alter(v.Context(), c)
+		v.is(err, schema.ErrNeedsMigration)
+		v.is(err, stream.ErrOption)
+	}
+	v.refused(v.command("alter $S --change a:i16:2"), "NEW --change a:i16:2")
+	v.refused(v.command("alter $S --drop nothing"), "no field")
+	v.refused(v.command("dump $S --schema-version 2"), "newest version")
+	if v.set {
+		v.refused(v.command("alter $S@1 --add fee:u32"), "whole set")
+		v.refused(v.command("alter $S --drop b --capacity 64"), "partition key")
+		v.refused(v.command("alter $S --drop b"), "partition key")
+	}
+	if v.set && v.location == directory {
+		v.refused(v.command("alter $S/001 --add fee:u32"), "whole set")
+	}
+	all, err := v.first.Describe(v.Context())
+	v.ok(err)
+	for _, d := range all {
+		if d.Config.History != nil || d.Config.Capacity != 32 {
+			v.Errorf("a refused change left %+v", d.Config)
 		}
-		v.must("alter $S --rename b=key --capacity 64")
-		v.must("alter $S --rename b=key") // a retry
-		want := newTable("version change")
-		for range all {
-			want.add(1, "")
-			want.add(2, "rename b=key")
+	}
+	v.must("alter $S --rename b=key --capacity 64")
+	v.must("alter $S --rename b=key") // a retry
+	want := newTable("version change")
+	for range all {
+		want.add(1, "")
+		want.add(2, "rename b=key")
+	}
+	v.equal(v.command("stat $S $FRESH --versions"), want)
+	if now, err := v.first.Describe(v.Context()); err != nil || v.set && now[0].Config.Key != "key" {
+		v.Errorf("after the rename: %+v, %v", now, err)
+	}
+}
+
+// A dictionary follows its field through a rename, and hands out no code that a handle would truncate.
+func (v *versioned) dictionary() {
+	ctx, texts := v.Context(), make([]string, 128)
+	for i := range texts {
+		texts[i] = fmt.Sprint("S", i)
+	}
+	_, err := v.first.Intern(ctx, "c", texts[:127]...)
+	v.ok(err)
+	_, err = v.first.Dictionary(ctx) // fills the caches
+	v.ok(err)
+	v.must("alter $S --change c:i16 --rename c=name")
+	newer := v.open(nil)
+	d, err := newer.Dictionary(ctx)
+	if v.ok(err); d.Len("name") != 127 {
+		v.Errorf("the renamed field has %d strings", d.Len("name"))
+	}
+	if codes, err := newer.Intern(ctx, "name", "S0", "S127"); err != nil || !slices.Equal(codes, []uint64{1, 128}) {
+		v.Errorf("got the codes %v, %v", codes, err)
+	}
+	_, err = v.first.Intern(ctx, "c", "S127")
+	v.is(err, stream.ErrSchemaChanged)
+	if v.location == directory {
+		return
+	}
+	old, err := v.dial().Open(ctx, v.expand("s$PART"))
+	v.ok(err)
+	_, err = old.Learn(ctx, "c", "S127")
+	v.is(err, stream.ErrSchemaChanged)
+	if f, err := old.Stats(ctx); err != nil || len(f.Texts) != 1 || len(f.Texts["c"]) < 127 {
+		v.Errorf("version 1 has the strings of %d fields, %v", len(f.Texts), err)
+	}
+}
+
+// A follower and a consumer keep their version, and stop at a value that does not fit it.
+func (v *versioned) consumer() {
+	ctx, cancel := context.WithTimeout(v.Context(), patience)
+	defer cancel()
+	old, err := store.Bind[before](v.first)
+	v.ok(err)
+	_, err = old.Append(ctx, []before{{TS: 1, A: 1}})
+	v.ok(err)
+	var got []int16
+	for batch, err := range old.Consume(ctx, "reader", store.ConsumeOptions{}) {
+		if err != nil {
+			v.is(err, stream.ErrSchemaChanged)
+			break
 		}
-		v.equal(v.command("stat $S $FRESH --versions"), want)
-		if now, err := v.first.Describe(v.Context()); err != nil || v.set && now[0].Config.Key != "key" {
-			v.Errorf("after the rename: %+v, %v", now, err)
+		if got = append(got, batch[0].A); len(got) == 1 {
+			v.must("alter $S --change a:i64")
 		}
-	})
+		s := v.open(nil)
+		s, err = s.WithSchema(s.Schema())
+		v.ok(err)
+		record := make([]byte, s.Schema().Width())
+		v.ok(s.Schema().PutInt(record, 0, 1000*int64(batch[0].A)))
+		_, err = s.Append(ctx, record)
+		v.ok(err)
+	}
+	if !slices.Equal(got, []int16{1, 1000}) {
+		v.Errorf("got %v", got)
+	}
 }
 
 // TestStateAcrossChange continues positions and books from files that were saved before a change.
