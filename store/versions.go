@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -121,5 +123,42 @@ func (s *Stream) checkChange(ctx context.Context, c schema.Change) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
-	return nil // CHECKCHANGE
+	return partition.CheckChange(s.Layout(), h)
 }
+
+// KeyIn returns the name of a set's key in the version s of h. l may have any name of the key.
+func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
+	if h == nil {
+		return l.Key
+	}
+	if i, ok := h.Index(s, l.Key); ok {
+		return s.Field(i).Name
+	}
+	return l.Key
+}
+
+// keepsPlaces reports whether b has every field of a at the same offset and with the same kind.
+func keepsPlaces(h *schema.History, a, b *schema.Schema) bool {
+	for i := 0; a != b && i < a.NumFields(); i++ {
+		f := a.Field(i)
+		if k, ok := h.Index(b, f.Name); !ok || b.Offset(k) != a.Offset(i) || b.Field(k).Kind != f.Kind {
+			return false
+		}
+	}
+	return true
+}
+
+// checkCodes refuses a code that the field cannot hold in the handle's version, because it was widened later.
+func (s *Stream) checkCodes(field string, entries []dictionary.Entry, codes []uint64) error {
+	i, ok := s.Versions().Index(s.Schema(), field)
+	for k := 0; ok && k < len(codes); k++ {
+		if f := s.Schema().Field(i); !f.Kind.Fits(int64(codes[k]), schema.U64) {
+			return fmt.Errorf("%w: %.80q has the code %d, which does not fit %v; use a newer version",
+				stream.ErrSchemaChanged, entries[k].Text, codes[k], f)
+		}
+	}
+	return nil
+}
+
+// isNewest reports whether the handle has the newest of its Versions.
+func (s *Stream) isNewest() bool { return s.Schema().Equal(s.Versions().Newest().Schema) }

@@ -63,6 +63,7 @@ type settings struct {
 	AppendTime bool             `json:"append_time"`
 	CreatedAt  time.Time        `json:"created_at"`
 	Schema     *schema.Schema   `json:"schema"`
+	Versions   []versionFacts   `json:"schema_versions,omitempty"` // only if there are several
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
 }
@@ -205,6 +206,7 @@ func (c *call) facts() error {
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
+			Versions:   versionsOf(i.History),
 			Compaction: i.Compaction,
 		}
 		all = append(all, f)
