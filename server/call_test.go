@@ -38,6 +38,7 @@ func callProbes() []probe {
 		call("w", "producer", `,"producer":[7]`, "0", nil),
 		call("m", "remove", `,"name":"z"`, "", stream.ErrNotFound),
 		call("m", "seal", `,"name":"b"`, `"End"`, nil),
+		call("m", "compact", `,"name":"b"`, "", stream.ErrNotCompacted),
 		call("m", "alter", `,"change":{"Tier":""}`, "", stream.ErrOption),
 	}
 }

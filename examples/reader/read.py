@@ -16,8 +16,9 @@ import re
 import struct
 import sys
 import zlib
+from collections.abc import Callable, Iterator
 
-FEATURES = {"schemas"}
+FEATURES = {"schemas", "compaction"}
 KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 CODES = {1: "b", 2: "B", 3: "h", 4: "H", 5: "i", 6: "I", 7: "q", 8: "Q"}
 UNITS = {"ns": 1, "us": 2, "ms": 3}
@@ -198,7 +199,29 @@ class Stream:
             return []
         about = read_json(path)
         check(about["id"] == self.id.hex(), path, "another stream's")
-        return [(int(r["from"]), int(r["to"]), r["reason"]) for r in about["ranges"]]
+        base = self.base(about["base"]) if "base" in about else None
+        ranges = [(int(r["from"]), int(r["to"]), r["reason"]) for r in about["ranges"]]
+        return [(first, end, base if reason == "compacted" else reason) for first, end, reason in ranges]
+
+    def base(self, named: dict) -> Callable[[], Iterator[tuple[int, ...]]]:
+        """How to read the base file of a compacted stream: see docs/format-compaction.md."""
+        path = os.path.join(self.dir, f"{int(named['horizon']):020d}-{named['checksum']:08x}.base")
+        data = read(path)
+        check(len(data) >= 96 and data[:8] == b"LEDGBAS1", path, "no header")
+        id, tag, width, count, index_crc, crc = struct.unpack_from("<8x16sII24xQ24xII", data)
+        check(crc == zlib.crc32(data[:92]) == named["checksum"], path, "bad header checksum")
+        check(id == self.id and tag in self.versions, path, "not of this stream")
+        record, end = self.versions[tag].record, 96 + count * width
+        check(width == record.size and len(data) == end + (count + 1023) // 1024 * 12, path, "wrong size")
+        check(index_crc == zlib.crc32(data[end:]), path, "bad index checksum")
+
+        def records() -> Iterator[tuple[int, ...]]:
+            for i, (_, block_crc) in enumerate(struct.iter_unpack("<QI", data[end:])):
+                block = data[96 + i * 1024 * width : min(96 + (i + 1) * 1024 * width, end)]
+                check(block_crc == zlib.crc32(block), path, f"bad checksum of block {i}")
+                yield from record.iter_unpack(block)
+
+        return records
 
     # Sealed segments.
 
@@ -285,10 +308,11 @@ class Stream:
         durable = self.cursor()
         journals = self.journals()  # before the files: records move from a journal to a file
         spans = self.drops()
+        dropped = [span[:2] for span in spans]
         for name in sorted(os.listdir(self.dir)):
             if not re.fullmatch(r"[0-9]{20}\.seg", name):
                 continue
-            if any(first <= int(name[:20]) < end for first, end, reason in spans if isinstance(reason, str)):
+            if any(first <= int(name[:20]) < end for first, end in dropped):
                 continue  # dropped, and not unlinked yet
             first, end, on_disk, records = self.segment(name)
             spans.append((first, end, records))

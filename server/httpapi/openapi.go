@@ -132,7 +132,7 @@ func schemas() object {
 		"layout": text, "sync_every": text, "created_at": text, "append_time": yes,
 		"retention": object{"type": "object"}, "schema": object{"type": "object"},
 		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
-		"key": text, "partitions": list(ref("Stream")),
+		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 	}
 	for name := range strings.FieldsSeq("records segments bytes dropped quarantined consumers lag capacity width") {
 		facts[name] = whole

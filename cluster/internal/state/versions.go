@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 		before := st.Versions()
 		h, err := before.With(x.Change, st.Next)
 		if err == nil {
-			err = h.CheckTags(st.id)
+			err = cmp.Or(h.CheckTags(st.id), st.Compaction.CheckVersions(h))
 		}
 		if err == nil && s.set != nil {
 			err = s.set.checkKey(h)

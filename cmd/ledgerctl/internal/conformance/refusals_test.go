@@ -31,6 +31,7 @@ var refusals = []struct{ group, location, reason string }{
 	{appendGroup, readOnly, "only reads"},
 	{consumerGroup, readOnly, "only reads"},
 	{adminGroup, readOnly, "only reads"},
+	{compactGroup, readOnly, "only reads"},
 	{growGroup, anySingle, "partitions"},
 	{growGroup, readOnly, "only reads"},
 	{settingGroup, readOnly, "only reads"},

@@ -47,7 +47,8 @@ var frontEnds = []struct {
 }
 
 func operations() []operation {
-	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings, removal)
+	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings,
+		compactions, removal)
 }
 
 func TestConformance(t *testing.T) {
