@@ -2,10 +2,13 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -50,4 +53,55 @@ func errOvertaken(d *stream.DroppedError) error {
 		return nil
 	}
 	return fmt.Errorf("%w: a pass overtook the scan at %d; run it again", stream.ErrCompacted, d.From)
+}
+
+// baseWindow narrows a window so that it is either within the compacted range or outside it. ok is false if
+// it has no compacted records.
+func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq, ok bool) {
+	r, _ := snap.Compacted()
+	switch {
+	case from >= r.To || to <= r.From:
+		return from, to, false
+	case !reverse && from < r.From:
+		return from, r.From, true
+	case !reverse:
+		return from, min(to, r.To), true
+	case to > r.To:
+		return r.To, to, true
+	}
+	return max(from, to-min(to, blockRecords)), to, true // each run of records is listed separately
+}
+
+// scanBase sends the matching records of [from, to), which is in the compacted range, a block at a time.
+func (w *walker) scanBase(from, to stream.Seq) error {
+	snap := w.view.Snapshots[w.index]
+	s := snap.Schema()
+	for rows, err := range snap.BaseRows(from, to) {
+		if corrupt, ok := errors.AsType[*stream.CorruptError](err); ok && stream.Seq(corrupt.To) > from {
+			from = min(to, stream.Seq(corrupt.To))
+			if err := w.send(piece{problem: err, reached: from}); err != nil {
+				return err
+			}
+			return w.scanBase(from, to)
+		}
+		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
+			return w.missing(gap)
+		}
+		if err != nil {
+			return err
+		}
+		p := piece{records: FromRows(s, rows, nil), reached: stream.Seq(schema.Seq(rows[len(rows)-s.Width():]) + 1)}
+		p.records.At = slices.DeleteFunc(p.records.At, func(i uint32) bool {
+			return !w.filter.Match(rows[int(i)*s.Width():])
+		})
+		if w.request.Progress != nil {
+			w.examined += int64(p.reached - from)
+			w.request.Progress(w.examined, w.total)
+		}
+		if err := w.send(p); err != nil {
+			return err
+		}
+		from = p.reached
+	}
+	return nil
 }

@@ -45,6 +45,9 @@ func (s *scanner) pass(index int, seq uint64) {
 
 // window returns the part of a span to list next. In reverse, the disk comes before the bucket.
 func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq) {
+	if from, to, ok := baseWindow(snap, from, to, reverse); ok {
+		return from, to
+	}
 	if reverse {
 		if tiered := snap.Tiered(); len(tiered) > 0 && tiered[len(tiered)-1].To < to {
 			from = max(from, tiered[len(tiered)-1].To)
@@ -127,6 +130,9 @@ func (w *walker) missing(d *stream.DroppedError) error {
 }
 
 func (w *walker) scan(from, to stream.Seq) error {
+	if r, _ := w.view.Snapshots[w.index].Compacted(); !w.request.Reverse && r.From <= from && to <= r.To {
+		return w.scanBase(from, to)
+	}
 	o := query.Scan{From: from, To: to, Records: blockRecords, Reverse: w.request.Reverse, Missing: w.missing}
 	if w.view.Partitioned || w.admit != nil {
 		o.Records = mergeRecords

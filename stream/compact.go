@@ -158,7 +158,9 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes || expires && bytes == 0
+	// At its end a pass has two bases and the new segments on disk. Starting at half a base leaves room for
+	// what is appended meanwhile, within three times the live set.
+	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }
 

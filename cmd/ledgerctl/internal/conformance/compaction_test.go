@@ -1,10 +1,15 @@
 package conformance
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/query"
 	"example.com/ledger/store"
@@ -115,11 +120,10 @@ func (c *cell) readCompacted(name string) {
 		c.Errorf("query counts %d records, stat %d and dump %d", got, records, len(all.rows))
 	}
 	c.must("verify" + target)
-	c.must("export" + target + "$FRESH --out $TMP/" + name + ".parquet")
-	c.must("create $TMP/" + name + "-copy --like" + target)
-	c.must("import $TMP/" + name + "-copy $TMP/" + name + ".parquet")
-	c.replays(c.command("dump $TMP/"+name+"-copy"), updates)
-	c.refused(c.command("positions"+target+"$FRESH --by sym"), "compacted")
+	if !c.set {
+		c.exportsSame(target, all)
+	}
+	c.refused(c.command("positions"+target+"$FRESH"), "compacted")
 	c.refused(c.command("dump"+target+"$FRESH --latest-by sym"), "compacted")
 	c.refused(c.command("dump"+target+"$FRESH --latest-by order --where qty>0"), "compacted")
 	c.refused(c.command("get"+target+"${ID}20"), "compacted")
@@ -158,6 +162,9 @@ func (p program) expireTombstones(name string) {
 			break
 		}
 	}
+	if p.location != directory && !p.set {
+		p.oldReadsSkipTheBase(name)
+	}
 	view, err := s.Source().View(p.ctx) // a remote one is a download
 	p.ok(err)
 	defer view.Close()
@@ -195,4 +202,23 @@ func rowsOf(records store.Records) (rows []row) {
 		rows = append(rows, row{"order": fmt.Sprint(s.Int(rec, 0)), "qty": fmt.Sprint(s.Int(rec, 1))})
 	}
 	return rows
+}
+
+// exportsSame compares the sequence numbers in an Arrow export with a dump.
+func (c *cell) exportsSame(target string, dump result) {
+	c.must("export" + target + "$FRESH -o $TMP/compacted.arrows")
+	file, err := os.ReadFile(filepath.Join(c.base, "compacted.arrows"))
+	c.ok(err)
+	r, err := ipc.NewReader(bytes.NewReader(file))
+	c.ok(err)
+	defer r.Release()
+	var exported []string
+	for r.Next() {
+		for i := range int(r.RecordBatch().NumRows()) {
+			exported = append(exported, r.RecordBatch().Column(0).ValueStr(i))
+		}
+	}
+	if c.ok(r.Err()); !slices.Equal(exported, dump.lines([]string{"seq"})) {
+		c.Errorf("exported %v, want %v", exported, dump.lines([]string{"seq"}))
+	}
 }

@@ -1,0 +1,85 @@
+package verify_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+func damageFile(t *testing.T, dir, pattern string, offset int) {
+	paths, err := filepath.Glob(filepath.Join(dir, pattern))
+	compacttest.Check(t, err)
+	content, err := os.ReadFile(paths[0])
+	compacttest.Check(t, err)
+	if offset < 0 {
+		compacttest.Check(t, os.Remove(paths[0]))
+		return
+	}
+	content[offset] ^= 1
+	compacttest.Check(t, os.WriteFile(paths[0], content, 0o600))
+}
+
+func TestRepairCompactedStream(t *testing.T) {
+	const noBackup, sameBase, olderBase = 0, 1, 2
+	for name, c := range map[string]struct {
+		pattern string
+		offset  int // -1 removes the file
+		backup  int
+		loses   bool
+	}{
+		"block":               {"*.base", 200, noBackup, true},
+		"header":              {"*.base", 50, noBackup, true},
+		"missing":             {"*.base", -1, noBackup, true},
+		"block, backup":       {"*.base", 200, sameBase, false},
+		"missing, backup":     {"*.base", -1, sameBase, false},
+		"block, older backup": {"*.base", 200, olderBase, true},
+		"drops":               {"drops.json", 20, noBackup, false},
+		"no drops":            {"drops.json", -1, noBackup, false},
+		"settings":            {"stream.json", -1, noBackup, false},
+		"settings, backup":    {"stream.json", -1, sameBase, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, o := compacttest.Create(t), verify.RepairOptions{Apply: true}
+			for _, step := range []int{olderBase, sameBase} {
+				if compacttest.Churn(t, dir, 2000); c.backup == step {
+					o.From = filepath.Join(t.TempDir(), "backup")
+					_, err := stream.Backup(t.Context(), dir, o.From)
+					compacttest.Check(t, err)
+				}
+			}
+			want, err := compacttest.Records(t, dir)
+			compacttest.Check(t, err)
+			verifies := func(ok bool) *verify.Report {
+				report, err := verify.Stream(t.Context(), dir)
+				if compacttest.Check(t, err); report.OK != ok {
+					t.Fatalf("problems: %v", report.Problems)
+				}
+				return report
+			}
+			if report := verifies(true); report.Records != uint64(len(want)) || len(report.Notes) > 0 {
+				t.Errorf("%d records, want %d; notes: %v", report.Records, len(want), report.Notes)
+			}
+			damageFile(t, dir, c.pattern, c.offset)
+			verifies(false)
+			_, err = verify.Repair(t.Context(), dir, o)
+			compacttest.Check(t, err)
+			verifies(true)
+			s, err := stream.Open(dir, stream.OpenOptions{})
+			compacttest.Check(t, err)
+			compacttest.Check(t, s.Close())
+			got, err := compacttest.Records(t, dir)
+			if c.loses && !errors.Is(err, stream.ErrDropped) || !c.loses && (err != nil || !slices.Equal(got, want)) {
+				t.Fatalf("%d records of %d: %v", len(got), len(want), err)
+			}
+			if c.backup != olderBase && name != "settings" && compacttest.Churn(t, dir, 600).Horizon < 4000 {
+				t.Error("compaction does not continue")
+			}
+		})
+	}
+}
