@@ -136,6 +136,11 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		}
 		return err
 	}
+	return n.serveStream(ctx, r, w)
+}
+
+// serveStream answers a request for the files or records of a stream.
+func (n *Node) serveStream(ctx context.Context, r question, w io.Writer) error {
 	e, st, err := n.open(ctx, r.Stream)
 	if err != nil {
 		return err

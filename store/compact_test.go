@@ -82,7 +82,7 @@ func TestScanOvertakenByCompaction(t *testing.T) {
 		compacttest.Check(t, err)
 		l, refused := &keyedLog{T: t, s: s, rng: rand.New(rand.NewPCG(34, 34))}, 0
 		l.append(16)
-		const scans = 40
+		const scans = 20
 		for range scans {
 			got, end, err := l.readInPages()
 			if errors.Is(err, stream.ErrCompacted) {

@@ -62,8 +62,7 @@ holds are left as they are. Appends and reads continue meanwhile.
 ` + controlHelp + `
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
-		Example: `  ledgerctl create data/open --shape order --compact-by order \
-    --tombstone 'qty == 0'
+		Example: `  ledgerctl create data/open --shape order --compact-by order --tombstone qty==0
   ledgerctl compact data/open`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),

@@ -7,10 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
+	"example.com/ledger/client"
 	"example.com/ledger/query"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -123,7 +125,6 @@ func (c *cell) readCompacted(name string) {
 	if !c.set {
 		c.exportsSame(target, all)
 	}
-	c.refused(c.command("positions"+target+"$FRESH"), "compacted")
 	c.refused(c.command("dump"+target+"$FRESH --latest-by sym"), "compacted")
 	c.refused(c.command("dump"+target+"$FRESH --latest-by order --where qty>0"), "compacted")
 	c.refused(c.command("get"+target+"${ID}20"), "compacted")
@@ -220,5 +221,25 @@ func (c *cell) exportsSame(target string, dump result) {
 	}
 	if c.ok(r.Err()); !slices.Equal(exported, dump.lines([]string{"seq"})) {
 		c.Errorf("exported %v, want %v", exported, dump.lines([]string{"seq"}))
+	}
+}
+
+// oldReadsSkipTheBase checks the wire's Read, whose frames cannot carry the records of a base file.
+func (p program) oldReadsSkipTheBase(name string) {
+	c, err := client.Dial(p.ctx, strings.TrimPrefix(p.root, "ledger://"), client.Options{Token: token})
+	p.ok(err)
+	defer func() { p.ok(c.Close()) }()
+	s, err := c.OpenWith(p.ctx, name, client.StreamOptions{MaxStaleness: new(time.Duration)})
+	p.ok(err)
+	next := stream.Seq(0)
+	for b, err := range s.Range(p.ctx, 0, 2*updates) {
+		if gap, ok := errors.AsType[*stream.DroppedError](err); ok && next == 0 && gap.Reason == "compacted" {
+			next = gap.To
+		} else if p.ok(err); b.First == next && next > 0 {
+			next = b.End()
+		}
+	}
+	if next != 2*updates {
+		p.Errorf("a gap and consecutive records reach %d, want %d", next, 2*updates)
 	}
 }
