@@ -3,6 +3,7 @@ package stream
 import (
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -203,4 +204,39 @@ func TestMissingBaseIsCorruption(t *testing.T) {
 		}
 	}
 	noError(t, reader.Close())
+}
+
+// A consumer with a Reader of its own shares nothing with the writer, like one in another process.
+func TestOutsideConsumerDuringPasses(t *testing.T) {
+	o, dir := keyedOptions(t), t.TempDir()
+	o.Capacity, o.Durability, o.Compaction.Manual = 32, Os, false
+	s, err := Create(dir, o)
+	noError(t, err)
+	const total = 3000
+	want, rng, written := map[uint64]update{}, rand.New(rand.NewPCG(10, 34)), make(chan error, 1)
+	go func() {
+		var err error
+		for seq := uint64(0); seq < total && err == nil; seq++ {
+			u := update{Seq: seq, Key: rng.Uint64N(50), Qty: rng.Int64N(4)}
+			applyUpdates(want, u)
+			if _, _, err = s.Append(bytesOf([]update{u})); err == nil && seq%100 == 0 {
+				_, err = s.Compact(t.Context())
+			}
+		}
+		written <- errors.Join(err, s.Close())
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	got := map[uint64]update{}
+	for b, err := range Consume(ctx, dir, "outside", ConsumeOptions{}) {
+		noError(t, err)
+		updates, err := Records[update](nil, b)
+		noError(t, err)
+		if applyUpdates(got, updates...); b.End() == total {
+			break
+		}
+	}
+	if noError(t, <-written); !maps.Equal(got, want) {
+		t.Errorf("the consumer has %v, want %v", got, want)
+	}
 }

@@ -88,3 +88,11 @@ func (a *app) noteCompacted(location string, r stream.CompactReport) {
 		a.note("consumer %s holds later segments of %s", r.HeldBy, location)
 	}
 }
+
+// noteCompaction adds what the columns of stat do not show.
+func (a *app) noteCompaction(d store.Description) {
+	if base := d.Stats.Base; !d.Config.Compaction.IsZero() {
+		a.note("compacted %s; the base file has %s below %d", compactionText(d.Config.Compaction),
+			units.Plural(base.Records, "record"), base.Horizon)
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -130,11 +131,9 @@ func (c *cell) readCompacted(name string) {
 	c.refused(c.command("get"+target+"${ID}20"), "compacted")
 	c.refused(c.command("alter"+target+"--keep-records 5"), "live keys")
 	c.refused(c.command("retain"+target+"--keep-records 5 --yes"), "live keys")
-	c.refused(c.command("alter"+target+"--retire qty"), "compaction")
 	if c.set {
 		c.refused(c.command("alter"+target+"--partitions 3"), "cannot grow")
 	}
-	c.must("alter" + target + "--add fee:i64=7 --widen order:u64")
 	c.appendUpdates(name, updates, 2*updates)
 	c.must("compact" + target)
 	c.replays(c.command("dump"+target+"$FRESH --latest-by order"), 2*updates)
@@ -151,6 +150,10 @@ func (p program) expireTombstones(name string) {
 	rest, _, err := p.page(s, cursor, 0) // in the same base
 	p.replays(result{table: table{rows: append(first, rest...)}, err: err}, updates)
 
+	_, err = s.Alter(p.ctx, stream.Change{Schema: &schema.Change{Retire: []string{"qty"}}})
+	p.refused(result{err: err}, "compaction")
+	_, err = s.Alter(p.ctx, stream.Change{Schema: &schema.Change{Widen: []schema.Field{{Name: "order", Kind: schema.U64}}}})
+	p.ok(err)
 	p.appendUpdates(name, updates, 2*updates)
 	p.compactTwice(s)
 	if _, _, err := p.page(s, cursor, 0); !errors.Is(err, stream.ErrCompacted) {
