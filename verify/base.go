@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -12,6 +13,9 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 )
+
+// FileBase is the kind of a compacted stream's base file, for Inspect.
+const FileBase = "base"
 
 // A baseFile is what reading one base file found.
 type baseFile struct {
@@ -181,4 +185,29 @@ func (r *planner) lostCompaction(m metafile.Stream) string {
 		return ""
 	}
 	return "; the compaction settings are lost, so the records stay readable but are no longer compacted"
+}
+
+// describeBase returns the ranges of a base file.
+func describeBase(b []byte) []Range {
+	image, err := basefile.Decode("", b)
+	if err != nil {
+		return []Range{{Length: int64(len(b)), Meaning: "base file", Class: Meta, Check: Bad, Detail: detailOf(err)}}
+	}
+	ranges := []Range{{Length: basefile.HeaderSize, Meaning: "header", Class: Meta, Check: OK,
+		Value: fmt.Sprintf("%d records of [%d, %d), purge point %d", image.Count, image.From, image.Horizon, image.Purge)}}
+	offset := int64(basefile.HeaderSize)
+	for i := range image.Blocks() {
+		from, to := image.BlockRange(i)
+		rows := min(basefile.BlockRows, int64(image.Count)-int64(i)*basefile.BlockRows)
+		r := Range{Offset: offset, Length: rows * int64(image.Width), Meaning: fmt.Sprint("block ", i), Class: Data,
+			Check: OK, Value: fmt.Sprintf("%d records of [%d, %d)", rows, from, to)}
+		if _, err := image.AppendRows(nil, i, 0, 0); err != nil {
+			r.Check, r.Detail = Bad, detailOf(err)
+		}
+		ranges, offset = append(ranges, r), offset+r.Length
+	}
+	if offset < image.Size() {
+		ranges = append(ranges, Range{Offset: offset, Length: image.Size() - offset, Meaning: "index", Class: Meta, Check: OK})
+	}
+	return ranges
 }

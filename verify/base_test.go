@@ -83,3 +83,18 @@ func TestRepairCompactedStream(t *testing.T) {
 		})
 	}
 }
+
+func TestInspectBase(t *testing.T) {
+	dir := compacttest.Create(t)
+	base := compacttest.Churn(t, dir, 6000)
+	paths, err := filepath.Glob(filepath.Join(dir, "*.base"))
+	compacttest.Check(t, err)
+	for _, ok := range []bool{true, false} {
+		m, err := verify.Inspect(paths[0])
+		compacttest.Check(t, err)
+		if index := m.Ranges[len(m.Ranges)-1]; m.OK() != ok || len(m.Ranges) != 4 || index.Offset+index.Length != base.Bytes {
+			t.Errorf("%+v", m)
+		}
+		damageFile(t, dir, "*.base", 200)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
@@ -135,6 +136,11 @@ func inspectOn(fsys disk.FS, path string) (*FileMap, error) {
 		w := &segmentWalk{src: src, name: baseName(path)}
 		err = w.run()
 		l.Ranges = w.ranges
+	case FileBase:
+		var b []byte
+		if b, err = src.all(math.MaxInt); err == nil {
+			l.Ranges = describeBase(b)
+		}
 	case FileReserve:
 		l.Ranges = []Range{{Length: size, Meaning: "space kept back for a full disk", Class: Free, Check: None}}
 	case FileJournal:
@@ -172,6 +178,9 @@ func kindOf(r io.ReaderAt, path string) (string, error) {
 	}
 	if _, ok := journal.ParseName(base); ok {
 		return FileJournal, nil
+	}
+	if basefile.IsName(base) {
+		return FileBase, nil
 	}
 	switch base {
 	case metafile.StreamFile:
