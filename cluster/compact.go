@@ -90,6 +90,7 @@ func (e *engine) compactNow(ctx context.Context, l *listed) (report stream.Compa
 		var started bool
 		if started, report.HeldBy, err = e.startPass(ctx, l, v, false); errors.Is(err, state.ErrPassOutdated) {
 			err = nil
+			e.n.pauseIn(ctx, passPoll)
 		} else if !started {
 			break
 		}

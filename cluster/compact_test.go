@@ -13,7 +13,9 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
+	"example.com/ledger/verify"
 )
 
 // byValue compacts orders by their only field. Values below 3 are tombstones, and expire with the next pass.
@@ -194,5 +196,34 @@ func TestAdoptCompactedStream(t *testing.T) {
 	if st := adopted.Stream("state"); st.Compaction != byValue || st.First != 0 ||
 		st.Passes.Base.Horizon != uint64(report.Base.Horizon) {
 		t.Errorf("adopted %+v after %+v", st, report)
+	}
+}
+
+func TestCompactionAcrossASchemaChange(t *testing.T) {
+	c := newChurn(t, byValue)
+	c.append(6)
+	c.compact()
+	down := c.aFollower()
+	c.stop(down)
+	c.is(c.leader().AlterSchema(c.ctx, "state", schema.Change{Retire: []string{"n"}}), stream.ErrOption)
+	c.ok(c.leader().AlterSchema(c.ctx, "state", schema.Change{Rename: []schema.Rename{{From: "n", To: "value"}}}))
+	c.append(6)
+	c.compact()
+	c.start(down)
+	c.join()
+	c.awaitIdentical()
+}
+
+func TestBackupOfACompactedReplica(t *testing.T) {
+	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
+	for range 2 {
+		c.append(6)
+		base := c.compact()
+		_, err := c.leader().Backup(c.ctx, "state", dest)
+		c.ok(err)
+		report, err := verify.Stream(c.ctx, dest)
+		if c.ok(err); !report.OK || report.Records != 10*c.batches-base.Removed() {
+			t.Errorf("%+v after %+v", report, base)
+		}
 	}
 }

@@ -154,6 +154,9 @@ func (snap *Snapshot) baseImage() (*basefile.Image, error) {
 
 // unpin releases what a closed snapshot has pinned.
 func (snap *Snapshot) unpin() {
+	if snap.gone.key == nil && snap.v.base == nil {
+		return
+	}
 	p := &snap.pinned
 	p.mu.Lock()
 	defer p.mu.Unlock()

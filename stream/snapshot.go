@@ -236,15 +236,14 @@ func (snap *Snapshot) acquire(f *segment.File) (segment.Segment, error) {
 
 // A Part is what one segment holds of a range of a snapshot.
 type Part struct {
-	n     *Snapshot
-	file  *segment.File // nil for a segment in memory
-	mem   *memtable
-	index int // of the file in the version
-	far   bool
-	First Seq // of its records in the range
-	End   Seq
-
+	n      *Snapshot
+	file   *segment.File // nil for a segment in memory
+	mem    *memtable
+	index  int // of the file in the version
+	far    bool
 	inBase bool // the records are a run of the base file, and index is their position there
+	First  Seq  // of its records in the range
+	End    Seq
 }
 
 // Len is the number of records.
