@@ -120,6 +120,9 @@ func (n *Node) heldIn(ctx context.Context, name, field string, from uint64) (cod
 	if err != nil {
 		return codes.Set{}, err
 	}
+	if st, err = st.WithSchema(st.Info().Versions().Newest().Stored); err != nil { // retired fields hold codes, too
+		return codes.Set{}, err
+	}
 	snap, err := st.Snapshot()
 	if err != nil {
 		return codes.Set{}, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -66,7 +67,8 @@ func VersionOf(h *schema.History, s *schema.Schema) (*schema.Schema, command.Ver
 }
 
 // alterSchema adds a version to a stream, or to every member of its set, or changes nothing.
-// The active segments end here, on all nodes.
+// The active segments end here, on all nodes. It must refuse all that stream.Stream.Alter would: a node
+// stops if its files cannot follow the state.
 func (s *Stream) alterSchema(body []byte) Outcome {
 	var x NewSchema
 	if err := json.Unmarshal(body, &x); err != nil {
@@ -81,7 +83,7 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 			err = cmp.Or(h.CheckTags(st.id), st.Compaction.CheckVersions(h))
 		}
 		if err == nil && s.set != nil {
-			err = s.set.checkKey(h)
+			err = partition.CheckChange(s.set.Layout(), h)
 		}
 		if err != nil {
 			return Outcome{Err: fmt.Errorf("%w: %w", stream.ErrOption, err)}
