@@ -120,7 +120,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 	}
 	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
 		Complete: from.complete, Unconfirmed: from.unconfirmed}
-	for _, st := range s.Streams() {
+	for _, st := range compactedFirst(s.Streams()) {
 		if st.Removed {
 			continue
 		}

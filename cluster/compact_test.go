@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
-	"example.com/ledger/verify"
+	checker "example.com/ledger/verify"
 )
 
 // byValue compacts orders by their only field. Values below 3 are tombstones, and expire with the next pass.
@@ -219,9 +219,10 @@ func TestBackupOfACompactedReplica(t *testing.T) {
 	for range 2 {
 		c.append(6)
 		base := c.compact()
-		_, err := c.leader().Backup(c.ctx, "state", dest)
+		c.awaitIdentical()
+		_, err := Backup(c.ctx, c.dirs[0], dest)
 		c.ok(err)
-		report, err := verify.Stream(c.ctx, dest)
+		report, err := checker.Stream(c.ctx, filepath.Join(dest, "state"))
 		if c.ok(err); !report.OK || report.Records != 10*c.batches-base.Removed() {
 			t.Errorf("%+v after %+v", report, base)
 		}

@@ -22,7 +22,7 @@ func (b *backup) base(snap *Snapshot) error {
 	if err != nil {
 		return err
 	}
-	if image.Horizon > snap.end {
+	if image.Horizon >= snap.end {
 		return fmt.Errorf("%w: compaction passed the end of the copy; run the backup again", ErrCompacted)
 	}
 	for first := range b.have {
