@@ -62,8 +62,7 @@ holds are left as they are. Appends and reads continue meanwhile.
 ` + controlHelp + `
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
-		Example: `  ledgerctl create data/open --shape order --compact-by order \
-    --tombstone 'qty == 0'
+		Example: `  ledgerctl create data/open --shape order --compact-by order --tombstone qty==0
   ledgerctl compact data/open`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -87,5 +86,13 @@ func (a *app) noteCompacted(location string, r stream.CompactReport) {
 	}
 	if r.HeldBy != "" {
 		a.note("consumer %s holds later segments of %s", r.HeldBy, location)
+	}
+}
+
+// noteCompaction adds what the columns of stat do not show.
+func (a *app) noteCompaction(d store.Description) {
+	if base := d.Stats.Base; !d.Config.Compaction.IsZero() {
+		a.note("compacted %s; the base file has %s below %d", compactionText(d.Config.Compaction),
+			units.Plural(base.Records, "record"), base.Horizon)
 	}
 }

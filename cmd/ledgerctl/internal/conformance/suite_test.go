@@ -48,7 +48,11 @@ var frontEnds = []struct {
 
 func operations() []operation {
 	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings,
+<<<<<<< HEAD
 		schemaChanges, removal)
+=======
+		compactions, removal)
+>>>>>>> compact
 }
 
 func TestConformance(t *testing.T) {
