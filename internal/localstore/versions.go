@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"sync/atomic"
 
 	"example.com/ledger/control"
@@ -83,7 +84,7 @@ func (c *versionCache) get(base View, s *schema.Schema) (View, error) {
 }
 
 // AlterSchema implements store.Driver.
-func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config, error) {
+func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (store.Config, error) {
 	if err := d.Refresh(ctx); err != nil {
 		return store.Config{}, err
 	}
@@ -92,11 +93,11 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 			return store.Config{}, fmt.Errorf("partition %d: %w", i, err)
 		}
 	}
-	err := partition.ChangeSchema(d.dir, c, func(index int, c schema.Change) error {
+	err := AlterSet(d.dir, c, func(index int, c stream.Change) error {
 		if err := d.Refresh(ctx); err != nil {
 			return err
 		}
-		_, err := d.logs()[index].alter(ctx, stream.Change{Schema: &c})
+		_, err := d.logs()[index].alter(ctx, c)
 		return err
 	})
 	if err != nil {
@@ -104,6 +105,29 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 	}
 	info, err := d.logs()[0].current()
 	return store.ConfigOf(info), err
+}
+
+// AlterSet makes a change that has a Schema to the partitions in dir, by calling alter for each. The first
+// partition gets the schema and the settings in one step, so a refusal of either changes nothing.
+func AlterSet(dir string, c stream.Change, alter func(index int, c stream.Change) error) error {
+	settings := c
+	settings.Schema = nil
+	err := partition.ChangeSchema(dir, *c.Schema, func(index int, step schema.Change) error {
+		if index == 0 && reflect.DeepEqual(step, *c.Schema) {
+			return alter(index, c)
+		}
+		return alter(index, stream.Change{Schema: &step})
+	})
+	if err != nil || settings == (stream.Change{}) {
+		return err
+	}
+	layout, err := partition.ReadLayout(dir)
+	for i := 0; err == nil && i < layout.Partitions; i++ {
+		if err = alter(i, settings); err != nil {
+			err = fmt.Errorf("the schema has changed, but not the settings from partition %d on: %w", i, err)
+		}
+	}
+	return err
 }
 
 // refusePartition returns an error if dir is the directory of one partition of a set.
