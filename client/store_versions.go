@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/schema"
@@ -37,8 +39,28 @@ func (d *driver) schemaTag(id [16]byte) *uint32 {
 	return new(d.schema.Tag(id))
 }
 
-// WithSchema implements store.Driver. Each version has its own driver, because a wire handle has one version.
+// currentVersions asks for the history of a plain stream or one partition.
+func (s source) currentVersions(ctx context.Context) (*schema.History, error) {
+	var d wirecall.Description
+	err := s.d.attempt(ctx, func(l *link) error {
+		if d = (wirecall.Description{}); !l.welcome.Versions {
+			return nil
+		}
+		return l.invoke(ctx, s.read(wirecall.OpDescribe), into(&d))
+	})
+	if err != nil && !errors.Is(err, errLegacy) {
+		return nil, err
+	}
+	return cmp.Or(d.Config.History, s.d.history), nil
+}
+
+// WithSchema implements store.Driver.
 func (d *driver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
+	return d.inVersion(h, s)
+}
+
+// inVersion returns the driver of a version. Each has its own, because a wire handle has one version.
+func (d *driver) inVersion(h *schema.History, s *schema.Schema) *driver {
 	root := d.root
 	root.mu.Lock()
 	view := root.views[s.String()]
@@ -57,9 +79,13 @@ func (d *driver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
 }
 
 // AlterSchema implements store.Driver.
-func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (config store.Config, err error) {
+func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (config store.Config, err error) {
 	r := d.whole().request(wirecall.OpAlter)
-	r.Change = stream.Change{Schema: &c}
-	err = d.change(ctx, r, &config)
+	r.Change = c
+	if err = d.change(ctx, r, &config); err == nil && c.Capacity != nil {
+		for _, p := range d.members() {
+			p.setBatchMax(2 * config.Capacity)
+		}
+	}
 	return config, err
 }

@@ -187,7 +187,7 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case command.Alter:
 			err = a.alter(o.Stream)
 		case command.AlterSchema:
-			err = a.alter(o.Stream.Group()...)
+			err = a.alterSchema(o.Stream.Group())
 		case command.Level:
 			a.e.n.level.Store(a.state.Level)
 			err = a.e.n.o.knows(a.state.Level)
@@ -258,6 +258,14 @@ func (a *applier) alter(streams ...*state.Stream) error {
 	a.altered = append(a.altered, streams...)
 	a.e.catalog.add(streams...)
 	return nil
+}
+
+// alterSchema is alter for a command that may also set the retention policy.
+func (a *applier) alterSchema(streams []*state.Stream) error {
+	for _, st := range streams {
+		a.e.store.ShowSettings(st)
+	}
+	return a.alter(streams...)
 }
 
 // reshape deletes the streams that an entry removed, and gives others their new settings. A

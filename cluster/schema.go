@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/partition"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -24,6 +25,22 @@ func (n *Node) AlterSchema(ctx context.Context, name string, c schema.Change) er
 
 // AlterSchema is Node.AlterSchema for this stream or set only.
 func (p Pinned) AlterSchema(ctx context.Context, c schema.Change) error {
+	return p.AlterSchemaWith(ctx, c, AlterOptions{})
+}
+
+// AlterOptions are settings that change together with a schema. What is nil stays as it is.
+type AlterOptions struct {
+	Capacity  *int              // see Node.Alter
+	Retention *retention.Policy // see Node.SetRetention
+}
+
+// AlterSchemaWith is AlterSchema with settings in the same log entry, so that all of it happens or nothing.
+func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOptions) error {
+	if o.Retention != nil {
+		if err := checkPolicy(*o.Retention); err != nil {
+			return err
+		}
+	}
 	n := p.n
 	e, l, err := n.lookup(ctx, p.name)
 	if err != nil {
@@ -39,7 +56,7 @@ func (p Pinned) AlterSchema(ctx context.Context, c schema.Change) error {
 		}
 	}
 	err = n.simpleJSON(ctx, e, p.name, command.Command{Kind: command.AlterSchema, Stream: l.number},
-		state.NewSchema{Change: c})
+		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention})
 	if err != nil {
 		return err
 	}

@@ -93,29 +93,37 @@ func valueOr[T any](p *T, otherwise T) T {
 	return otherwise
 }
 
+// checkReplicatedChange returns why a cluster's stream cannot get the settings in c.
+func checkReplicatedChange(info stream.Info, c stream.Change) error {
+	if c.Tier != nil {
+		return errClientTier
+	}
+	if valueOr(c.Layout, info.Layout) != info.Layout {
+		return fmt.Errorf("%w: a cluster does not support changing --layout: it is fixed at creation", stream.ErrOption)
+	}
+	policy := valueOr(c.Retention, retention.Policy{})
+	return cmp.Or(refuseInCluster(store.Config{
+		Durability: valueOr(c.Durability, stream.Commit), SyncEvery: valueOr(c.SyncEvery, 0),
+		Backlog: valueOr(c.Backlog, stream.Backlog{}), Journals: valueOr(c.Journals, 0), Retention: policy,
+	}), info.Compaction.CheckSettings(policy, ""))
+}
+
 // Alter implements maintainer. It checks all settings first, so that a refusal changes nothing.
 func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	info := s.h.Settings()
 	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
-	err := refuseInCluster(store.Config{
-		Durability: valueOr(c.Durability, stream.Commit), SyncEvery: valueOr(c.SyncEvery, 0),
-		Backlog: valueOr(c.Backlog, stream.Backlog{}), Journals: valueOr(c.Journals, 0),
-		Retention: valueOr(c.Retention, retention.Policy{}),
-	})
-	if valueOr(c.Layout, info.Layout) != info.Layout {
-		err = fmt.Errorf("%w: a cluster does not support changing --layout: it is fixed at creation", stream.ErrOption)
+	err := checkReplicatedChange(info, c)
+	if err == nil && c.Schema != nil {
+		err = alterReplicatedSchema(s.ctx, s.h.pinned(), c)
+		now := s.h.Settings()
+		info.Schema, info.History = now.Schema, now.History
+		return info, err
 	}
-	err = cmp.Or(err, checkSchemaChange(info, c))
 	if err == nil && c.Capacity != nil {
 		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity)
 	}
 	if err == nil && c.Retention != nil {
 		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention)
-	}
-	if err == nil && c.Schema != nil {
-		err = s.h.pinned().AlterSchema(s.ctx, *c.Schema)
-		now := s.h.Settings()
-		info.Schema, info.History = now.Schema, now.History
 	}
 	return info, err
 }

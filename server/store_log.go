@@ -183,11 +183,14 @@ func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (drop
 	return dropped, err
 }
 
+// A tier names paths and hosts that the server would use with its own credentials.
+var errClientTier = fmt.Errorf("%w: a client cannot set a tier: run ledgerctl tier set on the server", stream.ErrOption)
+
 // Alter implements store.Log.
 func (l *log) Alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
 	err = l.maintain(ctx, func(m maintainer) error {
-		if c.Tier != nil { // it names paths and hosts that the server would use with its own credentials
-			return fmt.Errorf("%w: a client cannot set a tier: run ledgerctl tier set on the server", stream.ErrOption)
+		if c.Tier != nil {
+			return errClientTier
 		}
 		info, err := m.Alter(c)
 		config = store.ConfigOf(info)

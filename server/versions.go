@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/localstore"
 	"example.com/ledger/partition"
@@ -131,7 +132,7 @@ func (d *driver) useNewest() {
 }
 
 // AlterSchema implements store.Driver.
-func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config, error) {
+func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (store.Config, error) {
 	if err := d.mayManage(d.name); err != nil {
 		return store.Config{}, err
 	}
@@ -143,16 +144,19 @@ func (d *driver) AlterSchema(ctx context.Context, c schema.Change) (store.Config
 	})
 }
 
-func (d *driver) alterSchema(ctx context.Context, c schema.Change) error {
+func (d *driver) alterSchema(ctx context.Context, c stream.Change) error {
 	if node := d.r.o.Node; node != nil {
-		if h, err := d.history.With(c, d.history.Newest().From); err == nil { // other refusals are the leader's
+		if h, err := d.history.With(*c.Schema, d.history.Newest().From); err == nil { // other refusals are the leader's
 			if err := partition.CheckChange(d.Layout(), h); err != nil {
 				return err
 			}
 		}
+		if err := checkReplicatedChange(d.members()[0].info, c); err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 		defer cancel()
-		return fromCluster(node.Pin(d.name, d.Layout().ID).AlterSchema(ctx, c))
+		return fromCluster(alterReplicatedSchema(ctx, node.Pin(d.name, d.Layout().ID), c))
 	}
 	family := d.r.family(d.name)
 	family.changing.Lock() // no partition is added meanwhile
@@ -160,25 +164,18 @@ func (d *driver) alterSchema(ctx context.Context, c schema.Change) error {
 	if err := d.Refresh(ctx); err != nil {
 		return err
 	}
-	return partition.ChangeSchema(d.r.dir(d.name), c, func(index int, c schema.Change) error {
+	return localstore.AlterSet(d.r.dir(d.name), c, func(index int, c stream.Change) error {
 		if err := d.Refresh(ctx); err != nil {
 			return err
 		}
-		_, err := d.members()[index].Alter(ctx, stream.Change{Schema: &c})
+		_, err := d.members()[index].Alter(ctx, c)
 		return err
 	})
 }
 
-// checkSchemaChange returns why the cluster would refuse the change of a schema in c, if any.
-func checkSchemaChange(info stream.Info, c stream.Change) error {
-	if c.Schema == nil || c == (stream.Change{Schema: c.Schema}) {
-		return nil // no other setting precedes it, so the cluster decides
-	}
-	h := info.Versions()
-	if _, err := h.With(*c.Schema, h.Newest().From); err != nil {
-		return fmt.Errorf("%w: %w", stream.ErrOption, err)
-	}
-	return nil
+// alterReplicatedSchema changes the schema and the settings with one log entry.
+func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change) error {
+	return p.AlterSchemaWith(ctx, *c.Schema, cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention})
 }
 
 // inVersion returns the texts of the fields that the handle's version has, under their names in it.

@@ -62,7 +62,7 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 //
 // After a change of the schema, open handles keep their version: pass the result's Schema to WithSchema
 // for the new one. The schema of a set changes only as a whole. A refused change is stream.ErrOption, and
-// also schema.ErrNeedsMigration if it could lose a value.
+// also schema.ErrNeedsMigration if it could lose a value. The settings that come with it then stay as they are.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	switch {
 	case c.Schema != nil && s.member != whole:

@@ -44,8 +44,9 @@ type Driver interface {
 	Versions() *schema.History
 	// WithSchema returns the same open stream in the version s of h. Close on either closes both.
 	WithSchema(h *schema.History, s *schema.Schema) Driver
-	// AlterSchema changes the schema of all partitions of a set, and returns the first one's settings.
-	AlterSchema(ctx context.Context, c schema.Change) (Config, error)
+	// AlterSchema makes a change that has a Schema to all partitions of a set, and returns the first one's
+	// settings. If any part of the change is refused, none is made.
+	AlterSchema(ctx context.Context, c stream.Change) (Config, error)
 	// Layout returns the last known layout. For a plain stream only the ID is set.
 	Layout() partition.Layout
 	// Refresh updates the layout after partitions may have been added.

@@ -91,39 +91,17 @@ func (s *Stream) learnVersions(configs []Config) {
 	}
 }
 
-// alterSet changes the schema of a set, and any other settings. The schema is checked first and changed
-// last, because that cannot be undone.
+// alterSet changes the schema of a set, and any other settings.
 func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) {
-	change := *c.Schema
-	if c.Schema = nil; c != (stream.Change{}) {
-		if err := s.checkChange(ctx, change); err != nil {
-			return Config{}, err
-		}
-		if _, err := s.Alter(ctx, c); err != nil {
-			return Config{}, err
-		}
-	}
 	if err := s.usable(ctx); err != nil {
 		return Config{}, err
 	}
-	config, err := s.driver.AlterSchema(ctx, change)
+	config, err := s.driver.AlterSchema(ctx, c)
 	if err != nil {
 		return Config{}, err
 	}
 	s.known.learn(config.History)
 	return s.withLayout(config), nil
-}
-
-func (s *Stream) checkChange(ctx context.Context, c schema.Change) error {
-	if _, err := s.Describe(ctx); err != nil {
-		return err
-	}
-	h := s.Versions()
-	h, err := h.With(c, h.Newest().From)
-	if err != nil {
-		return fmt.Errorf("%w: %w", stream.ErrOption, err)
-	}
-	return partition.CheckChange(s.Layout(), h)
 }
 
 // KeyIn returns the name of a set's key in the version s of h. l may have any name of the key.

@@ -15,7 +15,7 @@ import (
 )
 
 // The operations. Those from OpDescribe on need a plain stream or one partition, except OpAlter
-// with only a change of the schema.
+// with a change of the schema.
 const (
 	OpList       = "list"
 	OpCreate     = "create"

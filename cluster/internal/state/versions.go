@@ -8,13 +8,36 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/partition"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
 // NewSchema is the body of command.AlterSchema.
 type NewSchema struct {
-	Change schema.Change `json:"change"`
+	Change    schema.Change     `json:"change"`
+	Capacity  *int              `json:"capacity,omitempty"`
+	Retention *retention.Policy `json:"retention,omitempty"`
+}
+
+// applyTo returns the definition that a stream has after the change, or why it is refused.
+func (x NewSchema) applyTo(st *Stream) (Definition, error) {
+	h, err := st.Versions().With(x.Change, st.Next)
+	if err != nil {
+		return Definition{}, err
+	}
+	d := st.WithVersions(h)
+	if x.Capacity != nil {
+		d.Capacity = *x.Capacity
+	}
+	err = cmp.Or(h.CheckTags(st.id), d.Compaction.CheckVersions(h), d.checkStored())
+	if err == nil && x.Retention != nil {
+		err = d.Compaction.CheckSettings(*x.Retention, "")
+	}
+	if err == nil && st.set != nil {
+		err = partition.CheckChange(st.set.Layout(), h)
+	}
+	return d, err
 }
 
 // Versions returns the history of the schema. Unlike Schemas it is never nil.
@@ -75,26 +98,22 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
 	}
 	group := s.Group()
-	histories := make([]*schema.History, len(group))
+	definitions := make([]Definition, len(group))
 	for i, st := range group {
-		before := st.Versions()
-		h, err := before.With(x.Change, st.Next)
-		if err == nil {
-			err = cmp.Or(h.CheckTags(st.id), st.Compaction.CheckVersions(h))
-		}
-		if err == nil && s.set != nil {
-			err = partition.CheckChange(s.set.Layout(), h)
-		}
-		if err != nil {
+		var err error
+		if definitions[i], err = x.applyTo(st); err != nil {
 			return Outcome{Err: fmt.Errorf("%w: %w", stream.ErrOption, err)}
 		}
-		if h == before { // the members of a set have the same versions
-			return Outcome{Again: true}
-		}
-		histories[i] = h
+	}
+	// The members of a set have the same versions.
+	if definitions[0].Versions().Len() == s.Versions().Len() && x.Capacity == nil && x.Retention == nil {
+		return Outcome{Again: true}
 	}
 	for i, st := range group {
-		st.Definition, st.Sealed = st.WithVersions(histories[i]), st.Next
+		st.Definition, st.Sealed = definitions[i], st.Next
+		if x.Retention != nil {
+			st.Retention = *x.Retention
+		}
 	}
 	return Outcome{}
 }
