@@ -67,10 +67,9 @@ func (d download) copyRange(ctx context.Context) (*report.View, error) {
 	records := int64(0)
 	for _, p := range parts {
 		var snap *stream.Snapshot
-		c, err := streamcopy.New(p.id, d.d.schema, d.from)
-		if err == nil {
+		c, err := d.copyPart(ctx, p)
+		if c != nil {
 			copies = append(copies, c)
-			err = p.fetch(ctx, store.ScanRequest{From: &d.from, To: d.to}, c.Add)
 		}
 		if err == nil {
 			snap, err = c.Snapshot()
@@ -83,6 +82,32 @@ func (d download) copyRange(ctx context.Context) (*report.View, error) {
 	}
 	d.d.note("fetched %d records (%s) of %s", records, units.FormatSize(records*int64(d.d.schema.Width())), d.name)
 	return v, nil
+}
+
+// copyPart downloads a plain stream or one partition with its schema history, which saved books and
+// positions depend on. The caller removes a copy that is not nil.
+func (d download) copyPart(ctx context.Context, p source) (*streamcopy.Copy, error) {
+	h, err := p.currentVersions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		c, err := streamcopy.New(p.id, h, d.d.schema, d.from)
+		if err != nil {
+			return nil, err
+		}
+		stored := source{d: d.d.inVersion(h, h.Newest().Stored), name: p.name, id: p.id}
+		if err := stored.fetch(ctx, store.ScanRequest{From: &d.from, To: d.to}, c.Add); err != nil {
+			return c, err
+		}
+		now, err := p.currentVersions(ctx)
+		if err != nil || now.Len() <= h.Len() {
+			return c, err
+		}
+		if h, err = now, c.Remove(); err != nil { // it may have records of a version that it does not list
+			return nil, err
+		}
+	}
 }
 
 // queryHere runs a query that the server cannot, on downloaded records.

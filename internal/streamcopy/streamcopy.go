@@ -22,6 +22,9 @@ const segmentBytes = 8 << 20
 type Copy struct {
 	Records int64 // added so far
 
+	versions *schema.History
+	view     *schema.Schema // in which the snapshot reads
+
 	dir    string
 	meta   segment.Meta
 	drops  metafile.Drops
@@ -35,14 +38,16 @@ type Copy struct {
 	sparse  *sparse
 }
 
-// New starts a copy of the records from a sequence number on. The caller removes it.
-func New(id [16]byte, s *schema.Schema, from stream.Seq) (*Copy, error) {
+// New starts a copy of the records from a sequence number on. The caller removes it. The scan must be in
+// h.Newest().Stored. The copy stores each record in the same version as the original, and is read in view.
+func New(id [16]byte, h *schema.History, view *schema.Schema, from stream.Seq) (*Copy, error) {
+	s := h.Newest().Stored
 	dir, err := os.MkdirTemp("", "ledger-")
 	if err != nil {
 		return nil, err
 	}
 	c := &Copy{dir: dir, meta: segment.Meta{ID: id, Capacity: uint32(segmentBytes / s.Width()), Schema: s},
-		drops: metafile.Drops{ID: metafile.FormatID(id)}, next: uint64(from)}
+		drops: metafile.Drops{ID: metafile.FormatID(id)}, next: uint64(from), versions: h, view: view}
 	c.drop(0, from, metafile.ReasonBefore)
 	return c, nil
 }
@@ -80,16 +85,39 @@ func (c *Copy) drop(from, to stream.Seq, reason string) {
 	}
 }
 
-// seal writes the first size bytes of the rows as a segment.
+// seal writes the first size bytes of the rows as one segment per version.
 func (c *Copy) seal(size int) error {
-	if size == 0 {
-		return nil
+	width := c.meta.Schema.Width()
+	for rows := c.rows[:size]; len(rows) > 0; {
+		first := schema.Seq(rows)
+		n, count := c.versions.At(first), uint64(len(rows)/width)
+		if n < c.versions.Len() {
+			count = min(count, c.versions.Version(n+1).From-first)
+		}
+		if err := c.writeSegment(c.versions.Version(n).Stored, rows[:int(count)*width]); err != nil {
+			return err
+		}
+		rows = rows[int(count)*width:]
 	}
-	image, h, err := c.writer.Encode(c.meta, segment.Columns, c.rows[:size], time.Now().UnixMilli(), 0)
+	c.rows = append(c.rows[:0], c.rows[size:]...)
+	return nil
+}
+
+// writeSegment converts rows back to the version in which they were stored, and writes them.
+func (c *Copy) writeSegment(stored *schema.Schema, rows []byte) error {
+	m, err := c.versions.Mapping(c.meta.Schema, stored)
+	if m != nil {
+		rows, err = m.Append(nil, rows)
+	}
 	if err != nil {
 		return err
 	}
-	c.rows = append(c.rows[:0], c.rows[size:]...)
+	meta := c.meta
+	meta.Schema = stored
+	image, h, err := c.writer.Encode(meta, segment.Columns, rows, time.Now().UnixMilli(), 0)
+	if err != nil {
+		return err
+	}
 	return os.WriteFile(filepath.Join(c.dir, segment.Name(h.First)), image, 0o600)
 }
 
@@ -105,6 +133,9 @@ func (c *Copy) write(name string, encode func() ([]byte, error)) error {
 func (c *Copy) Snapshot() (*stream.Snapshot, error) {
 	settings := metafile.Stream{ID: c.drops.ID, Schema: c.meta.Schema, Capacity: int(c.meta.Capacity),
 		Durability: stream.Os.String(), Layout: segment.Columns.String(), CreatedAt: time.Now().UTC()}
+	if c.versions.Len() > 1 {
+		settings = settings.WithVersions(c.versions)
+	}
 	err := errors.Join(c.skipTo(c.reached), c.finishBase(), c.seal(len(c.rows)))
 	err = errors.Join(err,
 		c.write(metafile.StreamFile, settings.Encode), c.write(metafile.DropsFile, c.drops.Encode))
@@ -114,7 +145,11 @@ func (c *Copy) Snapshot() (*stream.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.reader.Snapshot()
+	view, err := c.reader.WithSchema(c.view)
+	if err != nil {
+		return nil, err
+	}
+	return view.Snapshot()
 }
 
 // Remove deletes the copy. Close its snapshot first.
