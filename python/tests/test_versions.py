@@ -48,3 +48,19 @@ class VersionsTest(ServerTest):
         self.assertEqual([r["ticker"] for r in new.read()], list("AABCD"))
         self.assertEqual(sum(len(list(new.partition(i).read())) for i in range(3)), 5)
         self.assertEqual([r["sym"] for r in old.read()], list("AABCD"))
+
+    def test_tick_of_renamed_fields(self) -> None:
+        old = self.create("sym:u16 px:i64:2")
+        mapping = ["--preset=csv", "--time-column=t", "--map=sym=s:text", "--map=px=p", "--tick=A=0.05"]
+        self.ctl("import", self.url(old.name), "-", *mapping, stdin="t,s,p\n2026-10-12T12:00:00Z,A,1.05\n")
+        self.ctl("alter", self.url(old.name), "--rename=sym=ticker", "--rename=px=price")
+        for s in old, self.connect().stream(old.name, schema="ns ticker:u16 price:i64:2"):
+            self.assertRaisesRegex(ValueError, "tick", s.append, [(1, "A", "1.07")])
+            self.assertEqual(len(s.append([(1, "A", "1.10")])), 1)
+
+    def test_code_that_does_not_fit(self) -> None:
+        old = self.create("sym:u8")
+        self.ctl("alter", self.url(old.name), "--change=sym:u16")
+        self.connect().stream(old.name, schema="ns sym:u16").append([(1, f"S{i}") for i in range(256)])
+        self.assertRaisesRegex(ValueError, "code 256", old.append, [(2, "S255")])
+        self.assertEqual(old.append([(2, "S254")]), range(256, 257))

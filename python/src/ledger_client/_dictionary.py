@@ -15,11 +15,11 @@ from ._wire import Type
 class Dictionary:
     """An immutable snapshot. Code n of a field is texts[field][n - 1]."""
 
-    def __init__(self, tag: str = "", fields: dict[str, list[dict[str, Any]]] | None = None) -> None:
+    def __init__(self, tag: str = "", fields: dict[str, list[dict[str, Any]]] | None = None, sym: str = "sym") -> None:
         self.tag = tag
         fields = fields or {}
         self.texts = {name: [e["text"] for e in entries] for name, entries in fields.items() if entries}
-        self.ticks: dict[int, str] = {i + 1: e["tick"] for i, e in enumerate(fields.get("sym") or ()) if e.get("tick")}
+        self.ticks: dict[int, str] = {i + 1: e["tick"] for i, e in enumerate(fields.get(sym) or ()) if e.get("tick")}
 
     def decode(self, field: str, code: int) -> str | int | None:
         """Returns None for 0, and the code itself if it has no string or only reserves the code."""
@@ -48,7 +48,8 @@ def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float
     got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
     if got["tag"] == known.tag:
         return known
-    return Dictionary(got["tag"], {target.name_of(name): texts for name, texts in (got.get("fields") or {}).items()})
+    fields = {target.name_of(name): texts for name, texts in (got.get("fields") or {}).items()}
+    return Dictionary(got["tag"], fields, target.name_of("sym"))
 
 
 def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:

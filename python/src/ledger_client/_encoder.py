@@ -131,18 +131,21 @@ class Encoder:
                 raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
             if code is None and not 0 < len(value.encode()) <= _STRING_MAX:
                 raise ValueError(f"a string must have 1 to {_STRING_MAX} bytes, got {value!r:.40}")
+            if code is not None and code not in field.limits:
+                raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             return value if code is None else code
         if strings and name not in NAMED_CODES:
             raise TypeError(f"expected a string, got {type(value).__name__}; to append codes, use raw=True")
         return to_integer(value, field, self._schema.unit)
 
     def _check_ticks(self, rows: list[list[int]]) -> None:
-        if not self._dictionary or not self._dictionary.ticks or not {"sym", "px"} <= set(self._schema.names):
+        symbols, prices = self._target.name_of("sym"), self._target.name_of("px")
+        if not self._dictionary or not self._dictionary.ticks or not {symbols, prices} <= set(self._schema.names):
             return
-        sym, px = self._schema.index("sym") - 1, self._schema.index("px") - 1
+        sym, px = self._schema.index(symbols) - 1, self._schema.index(prices) - 1
         scale = self._schema.columns[px + 1].scale
         for i, row in enumerate(rows):
             tick = self._dictionary.ticks.get(row[sym])
             if tick and Fraction(row[px], 10**scale) % Fraction(Decimal(tick)):
                 price = to_decimal(row[px], scale)
-                raise ValueError(f"record {i}, field px: {price} is not a multiple of the symbol's tick, {tick}")
+                raise ValueError(f"record {i}, field {prices}: {price} is not a multiple of the symbol's tick, {tick}")

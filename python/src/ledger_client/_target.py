@@ -33,9 +33,10 @@ class Target:
             arguments["schema_tag"] = tag(self.schema, self.id)
         return {"op": op, "name": self.name, "id": list(self.id), **_call.staleness(max_staleness), **arguments}
 
-    def name_of(self, original: str) -> str:
-        """Returns the name that a field has in the target's version."""
-        return self.version.names.get(original, original) if self.version else original
+    def name_of(self, name: str) -> str:
+        """Returns the name that a field has in the target's version, given any of its names."""
+        version = self.version or (self.versions[0] if self.versions else None)
+        return version.names.get(name, name) if version else name
 
     def in_version(self, version: Version | None) -> "Target":
         if not version:

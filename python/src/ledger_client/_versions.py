@@ -14,17 +14,17 @@ _NAME_MAX = 12
 @dataclass(frozen=True)
 class Version:
     schema: Schema
-    names: dict[str, str]  # of its fields, by their original names, which dictionaries and partition keys use
+    names: dict[str, str]  # of its fields, by every name that they have in any version
 
 
 def versions_from_json(history: list[dict[str, Any]]) -> tuple[Version, ...]:
-    originals: list[str] = []
+    schemas = [schema_from_json(entry["schema"]) for entry in history]
+    slots = {f.name: i for stored in schemas for i, f in enumerate(stored.fields)}  # a name is never reused
     versions = []
-    for entry in history:
-        stored = schema_from_json(entry["schema"])
-        originals += [f.name for f in stored.fields[len(originals) :]]
-        visible = {originals[i]: f for i, f in enumerate(stored.fields) if f.name not in entry.get("retired", ())}
-        versions.append(Version(Schema(stored.unit, visible.values()), {old: f.name for old, f in visible.items()}))
+    for entry, stored in zip(history, schemas, strict=True):
+        visible = {i: f for i, f in enumerate(stored.fields) if f.name not in entry.get("retired", ())}
+        names = {name: visible[i].name for name, i in slots.items() if i in visible}
+        versions.append(Version(Schema(stored.unit, visible.values()), names))
     return tuple(versions)
 
 
