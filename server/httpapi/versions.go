@@ -47,22 +47,31 @@ func (c *call) namedVersion() (*schema.Schema, error) {
 }
 
 // appendText appends rows that were parsed from text. A producer's batch is known by its bytes, and those of
-// the same text change with the schema. If its number is in use, it is therefore also offered in each earlier
+// the same text change with the schema. If its number is in use, it is therefore also offered in each other
 // version that holds the same values, so that a retry across a change gets its original response.
 func (c *call) appendText(rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
-	ctx, h := c.r.Context(), c.stream.Versions()
+	ctx, parsed := c.r.Context(), c.stream.Schema()
 	done, err := c.stream.AppendWith(ctx, rows, o)
-	for n := h.Len() - 1; n >= 1 && numberInUse(err); n-- {
+	if !numberInUse(err) {
+		return done, err
+	}
+	// The first attempt may have had a version that this node did not know when the request began.
+	now, failed := c.h.registry.OpenID(ctx, c.who.Principal, c.name, c.stream.ID(), store.OpenOptions{})
+	if failed != nil {
+		return nil, failed
+	}
+	h := now.Versions()
+	for n := h.Len(); n >= 1 && numberInUse(err); n-- {
 		version := h.Version(n).Stored
-		earlier, same := convertExactly(h, c.stream.Schema(), version, rows)
-		if !same {
-			break
+		converted, same := convertExactly(h, parsed, version, rows)
+		if !same || version.Equal(parsed) {
+			continue
 		}
-		s, mismatch := c.stream.WithSchema(version)
+		s, mismatch := now.WithSchema(version)
 		if mismatch != nil {
 			return nil, mismatch
 		}
-		done, err = s.AppendWith(ctx, earlier, o)
+		done, err = s.AppendWith(ctx, converted, o)
 	}
 	return done, err
 }
