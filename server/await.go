@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"iter"
 	"sync"
 
 	"example.com/ledger/stream"
@@ -48,10 +49,22 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		w.mu.Unlock()
 		close(news) // one of the others is the first now, if it has to wait again
 	}()
-	tail := h.Tail(ctx, published)
-	if h.registry.o.Node != nil {
-		tail = h.pinned().Tail(ctx, published) // is woken by the append
+	if h.registry.o.Node == nil {
+		return awaitTail(ctx, h.Tail(ctx, published))
 	}
+	err := awaitTail(ctx, h.pinned().Tail(ctx, published)) // is woken by the append
+	if !errors.Is(err, stream.ErrNotFound) && !errors.Is(err, stream.ErrStreamChanged) {
+		return err
+	}
+	// A node that fetches streams from another has their files before its state lists them.
+	if err := h.registry.confirmName(h.Name()); err != nil {
+		return err
+	}
+	return awaitTail(ctx, h.pinned().Tail(ctx, published))
+}
+
+// awaitTail waits for the first result of a tail.
+func awaitTail(ctx context.Context, tail iter.Seq2[stream.Batch, error]) error {
 	for _, err := range tail {
 		if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrRewound) || errors.Is(err, stream.ErrCompacted) {
 			return nil // whoever reads on finds out
