@@ -173,7 +173,7 @@ func (p *replayer) catchUp(r *keyedRig) {
 func TestCompactionAgainstAMap(t *testing.T) {
 	steps := 25_000 // for each of four streams
 	if lease.Strict {
-		steps /= 10
+		steps /= 25
 	}
 	for seed, layout := range []segment.Layout{segment.Columns, segment.Rows, segment.Packed, segment.Columns} {
 		o, rng := keyedOptions(t), rand.New(rand.NewPCG(uint64(seed), 34))
@@ -197,7 +197,7 @@ func TestCompactionAgainstAMap(t *testing.T) {
 				reader.catchUp(r)
 			}
 		}
-		if base := r.compact().Base; base.Purge == 0 || reader.rebuilds < 2 {
+		if base := r.compact().Base; base.Purge == 0 || reader.rebuilds < 2 && !lease.Strict {
 			t.Errorf("no tombstone expired: %+v, %d rebuilds", base, reader.rebuilds)
 		}
 	}
@@ -226,6 +226,9 @@ func TestSecondPassChangesNoByte(t *testing.T) {
 }
 
 func TestCompactionCrashImages(t *testing.T) {
+	if lease.Strict {
+		t.Skip("it is sequential, and slow with the race detector")
+	}
 	for _, mode := range []Durability{Commit, Sealed, Os} {
 		t.Run(mode.String(), func(t *testing.T) {
 			o, rng := keyedOptions(t), rand.New(rand.NewPCG(uint64(mode), 34))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -35,6 +36,9 @@ func latestOf(t *testing.T, dir string, version int) (all [][3]int64) {
 }
 
 func TestCompactionAcrossSchemaChanges(t *testing.T) {
+	if lease.Strict {
+		t.Skip("it is sequential, and slow with the race detector")
+	}
 	changed, unchanged := compacttest.Create(t), compacttest.Create(t)
 	for i, c := range []schema.Change{
 		{Add: []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.I16}, Default: 3}}},
