@@ -132,13 +132,9 @@ func schemas() object {
 		"layout": text, "sync_every": text, "created_at": text, "append_time": yes,
 		"retention": object{"type": "object"}, "schema": object{"type": "object"},
 		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
-<<<<<<< HEAD
-		"key": text, "partitions": list(ref("Stream")),
+		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 		"schema_versions": list(of("version from_seq schema",
 			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),
-=======
-		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
->>>>>>> compact
 	}
 	for name := range strings.FieldsSeq("records segments bytes dropped quarantined consumers lag capacity width") {
 		facts[name] = whole

@@ -77,11 +77,8 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	if err := w.Write(&row.Row); err != nil {
 		return err
 	}
-<<<<<<< HEAD
 	a.noteVersions(d.Config)
-=======
 	a.noteCompaction(d)
->>>>>>> compact
 	if s.Unsynced > 0 {
 		a.note("%s more in the journals, not known to be on disk: the writer syncs them; if it has died, the next one that opens the stream does",
 			plural(s.Unsynced, "record"))

@@ -32,11 +32,8 @@ var refusals = []struct{ group, location, reason string }{
 	{appendGroup, readOnly, "only reads"},
 	{consumerGroup, readOnly, "only reads"},
 	{adminGroup, readOnly, "only reads"},
-<<<<<<< HEAD
 	{schemaGroup, readOnly, "only reads"},
-=======
 	{compactGroup, readOnly, "only reads"},
->>>>>>> compact
 	{growGroup, anySingle, "partitions"},
 	{growGroup, readOnly, "only reads"},
 	{settingGroup, readOnly, "only reads"},

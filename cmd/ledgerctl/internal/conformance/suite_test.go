@@ -48,11 +48,7 @@ var frontEnds = []struct {
 
 func operations() []operation {
 	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings,
-<<<<<<< HEAD
-		schemaChanges, removal)
-=======
-		compactions, removal)
->>>>>>> compact
+		schemaChanges, compactions, removal)
 }
 
 func TestConformance(t *testing.T) {
