@@ -17,6 +17,9 @@ func encodeSettings(fsys disk.FS, i Info, dirs ...string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		if dir != i.Dir { // a source that has gained a feature since its records were copied
+			version = min(version, metafile.VersionPacked)
+		}
 		m.Version = max(m.Version, version)
 	}
 	return m.Encode()
