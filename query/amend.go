@@ -111,7 +111,7 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	if o != nil {
 		a.o = *o
 	}
-	if err := a.o.Mode.check(q.s); err != nil || !a.o.Mode.Applies(q.s) {
+	if err := q.checkAmendments(a.o.Mode); err != nil || !a.o.Mode.Applies(q.s) {
 		return a.edits, err
 	}
 	if err := a.bind(fields); err != nil {
@@ -153,8 +153,10 @@ func (a *amender) bind(fields []string) error {
 	a.from, a.to = p.seqs()
 	a.flags, _ = amendmentFlags(s)
 	for _, name := range []string{"trade", "sym", "venue"} {
-		if id, ok := s.Index(name); ok {
+		if id, ok := a.q.snapshots()[0].Versions().Index(s, name); ok {
 			a.identity = append(a.identity, id)
+		} else if err := a.q.checkRoles(name); err != nil {
+			return err
 		}
 	}
 	used := p.where.columns(append([]int{a.flags}, a.identity...))

@@ -196,7 +196,7 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if _, err := q.recordPlan(); err != nil {
 		return nil, err
 	}
-	if err := o.Amendments.check(q.s); err != nil {
+	if err := cmp.Or(q.checkBookRoles(o), q.checkAmendments(o.Amendments)); err != nil {
 		return nil, err
 	}
 	if o.OnEnd != nil && (q.limit > 0 || q.last > 0 || q.reverse) {

@@ -113,6 +113,9 @@ func (q *Query) priced(prices ...string) *Query {
 			delete(priced.nulls, f)
 		}
 		if side, ok := strings.CutSuffix(f, "_px"); ok {
+			if err := q.checkRoles(side + "_qty"); err != nil {
+				priced.err = err
+			}
 			if _, ok := q.s.Index(side + "_qty"); ok {
 				priced.Where(Gt(side+"_qty", 0))
 			}

@@ -67,12 +67,18 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if fills != nil && orders.s.Unit() != fills.s.Unit() {
 		return nil, fmt.Errorf("%w: orders in %v, fills in %v", ErrInvalid, orders.s.Unit(), fills.s.Unit())
 	}
+	if err := orders.checkRoles("kind", "venue_seq"); err != nil {
+		return nil, fmt.Errorf("orders: %w", err)
+	}
 	of, ff := o.OrderFields, o.FillFields
 	if len(of) == 0 {
 		of = []string{"order"}
 	}
 	if fills != nil && len(ff) == 0 {
 		for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
+			if err := fills.checkRoles(name); err != nil {
+				return nil, fmt.Errorf("fills: %w", err)
+			}
 			if _, ok := fills.s.Index(name); ok {
 				ff = append(ff, name)
 			}

@@ -66,6 +66,9 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	}
 	by := append(slices.Clip(slices.Clone(q.by)), px)
 	if o.Side != "" {
+		if err := q.checkEventRoles(o.Side); err != nil {
+			return nil, err
+		}
 		by = append(by, o.Side)
 	}
 	events := o.Side == "side" && hasOrderEvents(q.s)
