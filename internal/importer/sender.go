@@ -141,7 +141,7 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 			if counts[i] = number; number != p.newest[i] {
 				return nil
 			}
-			done, err := s.targets[i].AppendWith(ctx, rows, stream.AppendOptions{Producer: p.id, Number: number})
+			done, err := s.repeat(ctx, i, rows, stream.AppendOptions{Producer: p.id, Number: number})
 			switch {
 			case errors.Is(err, stream.ErrProducer):
 				return errOtherWay
