@@ -17,24 +17,24 @@ import (
 // code, could not be read. The error also wraps the cause.
 var ErrUnverified = errors.New("cannot verify that the next dictionary code is unused")
 
-// reserveHeld extends a field with placeholders until no stored record holds its next code.
+// reserveHeld extends a field with placeholders until no stored record holds its next code, and that code
+// is not the field's default.
 func (d *Dictionary) reserveHeld(field string) error {
-	for d.dir != "" {
+	for {
 		next := uint64(d.Len(field)) + 1
 		held := d.held[field]
 		switch {
-		case !held.Covers(next):
+		case d.dir != "" && !held.Covers(next):
 			if err := d.search(field); err != nil {
 				return fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
 			}
-		case held.Held[next]:
+		case d.dir != "" && held.Held[next], next == d.defaultCode(field):
 			taken := func(text string) bool { return d.t.Fields[field].Find(text) != 0 }
 			d.add(field, Entry{Text: metafile.Placeholder(next, taken)})
 		default:
 			return nil
 		}
 	}
-	return nil
 }
 
 // search finds the codes beyond the dictionary that records hold. Partitions share their codes.

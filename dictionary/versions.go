@@ -62,3 +62,15 @@ func (d *Dictionary) index(s *schema.Schema, field string) (int, bool) {
 	}
 	return d.versions.Index(s, field)
 }
+
+// defaultCode returns the code of the records that omit a field. No string gets it.
+func (d *Dictionary) defaultCode(field string) uint64 {
+	if d.versions == nil {
+		return 0
+	}
+	value, _ := d.versions.Default(field)
+	return uint64(max(value, 0))
+}
+
+// DefaultCode returns the code of the records that omit a field.
+func (internalAPI) DefaultCode(d *Dictionary, field string) uint64 { return d.defaultCode(field) }

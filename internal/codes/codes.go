@@ -80,6 +80,9 @@ func InSnapshot(info stream.Info, snap *stream.Snapshot, field string, from uint
 	if !ok {
 		return set, nil
 	}
+	if value, _ := snap.Versions().Default(field); value > 0 { // any record that omits the field will hold it
+		set.add(uint64(value))
+	}
 	key, start := searchKey{dir: info.Dir, field: field, tier: info.Tier, id: info.ID}, stream.Seq(0)
 	for _, d := range snap.Dropped() {
 		if !isTiered(d) && !strings.HasPrefix(d.Reason, metafile.ReasonRetention) {
