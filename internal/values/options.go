@@ -63,7 +63,10 @@ type Rules struct {
 }
 
 // Rules validates the options for records of schema s that are appended as they arrive.
-func (o Options) Rules(s *schema.Schema) (r Rules, err error) {
+func (o Options) Rules(s *schema.Schema) (Rules, error) { return o.RulesIn(nil, s) }
+
+// RulesIn is Rules for the version s of the history h, which may be nil.
+func (o Options) RulesIn(h *schema.History, s *schema.Schema) (r Rules, err error) {
 	r = Rules{Round: o.Round, SignedQty: o.SignedQty, Date: o.Date, Rounded: new(atomic.Uint64),
 		Separators: o.Named()}
 	if r.Numbers, err = o.Validated(); err != nil {
@@ -81,8 +84,8 @@ func (o Options) Rules(s *schema.Schema) (r Rules, err error) {
 	if _, err := walltime.NewReader(r.Format, walltime.Options{Unit: s.Unit(), Date: o.Date}); err != nil {
 		return r, fmt.Errorf("--date: %w", err)
 	}
-	_, side := s.Index(SideField)
-	if _, qty := s.Index(QuantityField); o.SignedQty && (!side || !qty) {
+	_, side := Index(h, s, SideField)
+	if _, qty := Index(h, s, QuantityField); o.SignedQty && (!side || !qty) {
 		return r, errors.New("--signed-qty needs a stream with the fields side and qty")
 	}
 	return r, nil

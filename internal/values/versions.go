@@ -18,3 +18,11 @@ func SpelledAs(f schema.Field, h *schema.History) schema.Field {
 	}
 	return f
 }
+
+// Index is s.Index for any name that the field has had. h may be nil.
+func Index(h *schema.History, s *schema.Schema, name string) (int, bool) {
+	if i, ok := s.Index(name); ok || h == nil {
+		return i, ok
+	}
+	return h.Index(s, name)
+}

@@ -59,7 +59,7 @@ func (c *call) textOptions() (o records.Options, err error) {
 			return o, err
 		}
 	}
-	if o.Rules, err = given.Rules(c.stream.Schema()); err != nil {
+	if o.Rules, err = given.RulesIn(c.stream.Versions(), c.stream.Schema()); err != nil {
 		return o, badRequest("%s", flagsAsParams(err.Error()))
 	}
 	d, err := c.stream.DictionaryOnDemand(c.r.Context())
