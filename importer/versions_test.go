@@ -74,3 +74,57 @@ func TestImportAcrossASchemaChange(t *testing.T) {
 		evolved.Must(t, db.Close())
 	}
 }
+
+// importsAfter changes a new stream's schema, imports each text and returns the values of all records.
+func importsAfter(t *testing.T, c schema.Change, o importer.Options, texts ...string) (got string) {
+	t.Helper()
+	root := t.TempDir()
+	db, err := connect.Open(t.Context(), root, connect.Options{})
+	evolved.Must(t, err)
+	defer func() { evolved.Must(t, db.Close()) }()
+	evolved.Must(t, db.Create(t.Context(), "s", store.Config{Schema: evolved.Schema(t, "qty:i32", "side:u8")}))
+	info, err := stream.Alter(filepath.Join(root, "s"), stream.Change{Schema: &c}, stream.OpenOptions{})
+	evolved.Must(t, err)
+	o.Files, o.TimeColumn = []string{filepath.Join(root, "input")}, "ts"
+	for _, text := range texts {
+		evolved.Must(t, os.WriteFile(o.Files[0], []byte(text), 0o600))
+		_, err = importer.Import(t.Context(), db, "s", o)
+		evolved.Must(t, err)
+	}
+	s, err := db.Open(t.Context(), "s", store.OpenOptions{})
+	evolved.Must(t, err)
+	defer func() { evolved.Must(t, s.Close()) }()
+	for records, err := range s.Scan(t.Context(), store.ScanRequest{}) {
+		evolved.Must(t, err)
+		rows, err := records.AppendRows(nil)
+		evolved.Must(t, err)
+		for ; len(rows) > 0; rows = rows[info.Schema.Width():] {
+			for i := range info.Schema.NumFields() {
+				got += fmt.Sprint(info.Schema.Int(rows, i), " ")
+			}
+			got += "| "
+		}
+	}
+	return got
+}
+
+func TestSignedQuantityAfterARename(t *testing.T) {
+	c := schema.Change{Rename: []schema.Rename{{From: "qty", To: "size"}, {From: "side", To: "dir"}}}
+	got := importsAfter(t, c, importer.Options{Preset: "csv", SignedQty: true},
+		"ts,size\n2026-01-01T00:00:01Z,-3\n2026-01-01T00:00:02Z,4\n")
+	if want := "3 1 | 4 0 | "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOmittedStringGetsTheDefault(t *testing.T) {
+	c := schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "desk", Kind: schema.U16}, Default: 2}}}
+	row := func(second int, desk string) string {
+		return fmt.Sprintf(`{"ts":"2026-01-01T00:00:0%dZ","qty":1,"side":"buy"%s}`+"\n", second, desk)
+	}
+	got := importsAfter(t, c, importer.Options{Preset: "jsonl", Map: []string{"desk=desk:text"}},
+		row(1, `,"desk":"A"`)+row(2, "")+row(3, `,"desk":"B"`), row(4, `,"desk":"B"`)+row(5, ""))
+	if want := "1 0 1 | 1 0 2 | 1 0 3 | 1 0 3 | 1 0 2 | "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -96,7 +96,7 @@ func (b *binder) rules(rules []Rule, p Preset) (err error) {
 		return nil
 	})
 	if p.SignedQty {
-		if rules, err = withSignedSide(rules); err != nil {
+		if rules, err = b.withSignedSide(rules); err != nil {
 			return err
 		}
 	}
@@ -150,7 +150,7 @@ func (b *binder) rule(rule Rule, p Preset) error {
 			}
 		}
 	}
-	if value, ok := r.versions.optional(rule.To); ok && !next.empty && !r.env.dict.Has(rule.To) {
+	if value, ok := r.versions.optional(rule.To); ok && !next.empty {
 		next.empty, next.emptyValue = true, value
 	}
 	if rule.As.time && f.Kind == schema.I64 && f.Scale == 0 && !next.empty {

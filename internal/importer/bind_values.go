@@ -44,15 +44,16 @@ func withListingMark(paths []string) []string {
 }
 
 // withSignedSide adds the rule of --signed-qty.
-func withSignedSide(rules []Rule) ([]Rule, error) {
-	qty := slices.IndexFunc(rules, func(r Rule) bool { return r.To == values.QuantityField })
+func (b *binder) withSignedSide(rules []Rule) ([]Rule, error) {
+	side, quantity := b.r.versions.current(values.SideField), b.r.versions.current(values.QuantityField)
+	qty := slices.IndexFunc(rules, func(r Rule) bool { return r.To == quantity })
 	switch {
 	case qty < 0:
 		return nil, errors.New("--signed-qty: no column goes into the field qty")
-	case slices.ContainsFunc(rules, func(r Rule) bool { return r.To == values.SideField }):
+	case slices.ContainsFunc(rules, func(r Rule) bool { return r.To == side }):
 		return rules, nil
 	}
-	return append(rules, Rule{To: values.SideField, From: rules[qty].From, As: Sign(), Must: true}), nil
+	return append(rules, Rule{To: side, From: rules[qty].From, As: Sign(), Must: true}), nil
 }
 
 // bindMissingSide takes the side from the sign of the quantity in the rows that have none.
@@ -63,7 +64,7 @@ func (b *binder) bindMissingSide() error {
 	}
 	side, qty := &b.r.bindings[i], b.r.bindings[k]
 	b.r.env.origin = b.origin(qty.rule)
-	sign, err := Sign().bind(&b.r.env, b.r.schema.Field(side.field))
+	sign, err := Sign().bind(&b.r.env, b.r.spelled(b.r.schema.Field(side.field)))
 	side.instead = &binding{rule: qty.rule, from: qty.from, other: -1, field: side.field, convert: sign, same: -1}
 	return err
 }

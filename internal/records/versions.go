@@ -3,15 +3,13 @@ package records
 import (
 	"slices"
 
+	"example.com/ledger/internal/values"
 	"example.com/ledger/schema"
 )
 
 // index is s.Index for any name that the field has had.
 func (o Options) index(s *schema.Schema, name string) (int, bool) {
-	if i, ok := s.Index(name); ok || o.Versions == nil {
-		return i, ok
-	}
-	return o.Versions.Index(s, name)
+	return values.Index(o.Versions, s, name)
 }
 
 // DefaultRecord returns a record of s with the defaults of h, which may be nil, and a bit for each optional field.

@@ -115,7 +115,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
 	}
 	f.input.Versions = s.Versions()
-	if f.input.Rules, err = f.values.Rules(s.Schema()); err != nil {
+	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {
 		return &usageError{err}
 	}
 	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
