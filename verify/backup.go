@@ -53,8 +53,12 @@ var errOtherStream = errors.New("ledger: the backup is of another stream")
 
 // fits reports whether the backup is of the stream, as far as anything says what that is.
 func (b *backup) fits(r *planner) error {
-	if r.known && b.id != r.id || !b.hasVersionsOf(r) {
+	if r.known && b.id != r.id || !r.versionsLost && !b.hasVersionsOf(r) {
 		return fmt.Errorf("%w: %s is a copy of %s", errOtherStream, b.dir, b.stream.ID)
+	}
+	if !b.hasVersionsOf(r) {
+		return fmt.Errorf("%w, or was taken before the last schema change: %s is a copy of %s",
+			errOtherStream, b.dir, b.stream.ID)
 	}
 	return nil
 }

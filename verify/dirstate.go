@@ -104,6 +104,8 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 		if err := v.infer(fsys); err != nil {
 			return nil, err
 		}
+	} else {
+		v.detectOutdated(fsys)
 	}
 	v.scanJournals()
 	if notExist(v.streamErr) && !v.hasRemains() {

@@ -187,6 +187,9 @@ func (r *planner) streamFile() error {
 	if !r.known {
 		return nil
 	}
+	if errors.Is(r.streamErr, errOutdated) {
+		return r.writeStream(r.stream, "with the versions of "+metafile.SchemasFile+": check its other settings")
+	}
 	m := r.stream
 	m.CreatedAt = r.do.now
 	rows := 0

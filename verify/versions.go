@@ -78,6 +78,39 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	}
 }
 
+var errOutdated = &disk.CorruptError{Offset: -1, Detail: "an older copy: it lacks a schema version of the records"}
+
+// detectOutdated notices a valid stream.json from before a schema change, such as one that was put back from
+// a backup. Without this, the files of later versions would count as another stream's.
+func (d *dirState) detectOutdated(fsys disk.FS) {
+	path := filepath.Join(d.dir, metafile.SchemasFile)
+	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
+	if err != nil {
+		return
+	}
+	copied, err := metafile.DecodeSchemas(path, b)
+	if err != nil || copied.ID != d.stream.ID || copied.Schemas.Len() <= d.history.Len() ||
+		!copied.Schemas.Extends(d.history) {
+		return
+	}
+	later := func(tag uint32) bool { return !d.ownTag(tag) && copied.Schemas.StoredByTag(d.id, tag) != nil }
+	laterJournal := func(j *journalFile) bool {
+		h, ok, err := journal.DecodeHeaders(j.data)
+		return ok && err == nil && later(h.Tag)
+	}
+	laterSegment := func(e disk.Entry) bool {
+		if _, ok := segment.ParseName(e.Name); !ok || !e.Regular {
+			return false
+		}
+		h, err := segment.DecodeHeader(readPart(fsys, filepath.Join(d.dir, e.Name), headerSize))
+		return err == nil && later(h.Tag)
+	}
+	if slices.ContainsFunc(d.journals, laterJournal) || slices.ContainsFunc(d.entries, laterSegment) {
+		d.streamErr = errOutdated
+		d.setStream(d.stream.WithVersions(copied.Schemas))
+	}
+}
+
 // provenBy reports whether the tag of every sealed file is one of the copied history.
 func (d *dirState) provenBy(copied metafile.Schemas) bool {
 	id, _ := metafile.ParseID(copied.ID) // it was decoded

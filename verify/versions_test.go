@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -85,5 +86,35 @@ func TestRepairOfLostVersions(t *testing.T) {
 			evolved.Check(t, dir, m) != 0 {
 			t.Fatalf("from the backup: %v", actions)
 		}
+	}
+}
+
+func TestRepairOfAnOutdatedStreamFile(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "s")
+	evolved.Create(t, dir, 1)
+	path := filepath.Join(dir, "stream.json")
+	old, err := os.ReadFile(path)
+	evolved.Must(t, err)
+	s, err := stream.Open(dir, stream.OpenOptions{})
+	evolved.Must(t, err)
+	late := schema.NewField{Field: schema.Field{Name: "late", Kind: schema.U8}, Default: 9}
+	info, err := s.Alter(stream.Change{Schema: &schema.Change{Add: []schema.NewField{late}}})
+	evolved.Must(t, err)
+	view, err := s.WithSchema(info.Schema)
+	evolved.Must(t, err)
+	_, _, err = view.Append(make([]byte, 13*info.Schema.Width()))
+	evolved.Must(t, err)
+	evolved.Must(t, s.Close())
+
+	evolved.Must(t, os.WriteFile(path, old, 0o600))
+	expectProblems(t, dir, true)
+	if actions := repairFrom(t, dir, ""); len(actions) != 1 || actions[0].File != "stream.json" {
+		t.Fatalf("actions: %v", actions)
+	}
+	expectProblems(t, dir, false)
+	now, err := stream.ReadInfo(dir)
+	evolved.Must(t, err)
+	if !now.Schema.Equal(info.Schema) {
+		t.Fatalf("the schema is %v, want %v", now.Schema, info.Schema)
 	}
 }
