@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"example.com/ledger/importer"
@@ -57,6 +58,13 @@ func TestImportAcrossASchemaChange(t *testing.T) {
 		imports("ts,Sym,side,acct\n2026-01-01T00:00:02Z,B,sell,2\n", 1, "sym=Sym:text")
 		imports("ts,ticker,dir,fee\n2026-01-01T00:00:03Z,A,sell,3\n2026-01-01T00:00:04Z,B,buy,\n", 2)
 		imports(`{"ts":"2026-01-01T00:00:05Z","sym":"B","side":"sell"}`, 1)
+
+		both := strings.NewReader(`{"ts":"2026-01-01T00:01:00Z","sym":"A","ticker":"B","dir":"buy"}`)
+		_, err = importer.Import(t.Context(), db, "fills",
+			importer.Options{Files: []string{"-"}, Stdin: both, Preset: "jsonl", TimeColumn: "ts"})
+		if err == nil || !strings.Contains(err.Error(), "appears twice") {
+			t.Errorf("two names of one field: %v", err)
+		}
 
 		fills, err := store.Bind[changedFill](s)
 		evolved.Must(t, err)

@@ -83,15 +83,20 @@ func (d *dirState) storedAt(seq uint64) *schema.Schema {
 // saveSchemas brings the second copy of the history up to date. Only repair needs it, so a failure is
 // an event, and the next Open retries.
 func (s *Stream) saveSchemas(h *schema.History) {
-	if h == nil {
-		return
-	}
-	b, err := metafile.Schemas{ID: metafile.FormatID(s.id), Schemas: h}.Encode()
-	old, _ := streamdir.Read(s.fsys, filepath.Join(s.dir, metafile.SchemasFile), streamdir.SmallMax)
-	if err == nil && !bytes.Equal(old, b) {
-		err = streamdir.Replace(s.fsys, s.dir, metafile.SchemasFile, disk.Content(b))
-	}
-	if err != nil {
+	if err := writeSchemas(s.fsys, s.dir, s.id, h); err != nil {
 		s.emit(Event{Kind: EventLost, Err: fmt.Errorf("%s is not up to date: %w", metafile.SchemasFile, err)})
 	}
+}
+
+// writeSchemas replaces the second copy of the history in dir, unless it is up to date or h is nil.
+func writeSchemas(fsys disk.FS, dir string, id [16]byte, h *schema.History) error {
+	if h == nil {
+		return nil
+	}
+	b, err := metafile.Schemas{ID: metafile.FormatID(id), Schemas: h}.Encode()
+	old, _ := streamdir.Read(fsys, filepath.Join(dir, metafile.SchemasFile), streamdir.SmallMax)
+	if err != nil || bytes.Equal(old, b) {
+		return err
+	}
+	return streamdir.Replace(fsys, dir, metafile.SchemasFile, disk.Content(b))
 }

@@ -42,6 +42,7 @@ func auditDir(d *dirState) *audit {
 		gone: streamdir.Dropped(d.drops)}
 	a.auditMetadata()
 	a.auditUnread()
+	a.auditSchemas()
 	a.auditSidecars()
 	a.auditQuarantined()
 	a.auditConsumers()

@@ -37,6 +37,7 @@ type dirState struct {
 	cursor     metafile.Cursors // zero if the page doesn't count
 	drops      metafile.Drops
 	dropsErr   error
+	schemasErr error
 	journals   []*journalFile
 	segments   []*segmentFile
 	base       *baseFile         // that drops names; nil if there is none
@@ -118,6 +119,9 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 		return nil, err
 	}
 	if err := v.readSidecars(fsys); err != nil {
+		return nil, err
+	}
+	if err := v.readSchemas(fsys); err != nil {
 		return nil, err
 	}
 	if err := v.readConsumers(fsys); err != nil {

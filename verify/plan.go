@@ -97,7 +97,7 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	r.sidecars()
 	r.consumerFiles()
 	r.otherTypes()
-	return r.do, nil
+	return r.do, r.schemasFile()
 }
 
 // forbidden is the error of a file that may not be read. It may be good: who repairs has

@@ -3,6 +3,7 @@ package verify
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"path/filepath"
 	"slices"
 
@@ -164,4 +165,39 @@ func (b *backup) hasVersionsOf(r *planner) bool {
 	}
 	unknown := func(tag uint32) bool { return h.StoredByTag(b.id, tag) == nil }
 	return !slices.ContainsFunc(r.tags, unknown) && !r.hasUnknownJournal(h, b.id) && (!r.versionsLost || h.Len() > 1)
+}
+
+// readSchemas reads the second copy of the history. A writer creates it when it is missing or outdated.
+func (d *dirState) readSchemas(fsys disk.FS) error {
+	b, err := d.readFile(fsys, metafile.SchemasFile, streamdir.SmallMax)
+	if notExist(err) || errors.Is(err, errUnread) {
+		return nil
+	}
+	if err == nil {
+		_, d.schemasErr = metafile.DecodeSchemas(metafile.SchemasFile, b)
+	}
+	return err
+}
+
+func (a *audit) auditSchemas() {
+	if err := a.schemasErr; err != nil {
+		a.problem(Problem{File: metafile.SchemasFile, Kind: kindOfError(err, KindMetadata), Offset: -1,
+			Detail: detailOf(err)})
+	}
+}
+
+// schemasFile plans to replace a corrupt second copy of the history.
+func (r *planner) schemasFile() error {
+	if r.schemasErr == nil {
+		return nil
+	}
+	if r.stream.Schemas == nil {
+		r.aside(metafile.SchemasFile, 0, 0, "the stream has one schema version")
+		return nil
+	}
+	b, err := metafile.Schemas{ID: r.stream.ID, Schemas: r.history}.Encode()
+	r.made[metafile.SchemasFile] = true
+	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: b,
+		Action: Action{Op: OpRebuild, File: metafile.SchemasFile, Detail: "from " + metafile.StreamFile}})
+	return err
 }

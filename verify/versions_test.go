@@ -70,10 +70,15 @@ func TestRepairOfLostVersions(t *testing.T) {
 		_, err := stream.Backup(t.Context(), dir, dir+"-copy")
 		evolved.Must(t, err)
 
-		evolved.Must(t, os.Remove(filepath.Join(dir, "stream.json")))
-		repairFrom(t, dir, "")
-		expectProblems(t, dir, false)
-		evolved.Check(t, dir, m)
+		for _, dir := range []string{dir, dir + "-copy"} {
+			flipByte(t, filepath.Join(dir, "schemas.json"), 100)
+			expectProblems(t, dir, true)
+			repairFrom(t, dir, "")
+			evolved.Must(t, os.Remove(filepath.Join(dir, "stream.json")))
+			repairFrom(t, dir, "")
+			expectProblems(t, dir, false)
+			evolved.Check(t, dir, m)
+		}
 
 		evolved.Must(t, os.Remove(filepath.Join(dir, "stream.json")))
 		evolved.Must(t, os.Remove(filepath.Join(dir, "schemas.json")))

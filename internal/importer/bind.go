@@ -26,6 +26,7 @@ type binding struct {
 	empty       bool     // an empty cell stands for
 	emptyValue  int64    // this
 	instead     *binding // fills the field where the cell is empty; may be nil
+	former      bool     // it reads a former name of the field
 }
 
 // A boundFilter is a Filter whose column is found.

@@ -20,8 +20,9 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 		switch {
 		case b.from < 0 || b.same >= 0:
 		case typed == nil:
-			for text = cells[b.from]; text == "" && b.instead != nil; {
-				b, text = b.instead, cells[b.instead.from]
+			if text = cells[b.from]; b.instead != nil {
+				b, err = b.choose(cells)
+				text = cells[b.from]
 			}
 			r.env.unquoted = json != nil && json.pick.Numbers()[b.from]
 		default:

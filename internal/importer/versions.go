@@ -124,7 +124,7 @@ func (b *binder) bindFormerKeys(p Preset) {
 		names := b.r.versions.names(own.rule.To)
 		for _, name := range names[:len(names)-1] {
 			former := *own
-			former.from = slices.Index(b.columns, name)
+			former.from, former.former = slices.Index(b.columns, name), true
 			own.instead, b.used[former.from] = &former, true
 		}
 	}
@@ -146,4 +146,17 @@ func (v versions) withoutRetired(record []byte) []byte {
 		}
 	}
 	return record
+}
+
+// choose returns the first of b and its substitutes whose cell is not empty, or else the last.
+func (b *binding) choose(cells []string) (*binding, error) {
+	for cells[b.from] == "" && b.instead != nil {
+		b = b.instead
+	}
+	for other := b.instead; other != nil && other.former; other = other.instead {
+		if cells[other.from] != "" {
+			return b, fmt.Errorf("%s appears twice, under two of its names", b.rule.To)
+		}
+	}
+	return b, nil
 }
