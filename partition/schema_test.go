@@ -70,7 +70,7 @@ func checkQuotes(t *testing.T, dir string, want int) {
 	for e, err := range snap.Records() {
 		evolved.Must(t, err)
 		q, err := stream.RecordOf[quoteV2](r.Schema(), e.Record)
-		if want--; err != nil || q.Fee != 7 || e.ID.Partition != partition.Of(uint64(q.Ticker), 3) {
+		if want--; err != nil || q.Fee != 7 || e.Partition != partition.Of(uint64(q.Ticker), 3) {
 			t.Fatalf("%v: %+v, %v", e.ID, q, err)
 		}
 	}
