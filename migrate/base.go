@@ -22,7 +22,8 @@ var errSpreadCompacted = fmt.Errorf("%w: a compacted stream cannot be spread ove
 // settleCompaction gives the new stream the old one's compaction, under the new names of its fields.
 func (m *migration) settleCompaction() error {
 	c, versions := m.old.Compaction, m.old.Versions()
-	if c.IsZero() {
+	if c.IsZero() || c.Key == metafile.KeyLost {
+		m.meta.Compaction = metafile.Compaction(c)
 		return nil
 	}
 	original := versions.Version(1).Schema
@@ -80,7 +81,8 @@ func (m *migration) copyBase(snap *stream.Snapshot) error {
 	if err != nil {
 		return err
 	}
-	m.base = &metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}
+	m.base = &metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum,
+		Settings: m.meta.Compaction}
 	m.report.Copied += h.Count
 	m.report.Compared += h.Count
 	return m.fsys.SyncDir(m.dest)
@@ -105,7 +107,7 @@ func (m *migration) eachBaseBlock(snap *stream.Snapshot, f func(rows []byte) err
 
 func (m *migration) writeBase(snap *stream.Snapshot, w *basefile.Writer) (basefile.Header, error) {
 	rule, err := compaction.Parse(m.seg.Schema, m.meta.Compaction.Key, m.meta.Compaction.Tombstone)
-	if m.old.Compaction.IsZero() { // a repair has lost the settings
+	if m.old.Compaction.Key == metafile.KeyLost {
 		rule, err = &compaction.Rule{}, nil
 	}
 	if err != nil {

@@ -119,8 +119,11 @@ type nextPass struct {
 // planPass plans a pass whose horizon is at most limit.
 func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error) {
 	s.mu.Lock()
-	err, named, lifetime := s.usable(), s.drops.Base, s.info.Compaction.TombstoneLifetime
+	err, named, settings := s.usable(), s.drops.Base, s.info.Compaction
 	s.mu.Unlock()
+	if err == nil && settings.lost() {
+		err = errSettingsLost
+	}
 	if err != nil {
 		return next, err
 	}
@@ -136,7 +139,7 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		if err != nil {
 			return next, err
 		}
-		next.old, next.expired = baseOf(image.Header), named.Expired(now, lifetime)
+		next.old, next.expired = baseOf(image.Header), named.Expired(now, settings.TombstoneLifetime)
 		expires = image.OldestTombstone < next.expired
 	}
 	first, bytes := next.horizon, int64(0)

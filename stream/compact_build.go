@@ -178,7 +178,7 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	s.mu.Lock()
-	err, drops, lifetime := s.usable(), s.drops, s.info.Compaction.TombstoneLifetime
+	err, drops, settings := s.usable(), s.drops, s.info.Compaction.stored()
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, f := range s.versions.files() {
@@ -187,8 +187,8 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 		}
 	}
 	if err == nil {
-		named := metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}
-		err = s.replaceDrops(drops.WithBase(named, at, lifetime), gone)
+		named := metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum, Settings: settings}
+		err = s.replaceDrops(drops.WithBase(named, at, settings.TombstoneLifetime), gone)
 	}
 	if err != nil {
 		if !errors.Is(err, ErrPoisoned) { // otherwise drops.json may name it

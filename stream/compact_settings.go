@@ -34,6 +34,9 @@ type Compaction struct {
 // IsZero reports whether compaction is off.
 func (c Compaction) IsZero() bool { return c == Compaction{} }
 
+// lost reports whether a repair could not recover the settings.
+func (c Compaction) lost() bool { return c.Key == metafile.KeyLost }
+
 // Errors of compaction, for errors.Is.
 var (
 	// ErrCompacted means that a reader may have missed a deletion, because the tombstone has expired.
@@ -44,6 +47,8 @@ var (
 )
 
 var (
+	errSettingsLost = disk.Sentinel("ledger: a repair lost the compaction settings; "+
+		"append the latest records to a new compacted stream", ErrNotCompacted)
 	errCompactedRetention = fmt.Errorf("%w: a compacted stream cannot have retention rules: they would delete live keys",
 		ErrOption)
 	errCompactedTier = fmt.Errorf("%w: a compacted stream cannot have a tier: it would keep what compaction removes",
@@ -95,7 +100,7 @@ func (c Compaction) stored() metafile.Compaction { return metafile.Compaction(c)
 // CheckVersions returns an error if a stream with these settings cannot have the schema history h: it
 // retires a field that compaction uses, or widens the key beyond its limit.
 func (c Compaction) CheckVersions(h *schema.History) error {
-	if c.IsZero() {
+	if c.IsZero() || c.lost() {
 		return nil
 	}
 	rule, err := c.rule(h)
@@ -112,6 +117,9 @@ func (c Compaction) CheckVersions(h *schema.History) error {
 }
 
 func (o Options) validateCompaction() error {
+	if o.Compaction == (Compaction{Key: metafile.KeyLost, Manual: true}) {
+		return o.Compaction.CheckSettings(o.Retention, "")
+	}
 	if o.History == nil {
 		return o.Compaction.Validate(o.Schema, o.Retention)
 	}
@@ -129,9 +137,13 @@ func (c Compaction) rule(h *schema.History) (*compaction.Rule, error) {
 	return compaction.Parse(h.Version(1).Schema, c.Key, c.Tombstone)
 }
 
+// compactionKey is nil only for a stream without compaction.
 func (i Info) compactionKey() []string {
 	if i.Compaction.IsZero() {
 		return nil
+	}
+	if i.Compaction.lost() {
+		return []string{}
 	}
 	return strings.Split(strings.Join(strings.Fields(i.Compaction.Key), ""), ",")
 }

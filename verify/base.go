@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -156,8 +158,8 @@ func (r *planner) needs(h basefile.Header) bool {
 // takeBase plans to name a base file in drops.json, and to copy it if it is the backup's.
 func (r *planner) takeBase(b *baseFile) error {
 	h := b.header
-	r.drops = r.drops.Without(h.From, h.Horizon).WithBase(
-		metafile.Base{From: h.From, Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}, r.do.now, 0)
+	r.drops = r.drops.Without(h.From, h.Horizon).WithBase(metafile.Base{From: h.From, Horizon: h.Horizon,
+		Purge: h.Purge, Checksum: h.Checksum, Settings: r.stream.Compaction}, r.do.now, 0)
 	if b.path == filepath.Join(r.dir, h.Name()) {
 		return nil
 	}
@@ -179,9 +181,18 @@ func (r *planner) withBase(d metafile.Drops) metafile.Drops {
 	return d.WithBase(*r.drops.Base, r.do.now, 0)
 }
 
-// lostCompaction warns if rebuilt settings cannot continue the compaction of a stream that has a base.
-func (r *planner) lostCompaction(m metafile.Stream) string {
-	if r.base == nil || m.Compaction.Key != "" {
+// recoverCompaction sets the compaction of rebuilt settings, and returns what to tell the user about it.
+func (r *planner) recoverCompaction(m *metafile.Stream) string {
+	if named := r.drops.Base; named != nil {
+		c := named.Settings
+		if _, err := compaction.Parse(m.Versions().Version(1).Schema, c.Key, c.Tombstone); err == nil {
+			m.Compaction = c
+			return "; compacted by " + c.Key + ", as " + metafile.DropsFile + " says"
+		}
+	}
+	if r.drops.Base != nil || slices.ContainsFunc(r.entries, func(e disk.Entry) bool { return basefile.IsName(e.Name) }) {
+		m.Compaction = metafile.Compaction{Key: metafile.KeyLost, Manual: true}
+	} else if !bytes.Contains(r.streamBytes, []byte(`"`+metafile.FeatureCompaction+`"`)) {
 		return ""
 	}
 	return "; the compaction settings are lost, so the records stay readable but are no longer compacted"

@@ -5,9 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
@@ -77,7 +80,7 @@ func TestRepairCompactedStream(t *testing.T) {
 			if c.loses && !errors.Is(err, stream.ErrDropped) || !c.loses && (err != nil || !slices.Equal(got, want)) {
 				t.Fatalf("%d records of %d: %v", len(got), len(want), err)
 			}
-			if c.backup != olderBase && name != "settings" && compacttest.Churn(t, dir, 600).Horizon < 4000 {
+			if c.backup != olderBase && compacttest.Churn(t, dir, 600).Horizon < 4000 {
 				t.Error("compaction does not continue")
 			}
 		})
@@ -96,5 +99,33 @@ func TestInspectBase(t *testing.T) {
 			t.Errorf("%+v", m)
 		}
 		damageFile(t, dir, "*.base", 200)
+	}
+}
+
+// Without stream.json and drops.json nothing has the settings. The format feature must remain, because an
+// earlier release would read the stream without its base file.
+func TestRepairWithoutCompactionSettings(t *testing.T) {
+	dir := compacttest.Create(t)
+	compacttest.Churn(t, dir, 2000)
+	want, err := compacttest.Records(t, dir)
+	compacttest.Check(t, err)
+	damageFile(t, dir, metafile.StreamFile, -1)
+	damageFile(t, dir, metafile.DropsFile, -1)
+	_, err = verify.Repair(t.Context(), dir, verify.RepairOptions{Apply: true})
+	compacttest.Check(t, err)
+	settings, err := os.ReadFile(filepath.Join(dir, metafile.StreamFile))
+	if compacttest.Check(t, err); !strings.Contains(string(settings), `"version": 5`) {
+		t.Errorf("an earlier release accepts %s", settings)
+	}
+	s, err := stream.Open(dir, stream.OpenOptions{})
+	compacttest.Check(t, err)
+	if _, err := s.Compact(t.Context()); !errors.Is(err, stream.ErrNotCompacted) ||
+		!strings.Contains(err.Error(), "repair") {
+		t.Errorf("Compact: %v", err)
+	}
+	_, err = s.Alter(stream.Change{Schema: &schema.Change{Rename: []schema.Rename{{From: "qty", To: "size"}}}})
+	compacttest.Check(t, errors.Join(err, s.Close()))
+	if got, err := compacttest.Records(t, dir); err != nil || !slices.Equal(got, want) {
+		t.Errorf("%d records of %d: %v", len(got), len(want), err)
 	}
 }

@@ -16,6 +16,10 @@ type Compaction struct {
 	Manual            bool          `json:"manual,omitempty"`
 }
 
+// KeyLost is the Key of a compacted stream whose settings a repair could not recover. No pass runs, but the
+// stream keeps the format feature, so that a release that cannot read the base file still refuses it.
+const KeyLost = "(lost)"
+
 // Base is the "base" member of drops.json: it names the base file, and repeats part of its header.
 type Base struct {
 	From     uint64 `json:"from,string"`
@@ -24,6 +28,8 @@ type Base struct {
 	Checksum uint32 `json:"checksum"`
 	// Passes are recent horizons, oldest first.
 	Passes []Pass `json:"passes,omitempty"`
+	// Settings is a copy for repair, in case stream.json is lost. It may be zero.
+	Settings Compaction `json:"settings,omitzero"`
 }
 
 // A Pass records that all records below a horizon existed at a time.

@@ -67,7 +67,7 @@ func checkBase(fsys disk.FS, path string, id compaction.BaseID) (size int64, _ e
 
 // addBase completes a manifest whose Drops were read after the snapshot was taken.
 func (m *Manifest) addBase(snap *stream.Snapshot) error {
-	if snap.CompactionKey() == nil {
+	if snap.CompactionKey() == nil && snap.Horizon() == 0 {
 		return nil
 	}
 	base, err := snap.Base()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -40,6 +41,9 @@ func (f *compactFlags) value() (stream.Compaction, error) {
 func compactionText(c stream.Compaction) string {
 	if c.IsZero() {
 		return ""
+	}
+	if c.Key == metafile.KeyLost {
+		return "until a repair lost the settings"
 	}
 	text := "by " + c.Key
 	if c.Tombstone != "" {
