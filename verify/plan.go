@@ -203,8 +203,9 @@ func (r *planner) streamFile() error {
 	if rows > len(r.segments)/2 {
 		m.Layout = segment.Rows.String()
 	}
+	compacted := r.recoverCompaction(&m)
 	return r.writeStream(m, fmt.Sprintf("%s, capacity %d, %s, %s, no retention: check it, and alter what isn't so",
-		m.Schema, m.Capacity, m.Durability, m.Layout)+r.lostCompaction(m))
+		m.Schema, m.Capacity, m.Durability, m.Layout)+compacted)
 }
 
 func (r *planner) writeStream(m metafile.Stream, detail string) error {
