@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // filterMax bounds the text of a tombstone filter, in bytes.
@@ -27,6 +28,22 @@ var comparisonSyntax = regexp.MustCompile(
 
 var errSyntax = errors.New("it must compare fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), " +
 	"joined by && and || without parentheses")
+
+var stringComparison = regexp.MustCompile(`^\s*([a-z0-9_]+)\s*(?:==|!=|in\s*\[)\s*["']([^"']*)["']`)
+
+// syntaxError explains why a comparison is refused. A string is not resolved, because an import may later give
+// it another code, and the filter would then delete the wrong keys.
+func syntaxError(text string) error {
+	match := stringComparison.FindStringSubmatch(text)
+	if match == nil {
+		return errSyntax
+	}
+	const reason = "it cannot use strings, whose codes depend on the stream's dictionary"
+	if code, ok := shapes.ParseCode(match[1], match[2]); ok {
+		return fmt.Errorf("%s; with the standard codes, write %d for %q", reason, code, match[2])
+	}
+	return fmt.Errorf("%s; write the code of %.40q", reason, match[2])
+}
 
 func parseFilter(s *schema.Schema, text string) (filter [][]comparison, _ error) {
 	if text == "" {
@@ -52,7 +69,7 @@ func parseFilter(s *schema.Schema, text string) (filter [][]comparison, _ error)
 func parseComparison(s *schema.Schema, text string) (comparison, error) {
 	match := comparisonSyntax.FindStringSubmatch(text)
 	if match == nil {
-		return comparison{}, errSyntax
+		return comparison{}, syntaxError(text)
 	}
 	field, ok := s.Index(match[1])
 	if !ok {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 func testSchema(t testing.TB) *schema.Schema {
@@ -92,4 +93,11 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q and %q read differently: %v", key, filter, err)
 		}
 	})
+}
+
+func TestStringInAFilterNamesItsCode(t *testing.T) {
+	_, err := Parse(shapes.OrderSchema(), "order", `qty == 0 || kind == "cancel"`)
+	if err == nil || !strings.Contains(err.Error(), `write 3 for "cancel"`) {
+		t.Error(err)
+	}
 }
