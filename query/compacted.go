@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 
@@ -91,4 +92,48 @@ func (f *recordFetch) base(ctx context.Context, seqs []uint64) (rest []uint64, _
 		}
 	}
 	return seqs, nil
+}
+
+// listRuns bounds the runs of base records that a scan lists at a time. Each is a part of about 200 bytes.
+const listRuns = 4096
+
+// listRanges divides [from, to) into ranges that have at most listRuns runs of base records each.
+func listRanges(v *stream.Snapshot, from, to uint64, reverse bool) iter.Seq2[uint64, uint64] {
+	return func(yield func(from, to uint64) bool) {
+		end := min(stream.Seq(to), v.Horizon())
+		if stream.Seq(from) >= end {
+			yield(from, to)
+			return
+		}
+		var cuts []uint64
+		runs := 0
+		for p, err := range v.Parts(stream.Seq(from), end) {
+			if runs++; err == nil && runs >= listRuns { // the scan reports errors
+				cuts, runs = append(cuts, uint64(p.End)), 0
+			}
+		}
+		cuts = slices.Concat([]uint64{from}, cuts, []uint64{to})
+		for i := range len(cuts) - 1 {
+			if reverse {
+				i = len(cuts) - 2 - i
+			}
+			if !yield(cuts[i], cuts[i+1]) {
+				return
+			}
+		}
+	}
+}
+
+// eachIn is cursor.each over the parts of [from, to), which it lists a range at a time.
+func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take func([]uint32, int),
+	give func() bool) error {
+	more := true
+	for from, to := range listRanges(v, from, to, way.reverse) {
+		w.parts = parts(w.parts[:0], v, from, to)
+		way.parts = w.parts
+		if err := w.each(way, take, func() bool { more = give(); return more }); err != nil || !more {
+			return err
+		}
+	}
+	return nil
 }
