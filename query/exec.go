@@ -27,28 +27,25 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 		}
 	}()
 	var stats Stats
-	err := x.list(q, first)
-	if err != nil {
-		return nil, stats, err
+	var from, to uint64
+	var err error
+	if p.where != never {
+		from, to = p.seqs()
+		if err := q.begin(from, to); err != nil {
+			return nil, stats, err
+		}
 	}
 	if p.join != nil {
 		first.hash.join = p.join.start(ctx, p.mem)
 		defer first.hash.join.close()
 	}
-	for len(workers) < q.workersFor(x.parts) {
-		w := workerPool.Get().(*worker)
-		w.reset(ctx, p)
-		workers = append(workers, w)
-	}
-	x.workers = len(workers)
-	if x.workers == 1 {
-		x.run(first, true)
-	} else {
-		var wg sync.WaitGroup
-		for _, w := range workers {
-			wg.Go(func() { x.run(w, w == first) })
+	for from, to := range listRanges(q.v, max(from, uint64(q.v.Oldest())), to, false) {
+		if err := x.list(q, first, from, to); err != nil {
+			return nil, stats, err
 		}
-		wg.Wait()
+		if workers = x.runAll(q, workers); x.err != nil {
+			break
+		}
 	}
 	if j := first.hash.join; x.err == nil && j != nil {
 		stats.Unmatched, x.err = j.unmatched, j.drain()
@@ -71,6 +68,29 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 		_, err = first.groups.find(nil, 1)
 	}
 	return first.groups, stats, err
+}
+
+// runAll scans the listed parts. It returns the workers, to which it may add.
+func (e *execution) runAll(q *Query, workers []*worker) []*worker {
+	first := workers[0]
+	e.next.Store(0)
+	e.asked = 0
+	for len(workers) < q.workersFor(e.parts) {
+		w := workerPool.Get().(*worker)
+		w.reset(e.ctx, e.p)
+		workers = append(workers, w)
+	}
+	e.workers = len(workers)
+	if e.workers == 1 {
+		e.run(first, true)
+	} else {
+		var wg sync.WaitGroup
+		for _, w := range workers {
+			wg.Go(func() { e.run(w, w == first) })
+		}
+		wg.Wait()
+	}
+	return workers
 }
 
 // helperGroups is the number of groups at which a further worker stops. Merging a larger table
@@ -97,16 +117,11 @@ type execution struct {
 }
 
 // list makes the list of parts, in the memory of w.
-func (e *execution) list(q *Query, w *worker) error {
+func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 	if e.p.where == never {
 		return nil
 	}
-	from, to := e.p.seqs()
-	if err := q.begin(from, to); err != nil {
-		return err
-	}
 	w.parts = w.parts[:0]
-	from = max(from, uint64(q.v.Oldest()))
 	times := domain(schema.I64)
 	if s, ok := e.p.where.conjunct(colTime); ok {
 		times = s.hull()

@@ -34,7 +34,7 @@ func TestAskAhead(t *testing.T) {
 	x := &execution{ctx: context.Background(), p: p, workers: 1}
 	w := newWorker()
 	w.reset(x.ctx, p)
-	if err := x.list(q, w); err != nil {
+	if err := x.list(q, w, 0, uint64(v.End())); err != nil {
 		t.Fatal(err)
 	}
 	x.slow.Store(slowParts)

@@ -222,9 +222,8 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 	if s.p.where == never {
 		return nil
 	}
-	s.w.parts = parts(s.w.parts[:0], s.q.v, max(from, uint64(s.q.v.Oldest())), to)
-	return s.w.each(&walk{
-		parts: s.w.parts, reverse: reverse, window: rowsWindow, cols: cols,
+	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, &walk{
+		reverse: reverse, window: rowsWindow, cols: cols,
 		ahead:   s.left < 0, // a short answer is found without more
 		missing: s.missing,
 	}, take, give)

@@ -88,16 +88,15 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 		w := workerPool.Get().(*worker)
 		defer w.finish()
 		w.cursor.reset(ctx, f.s, where)
-		w.parts = parts(w.parts[:0], v, uint64(s.From), uint64(s.To))
-		if err := w.each(s.walk(w.parts), w.selection(s.Reverse),
+		if err := w.eachIn(v, uint64(s.From), uint64(s.To), s.walk(), w.selection(s.Reverse),
 			func() bool { return yield(&w.found, nil) }); err != nil {
 			yield(nil, err)
 		}
 	}
 }
 
-func (s *Scan) walk(parts []part) *walk {
-	w := &walk{parts: parts, reverse: s.Reverse, window: s.Records, missing: s.Missing,
+func (s *Scan) walk() *walk {
+	w := &walk{reverse: s.Reverse, window: s.Records, missing: s.Missing,
 		damaged: s.Damaged, passed: s.Passed}
 	if w.window <= 0 {
 		w.window = math.MaxInt32
