@@ -278,17 +278,3 @@ func passesIn(fsys disk.FS, dir string) (state.Passes, error) {
 	drops, err := metafile.DecodeDrops(path, b)
 	return state.Passes{Base: compaction.IDOf(drops.Base)}, err
 }
-
-// compactedFirst orders the streams of a backup. A compacted one can be copied only until a pass overtakes
-// the checkpoint.
-func compactedFirst(streams []*state.Stream) []*state.Stream {
-	var compacted, others []*state.Stream
-	for _, st := range streams {
-		if st.Compaction.IsZero() {
-			others = append(others, st)
-		} else {
-			compacted = append(compacted, st)
-		}
-	}
-	return append(compacted, others...)
-}

@@ -1,17 +1,22 @@
 package cluster
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -80,6 +85,12 @@ func (c *churn) awaitIdentical() {
 		}
 		return want["drops.json"] != ""
 	})
+	c.checkLive()
+}
+
+// checkLive checks that each node has the newest record of every live value.
+func (c *churn) checkLive() {
+	c.t.Helper()
 	want := map[uint64]uint64{}
 	for seq := range 10 * c.batches {
 		if value := (seq/10+1)*7%40 + seq%10; value >= 3 {
@@ -226,5 +237,66 @@ func TestBackupOfACompactedReplica(t *testing.T) {
 		if c.ok(err); !report.OK || report.Records != 10*c.batches-base.Removed() {
 			t.Errorf("%+v after %+v", report, base)
 		}
+	}
+}
+
+func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
+	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
+	c.append(3)
+	c.ok(c.nodes[0].Barrier(c.ctx))
+	c.ok(c.nodes[0].checkpointNow())
+	old, err := readCheckpoint(disk.OS(), c.dirs[0])
+	c.ok(err)
+	c.append(9)
+	c.compact()
+	c.awaitIdentical()
+	_, err = backupSource{root: c.dirs[0], state: old}.copyTo(c.ctx, disk.OS(), dest, 1)
+	c.is(err, errOvertaken)
+	c.ok(checkFinished(disk.OS(), dest))
+}
+
+// All nodes lose power at the nth change that one of them makes to a base file, drops.json or a replaced segment.
+func TestPowerCutsDuringAPass(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 34))
+	c := &churn{bench: newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})}
+	c.ok(c.leader().Create(c.ctx, "state", StreamOptions{Schema: orders, Capacity: 16, Compaction: byValue}))
+	for n := int32(1); n < 40; n += 5 {
+		c.append(5)
+		var changes atomic.Int32
+		disks, leader := slices.Clone(c.disks), c.leader()
+		ctx, cancel := context.WithCancel(c.ctx)
+		cut := func() {
+			for _, d := range disks {
+				d.Crash()
+			}
+			cancel()
+		}
+		for _, d := range disks {
+			d.SetHook(func(op sim.Op) error {
+				ofPass := strings.Contains(op.Path, ".base") || strings.Contains(op.Path, "drops.json") ||
+					op.Kind == sim.OpRemove && strings.HasSuffix(op.Path, ".seg")
+				if ofPass && op.Kind.Changes() && changes.Add(1) == n {
+					cut()
+				}
+				return nil
+			})
+		}
+		_, _ = leader.Compact(ctx, "state") // the cut may interrupt it
+		cut()
+		for i, node := range c.nodes {
+			_ = node.Close() // its disk is gone
+			c.disks[i] = disks[i].CutRandom(rng, rng.Float64())
+			c.start(i)
+		}
+		base := c.compact()
+		for i, node := range c.nodes {
+			c.ok(node.Barrier(c.ctx))
+			_, st, err := node.open(c.ctx, "state")
+			c.ok(err)
+			if got, _, err := compactedPart(st); err != nil || got.Horizon != base.Horizon || got.Horizon == 0 {
+				t.Fatalf("change %d: node %d has %+v, want %+v: %v", n, i, got, base, err)
+			}
+		}
+		c.checkLive()
 	}
 }

@@ -89,3 +89,25 @@ func (b *backup) removeCompacted(snap *Snapshot) error {
 	}
 	return b.fsys.SyncDir(b.dest)
 }
+
+// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream, so that later passes
+// cannot remove its records. The caller calls release afterwards.
+func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release func(), _ error) {
+	r, err := openReaderOn(fsys, dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	snap, err := r.Snapshot()
+	if err != nil {
+		return nil, nil, errors.Join(err, r.Close())
+	}
+	return snap, func() { _, _ = snap.Close(), r.Close() }, nil // nothing was written
+}
+
+// snapshot returns the records to copy.
+func (b *backup) snapshot(r *Reader) (*Snapshot, error) {
+	if b.replica != nil && b.replica.pinned != nil {
+		return b.replica.pinned, nil
+	}
+	return r.Snapshot()
+}
