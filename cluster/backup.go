@@ -68,7 +68,16 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 }
 
 // BackupWith is Backup with options. Errors besides: ErrOption.
-func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (r BackupReport, err error) {
+func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
+	for tries := 1; ; tries++ {
+		r, err := backupOnce(ctx, root, dest, o)
+		if !errors.Is(err, errOvertaken) || o.Stale || tries == backupTries {
+			return r, err
+		}
+	}
+}
+
+func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r BackupReport, err error) {
 	if o.Wait < 0 {
 		return r, fmt.Errorf("%w: Wait %v", ErrOption, o.Wait)
 	}
@@ -114,13 +123,18 @@ func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (r Back
 
 func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, node uint64) (BackupReport, error) {
 	s := from.state
+	pinned, release, err := from.pinCompacted(fsys)
+	defer release()
+	if err != nil {
+		return BackupReport{}, err
+	}
 	end, err := beginBackup(fsys, dest, s, node)
 	if err != nil {
 		return BackupReport{}, err
 	}
 	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
 		Complete: from.complete, Unconfirmed: from.unconfirmed}
-	for _, st := range compactedFirst(s.Streams()) {
+	for _, st := range s.Streams() {
 		if st.Removed {
 			continue
 		}
@@ -129,7 +143,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 			consumers[i] = replica.ConsumerFile(st.ID, c)
 		}
 		x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
-			st.ProducersFile(), consumers)
+			st.ProducersFile(), consumers, pinned[st.Name])
 		if err == nil && uint64(x.EndSeq) != st.Next {
 			err = fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
 				stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)

@@ -118,12 +118,13 @@ type replicaEnd struct {
 	end       uint64
 	producers []byte
 	consumers []metafile.Consumer
+	pinned    *Snapshot // from PinReplica; may be nil
 }
 
 // backupReplica is Backup up to a number, where a batch ends.
 func backupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer) (BackupReport, error) {
-	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, replica: &replicaEnd{end, producers, consumers}}
+	consumers []metafile.Consumer, pinned *Snapshot) (BackupReport, error) {
+	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, replica: &replicaEnd{end, producers, consumers, pinned}}
 	err := b.run(dir)
 	if err != nil {
 		err = fmt.Errorf("ledger: backup of %s: %w", dir, err)
@@ -157,7 +158,7 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	positions := b.readConsumers()
-	n, err := r.Snapshot()
+	n, err := b.snapshot(r)
 	if err != nil {
 		return err
 	}
@@ -373,15 +374,10 @@ func (b *backup) image(p Part) (image []byte, h segment.Header, err error) {
 		return image, p.file.Header(), err
 	}
 	if p.complete() && !p.far {
-		h = p.file.Header()
-		if image, err = streamdir.Read(b.fsys, p.file.Path(), p.file.Size()); errors.Is(err, fs.ErrNotExist) {
-			_, err = p.n.acquire(p.file) // reports why it is gone
-			if err == nil {
-				p.file.Release()
-				err = &CorruptError{Path: p.file.Path(), Offset: -1, Err: fs.ErrNotExist}
-			}
+		if image, err = streamdir.Read(b.fsys, p.file.Path(), p.file.Size()); !errors.Is(err, fs.ErrNotExist) {
+			return image, p.file.Header(), err
 		}
-		return image, h, err
+		// The snapshot still has a file that a pass has unlinked. Otherwise acquiring it reports why it is gone.
 	}
 	g, err := p.acquireStored()
 	if err != nil {

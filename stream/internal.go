@@ -77,8 +77,8 @@ func (internalAPI) AdoptReplica(fsys disk.FS, dir string) (info Info, first, nex
 }
 
 func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer) (BackupReport, error) {
-	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers)
+	consumers []metafile.Consumer, pinned *Snapshot) (BackupReport, error) {
+	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers, pinned)
 }
 
 func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, tiered bool, at time.Time) error {
