@@ -93,6 +93,12 @@ altered() {
 	program altered bucket
 	ctl retain tiered --before-seq 250 --yes
 }
+compacted() {
+	local settings=(--compact-by sym,taker_acct --tombstone 'qty == 9' --tombstone-lifetime 1ns)
+	ctl create state --capacity 128 "${fields[@]/#/--field=}" "${settings[@]}"
+	ctl create node/state --capacity 128 "${fields[@]/#/--field=}" "${settings[@]}"
+	killed compacted
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -122,3 +128,4 @@ freeze 84b67b8 sessions
 freeze 0578aa0 tiers
 freeze 6900696 dictionary
 freeze 8e9e549 altered
+freeze 900e1bc compacted
