@@ -65,7 +65,7 @@ func (p planner) decide(ctx context.Context, in *input) error {
 	complete := old != nil && old.Done == old.Records
 	switch {
 	case old == nil && !sent:
-		in.plan = plan{unseen: true, batches: !im.direct, producer: &whole}
+		in.plan = plan{unseen: true, batches: !im.direct || p.sender.compacts(), producer: &whole}
 		if !in.left.IsEmpty() {
 			in.plan.producer, in.plan.extend, in.plan.repeated = &deduped, true, true
 		}
