@@ -16,8 +16,6 @@ const (
 	// blockRows is that of rows: a column is gathered from them, so the rows
 	// themselves have to stay in the cache.
 	blockRows = 1024
-	// windowConverted is that of columns from another schema version, whose copies must stay in the cache.
-	windowConverted = 4096
 	// registersKept is how many registers a block keeps for the next query.
 	registersKept = 8
 )
@@ -96,9 +94,7 @@ func (b *block) open(g segment.Segment, cols []int) error {
 		switch c.stored, ok = c.from.Slice(); {
 		case c.from.Packed():
 			b.size, b.blocks = min(b.size, windowPacked), &c.from
-		case c.from.Converted():
-			b.size = min(b.size, windowConverted)
-		case !ok:
+		case !ok && !c.from.Converted():
 			b.size = blockRows
 		}
 	}

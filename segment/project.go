@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/packed"
 	"example.com/ledger/schema"
 )
 
@@ -109,7 +110,8 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 	size := seg.n * to.Width()
 	out := slices.Grow(dst, size)[:len(dst)+size]
 	rows := aligned(out[len(dst):])
-	if err := disk.Guard(func() error { interleave(rows, to, seg.first, columns); return nil }); err != nil {
+	err := disk.Guard(func() error { interleave(rows, to, seg.first, seg.lo, columns); return nil })
+	if err != nil {
 		return dst, in(seg.v.f.path, seg.v.f.h.First, seg.v.f.h.End(), err)
 	}
 	if !isAligned(out[len(dst):]) {
@@ -118,13 +120,18 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 	return out, nil
 }
 
-// interleave fills out with records of s from their columns: ts, then the fields.
-func interleave(out []byte, s *schema.Schema, first uint64, columns []Values) {
-	var scratch [blockRows]uint64
+// interleave fills out with records of s from their columns: ts, then the fields. The first record has
+// the sequence number first, and the index lo in its file.
+func interleave(out []byte, s *schema.Schema, first uint64, lo int, columns []Values) {
+	var scratch [packed.Block]uint64
 	buffer := unsafe.Slice((*byte)(unsafe.Pointer(&scratch)), len(scratch)*8)
 	width, count := s.Width(), columns[0].n
-	for at := 0; at < count; at += blockRows {
-		n := min(blockRows, count-at)
+	blocks := slices.ContainsFunc(columns, func(v Values) bool { return v.packed != nil })
+	for at, n := 0, 0; at < count; at += n {
+		n = min(blockRows, count-at)
+		if blocks {
+			n = min(packed.Block-(lo+at)%packed.Block, count-at) // a block is unpacked once
+		}
 		rows := out[at*width:][:n*width]
 		if s.Padded() {
 			clear(rows)
