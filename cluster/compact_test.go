@@ -192,7 +192,8 @@ func TestClusterCompactionRefusals(t *testing.T) {
 
 func TestAdoptCompactedStream(t *testing.T) {
 	root := t.TempDir()
-	s, err := stream.Create(filepath.Join(root, "state"), stream.Options{Schema: orders, Capacity: 16, Compaction: byValue})
+	s, err := stream.Create(filepath.Join(root, "state"), stream.Options{Schema: orders, Capacity: 16,
+		Compaction: byValue})
 	for i := 0; err == nil && i < 6; i++ {
 		_, _, err = s.Append(records(i, 10))
 	}

@@ -41,7 +41,8 @@ type evolving struct {
 }
 
 func (b *bench) evolving(layout segment.Layout) *evolving {
-	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "a", Kind: schema.U8}, schema.Field{Name: "b", Kind: schema.I16})
+	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "a", Kind: schema.U8},
+		schema.Field{Name: "b", Kind: schema.I16})
 	b.ok(err)
 	b.ok(b.leader().Create(b.ctx, "orders", StreamOptions{Schema: s, Capacity: 64, Layout: layout}))
 	return &evolving{bench: b, rng: rand.New(rand.NewPCG(1, uint64(layout))), model: schematest.New(s)}
@@ -261,7 +262,8 @@ func TestTierOfAlteredReplica(t *testing.T) {
 	e.write(3)
 	e.keep("orders", keepOne)
 	e.awaitDropped("orders", e.info(filepath.Join(e.dirs[0], "orders")).History.Version(3).From)
-	e.awaitStats(e.leader(), "the tail is uploaded", func(s stream.TierStats) bool { return int(s.SafeSeq) == e.model.Len() })
+	e.awaitStats(e.leader(), "the tail is uploaded",
+		func(s stream.TierStats) bool { return int(s.SafeSeq) == e.model.Len() })
 	e.wantRecords(e.nodes[e.learner()].Snapshot(e.ctx, "orders"))
 	dest := filepath.Join(t.TempDir(), "restored")
 	e.restore(s, dest)

@@ -7,7 +7,9 @@ import (
 )
 
 // List returns a field's entries, including placeholders, or nil. Changing them bypasses all checks.
-func (internalAPI) List(d *Dictionary, field string) *dictfile.List { return d.t.Fields[d.OriginalName(field)] }
+func (internalAPI) List(d *Dictionary, field string) *dictfile.List {
+	return d.t.Fields[d.OriginalName(field)]
+}
 
 // SetSource gives a field that has no strings those of s.
 func (internalAPI) SetSource(d *Dictionary, field string, s dictfile.Source) {

@@ -31,7 +31,9 @@ func TestRefusedChanges(t *testing.T) {
 	widen := func(name string, k schema.Kind, scale uint8) schema.Change {
 		return schema.Change{Widen: []schema.Field{{Name: name, Kind: k, Scale: scale}}}
 	}
-	rename := func(from, to string) schema.Change { return schema.Change{Rename: []schema.Rename{{From: from, To: to}}} }
+	rename := func(from, to string) schema.Change {
+		return schema.Change{Rename: []schema.Rename{{From: from, To: to}}}
+	}
 	add := func(name string, k schema.Kind, value int64) schema.Change {
 		return schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: name, Kind: k}, Default: value}}}
 	}

@@ -30,7 +30,8 @@ func (l *keyedLog) append(n int) {
 	for range n {
 		u := [2]uint64{l.rng.Uint64N(30), l.rng.Uint64N(6)}
 		l.updates = append(l.updates, u)
-		rows = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(append(rows, make([]byte, 16)...), u[0]), u[1])
+		rows = binary.LittleEndian.AppendUint64(append(rows, make([]byte, 16)...), u[0])
+		rows = binary.LittleEndian.AppendUint64(rows, u[1])
 	}
 	_, err := l.s.Append(l.Context(), rows)
 	compacttest.Check(l, err)

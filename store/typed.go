@@ -44,7 +44,8 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 // Decode returns a copy of the records of one step of Scan or Consume of t.Stream.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
 	if r.Len() > 0 && !r.Segment.Schema().Equal(t.s.Schema()) {
-		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound", stream.ErrSchemaMismatch, t.s.Name())
+		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound",
+			stream.ErrSchemaMismatch, t.s.Name())
 	}
 	values := make([]T, r.Len())
 	rows, err := r.AppendRows(t.bytes(values)[:0])

@@ -107,10 +107,11 @@ func (s *Stream) flush() error {
 }
 
 func (s *Stream) appendWait(want uint64, recs []byte, e *producer.Entry) (Seq, Seq, error) {
-	s.mu.Lock()
+	g := s.engine
+	g.mu.Lock()
 	first, end, err := s.appendLocked(want, recs, e)
-	if err != nil || end == first || !s.commit {
-		s.mu.Unlock()
+	if err != nil || end == first || !g.commit {
+		g.mu.Unlock()
 		return Seq(first), Seq(end), err
 	}
 	return Seq(first), Seq(end), s.awaitAndUnlock(end)
@@ -121,7 +122,7 @@ func (s *Stream) appendWait(want uint64, recs []byte, e *producer.Entry) (Seq, S
 // under its number is answered as it was then. Under mu, which it releases while
 // it waits for room.
 func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (first, end uint64, err error) {
-	n := 1
+	g, n := s.engine, 1 // the compiler would load s.engine again after every store
 	if w := s.view.width; len(recs) != w {
 		if n = len(recs) / w; n*w != len(recs) && !s.view.assumed {
 			return 0, 0, fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(recs), w)
@@ -130,17 +131,17 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 	if s.view.assumed {
 		return 0, 0, errVersionUnnamed
 	}
-	if err := s.usable(); err != nil {
+	if err := g.usable(); err != nil {
 		return 0, 0, err
 	}
-	m := s.active
+	m := g.active
 	if m == nil || n > m.limit-m.n || e != nil {
 		if old, again, err := s.roomOrAnswerLocked(n, e); again || err != nil {
 			return old.First, old.End(), err
 		}
-		m = s.active
+		m = g.active
 	}
-	first = s.appended
+	first = g.appended
 	if want != anySeq && want != first {
 		return 0, 0, fmt.Errorf("%w: the next is %d, not %d", ErrSeqMismatch, first, want)
 	}
@@ -154,15 +155,15 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 	if s.view.stampsMore {
 		s.stampMore(recs)
 	}
-	if s.view.schema != s.schema {
+	if s.view.schema != g.schema {
 		if recs, err = s.storedLocked(recs); err != nil {
 			return first, first, err
 		}
 	}
 	if m != nil && n <= m.limit-m.n && e == nil {
-		rows := m.rows[m.n*s.width:][:len(recs)]
+		rows := m.rows[m.n*g.width:][:len(recs)]
 		copy(rows, recs)
-		if err := m.j.Records(rows, false, s.durable); err != nil {
+		if err := m.j.Records(rows, false, g.durable); err != nil {
 			return first, first, s.refused(err)
 		}
 		m.n += n
@@ -170,18 +171,18 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 		return first, first, s.refused(err)
 	} else if err := s.spread(recs, n, e); err != nil {
 		s.poison(err)
-		return first, first, s.fail
+		return first, first, g.fail
 	}
-	s.counts.appends++
-	s.counts.records += uint64(n)
+	g.counts.appends++
+	g.counts.records += uint64(n)
 	end = first + uint64(n)
-	s.appended = end
-	if s.commit {
-		s.appendedAt.Store(end)
+	g.appended = end
+	if g.commit {
+		g.appendedAt.Store(end)
 	} else {
-		s.publish(end)
+		g.publish(end)
 	}
-	if m = s.active; m.n == m.limit {
+	if m = g.active; m.n == m.limit {
 		s.end(m)
 	}
 	return first, end, nil

@@ -159,7 +159,7 @@ func (s *Stream) showDurable() error {
 }
 
 // showPublished stores the published number for other processes. Under mu.
-func (s *Stream) showPublished(to uint64) {
+func (s *engine) showPublished(to uint64) {
 	*s.shown = to // the machine is little-endian (package disk), the page aligned
 }
 

@@ -54,7 +54,7 @@ func (s *Stream) movesPage(moves bool) {
 
 // wakeWatchers wakes the tails, and shows readers in other processes what is published
 // where that may need room. If there is none they are late until the next time.
-func (s *Stream) wakeWatchers() {
+func (s *engine) wakeWatchers() {
 	if s.pageMoves {
 		_ = disk.Guard(func() error {
 			binary.LittleEndian.PutUint64(s.page.Bytes()[metafile.PublishedAt:], s.published.Load())

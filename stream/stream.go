@@ -177,7 +177,7 @@ func (s *Stream) advance(to uint64) {
 }
 
 // publish lets readers see the records below to. Under mu.
-func (s *Stream) publish(to uint64) {
+func (s *engine) publish(to uint64) {
 	s.showPublished(to)
 	s.published.Store(to)
 	if s.watchers.Load() != 0 {
@@ -203,7 +203,7 @@ func (e *poisonError) Error() string   { return ErrPoisoned.Error() + ": " + e.w
 func (e *poisonError) Unwrap() []error { return []error{ErrPoisoned, e.why} }
 
 // usable is nil if the stream takes appends. Under mu.
-func (s *Stream) usable() error {
+func (s *engine) usable() error {
 	switch {
 	case s.fail != nil:
 		return s.fail

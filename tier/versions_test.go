@@ -26,7 +26,8 @@ type evolving struct {
 }
 
 func newEvolving(t *testing.T, seed uint64) *evolving {
-	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "a", Kind: schema.U8}, schema.Field{Name: "b", Kind: schema.I16})
+	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "a", Kind: schema.U8},
+		schema.Field{Name: "b", Kind: schema.I16})
 	noError(t, err)
 	dir := filepath.Join(t.TempDir(), "fills")
 	created, err := stream.Create(dir, stream.Options{Schema: s, Capacity: 8, Durability: stream.Os,

@@ -218,7 +218,8 @@ func describeBase(b []byte) []Range {
 		ranges, offset = append(ranges, r), offset+r.Length
 	}
 	if offset < image.Size() {
-		ranges = append(ranges, Range{Offset: offset, Length: image.Size() - offset, Meaning: "index", Class: Meta, Check: OK})
+		ranges = append(ranges, Range{Offset: offset, Length: image.Size() - offset, Meaning: "index",
+			Class: Meta, Check: OK})
 	}
 	return ranges
 }

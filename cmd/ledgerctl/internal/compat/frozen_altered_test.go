@@ -37,7 +37,8 @@ func TestFrozenClusterSchemas(t *testing.T) {
 	_, err = n.Lead(t.Context())
 	check(t, err)
 	o := cluster.AppendOptions{Producer: stream.ProducerID{1}, Number: 1}
-	if first, end, err := n.AppendWith(t.Context(), "fills", encode(t, 0, 250), o); first != 0 || end != 250 || err != nil {
+	first, end, err := n.AppendWith(t.Context(), "fills", encode(t, 0, 250), o)
+	if first != 0 || end != 250 || err != nil {
 		t.Errorf("a retry of batch 1: [%d, %d), %v", first, end, err)
 	}
 	_, _, err = n.Append(t.Context(), "fills", encode(t, stored, extended))
@@ -65,7 +66,8 @@ func TestFrozenBucketSchemas(t *testing.T) {
 	}
 	files, err := filepath.Glob(filepath.Join(p.dir, "bucket", "*", "parquet*", "*"))
 	check(t, err)
-	if all := strings.Join(files, " "); strings.Count(all, "/parquet-v2/") != 2 || strings.Count(all, "/parquet-v3/") != 1 {
+	all := strings.Join(files, " ")
+	if strings.Count(all, "/parquet-v2/") != 2 || strings.Count(all, "/parquet-v3/") != 1 {
 		t.Errorf("want two files of version 2 and one of version 3, got %v", files)
 	}
 	p.run("tier verify --deep tiered")

@@ -152,7 +152,8 @@ func (p program) expireTombstones(name string) {
 
 	_, err = s.Alter(p.ctx, stream.Change{Schema: &schema.Change{Retire: []string{"qty"}}})
 	p.refused(result{err: err}, "compaction")
-	_, err = s.Alter(p.ctx, stream.Change{Schema: &schema.Change{Widen: []schema.Field{{Name: "order", Kind: schema.U64}}}})
+	_, err = s.Alter(p.ctx,
+		stream.Change{Schema: &schema.Change{Widen: []schema.Field{{Name: "order", Kind: schema.U64}}}})
 	p.ok(err)
 	p.appendUpdates(name, updates, 2*updates)
 	p.compactTwice(s)
@@ -162,7 +163,8 @@ func (p program) expireTombstones(name string) {
 	var consumed []row
 	for records, err := range s.Consume(p.ctx, "new", store.ConsumeOptions{}) {
 		p.ok(err)
-		if consumed = append(consumed, rowsOf(records)...); fmt.Sprint(replay(consumed)) == fmt.Sprint(openOrders(2*updates)) {
+		consumed = append(consumed, rowsOf(records)...)
+		if fmt.Sprint(replay(consumed)) == fmt.Sprint(openOrders(2*updates)) {
 			break
 		}
 	}
