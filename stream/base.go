@@ -116,8 +116,8 @@ func (g *gapLookup) replacedBase(path string) bool {
 type pinnedFiles struct {
 	mu       sync.Mutex
 	image    *basefile.Image
-	stored   *schema.Schema // of the image's rows
-	segments []*segment.File
+	stored   *schema.Schema   // of the image's rows
+	segments *[]*segment.File // a pointer keeps Snapshot comparable, as released
 }
 
 // baseImage maps the snapshot's base file, which must exist.
@@ -163,8 +163,10 @@ func (snap *Snapshot) unpin() {
 	if p.image != nil {
 		snap.v.base.file.Release()
 	}
-	for _, f := range p.segments {
-		f.Release()
+	if p.segments != nil {
+		for _, f := range *p.segments {
+			f.Release()
+		}
 	}
 	p.image, p.segments = nil, nil
 }
@@ -180,10 +182,12 @@ func (snap *Snapshot) pin() bool {
 			return false
 		}
 	}
+	var pinned []*segment.File
+	snap.pinned.segments = &pinned
 	for _, f := range snap.v.files[:min(len(snap.v.files), pinsMax)] {
 		_, err := f.Acquire()
 		if err == nil {
-			snap.pinned.segments = append(snap.pinned.segments, f.File)
+			pinned = append(pinned, f.File)
 		} else if errors.Is(snap.gone.of(f.Header()), ErrDropped) {
 			return false
 		}

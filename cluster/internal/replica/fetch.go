@@ -236,7 +236,7 @@ func (f *fetcher) files(ctx context.Context, m Manifest) error {
 }
 
 // downloadVersions fetches files and adds the other node's schema versions to stream.json, each after the files
-// before its start and before its own. An interruption then leaves a stream that the log can continue.
+// before its start and before its own. After an interruption, the log or another fetch can continue.
 func (f *fetcher) downloadVersions(ctx context.Context, dir string, files []ManifestFile) error {
 	own, err := f.settingsOf(f.want.Name)
 	if err != nil {

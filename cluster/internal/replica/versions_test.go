@@ -166,13 +166,24 @@ func TestFetchAcrossSchemaChanges(t *testing.T) {
 	}
 }
 
-// After an interrupted fetch the log must be able to continue from the old checkpoint.
+// After an interrupted fetch the log must be able to continue from the old checkpoint. Files arrive in any
+// order, so the interruption may leave a gap; the node then fetches again when it starts.
 func TestPowerLossDuringFetchOfVersions(t *testing.T) {
 	e, d := newEvolution(t, 3), sim.New()
 	p, want := e.node(d, 2), e.state(len(e.log)).Stream("orders")
 	must(t, p.store.Close())
-	for _, image := range e.images(d, func() { must(t, p.store.Fetch(t.Context(), e.whole, want)) }) {
-		e.finish(on(image), 2, "an interrupted fetch")
+	images := e.images(d, func() { must(t, p.store.Fetch(t.Context(), e.whole, want)) })
+	m, err := e.whole.Manifest(t.Context(), "")
+	must(t, err)
+	for _, f := range m.Files[:len(m.Files)-1] {
+		gap := d.Kill()
+		must(t, gap.FS().Remove("/orders/"+f.Name))
+		images = append(images, gap)
+	}
+	for _, image := range images {
+		restarted := on(image)
+		must(t, restarted.store.Fetch(t.Context(), e.whole, e.state(2).Stream("orders")))
+		e.finish(restarted, 2, "an interrupted fetch")
 	}
 }
 
