@@ -33,7 +33,7 @@ type churn struct {
 }
 
 func newChurn(t *testing.T, c stream.Compaction) *churn {
-	b := newBench(t, 3)
+	b := newSteadyBench(t)
 	b.ok(b.leader().Create(b.ctx, "state", StreamOptions{Schema: orders, Capacity: 16, Compaction: c}))
 	return &churn{bench: b}
 }

@@ -96,7 +96,7 @@ func (e *evolving) wantIdentical() {
 }
 
 func TestSchemaChangesWhileNodesAreDownOrJoin(t *testing.T) {
-	e := newBench(t, 3).evolving(segment.Packed)
+	e := newSteadyBench(t).evolving(segment.Packed)
 	for i := range 3 {
 		e.write(3)
 		e.stop(i)
@@ -126,7 +126,7 @@ func TestHealFileOfEarlierVersion(t *testing.T) {
 }
 
 func TestRetryAcrossSchemaChangeAndFailover(t *testing.T) {
-	b := newBench(t, 3)
+	b := newSteadyBench(t)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.append("orders", 1, records(0, 10))
 	b.alterSchema("orders", addFee)
@@ -291,4 +291,10 @@ func TestSchemaChangeOfCompactedStream(t *testing.T) {
 	})
 	b.ok(err)
 	b.equal(got, append(upTo(100)[64:], upTo(110)...)) // the pass ends before the newest segment
+}
+
+// newSteadyBench has three nodes, for tests that use one leader for several steps. With the usual election
+// timeout, a busy machine can replace that leader in between.
+func newSteadyBench(t *testing.T) *bench {
+	return newBenchWith(t, 3, nil, func(o *Options) { o.ElectionTimeout = 800 * time.Millisecond })
 }
