@@ -68,7 +68,8 @@ func (s *Stream) foreignJournal(f journalFile, size int64) bool {
 	if f.valid || f.err != nil {
 		return f.err != nil || f.header.ID != s.id
 	}
-	h := s.info.Versions()
+	// This runs without mu, so it must not copy s.info, which Alter may be changing.
+	h := Info{Schema: s.schema, History: s.info.History}.Versions()
 	for n := 1; n <= h.Len(); n++ {
 		if _, fits := journal.Capacity(size, h.Version(n).Stored.Width()); fits {
 			return false
