@@ -27,6 +27,8 @@ type Change struct {
 	// Schema adds a version of the schema without rewriting any record. Open handles keep their
 	// version: pass the Schema of the returned Info to WithSchema for the new one.
 	Schema *schema.Change `json:",omitempty"`
+	// Evidence permanently enables tamper evidence, whose log must exist. Use evidence.Enable.
+	Evidence bool `json:",omitzero"`
 }
 
 // Alter changes the settings of a stream that nobody has open for writing: it opens the
@@ -58,7 +60,15 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	s.alters.Lock()
 	defer s.alters.Unlock()
 	old := s.newestInfo()
+	if c.Evidence && !old.Evidence { // no drop that bypassed the audit log may still be under way
+		s.obsoleteFiles.using.Lock()
+		defer s.obsoleteFiles.using.Unlock()
+	}
 	info, err := old.with(c)
+	var done func(error)
+	if err == nil {
+		done, err = s.beginAlter(old, info)
+	}
 	if err == nil {
 		if info.Durability == old.Durability && info.Capacity == old.Capacity && info.Layout == old.Layout &&
 			info.Journals >= old.Journals && info.History == old.History {
@@ -66,6 +76,7 @@ func (s *Stream) Alter(c Change) (Info, error) {
 		} else {
 			err = s.alterDeeply(info)
 		}
+		done(err)
 	}
 	if err != nil {
 		return Info{}, fmt.Errorf("ledger: alter %s: %w", s.dir, err)
@@ -81,6 +92,9 @@ func (s *Stream) Alter(c Change) (Info, error) {
 		s.stopTier()
 		s.startTier()
 	}
+	if info.Evidence != old.Evidence {
+		s.startEvidence()
+	}
 	return info, nil
 }
 
@@ -90,9 +104,7 @@ func (s *Stream) SetRetention(p retention.Policy) error {
 	if _, err := s.Alter(Change{Retention: &p}); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.applyPolicyLocked()
+	s.applyPolicy()
 	return nil
 }
 
@@ -130,6 +142,7 @@ func (s *Stream) storeInfoLocked(info Info) error {
 		}
 		s.info.Backlog, s.info.Journals = info.Backlog, info.Journals
 		s.info.SyncEvery, s.info.Retention, s.info.Tier = info.SyncEvery, info.Retention, info.Tier
+		s.info.Evidence = info.Evidence
 	}
 	return err
 }
@@ -281,6 +294,11 @@ func (i Info) with(c Change) (Info, error) {
 		SyncEvery: i.SyncEvery, Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals}
 	if i.Durability == Replicated && c.Durability == nil {
 		o.replica = &i.ID
+	}
+	if i.Evidence = i.Evidence || c.Evidence; i.Evidence {
+		if err := i.CheckEvidence(); err != nil {
+			return i, err
+		}
 	}
 	return i, errors.Join(o.validate(), i.Compaction.CheckSettings(i.Retention, i.Tier))
 }

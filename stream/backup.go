@@ -189,6 +189,9 @@ func (b *backup) run(dir string) error {
 	if err != nil {
 		return err
 	}
+	if err := b.evidence(uint64(n.End())); err != nil {
+		return err
+	}
 	if err := b.finish(n, held); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 // it closes without marks and returns ErrPoisoned; closing a second time
 // returns ErrClosed.
 func (s *Stream) Close() error {
+	s.stopEvidence()
 	s.stopTier()
 	s.mu.Lock()
 	if s.closed {

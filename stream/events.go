@@ -37,7 +37,7 @@ type Event struct {
 // level is how loud an event is in a log.
 func (k EventKind) level() slog.Level {
 	switch k {
-	case EventPoisoned, EventLost:
+	case EventPoisoned, EventLost, EventEvidence:
 		return slog.LevelError
 	case EventWriteStall, EventLowDisk, EventLeaked, EventRewound, EventUnread,
 		EventNoControl, EventNoTier, EventQuarantined:

@@ -48,7 +48,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	return open(fsys, dir, lock, true, OpenOptions{Schema: o.Schema, WriteStallTimeout: o.WriteStallTimeout,
 		RoomWait: o.RoomWait, Logger: o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
-		replica: o.replica != nil})
+		Evidence: o.Evidence, replica: o.replica != nil})
 }
 
 // makeDirs makes dir and its parents, each on disk in its own parent.
@@ -207,9 +207,10 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	s.kickSealer()
 	s.applyPolicyLocked()
 	s.mu.Unlock()
-	s.startControl(o.Control)
-	s.tierStart = o.Tier
+	s.tierStart, s.evidenceStart = o.Tier, o.Evidence
+	s.startEvidence() // first: the others may drop records
 	s.startTier()
+	s.startControl(o.Control)
 	return s, nil
 }
 

@@ -112,6 +112,8 @@ type Options struct {
 	Control func(*Stream) (io.Closer, error) // as in OpenOptions; not stored
 	Tier    func(*Stream) (Tier, error)      // as in OpenOptions; not stored
 
+	Evidence func(*Stream) (Evidence, error) // as in OpenOptions; not stored
+
 	// History, if not nil, gives the new stream all schema versions of another one. Schema must be one of them.
 	History *schema.History
 
@@ -161,6 +163,11 @@ type OpenOptions struct {
 	// is an EventNoTier.
 	Tier func(*Stream) (Tier, error)
 
+	// Evidence, if not nil, is called once a stream with tamper evidence is open, or when that is enabled.
+	// evidence.Serve makes one. Without it such a stream accepts appends, but signs nothing, and Alter and
+	// retention fail with ErrNoSigner. If it fails, the stream stays open and there is an EventEvidence.
+	Evidence func(*Stream) (Evidence, error)
+
 	// RoomWait overrides WriteStallTimeout unless it is 0.
 	//
 	// Deprecated: Use WriteStallTimeout.
@@ -192,6 +199,7 @@ type Info struct {
 	History *schema.History `json:",omitempty"`
 
 	Compaction Compaction `json:",omitzero"` // see Options
+	Evidence   bool       `json:",omitzero"` // tamper evidence is enabled: see package evidence
 }
 
 // MemoryMax is how many bytes the records of all segments may take that are in memory at the
@@ -279,7 +287,8 @@ func (i Info) meta() metafile.Stream {
 		Layout:     i.Layout.String(), SyncEvery: i.SyncEvery, Retention: i.Retention,
 		Backlog: metafile.Backlog(i.Backlog), Journals: journals, AppendTime: i.AppendTime,
 		Numbered:  i.Numbered && i.Durability != Replicated, // a cluster has a log that knows them
-		CreatedAt: i.CreatedAt, Tier: json.RawMessage(i.Tier), Compaction: i.Compaction.stored()}
+		CreatedAt: i.CreatedAt, Tier: json.RawMessage(i.Tier), Compaction: i.Compaction.stored(),
+		Evidence: i.Evidence}
 }
 
 // infoOf is the inverse of Info.meta. path is for errors only.
@@ -315,5 +324,5 @@ func infoOf(dir, path string, m metafile.Stream) (Info, error) {
 	return Info{Dir: dir, ID: id, Schema: m.Schema, Capacity: m.Capacity, Durability: d, Layout: l,
 		SyncEvery: m.SyncEvery, Retention: m.Retention, Backlog: Backlog(m.Backlog), Journals: o.Journals,
 		AppendTime: m.AppendTime, Numbered: m.Numbered, CreatedAt: m.CreatedAt, Tier: tier,
-		Compaction: o.Compaction}.withHistory(m.Versions()), nil
+		Compaction: o.Compaction, Evidence: m.Evidence}.withHistory(m.Versions()), nil
 }

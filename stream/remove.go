@@ -129,7 +129,7 @@ func removeFolders(fsys disk.FS, dir string) (gone int, err error) {
 	if err := removeLocks(fsys, filepath.Join(dir, metafile.Consumers)); err != nil {
 		return 0, err
 	}
-	for _, folder := range []string{metafile.Quarantine, metafile.Consumers, metafile.Tier} {
+	for _, folder := range []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence} {
 		was, err := removeFolder(fsys, filepath.Join(dir, folder))
 		if err != nil {
 			return gone, err

@@ -138,7 +138,13 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 	if dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
-	if err := s.drop(chosen, s.Info().Tier != "", at); err != nil {
+	tiered := s.Info().Tier != ""
+	done, err := s.beginAction(DropAction(chosen, tiered))
+	if err != nil {
+		return nil, err
+	}
+	err = s.drop(chosen, tiered, at)
+	if done(err); err != nil {
 		return nil, err
 	}
 	s.emit(Event{Kind: EventRetained, From: Seq(chosen[0].First), To: Seq(chosen[len(chosen)-1].End)})
@@ -311,12 +317,23 @@ func (s *Stream) deleteObsolete() error {
 
 // applyPolicyLocked applies the standing policy. Under mu, which it releases meanwhile.
 func (s *Stream) applyPolicyLocked() {
-	p, tiered, least := s.info.Retention, s.info.Tier != "", 4*int64(s.info.Capacity)*int64(s.width)
+	signed, least := s.info.Evidence, 4*int64(s.info.Capacity)*int64(s.width)
 	s.mu.Unlock()
 	defer s.mu.Lock()
 	s.checkRoom(least)
 	s.compactor.noteSealed()
-	if p.IsZero() || tiered || s.replica { // what a replica drops is in the log
+	if !signed {
+		s.applyPolicy()
+	} else if e := s.evidence.Load(); e != nil {
+		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that
+	}
+}
+
+// applyPolicy applies the standing policy. A failure is an event.
+func (s *Stream) applyPolicy() {
+	info := s.Info()
+	p := info.Retention
+	if p.IsZero() || info.Tier != "" || s.replica { // what a replica drops is in the log
 		return
 	}
 	_, err := s.retain(p, false, nil)

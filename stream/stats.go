@@ -35,6 +35,9 @@ type Stats struct {
 
 	Tier *TierStats // of a tiered stream that is open with OpenOptions.Tier; else nil
 
+	// Evidence is nil unless the stream has tamper evidence and is open with OpenOptions.Evidence.
+	Evidence *EvidenceStats `json:",omitempty"`
+
 	Base Base `json:",omitzero"` // of a compacted stream; Records, Dropped and Bytes include it
 
 	SinceOpen // what happened since the stream was opened: they begin with 0 each time
@@ -101,6 +104,9 @@ func (s *Stream) Stats() (Stats, error) {
 	st.Snapshots, st.Leaked = int(s.versions.snapshots()), leaked.Load()
 	if t := s.tier.Load(); t != nil {
 		st.Tier = new((*t).Stats())
+	}
+	if e := s.evidence.Load(); e != nil {
+		st.Evidence = new((*e).Stats())
 	}
 	n, err := s.Snapshot()
 	if err != nil {

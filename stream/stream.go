@@ -38,7 +38,8 @@ import (
 // adds versions. See OpenOptions.Schema and WithSchema.
 type Stream struct {
 	*engine
-	view view
+	view      view
+	principal string // see As
 }
 
 // An engine is the state that all handles of an open stream share.
@@ -109,6 +110,10 @@ type engine struct {
 
 	tierStart func(*Stream) (Tier, error) // see OpenOptions
 	tier      atomic.Pointer[Tier]
+
+	evidenceStart    func(*Stream) (Evidence, error) // see OpenOptions
+	evidence         atomic.Pointer[Evidence]
+	stoppingEvidence sync.Mutex
 
 	alters   sync.Mutex // one Alter at a time; taken before mu
 	altering bool       // appends that need a segment wait for Alter

@@ -68,7 +68,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{engine: s.engine, view: v}, nil
+	return &Stream{engine: s.engine, view: v, principal: s.principal}, nil
 }
 
 // newestInfo is Info with the newest schema, not that of the handle.

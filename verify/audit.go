@@ -160,6 +160,7 @@ func (a *audit) auditNames() {
 	for _, e := range a.entries {
 		switch {
 		case e.Dir && (e.Name == metafile.Quarantine || e.Name == metafile.Consumers || e.Name == metafile.Tier):
+		case e.Dir && e.Name == metafile.Evidence:
 		case disk.IsLockFile(e):
 		case e.Socket && e.Name == metafile.ControlSocket: // a writer's, or left by one that died
 		case streamdir.OwnsTemp(e.Name) && e.Regular:

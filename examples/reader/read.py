@@ -18,7 +18,7 @@ import sys
 import zlib
 from collections.abc import Callable, Iterator
 
-FEATURES = {"schemas", "compaction"}
+FEATURES = {"schemas", "compaction", "evidence"}
 KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 CODES = {1: "b", 2: "B", 3: "h", 4: "H", 5: "i", 6: "I", 7: "q", 8: "Q"}
 UNITS = {"ns": 1, "us": 2, "ms": 3}

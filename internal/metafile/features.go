@@ -16,9 +16,13 @@ const VersionFeatures = 5
 const (
 	FeatureSchemas    = "schemas"
 	FeatureCompaction = "compaction"
+	FeatureEvidence   = "evidence"
 )
 
-var knownFeatures = []string{FeatureSchemas, FeatureCompaction}
+// Evidence is the folder of a stream's tamper evidence: see package evidencelog.
+const Evidence = "evidence"
+
+var knownFeatures = []string{FeatureSchemas, FeatureCompaction, FeatureEvidence}
 
 // features returns the format features that the settings use.
 func (s Stream) features() []string {
@@ -28,6 +32,9 @@ func (s Stream) features() []string {
 	}
 	if s.Compaction != (Compaction{}) {
 		used = append(used, FeatureCompaction)
+	}
+	if s.Evidence {
+		used = append(used, FeatureEvidence)
 	}
 	return used
 }

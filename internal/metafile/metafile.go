@@ -73,6 +73,7 @@ type Stream struct {
 	Schemas *schema.History `json:"schemas,omitempty"` // all versions of the schema, if there are several
 
 	Compaction Compaction `json:"compaction,omitzero"`
+	Evidence   bool       `json:"evidence,omitempty"`
 }
 
 // A storedStream is a Stream as it is in the file, where the version must follow from the settings:

@@ -1,0 +1,150 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/stream"
+)
+
+// recheckRecords is how many of the newest signed records are hashed again before the first signature.
+const recheckRecords = 1 << 16
+
+const rollbackRemedy = "restore the missing records, or start a new generation"
+
+// confirm returns an error unless the stream extends every checkpoint that is known. The first call also
+// rehashes the newest signed records and asks the anchors, which finds a restore followed by other appends.
+func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
+	t := l.t
+	if signed := t.seq(t.size()); uint64(snap.End()) < signed {
+		l.confirmed = false
+		return tampered("the stream ends at %d, but records up to %d were signed; %s", snap.End(), signed-1, rollbackRemedy)
+	}
+	if l.confirmed {
+		return nil
+	}
+	from := max(0, t.size()-recheckRecords)
+	if end, isCopy, err := evidencelog.CopyEnd(l.host.FS, l.dir); err != nil {
+		return err
+	} else if isCopy {
+		from = min(from, t.index(end))
+	}
+	r := t.records(ctx, snap)
+	defer r.close()
+	err := t.compareRecords(r, max(from, t.index(localFirst(snap))), t.size(), func(x node, err error) error {
+		if errors.Is(err, ErrTampered) {
+			return fmt.Errorf("%w; %s", err, rollbackRemedy)
+		}
+		return nil // unreadable records are for verify and repair, and no reason to stop signing
+	})
+	if err != nil {
+		return err
+	}
+	if err := l.compareAnchors(ctx, r); err != nil {
+		return err
+	}
+	l.confirmed = true
+	if l.host.Writer {
+		l.adoptIntents()
+	}
+	return nil
+}
+
+// localFirst returns where the records on the local disk begin.
+func localFirst(snap *stream.Snapshot) (first uint64) {
+	for _, d := range snap.Tiered() {
+		first = max(first, uint64(d.To))
+	}
+	return first
+}
+
+func (l *Log) compareAnchors(ctx context.Context, r *records) error {
+	for _, a := range l.o.Anchors {
+		c, err := l.latestOf(ctx, a)
+		switch generation := r.t.log.Generation; {
+		case err != nil:
+			return err
+		case c.Generation > generation:
+			return tampered("the anchor has generation %d, the stream only %d; %s", c.Generation, generation, rollbackRemedy)
+		case c.Generation == generation:
+			if err := r.t.extends(r, c); errors.Is(err, ErrTampered) {
+				return fmt.Errorf("%w (from the anchor); %s", err, rollbackRemedy)
+			} else if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// extends returns an ErrTampered unless both trees extend those of a checkpoint of their generation.
+// It relies on the stored hashes as far as they reach.
+func (t *tree) extends(r *records, c Checkpoint) error {
+	if end := t.seq(c.Size); uint64(r.snap.End()) < end {
+		return tampered("the stream ends at %d, but the checkpoint covers records up to %d", r.snap.End(), end-1)
+	}
+	if c.AuditSize > t.audit.size() {
+		return tampered("the audit log has %d entries, but the checkpoint covers %d", t.audit.size(), c.AuditSize)
+	}
+	if t.audit.tree.root(c.AuditSize) != c.AuditRoot {
+		return tampered("the first %d entries of the audit log differ from the checkpoint", c.AuditSize)
+	}
+	root, err := tlog.TreeHash(c.Size, readerOf(t.hasher(r).hash))
+	if deleted(err) {
+		return tampered("the log does not have the checkpoint of %d records, and some of them are gone: %v", c.Size, err)
+	}
+	if err == nil && root != c.Root {
+		return tampered("the first %d records differ from the checkpoint", c.Size)
+	}
+	return err
+}
+
+// compareRecords hashes the records again for each stored subtree that ends in (from, to]. It calls
+// problem for each one that differs (ErrTampered) or that has records that cannot be checked.
+func (t *tree) compareRecords(r *records, from, to int64, problem func(node, error) error) error {
+	for _, ref := range t.framesOver(from, to) {
+		subtrees, err := t.subtrees(ref)
+		if err != nil {
+			return err
+		}
+		for _, x := range subtrees {
+			if x.to() <= from || x.to() > to {
+				continue
+			}
+			h, err := t.rehash(r, x.node)
+			if r.ctx.Err() != nil {
+				return r.ctx.Err()
+			}
+			if err == nil && h != x.hash {
+				err = tampered("records among %d to %d differ from what was signed", t.seq(x.from()), t.seq(x.to()-1))
+			}
+			if err != nil {
+				if err := problem(x.node, err); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// rehash computes a node from all of its records that exist, and from edges for the others.
+func (t *tree) rehash(r *records, x node) (Hash, error) {
+	h, err := r.hash(x)
+	if !errors.Is(err, stream.ErrDropped) {
+		return h, err
+	}
+	if r.allMissing(x) {
+		if h, ok := t.edges[x]; ok {
+			return h, nil
+		}
+		if len(t.edges) == 0 || x.level == 0 {
+			return h, err
+		}
+	}
+	return x.fromChildren(func(child node) (Hash, error) { return t.rehash(r, child) })
+}

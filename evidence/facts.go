@@ -1,0 +1,183 @@
+package evidence
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// This file compares the audit log with what gives the records their meaning, and logs what is new.
+
+// readOptional returns nil if the file does not exist.
+func (l *Log) readOptional(path string) ([]byte, error) {
+	b, err := streamdir.Read(l.host.FS, path, metafile.SidecarMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return b, err
+}
+
+func (l *Log) dictionaryPath() string { return filepath.Join(l.dir, metafile.DictionaryFile) }
+
+// readDictionary returns the strings of each field, by its first name.
+func (l *Log) readDictionary() (map[string]*dictfile.List, error) {
+	var table *dictfile.Table
+	var err error
+	if l.host.Dictionary != nil {
+		table, err = l.host.Dictionary()
+	} else {
+		var b []byte
+		if b, err = l.readOptional(l.dictionaryPath()); b != nil {
+			table, err = metafile.DecodeDictionary(l.dictionaryPath(), b)
+		}
+	}
+	if table == nil || err != nil {
+		return nil, err
+	}
+	return table.Fields, nil
+}
+
+// readPartition returns nil for a stream that is not in a partition set.
+func (l *Log) readPartition() (*Partition, error) {
+	if l.host.Partition != nil {
+		return l.host.Partition()
+	}
+	dir, err := filepath.Abs(l.dir)
+	index, notNumber := strconv.Atoi(filepath.Base(dir))
+	if err != nil || notNumber != nil {
+		return nil, err
+	}
+	path := filepath.Join(l.dir, "..", metafile.PartitionsFile)
+	b, err := l.readOptional(path)
+	if b == nil || err != nil {
+		return nil, err
+	}
+	var set struct {
+		ID         string `json:"id"`
+		Partitions int    `json:"partitions"`
+	}
+	err = metafile.DecodeSidecar(path, b, &set)
+	return &Partition{Set: set.ID, Index: index, Count: set.Partitions}, err
+}
+
+// compareStrings returns an ErrTampered if a string in the first entries of the audit log differs from the
+// dictionary, or if one in the first required entries is missing there.
+func (a *auditLog) compareStrings(fields map[string]*dictfile.List, entries, required int64) error {
+	for _, field := range slices.Sorted(maps.Keys(a.strings)) {
+		list := fields[field]
+		for i, s := range a.strings[field] {
+			switch code := uint64(i + 1); {
+			case i < list.Len() && s.entry < entries && list.Entry(code).Text != s.text:
+				return tampered("code %d of field %s was signed as %q, but the dictionary has %q",
+					code, field, s.text, list.Entry(code).Text)
+			case i >= list.Len() && s.entry < required:
+				return tampered("code %d of field %s was signed as %q, but the dictionary lacks it", code, field, s.text)
+			}
+		}
+	}
+	return nil
+}
+
+// compareSchemas returns an ErrTampered if the stream's versions differ from those in the first entries of the
+// audit log, or if a version that is not among them applies to any record below the sequence number signed.
+func (a *auditLog) compareSchemas(h *schema.History, entries int64, signed uint64) error {
+	n, _ := slices.BinarySearch(a.schemas, entries)
+	switch {
+	case n == 0:
+		return nil
+	case h.Len() < n:
+		return tampered("version %d of the schema was signed, but the stream has only %d", n, h.Len())
+	case !sameJSON(h.Prefix(n), a.history.Prefix(n)):
+		return tampered("the schema differs from the signed one: %v", a.history.Version(n).Stored)
+	case h.Len() > n && h.Version(n+1).From < signed && signed > a.start.First:
+		return tampered("version %d of the schema applies to records that were signed without it", n+1)
+	}
+	return nil
+}
+
+// addFacts logs the schema versions, strings, imports and partition that are new, as far as they fit.
+func (d *draft) addFacts() error {
+	a, h := &d.t.audit, d.snap.Versions()
+	if err := a.compareSchemas(h, a.size(), d.t.seq(d.t.size())); err != nil {
+		return err
+	}
+	for n := len(a.schemas) + 1; n <= h.Len(); n++ {
+		d.add(Entry{Kind: KindSchema, Schemas: h.Prefix(n)})
+	}
+	p, err := d.l.readPartition()
+	if old := a.partition; p != nil && err == nil &&
+		(old == nil || p.Set == old.Set && p.Index == old.Index && p.Count > old.Count) {
+		d.add(Entry{Kind: KindPartition, Partition: p})
+	}
+	return errors.Join(err, d.addImports(), d.addStrings())
+}
+
+func (d *draft) addImports() error {
+	path := filepath.Join(d.l.dir, metafile.ImportsFile)
+	b, err := d.l.readOptional(path)
+	var file struct {
+		Imports []metafile.Import `json:"imports"`
+	}
+	if b != nil {
+		err = metafile.DecodeSidecar(path, b, &file)
+	}
+	if errors.Is(err, stream.ErrCorrupt) { // verify reports it; no record depends on it
+		return nil
+	}
+	for _, i := range file.Imports {
+		if i.Done > 0 && !d.t.audit.imports[importKey{i.Sum, i.Done}] && !d.full() {
+			d.add(Entry{Kind: KindImport, Name: i.Name, SHA256: i.Sum, Imported: i.Done})
+		}
+	}
+	return err
+}
+
+func (d *draft) addStrings() error {
+	l, a := d.l, &d.t.audit
+	file, _ := l.host.FS.Stat(l.dictionaryPath())
+	if file.ID != 0 && file == l.dictionary && l.host.Dictionary == nil {
+		return nil
+	}
+	fields, err := l.readDictionary()
+	if err == nil {
+		err = a.compareStrings(fields, a.size(), a.size())
+	}
+	if err != nil {
+		return err
+	}
+	before := d.auditSize()
+	for _, field := range slices.Sorted(maps.Keys(fields)) {
+		for i := len(a.strings[field]); i < fields[field].Len() && !d.full(); i++ {
+			code := uint64(i + 1)
+			d.add(Entry{Kind: KindString, Field: field, Code: code, Text: fields[field].Entry(code).Text})
+		}
+	}
+	if d.auditSize() == before && !d.full() {
+		l.dictionary = file
+	} else if l.host.Dictionary == nil {
+		return syncFile(l.host.FS, l.dictionaryPath()) // its writer may not have done so yet
+	}
+	return nil
+}
+
+func syncFile(fsys disk.FS, path string) error {
+	f, err := fsys.OpenRW(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("sync before signing: %w", err)
+	}
+	return errors.Join(f.Sync(), f.Close())
+}

@@ -1,0 +1,56 @@
+package evidence
+
+import (
+	"context"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
+)
+
+// A Host replaces what a Log otherwise does with the stream's directory. It is for Ledger's own packages
+// and not part of the supported API. Every member is optional.
+type Host struct {
+	FS disk.FS
+	// Writer means that no other process has an action under way, so the Log resolves the intents that
+	// it finds without an outcome.
+	Writer bool
+	// Dictionary returns the durable dictionary, or nil. It is called after the snapshot that it must cover.
+	Dictionary func() (*dictfile.Table, error)
+	// Partition returns the stream's place in a set, or nil.
+	Partition func() (*Partition, error)
+
+	// Keys returns public keys that the audit log should authorize, and others that it should retire.
+	Keys func(ctx context.Context) (add, retire PublicKeys)
+	// Agree is called before a checkpoint that covers new records is signed. An error prevents that.
+	Agree func(ctx context.Context, proposed Checkpoint) error
+	// Commit appends a frame to a generation's log if that ends at offset. It returns when the local files
+	// have the frame. With it, the Log takes no lock and writes no log file itself.
+	Commit func(ctx context.Context, generation int, offset int64, payload []byte) error
+}
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+type internalAPI struct{}
+
+func (internalAPI) Open(src Source, o Options, host Host) (*Log, error) { return open(src, o, host) }
+
+// Root returns the root over the first size leaves. What the log does not cover is hashed from the records.
+func (internalAPI) Root(ctx context.Context, l *Log, size int64) (root Hash, err error) {
+	err = l.reading(ctx, func(t *tree) error {
+		return l.withRecords(ctx, t, func(r *records) error {
+			r.hashGaps = size > t.size()
+			root, err = tlog.TreeHash(size, readerOf(t.hasher(r).hash))
+			return err
+		})
+	})
+	return root, err
+}
+
+// Run starts the background work of Serve for any Log. The callbacks may be nil.
+func (internalAPI) Run(l *Log, signed func(), failed func(error)) *Service {
+	return run(l, nil, signed, failed)
+}

@@ -1,0 +1,312 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/stream"
+)
+
+// VerifyOptions say what Verify trusts. Without Keys and Against it only shows that the stream agrees with its
+// own evidence log, which whoever controls the directory can replace.
+type VerifyOptions struct {
+	// Against are checkpoints of this stream that the verifier has kept. They need Keys.
+	Against []Checkpoint `json:"against,omitempty"`
+	// Keys must have signed Against. They, or keys that they rotated to, must have signed the newest checkpoint.
+	Keys PublicKeys `json:"keys,omitempty"`
+	// SkipTiered lists tiered records in Report.Unchecked if the source has no bucket. Otherwise that is an error.
+	SkipTiered bool `json:"skip_tiered,omitempty"`
+}
+
+// A Report is the result of Verify.
+type Report struct {
+	Checkpoint Checkpoint `json:"checkpoint"`          // the newest one in the log
+	Partition  *Partition `json:"partition,omitempty"` // according to the audit log
+	Verified   uint64     `json:"verified,string"`     // records that match a checkpoint
+	Unsigned   uint64     `json:"unsigned,string"`     // records that no checkpoint covers
+	Unchecked  []Range    `json:"unchecked,omitempty"` // see VerifyOptions.SkipTiered
+	Removed    []Removal  `json:"removed,omitempty"`   // missing records that the audit log accounts for
+	Notes      []string   `json:"notes,omitempty"`     // what an auditor should know, such as a new generation
+	Findings   []string   `json:"findings,omitempty"`  // contradictions; there are none if the stream is intact
+}
+
+// A Removal is an audit entry's account of missing records.
+type Removal struct {
+	Range
+	Kind      EntryKind `json:"kind"` // KindDelete, KindRepair or KindGap
+	At        time.Time `json:"at"`
+	Principal string    `json:"principal,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
+}
+
+// findingsMax bounds Report.Findings.
+const findingsMax = 100
+
+// Err returns an ErrTampered with the findings, or nil if there are none.
+func (r Report) Err() error {
+	if len(r.Findings) == 0 {
+		return nil
+	}
+	more := ""
+	if n := len(r.Findings) - 1; n > 0 {
+		more = fmt.Sprintf(" (and %d more)", n)
+	}
+	return tampered("%s%s", r.Findings[0], more)
+}
+
+// Verify hashes every signed record again, and compares the records, the schemas and the dictionary with the
+// evidence log and with the given checkpoints. A writer may be running. If there are findings, the error is
+// ErrTampered and the report lists them. Any other error means that the check could not be completed.
+func (l *Log) Verify(ctx context.Context, o VerifyOptions) (Report, error) {
+	v := &verifier{ctx: ctx, l: l, o: o}
+	if len(o.Against) > 0 && len(o.Keys) == 0 {
+		return Report{}, fmt.Errorf("%w: checking against a checkpoint needs its public key", stream.ErrOption)
+	}
+	for _, c := range o.Against {
+		if _, err := c.Verify(o.Keys); err != nil {
+			return Report{}, err
+		}
+	}
+	if err := v.found(v.run()); err != nil {
+		return v.report, l.named(err)
+	}
+	return v.report, l.named(v.report.Err())
+}
+
+type verifier struct {
+	ctx    context.Context
+	l      *Log
+	o      VerifyOptions
+	report Report
+
+	snap   *stream.Snapshot
+	newest *tree
+	isCopy bool
+}
+
+// found makes a finding of an error that shows a contradiction, and returns any other.
+func (v *verifier) found(err error) error {
+	if !errors.Is(err, ErrTampered) && !errors.Is(err, stream.ErrCorrupt) {
+		return err
+	}
+	text := strings.TrimPrefix(err.Error(), ErrTampered.Error()+": ")
+	if r := &v.report; len(r.Findings) < findingsMax && !slices.Contains(r.Findings, text) {
+		r.Findings = append(r.Findings, text)
+	}
+	return nil
+}
+
+func (v *verifier) finding(format string, a ...any) { _ = v.found(tampered(format, a...)) }
+
+func (v *verifier) note(format string, a ...any) {
+	v.report.Notes = append(v.report.Notes, fmt.Sprintf(format, a...))
+}
+
+// load reads a generation afresh and checks every root in it.
+func (l *Log) load(ctx context.Context, generation int) (*tree, error) {
+	all, err := evidencelog.Generations(l.host.FS, l.dir)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(all, generation) {
+		return nil, tampered("the stream has no evidence of generation %d", generation)
+	}
+	t := newTree(evidencelog.Log{FS: l.host.FS, Dir: l.dir, Generation: generation}, l.id)
+	t.everyRoot = true
+	return t, t.catchUp(ctx)
+}
+
+func (v *verifier) run() error {
+	for _, c := range v.o.Against {
+		if c.Stream != v.l.id {
+			return tampered("the checkpoint is of the stream %x, but this is %x", c.Stream, v.l.id)
+		}
+	}
+	log, err := v.l.newest()
+	if err == nil {
+		v.newest, err = v.l.load(v.ctx, log.Generation)
+	}
+	if err == nil {
+		_, v.isCopy, err = evidencelog.CopyEnd(v.l.host.FS, v.l.dir)
+	}
+	if err == nil { // after the log, so that it has all that the log covers
+		v.snap, err = v.l.src.Snapshot()
+	}
+	if err == nil {
+		defer v.snap.Close()
+		if !v.l.src.Info().Evidence {
+			err = ErrDisabled
+		}
+	}
+	if errors.Is(err, ErrDisabled) && len(v.o.Against) > 0 {
+		return tampered("the stream has no evidence, although there is a checkpoint of it")
+	}
+	if err != nil {
+		return err
+	}
+	if err := v.checkNewest(); err != nil {
+		return err
+	}
+	for _, c := range v.o.Against {
+		if c.Generation != log.Generation {
+			if err := v.found(v.checkEarlier(c)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (v *verifier) checkNewest() error {
+	t, end := v.newest, uint64(v.snap.End())
+	required := t.last
+	v.describe()
+	if signed := t.seq(t.size()); v.isCopy {
+		var err error
+		if required, err = t.newestWithin(end); err != nil {
+			return err
+		}
+		if end < signed {
+			v.note("this copy ends at %d; the stream had signed records up to %d", end, signed-1)
+		}
+	} else if end < signed {
+		v.finding("the stream ends at %d, but records up to %d were signed", end, signed-1)
+	}
+	against := slices.DeleteFunc(slices.Clone(v.o.Against), func(c Checkpoint) bool { return c.Generation != t.log.Generation })
+	// Retention may have deleted records since the log was read, and may do so while they are hashed.
+	if err := t.catchUp(v.ctx); err != nil {
+		return err
+	}
+	if err := v.checkMeaning(t, t.last, required, against); err != nil {
+		return err
+	}
+	checked, err := v.checkRecords(t, min(t.size(), t.index(end)), against)
+	if err == nil {
+		err = t.catchUp(v.ctx)
+	}
+	v.report.Verified = checked.verified
+	v.report.Unsigned = end - min(end, checked.end)
+	if first := uint64(v.snap.Oldest()); first < t.seq(0) {
+		v.report.Unsigned += min(end, t.seq(0)) - first
+		v.note("the records before %d are older than the evidence", t.seq(0))
+	}
+	v.report.Unchecked = rangesOf(checked.tiered)
+	if err != nil {
+		return err
+	}
+	v.checkSigner()
+	v.report.Removed = v.checkMissing(checked.missing, t.audit.removals)
+	return nil
+}
+
+// describe reports the generation and checks the place in a partition set.
+func (v *verifier) describe() {
+	t := v.newest
+	v.report.Checkpoint, v.report.Partition = t.last, t.audit.partition
+	if s := t.audit.start; t.log.Generation > 1 {
+		v.note("generation %d was started at %s by %q: %q", t.log.Generation, s.At.Format(time.RFC3339), s.Principal, s.Reason)
+	}
+	signed := t.audit.partition
+	if signed == nil {
+		return
+	}
+	switch p, err := v.l.readPartition(); {
+	case err != nil:
+		v.finding("the partition set cannot be read: %v", err)
+	case p == nil:
+		v.note("this is partition %d of %d, apart from its set", signed.Index, signed.Count)
+	case p.Set != signed.Set || p.Index != signed.Index || p.Count < signed.Count:
+		v.finding("this was signed as partition %d of %d in the set %s, but is partition %d of %d in %s",
+			signed.Index, signed.Count, signed.Set, p.Index, p.Count, p.Set)
+	}
+}
+
+// checkSigner checks that the verifier's keys vouch for the newest checkpoint, and so for the whole audit log.
+func (v *verifier) checkSigner() {
+	if len(v.o.Keys) == 0 {
+		return
+	}
+	if _, err := v.newest.last.Verify(v.newest.trusted(v.o.Keys)); err != nil {
+		v.finding("the newest checkpoint in the log: %v", err)
+	}
+}
+
+// checkMeaning compares schemas and strings. Nothing that newest covers may differ. In a copy, what is newer than
+// required may be absent.
+func (v *verifier) checkMeaning(t *tree, newest, required Checkpoint, against []Checkpoint) error {
+	strings := required.AuditSize
+	if v.isCopy { // its dictionary may be older than its log
+		strings = 0
+	}
+	for _, c := range append(slices.Clip(against), required) {
+		_ = v.found(t.audit.compareSchemas(v.snap.Versions(), c.AuditSize, t.seq(c.Size)))
+	}
+	for _, c := range against {
+		strings = max(strings, c.AuditSize)
+	}
+	fields, err := v.l.readDictionary()
+	if err == nil {
+		err = t.audit.compareStrings(fields, newest.AuditSize, strings)
+	}
+	return v.found(err)
+}
+
+// checkEarlier checks the stream against a checkpoint of another generation than the newest.
+func (v *verifier) checkEarlier(c Checkpoint) error {
+	t, err := v.l.load(v.ctx, c.Generation)
+	if err != nil {
+		return err
+	}
+	against := []Checkpoint{c}
+	if err := v.checkMeaning(t, c, c, against); err != nil {
+		return err
+	}
+	checked, err := v.checkRecords(t, min(c.Size, t.size(), t.index(uint64(v.snap.End()))), against)
+	if err != nil {
+		return err
+	}
+	// A removal counts only in a generation whose last checkpoint the verifier's keys vouch for.
+	var removals []Removal
+	for generation := c.Generation; generation <= v.newest.log.Generation; generation++ {
+		if t, err := v.l.load(v.ctx, generation); err == nil {
+			if _, err := t.last.Verify(t.trusted(v.o.Keys)); err == nil {
+				removals = append(removals, t.audit.removals...)
+			}
+		}
+	}
+	for _, r := range v.checkMissing(checked.missing, removals) {
+		if !slices.Contains(v.report.Removed, r) {
+			v.report.Removed = append(v.report.Removed, r)
+		}
+	}
+	return v.ctx.Err()
+}
+
+// checkMissing makes findings of missing records that no removal explains, and returns the removals that apply.
+func (v *verifier) checkMissing(missing journal.Ranges, removals []Removal) (applied []Removal) {
+	known := explained(removals)
+	for _, m := range missing {
+		for _, r := range known.Gaps(m.From, m.To) {
+			v.finding("the signed records %d to %d are missing, and the audit log does not say why", r.From, r.To-1)
+		}
+	}
+	for _, r := range removals {
+		if next, ok := missing.Next(r.From); missing.Has(r.From) || ok && next < r.To {
+			applied = append(applied, r)
+		}
+	}
+	return applied
+}
+
+func rangesOf(all journal.Ranges) (ranges []Range) {
+	for _, r := range all {
+		ranges = append(ranges, Range{r.From, r.To})
+	}
+	return ranges
+}

@@ -1,0 +1,113 @@
+package evidence
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/stream"
+)
+
+// checked is what checkRecords has seen, in sequence numbers.
+type checked struct {
+	end      uint64 // of the records that a checkpoint covers
+	verified uint64
+	missing  journal.Ranges
+	tiered   journal.Ranges // not readable, because the source has no bucket
+	failed   journal.Ranges // differ, or cannot be checked
+}
+
+// checkRecords hashes the first size leaves again, and then checks the roots of the checkpoints in against.
+func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c checked, err error) {
+	r := t.records(v.ctx, v.snap)
+	defer r.close()
+	var differ journal.Ranges
+	err = t.compareRecords(r, 0, size, func(x node, err error) error {
+		from, to := t.seq(x.from()), t.seq(x.to())
+		if errors.Is(err, stream.ErrDropped) {
+			if !r.allMissing(x) {
+				c.failed = c.failed.Add(from, to)
+				v.finding("records among %d to %d cannot be checked, because the others are missing", from, to-1)
+			}
+			return nil
+		}
+		if c.failed = c.failed.Add(from, to); errors.Is(err, ErrTampered) {
+			differ = differ.Add(from, to)
+			return nil
+		}
+		return v.found(err)
+	})
+	for _, d := range differ {
+		v.finding("records among %d to %d differ from what was signed", d.From, d.To-1)
+	}
+	if err != nil {
+		return c, err
+	}
+	c.end, err = t.storedEnd(size)
+	for _, checkpoint := range against {
+		if err != nil {
+			break
+		}
+		if err = t.extends(r, checkpoint); err == nil {
+			c.end = max(c.end, t.seq(checkpoint.Size))
+		}
+		err = v.found(err)
+	}
+	if err == nil {
+		err = v.countMissing(r, &c)
+	}
+	return c, err
+}
+
+// storedEnd returns the sequence number after the last stored subtree within the first size leaves.
+func (t *tree) storedEnd(size int64) (uint64, error) {
+	for _, ref := range t.framesOver(size, size+1) {
+		subtrees, err := t.subtrees(ref)
+		if err != nil {
+			return 0, err
+		}
+		for _, x := range subtrees {
+			if x.to() > size {
+				return t.seq(x.from()), nil
+			}
+		}
+	}
+	return t.seq(size), nil
+}
+
+// below returns the part of the ranges that is below end.
+func below(all journal.Ranges, end uint64) (some journal.Ranges) {
+	for _, r := range all {
+		some = some.Add(r.From, min(r.To, end))
+	}
+	return some
+}
+
+// countMissing finds the records below c.end that are gone, and counts those that were verified.
+func (v *verifier) countMissing(r *records, c *checked) error {
+	first := r.t.seq(0)
+	for _, err := range v.snap.Parts(stream.Seq(first), stream.Seq(c.end)) {
+		if d, ok := errors.AsType[*stream.DroppedError](err); ok {
+			r.noteMissing(max(first, uint64(d.From)), min(c.end, uint64(d.To)), err)
+		}
+	}
+	c.missing, c.tiered = below(r.missing, c.end), below(r.tiered, c.end)
+	if len(c.tiered) > 0 && !v.o.SkipTiered {
+		return fmt.Errorf("%w: the signed records %d to %d cannot be checked without it",
+			stream.ErrTiered, c.tiered[0].From, c.tiered[0].To-1)
+	}
+	if len(c.tiered) > 0 && v.l.src.Info().Tier == "" {
+		v.note("records are listed as tiered, but the stream has no bucket")
+	}
+	others := slices.Clone(c.failed)
+	for _, ranges := range []journal.Ranges{c.missing, c.tiered} {
+		for _, m := range ranges {
+			others = others.Add(m.From, m.To)
+		}
+	}
+	for _, ok := range others.Gaps(first, c.end) {
+		c.verified += ok.To - ok.From
+	}
+	return nil
+}

@@ -1,0 +1,191 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/retention"
+)
+
+// ErrNoSigner is returned when a stream with tamper evidence is altered or loses records to retention
+// while nothing can sign its audit log. Set OpenOptions.Evidence.
+var ErrNoSigner = errors.New("ledger: the stream has tamper evidence, so this needs its signing key")
+
+// EventEvidence reports that checkpoints cannot be signed or anchored. Appends continue.
+const EventEvidence EventKind = "evidence"
+
+// Evidence keeps the tamper evidence of an open stream. Package evidence implements it: see
+// OpenOptions.Evidence. It is safe for concurrent use.
+type Evidence interface {
+	// Begin durably records the intent to do something, and signs a checkpoint that covers the records that
+	// it affects. The action takes place only if the error is nil, and its result is passed to done.
+	Begin(a Action) (done func(error), err error)
+	// Sealed announces a new sealed segment. It must not block.
+	Sealed()
+	// Stats returns the figures without waiting.
+	Stats() EvidenceStats
+	// Close signs a last checkpoint and ends the background work. The stream is still open.
+	Close() error
+}
+
+// An ActionKind is the kind of an administrative action.
+type ActionKind string
+
+// The kinds of actions.
+const (
+	ActionAlter  ActionKind = "alter"  // changes settings or the schema
+	ActionDelete ActionKind = "delete" // deletes records for good, on the disk or in the bucket
+	ActionTier   ActionKind = "tier"   // removes records from the disk that the bucket has
+)
+
+// An Action is an administrative action that the audit log records.
+type Action struct {
+	Kind      ActionKind
+	Principal string  // who asked: see Stream.As
+	Reason    string  // the retention rule, for example
+	Ranges    []Range // the records to delete or tier
+	After     Info    // the stream after ActionAlter
+}
+
+// EvidenceStats are the figures of a stream's tamper evidence.
+type EvidenceStats struct {
+	SignedSeq   Seq       // a checkpoint covers the records below
+	SignedAt    time.Time // when the newest one was signed
+	AnchoredSeq Seq       // an anchored checkpoint covers the records below
+	AnchoredAt  time.Time // zero if none was ever anchored
+	Anchors     int       // how many anchors this process has
+	Failures    uint64    // failed attempts to sign or anchor since the stream was opened
+	Tampered    bool      // the stream contradicts a checkpoint, so nothing is signed
+	Error       string    // why the last attempt failed; "" if it succeeded
+}
+
+// As returns a handle of the same open stream whose administrative actions the audit log attributes to principal.
+func (s *Stream) As(principal string) *Stream {
+	return &Stream{engine: s.engine, view: s.view, principal: principal}
+}
+
+// CheckEvidence returns an ErrOption if a stream with these settings cannot have tamper evidence.
+func (i Info) CheckEvidence() error {
+	switch {
+	case !i.Compaction.IsZero():
+		return fmt.Errorf("%w: a compacted stream cannot have tamper evidence: compaction removes signed records",
+			ErrOption)
+	case i.Durability == Os && i.SyncEvery == 0:
+		return fmt.Errorf("%w: tamper evidence signs only durable records, so durability os needs a sync interval",
+			ErrOption)
+	}
+	return nil
+}
+
+func (s *Stream) startEvidence() {
+	if s.evidenceStart == nil || s.replica || !s.Info().Evidence {
+		return
+	}
+	e, err := s.evidenceStart(s.As(""))
+	if err != nil {
+		s.emit(Event{Kind: EventEvidence, Err: err})
+		return
+	}
+	s.evidence.Store(&e)
+	s.mu.Lock()
+	closing := s.closed
+	s.mu.Unlock()
+	if closing { // Close ran during an Alter, and may have missed it
+		s.stopEvidence()
+	}
+}
+
+// stopEvidence ends what startEvidence began. mu must not be held.
+func (s *Stream) stopEvidence() {
+	s.stoppingEvidence.Lock()
+	defer s.stoppingEvidence.Unlock()
+	if e := s.evidence.Load(); e != nil {
+		if err := (*e).Close(); err != nil { // the records are safe, and the next writer signs them
+			s.emit(Event{Kind: EventEvidence, Err: err})
+		}
+		s.evidence.Store(nil)
+	}
+}
+
+// beginAction records an action in the audit log, if the stream has one. A replica's cluster has done so already.
+func (s *Stream) beginAction(a Action) (done func(error), err error) {
+	if s.replica || !s.Info().Evidence {
+		return func(error) {}, nil
+	}
+	e := s.evidence.Load()
+	if e == nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if err := s.usable(); err != nil {
+			return nil, err
+		}
+		return nil, ErrNoSigner
+	}
+	a.Principal = s.principal
+	return (*e).Begin(a)
+}
+
+// beginAlter is beginAction for a change of the settings from old to info.
+func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
+	if info.Evidence && !old.Evidence && !s.replica {
+		if log, err := evidencelog.Newest(s.fsys, s.dir); err != nil {
+			return nil, err
+		} else if log.Generation == 0 {
+			return nil, fmt.Errorf("%w: tamper evidence is enabled with evidence.Enable or ledgerctl evidence init",
+				ErrOption)
+		}
+	}
+	if info == old {
+		return func(error) {}, nil
+	}
+	return s.beginAction(Action{Kind: ActionAlter, After: info})
+}
+
+// DropAction returns the action that removes those segments from the disk.
+func DropAction(chosen []retention.Dropped, tiered bool) Action {
+	a := Action{Kind: ActionDelete}
+	if tiered {
+		a.Kind = ActionTier
+	}
+	for _, d := range chosen {
+		if n := len(a.Ranges); n > 0 && a.Ranges[n-1].To == Seq(d.First) {
+			a.Ranges[n-1].To = Seq(d.End)
+		} else {
+			a.Ranges = append(a.Ranges, Range{From: Seq(d.First), To: Seq(d.End)})
+		}
+		a.Reason = d.Reason
+	}
+	return a
+}
+
+// evidence copies the evidence after the records, so that it explains every gap in them.
+func (b *backup) evidence(end uint64) error {
+	if !b.info.Evidence {
+		return nil
+	}
+	err := evidencelog.Copy(b.fsys, b.dir, b.dest, end)
+	if errors.Is(err, ErrCorrupt) || errors.Is(err, evidencelog.ErrDiverged) {
+		b.damaged = append(b.damaged, fmt.Errorf("the tamper evidence was not copied: %w", err))
+		return nil
+	}
+	return err
+}
+
+func (internalAPI) FS(s *Stream) disk.FS { return s.fsys }
+
+func (internalAPI) Emit(s *Stream, e Event) { s.emit(e) }
+
+// Evidence returns what OpenOptions.Evidence made, or nil.
+func (internalAPI) Evidence(s *Stream) Evidence {
+	if e := s.evidence.Load(); e != nil {
+		return *e
+	}
+	return nil
+}
+
+func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { return s.beginAction(a) }
+
+func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
