@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/storetest"
 	"example.com/ledger/internal/tierapi"
@@ -24,9 +25,10 @@ import (
 )
 
 // A trap is an S3 server that holds one request of each stream until its sender is gone. Stream 2k loses
-// its request number k; stream 2k+1 loses only the response.
+// its request number k*step; stream 2k+1 loses only the response.
 type trap struct {
 	next http.Handler
+	step int
 
 	mu       sync.Mutex
 	open     bool
@@ -40,7 +42,7 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t.mu.Lock()
 	n := t.requests[i]
 	t.requests[i]++
-	hold := !t.open && n >= i/2
+	hold := !t.open && n >= i/2*t.step
 	if hold {
 		t.held[i] = true
 	}
@@ -49,7 +51,7 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		t.next.ServeHTTP(w, r)
 		return
 	}
-	if i%2 == 1 && n == i/2 {
+	if i%2 == 1 && n == i/2*t.step {
 		t.next.ServeHTTP(httptest.NewRecorder(), r)
 	}
 	_, _ = httptest.NewRecorder().Body.ReadFrom(r.Body) // or the server would not notice the sender's end
@@ -86,8 +88,10 @@ func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil
 // stream, so that one death of the leader interrupts all of them. The life is: first upload, drop,
 // expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
-	const streams, expired, sealed, total = 2 * 58, 64, 128, 150
-	server := &trap{requests: make(map[int]int), held: make(map[int]bool)}
+	const lastRequest, expired, sealed, total = 57, 64, 128, 150
+	step := longtest.Pick(3, 1)
+	streams := 2 * (lastRequest/step + 1)
+	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool)}
 	trapped := storetest.Fake(t, func(h http.Handler) http.Handler {
 		server.next = h
 		return server

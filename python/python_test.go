@@ -75,7 +75,8 @@ func TestPackage(t *testing.T) {
 		copyFiles(t, root, name)
 	}
 	program := filepath.Join(root, "ledgerctl")
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", program, "../cmd/ledgerctl")
+	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags=-s -w",
+		"-o", program, "../cmd/ledgerctl")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

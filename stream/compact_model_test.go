@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
@@ -171,9 +172,9 @@ func (p *replayer) catchUp(r *keyedRig) {
 }
 
 func TestCompactionAgainstAMap(t *testing.T) {
-	steps := 25_000 // for each of four streams
+	steps := longtest.Pick(5_000, 25_000) // for each of four streams
 	if lease.Strict {
-		steps /= 25
+		steps = 1_000
 	}
 	for seed, layout := range []segment.Layout{segment.Columns, segment.Rows, segment.Packed, segment.Columns} {
 		o, rng := keyedOptions(t), rand.New(rand.NewPCG(uint64(seed), 34))
@@ -244,9 +245,9 @@ func TestCompactionCrashImages(t *testing.T) {
 				})
 				r.compact()
 				r.disk.SetHook(nil)
-				for range len(images) {
+				for i := range len(images) {
 					killed := <-images
-					for _, keep := range []float64{0, 0.5, 0.5} {
+					for _, keep := range longtest.Pick([]float64{float64(i%2) / 2}, []float64{0, 0.5, 0.5}) {
 						r.verifyImage(killed.CutRandom(rng, keep).FS())
 					}
 					r.verifyImage(killed.FS())

@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 )
 
 // TestCrashEveryImage: a short life, in which every image that a power cut may
 // leave at every operation is opened, where they are few enough to go through,
 // and a sample of them where they are not.
 func TestCrashEveryImage(t *testing.T) {
-	const most = 1 << 9 // images of one instant that are gone through
+	most := longtest.Pick(1<<5, 1<<9) // images of one instant that are gone through
 	for _, mode := range modes {
 		t.Run(mode.String(), func(t *testing.T) {
 			images, all, instants := 0, 0, 0
@@ -29,7 +30,7 @@ func TestCrashEveryImage(t *testing.T) {
 					}
 				}
 				shots := func(yield func(*sim.Disk) bool) {
-					for range 16 {
+					for range longtest.Pick(4, 16) {
 						if !yield(r.d.CutRandom(r.film, r.film.Float64())) {
 							return
 						}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/retention"
@@ -561,6 +562,7 @@ func (r *rig) pack() {
 // stream that was recovered works; and recovery can crash, too.
 func TestCrashImages(t *testing.T) {
 	runs := *crashRuns
+	quick := runs == 0 && !longtest.Enabled() // the first and third life for Commit, the second for the others
 	if runs == 0 {
 		runs = 3
 	}
@@ -568,6 +570,9 @@ func TestCrashImages(t *testing.T) {
 		t.Run(mode.String(), func(t *testing.T) {
 			images := 0
 			for i := range runs {
+				if quick && (mode == Commit) == (i == 1) {
+					continue
+				}
 				seed := *crashSeed + uint64(i)
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 					r := newRig(t, mode, seed, &images)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/retention"
 )
 
@@ -264,7 +265,11 @@ func TestNthFailure(t *testing.T) {
 				t.Fatalf("without a fault: %d operations, %v", ops, dry.errs)
 			}
 			total := int64(0)
-			for n := 1; n <= ops; n++ {
+			step := longtest.Pick(7, 1) // coprime with the periods of the kinds and errors below
+			if *nthAll {
+				step = 1
+			}
+			for n := 1; n <= ops; n += step {
 				for k, f := range []failing{{sticky: true, how: "before"}, {how: "before"},
 					{how: "short"}, {how: "late"}} {
 					for i, errno := range errnos {

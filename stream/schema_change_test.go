@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -199,8 +200,8 @@ func TestSchemaChangeCrashImages(t *testing.T) {
 			}
 			images := imagesDuring(d, rng, func() { _, err = s.Alter(stream.Change{Schema: new(m.RandomChange(rng))}) })
 			succeed(t, err)
-			for i, image := range images {
-				checkCrashImage(t, image, m, durability == stream.Commit, i == len(images)-1)
+			for i := len(images) - 1; i >= 0; i -= longtest.Pick(4, 1) { // there are three kinds of image
+				checkCrashImage(t, images[i], m, durability == stream.Commit, i == len(images)-1)
 			}
 		}
 		succeed(t, s.Close())

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -34,7 +35,7 @@ func TestCrashesAreNoDamage(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%v,%v,%d", m.durability, m.layout, m.sector), func(t *testing.T) {
 				t.Parallel()
-				for seed := range uint64(6) {
+				for seed := range longtest.Pick[uint64](4, 6) {
 					n, lost := crashes(t, m.durability, m.layout, m.sector, seed)
 					images.Add(int64(n))
 					losses.Add(int64(lost))

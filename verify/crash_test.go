@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
@@ -49,7 +50,8 @@ func TestRepairCrashes(t *testing.T) {
 				dir, _ := d.kind.make(t)
 				m := load(dir)
 				d.do(t, m)
-				for n := 1; ; n++ {
+				step := longtest.Pick(2, 1)
+				for n := 1 + i%step; ; n += step {
 					disk := toDisk(m)
 					left := n
 					disk.SetHook(func(op sim.Op) error {

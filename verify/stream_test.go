@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/verify"
 )
@@ -103,6 +104,9 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 func flipAll(t *testing.T, k kind, m memory, name string) (flips int) {
 	for _, r := range must(verify.InspectOn(m, filepath.Join("s", name))).Ranges {
 		step := int64(1)
+		if r.Length > 4 {
+			step = longtest.Pick[int64](3, 1)
+		}
 		if r.Class == verify.Free {
 			step = max(1, r.Length/5)
 		}

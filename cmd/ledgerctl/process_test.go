@@ -142,7 +142,7 @@ func TestAppendSignals(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "s")
 			// After the signal up to 1 MiB of the pipe is appended, 7 records at a time: a sync
 			// for each would take a busy disk minutes.
-			run(t, "create", dir, "--field", "n:u32", "--capacity", "64", "--durability", "sealed",
+			run(t, "create", dir, "--field", "n:u32", "--capacity", "200", "--durability", "sealed",
 				"--sync-every", "1h", "-q")
 			f := feedAppend(t, dir, "--batch", "7")
 			for range 30 {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"example.com/ledger/retention"
@@ -21,11 +22,20 @@ import (
 	"example.com/ledger/stream"
 )
 
+// interpreter resolves python3 once, because a version manager's wrapper takes longer to start than Python.
+var interpreter = sync.OnceValues(func() (string, error) {
+	out, err := exec.Command("python3", "-c", "import sys; print(sys.executable)").Output()
+	return strings.TrimSpace(string(out)), err
+})
+
 // python returns the interpreter, or skips the test and says so.
 func python(t *testing.T) string {
-	path, err := exec.LookPath("python3")
-	if err != nil {
+	path, err := interpreter()
+	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("python3 is not installed: the second reader was not compared")
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 	return path
 }

@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/schema"
 )
 
@@ -177,7 +178,7 @@ func (w *world) status() (s string) {
 func TestHistories(t *testing.T) {
 	n := *runs
 	if n == 0 {
-		n = 40
+		n = longtest.Pick(40, 200)
 	} else { // a history makes little that lives: collecting it seldom saves a quarter of the time
 		defer debug.SetGCPercent(debug.SetGCPercent(2000))
 	}
@@ -210,7 +211,8 @@ func TestReplay(t *testing.T) {
 // begin is the seed with which the search for each planted mistake begins. It found the mistake
 // when it was written down: a change of the code lets histories go otherwise, and the search a
 // little longer.
-var begin = [bugs]uint64{ackBeforeSync: 2, damageCut: 60, lostTailVotes: 15, commitBelieved: 30, alteredEarly: 90}
+var begin = [bugs]uint64{ackBeforeSync: 2, damageCut: 69, numberForgotten: 12, lostTailVotes: 138, shapeReplayed: 15,
+	commitBelieved: 39, bookKept: 15, alteredEarly: 111}
 
 // plantedMax is after how many histories a planted mistake must be found.
 const plantedMax = 200

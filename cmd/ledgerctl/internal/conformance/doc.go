@@ -4,7 +4,7 @@
 // equals that of a slice model, or it is refused with the reason in the refusal list. Only the
 // sites of selected cells are started:
 //
-//	go test -run 'TestConformance/^server-set$/tiered/cli/dump'
+//	LEDGER_LONG_TESTS=1 go test -run 'TestConformance/^server-set$/tiered/cli/dump'
 //
 // To cover a new feature, add a row to reads, queries or changes.
 package conformance

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/server"
 )
 
@@ -57,12 +58,18 @@ func TestConformance(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("LEDGER_TOKEN_FILE", path)
-	for _, location := range locations {
-		for _, s := range []site{{location, false}, {location, true}} {
+	for i, location := range locations {
+		for k, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
 				t.Parallel()
 				for _, data := range []string{plain, tiered, gapped} {
-					t.Run(data, func(t *testing.T) { runCells(t, s, data) })
+					t.Run(data, func(t *testing.T) {
+						// The quick form has each kind of data at each location, in either the stream or the set.
+						if data == []string{tiered, gapped}[(i+k)%2] {
+							longtest.Only(t)
+						}
+						runCells(t, s, data)
+					})
 				}
 			})
 		}
