@@ -18,7 +18,7 @@ const (
 	checkpointVersion = 2 // has venues; written only if one is not 0, so that earlier releases read the rest
 )
 
-// checkpointFile is the JSON form of a BookCheckpoint, which docs/trading.md describes.
+// checkpointFile is the JSON form of a BookCheckpoint.
 type checkpointFile struct {
 	Format  string          `json:"format"`
 	Version int             `json:"version"`
