@@ -64,7 +64,9 @@ func unlessEOF(err error) error {
 	return err
 }
 
-func (l Log) from(offset int64) io.Reader { return io.NewSectionReader(l, offset, math.MaxInt64-offset) }
+func (l Log) from(offset int64) io.Reader {
+	return io.NewSectionReader(l, offset, math.MaxInt64-offset)
+}
 
 // Frame returns the payload of a frame that Scan has found.
 func (l Log) Frame(offset int64) ([]byte, error) {
