@@ -30,7 +30,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
-.PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
+.PHONY: docs demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -122,6 +122,9 @@ test-32-quick: ## the same for storage, queries and encodings
 
 test-python: ## the Python package against real servers; all of it needs pyarrow, pandas, polars and pip in PYTHON
 	PYTHON=$(PYTHON) $(GOTEST) -count 1 -v ./python ./examples/python
+
+docs: ## regenerate docs/cli.md from the help of ledgerctl
+	$(GO) test ./cmd/ledgerctl/internal/cli -count 1 -run '^TestReference$$' -update-reference
 
 vet: ## vet and gofmt
 	$(GO) vet ./...

@@ -14,9 +14,9 @@ import (
 var aggregateQuery = Definition{
 	Name:    "query",
 	Usage:   "DIR --select AGGREGATES [flags]",
-	Summary: "Count, add up and average records",
-	Help: `Make aggregates of a stream's records: one row of all, or one for each group of
---by and each interval of --every that has records, in order.
+	Summary: "Aggregate records, with grouping and as-of joins",
+	Help: `Aggregate a stream's records. The result is one row, or one row per --by group
+and non-empty --every interval, in sorted order.
 
   count()                             records
   sum(qty) min(px) max(px) avg(px)    of a field
@@ -40,11 +40,11 @@ in JSON.
 
 ` + intervalHelp + `
 
-With --null aggregates of a field leave out the records that have that value.
+Aggregates skip the values given with --null.
 
-` + symbolHelp + ` first, last, min
-and max of a field that holds texts are texts, min and max by their numbers.
-With --raw-values numbers are printed as they are stored.
+` + symbolHelp + ` For a dictionary field, first, last,
+min and max return strings; min and max compare dictionary codes. --raw-values
+prints the stored integers.
 
 ` + ConditionHelp + `
 
@@ -57,12 +57,12 @@ With --raw-values numbers are printed as they are stored.
   ledgerctl query fills --asof q=quotes --on sym -s 'avg(px - q.bid_px)'`,
 	Params: append(groupParams(
 		Param{Name: "select", Shorthand: "s", Type: Expression, Default: "count()",
-			Help: "these `aggregates`, with commas between them",
+			Help: "comma-separated `aggregates` to compute",
 			Suggest: []string{"count()", "sum(", "min(", "max(", "first(", "last(", "avg(", "vwap(", "notional(",
 				"earliest(", "latest(", "stddev(", "distinct(", "median(", "quantile(", "twap("}},
-		Param{Name: "having", Type: Expression, Help: "only rows for which this `condition` on aggregates holds"},
+		Param{Name: "having", Type: Expression, Help: "keep only rows whose aggregates match this `condition`"},
 		Param{Name: "top", Type: Integer, check: between(1, math.MaxInt32),
-			Help: "only the `n` rows whose first aggregate is largest, largest first"},
+			Help: "keep the top `n` rows by the first aggregate, in descending order"},
 	), asOfParams...),
 	check: func(a Args) error {
 		if a.has("top") && !a.has("by") && !a.has("every") {

@@ -22,13 +22,13 @@ are null: aggregates skip them, and comparisons with them do not hold.`
 
 // asOfParams are the parameters of an as-of join. The others need the first.
 var asOfParams = []Param{
-	{Name: "asof", Type: Stream, Aliased: true, Help: "join the last earlier record of this `name=stream`"},
-	{Name: "on", Type: Fields, Help: "the `fields` that joined records share, as in sym or sym=instrument"},
-	{Name: "tolerance", check: parsedBy(parseSpan), Help: "a match is at most this `duration` older"},
+	{Name: "asof", Type: Stream, Aliased: true, Help: "as-of join with this `name=stream`"},
+	{Name: "on", Type: Fields, Help: "join key `fields`, as in sym or sym=instrument"},
+	{Name: "tolerance", check: parsedBy(parseSpan), Help: "maximum age of a match, as a `duration`"},
 	{Name: "asof_offset", Flag: "asof-offset", check: parsedBy(parseShift),
 		Help: "match this `duration` later, as in 5s or -1ms"},
 	{Name: "asof_where", Flag: "asof-where", Type: Expression,
-		Help: "join only records for which this `condition` holds"},
+		Help: "join only records that match this `condition`"},
 	{Name: "asof_partial", Flag: "asof-partial", Type: Bool,
 		Help: "accept gaps in the joined stream, and report them"},
 }

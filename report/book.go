@@ -18,23 +18,23 @@ var bookQuery = Definition{
 	Name:    "book",
 	Usage:   "DIR [flags]",
 	Summary: "Print the order book, or its best bid and offer over time",
-	Help: `Print the book that a journal of orders makes, the best prices first: as it is
-now, before the record --to, or before the time --until.
+	Help: `Rebuild the order book from a stream of orders and print it, best prices first.
+--to and --until give the book at an earlier point.
 
-With --quotes print the best bid and offer after each record that changed one of
-them; --from and --since choose from where on they are printed.
+--quotes prints the best bid and offer after each change, starting at --from or
+--since.
 
-The journal has requests to an engine, which trade by price, then time (shape
-order), or a venue's events, which say themselves what traded (shape mbo, as
-import writes it). --records decides where the schema can't.
+The stream holds either requests, which are matched by price and time (shape
+order), or a venue's events, which report their own trades (shape mbo, as
+written by import). Use --records if the schema is ambiguous.
 
 Events with a field venue make one book for each symbol and venue. Levels and
 quotes are their sum; --where venue==N selects one venue. If the records
 of one order have different venues, use --ignore-venue.
 
 ` + partialHelp + `
-Orders that rested before the journal began are not in the book either; records
-about such are counted on standard error.
+Orders placed before the stream began are not in the book. Records that refer to
+them are counted on standard error.
 
 --save writes all resting orders to a file, and --opening continues from that
 file with the newer records, even if the older ones have been dropped. Both runs
@@ -48,7 +48,8 @@ need the same stream, --where, --records and --ignore-venue.`,
 		{Name: "levels", Type: Integer, Default: "10", check: between(0, math.MaxInt32),
 			Help: "print `n` levels of each side (0: all)"},
 		{Name: "quotes", Type: Bool, Help: "print the best bid and offer at each change"},
-		choice("records", "requests or events: `what` the journal has (by its fields)", "requests", "events"),
+		choice("records",
+			"requests or events: `what` the stream holds (detected from its fields)", "requests", "events"),
 		{Name: "ignore_venue", Flag: "ignore-venue", Type: Bool,
 			Help: "keep one book for each symbol, whatever the field venue holds"},
 		{Name: "opening", Type: Input, Help: "begin with the book in this `file`"},

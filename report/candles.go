@@ -15,27 +15,27 @@ var emptyNames = []string{query.SkipEmpty: "skip", query.NullEmpty: "null", quer
 var candlesQuery = Definition{
 	Name:    "candles",
 	Usage:   "DIR --every INTERVAL [flags]",
-	Summary: "Print the prices of each interval, or draw them",
-	Help: `Print a candle for each interval of time, and each group of --by: the first
-price, the highest, the lowest and the last, the sum of the quantities, their
-weighted average price and the number of records. The average is rounded once,
-half to even, to four decimals more than the price has; all else is exact.
+	Summary: "Print or plot OHLC candles per time interval",
+	Help: `Print one candle per time interval and --by group: open, high, low, close,
+volume, volume-weighted average price and record count. The average is rounded
+once, half to even, to four more decimals than the price. All other values are
+exact.
 
-First and last are those by sequence number. Where that isn't the order of time
-and changes a candle, it is reported; --order time takes them by ts.
+Open and close follow sequence order. If time order would give another candle, a
+note says so; --order time uses ts instead.
 
 --price bid,ask makes candles of the mean of two fields. Without a quantity
 there is no volume. Records without a price are left out: those where it is
 --null, and quotes with an empty side.
 
-Intervals without records are left out. With --empty null they have no prices,
-and with --empty carry the last price before, from a group's first candle on to
-the last of all.
+Empty intervals are omitted. --empty null prints them without prices, and
+--empty carry repeats the previous close, from a group's first candle to the
+last candle of any group.
 
 ` + intervalHelp + `
 
-With --follow print each candle when a record of a later interval has come,
-until Ctrl-C; records of a time before that are left out.
+--follow prints each candle when a record of a later interval arrives, until
+Ctrl-C. Late records are ignored.
 
 ` + symbolHelp + `
 

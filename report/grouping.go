@@ -31,19 +31,19 @@ const partialHelp = `If records that it needs were dropped or lost, it fails and
 func groupParams(own ...Param) []Param {
 	return slices.Concat(own, []Param{
 		{Name: "every", check: parsedBy(units.ParseInterval),
-			Help:    "a row for each `interval`, as in 1s, 5m, 1h, 1d, 1w, 1mo, 1y",
+			Help:    "group by time `interval`, as in 1s, 5m, 1h, 1d, 1w, 1mo, 1y",
 			Suggest: []string{"1s", "10s", "1m", "5m", "1h", "1d", "1w", "1mo", "1y"}},
 		{Name: "tz", check: parsedBy(units.ParseZone),
-			Help: "the `zone` of days, weeks and months, as in America/New_York (UTC)"},
+			Help: "time `zone` of days, weeks and months, as in America/New_York (UTC)"},
 		{Name: "offset", check: parsedBy(units.ParseDuration),
 			Help: "days begin this `duration` after midnight, as in 17h"},
-		{Name: "session", check: parsedBy(parseHours), Help: "only these `hours` of each day, as in 09:30-16:00"},
+		{Name: "session", check: parsedBy(parseHours), Help: "use only these `hours` of each day, as in 09:30-16:00"},
 		byParam,
 	}, RangeParams(), []Param{
-		{Name: "null", Type: Fields, Help: "a `field=value` that stands for none, as in px=0"},
+		{Name: "null", Type: Fields, Help: "treat this `field=value` as null, as in px=0"},
 		rawParam,
 		{Name: "workers", Type: Integer, check: between(0, 1024),
-			Help: "scan with `n` goroutines (0: as many as there are processors)"},
+			Help: "scan with `n` threads (0: one per processor)"},
 	})
 }
 

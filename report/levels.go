@@ -14,9 +14,9 @@ var levelsQuery = Definition{
 	Name:    "levels",
 	Usage:   "DIR [flags]",
 	Summary: "Print the volume traded at each price",
-	Help: `Print how much traded at each price, from the lowest to the highest, for each
-group of --by. --tick joins prices into steps, each named by its lowest price;
---sides adds what buying and what selling takers traded.
+	Help: `Print the volume traded at each price, in ascending order, for each --by group.
+--tick groups prices into steps, each labeled with its lowest price. --sides
+adds the volumes of buying and selling takers.
 
 ` + symbolHelp + `
 
@@ -30,7 +30,7 @@ group of --by. --tick joins prices into steps, each named by its lowest price;
 	Params: slices.Concat([]Param{
 		{Name: "price", Type: Field, Default: "px", Help: "the `field` with the price"},
 		{Name: "quantity", Type: Field, Default: "qty", Help: "the `field` with the quantity"},
-		{Name: "tick", Help: "join prices into steps of this `size`, as in 0.50"},
+		{Name: "tick", Help: "group prices into steps of this `size`, as in 0.50"},
 		{Name: "sides", Type: Bool, Help: "separate buying and selling takers, by the field side"},
 		byParam, amendmentsParam,
 	}, RangeParams(), []Param{rawParam}),

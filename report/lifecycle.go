@@ -31,7 +31,7 @@ venues use the same id.
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
 		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
-		{Name: "where", Type: Expression, Help: "only records of ORDERS for which this `condition` holds"},
+		{Name: "where", Type: Expression, Help: "read only records of ORDERS that match this `condition`"},
 		amendmentsParam, partialParam, rawParam,
 	},
 	check: func(a Args) error {

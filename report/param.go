@@ -119,19 +119,19 @@ func checkSequence(value string) error {
 // RangeParams returns the parameters that select records: from, to, since, until and where.
 func RangeParams() []Param {
 	return []Param{
-		{Name: "from", Type: Integer, check: checkSequence, Help: "from this `seq` on"},
-		{Name: "to", Type: Integer, check: checkSequence, Help: "up to this `seq`, itself not included"},
+		{Name: "from", Type: Integer, check: checkSequence, Help: "start at this `seq`"},
+		{Name: "to", Type: Integer, check: checkSequence, Help: "stop before this `seq`"},
 		{Name: "since", Type: Time,
-			Help: "from this `time` on: RFC 3339, a date, a number with ns, us, ms or s, or how long ago, as in 10m"},
-		{Name: "until", Type: Time, Help: "up to this `time`, itself not included"},
+			Help: "start at this `time`: RFC 3339, a date, a Unix time with ns, us, ms or s, or an age such as 10m"},
+		{Name: "until", Type: Time, Help: "stop before this `time`"},
 		{Name: "where", Type: Expression,
-			Help: "only records for which this `condition` holds, as in 'sym == 3 && qty > 0'"},
+			Help: "read only records that match this `condition`, as in 'sym == 3 && qty > 0'"},
 	}
 }
 
 var (
 	rawParam = Param{Name: "raw", Flag: "raw-values", Type: Bool,
-		Help: "times and scaled fields as integers, as they are stored"}
+		Help: "print times and scaled fields as stored integers"}
 	partialParam = Param{Name: "partial", Type: Bool, Help: "skip dropped records and report them"}
-	byParam      = Param{Name: "by", Type: Fields, Help: "a row for each group that agrees in this `list` of fields"}
+	byParam      = Param{Name: "by", Type: Fields, Help: "group by this `list` of fields"}
 )

@@ -19,9 +19,9 @@ var positionsQuery = Definition{
 	Name:    "positions",
 	Usage:   "DIR [flags]",
 	Summary: "Print each account's position and realised profit",
-	Help: `Print what each account has of each symbol after a stream's fills, and the
-profit or loss of what it closed. A position above 0 is long, below 0 short. The
-fills need the fields px, qty, side and an account.
+	Help: `Print each account's position and realised profit or loss per symbol, from a
+stream of fills. Positive is long and negative is short. The fills need the
+fields px, qty, side and an account.
 
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
@@ -45,8 +45,8 @@ record busts or corrects a trade that the file includes.`,
 	Params: slices.Concat([]Param{
 		choice("method", "the cost `method`, fifo or average (fifo)", "fifo", "average"),
 		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
-		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the account that came in"},
-		{Name: "maker", Type: Field, Help: "the `field` with the account that rested (maker_acct if there is one)"},
+		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
+		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
 	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),

@@ -35,12 +35,13 @@ type Param struct {
 // Params returns the declarations of the options, bound to the fields of o.
 func (o *Options) Params() []Param {
 	return []Param{
-		{Name: "tz", Text: &o.Zone, Help: "the `zone` of times without one, as in America/New_York"},
+		{Name: "tz", Text: &o.Zone, Help: "time `zone` of times without an offset, as in America/New_York"},
 		{Name: "time-format", Text: &o.TimeFormat, Help: "the `format` of times: a name or a pattern"},
 		{Name: "date", Text: &o.Date, Help: "the `day` of times without a date, as in 2012-06-21"},
-		{Name: "fold", Text: &o.Fold, Help: "earlier or later: `which` of a repeated hour is meant"},
+		{Name: "fold", Text: &o.Fold, Help: "earlier or later: `which` occurrence of an hour that a clock change " +
+			"repeats"},
 		{Name: "decimal", Text: &o.Decimal, Help: "the decimal `separator`"},
-		{Name: "thousands", Text: &o.Thousands, Help: "the `separator` of thousands (none)"},
+		{Name: "thousands", Text: &o.Thousands, Help: "the thousands `separator` (none)"},
 		{Name: "currency", Switch: &o.Currency, Help: "numbers may have a currency symbol, as in $12.50"},
 		{Name: "round", Switch: &o.Round, Help: "round numbers and times that have too many decimals"},
 		{Name: "signed-qty", Switch: &o.SignedQty, Help: "take the side from the sign of qty"},

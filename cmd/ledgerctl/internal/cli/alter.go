@@ -32,22 +32,21 @@ func newAlter(a *app) *cobra.Command {
 	f := &alterFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "alter DIR [flags]",
-		Short: "Change a stream's fields or settings from here on",
-		Long: `Change a stream's durability, capacity, layout, syncing or standing retention
-policy from here on. The active segment is sealed; records that are there keep
-their form. Raising the durability syncs all that is there first.
+		Short: "Change a stream's schema or settings",
+		Long: `Change a stream's schema, settings or retention policy. The active segment is
+sealed first. Raising the durability syncs all existing records.
 
-Rules replace the policy that the stream had: give all that are to hold. Of a
-cluster's stream, ledger://SERVERS/NAME, --capacity and the rules can change.
+Retention flags replace the whole policy, so give every rule that should apply.
+On a cluster, the durability, layout and sync settings cannot change.
 
---add, --change, --rename and --drop make a new version of the schema. No record
-is rewritten, and programs for earlier versions keep appending and reading.
---change only widens a field, and --drop hides one but keeps its values. A name
-is never used twice. For any other change, use migrate.
+--add, --change, --rename and --drop create a new schema version. No record is
+rewritten, and programs built for earlier versions can still append and read.
+--change only widens a field, and --drop hides a field but keeps its values.
+Field names cannot be reused. For any other change, use migrate.
 
---partitions adds some to a directory of partitions. A key stays in its own or
-goes on in a new one; its older records stay where they are, and have an order
-with the newer ones only by ts.
+--partitions adds partitions to a partition set. Some keys then map to the new
+partitions. Existing records are not moved, so only ts orders the old and the
+new records of such a key.
 
 ` + controlHelp,
 		Example: `  ledgerctl alter data/fills --add fee:i64:8=0
@@ -61,18 +60,18 @@ with the newer ones only by ts.
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	f.syncEvery = durationFlag()
 	flags := cmd.Flags()
-	f.fields.register(cmd, "retire the field of this `name`", "a `field` with a wider kind, as in px:i64:2")
-	flags.Var(&f.durability, "durability", "commit, sealed or os")
+	f.fields.register(cmd, "hide the field with this `name`; its values are kept", "widen a `field`, as in px:i64:2")
+	flags.Var(&f.durability, "durability", "durability mode: commit, sealed or os")
 	f.capacity = flagValue[int]{name: "records", parse: parseCapacity}
-	flags.Var(&f.capacity, "capacity", "`records` a segment, from the next one on")
+	flags.Var(&f.capacity, "capacity", "`records` per segment, starting with the next one")
 	f.layout = flagValue[segment.Layout]{name: "layout", parse: segment.ParseLayout}
-	flags.Var(&f.layout, "layout", "of segments sealed from now on: columns, packed or rows")
+	flags.Var(&f.layout, "layout", "layout of newly sealed segments: columns, packed or rows")
 	f.journals = flagValue[int]{name: "n", parse: parseCapacity}
 	flags.Var(&f.journals, "journals", journalsUsage)
-	flags.Var(f.syncEvery, "sync-every", "for sealed and os: sync this often, as in 100ms; 0 ends it")
+	flags.Var(f.syncEvery, "sync-every", "sync interval for the modes sealed and os, as in 100ms; 0 disables it")
 	f.policy.add(cmd)
-	flags.BoolVar(&f.keepAll, "keep-all", false, "end the standing policy")
-	flags.IntVar(&f.partitions, "partitions", 0, "add partitions, so that there are `n`; stop a local writer first")
+	flags.BoolVar(&f.keepAll, "keep-all", false, "remove the retention policy")
+	flags.IntVar(&f.partitions, "partitions", 0, "increase the partition count to `n`; stop a local writer first")
 	f.backlog.add(cmd)
 	complete(cmd, "durability", "commit", "sealed", "os")
 	complete(cmd, "layout", layouts...)

@@ -36,30 +36,28 @@ func newAppend(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "append DIR [flags] < INPUT",
 		Short: "Append records from standard input",
-		Long: `Append records from standard input, as they come: CSV or JSON lines, told apart
-by their first byte, or record bytes with --raw.
+		Long: `Append records from standard input as they arrive. The input is CSV or JSON
+lines, detected from its first byte, or binary records with --raw.
 
-CSV begins with a line that names the columns, in any order. ts must be among
-them; the stream's other fields too, unless --defaults makes what is missing 0.
-JSON lines are objects with the same names: {"ts":"…","px":"64123.50","qty":5}.
-A seq column is read over: the stream numbers its records.
+CSV starts with a header that names the columns, in any order. JSON lines are
+objects with the same names: {"ts":"…","px":"64123.50","qty":5}. ts and all
+fields are required; --defaults sets missing fields to 0. A seq column is
+ignored, because the stream assigns sequence numbers. After a schema change,
+former names are accepted, missing added fields get their defaults, and --raw
+needs --schema-version.
 
-After a change of the schema, former names are accepted, and added fields that
-are missing get their defaults. --raw then needs --schema-version.
+Values have the same syntax as in import. A time may also be a date, or an
+integer in the stream's unit. A value with more decimals than the field's scale
+is rejected unless you pass --round. In a dictionary field every value is a
+string, even "123". An unknown string is rejected unless you pass --learn FIELD.
 
-Values are spelled as for import. A time may also be a date alone, or a bare
-number in the stream's unit. Numbers are exact: a digit more than the field's
-scale is refused, unless --round is given. In a field that has strings, such as
-symbols, every value is a string, even one of digits. An unknown string is
-refused, or added with --learn FIELD, on a server too.
+Each batch is atomic. A partial batch is appended as soon as the input pauses,
+unless you pass --batch or --linger. An invalid line stops the command: earlier
+batches are kept, and the batch with that line is discarded.
 
-Records go in batches, each all or nothing, and none waits while the input
-pauses, unless --batch or --linger ask for full ones. A line that can't be read
-ends the append with its number; the batches before it are kept, nothing of its
-own is.
-Ctrl-C ends the input: what has come by then is appended. At the end it prints
-the first sequence number and the count of what was appended; with --acks also
-those of each batch as soon as it is as durable as the stream promises.`,
+Ctrl-C appends the records read so far and exits. The command prints the first
+sequence number and the record count. --acks also prints them for each batch
+when it is acknowledged.`,
 		Example: `  ledgerctl append data/fills < fills.csv
   ledgerctl dump data/fills --format jsonl | ledgerctl append data/copy
   ledgerctl dump data/trades | ledgerctl append data/more --learn sym
@@ -75,15 +73,16 @@ those of each batch as soon as it is as durable as the stream promises.`,
 	f.at = flagValue[uint64]{name: "seq", parse: parseSeq}
 	f.linger = durationFlag()
 	flags := cmd.Flags()
-	flags.IntVar(&f.batch, "batch", batchDefault, "`records` a batch, for which it waits; at most twice the stream's capacity")
-	flags.Var(f.linger, "linger", "append an unfinished batch when it is this old")
+	flags.IntVar(&f.batch, "batch", batchDefault,
+		"wait for this many `records` per batch; at most twice the stream's capacity")
+	flags.Var(f.linger, "linger", "maximum time to wait for a full batch")
 	flags.BoolVar(&f.acks, "acks", false, "print each batch when it is acknowledged")
-	flags.Var(&f.at, "at", "only if the first record gets this `seq`")
-	flags.BoolVar(&f.input.Defaults, "defaults", false, "fields that are missing are 0")
-	flags.StringSliceVar(&f.learn, "learn", nil, "give new texts in these `fields` numbers of their own")
-	flags.BoolVar(&f.input.Raw, "raw", false, "input is record bytes, as the stream holds them")
+	flags.Var(&f.at, "at", "fail unless the first record gets this `seq`")
+	flags.BoolVar(&f.input.Defaults, "defaults", false, "set missing fields to 0")
+	flags.StringSliceVar(&f.learn, "learn", nil, "add unknown strings in these `fields` to the dictionary")
+	flags.BoolVar(&f.input.Raw, "raw", false, "read binary records in the stream's row format")
 	a.addSchemaVersion(cmd)
-	f.addRaw(cmd, "times and scaled fields in the input are integers, as they are stored")
+	f.addRaw(cmd, "read times and scaled fields as stored integers")
 	f.addFormat(cmd)
 	addDelimiter(cmd, &f.input.Delimiter)
 	cmd.MarkFlagsMutuallyExclusive("raw", "raw-values")

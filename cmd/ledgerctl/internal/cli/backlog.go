@@ -18,8 +18,9 @@ type backlogFlags struct {
 func (f *backlogFlags) add(cmd *cobra.Command) {
 	f.records = flagValue[uint64]{name: "n", parse: parseSeq}
 	f.wait = durationFlag()
-	cmd.Flags().Var(&f.records, "max-lag", "appends wait while a named consumer has over `n` records to read; 0: never")
-	cmd.Flags().Var(f.wait, "max-lag-wait", "how long they wait for it at most (10s)")
+	cmd.Flags().Var(&f.records, "max-lag",
+		"delay appends while a named consumer lags by more than `n` records; 0 disables this")
+	cmd.Flags().Var(f.wait, "max-lag-wait", "maximum delay caused by --max-lag (10s)")
 }
 
 func (f *backlogFlags) given() bool { return f.records.set() || f.wait.set() }

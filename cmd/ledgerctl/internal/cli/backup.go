@@ -16,14 +16,15 @@ func newBackup(a *app) *cobra.Command {
 	var o stream.BackupOptions
 	cmd := a.verb(&cobra.Command{
 		Use:   "backup DIR DEST [flags]",
-		Short: "Copy a stream, or bring a copy up to date",
-		Long: `Copy the stream in DIR to the directory DEST, alongside a live writer, and check
-what was written. The copy is a stream of its own, and its consumers come along.
-Run again, it copies only what is new; what retention has taken from the stream
-since stays in the copy. All of the copy is read and checked each time, unless
---quick says otherwise: what is damaged there is copied again, and exits with 3.
+		Short: "Create or update a backup of a stream",
+		Long: `Copy the stream in DIR, with its consumers, to the directory DEST and verify the
+copy. The writer can keep running. The backup is an ordinary stream.
 
-The copy of a tiered stream depends on the bucket for records that are only
+Later runs are incremental. Records that retention has since dropped from the
+stream stay in the backup. Each run verifies the whole backup unless you pass
+--quick. Corrupt segments in it are copied again, and the exit code is then 3.
+
+The backup of a tiered stream depends on the bucket for records that are only
 there. --self-contained copies them too, and omits the tier and retention.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills`,
@@ -44,7 +45,7 @@ there. --self-contained copies them too, and omits the tier and retention.`,
 	}, func(ctx context.Context, args []string) error {
 		return a.runBackup(ctx, args[0], args[1], o)
 	})
-	cmd.Flags().BoolVar(&o.Quick, "quick", false, "don't read the segments that the copy has already")
+	cmd.Flags().BoolVar(&o.Quick, "quick", false, "do not verify segments that are already in the backup")
 	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
 	return cmd
 }

@@ -17,16 +17,15 @@ func newBench(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "bench [DIR] [flags]",
 		Short: "Measure appends and scans on this machine's disk",
-		Long: `Measure appends, syncs that callers share, and scans on the disk of DIR, the
-working directory if none is given, each next to what the disk or the memory
-does with nothing above it. The streams are made in a directory of their own and
-removed.
+		Long: `Measure appends, group commits and scans on the disk that holds DIR (default:
+the current directory). Each result is compared with a baseline of raw disk or
+memory speed. The test streams are temporary.
 
-  median_us    of one append, or one scan
-  floor        what it is measured against
-  times_floor  how many times as fast: 0.9 is nine tenths of that
+  median_us    median latency of one append or scan, in microseconds
+  floor        the baseline
+  times_floor  speed relative to the baseline: 0.9 is 90% of it
 
-It is a quick look: other programs disturb it, and so does a disk's own cache.`,
+The results are approximate: other programs and the disk's cache affect them.`,
 		Example: `  ledgerctl bench /var/lib/ledger
   ledgerctl bench --duration 5s --format json`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -46,7 +45,7 @@ It is a quick look: other programs disturb it, and so does a disk's own cache.`,
 		}
 		return a.bench(ctx, dir, d.v, f)
 	})
-	cmd.Flags().Var(d, "duration", "how long to measure each (1s)")
+	cmd.Flags().Var(d, "duration", "duration of each measurement (1s)")
 	f.addFormat(cmd)
 	return cmd
 }

@@ -23,13 +23,14 @@ import (
 func newCluster(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
-		Short: "Replicate streams over three or five machines",
-		Long: `Replicate streams over three or five machines: what was appended is on the disks
-of a majority, and appends go on within a second when a machine is lost.
+		Short: "Create and operate a replicated cluster",
+		Long: `Replicate streams over three or five nodes with Raft. An append is acknowledged
+when a quorum has it on disk. If the leader fails, the followers elect a new
+one, by default in about a second or less.
 
-One machine begins the cluster and the others join it, each with an empty
-directory. Then ledgerctl serve runs each node. Streams are made, and appended
-to, through any list of the nodes: the one that leads is found.`,
+Run cluster create on the first node and cluster join on the others, then start
+each node with ledgerctl serve. Clients take a list of nodes and find the
+leader.`,
 		Example: `  ledgerctl cluster create data --node 127.0.0.1:7482
   ledgerctl serve data &
   ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
@@ -50,13 +51,13 @@ func newClusterCreate(a *app) *cobra.Command {
 	f := &nodeFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "create ROOT --node ADDRESS [flags]",
-		Short: "Begin a cluster with one node",
-		Long: `Begin a cluster whose only node is in the directory ROOT. ledgerctl serve ROOT
-runs it, and others can join then: they fetch what it has.
+		Short: "Create a cluster with one node",
+		Long: `Create a cluster whose only node is in the directory ROOT. Start the node with
+ledgerctl serve ROOT. Other nodes can then join and replicate its data.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
 dictionaries, buckets and import history. From then on only the cluster writes
-them; ledgerctl backup gives an ordinary copy.`,
+them; ledgerctl backup creates an unreplicated copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
@@ -83,10 +84,10 @@ func newClusterJoin(a *app) *cobra.Command {
 	f, j := &nodeFlags{}, cluster.JoinOptions{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "join ROOT --node ADDRESS --member ADDRESS... [flags]",
-		Short: "Add a node to a cluster that runs",
-		Long: `Add a node in the directory ROOT, which must be empty, to a cluster that runs.
-ledgerctl serve ROOT runs it: it fetches what the others have, and then votes.
-With --replace a node that is lost, or is to go, leaves in the same step.`,
+		Short: "Add a node to a running cluster",
+		Long: `Add a node in the empty directory ROOT to a running cluster. Start the node with
+ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
+--replace removes another node in the same membership change.`,
 		Example: `  ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
   ledgerctl cluster join data4 --node 127.0.0.1:7512 --member 127.0.0.1:7482 \
     --replace 2`,
@@ -114,23 +115,25 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
 		return n.Close()
 	})
 	f.add(cmd.Flags())
-	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "`addresses` of nodes of the cluster, as they advertise them")
-	cmd.Flags().BoolVar(&j.Learner, "learner", false, "it is a copy that no append waits for, until members set")
-	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "the `node` whose place it takes once it has caught up")
+	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "advertised node `addresses` of current members")
+	cmd.Flags().BoolVar(&j.Learner, "learner", false, "stay a non-voting learner until cluster members set promotes it")
+	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "ID of the `node` to replace after catching up")
 	return cmd
 }
 
-const serversHelp = `SERVERS are the cluster's nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT.`
+const serversHelp = `SERVERS lists the cluster's nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT.`
 
 func newClusterStatus(a *app) *cobra.Command {
 	l := &listFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "status SERVERS [flags]",
-		Short: "List a cluster's nodes, and who leads",
-		Long: `List the nodes of a cluster, a row each, as the one that leads sees them;
-without one, as the first that answers does. lag is how many entries of the log
-a node lacks, free_bytes what its disk has left. Connection and TLS failures
-between nodes are explained on standard error.
+		Short: "List a cluster's nodes and their roles",
+		Long: `List the nodes of a cluster as the leader sees them. If there is no leader, list
+them as the first node to respond sees them, and exit with 1.
+
+lag is the number of log entries that a node lacks, and free_bytes is its free
+disk space. Connection and TLS failures between nodes are reported on standard
+error.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster status ledger://127.0.0.1:7481",
@@ -320,13 +323,13 @@ func newClusterRecover(a *app) *cobra.Command {
 	var yes bool
 	cmd := a.verb(&cobra.Command{
 		Use:   "recover ROOT [flags]",
-		Short: "Go on with one node when a majority is lost for good",
-		Long: `The last resort when a majority of a cluster's nodes is lost for good: the node
-in ROOT, which must not be running, becomes the only one of a new cluster, with
-all that it has. What only the lost nodes had is gone, though acknowledged.
+		Short: "Recover from one node after permanent loss of the quorum",
+		Long: `Turn the stopped node in ROOT into the only node of a new cluster. This is the
+last resort after a majority of the nodes is permanently lost. Records that only
+the lost nodes had are lost, even if they were acknowledged.
 
-Choose the node that has most. The others that are left must not come back with
-what they have: empty their directories, and let them join.`,
+Choose the most up-to-date node. Do not restart the other surviving nodes with
+their data: empty their directories and join them to the new cluster.`,
 		Example: "  ledgerctl cluster recover data",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
@@ -339,6 +342,6 @@ what they have: empty their directories, and let them join.`,
 		a.note("%s is the only node of a new cluster: ledgerctl serve %s runs it", args[0], args[0])
 		return nil
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }

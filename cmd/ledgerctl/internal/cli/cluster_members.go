@@ -17,9 +17,9 @@ import (
 func newClusterLead(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use: "lead SERVERS [NODE]", Aliases: []string{"transfer", "move-leader"},
-		Short: "Let another node lead, before its machine is worked on",
-		Long: `Let another node lead: NODE, or without it the best of the others. Appends wait
-some milliseconds for it.
+		Short: "Transfer leadership to another node",
+		Long: `Transfer leadership to the node with the ID NODE. Without NODE, the leader
+chooses a follower. Appends pause briefly during the transfer.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster lead ledger://127.0.0.1:7481,127.0.0.1:7491 2",
@@ -41,10 +41,10 @@ some milliseconds for it.
 func newClusterDrain(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use:   "drain SERVERS NODE",
-		Short: "Make sure that a node can be stopped, and doesn't lead",
-		Long: `Before a node is stopped, for an upgrade say: wait until enough others are up
-and have caught up for appends to go on without it, and let another one lead if
-it does. An error says why it must not be stopped now.
+		Short: "Prepare a node to be stopped",
+		Long: `Wait until the other voters can form an up-to-date quorum without NODE, and
+transfer leadership if NODE is the leader. Run this before you stop a node for
+maintenance. If the command fails, the node is not safe to stop.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster drain ledger://127.0.0.1:7481,127.0.0.1:7491 2",
@@ -65,10 +65,9 @@ it does. An error says why it must not be stopped now.
 func newClusterRemove(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use:   "remove SERVERS NODE",
-		Short: "Take a node out of the cluster for good",
-		Long: `Take a node out of the cluster: one that is lost, or whose machine is to go. It
-stops, and can only come back as a new node. Let another node lead first if it
-is the one that does.
+		Short: "Permanently remove a node from the cluster",
+		Long: `Permanently remove a node from the cluster. The node stops, and can only rejoin
+as a new node. To remove the leader, first run ledgerctl cluster lead.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster remove ledger://127.0.0.1:7481,127.0.0.1:7491 3",
@@ -90,9 +89,9 @@ is the one that does.
 func newClusterMembers(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "members",
-		Short: "Change which nodes vote, in one step",
-		Long: `Change which nodes of a cluster vote, in one step. ledgerctl cluster status
-lists them, join adds one, and remove takes one out.`,
+		Short: "Change the set of voters",
+		Long: `Change the set of voters in one step. To list, add or remove single nodes, use
+ledgerctl cluster status, join and remove.`,
 		Example:           "  ledgerctl cluster members set ledger://127.0.0.1:7481 1 2 3 4 5",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args:              cobra.NoArgs,
@@ -100,14 +99,13 @@ lists them, join adds one, and remove takes one out.`,
 	}
 	cmd.AddCommand(a.verb(&cobra.Command{
 		Use:   "set SERVERS NODE...",
-		Short: "Let these nodes vote, and take out those that did before",
-		Long: `Let these nodes vote, and no others: three become five, five become three, or
-other machines take over, in one step. Nodes that voted before and aren't among
-them leave for good. New ones have joined before, with --learner, and are waited
-for until they have caught up.
+		Short: "Replace the set of voters",
+		Long: `Make the given nodes the only voters, in one atomic membership change. Current
+voters that are not listed are permanently removed. New voters must first join
+with --learner; the command waits until they have caught up.
 
-If it is interrupted the nodes finish it, or it has changed nothing: status
-shows which. It can be asked for again.
+An interrupted change either completes or has no effect: check with ledgerctl
+cluster status. It is safe to retry.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster members set ledger://127.0.0.1:7481,127.0.0.1:7491 1 2 4",
@@ -142,11 +140,11 @@ func (a *app) setVoters(ctx context.Context, args []string) error {
 func newClusterUpgrade(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use:   "upgrade SERVERS",
-		Short: "Let a cluster use what a new release can do",
-		Long: `Raise the level of the log's format to the newest one that the release of the
-node that leads knows. Call it when all nodes run the new release: it is refused
-before. What needs the new level begins then, and nodes of an older release
-can't join any more, nor can a node go back to one.
+		Short: "Enable the features of a new release",
+		Long: `Raise the cluster's format level to the newest one that the leader supports,
+which enables the features that need it. The command fails unless all nodes run
+the new release. It cannot be undone: afterwards no node can run an older
+release.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster upgrade ledger://127.0.0.1:7481,127.0.0.1:7491",
@@ -165,17 +163,16 @@ func newClusterBackup(a *app) *cobra.Command {
 	wait := durationFlag()
 	cmd := a.verb(&cobra.Command{
 		Use:   "backup ROOT DEST [flags]",
-		Short: "Copy all streams of a node as they were at one moment",
-		Long: `Copy all streams of the cluster's node in ROOT to the directory DEST, as they
-were at one entry of the log: an order and its fill are both there, or
-neither. A later run brings what is new.
+		Short: "Take a consistent backup of all streams of a node",
+		Long: `Copy all streams of the node in ROOT to the directory DEST, as of one log entry,
+so that they are consistent with each other. Later runs are incremental.
 
-If the node is running, leader or follower, the copy has everything that was
-acknowledged before the command began, or the command fails. If it is stopped,
-the copy has all that the node's log has.
+If the node is running, as leader or follower, the backup has everything that
+was acknowledged before the command began, or the command fails. If the node is
+stopped, the backup has everything in its log.
 
-The copies are ordinary streams. To restore a cluster, ledgerctl cluster create
-DEST makes a new one of them; copy DEST first if it is to stay.`,
+The copies are ordinary streams. To restore, run ledgerctl cluster create on
+DEST, or on a copy of DEST if you want to keep the backup.`,
 		Example: `  ledgerctl cluster backup data /backup/data
   ledgerctl cluster create /backup/data --node 127.0.0.1:7482`,
 		Args: func(_ *cobra.Command, args []string) error {

@@ -22,7 +22,7 @@ func (f *compactFlags) add(cmd *cobra.Command) {
 	f.lifetime = durationFlag()
 	flags := cmd.Flags()
 	flags.StringVar(&f.key, "compact-by", "", "keep only the newest record per value of these `fields`")
-	flags.StringVar(&f.tombstone, "tombstone", "", "records that delete their key, by `filter`: 'qty == 0'")
+	flags.StringVar(&f.tombstone, "tombstone", "", "`filter` for records that delete their key, as in 'qty == 0'")
 	flags.Var(f.lifetime, "tombstone-lifetime", "how long compaction keeps a tombstone (24h)")
 }
 

@@ -13,8 +13,8 @@ func newCompletion(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "completion SHELL",
 		Short: "Write a completion script for a shell",
-		Long: `Write a script that teaches a shell to complete verbs, flags, their values,
-streams' directories and columns. SHELL is bash, zsh, fish or powershell.`,
+		Long: `Write a script that completes commands, flags, flag values, stream directories
+and column names. SHELL is bash, zsh, fish or powershell.`,
 		Example: `  source <(ledgerctl completion bash)
   ledgerctl completion zsh > "${fpath[1]}/_ledgerctl"
   ledgerctl completion fish > ~/.config/fish/completions/ledgerctl.fish`,

@@ -32,27 +32,27 @@ func newConsumers(a *app) *cobra.Command {
 	var cmd *cobra.Command
 	cmd = a.verb(&cobra.Command{
 		Use:   "consumers DIR... [flags]",
-		Short: "List the named consumers of streams, and change one",
-		Long: `List the named consumers of streams, a row each: how far each one has got, and
-what retention keeps for it. It works alongside a live writer.
+		Short: "List, create, change or remove named consumers",
+		Long: `List the named consumers of streams, with their positions and retention holds.
+The writer can keep running.
 
-  position      the number of the record that it reads next
-  lag           records that it has not committed yet
-  lag_time      the same by ts, from the first of them to the newest; where the
-                first is in a sealed segment, from the smallest ts there
-  hold          how many unread records retention keeps for it at most
-  held_from     the first number that retention keeps for it now
-  committed_at  its last commit
+  position      sequence number of the next record to read
+  lag           records that the consumer has not committed
+  lag_time      time from the first uncommitted record to the newest, by ts;
+                in a sealed segment, from that segment's smallest ts
+  hold          maximum number of unread records that retention keeps
+  held_from     first sequence number that retention currently keeps
+  committed_at  time of the last commit
 
-With --name it changes one consumer of one stream instead, and makes one that is
-not there, alongside the writer too. A program that reads under the name goes on
-at the new position after its next batch; after --remove its next commit is an
-error. --remove asks first; where nobody can be asked it wants --yes.`,
+With --name, change one consumer of one stream, creating it if necessary. A
+running consumer moves to the new position after its next batch. After --remove
+its next commit fails. --remove asks for confirmation, and requires --yes if
+there is no terminal.`,
 		Example: `  ledgerctl consumers data/fills data/orders
   ledgerctl consumers data/fills --name risk --hold 1000000
-  ledgerctl consumers data/fills --name risk --position oldest  # read all again
-  ledgerctl consumers data/fills --name late --position end     # only new ones
-  ledgerctl consumers data/fills --name gone --remove --yes`,
+  ledgerctl consumers data/fills --name risk --position oldest  # from the start
+  ledgerctl consumers data/fills --name late --position end     # new records
+  ledgerctl consumers data/fills --name old --remove --yes`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if err := someStreams(args); err != nil {
 				return err
@@ -76,15 +76,15 @@ error. --remove asks first; where nobody can be asked it wants --yes.`,
 		return a.consumers(ctx, args, l)
 	})
 	flags := cmd.Flags()
-	flags.StringVar(&f.name, "name", "", "change the consumer of that `name`")
-	flags.StringVar(&f.position, "position", "", "it goes on `where`: at a seq, a time, oldest or end")
+	flags.StringVar(&f.name, "name", "", "`name` of the consumer to create, change or remove")
+	flags.StringVar(&f.position, "position", "", "`where` to resume: a sequence number, a time, oldest or end")
 	flags.Uint64Var(&f.hold, "hold", 0,
-		"retention keeps what it has not read, at most this many `records`; 0 ends that")
-	flags.BoolVar(&f.remove, "remove", false, "forget it, and what it holds")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "don't ask")
+		"protect up to this many unread `records` from retention; 0 removes the hold")
+	flags.BoolVar(&f.remove, "remove", false, "remove the consumer and its hold")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	completeWith(cmd, "name", completeConsumers)
 	l.addFormat(cmd)
-	l.addRaw(cmd, "times as integers, committed_at in milliseconds")
+	l.addRaw(cmd, "print times as integers, committed_at in milliseconds")
 	return cmd
 }
 

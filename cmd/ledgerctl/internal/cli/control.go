@@ -7,9 +7,9 @@ import (
 )
 
 // controlHelp says how a verb that changes a stream works while that is written.
-const controlHelp = `A stream that is being written is changed by the process that has it open, which
-ledgerctl asks: its own append, import and serve take requests, and so do
-programs that open the stream with control.Serve.`
+const controlHelp = `If another process is writing the stream, ledgerctl sends it the request over
+its control socket. ledgerctl append, import and serve accept such requests, as
+do programs that open the stream with control.Serve.`
 
 // lockedHint says what to do where another process has the stream open.
 func lockedHint(err error) string {

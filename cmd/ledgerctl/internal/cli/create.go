@@ -43,30 +43,29 @@ func newCreate(a *app) *cobra.Command {
 	f := &createFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "create DIR {--shape NAME | --field FIELD... | --like OLD} [flags]",
-		Short: "Make a new stream",
-		Long: `Make a new stream in the directory DIR, which is made too if it is not there.
+		Short: "Create a stream",
+		Long: `Create a stream in the directory DIR, and the directory if necessary.
 
-Every record has seq, which the stream gives it, and ts, its time. The rest are
-up to 16 integer fields, from a ready-made shape or one --field each: a name of
-a-z, 0-9 and _, a kind (i8 u8 i16 u16 i32 u32 i64 u64), and, for decimals, a
-scale: px:i32:2 holds 64123.50 as 6412350. With --like they are those of another
-stream: the new one takes all that dump prints of that.
+Every record has a sequence number (seq), a timestamp (ts) and up to 16 integer
+fields. Define the fields with --shape, --like or one --field NAME:KIND[:SCALE]
+each. NAME consists of a-z, 0-9 and _. KIND is i8, u8, i16, u16, i32, u32, i64
+or u64. SCALE is the number of decimals: px:i32:2 stores 64123.50 as 6412350.
 
-Durability says what is on disk when an append returns:
-  commit  the batch; it survives power loss
-  sealed  the batch survives the death of the process, not power loss, until
-          its segment is full (or --sync-every has passed)
-  os      as sealed, and full segments aren't synced either
+--durability sets what an acknowledged append survives:
+  commit  power loss: the batch is synced before it is acknowledged
+  sealed  a process crash; power loss only after its segment is sealed or
+          --sync-every has passed
+  os      a process crash; sealed segments are not synced either
 
-With --partitions and --key DIR holds several streams, and each record goes to
-the one of its key's value. DIR names the set, and DIR@0 its first partition.
+--partitions and --key create a partition set, which routes each record by its
+key. DIR names the set, and DIR@0 its first partition.
 
-The rules from --before on are the stream's standing retention policy: it is
-applied by every writer, to whole segments, and never to the one being filled.
---compact-by keeps the newest record of each key instead: see ledgerctl compact.
+The flags from --before to --consumed set the retention policy. The writer
+applies it to whole sealed segments. --compact-by keeps the newest record of
+each key instead: see ledgerctl compact.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster. docs/locations.md
-lists the settings that a cluster refuses.`,
+lists the settings that a cluster rejects.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl create data/quotes --unit us \
     --field bid:i64:4 --field ask:i64:4 --field sym:u16
@@ -85,20 +84,20 @@ lists the settings that a cluster refuses.`,
 	f.layout = flagValue[segment.Layout]{name: "layout", parse: segment.ParseLayout}
 	f.syncEvery = durationFlag()
 	flags := cmd.Flags()
-	flags.StringVar(&f.shape, "shape", "", "a ready-made record, by `name`: "+
+	flags.StringVar(&f.shape, "shape", "", "`name` of a predefined schema: "+
 		strings.Join(shapes.Names(), ", "))
-	flags.StringArrayVar(&f.fields, "field", nil, "a `field`, as in px:i32:2; once for each, in order")
-	flags.StringVar(&f.like, "like", "", "the fields and the unit of the stream in `dir`")
-	flags.Var(&f.unit, "unit", "what ts counts: ns, us or ms (ns)")
-	flags.IntVar(&f.capacity, "capacity", stream.CapacityDefault, "`records` a segment")
+	flags.StringArrayVar(&f.fields, "field", nil, "define a `field`, as in px:i32:2; repeatable")
+	flags.StringVar(&f.like, "like", "", "copy the schema of the stream in `dir`")
+	flags.Var(&f.unit, "unit", "unit of ts: ns, us or ms (ns)")
+	flags.IntVar(&f.capacity, "capacity", stream.CapacityDefault, "`records` per segment")
 	flags.IntVar(&f.journals, "journals", stream.JournalsMin, journalsUsage)
-	flags.Var(&f.durability, "durability", "commit, sealed or os (commit)")
-	flags.Var(&f.layout, "layout", "of full segments: columns, packed or rows (columns)")
-	flags.Var(f.syncEvery, "sync-every", "for sealed and os: sync this often, as in 100ms")
-	flags.Uint64Var(&f.firstSeq, "first-seq", 0, "the first record's `seq`, to go on with another stream's")
-	flags.BoolVar(&f.appendTime, "append-time", false, "ts is the time of the append, and never decreases")
-	flags.IntVar(&f.partitions, "partitions", 0, "spread the records over `n` streams in DIR, by their --key")
-	flags.StringVar(&f.key, "key", "", "the `field` by whose value they are spread: one value, one order")
+	flags.Var(&f.durability, "durability", "durability mode: commit, sealed or os (commit)")
+	flags.Var(&f.layout, "layout", "layout of sealed segments: columns, packed or rows (columns)")
+	flags.Var(f.syncEvery, "sync-every", "sync interval for the modes sealed and os, as in 100ms")
+	flags.Uint64Var(&f.firstSeq, "first-seq", 0, "`seq` of the first record, to continue another stream")
+	flags.BoolVar(&f.appendTime, "append-time", false, "set ts to the append time, which never decreases")
+	flags.IntVar(&f.partitions, "partitions", 0, "create `n` partitions; requires --key")
+	flags.StringVar(&f.key, "key", "", "partition key `field`; records with the same key stay in order")
 	f.policy.add(cmd)
 	f.backlog.add(cmd)
 	f.compaction.add(cmd)
@@ -159,7 +158,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 }
 
 // journalsUsage describes --journals. Cobra takes the word in backquotes for the value.
-var journalsUsage = fmt.Sprintf("`n` segments may be in memory, and wait to be sealed: %d to %d",
+var journalsUsage = fmt.Sprintf("use `n` write-ahead logs, one per unsealed segment: %d to %d",
 	stream.JournalsMin, stream.JournalsMax)
 
 // settings writes what alter could change of a stream, and its layout.

@@ -8,7 +8,7 @@ import (
 
 // addDelimiter adds --delimiter to a command that reads CSV or, with --raw, record bytes.
 func addDelimiter(cmd *cobra.Command, to *string) {
-	const usage = "the `text` between CSV cells; \\t is a tab (detected)"
+	const usage = "CSV delimiter `text`; \\t is a tab (detected)"
 	cmd.Flags().Func("delimiter", usage, func(text string) (err error) {
 		*to, err = textio.ParseDelimiter(text)
 		return err

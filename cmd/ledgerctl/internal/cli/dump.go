@@ -26,16 +26,15 @@ func newDump(a *app) *cobra.Command {
 		Short: "Print records",
 		Long: `Print a stream's records: seq, ts, then the fields.
 
-Ranges are half-open, [from, to) and [since, until), and all that are given hold
-together, --where too. Segments that they rule out are not read. Times print as
-RFC 3339 in UTC, fields with a scale as decimals; append reads the output back.
+Ranges are half-open: [from, to) and [since, until). A record must match all
+ranges and --where. Segments that cannot match are skipped. Times are printed as
+RFC 3339 in UTC and scaled fields as decimals; append accepts this output.
 
 ` + report.ConditionHelp + `
 
-It works alongside a live writer and on read-only media, and writes nothing.
-Records that are gone, by retention or as a known loss, and records that can't
-be read, are reported on standard error, and all others are printed. The exit
-code is 3 if some can't be read.
+dump writes nothing, so it works beside a writer and on read-only media.
+Dropped, lost and unreadable records are reported on standard error and skipped.
+The exit code is 3 if any are unreadable.
 
 --latest-by prints only the latest record of each key. Dropped or unreadable
 records are then an error: see ledgerctl latest --help.
@@ -56,7 +55,7 @@ records are then an error: see ledgerctl latest --help.
 	f.addFormat(cmd)
 	f.recordFlags.add(cmd)
 	cmd.Flags().Uint64VarP(&f.limit, "limit", "n", 0, "print at most `n` records (0: all)")
-	cmd.Flags().BoolVarP(&f.reverse, "reverse", "r", false, "the last record first")
+	cmd.Flags().BoolVarP(&f.reverse, "reverse", "r", false, "print the last record first")
 	return cmd
 }
 

@@ -38,19 +38,19 @@ func newExport(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "export DIR -o FILE.{csv,jsonl,arrow,arrows,parquet,seg} [flags]",
 		Short: "Export records to CSV, JSON, Arrow or Parquet",
-		Long: `Write a stream's records to a file. What its name ends with is its format:
+		Long: `Write a stream's records to a file. The extension selects the format:
 
-  .csv .jsonl  as dump prints them
-  .arrow       Arrow IPC, uncompressed: it can be mapped
-  .arrows      Arrow IPC as a stream, which a pipe can carry
+  .csv .jsonl  as printed by dump
+  .arrow       Arrow IPC file, uncompressed, suitable for memory mapping
+  .arrows      Arrow IPC stream, suitable for a pipe
   .parquet     Parquet, compressed
-  .seg         one sealed segment that says itself what it holds: all columns of
-               records whose numbers have no gaps
+  .seg         one self-describing sealed segment, with all columns; the
+               sequence numbers must be contiguous
 
-In Arrow and Parquet ts is a timestamp in UTC, a field with a scale a decimal,
-and a field whose numbers stand for texts a string, unless --raw-values asks for
-integers. A .seg file has numbers only; dictionary.json has their texts. --null
-names values that stand for none: they are null there, and empty in CSV.
+In Arrow and Parquet, ts is a UTC timestamp, a scaled field is a decimal, and a
+dictionary field is a string. --raw-values writes the stored integers instead. A
+.seg file holds dictionary codes; their strings are in dictionary.json. Values
+given with --null are written as null, or as empty cells in CSV.
 
 In CSV, a string that a spreadsheet would evaluate as a formula, such as =1+1,
 gets an apostrophe before it, which import and append remove. --no-escape writes
@@ -59,11 +59,9 @@ every string as it is.
 Spark cannot read timestamps in nanoseconds. With --portable, Parquet has ts in
 microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 
-The file is there complete or not at all: it is written under another name,
-synced and renamed, and only then replaces what was there. Exporting takes no
-lock and doesn't hold up the writer; what is appended meanwhile is not in the
-file. Where records are gone, by retention or as a known loss, it reports them
-and goes on. The help of dump explains conditions for --where.
+The file is replaced atomically. Export takes no lock, and omits records that
+are appended while it runs. Dropped and lost records are reported and skipped.
+See ledgerctl dump --help for the syntax of --where.
 
 ` + remoteHelp,
 		Example: `  ledgerctl export data/fills -o fills.parquet
@@ -77,9 +75,9 @@ and goes on. The help of dump explains conditions for --where.
 	}, func(ctx context.Context, args []string) error { return a.export(ctx, args[0], f) })
 	f.format = flagValue[exporter.Format]{name: "format", parse: exporter.ParseFormat}
 	cmd.Flags().StringVarP(&f.out, "output", "o", "",
-		"the `file` to write; its name says the format; - is standard output")
+		"output `file`, whose extension selects the format; - is standard output")
 	cmd.Flags().Var(&f.format, "format",
-		"another format than the name's: csv, jsonl, arrow, arrows, parquet or seg")
+		"override the extension's format: csv, jsonl, arrow, arrows, parquet or seg")
 	cmd.Flags().BoolVar(&f.portable, "portable", false, "write Parquet that Spark can read, with exact times in ts_ns")
 	complete(cmd, "format", exporter.Names()...)
 	f.ranges = addParams(cmd, report.RangeParams())

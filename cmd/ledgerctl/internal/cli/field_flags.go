@@ -14,9 +14,10 @@ type fieldFlags struct{ add, drop, rename, change []string }
 // register adds the flags. The commands differ in what --drop and --change can do.
 func (f *fieldFlags) register(cmd *cobra.Command, dropUsage, changeUsage string) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.add, "add", nil, "a new `field` at the end, as in fee:i64:8, or fee:i64:8=0.5 (0)")
+	flags.StringArrayVar(&f.add, "add", nil,
+		"add a `field`, as in fee:i64:8, or with a default, as in fee:i64:8=0.5 (0)")
 	flags.StringArrayVar(&f.drop, "drop", nil, dropUsage)
-	flags.StringArrayVar(&f.rename, "rename", nil, "give a field another name, as in `old=new`")
+	flags.StringArrayVar(&f.rename, "rename", nil, "rename a field, as in `old=new`")
 	flags.StringArrayVar(&f.change, "change", nil, changeUsage)
 	for _, name := range []string{"drop", "rename", "change"} {
 		completeWith(cmd, name, completeColumns)

@@ -66,7 +66,7 @@ func (l *listFlags) addFormat(cmd *cobra.Command) {
 // addNoEscape adds --no-escape.
 func (l *listFlags) addNoEscape(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&l.noEscape, "no-escape", false,
-		"in CSV, no apostrophe protects strings such as =1+1 from a spreadsheet")
+		"in CSV, do not escape spreadsheet formulas such as =1+1")
 }
 
 // addRaw adds --raw-values.
@@ -75,8 +75,8 @@ func (l *listFlags) addRaw(cmd *cobra.Command, what string) {
 }
 
 const (
-	rawTimes   = "times as integers in the stream's unit"
-	rawRecords = "times and scaled fields as integers, as they are stored"
+	rawTimes   = "print times as integers in the stream's unit"
+	rawRecords = "print times and scaled fields as stored integers"
 )
 
 // listing begins a listing on standard output.

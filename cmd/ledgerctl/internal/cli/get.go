@@ -18,8 +18,8 @@ func newGet(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "get DIR SEQ [flags]",
 		Short: "Print one record",
-		Long: `Print the record with the sequence number SEQ. In a directory of partitions a
-record's id is PARTITION:SEQ, such as 3:4096.`,
+		Long: `Print the record with the sequence number SEQ. In a partition set, give
+PARTITION:SEQ, such as 3:4096.`,
 		Example: `  ledgerctl get data/fills 4096
   ledgerctl get data/fills 4096 --format json --columns px,qty`,
 		Args: func(_ *cobra.Command, args []string) error {

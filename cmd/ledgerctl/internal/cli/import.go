@@ -22,45 +22,42 @@ func newImport(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "import DIR FILE... --preset NAME [flags]",
 		Short: "Import venue files, CSV and JSON",
-		Long: `Append the rows of files to the stream in DIR, which is made if there is none. A
-preset says what the files are; --list-presets lists them, and with --preset
-shows what one of them does. Files may be compressed (gz, zst, xz, zip); "-" is
-standard input.
+		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
+--preset names the input format. --list-presets lists the presets, or describes
+the one given with --preset. Files may be compressed (gz, zst, xz, zip), and "-"
+is standard input.
 
-Every value is exact or refused: a digit more than the field's scale, a value
-beyond its kind, a time that could be two, a broken row. All files are checked
-before anything is appended: one bad row stops the import with its file, line
-and column, unless --rejects takes it. Standard input and other pipes are
-appended as they come.
+Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
+are rejected. Files are validated before anything is appended: one bad row stops
+the import and reports its file, line and column, unless you pass --rejects.
+Pipes are appended as they are read.
 
-An import that was interrupted, killed even, can be run again: it goes on where
-it ended, or makes the new stream from the beginning. A file that was imported
-is not appended twice, whatever its name, unless --again asks for it. Where
-downloads overlap, it is refused, and --dedupe leaves out known rows. How far
-each file has come is in imports.json in DIR; the numbers of texts such as
-symbols are in dictionary.json.
+Imports are idempotent. Rerun an interrupted import to complete it. A file that
+was already imported is skipped, even under another name, unless you pass
+--again. Overlapping files are rejected unless you pass --dedupe. Progress is
+stored in imports.json in DIR, and strings in dictionary.json.
 
-For csv and jsonl, and to change another preset, --map FIELD=COLUMN says what
-goes where, and after a colon each what the column holds: a kind and decimals
-for a stream that is made (px=price:i64:2), e4 for whole numbers of 10^-4, int,
-text, uuid, side, sign, a table (side=Side:{1=buy,2=sell}), or a time format.
-FIELD= fills it no more. In JSON a column is a path: data.p, bids[0][1], or
-data[].p for each element of a list.
+--map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
+jsonl or to override another preset. TYPE is a kind and scale for a new stream
+(px=price:i64:2), e4 for integers in units of 10^-4, int, text, uuid, side,
+sign, a lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes
+a mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
+element of an array.
 
-Times are found out where they can be only one: 2026-10-12 09:30:00+02 and the
-like, or a number since 1970 between 2000 and 2100. --time-format says more: s,
-ms, us, ns, midnight (seconds; midnight-ms, …), dmy, mdy, date, or a pattern as
-strptime has it, such as '%d/%m/%Y %H:%M'.
+Unambiguous times are detected: 2026-10-12 09:30:00+02 and similar, or a Unix
+time between 2000 and 2100. Otherwise set --time-format to s, ms, us, ns,
+midnight (seconds; also midnight-ms, …), dmy, mdy, date, or a strptime pattern
+such as '%d/%m/%Y %H:%M'.
 
-DIR may be a set of partitions, where each row goes by its key, or a URL. There,
-standard input is appended when it has ended. A file is recognized whether it
-was imported through the directory or through a server.
+DIR may be a partition set or a URL. Standard input is then appended only after
+it ends. A file is recognized whether it was imported through the directory or
+through a server.
 
-At the end it prints what it did: records, what was appended and what was there
-before, the range of times, times that go back, duplicates, quantities of 0.
+The summary counts records read, appended and already present, out-of-order
+times, duplicates and zero quantities, and shows the time range.
 
-For --preset oxls the stream keeps the files' sequence numbers. A file whose
-count is still 0, because its writer died, gives all the records that it has.`,
+--preset oxls keeps the files' sequence numbers. If a crash left a file's record
+count at 0, all of its complete records are imported.`,
 		Example: `  ledgerctl import data/aapl AAPL_2012-06-21_34200000_57600000_message_50.csv \
     --preset lobster
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip \

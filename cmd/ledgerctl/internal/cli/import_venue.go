@@ -18,7 +18,7 @@ import (
 // aren't rows.
 const (
 	presetOriginal = "oxls"
-	aboutOriginal  = "segments of the original engine, files or directories of them; their numbers are kept"
+	aboutOriginal  = "segment files or directories of the original engine; keeps sequence numbers"
 )
 
 func presetNames() []string {

@@ -15,15 +15,13 @@ func newInspect(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "inspect FILE [flags]",
 		Short: "Decode a file byte by byte",
-		Long: `Decode one file of a stream byte by byte: a sealed segment (one of the
-original engine included), a journal, stream.json, drops.json, the cursors page,
-a consumer's file, dictionary.json or imports.json, in quarantine too. It needs
-no stream around the file, does all checks that the file alone allows, and
-changes nothing. The exit code is 3 if a check fails.
+		Long: `Decode one file of a stream byte by byte: a sealed segment (also of the original
+engine), a journal (write-ahead log), stream.json, drops.json, the cursors page,
+a consumer file, dictionary.json or imports.json. The file may be quarantined or
+outside a stream, and is not modified. The exit code is 3 if a check fails.
 
-  class  data (records), meta (what says where and what they are), free (bytes
-         whose change can't change any record)
-  check  ok, bad, or - where nothing proves these bytes`,
+  class  data (records), meta (metadata) or free (cannot affect any record)
+  check  ok, bad, or - if no check covers these bytes`,
 		Example: `  ledgerctl inspect data/fills/00000000000000000000.seg
   ledgerctl inspect data/fills/consumers/risk.json
   ledgerctl inspect data/fills/journal.0 --format jsonl | grep '"check":"bad"'`,

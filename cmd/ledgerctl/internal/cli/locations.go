@@ -14,11 +14,11 @@ import (
 )
 
 // remoteHelp describes streams on servers.
-const remoteHelp = `DIR may be a stream on a server: ledger://HOST:PORT/NAME, for a Unix socket
-ledger+unix:///PATH/NAME, and https://HOST:PORT/NAME where only the HTTP port
-can be reached. The token is that of a server of the same user, or in the file
-that LEDGER_TOKEN_FILE names. Other machines are reached by TLS. For a cluster
-DIR has its nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT/NAME.`
+const remoteHelp = `DIR may be a stream on a server: ledger://HOST:PORT/NAME,
+ledger+unix:///PATH/NAME, or https://HOST:PORT/NAME through the HTTP port. For a
+cluster, list its nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT/NAME. The token
+comes from the file in LEDGER_TOKEN_FILE, or from a local server of the same
+user. Connections to other machines use TLS.`
 
 // urlPattern needs only one slash, because path cleaning removes the second. A drive letter does not match.
 var urlPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)

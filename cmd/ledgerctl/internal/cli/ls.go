@@ -22,12 +22,12 @@ func newLs(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "ls [ROOT] [flags]",
 		Short: "List the streams below a directory",
-		Long: `List the streams below ROOT, at any depth, a row each; stat tells more of each
-one. Without ROOT it is the current directory. A stream that can't be opened has
-its error in the last column, and the exit code says so too.
+		Long: `List the streams below ROOT (default: the current directory), at any depth. If a
+stream cannot be opened, the last column shows the error and the exit code is
+not 0. Use stat for the details of one stream.
 
 ROOT may be a server: ledger://HOST:PORT, ledger+unix:///PATH or
-https://HOST:PORT. Its streams that the token may read are listed.`,
+https://HOST:PORT. Only streams that your credential can read are listed.`,
 		Example: `  ledgerctl ls data
   ledgerctl ls ledger://127.0.0.1:7481
   ledgerctl ls data --format csv | cut -d, -f1,2`,

@@ -12,10 +12,10 @@ import (
 func newMan(a *app) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use:   "man [VERB] [flags]",
+		Use:   "man [COMMAND] [flags]",
 		Short: "Write man pages",
-		Long: `Write the man page of ledgerctl, or of one verb, to standard output; or with
---dir one file for each to a directory.`,
+		Long: `Write the man page of ledgerctl, or of one command, to standard output. With
+--dir, write one file per command to a directory.`,
 		Example: `  ledgerctl man append | man -l -
   ledgerctl man --dir /usr/local/share/man/man1`,
 		ValidArgsFunction: newHelp().ValidArgsFunction,
@@ -39,7 +39,7 @@ func newMan(a *app) *cobra.Command {
 		}
 		return doc.GenMan(topic, header, a.out)
 	})
-	cmd.Flags().StringVar(&dir, "dir", "", "write a file for each verb to this `directory`")
+	cmd.Flags().StringVar(&dir, "dir", "", "write one file per command to this `directory`")
 	if err := cmd.MarkFlagDirname("dir"); err != nil {
 		panic(err) // no such flag: our own mistake
 	}

@@ -29,25 +29,24 @@ func newMigrate(a *app) *cobra.Command {
 	f := &migrateFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "migrate DIR NEW [flags]",
-		Short: "Copy a stream into one with other fields, capacity or partitions",
-		Long: `Copy the stream in DIR into a new one in the directory NEW, with other fields,
-another unit of time, capacity or layout. Records keep their numbers. Consumers,
-producers, texts and how far imports have come go along. A value that the new
-field can't hold ends it with the record's number: nothing is rounded.
+		Short: "Copy a stream with a new schema, capacity or partitioning",
+		Long: `Copy the stream in DIR to a new stream in the directory NEW, with different
+fields, time unit, capacity or layout. Sequence numbers, consumers, producer
+state, the dictionary and import history are preserved. Nothing is rounded: a
+value that does not fit stops the migration and reports its sequence number. The
+copy is compared with the source before NEW becomes a stream.
 
-It works alongside a live writer. Run again with the same flags it goes on where
-it was interrupted, and brings what has been appended since: so migrate while
-the writer runs, stop it, run it once more with --quick, and start the writer on
-NEW. All is compared with the old stream before NEW becomes a stream.
+The writer can keep running. A later run with the same flags resumes and copies
+new records. To minimize downtime, migrate, stop the writer, migrate again with
+--quick, and start the writer on NEW.
 
-Of a directory of partitions it copies each; their number, their key and the
-ids of records stay. With --partitions or --key the records of DIR, partitions
-or one stream, are spread again over others in NEW: by time, and in order for
-each key, but numbered from 0. Producers and how far imports have come don't go
-along then.
+A partition set keeps its partition count, key and record IDs. --partitions or
+--key repartitions a set or a single stream: records are merged by time, keep
+their order within each key, and get new sequence numbers from 0. Producer state
+and import history are then not copied.
 
-What a tiered stream has in its bucket only is fetched: NEW has all records on
-its disk at first, and the same bucket.`,
+Records that are only in the bucket are downloaded. NEW starts with all records
+on disk and uses the same bucket.`,
 		Example: `  ledgerctl migrate data/fills data/fills2 --add fee:i64:8 --change px:i64:4
   ledgerctl migrate data/fills data/fills2 --rename qty=size --drop acct
   ledgerctl migrate data/fills data/fills2 --capacity 1048576 --layout rows
@@ -62,17 +61,17 @@ its disk at first, and the same bucket.`,
 		ValidArgsFunction: directories(false),
 	}, func(ctx context.Context, args []string) error { return a.migrate(ctx, args[0], args[1], f) })
 	flags := cmd.Flags()
-	f.register(cmd, "leave out the field of this `name`", "a `field` with another kind or scale, as in px:i64:4")
+	f.register(cmd, "omit the field with this `name`", "change the kind or scale of a `field`, as in px:i64:4")
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
-	flags.Var(&f.unit, "unit", "what ts counts: ns, us or ms")
+	flags.Var(&f.unit, "unit", "unit of ts: ns, us or ms")
 	f.capacity = flagValue[int]{name: "records", parse: parseCapacity}
-	flags.Var(&f.capacity, "capacity", "`records` a segment")
+	flags.Var(&f.capacity, "capacity", "`records` per segment")
 	f.layout = flagValue[segment.Layout]{name: "layout", parse: segment.ParseLayout}
-	flags.Var(&f.layout, "layout", "of full segments: columns, packed or rows")
+	flags.Var(&f.layout, "layout", "layout of sealed segments: columns, packed or rows")
 	flags.BoolVar(&f.quick, "quick", false, "compare only what this run copies")
 	flags.BoolVar(&f.skipStranded, "skip-stranded", false, "omit records whose bucket was turned off or replaced")
-	flags.IntVar(&f.partitions, "partitions", 0, "spread the records over `n` partitions")
-	flags.StringVar(&f.key, "key", "", "the `field` by which partitions are chosen (that of DIR)")
+	flags.IntVar(&f.partitions, "partitions", 0, "repartition into `n` partitions")
+	flags.StringVar(&f.key, "key", "", "partition key `field` (the key of DIR)")
 	complete(cmd, "unit", "ns", "us", "ms")
 	complete(cmd, "layout", layouts...)
 	completeWith(cmd, "key", completeColumns)

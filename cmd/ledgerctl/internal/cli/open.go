@@ -120,7 +120,7 @@ func describe(ctx context.Context, part *store.Stream) (store.Description, error
 // addStaleness adds --max-staleness to commands that read.
 func (a *app) addStaleness(commands ...*cobra.Command) {
 	for _, cmd := range commands {
-		cmd.Flags().Var(a.stale, "max-staleness", "of a cluster: lack nothing acknowledged longer ago; 0: nothing")
+		cmd.Flags().Var(a.stale, "max-staleness", "maximum staleness of a cluster read; 0 makes the read linearizable")
 	}
 }
 

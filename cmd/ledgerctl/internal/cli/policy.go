@@ -31,14 +31,14 @@ func (f *policyFlags) add(cmd *cobra.Command) {
 	f.maxBytes, f.maxAge, f.maxWriteAge = sizeFlag(), durationFlag(), durationFlag()
 	flags := cmd.Flags()
 	flags.StringVar(&f.before, retention.ReasonBeforeTime, "",
-		"drop segments whose times all lie before this `time`")
-	flags.Var(&f.beforeSeq, retention.ReasonBeforeSeq, "drop segments wholly below this `seq`")
-	flags.Var(&f.keepRecords, retention.ReasonKeepRecords, "drop the oldest as long as `n` records are left")
+		"drop segments whose records are all before this `time`")
+	flags.Var(&f.beforeSeq, retention.ReasonBeforeSeq, "drop segments whose records are all below this `seq`")
+	flags.Var(&f.keepRecords, retention.ReasonKeepRecords, "drop the oldest segments, but keep at least `n` records")
 	flags.Var(f.maxBytes, retention.ReasonMaxBytes,
-		"drop the oldest until the stream has at most this `size`, as in 10GiB")
-	flags.Var(f.maxAge, retention.ReasonMaxAge, "drop segments whose times all lie further back, as in 7d")
+		"drop the oldest segments until the stream has at most this `size`, as in 10GiB")
+	flags.Var(f.maxAge, retention.ReasonMaxAge, "drop segments whose records are all older than this, by ts, as in 7d")
 	flags.Var(f.maxWriteAge, retention.ReasonMaxWriteAge,
-		"drop segments that were sealed longer ago, as in 30d")
+		"drop segments sealed longer ago than this, as in 30d")
 	flags.BoolVar(&f.consumed, retention.ReasonConsumed, false,
 		"drop segments that all named consumers have read")
 }

@@ -26,7 +26,7 @@ func (f *recordFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&f.columns, "columns", nil,
 		"print this `list` of columns, in this order, as in ts,px,qty (all)")
 	f.addRaw(cmd, rawRecords)
-	cmd.Flags().StringSliceVar(&f.nulls, "null", nil, "a `field=value` that stands for none, as in px=0")
+	cmd.Flags().StringSliceVar(&f.nulls, "null", nil, "treat this `field=value` as null, as in px=0")
 	completeWith(cmd, "null", completeColumns)
 	completeWith(cmd, "columns", completeColumns)
 }

@@ -23,27 +23,27 @@ func newRepair(a *app) *cobra.Command {
 	f := &repairFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "repair DIR [flags]",
-		Short: "Plan the repair of a damaged stream; --apply carries it out",
-		Long: `Plan the repair of a damaged stream, an action a row, and change nothing.
+		Short: "Plan or apply the repair of a corrupt stream",
+		Long: `Print a repair plan for a corrupt stream, one action per row. Nothing changes
+unless you pass --apply.
 
-With --apply it is carried out: what can be rebuilt is rebuilt from the good
-parts of the files, or from a backup (--from), the rest is moved to the stream's
-folder quarantine, and the records that are lost with it are named in
-drops.json. Nothing is deleted, and verify finds nothing wrong afterwards. It
-takes the writer's lock. When it was interrupted, run it again.
+The repair rebuilds files from their intact parts or from a backup (--from),
+moves the rest to the stream's quarantine directory, and lists lost records in
+drops.json. It deletes nothing. It takes the writer's lock, and is safe to rerun
+after an interruption.
 
-  op  rebuild (write a file again), quarantine (set it aside), drop (name the
-      records as lost), leave (nothing can be done)
+  op  rebuild (rewrite a file), quarantine (move a file to quarantine),
+      drop (mark records as lost) or leave (cannot be repaired)
 
-Records that were named as lost come back with --from, or when a good file is
-put back by hand. The exit code is 3 as long as the stream is damaged.`,
+To recover records marked as lost, use --from or put an intact file back. The
+exit code is 3 while the stream is corrupt.`,
 		Example: `  ledgerctl repair data/fills
   ledgerctl repair data/fills --from /backup/fills --apply`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.repairAll(ctx, args[0], f) })
-	cmd.Flags().BoolVar(&f.apply, "apply", false, "carry the plan out")
-	cmd.Flags().StringVar(&f.from, "from", "", "take lost records from the backup in `dir`")
+	cmd.Flags().BoolVar(&f.apply, "apply", false, "apply the repair plan")
+	cmd.Flags().StringVar(&f.from, "from", "", "recover lost records from the backup in `dir`")
 	f.addFormat(cmd)
 	return cmd
 }

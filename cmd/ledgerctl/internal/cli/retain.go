@@ -29,12 +29,12 @@ func newRetain(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "retain DIR RULE... [flags]",
 		Short: "Drop old segments",
-		Long: `Drop sealed segments that a rule chooses, whole; several rules drop what any one
-of them drops. The segment that is being filled stays. Sequence numbers go on as
-if nothing had happened, and drops.json keeps which are gone and why.
+		Long: `Drop every sealed segment that matches at least one rule. The active segment is
+never dropped. Sequence numbers do not change, and drops.json records which
+ranges were dropped and why.
 
-What was dropped is printed, a row each. On a terminal it asks first, unless
---yes; --dry-run only prints what would go.
+The command prints the dropped segments. On a terminal it asks for confirmation
+unless you pass --yes. To set a permanent policy, use alter.
 
 ` + controlHelp,
 		Example: `  ledgerctl retain data/fills --max-age 30d --dry-run
@@ -44,8 +44,8 @@ What was dropped is printed, a row each. On a terminal it asks first, unless
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.retain(ctx, args[0], f) })
 	f.policy.add(cmd)
-	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only print what would go")
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only print what would be dropped")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	f.addFormat(cmd)
 	f.addRaw(cmd, rawTimes)
 	return cmd

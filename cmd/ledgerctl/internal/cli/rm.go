@@ -20,10 +20,9 @@ func newRm(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "rm DIR [flags]",
 		Short: "Remove a stream",
-		Long: `Remove a stream, damaged or not, with what was set aside in its quarantine, and
-its directory. Files that aren't the stream's are left, and the directory with
-them. It asks first; where nobody can be asked it wants --yes. There is no way
-back.
+		Long: `Permanently delete a stream, even a corrupt one, including its quarantined
+files. The directory is removed unless it holds unrelated files. The command
+asks for confirmation, and requires --yes if there is no terminal.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example:           `  ledgerctl rm data/copy`,
@@ -32,7 +31,7 @@ DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 	}, func(ctx context.Context, args []string) error {
 		return a.rm(ctx, args[0], yes)
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 

@@ -31,15 +31,15 @@ func init() {
 func newRoot(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ledgerctl",
-		Short: "Work with ledger streams",
-		Long: `ledgerctl makes, fills, reads and looks after streams: append-only sequences
-of fixed-width records, each a directory. A stream is named by its directory,
-or where it is on a server by ledger://HOST:PORT/NAME or https://HOST:PORT/NAME.
+		Short: "Create, query and operate Ledger streams",
+		Long: `ledgerctl creates, queries and operates streams: append-only sequences of
+fixed-width records. Name a stream by its directory or, on a server, by
+ledger://HOST:PORT/NAME or https://HOST:PORT/NAME.
 
-Data goes to standard output, everything else to standard error. Listings are
-tables on a terminal and CSV in a pipe; --format chooses.
+Data goes to standard output, and messages go to standard error. Listings are
+tables on a terminal and CSV in a pipe; --format overrides this.
 
-Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 damage found.
+Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
 reconcile exits with 4 if the streams differ.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
@@ -60,14 +60,14 @@ reconcile exits with 4 if the streams differ.`,
 	root.SetUsageTemplate(usageTemplate)
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false,
-		"only errors on standard error: no notes, no progress bar")
+		"print only errors on standard error")
 	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false,
-		"no colours, as with NO_COLOR in the environment")
+		"disable colors, like the NO_COLOR variable")
 	root.Flags().Bool("version", false, "print the version")
 	root.AddGroup(
 		&cobra.Group{ID: groupWrite, Title: "Write:"},
 		&cobra.Group{ID: groupRead, Title: "Read:"},
-		&cobra.Group{ID: groupKeep, Title: "Look after:"},
+		&cobra.Group{ID: groupKeep, Title: "Operate:"},
 		&cobra.Group{ID: groupHelp, Title: "Help:"},
 	)
 	add := func(group string, verbs ...*cobra.Command) {
@@ -137,8 +137,8 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 // newHelp is cobra's help command, but that an unknown topic is an error.
 func newHelp() *cobra.Command {
 	return &cobra.Command{
-		Use:     "help [VERB]",
-		Short:   "Show a verb's help",
+		Use:     "help [COMMAND]",
+		Short:   "Show help for a command",
 		Example: "  ledgerctl help append",
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string,
 			cobra.ShellCompDirective) {

@@ -12,8 +12,8 @@ func newSeal(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use:   "seal DIR",
 		Short: "Seal the active segment now",
-		Long: `Seal the active segment before it is full: what the journals hold is written to
-a sealed file. With nothing to seal it does nothing.
+		Long: `Seal the active segment before it is full: write the records in the write-ahead
+log to an immutable segment file. If there are none, do nothing.
 
 ` + controlHelp + `
 

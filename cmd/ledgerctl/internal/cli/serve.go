@@ -56,29 +56,26 @@ func newServe(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve ROOT [flags]",
 		Short: "Serve the streams below a directory over the network",
-		Long: `Serve the streams below ROOT over the network, to programs, curl and browsers,
-until a signal ends it: requests that were taken are answered first. With
---read-only it reads alongside the programs that own the streams, and writes
-nothing.
+		Long: `Serve the streams below ROOT over the wire protocol and HTTP. On SIGINT or
+SIGTERM, finish the requests in progress and exit. With --read-only, other
+processes can keep writing the streams.
 
-Clients need a token. Without --access or --token-file the server makes one, and
-puts it where ledgerctl of the same user finds it; a cluster's nodes on one
-machine share it. An access file has a line for each credential, with the
-streams that it is for:
-
+Clients need a credential. Without --access or --token-file, the server
+generates a token and stores it where ledgerctl finds it for the same user.
+Cluster nodes on one machine share that token. An access file has one line per
+credential:
   PRINCIPAL cert|sha256:HEX read,append,admin GLOB...
+A non-loopback address requires --cert and --key. SIGHUP reloads the
+certificates, --node-ca and the access file.
 
-An address that other machines can reach needs --cert and --key. SIGHUP reads
-the certificates, --node-ca and the access file again.
+If ROOT is a cluster node (see ledgerctl help cluster), the server runs that
+node. Followers redirect clients to the leader's --advertise and
+--advertise-http addresses. The probes /healthz, /readyz and /leaderz need no
+token.
 
-If ROOT is a cluster's node (see ledgerctl help cluster) it takes part in the
-cluster, which appends to its streams. While it is the leader, followers send
-clients to its --advertise and --advertise-http. /healthz, /readyz and /leaderz
-are probes that need no token.
-
-Every flag can be set in the environment, --drain-delay as LEDGER_DRAIN_DELAY,
-and in the file that --config names, as drain-delay = 5s. A flag comes before
-the environment, and that before the file.`,
+Settings can also come from the environment (LEDGER_DRAIN_DELAY=5s) or from the
+--config file (drain-delay = 5s). Flags override the environment, which
+overrides the file.`,
 		Example: serveExamples,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "" {
@@ -96,23 +93,23 @@ the environment, and that before the file.`,
 	})
 	f.drainDelay, f.drainTime = durationFlag(), durationFlag()
 	flags := cmd.Flags()
-	flags.StringVar(&f.wire, "wire", "127.0.0.1:7481", "`address` for clients: HOST:PORT or unix:PATH; none")
-	flags.StringVar(&f.http, "http", "127.0.0.1:7480", "`address` of the web view and HTTP API; none")
-	flags.StringSliceVar(&f.hosts, "host", nil, "`names` by which browsers may reach it, besides localhost")
-	flags.BoolVar(&f.readOnly, "read-only", false, "only read, alongside the streams' writers")
-	flags.StringVar(&f.access, "access", "", "`file` of who may do what")
-	flags.StringVar(&f.tokenFile, "token-file", "", "`file` of one token, which may do everything")
-	flags.BoolVar(&f.noAuth, "no-auth", false, "no credentials: on this machine, and read-only")
-	flags.StringVar(&f.cert, "cert", "", "`file` of the server's certificate, in PEM")
-	flags.StringVar(&f.key, "key", "", "`file` of its key")
-	flags.StringVar(&f.clientCA, "client-ca", "", "`file` of who signs clients' certificates")
+	flags.StringVar(&f.wire, "wire", "127.0.0.1:7481", "wire protocol listen `address`: HOST:PORT, unix:PATH or none")
+	flags.StringVar(&f.http, "http", "127.0.0.1:7480", "listen `address` of the HTTP API and web view, or none")
+	flags.StringSliceVar(&f.hosts, "host", nil, "host `names` to accept in HTTP requests, besides localhost")
+	flags.BoolVar(&f.readOnly, "read-only", false, "serve reads only, and take no writer locks")
+	flags.StringVar(&f.access, "access", "", "access control `file`")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with one token that has full access")
+	flags.BoolVar(&f.noAuth, "no-auth", false, "disable authentication; requires --read-only and local addresses")
+	flags.StringVar(&f.cert, "cert", "", "PEM `file` with the server certificate")
+	flags.StringVar(&f.key, "key", "", "PEM `file` with the certificate's private key")
+	flags.StringVar(&f.clientCA, "client-ca", "", "PEM `file` with the CA for client certificates")
 	f.addCluster(cmd)
-	flags.Var(f.drainDelay, "drain-delay", "go on for so long after a signal, not ready (0)")
-	flags.Var(f.drainTime, "drain-timeout", "answer taken requests for so long (10s)")
+	flags.Var(f.drainDelay, "drain-delay", "time to keep serving after a shutdown signal while /readyz fails (0)")
+	flags.Var(f.drainTime, "drain-timeout", "time to finish requests in progress at shutdown (10s)")
 	f.addMemory(cmd)
 	flags.StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
-	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "`file` of settings")
-	flags.BoolVar(&f.check, "check", false, "check the settings and end")
+	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "configuration `file`")
+	flags.BoolVar(&f.check, "check", false, "validate the settings and exit")
 	cmd.MarkFlagsMutuallyExclusive("access", "token-file", "no-auth")
 	cmd.MarkFlagsRequiredTogether("cert", "key")
 	complete(cmd, "log", "text", "json")
@@ -123,13 +120,13 @@ func (f *serveFlags) addCluster(cmd *cobra.Command) {
 	f.node.add(cmd.Flags())
 	f.node.addServe(cmd.Flags())
 	f.httpURL = &flagValue[*url.URL]{name: "URL", parse: parseHTTPURL}
-	cmd.Flags().Var(f.httpURL, "advertise-http", "where HTTP clients reach this server (--http)")
+	cmd.Flags().Var(f.httpURL, "advertise-http", "base URL to advertise to HTTP clients (--http)")
 }
 
 func (f *serveFlags) addMemory(cmd *cobra.Command) {
 	f.memory, f.allMemory = memoryFlag(), memoryFlag()
-	cmd.Flags().Var(f.memory, "query-memory", "the memory budget of one query (128MiB)")
-	cmd.Flags().Var(f.allMemory, "total-query-memory", "the budget of all queries (twice that)")
+	cmd.Flags().Var(f.memory, "query-memory", "memory limit of one query (128MiB)")
+	cmd.Flags().Var(f.allMemory, "total-query-memory", "memory limit of all queries together (twice --query-memory)")
 }
 
 // A service is what serve runs.

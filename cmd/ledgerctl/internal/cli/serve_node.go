@@ -25,19 +25,21 @@ type nodeFlags struct {
 }
 
 func (f *nodeFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&f.listen, "node", "", "`address` for the cluster's other nodes: HOST:PORT")
-	flags.StringVar(&f.advertise, "node-advertise", "", "`address` by which other nodes reach this one (--node)")
-	flags.StringVar(&f.ca, "node-ca", "", "`file` of who signs nodes' certificates, and nobody else's")
-	flags.StringVar(&f.cert, "node-cert", "", "`file` of this node's certificate, in PEM")
-	flags.StringVar(&f.key, "node-key", "", "`file` of its key")
+	flags.StringVar(&f.listen, "node", "", "listen `address` for Raft traffic between nodes: HOST:PORT")
+	flags.StringVar(&f.advertise, "node-advertise", "", "`address` to advertise to other nodes (--node)")
+	flags.StringVar(&f.ca, "node-ca", "", "PEM `file` with the CA for node certificates; it must sign no others")
+	flags.StringVar(&f.cert, "node-cert", "", "PEM `file` with this node's certificate")
+	flags.StringVar(&f.key, "node-key", "", "PEM `file` with the certificate's private key")
 }
 
 // addServe adds what only a node that runs needs.
 func (f *nodeFlags) addServe(flags *pflag.FlagSet) {
-	flags.StringVar(&f.service, "advertise", "", "`address` by which clients reach this node (--wire)")
-	flags.StringSliceVar(&f.peers, "node-peers", nil, "`addresses` of other nodes, after all have moved")
+	flags.StringVar(&f.service, "advertise", "", "`address` to advertise to clients (--wire)")
+	flags.StringSliceVar(&f.peers, "node-peers", nil,
+		"new `addresses` of other nodes, needed if all addresses have changed")
 	f.election = &flagValue[time.Duration]{name: "duration", parse: parseElectionTimeout}
-	flags.Var(f.election, "election-timeout", "another node leads when the one that does is silent for so long (300ms)")
+	flags.Var(f.election, "election-timeout",
+		"time without a leader heartbeat before a follower starts an election (300ms)")
 }
 
 func parseElectionTimeout(s string) (time.Duration, error) {

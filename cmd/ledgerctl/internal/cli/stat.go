@@ -18,26 +18,25 @@ func newStat(a *app) *cobra.Command {
 		Short: "Show a stream's settings and statistics",
 		Long: `Show a stream's settings and statistics.
 
-  records, segments    what is there, on disk and in the bucket
-  bytes                of local files, and of records in memory
-  first_seq, next_seq  the first record there, and the number of the next one
-  durable_seq          all records below are known to be on disk
-  min_ts, max_ts       the smallest and the largest time
-  appended, dropped    records ever appended; those that are gone again
-  syncs                of files and directories, since the writer opened the
-                       stream; empty where it doesn't tell
-  capacity, width      records a segment, bytes a record
-  schema               the unit of ts, then each field with kind and scale
-  consumers            how many there are
-  lag, lag_time        what the one furthest behind has not committed, in
-                       records and by ts
-  writer               the process that has it open for writing, if known
-  tiered_records       records that are only in the bucket, and their
-  tiered_bytes         size there
-  tier                 the bucket's URL
+  records, segments    totals on disk and in the bucket
+  bytes                size of local files and of records in memory
+  first_seq, next_seq  sequence numbers of the oldest and the next record
+  durable_seq          all records below it are known to be on disk
+  min_ts, max_ts       smallest and largest timestamp
+  appended, dropped    records ever appended; records since dropped or lost
+  syncs                file and directory syncs since the writer opened the
+                       stream; empty if unknown
+  capacity, width      records per segment; bytes per record
+  schema               unit of ts, then each field's kind and scale
+  consumers            number of named consumers
+  lag, lag_time        lag of the slowest consumer, in records and by ts
+  writer               process ID of the writer, if known
+  tiered_records       records that are only in the bucket
+  tiered_bytes         their size in the bucket
+  tier                 URL of the bucket
 
-Records that are missing, and not known to be gone, are reported on standard
-error; the exit code is 3 then.`,
+Records that are unexpectedly missing are reported on standard error, and the
+exit code is then 3.`,
 		Example: `  ledgerctl stat data/fills
   ledgerctl stat data/fills --format json | jq -r '.[0].next_seq'`,
 		Args:              a.oneStream,
@@ -95,12 +94,12 @@ func newSegments(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "segments DIR [flags]",
 		Short: "List a stream's segments",
-		Long: `List a stream's segments, oldest first, a row each.
+		Long: `List a stream's segments, oldest first.
 
-  file       its name; empty for one that is in memory or only in the bucket
-  sealed_at  when it was written, which is not the time of its records
-  state      sealed (a file), sealing (on its way), active (being filled),
-             tiered (only in the bucket)`,
+  file       file name; empty if the segment is in memory or only in the bucket
+  sealed_at  when the file was written, not the time of its records
+  state      sealed (on disk), sealing (being written), active (taking appends)
+             or tiered (only in the bucket)`,
 		Example: `  ledgerctl segments data/fills
   ledgerctl segments data/fills --format csv | tail -n 3`,
 		Args:              a.oneStream,

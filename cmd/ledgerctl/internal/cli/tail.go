@@ -22,12 +22,12 @@ func newTail(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tail DIR [flags]",
 		Short: "Print the last records, then new ones as they arrive",
-		Long: `Print the last records of a stream and, with --follow, new ones as they arrive,
-from a writer in another process too. Ctrl-C ends it, and the exit code is 0.
+		Long: `Print the last records of a stream. With --follow, keep printing new records as
+they arrive, until Ctrl-C, which exits with 0.
 
-With --where they are the last ones for which the condition holds, and those of
-the new ones; with --follow a text that the stream doesn't have yet may come.
-The help of dump explains conditions.`,
+--where filters both old and new records. With --follow, the filter may name a
+string that is not in the dictionary yet. See ledgerctl dump --help for the
+syntax.`,
 		Example: `  ledgerctl tail data/fills
   ledgerctl tail data/fills -n 100 --columns ts,px,qty
   ledgerctl tail data/fills --since 10m

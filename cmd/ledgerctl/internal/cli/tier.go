@@ -17,17 +17,18 @@ import (
 
 func newTier(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "tier VERB",
+		Use:   "tier COMMAND",
 		Short: "Keep sealed segments in object storage",
-		Long: `Keep the sealed segments of a stream in a bucket of an S3-compatible server, or
-in a directory. Retention then drops from this disk only what the bucket has
-for certain, and dump, query, candles and export read both as one stream.
-Every command also accepts a set of partitions. For a cluster, give the stream's
-directory on any running node.
+		Long: `Archive a stream's sealed segments in an S3-compatible bucket or a directory.
+Retention then drops local segments only after the bucket has them, and dump,
+query, candles and export read local and archived records as one stream.
+ledgerctl serve uploads in the background.
 
-ledgerctl serve does it in the background for streams that have a bucket.
+DIR may be a partition set. For a cluster, give the stream's directory on any
+running node.
+
 Credentials come from the environment (AWS_ACCESS_KEY_ID,
-AWS_SECRET_ACCESS_KEY), the file of the AWS tools, or the machine's role.`,
+AWS_SECRET_ACCESS_KEY), the AWS credentials file or the instance role.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier upload data/fills
   ledgerctl tier status data/fills`,
@@ -49,9 +50,10 @@ AWS_SECRET_ACCESS_KEY), the file of the AWS tools, or the machine's role.`,
 type bucketFlags struct{ o bucket.Options }
 
 func (f *bucketFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.o.Endpoint, "endpoint", "", "https://HOST:PORT of a server that isn't Amazon's")
-	cmd.Flags().StringVar(&f.o.Region, "region", "", "region of the bucket (asked of the server)")
-	cmd.Flags().BoolVar(&f.o.PathStyle, "path-style", false, "name the bucket in the path, as MinIO and Ceph want it")
+	cmd.Flags().StringVar(&f.o.Endpoint, "endpoint", "",
+		"URL of an S3-compatible server other than AWS, as in https://HOST:PORT")
+	cmd.Flags().StringVar(&f.o.Region, "region", "", "region of the bucket (detected)")
+	cmd.Flags().BoolVar(&f.o.PathStyle, "path-style", false, "use path-style bucket addressing, as for MinIO and Ceph")
 }
 
 func newTierSet(a *app) *cobra.Command {
@@ -60,12 +62,13 @@ func newTierSet(a *app) *cobra.Command {
 	off, yes, tail := false, false, time.Duration(0)
 	cmd := a.verb(&cobra.Command{
 		Use:   "set DIR URL [flags]",
-		Short: "Choose the bucket of a stream",
-		Long: `Choose where the sealed segments of a stream go: s3://BUCKET/PREFIX or
-file:///DIRECTORY. The bucket is asked whether it refuses to replace objects:
-without that nothing is safe in it. --off ends it; what was dropped here stays
-in the bucket. A change that makes records unreadable prints a warning, and
-asks first on a terminal.`,
+		Short: "Set or remove a stream's bucket",
+		Long: `Set the bucket for a stream's sealed segments: s3://BUCKET/PREFIX or
+file:///DIRECTORY. The command checks that the bucket supports conditional
+writes, which Ledger requires.
+
+--off disables tiering and leaves the objects in the bucket. A change that makes
+records unreadable prints a warning, and asks for confirmation on a terminal.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier set data/fills file:///mnt/archive --keep-days 2555`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -107,15 +110,16 @@ asks first on a terminal.`,
 		return a.setTier(ctx, args[0], s, yes)
 	})
 	f.add(cmd)
-	cmd.Flags().StringVar(&s.SSE, "sse", "", "encrypt on the server: AES256 or aws:kms:KEY-ID (the bucket's default)")
-	cmd.Flags().StringVar(&s.LockMode, "lock", "", "lock objects: governance or compliance; needs --lock-days")
-	cmd.Flags().IntVar(&s.LockDays, "lock-days", 0, "for how many days")
+	cmd.Flags().StringVar(&s.SSE, "sse", "", "server-side encryption: AES256 or aws:kms:KEY-ID (the bucket's default)")
+	cmd.Flags().StringVar(&s.LockMode, "lock", "", "Object Lock mode: governance or compliance; needs --lock-days")
+	cmd.Flags().IntVar(&s.LockDays, "lock-days", 0, "Object Lock retention period in days")
 	cmd.Flags().BoolVar(&s.LegalHold, "legal-hold", false, "put a legal hold on objects")
-	cmd.Flags().IntVar(&s.KeepDays, "keep-days", 0, "let records expire in the bucket after so many days (never)")
-	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "bytes a second that uploads may take (no bound)")
-	cmd.Flags().DurationVar(&tail, "tail-every", 0, "upload the newest records, too, so often; at least 5s (never)")
-	cmd.Flags().BoolVar(&off, "off", false, "the stream has no bucket any more")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().IntVar(&s.KeepDays, "keep-days", 0, "expire records in the bucket after this many days (never)")
+	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "upload limit in bytes per second (unlimited)")
+	cmd.Flags().DurationVar(&tail, "tail-every", 0,
+		"also upload unsealed records at this interval; at least 5s (never)")
+	cmd.Flags().BoolVar(&off, "off", false, "disable tiering for the stream")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -123,16 +127,16 @@ func newTierStatus(a *app) *cobra.Command {
 	l := &listFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "status DIR [flags]",
-		Short: "Show what a stream's bucket has",
-		Long: `Show what a stream's bucket has, in a row.
+		Short: "Show the state of a stream's bucket",
+		Long: `Show the state of a stream's bucket.
 
-  first_seq, end_seq  the bucket has the records from the one to below the other
-  recovery_seq        a machine that is lost now leaves the records below: with
-                      --tail-every those that aren't sealed yet, too
-  behind              durable records that no sealed segment has there
-  root                number of the newest root, which lists the segments
-  owner               "here", or "another copy": nothing is uploaded then
-  dying               objects that wait to be deleted
+  first_seq, end_seq  the bucket has the records [first_seq, end_seq)
+  recovery_seq        a restore recovers the records below it, including
+                      unsealed ones uploaded by --tail-every
+  behind              durable records that are in no uploaded segment
+  root                number of the newest manifest, which lists the segments
+  owner               "here", or "another copy" if this copy is fenced
+  dying               objects pending deletion
 
 Missing and hidden objects are reported as by tier verify, with exit code 3.`,
 		Example:           "  ledgerctl tier status data/fills --format json",
@@ -190,10 +194,10 @@ func tierStatusColumns(partitioned bool) []listing.Column {
 func newTierUpload(a *app) *cobra.Command {
 	return a.verb(&cobra.Command{
 		Use:   "upload DIR",
-		Short: "Upload sealed segments that the bucket doesn't have",
-		Long: `Upload sealed segments that the bucket doesn't have, alongside a live writer.
-What was stored counts, also if it is interrupted. What isn't sealed stays
-here: see ledgerctl seal.`,
+		Short: "Upload new sealed segments",
+		Long: `Upload the sealed segments that are not in the bucket yet. The writer can keep
+running, and an interrupted upload keeps its progress. To include the active
+segment, run ledgerctl seal first.`,
 		Example:           "  ledgerctl tier upload data/fills",
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -227,10 +231,10 @@ func newTierExpire(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "expire DIR --keep-days N [flags]",
 		Short: "Drop old segments from the bucket",
-		Long: `Drop from the bucket the oldest segments whose records are all older than so
-many days, by their ts. They aren't listed any more at once; the objects are
-deleted by an expiry a day later, as somebody may be reading them, and locked
-ones when their lock ends.`,
+		Long: `Drop the oldest segments from the bucket if all their records are older than
+--keep-days, by ts. They leave the manifest immediately. To protect running
+readers, the objects are deleted by a later expiry, after at least a day. Locked
+objects are kept until their lock ends.`,
 		Example:           "  ledgerctl tier expire data/fills --keep-days 2555 --dry-run",
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -264,9 +268,9 @@ ones when their lock ends.`,
 			return nil
 		})
 	})
-	cmd.Flags().IntVar(&days, "keep-days", 0, "days of records that stay (the stream's own setting)")
-	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only say what would go")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().IntVar(&days, "keep-days", 0, "days of records to keep (the value from tier set)")
+	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only print what would be dropped")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -275,9 +279,9 @@ func newTierAdopt(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "adopt DIR [flags]",
 		Short: "Make this copy of a stream the bucket's owner",
-		Long: `Make this copy of a stream the one that writes to the bucket: after a restore,
-or where a backup goes on. The copy that did so before is fenced from then on:
-it uploads and drops nothing.`,
+		Long: `Make this copy of a stream the only one that writes to the bucket. Run this
+after you restore a stream or promote a backup. The previous owner is fenced: it
+can no longer upload or drop segments.`,
 		Example:           "  ledgerctl tier adopt data/fills --yes",
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -293,6 +297,6 @@ it uploads and drops nothing.`,
 			return nil
 		})
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }

@@ -21,19 +21,18 @@ func newTierRestore(a *app) *cobra.Command {
 	name, salvage := "", false
 	cmd := a.verb(&cobra.Command{
 		Use:   "restore URL DEST [flags]",
-		Short: "Make streams of what a bucket has",
-		Long: `Make the streams that a bucket has, each below DEST under its name, or with
---stream one of them in DEST itself. Every file is the one that was uploaded. A
-restore that was interrupted goes on when it is run again; streams that are
-there already are left alone. Partitions are restored as their set; NAME@3
-selects one. If the bucket has moved, the restored tier uses URL.
+		Short: "Restore streams from a bucket",
+		Long: `Restore every stream in a bucket to DEST/NAME or, with --stream, one stream to
+DEST itself. Rerun an interrupted restore to resume it; streams that already
+exist are skipped. Partitions are restored as a set; NAME@3 selects one. If the
+bucket has moved, the restored tier uses URL.
 
-A restored stream can be read and written. It uploads nothing before ledgerctl
-tier adopt: the machine that it comes from may still be alive.
+A restored stream is readable and writable. It uploads nothing until you run
+ledgerctl tier adopt, because the original may still be running.
 
-Objects below delete markers are recovered, with a warning. If records or the
-newest root are missing, the restore fails with exit code 3. With --salvage it
-restores what is left, names each loss, and still exits with 3.`,
+Objects hidden by delete markers are recovered, with a warning. If records or
+the newest manifest are missing, the restore fails with exit code 3. --salvage
+restores what is left, reports each loss, and still exits with 3.`,
 		Example: `  ledgerctl tier restore s3://archive/venue data --region eu-central-1
   ledgerctl tier restore file:///mnt/archive data/fills --stream fills`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -66,8 +65,8 @@ restores what is left, names each loss, and still exits with 3.`,
 		return r.run(ctx, items, args[1], name)
 	})
 	f.add(cmd)
-	cmd.Flags().StringVar(&name, "stream", "", "name or id of the only one to restore, in DEST itself")
-	cmd.Flags().BoolVar(&salvage, "salvage", false, "restore what is left of a damaged archive")
+	cmd.Flags().StringVar(&name, "stream", "", "name or ID of a single stream to restore into DEST itself")
+	cmd.Flags().BoolVar(&salvage, "salvage", false, "restore what is left of a corrupt archive")
 	return cmd
 }
 

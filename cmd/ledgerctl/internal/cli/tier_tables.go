@@ -15,19 +15,19 @@ func newTierTables(a *app) *cobra.Command {
 	var o tables.Options
 	cmd := a.verb(&cobra.Command{
 		Use:   "tables DIR [flags]",
-		Short: "Write Parquet files next to the segments",
-		Long: `Write Parquet files next to the segments of the bucket, for engines that know
-nothing of Ledger: DuckDB, ClickHouse, Trino, Spark and Polars read them as one
-table. Records that do not fill a file wait for the next run, unless you pass
---remainder. Only sealed segments that were uploaded are included.
+		Short: "Write Parquet copies of the archived segments",
+		Long: `Write Parquet files to the bucket, so that DuckDB, ClickHouse, Trino, Spark and
+Polars can read the stream as one table. Only uploaded segments are included.
+Records that do not fill a file wait for the next run, unless you pass
+--remainder.
 
 The files hold dictionary codes. Join them with names/FIELD.parquet for symbol
 names. ts is in microseconds; the exact time of a nanosecond stream is in ts_ns.
 
-The files keep their columns when the schema changes. --newest-schema writes
-them all again with the new columns, into another folder.
+The files keep their columns when the schema changes. --newest-schema rewrites
+them with the new columns, in another folder.
 
-ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
+ledger-iceberg maintains an Iceberg table over the files: see docs/engines.md.`,
 		Example: `  ledgerctl tier tables data/fills --remainder
   duckdb -c "select sym_name, sum(qty)
     from 's3://archive/venue/ID/parquet/*.parquet'
@@ -58,7 +58,8 @@ ledger-iceberg keeps an Iceberg table of them: see docs/engines.md.`,
 		}
 		return err
 	})
-	cmd.Flags().Uint64Var(&o.Records, "records", tables.Records, "records of a file: fewer are there sooner, and scan slower")
+	cmd.Flags().Uint64Var(&o.Records, "records", tables.Records,
+		"records per file; smaller files appear sooner but scan more slowly")
 	cmd.Flags().BoolVar(&o.Remainder, "remainder", false, "also write the records that do not fill a file")
 	cmd.Flags().BoolVar(&o.NewestSchema, "newest-schema", false,
 		"after a schema change, write all files again with the new columns")

@@ -15,11 +15,13 @@ func newTierVerify(a *app) *cobra.Command {
 	var o tier.VerifyOptions
 	cmd := a.verb(&cobra.Command{
 		Use:   "verify DIR [flags]",
-		Short: "Check that the bucket has what it lists",
-		Long: `Ask the bucket for the size and the checksum of every object that its newest
-root lists. Also find delete markers, lost roots, archived objects, and records
-that this directory stored and the root lacks. Problems are reported on standard
-error; the exit code is 3 then. Damage that affects no record is a warning.`,
+		Short: "Check the integrity of a stream's bucket",
+		Long: `Check the size and checksum of every object in the newest manifest. Also detect
+delete markers, lost manifests, objects in archive storage classes, and uploaded
+records that the manifest lacks.
+
+Problems are reported on standard error, and the exit code is then 3. Corruption
+that affects no record is a warning.`,
 		Example:           "  ledgerctl tier verify data/fills --deep",
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
@@ -52,9 +54,9 @@ error; the exit code is 3 then. Damage that affects no record is a warning.`,
 		})
 	})
 	cmd.Flags().BoolVar(&o.Deep, "deep", false,
-		"read all objects, and compare their bytes: as much traffic as a restore")
+		"download and check every object; as much traffic as a restore")
 	cmd.Flags().BoolVar(&o.Orphans, "orphans", false,
-		"list objects that neither a root nor an unfinished upload needs")
+		"list objects that neither a manifest nor an unfinished upload needs")
 	return cmd
 }
 
@@ -88,16 +90,15 @@ func newTierHeal(a *app) *cobra.Command {
 	dry, inBucket := false, false
 	cmd := a.verb(&cobra.Command{
 		Use:   "heal DIR [flags]",
-		Short: "Bring back damaged segments from the bucket",
-		Long: `Bring back from the bucket the segments that are damaged or missing on this
-disk. What retention dropped stays there. Nobody may have the stream open for
-writing.
+		Short: "Repair local segments from the bucket, or the reverse",
+		Long: `Replace corrupt or missing local segments with their copies in the bucket.
+Segments that retention dropped are not downloaded. Stop the writer first.
 
-With --bucket, repair the bucket instead, alongside a live writer: replace lost
-roots and small files, upload missing segments that this disk still has, and
-list the segments of a hole again.
+With --bucket, repair the bucket instead: replace lost manifests and metadata
+files, upload missing segments that are still on disk, and add unlisted segments
+back to the manifest. The writer can keep running.
 
-The exit code is 3 if the bucket is damaged afterwards.`,
+The exit code is 3 if the bucket is corrupt afterwards.`,
 		Example: `  ledgerctl tier heal data/fills --dry-run
   ledgerctl tier heal data/fills --bucket`,
 		Args:              a.oneStream,
@@ -114,7 +115,7 @@ The exit code is 3 if the bucket is damaged afterwards.`,
 			return a.auditTier(ctx, t)
 		})
 	})
-	cmd.Flags().BoolVarP(&dry, "dry-run", "n", false, "only say what would be brought")
+	cmd.Flags().BoolVarP(&dry, "dry-run", "n", false, "only print what would be repaired")
 	cmd.Flags().BoolVar(&inBucket, "bucket", false, "repair the bucket instead of this disk")
 	return cmd
 }

@@ -3,7 +3,7 @@ package cli
 // usageTemplate is cobra's, in this tool's words and order: how it is called,
 // examples, then what there is.
 const usageTemplate = `Usage:
-  {{if .HasAvailableSubCommands}}{{.CommandPath}} VERB [flags]{{else}}{{.UseLine}}{{end}}
+  {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND [flags]{{else}}{{.UseLine}}{{end}}
 {{- if .HasExample}}
 
 Examples:
@@ -21,9 +21,9 @@ Flags:
 {{.LocalFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
 {{- if .HasAvailableInheritedFlags}}
 
-Flags of every verb:
+Global flags:
 {{.InheritedFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
 {{- if .HasAvailableSubCommands}}
 
-{{.CommandPath}} VERB --help tells more about a verb.{{end}}
+{{.CommandPath}} COMMAND --help shows the help of a command.{{end}}
 `

@@ -20,14 +20,16 @@ func newVerify(a *app) *cobra.Command {
 	l := &listFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "verify DIR... [flags]",
-		Short: "Check everything, report every problem, change nothing",
-		Long: `Check everything in one or more streams: metadata, headers, footers, columns,
-padding, numbers, gaps and journals. It reads the files without the engine,
-alongside a live writer too, and changes nothing. All problems are reported, a
-row each; the exit code is 3 if there are any.
+		Short: "Check streams for corruption",
+		Long: `Check the metadata, headers, footers, columns, padding, sequence numbers, gaps
+and write-ahead logs of one or more streams. The command changes nothing, and
+the writer can keep running. It prints one row per problem, and exits with 3 if
+there are any.
 
-What a crash may leave and the next writer repairs, such as a torn tail, is no
-problem. --format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.`,
+Crash leftovers that the next writer recovers from, such as a torn write, are
+not problems.
+
+--format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.`,
 		Example: `  ledgerctl verify data/fills
   ledgerctl verify data/* --format json | jq .ok`,
 		Args: func(_ *cobra.Command, args []string) error {
