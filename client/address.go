@@ -44,7 +44,7 @@ func (c *Client) endpoint(address string) (e endpoint, err error) {
 	if scheme, _, ok := strings.Cut(address, "://"); ok {
 		u, err := url.Parse(address)
 		if err != nil || scheme != "http" && scheme != "https" || u.Host == "" {
-			return e, fmt.Errorf("%w: %q is no address of a server", stream.ErrOption, address)
+			return e, fmt.Errorf("%w: %q is not a server address", stream.ErrOption, address)
 		}
 		if scheme == "https" && secure == nil {
 			secure = &tls.Config{}
@@ -97,5 +97,6 @@ func (l *link) upgrade() error {
 		return nil
 	}
 	text, err := io.ReadAll(io.LimitReader(res.Body, problemMax))
-	return errors.Join(fmt.Errorf("%w: %s doesn't speak it: %s: %.200s", wire.ErrProtocol, web.Host, res.Status, text), err)
+	return errors.Join(fmt.Errorf("%w: %s does not speak the wire protocol: %s: %.200s",
+		wire.ErrProtocol, web.Host, res.Status, text), err)
 }

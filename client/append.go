@@ -123,9 +123,9 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		weight: min(max(int64(len(recs)), unansweredLeast), unansweredBytes), done: make(chan struct{})}
 	switch {
 	case n*width != len(recs):
-		return nil, fmt.Errorf("%w: %d bytes, and a record has %d", stream.ErrBatchSize, len(recs), width)
+		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), width)
 	case n > s.BatchMax():
-		return nil, fmt.Errorf("%w: %d records, and the server takes %d at once",
+		return nil, fmt.Errorf("%w: %d records; the server's limit is %d",
 			stream.ErrBatchTooLarge, n, s.BatchMax())
 	case s.ReadOnly():
 		return nil, wire.ErrReadOnly
@@ -260,7 +260,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	}
 	i := a.kept
 	if i >= a.sent || a.queue[i].request != h.Request || failure == nil && a.broken {
-		return true, fmt.Errorf("%w: appends are answered out of order", wire.ErrProtocol)
+		return true, fmt.Errorf("%w: appends were acknowledged out of order", wire.ErrProtocol)
 	}
 	if failure == nil {
 		a.base++

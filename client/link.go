@@ -114,7 +114,7 @@ func (l *link) introduce() error {
 	l.out.Flush()
 	h, body, err := l.in.Frame(wire.BodyMax)
 	if errors.Is(err, io.EOF) && l.at.tls == nil {
-		return fmt.Errorf("ledger: the server closed the connection without an answer; it may want TLS: %w", err)
+		return fmt.Errorf("ledger: the server closed the connection without a response; it may require TLS: %w", err)
 	}
 	if err != nil {
 		return fmt.Errorf("ledger: %w", err)
@@ -243,7 +243,7 @@ func (l *link) take(h wire.Header, body []byte) error {
 	r := l.waiting[h.Request]
 	l.mu.Unlock()
 	if r == nil {
-		return fmt.Errorf("%w: %v for request %d, which waits for nothing", wire.ErrProtocol, h.Type, h.Request)
+		return fmt.Errorf("%w: %v for request %d, which is not pending", wire.ErrProtocol, h.Type, h.Request)
 	}
 	done, err := r.receive(l, h, body)
 	if done {

@@ -60,7 +60,7 @@ func (s *Stream) Tail(ctx context.Context, from stream.Seq) iter.Seq2[Batch, err
 func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch, error] {
 	if p.Stream != s.opened.ID {
 		return func(yield func(Batch, error) bool) {
-			yield(Batch{}, fmt.Errorf("%w: the position is of %x", stream.ErrStreamChanged, p.Stream))
+			yield(Batch{}, fmt.Errorf("%w: the position belongs to stream %x", stream.ErrStreamChanged, p.Stream))
 		}
 	}
 	return s.read(ctx, wire.Read{Follow: true, From: uint64(p.Seq), To: wire.AnySeq, Lineage: p.Lineage})

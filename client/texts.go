@@ -39,7 +39,7 @@ func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]ui
 	var x wire.TextNumbers
 	err = json.Unmarshal(m.JSON, &x)
 	if err != nil || len(x.Numbers) != len(texts) {
-		return nil, fmt.Errorf("%w: %d numbers for %d texts: %w", wire.ErrProtocol, len(x.Numbers), len(texts), err)
+		return nil, fmt.Errorf("%w: %d codes for %d strings: %w", wire.ErrProtocol, len(x.Numbers), len(texts), err)
 	}
 	return x.Numbers, nil
 }

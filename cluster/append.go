@@ -137,7 +137,7 @@ func (n *Node) appendCommand(ctx context.Context, e *engine, l *listed, b Batch)
 	}
 	width := cmp.Or(b.Schema, l.versions.Version(1).Schema).Width()
 	if have := len(b.Records) / width; b.Count != 0 && uint64(b.Count) != uint64(have) {
-		return c, fmt.Errorf("%w: %d records were announced, and %d came", stream.ErrBatchSize, b.Count, have)
+		return c, fmt.Errorf("%w: expected %d records, got %d", stream.ErrBatchSize, b.Count, have)
 	}
 	if err = n.identify(ctx, l, &c, b.AppendOptions); err == nil {
 		n.pack(&c, width)
@@ -158,9 +158,9 @@ func (l *listed) batch(recs []byte, o AppendOptions) (command.Command, error) {
 	width := sent.Width()
 	switch count := len(recs) / width; {
 	case len(recs) == 0 || len(recs)%width != 0:
-		return c, fmt.Errorf("%w: %d bytes, and a record has %d", stream.ErrBatchSize, len(recs), width)
+		return c, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), width)
 	case count > l.batchMax || len(recs) > BatchBytesMax:
-		return c, fmt.Errorf("%w: %d records, and the stream takes %d at once", stream.ErrBatchTooLarge,
+		return c, fmt.Errorf("%w: %d records; the stream's limit is %d", stream.ErrBatchTooLarge,
 			count, min(l.batchMax, BatchBytesMax/width))
 	}
 	if o.At != nil {

@@ -218,7 +218,7 @@ func checkFinished(fsys disk.FS, root string) error {
 	for _, name := range []string{unfinishedFile, replayDir} {
 		path := filepath.Join(root, name)
 		if _, err := fsys.Stat(path); err == nil {
-			return fmt.Errorf("%w: a backup to %s hasn't ended, and its streams are of different times: "+
+			return fmt.Errorf("%w: a backup to %s is unfinished, and its streams are inconsistent: "+
 				"run it again, or remove %s", ErrExists, root, path)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -40,10 +40,10 @@ import (
 // Errors, besides those of package stream.
 var (
 	// ErrNotLeader: this node doesn't lead. Nothing was appended. It comes in a *LeaderError.
-	ErrNotLeader = errors.New("cluster: this node doesn't lead")
+	ErrNotLeader = errors.New("cluster: this node is not the leader")
 	// ErrUnknown: the records may be appended, or not: the node was stopped, or the context
 	// ended, before it was known. Send a numbered batch again, or look.
-	ErrUnknown = errors.New("cluster: whether it was applied isn't known")
+	ErrUnknown = errors.New("cluster: the change may or may not have been applied")
 	// ErrBusy: too much is under way. Nothing was appended.
 	ErrBusy = errors.New("cluster: busy")
 	// ErrRemoved: the node was removed from its cluster, and has stopped.
@@ -58,13 +58,13 @@ var (
 	ErrClosed = errors.New("cluster: closed")
 	// ErrDiverged: this node has other records of the stream than a majority. It doesn't serve it
 	// until it has fetched theirs; other nodes do.
-	ErrDiverged = errors.New("cluster: this node has other records of the stream than the others")
+	ErrDiverged = errors.New("cluster: replica has diverged from the quorum")
 	// ErrStale: this node lacks what was acknowledged of late, or may. It comes in a *StaleError.
-	ErrStale = errors.New("cluster: what this node has is too old")
+	ErrStale = errors.New("cluster: replica is stale")
 	// ErrLevel: the cluster's format is newer than what this release knows, or a member's.
 	ErrLevel = errors.New("cluster: the format is newer than a node's release")
 	// ErrMember: there is no such member, or the change can't be made now.
-	ErrMember = errors.New("cluster: no such change of the members")
+	ErrMember = errors.New("cluster: membership change refused")
 	// ErrTLS: a node's certificate is rejected, or only one of two nodes uses TLS.
 	ErrTLS = transport.ErrTLS
 	// ErrDuplicate: another process is running as this node, so this one has stopped.
@@ -84,7 +84,7 @@ func (e *LeaderError) Error() string {
 	if e.Node == 0 {
 		return ErrNotLeader.Error() + "; no leader is known"
 	}
-	return fmt.Sprintf("%v; node %d at %s does", ErrNotLeader, e.Node, cmp.Or(e.Service, e.Address))
+	return fmt.Sprintf("%v; the leader is node %d at %s", ErrNotLeader, e.Node, cmp.Or(e.Service, e.Address))
 }
 
 // Unwrap lets errors.Is find ErrNotLeader.
@@ -197,7 +197,7 @@ func (o Options) withDefaults() Options {
 func (o Options) validate() error {
 	var errs []error
 	if o.Listen == "" && o.Listener == nil {
-		errs = append(errs, fmt.Errorf("%w: no address to listen at", ErrOption))
+		errs = append(errs, fmt.Errorf("%w: no listen address", ErrOption))
 	}
 	if o.Advertise != "" && o.Advertise != o.Listen {
 		errs = append(errs, CheckAddress(o.Advertise))
@@ -206,7 +206,7 @@ func (o Options) validate() error {
 		errs = append(errs, CheckAddress(peer))
 	}
 	if o.ElectionTimeout < ElectionTimeoutMin || o.ElectionTimeout > ElectionTimeoutMax {
-		errs = append(errs, fmt.Errorf("%w: an election timeout of %v; it is from %v to %v", ErrOption, o.ElectionTimeout,
+		errs = append(errs, fmt.Errorf("%w: election timeout %v must be from %v to %v", ErrOption, o.ElectionTimeout,
 			ElectionTimeoutMin, ElectionTimeoutMax))
 	}
 	if o.ReserveBytes < 0 {

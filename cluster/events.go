@@ -92,7 +92,7 @@ func (n *Node) connectionFailed(address string, incoming bool, err error) {
 func (n *Node) rolledBack(lost core.Position) {
 	n.events.rollbacks.Add(1)
 	n.o.Logger.Error("this node lacks entries that it acknowledged: its directory was restored from an old copy, "+
-		"or its disk lost writes; it catches up, and does not lead or vote for a shorter log until then",
+		"or its disk lost writes; it catches up, and does not become leader or vote for a shorter log until then",
 		"acknowledged", lost.Index, "term", lost.Term)
 }
 

@@ -62,9 +62,9 @@ type StaleError struct{ Staleness, Most time.Duration }
 // Error names both times.
 func (e *StaleError) Error() string {
 	if e.Staleness == math.MaxInt64 {
-		return fmt.Sprintf("%v: it hasn't reached a majority yet", ErrStale)
+		return fmt.Sprintf("%v: it has not reached a quorum yet", ErrStale)
 	}
-	return fmt.Sprintf("%v: by up to %v, and %v was asked for", ErrStale, e.Staleness.Round(time.Millisecond), e.Most)
+	return fmt.Sprintf("%v: by up to %v, and the limit is %v", ErrStale, e.Staleness.Round(time.Millisecond), e.Most)
 }
 
 // Unwrap lets errors.Is find ErrStale.

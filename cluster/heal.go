@@ -101,7 +101,7 @@ func (e *engine) distrust() {
 		e.n.o.Logger.Warn("cannot restore partitions.json", "err", err)
 	}
 	if dirs, err := e.store.RestoreMeta(); (err != nil || len(dirs) > 0) && e.ctx.Err() == nil {
-		e.n.o.Logger.Warn("damaged stream.json or drops.json were written again", "dirs", dirs, "err", err)
+		e.n.o.Logger.Warn("rewrote a corrupt stream.json or drops.json", "dirs", dirs, "err", err)
 	}
 }
 
@@ -113,7 +113,7 @@ func (e *engine) healAll() bool {
 		if err == nil {
 			e.health.healed(f)
 		} else if done = false; e.ctx.Err() == nil {
-			e.n.o.Logger.Error("a damaged file can't be replaced yet", "stream", f.stream, "first", f.first, "err", err)
+			e.n.o.Logger.Error("cannot replace a corrupt file yet", "stream", f.stream, "first", f.first, "err", err)
 		}
 	}
 	return done
@@ -135,7 +135,8 @@ func (e *engine) healFile(f damagedFile) error {
 			return errors.Join(why, err)
 		}
 		e.n.healed.replaced.Add(1)
-		e.n.o.Logger.Warn("a damaged file was replaced by another node's", "stream", f.stream, "first", f.first, "err", why)
+		e.n.o.Logger.Warn("replaced a corrupt file with another node's copy",
+			"stream", f.stream, "first", f.first, "err", why)
 	}
 	files, _, err := e.store.Sums(f.stream, f.first, 1)
 	if err == nil { // without an end: files before it may have yet to be reported

@@ -266,7 +266,7 @@ func (n *Node) join(ctx context.Context, m state.Member) (joined, error) {
 		return joined{Level: level}, nil
 	}
 	if m.Replaces != 0 && !slices.Contains(members.Conf.Voters, m.Replaces) {
-		return joined{Refused: fmt.Sprintf("node %d has no vote, and can't be replaced", m.Replaces)}, nil
+		return joined{Refused: fmt.Sprintf("node %d is not a voter and cannot be replaced", m.Replaces)}, nil
 	}
 	if refused, err := e.succeed(ctx, &m); err != nil || refused != "" {
 		return joined{Refused: refused}, err

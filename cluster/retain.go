@@ -22,7 +22,7 @@ func checkPolicy(p retention.Policy) error {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
 	if p.MaxWriteAge > 0 {
-		return fmt.Errorf("%w: a replicated stream has no time of writing to go by", stream.ErrOption)
+		return fmt.Errorf("%w: a replicated stream does not support retention by write time", stream.ErrOption)
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (e *engine) retain() {
 	e.catalog.mu.RUnlock()
 	for name, p := range policies {
 		if _, err := e.n.Retain(e.ctx, name, p, false); err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
-			e.n.o.Logger.Warn("retention failed; it is tried again", "stream", name, "err", err)
+			e.n.o.Logger.Warn("retention failed and will be retried", "stream", name, "err", err)
 		}
 	}
 }

@@ -66,11 +66,11 @@ func (n *Node) takeOver(e *engine, o core.Offer) {
 		err = n.fetch(o)
 	}
 	if err != nil {
-		n.o.Logger.Warn("a checkpoint can't be taken over yet", "from", o.From, "err", err)
+		n.o.Logger.Warn("cannot install a checkpoint yet", "from", o.From, "err", err)
 	}
 	n.restart()
 	if err == nil {
-		n.o.Logger.Info("took over a checkpoint", "from", o.From, "index", o.At.Index, "took", time.Since(began))
+		n.o.Logger.Info("installed a checkpoint", "from", o.From, "index", o.At.Index, "took", time.Since(began))
 		_ = n.call(n.ctx, o.From, question{Op: opInstalled}, io.Discard) // the leader finds out by itself, later
 	}
 }
@@ -84,7 +84,7 @@ func (n *Node) cutStream(e *engine, bad *replica.BadError) {
 	n.engine = nil
 	n.mu.Unlock()
 	began := time.Now()
-	n.o.Logger.Error("a stream has other records than the log, or damaged ones: they are set aside", "err", bad)
+	n.o.Logger.Error("a stream is corrupt or has diverged from the log; quarantining its records", "err", bad)
 	err := e.close(false)
 	if n.cuts.tooMany(bad.Name, began) {
 		err = errors.Join(err, fmt.Errorf("repaired %d times within %v: %w", cutsMax, cutsWithin, bad))

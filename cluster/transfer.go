@@ -22,12 +22,12 @@ func (n *Node) Transfer(ctx context.Context, to uint64) error {
 	for again := to != 0; ; again = false { // a node that was just promoted may not know that yet
 		next := e.successor(to, tried)
 		if next == 0 {
-			return fmt.Errorf("%w: no node can take over", ErrMember)
+			return fmt.Errorf("%w: no follower can become the leader", ErrMember)
 		}
 		if done, err := n.handOver(ctx, e, next); done || err != nil {
 			return err
 		}
-		n.o.Logger.Warn("a node doesn't take over the leadership", "node", next)
+		n.o.Logger.Warn("leadership transfer failed", "node", next)
 		if !again {
 			tried = append(tried, next)
 		}
@@ -70,7 +70,7 @@ func (n *Node) Drain(ctx context.Context, node uint64) error {
 		}
 		m := n.members()
 		if _, ok := m.Find(node); !ok {
-			return fmt.Errorf("%w: node %d isn't in the cluster", ErrMember, node)
+			return fmt.Errorf("%w: node %d is not in the cluster", ErrMember, node)
 		}
 		if !slices.Contains(m.Conf.Voters, node) && !m.Conf.Joint() {
 			return nil // nobody waits for it
@@ -80,7 +80,8 @@ func (n *Node) Drain(ctx context.Context, node uint64) error {
 			break
 		}
 		if time.Since(began) > drainWait {
-			return fmt.Errorf("%w: without node %d %d of %d voters are up and have caught up", ErrMember, node, up, all)
+			return fmt.Errorf("%w: without node %d, only %d of %d voters are up and have caught up",
+				ErrMember, node, up, all)
 		}
 	}
 	if node != n.id.Node {
@@ -158,7 +159,7 @@ func (n *Node) handOver(ctx context.Context, e *engine, to uint64) (done bool, e
 			quorum := e.core.Quorum()
 			e.mu.Unlock()
 			if !quorum {
-				return false, fmt.Errorf("%w: no majority is up to elect another node", ErrMember)
+				return false, fmt.Errorf("%w: no quorum is available to elect another leader", ErrMember)
 			}
 			late.Reset(n.o.ElectionTimeout)
 		case <-ctx.Done():

@@ -31,11 +31,11 @@ func ready(m core.Member, commit uint64) bool { return m.Match > 0 && m.Match+pr
 func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
 	if len(nodes) == 0 {
-		return fmt.Errorf("%w: nobody is to vote", ErrMember)
+		return fmt.Errorf("%w: the voter list is empty", ErrMember)
 	}
 	for _, id := range nodes {
 		if _, ok := n.members().Find(id); !ok {
-			return fmt.Errorf("%w: node %d isn't in the cluster", ErrMember, id)
+			return fmt.Errorf("%w: node %d is not in the cluster", ErrMember, id)
 		}
 	}
 	for began := time.Now(); ; {
@@ -47,7 +47,7 @@ func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 		same := slices.Equal(slices.Sorted(slices.Values(m.Conf.Voters)), nodes)
 		switch {
 		case m.Conf.Joint() && !same:
-			return fmt.Errorf("%w: another one is under way", ErrMember)
+			return fmt.Errorf("%w: another change is in progress", ErrMember)
 		case m.Conf.Joint():
 			e.finishChange()
 		case same:
@@ -113,7 +113,7 @@ func (e *engine) caughtUp(nodes []uint64) (bool, error) {
 		}
 	}
 	if 2*up <= len(nodes) {
-		return false, fmt.Errorf("%w: %d of these %d nodes are up, and that is no majority", ErrMember, up, len(nodes))
+		return false, fmt.Errorf("%w: %d of these %d nodes are up, which is not a quorum", ErrMember, up, len(nodes))
 	}
 	return all, nil
 }

@@ -30,10 +30,10 @@ const Socket = metafile.ControlSocket
 var (
 	// ErrUnanswered: another process has the stream open, and can't be asked: it doesn't
 	// offer control, or ended just now. It comes with a *stream.LockedError.
-	ErrUnanswered = errors.New("ledger: the stream's writer takes no requests")
+	ErrUnanswered = errors.New("ledger: the stream's writer does not accept control requests")
 	// ErrUnsupported: this system doesn't tell who is at the other end of a Unix socket,
 	// so nobody is answered. Linux, macOS and FreeBSD do.
-	ErrUnsupported = errors.New("ledger: this system doesn't tell who asks through a socket")
+	ErrUnsupported = errors.New("ledger: this system cannot identify the peer of a control socket")
 	// ErrAccess: the other end of the socket is neither the owner's nor root's.
 	ErrAccess = wire.ErrAccess
 )
@@ -75,7 +75,7 @@ type answer struct {
 func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	switch {
 	case r.Version != version:
-		return a, errors.New("ledger: the writer is of another release: use its ledgerctl")
+		return a, errors.New("ledger: the writer runs another release: use its ledgerctl")
 	case r.Do == "hello":
 		a.Schemas = true
 	case r.Do == "seal":
@@ -93,7 +93,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		stats, err = s.Stats()
 		a.Stats = &stats
 	default:
-		return a, errors.New("ledger: the writer is of an older release and doesn't know that request")
+		return a, errors.New("ledger: the writer runs an older release that does not support this request")
 	}
 	return a, err
 }

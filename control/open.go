@@ -167,7 +167,7 @@ func (s *Stream) ask(r request) (a answer, err error) {
 		return a, fmt.Errorf("%w: %w", errGone, err)
 	}
 	if err := json.Unmarshal(line, &a); err != nil {
-		return a, fmt.Errorf("ledger: answer of the writer: %w", err)
+		return a, fmt.Errorf("ledger: response from the writer: %w", err)
 	}
 	if a.Err != nil {
 		return a, a.Err
@@ -188,7 +188,7 @@ func (s *Stream) dial() (*net.UnixConn, error) {
 	case err != nil:
 		return nil, err
 	case info.Mode()&fs.ModeSocket == 0:
-		return nil, fmt.Errorf("%w: %s is no socket", ErrUnanswered, path)
+		return nil, fmt.Errorf("%w: %s is not a socket", ErrUnanswered, path)
 	}
 	short, done, err := address(path)
 	if err != nil {

@@ -50,7 +50,7 @@ func listen(dir string) (*net.UnixListener, fs.FileInfo, error) {
 		case err != nil:
 			return nil, nil, err
 		case info.Mode()&fs.ModeSocket == 0:
-			return nil, nil, fmt.Errorf("%s is there, and is no socket", old)
+			return nil, nil, fmt.Errorf("%s exists and is not a socket", old)
 		}
 	}
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -42,7 +42,7 @@ func (s *Stream) Append(recs []byte) ([]Range, error) {
 func (s *Stream) AppendAsync(recs []byte) ([]Range, error) {
 	w := s.schema.Width()
 	if len(recs)%w != 0 {
-		return nil, fmt.Errorf("%w: %d bytes, and a record has %d", stream.ErrBatchSize, len(recs), w)
+		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), w)
 	}
 	x := s.spread.Get().(*spreading)
 	defer s.spread.Put(x)

@@ -31,7 +31,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 			return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 		}
 		if old.ID != set.ID || old.Partitions > set.Partitions {
-			return nil, fmt.Errorf("ledger: backup to %s: %w: it is no copy of these partitions", dest,
+			return nil, fmt.Errorf("ledger: backup to %s: %w: it is not a backup of this partition set", dest,
 				stream.ErrExists)
 		}
 	}

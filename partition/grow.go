@@ -36,7 +36,8 @@ func grow(dir string, n int) error {
 		return err
 	}
 	if n <= set.Partitions || n > Max {
-		return fmt.Errorf("%w: there are %d partitions, and %d are not more, up to %d", stream.ErrOption,
+		return fmt.Errorf("%w: the set has %d partitions; the new count %d must be larger, and at most %d",
+			stream.ErrOption,
 			set.Partitions, n, Max)
 	}
 	t, err := readTemplate(dir, set.Partitions)

@@ -110,7 +110,7 @@ func fieldOf(old string, o migrate.Options) (schema.Field, error) {
 			return f, nil
 		}
 	}
-	return schema.Field{}, fmt.Errorf("%w: %s must go along", ErrKey, old)
+	return schema.Field{}, fmt.Errorf("%w: the key field %s must be kept", ErrKey, old)
 }
 
 // migratedID returns the id of the new partitions: that of an earlier run, if there was one.

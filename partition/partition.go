@@ -34,9 +34,9 @@ const Max = 1000
 var (
 	// ErrKey: the key is not a field of the schema, or the partitions were made with a
 	// key function and opened without one, or the reverse.
-	ErrKey = errors.New("ledger: not the partitions' key")
+	ErrKey = errors.New("ledger: invalid partition key")
 	// ErrID: a text is not the id of a record in a partition.
-	ErrID = errors.New("ledger: not the id of a record in a partition")
+	ErrID = errors.New("ledger: invalid record ID")
 )
 
 // An ID names one record for ever: its partition, and its number there.
@@ -54,7 +54,7 @@ func ParseID(text string) (ID, error) {
 	partition, err := strconv.ParseUint(p, 10, 16)
 	seq, serr := strconv.ParseUint(n, 10, 64)
 	if !ok || err != nil || serr != nil || partition >= Max {
-		return ID{}, fmt.Errorf("%w: %q: it is like 3:1042", ErrID, text)
+		return ID{}, fmt.Errorf("%w: %q: want PARTITION:SEQ, such as 3:1042", ErrID, text)
 	}
 	return ID{int(partition), stream.Seq(seq)}, nil
 }
@@ -98,7 +98,7 @@ type Stream struct {
 // What an interrupted creation left is used. Errors: ErrKey, and those of stream.Create.
 func Create(dir string, o Options) (*Stream, error) {
 	if o.Partitions < 1 || o.Partitions > Max {
-		return nil, fmt.Errorf("%w: %d partitions are not 1 to %d", stream.ErrOption, o.Partitions, Max)
+		return nil, fmt.Errorf("%w: partition count %d must be from 1 to %d", stream.ErrOption, o.Partitions, Max)
 	}
 	if o.Schema == nil {
 		return nil, fmt.Errorf("%w: no schema", stream.ErrOption)

@@ -76,7 +76,7 @@ func (o SpreadOptions) settle(set *settings) (of func([]byte) int, err error) {
 		set.Partitions = o.Partitions
 	}
 	if set.Partitions < 1 || set.Partitions > Max {
-		return nil, fmt.Errorf("%w: %d partitions are not 1 to %d", stream.ErrOption, set.Partitions, Max)
+		return nil, fmt.Errorf("%w: partition count %d must be from 1 to %d", stream.ErrOption, set.Partitions, Max)
 	}
 	set.Before = nil
 	key, err := set.keyOf(o.Schema, o.KeyFunc)

@@ -33,8 +33,7 @@ round(x, decimals) and if(condition, a, b). --having filters the rows.
 
 "as" names a column: 'sum(qty) as volume'. Results are exact; averages are
 rounded once, when they are printed, to four decimals more than their field has.
-What nothing can be said of, such as the smallest of no records, is empty, null
-in JSON.
+An undefined result, such as the minimum of no records, is empty (null in JSON).
 
 ` + asOfHelp + `
 

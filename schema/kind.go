@@ -35,7 +35,7 @@ func ParseUnit(s string) (Unit, error) {
 			return u, nil
 		}
 	}
-	return 0, fmt.Errorf("%w: unit %q is none of ns, us, ms", ErrSchema, shorten(s))
+	return 0, fmt.Errorf("%w: unit %q must be ns, us or ms", ErrSchema, shorten(s))
 }
 
 // PerSecond returns how many of the unit make a second: 1e9, 1e6 or 1e3; 0 for
@@ -120,7 +120,7 @@ func ParseKind(s string) (Kind, error) {
 			return k, nil
 		}
 	}
-	return 0, fmt.Errorf("%w: kind %q is none of i8, u8, i16, u16, i32, u32, i64, u64", ErrSchema, shorten(s))
+	return 0, fmt.Errorf("%w: kind %q must be one of i8, u8, i16, u16, i32, u32, i64, u64", ErrSchema, shorten(s))
 }
 
 // min returns the smallest value of the kind.

@@ -137,7 +137,7 @@ func check(unit Unit, fields []Field) error {
 		errs = append(errs, fmt.Errorf("%w: "+format, append([]any{ErrSchema}, args...)...))
 	}
 	if !unit.valid() {
-		bad("%v is no unit", unit)
+		bad("%v is not a time unit", unit)
 	}
 	if len(fields) > MaxFields {
 		bad("%d fields, at most %d", len(fields), MaxFields)
@@ -152,7 +152,7 @@ func check(unit Unit, fields []Field) error {
 			firsts[f.Name] = i
 		}
 		if !f.Kind.valid() {
-			bad("field %d %q: %v is no kind", i, shorten(f.Name), f.Kind)
+			bad("field %d %q: %v is not a kind", i, shorten(f.Name), f.Kind)
 		}
 		if f.Scale > ScaleMax {
 			bad("field %d %q: scale %d, at most %d", i, shorten(f.Name), f.Scale, ScaleMax)
@@ -169,9 +169,9 @@ func checkName(name string) string {
 	case len(name) > NameMax:
 		return fmt.Sprintf("a name has at most %d bytes", NameMax)
 	case name == "seq" || name == "ts":
-		return "every record has one already"
+		return "the name is reserved"
 	case strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "":
-		return "a name is made of a-z, 0-9 and _"
+		return "a name may contain only a-z, 0-9 and _"
 	}
 	return ""
 }

@@ -59,7 +59,7 @@ func ParseField(s string) (Field, error) {
 	if scaled {
 		n, err := strconv.ParseUint(scale, 10, 8)
 		if err != nil || n > ScaleMax || scale != strconv.FormatUint(n, 10) {
-			errs = append(errs, fmt.Errorf("%w: field %q: scale %q is no number from 0 to %d",
+			errs = append(errs, fmt.Errorf("%w: field %q: scale %q must be an integer from 0 to %d",
 				ErrSchema, shorten(s), shorten(scale), ScaleMax))
 		}
 		f.Scale = uint8(n)

@@ -84,12 +84,12 @@ func TestParseField(t *testing.T) {
 		"px:i32:02":                  `scale "02"`,
 		"px:i32:2:":                  `scale "2:"`,
 		"px:i32:2 ":                  `scale "2 "`,
-		" px:i32":                    "a name is made of",
-		"PX:i32":                     "a name is made of",
+		" px:i32":                    "a name may contain only",
+		"PX:i32":                     "a name may contain only",
 		"thirteen_byte:i32":          "at most 12 bytes",
-		"seq:u64":                    "every record has one",
-		"ts:i64":                     "every record has one",
-		"px i32":                     "a name is made of",
+		"seq:u64":                    "the name is reserved",
+		"ts:i64":                     "the name is reserved",
+		"px i32":                     "a name may contain only",
 		"px:int32":                   `kind "int32"`,
 		"px:I32":                     `kind "I32"`,
 		strings.Repeat("p:i32", 1e5): `…`,
@@ -101,7 +101,7 @@ func TestParseField(t *testing.T) {
 		}
 	}
 	_, err := ParseField("PX:x:y")
-	for _, want := range []string{`"PX:x:y": a name is made of`, `kind "x"`, `scale "y"`} {
+	for _, want := range []string{`"PX:x:y": a name may contain only`, `kind "x"`, `scale "y"`} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want all problems: %q is missing", err, want)
 		}
@@ -184,7 +184,7 @@ func TestJSONRefuses(t *testing.T) {
 		`{"unit":"ns","fields":[{"name":"a","kind":"i8","scale":-1}]}`:               "-1",
 		`{"unit":"ns","fields":[{"name":"a","kind":"i8","scale":1.5}]}`:              "1.5",
 		`{"unit":"ns","fields":[{"name":"a","kind":"i8","scale":19}]}`:               "scale 19",
-		`{"unit":"ns","fields":[{"name":"A","kind":"i8"}]}`:                          "a name is made of",
+		`{"unit":"ns","fields":[{"name":"A","kind":"i8"}]}`:                          "a name may contain only",
 		`{"unit":"ns","fields":[{"name":"a","kind":"i8"},{"name":"a","kind":"i8"}]}`: "the name of field 0",
 		`{"unit":"ns","fields":[` + strings.Repeat(`{"name":"a","kind":"i8"},`, 16) +
 			`{"name":"b"}]}`: `kind ""`,

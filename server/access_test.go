@@ -86,9 +86,9 @@ func TestAccessRefuses(t *testing.T) {
 		"a cert read":        "want PRINCIPAL",
 		"a token read *":     "64 hex digits",
 		"a sha256:12 read *": "64 hex digits",
-		"a cert write *":     "is no role",
+		"a cert write *":     "unknown role",
 		"a cert read [":      "syntax error",
-		"a " + tokenKey("x") + " read *\nb " + tokenKey("x") + " read *": "line 2: the credential is that of a",
+		"a " + tokenKey("x") + " read *\nb " + tokenKey("x") + " read *": "line 2: the credential already belongs to a",
 	} {
 		writeAccess(t, path, text)
 		if _, err := OpenAccess(path); err == nil || !strings.Contains(err.Error(), want) {

@@ -30,7 +30,7 @@ func parseAccess(b []byte) (names map[string]string, rules map[string][]rule, er
 		}
 		credential, err := parseCredential(f[0], f[1])
 		if err == nil && names[credential] != "" && names[credential] != f[0] {
-			err = fmt.Errorf("the credential is that of %s", names[credential])
+			err = fmt.Errorf("the credential already belongs to %s", names[credential])
 		}
 		r := rule{globs: f[3:]}
 		if err == nil {
@@ -88,7 +88,7 @@ func parseRoles(text string) (roles Role, err error) {
 		case "admin":
 			roles |= RoleAdmin
 		default:
-			return 0, fmt.Errorf("%q is no role: read, append or admin", name)
+			return 0, fmt.Errorf("unknown role %q: use read, append or admin", name)
 		}
 	}
 	return roles, nil

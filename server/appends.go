@@ -57,7 +57,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	case r.m.Number > 0 && o.unseated != nil:
 		r.err = o.unseated
 	case r.m.Number > 0 && o.seat == nil:
-		r.err = fmt.Errorf("%w: a number without a producer", stream.ErrOption)
+		r.err = fmt.Errorf("%w: a batch number without a producer", stream.ErrOption)
 	}
 	if r.m.TimeoutMillis > 0 {
 		r.came = time.Now()

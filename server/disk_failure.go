@@ -11,7 +11,7 @@ import (
 )
 
 // errNodeDisk has the code of wire.ErrDiverged, for which clients already go to another node.
-var errNodeDisk = disk.Sentinel("ledger: this node cannot read its disk; read at another one", wire.ErrDiverged)
+var errNodeDisk = disk.Sentinel("ledger: this node cannot read its disk; retry on another node", wire.ErrDiverged)
 
 // readFailure makes a read's error retryable if the cause is the disk of this node of a cluster.
 func (r *Registry) readFailure(err error) error {

@@ -94,7 +94,7 @@ func change(ctx context.Context, db *store.Store, node *cluster.Node, do wire.Ch
 	case do.Alter != nil:
 		return changeStream(ctx, db, do.Alter.Name, do.Alter)
 	case node == nil:
-		return fmt.Errorf("%w: this server is no node of a cluster", stream.ErrOption)
+		return fmt.Errorf("%w: this server is not a cluster node", stream.ErrOption)
 	case do.Lead != nil:
 		return node.Transfer(ctx, *do.Lead)
 	case do.Raise:

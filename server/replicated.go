@@ -41,7 +41,7 @@ func fromCluster(err error) error {
 // it waits for some time. Only a cluster's node may lack any: the error is wire.ErrStale.
 func (h *Handle) Fresh(ctx context.Context, most time.Duration) error {
 	if h.registry.o.Node == nil && h.replicated() {
-		return fmt.Errorf("%w: this server doesn't take part in the cluster", wire.ErrStale)
+		return fmt.Errorf("%w: this server does not run the cluster node", wire.ErrStale)
 	}
 	return h.registry.fresh(ctx, most)
 }
@@ -189,7 +189,7 @@ func appendError(err error, broken bool) error {
 	unknown := errors.Is(err, cluster.ErrUnknown)
 	switch {
 	case broken && (err == nil || unknown):
-		return fmt.Errorf("%w: one before it failed", wire.ErrFateUnknown)
+		return fmt.Errorf("%w: an earlier batch failed", wire.ErrFateUnknown)
 	case broken:
 		return wire.ErrAborted
 	case !unknown && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)):

@@ -121,7 +121,7 @@ func (l *log) Producer(ctx context.Context, id stream.ProducerID) (uint64, error
 }
 
 // ErrVerifying means that another verification is running. A server runs one at a time.
-var ErrVerifying = errors.New("another verification runs: try again when it is done")
+var ErrVerifying = errors.New("another verification is running; retry when it finishes")
 
 // Verify implements store.Log.
 func (l *log) Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error) {

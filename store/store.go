@@ -54,7 +54,7 @@ func (s *Store) Create(ctx context.Context, name string, c Config) error {
 	case c.Schema == nil:
 		return fmt.Errorf("%w: create %s: no schema", stream.ErrOption, name)
 	case (c.Partitions == 0) != (c.Key == ""):
-		return fmt.Errorf("%w: create %s: partitions and a key go together", stream.ErrOption, name)
+		return fmt.Errorf("%w: create %s: a partition count and a key must be given together", stream.ErrOption, name)
 	case c.Tier != "":
 		return fmt.Errorf("%w: create %s: set the tier afterwards", stream.ErrOption, name)
 	}

@@ -125,7 +125,7 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 	g, n := s.engine, 1 // the compiler would load s.engine again after every store
 	if w := s.view.width; len(recs) != w {
 		if n = len(recs) / w; n*w != len(recs) && !s.view.assumed {
-			return 0, 0, fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(recs), w)
+			return 0, 0, fmt.Errorf("%w: got %d bytes, record width is %d", ErrBatchSize, len(recs), w)
 		}
 	}
 	if s.view.assumed {
@@ -319,6 +319,6 @@ func (s *Stream) end(m *memtable) {
 }
 
 func batchTooLarge(n, capacity int) error {
-	return fmt.Errorf("%w: %d records, and a segment of %d takes %d at once", ErrBatchTooLarge,
+	return fmt.Errorf("%w: %d records; with a segment capacity of %d the limit is %d", ErrBatchTooLarge,
 		n, capacity, 2*capacity)
 }

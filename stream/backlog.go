@@ -64,7 +64,7 @@ func (s *Stream) awaitConsumersLocked() error {
 		if limit := s.backlog.limit(); time.Since(began) >= limit {
 			s.outwaited = true
 			s.emit(Event{Kind: EventWriteStall, From: Seq(position), To: Seq(end),
-				Err: fmt.Errorf("appends go on without consumer %s: they waited %v", name, limit)})
+				Err: fmt.Errorf("appends no longer wait for consumer %s: timed out after %v", name, limit)})
 			return nil
 		}
 		s.mu.Unlock()

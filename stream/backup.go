@@ -229,7 +229,7 @@ func (b *backup) list() error {
 			return fmt.Errorf("%w: %s holds partitions", ErrExists, b.dest)
 		}
 		if _, isJournal := journal.ParseName(e.Name); isJournal {
-			return fmt.Errorf("%w: %s was opened for writing: it is no copy any more", ErrExists, b.dest)
+			return fmt.Errorf("%w: %s was opened for writing and is no longer a backup", ErrExists, b.dest)
 		}
 		first, ok := segment.ParseName(e.Name)
 		if !ok || !e.Regular {
@@ -284,7 +284,7 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 		case dropped: // before the snapshot, or retention overtook us
 			b.gaps = append(b.gaps, metafile.Drop{From: uint64(gap.From), To: uint64(gap.To), Reason: gap.Reason})
 		case errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault):
-			b.damaged = append(b.damaged, fmt.Errorf("damaged in the stream, and not copied: %w", err))
+			b.damaged = append(b.damaged, fmt.Errorf("corrupt in the stream, and not copied: %w", err))
 		case err != nil:
 			return nil, err
 		case has:
@@ -301,7 +301,7 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 	}
 	for first, err := range b.rotten {
 		b.damaged = append(b.damaged,
-			fmt.Errorf("damaged in the copy, and no longer in the stream from %d on: %w", first, err))
+			fmt.Errorf("corrupt in the copy, and no longer in the stream from %d on: %w", first, err))
 	}
 	return journal.Union(held), nil
 }
@@ -387,7 +387,7 @@ func (b *backup) bring(p Part) (has bool, err error) {
 	b.report.Bytes += int64(len(image))
 	if err := b.rotten[h.First]; err != nil {
 		b.report.Replaced++
-		b.damaged = append(b.damaged, fmt.Errorf("was damaged in the copy, and has been copied again: %w", err))
+		b.damaged = append(b.damaged, fmt.Errorf("was corrupt in the copy, and has been copied again: %w", err))
 		delete(b.rotten, h.First)
 	}
 	return true, nil

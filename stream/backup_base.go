@@ -60,7 +60,7 @@ func (b *backup) base(snap *Snapshot) error {
 	b.report.Bytes += image.Size()
 	if !errors.Is(found, fs.ErrNotExist) {
 		b.report.Replaced++
-		b.damaged = append(b.damaged, fmt.Errorf("was damaged in the copy, and has been copied again: %w", found))
+		b.damaged = append(b.damaged, fmt.Errorf("was corrupt in the copy, and has been copied again: %w", found))
 	}
 	return nil
 }

@@ -119,9 +119,9 @@ func (d *dirState) refusal() error {
 	if len(d.plan.Missing) > 0 {
 		m := d.plan.Missing[0]
 		e := &CorruptError{Offset: -1, From: m.From, To: m.To,
-			Detail: "acknowledged records are not there; see verify and repair"}
+			Detail: "acknowledged records are missing; see verify and repair"}
 		if a := d.plan.Absent()[0]; a != m {
-			e.Detail = fmt.Sprintf("recovery stops because acknowledged records [%d, %d) are not there; "+
+			e.Detail = fmt.Sprintf("recovery stops because acknowledged records [%d, %d) are missing; "+
 				"the journals still hold later records; see verify and repair", a.From, a.To)
 		}
 		for _, b := range d.bad {

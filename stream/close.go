@@ -121,7 +121,7 @@ func (s *Stream) resetPage() {
 // hidePage goes on without a cursors page that others can read.
 func (s *Stream) hidePage(err error) {
 	s.emit(Event{Kind: EventLost,
-		Err: fmt.Errorf("%s: other processes don't see how far the stream is until it is opened again: %w",
+		Err: fmt.Errorf("%s: other processes cannot see the stream's end until it is reopened: %w",
 			metafile.CursorFile, err)})
 	s.movesPage(false)
 	_ = s.usePage(make(privatePage, metafile.CursorSize)) // memory doesn't fail

@@ -140,7 +140,8 @@ func (c *Consumer) Commit(next Seq) error {
 // were given again since is refused with a *RewoundError.
 func (c *Consumer) CommitPosition(p Position) error {
 	if id := metafile.FormatID(p.Stream); id != c.id {
-		return fmt.Errorf("%w: the position is of %s, consumer %s of %s", ErrStreamChanged, id, c.c.Name, c.id)
+		return fmt.Errorf("%w: the position belongs to stream %s, but consumer %s to stream %s",
+			ErrStreamChanged, id, c.c.Name, c.id)
 	}
 	return c.change(false, func(m *metafile.Consumer, now metafile.Consumer, ls []metafile.Lineage) error {
 		if to, ok := metafile.Rewound(ls, p.Lineage, uint64(p.Seq)); ok {
@@ -277,7 +278,7 @@ func (c *Consumer) lineages() ([]metafile.Lineage, error) {
 		return nil, err
 	}
 	if metafile.FormatID(info.ID) != c.id {
-		return nil, fmt.Errorf("%w: the consumer is of %s", ErrStreamChanged, c.id)
+		return nil, fmt.Errorf("%w: the consumer belongs to stream %s", ErrStreamChanged, c.id)
 	}
 	drops, err := readDrops(c.fsys, c.dir, info.ID)
 	return drops.Lineages, err
@@ -385,7 +386,7 @@ func (s *Stream) rewindConsumers() error {
 			return err
 		}
 		s.emit(Event{Kind: EventRewound, From: Seq(s.appended), To: i.Position.Seq,
-			Err: fmt.Errorf("consumer %s was ahead of what is there", i.Name)})
+			Err: fmt.Errorf("consumer %s was ahead of the end of the stream", i.Name)})
 	}
 	return nil
 }

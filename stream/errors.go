@@ -55,24 +55,24 @@ var (
 	ErrBusy = errors.New("ledger: busy: segments are waiting to be sealed")
 	// ErrNotDurable: nothing will make these records durable: the stream is Os
 	// and has no SyncEvery. Call Sync.
-	ErrNotDurable = errors.New("ledger: nothing makes this stream's records durable but Sync")
+	ErrNotDurable = errors.New("ledger: this stream's records become durable only through Sync")
 	// ErrExists: there is a stream already.
 	ErrExists = errors.New("ledger: stream exists")
 	// ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.
 	ErrNotFound = streamdir.ErrNotFound
 	// ErrName: a stream's name that is empty, or could leave its root.
-	ErrName = errors.New("ledger: not a stream name")
+	ErrName = errors.New("ledger: invalid stream name")
 	// ErrConsumerName: the same of a consumer's name. It is ErrName, too.
-	ErrConsumerName = disk.Sentinel("ledger: not a consumer name", ErrName)
+	ErrConsumerName = disk.Sentinel("ledger: invalid consumer name", ErrName)
 	// ErrStreamChanged: the directory holds another stream now than the one that was
 	// opened there.
-	ErrStreamChanged = errors.New("ledger: another stream is in this directory now")
+	ErrStreamChanged = errors.New("ledger: the stream in this directory was replaced")
 	// ErrConsumerBusy: another loop reads under this consumer's name, in this process or
 	// another, and its name is exclusive.
 	ErrConsumerBusy = errors.New("ledger: this consumer's name is in use")
 	// ErrConsumerMoved: somebody has set the consumer's position since it was opened, an
 	// operator perhaps. Nothing was committed: open it again, and go on where it is.
-	ErrConsumerMoved = errors.New("ledger: the consumer's position was set by another")
+	ErrConsumerMoved = errors.New("ledger: the consumer's position was changed by another client")
 	// ErrConsumerRemoved: somebody has removed the consumer since it was opened. Nothing was
 	// committed; opened again it is a new one. It is ErrNotFound, too.
 	ErrConsumerRemoved = disk.Sentinel("ledger: the consumer was removed", ErrNotFound)
@@ -83,10 +83,10 @@ var (
 	ErrReplicated = disk.Sentinel("ledger: the stream is replicated: only its cluster writes it", ErrOption)
 	// ErrSchemaMismatch: the stream's records are others than those that were asked for,
 	// by a schema or by a Go struct: see MissingFieldError. It is ErrOption, too.
-	ErrSchemaMismatch = disk.Sentinel("ledger: the stream has other records", ErrOption)
+	ErrSchemaMismatch = disk.Sentinel("ledger: the stream has a different schema", ErrOption)
 	// ErrDurabilityMismatch: the stream's durability is another one than that which was
 	// asked for. It is ErrOption, too.
-	ErrDurabilityMismatch = disk.Sentinel("ledger: the stream has another durability", ErrOption)
+	ErrDurabilityMismatch = disk.Sentinel("ledger: the stream has a different durability", ErrOption)
 )
 
 // Why borrowed records are no longer readable.

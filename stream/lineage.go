@@ -22,7 +22,7 @@ type Position struct {
 }
 
 // ErrRewound: numbers that a reader had passed were given to other records since.
-var ErrRewound = errors.New("ledger: numbers have been given again")
+var ErrRewound = errors.New("ledger: sequence numbers were reused")
 
 // A RewoundError reports that the records [To, From) which a reader has read are not
 // in the stream any more, and that others have, or will get, their numbers. errors.Is
@@ -34,7 +34,7 @@ type RewoundError struct {
 
 // Error names the numbers.
 func (e *RewoundError) Error() string {
-	return fmt.Sprintf("%v: what was read of [%d, %d) is gone; read again from %d",
+	return fmt.Sprintf("%v: the records read in [%d, %d) no longer exist; resume from %d",
 		ErrRewound, e.To, e.From, e.To)
 }
 
@@ -60,7 +60,7 @@ func (b Batch) Next() Position { return b.n.Position(b.End()) }
 // stream's position, a *RewoundError where numbers below p were given again.
 func (snap *Snapshot) Check(p Position) error {
 	if p.Stream != snap.gone.id {
-		return fmt.Errorf("%w: the position is of %s", ErrStreamChanged, metafile.FormatID(p.Stream))
+		return fmt.Errorf("%w: the position belongs to stream %s", ErrStreamChanged, metafile.FormatID(p.Stream))
 	}
 	if to, ok := metafile.Rewound(snap.v.lineages, p.Lineage, uint64(p.Seq)); ok {
 		return &RewoundError{From: p.Seq, To: Seq(to)}

@@ -223,10 +223,10 @@ func (o Options) validate() error {
 		bad("the schema is the zero Schema: schema.New makes one")
 	}
 	if o.Capacity < 1 || o.Capacity > CapacityMax {
-		bad("capacity %d is not 1 to %d records", o.Capacity, CapacityMax)
+		bad("capacity %d must be from 1 to %d records", o.Capacity, CapacityMax)
 	}
 	if o.Journals < JournalsMin || o.Journals > JournalsMax {
-		bad("%d journals are not %d to %d", o.Journals, JournalsMin, JournalsMax)
+		bad("journal count %d must be from %d to %d", o.Journals, JournalsMin, JournalsMax)
 	}
 	stored := o.Schema
 	if o.History != nil {
@@ -251,13 +251,13 @@ func (o Options) validate() error {
 		bad("layout %d", o.Layout)
 	}
 	if o.FirstSeq > firstSeqMax {
-		bad("first number %d is above %d", o.FirstSeq, uint64(firstSeqMax))
+		bad("first sequence number %d is above %d", o.FirstSeq, uint64(firstSeqMax))
 	}
 	switch {
 	case o.SyncEvery != 0 && o.Durability != Sealed && o.Durability != Os:
-		bad("SyncEvery is for Sealed and Os")
+		bad("SyncEvery applies only to Sealed and Os")
 	case o.SyncEvery != 0 && o.SyncEvery < time.Millisecond:
-		bad("SyncEvery %v is not at least 1ms", o.SyncEvery)
+		bad("SyncEvery %v must be at least 1ms", o.SyncEvery)
 	}
 	if o.Backlog.Wait < 0 || o.Backlog.Wait > 0 && o.Backlog.Records == 0 {
 		bad("backlog: a wait of %v for consumers that may have %d records to read", o.Backlog.Wait, o.Backlog.Records)

@@ -56,11 +56,11 @@ type ProducerError struct {
 func (e *ProducerError) Error() string {
 	switch e.Err {
 	case ErrProducer:
-		return fmt.Sprintf("%v: number %d has records [%d, %d)", e.Err, e.Number, e.First, e.End)
+		return fmt.Sprintf("%v: batch %d has records [%d, %d)", e.Err, e.Number, e.First, e.End)
 	case ErrProducerUnknown:
 		return fmt.Sprintf("%v: %x gave number %d", e.Err, e.Producer, e.Number)
 	}
-	return fmt.Sprintf("%v: it is %d, and the newest is %d", e.Err, e.Number, e.Newest)
+	return fmt.Sprintf("%v: got batch %d, and the newest is %d", e.Err, e.Number, e.Newest)
 }
 
 // Unwrap returns the sentinel.
@@ -112,7 +112,7 @@ func (s *Stream) BeginProducer(id ProducerID) {
 // ErrOption where a segment has no room for a record and its batch's number.
 func (s *Stream) AppendOnce(id ProducerID, number uint64, recs []byte) (first, end Seq, err error) {
 	if number == 0 {
-		return 0, 0, fmt.Errorf("%w: a producer's numbers begin with 1", ErrOption)
+		return 0, 0, fmt.Errorf("%w: batch numbers start at 1", ErrOption)
 	}
 	return s.AppendWith(recs, AppendOptions{Producer: id, Number: number})
 }
@@ -123,7 +123,7 @@ func capacityForNumbers(width int) int { return 1 + extensionCost(producer.Entry
 // entryOf makes the entry of a numbered batch, whose First is not known yet.
 func (s *Stream) entryOf(o AppendOptions, recs []byte) (*producer.Entry, error) {
 	if len(recs) == 0 {
-		return nil, fmt.Errorf("%w: a numbered batch has at least one record", ErrBatchSize)
+		return nil, fmt.Errorf("%w: an idempotent append needs at least one record", ErrBatchSize)
 	}
 	width := s.view.width // the checksum covers the records as they were sent
 	if len(recs)%width == 0 {

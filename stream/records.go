@@ -64,7 +64,7 @@ func RecordOf[T any](s *schema.Schema, record []byte) (T, error) {
 		return one[0], err
 	}
 	if len(record) != s.Width() {
-		return one[0], fmt.Errorf("%w: %d bytes, and a record has %d", ErrBatchSize, len(record), s.Width())
+		return one[0], fmt.Errorf("%w: got %d bytes, record width is %d", ErrBatchSize, len(record), s.Width())
 	}
 	if err := lease.CheckRecord(record); err != nil {
 		return one[0], err

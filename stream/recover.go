@@ -62,7 +62,8 @@ func (s *Stream) recover(v *dirState) error {
 	}
 	s.report.Cut = p.Cut
 	if p.Next > seqEnd {
-		return fmt.Errorf("%w: the stream has no numbers left: the next is %d; see verify and repair", ErrRange, p.Next)
+		return fmt.Errorf("%w: the stream has no sequence numbers left: the next is %d; see verify and repair",
+			ErrRange, p.Next)
 	}
 	if err := s.recallProducers(v); err != nil {
 		return err
@@ -102,7 +103,7 @@ func (s *Stream) tidy(v *dirState) error {
 		// One that can't be unlinked, as it is immutable say, stays until the next Open.
 		if err := s.fsys.Remove(filepath.Join(s.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			s.emit(Event{Kind: EventRetained,
-				Err: fmt.Errorf("%s is not removed; it is tried again at the next open: %w", name, err)})
+				Err: fmt.Errorf("%s is not removed; it will be retried at the next open: %w", name, err)})
 		}
 	}
 	s.report.Unlinked = v.obsolete

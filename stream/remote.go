@@ -158,7 +158,7 @@ func explainAbsence(view RemoteView, d *DroppedError, seq Seq) (err error) {
 		d.From, d.To, d.Reason = max(d.From, start), min(d.To, first), metafile.ReasonExpired
 	default:
 		return &CorruptError{Offset: -1, From: uint64(seq), To: uint64(d.To),
-			Detail: "dropped here as they were stored elsewhere, and not there any more"}
+			Detail: "dropped locally after upload, and now missing from the bucket"}
 	}
 	return d
 }

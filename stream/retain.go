@@ -322,6 +322,6 @@ func (s *Stream) applyPolicyLocked() {
 	_, err := s.retain(p, false, nil)
 	if err != nil && !errors.Is(err, ErrClosed) {
 		s.emit(Event{Kind: EventRetained,
-			Err: fmt.Errorf("retention failed; it is tried again after the next seal: %w", err)})
+			Err: fmt.Errorf("retention failed and will be retried after the next seal: %w", err)})
 	}
 }

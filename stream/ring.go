@@ -101,14 +101,14 @@ func (s *Stream) roomLocked(n int, e *producer.Entry) (waited bool, err error) {
 		return false, nil
 	}
 	if least := capacityForNumbers(s.width); e != nil && s.info.Capacity < least {
-		return false, fmt.Errorf("%w: a capacity of %d records is too small for numbered batches: the least is %d",
+		return false, fmt.Errorf("%w: a capacity of %d records is too small for idempotent appends: the minimum is %d",
 			ErrOption, s.info.Capacity, least)
 	}
 	if n > 2*s.info.Capacity {
 		return false, batchTooLarge(n, s.info.Capacity)
 	}
 	if s.appended > seqEnd-uint64(3*s.info.Capacity) { // a batch, and what fills its last segment
-		return false, fmt.Errorf("%w: the stream is at its last numbers: %d", ErrRange, s.appended)
+		return false, fmt.Errorf("%w: the stream is out of sequence numbers: %d", ErrRange, s.appended)
 	}
 	if s.backlog.Records > 0 && s.rollsFor(n, e) > 0 {
 		waited = true

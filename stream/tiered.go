@@ -19,7 +19,7 @@ func tierSettings(s string) (string, error) {
 	}
 	var b bytes.Buffer
 	if err := json.Compact(&b, []byte(s)); err != nil || b.Bytes()[0] != '{' {
-		return "", fmt.Errorf("%w: the settings of a tier are no JSON object", ErrOption)
+		return "", fmt.Errorf("%w: the tier settings are not a JSON object", ErrOption)
 	}
 	return b.String(), nil
 }

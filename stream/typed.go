@@ -69,7 +69,7 @@ func misplaced(field string, own recordField, all []recordField) (recordField, b
 // bindable reports all differences between a struct's memory and a record.
 func bindable(t reflect.Type, s *schema.Schema) error {
 	if t.Kind() != reflect.Struct {
-		return fmt.Errorf("%v is no struct", t)
+		return fmt.Errorf("%v is not a struct", t)
 	}
 	wants := []recordField{{"seq", schema.U64, 0}, {"ts", schema.I64, 8}}
 	for i := range s.NumFields() {

@@ -255,7 +255,7 @@ func (c *check) bookkeeping(ctx context.Context) error {
 		}
 		if next > 0 && n > next {
 			c.warning(Problem{Key: rootKey(next), Err: fmt.Errorf(
-				"%w: older roots %d to %d are missing; no record depends on them", bucket.ErrNotFound, next, n-1)})
+				"%w: older manifests %d to %d are missing; no record depends on them", bucket.ErrNotFound, next, n-1)})
 		}
 		if next = n + 1; n < c.root.Number {
 			c.marker(key, 0, 0, c.warning)

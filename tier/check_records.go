@@ -19,7 +19,7 @@ const repairAdvice = "ledgerctl tier heal --bucket repairs it"
 
 var (
 	errTailGap = disk.Sentinel("a piece of the tail is missing, and later pieces cannot be used", ErrCorrupt)
-	errHole    = disk.Sentinel("they were stored in a bucket and have not expired, but the root does not list them",
+	errHole    = disk.Sentinel("they were stored in a bucket and have not expired, but the manifest does not list them",
 		ErrCorrupt)
 )
 
@@ -67,7 +67,7 @@ func (c *check) noRoot(ctx context.Context, t *Tier, local stored) error {
 	}
 	for _, r := range local.tiered() {
 		c.problem(Problem{rootPrefix, r.From, r.To, c.store.corrupt(rootPrefix, errors.New(
-			"they were dropped locally as stored in a bucket, but this bucket has no root"))})
+			"they were dropped locally as stored in a bucket, but this bucket has no manifest"))})
 	}
 	switch {
 	case len(c.report.Problems) > 0:
@@ -109,7 +109,7 @@ func (c *check) records(local stored) {
 	}
 	for _, g := range holes.Gaps(c.root.End, max(local.end, c.root.End)) {
 		p := Problem{key, g.From, g.To,
-			fmt.Errorf("%w: tier/%s says that they were stored, but the root ends before them",
+			fmt.Errorf("%w: tier/%s says that they were stored, but the manifest ends before them",
 				ErrCorrupt, stateFile)}
 		// An upload stores the segments, then the state, then the root.
 		switch intact := lost == nil && c.has(hintKey) && len(holes) == 0; {
@@ -172,7 +172,7 @@ func (c *check) onlyCopies(ctx context.Context, only []stray) error {
 	for _, x := range only {
 		if x.first < c.root.End || x.end > end {
 			c.warning(Problem{x.key, x.first, x.end,
-				errors.New("no root lists it, but it may be their only copy; keep it")})
+				errors.New("no manifest lists it, but it may be their only copy; keep it")})
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ var (
 	// stop, and nothing is overwritten. One of the two histories goes on under another id.
 	ErrForked = tierapi.ErrForked
 	// ErrNone: the bucket doesn't have the stream. It is stream.ErrNotFound, too.
-	ErrNone = disk.Sentinel("tier: the bucket doesn't have the stream", stream.ErrNotFound)
+	ErrNone = disk.Sentinel("tier: the stream is not in the bucket", stream.ErrNotFound)
 	// ErrCorrupt: an object isn't what it was when it was stored.
 	ErrCorrupt = stream.ErrCorrupt
 	// ErrVersion: a later release wrote the object; it was not touched.

@@ -31,17 +31,17 @@ func TestMissingObjects(t *testing.T) {
 		unreadable       []int
 		restored, healed bool
 	}{
-		"newest root": {remove: []string{rootKey(5)}, problem: "newest root is missing", healed: true},
+		"newest root": {remove: []string{rootKey(5)}, problem: "newest manifest is missing", healed: true},
 		"two newest roots": {remove: []string{rootKey(5), rootKey(4)}, problem: "[40, 48)",
 			unreadable: []int{40}, healed: true},
 		"root and hint": {remove: []string{rootKey(5), hintKey}, problem: "appears to be missing", healed: true},
 		"all roots":     {remove: []string{rootPrefix}, problem: "[0, 48)", unreadable: tiered, healed: true},
-		"roots and hint": {remove: []string{rootPrefix, hintKey}, problem: "no root",
+		"roots and hint": {remove: []string{rootPrefix, hintKey}, problem: "no manifest",
 			unreadable: tiered, healed: true},
-		"all bookkeeping": {remove: []string{rootPrefix, hintKey, catalogPrefix}, problem: "no root",
+		"all bookkeeping": {remove: []string{rootPrefix, hintKey, catalogPrefix}, problem: "no manifest",
 			unreadable: tiered, healed: true},
-		"first root": {remove: []string{rootKey(1)}, warning: "roots 1 to 1", restored: true, healed: true},
-		"older root, hint": {remove: []string{rootKey(3), hintKey}, warning: "roots 3 to 3",
+		"first root": {remove: []string{rootKey(1)}, warning: "manifests 1 to 1", restored: true, healed: true},
+		"older root, hint": {remove: []string{rootKey(3), hintKey}, warning: "manifests 3 to 3",
 			restored: true, healed: true},
 		"hint":    {remove: []string{hintKey}, warning: hintKey, restored: true, healed: true},
 		"catalog": {remove: []string{catalogPrefix}, warning: catalogPrefix, restored: true, healed: true},

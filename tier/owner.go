@@ -27,7 +27,7 @@ func (t *Tier) checkOwner(s State, root *Root) error {
 	if t.owns(s, root) {
 		return nil
 	}
-	return fmt.Errorf("%w: root %d is of owner %.8s", ErrFenced, root.Number, root.Owner)
+	return fmt.Errorf("%w: manifest %d belongs to owner %.8s", ErrFenced, root.Number, root.Owner)
 }
 
 // refreshOwned reads the newest root, which must exist and be this copy's.
@@ -61,7 +61,7 @@ func (t *Tier) claim(base *Root) error {
 	case s.Owner == "" && base.Owner == t.o.Owner: // a replica of the one that began
 		s = State{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
 	default:
-		return fmt.Errorf("%w: root %d is of owner %.8s, epoch %d, and this copy is %.8s, epoch %d", ErrFenced,
+		return fmt.Errorf("%w: manifest %d belongs to owner %.8s, epoch %d, and this copy is %.8s, epoch %d", ErrFenced,
 			base.Number, base.Owner, base.Epoch, cmp.Or(s.Owner, t.o.Owner, "none"), s.Epoch)
 	}
 	return t.setState(s)
@@ -94,7 +94,7 @@ func (t *Tier) checkOrder(root *Root, s *source) error {
 	case root == nil && s.cut.Uploaded > 0:
 		return lostUploads(t, s.cut.Target)
 	case root != nil && root.Index > s.cut.Index:
-		return fmt.Errorf("%w: root %d is of log entry %d, and this node is at %d; if this persists, "+
+		return fmt.Errorf("%w: manifest %d is from log entry %d, and this node is at %d; if this persists, "+
 			"the cluster's disks were rolled back: restore from the bucket",
 			tierapi.ErrBehind, root.Number, root.Index, s.cut.Index)
 	}

@@ -127,7 +127,7 @@ func (r *Reader) gone(e Entry, err error) error {
 			Reason: metafile.ReasonExpired}
 	}
 	return errors.Join(&disk.CorruptError{Path: r.t.store.name(e.key()), Offset: -1, From: e.First, To: e.end(),
-		Detail: "listed, and not there: " + err.Error()}, rerr)
+		Detail: "listed, but missing: " + err.Error()}, rerr)
 }
 
 // fetch reads a range of a segment's object.

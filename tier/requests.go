@@ -151,7 +151,7 @@ func (s *store) putOnce(ctx context.Context, key string, body bucket.Content, su
 	o, herr := s.head(ctx, key)
 	switch {
 	case errors.Is(herr, bucket.ErrNotFound) && errors.Is(err, bucket.ErrExists):
-		return errors.New("the key has an object that isn't there") // it was deleted, or the server lags
+		return errors.New("the key exists, but its object cannot be read") // it was deleted, or the server lags
 	case errors.Is(herr, bucket.ErrNotFound), herr != nil && refused:
 		return err
 	case herr != nil:
@@ -178,7 +178,7 @@ func (s *store) needed(key string, from, to uint64, err error) error {
 		return err
 	}
 	return &disk.CorruptError{Path: s.name(key), Offset: -1, From: from, To: to,
-		Detail: "listed, and not there", Err: err}
+		Detail: "listed, but missing", Err: err}
 }
 
 // name is how an object is called in messages.

@@ -137,7 +137,7 @@ func (r *restore) noteUncommitted() {
 	for _, x := range r.survey.strayRecords() {
 		if x.To > r.end {
 			r.store.warn.damaged(Problem{r.store.name("segments/"), max(x.From, r.end), x.To,
-				errors.New("no root lists them, so they are not restored; their upload did not finish")})
+				errors.New("no manifest lists them, so they are not restored; their upload did not finish")})
 		}
 	}
 }

@@ -53,9 +53,10 @@ func (e *lostRoot) Unwrap() error { return e.error }
 
 // lose returns the error of a lost root. why is that of the request for it.
 func (s *store) lose(number uint64, last *Root, why error) error {
-	detail := "the newest root is missing, and so are all others"
+	detail := "the newest manifest is missing, and so are all others"
 	if last != nil {
-		detail = fmt.Sprintf("the newest root is missing; the last one left is root %d, which ends at record %d",
+		detail = fmt.Sprintf("the newest manifest is missing; the last one left is manifest %d, which ends at "+
+			"record %d",
 			last.Number, last.End)
 	}
 	if errors.Is(why, bucket.ErrHidden) {
@@ -146,7 +147,7 @@ func (s *store) rootOrNone(ctx context.Context, n uint64) (*Root, error) {
 }
 
 // errOutrun: another root has taken the number. What it says has to be read first.
-var errOutrun = errors.New("tier: another upload was faster")
+var errOutrun = errors.New("tier: a concurrent upload committed first")
 
 // commit stores r, which is the next root: with it everything that it names is in the
 // bucket. It is errOutrun if there is another one of this number.
@@ -156,7 +157,7 @@ func (s *store) commit(ctx context.Context, r *Root) error {
 		return err
 	}
 	if len(b) > rootMax {
-		return fmt.Errorf("tier: a root of %d bytes", len(b))
+		return fmt.Errorf("tier: a manifest of %d bytes", len(b))
 	}
 	if r.Number == 1 {
 		if err := s.nothingBelow(ctx, r.Floor); err != nil {
@@ -180,7 +181,7 @@ func (s *store) commit(ctx context.Context, r *Root) error {
 	}
 	// The root counts without the hint, but its loss could then go unnoticed.
 	if err := s.within(hintPatience).writeHint(ctx, r.Number); err != nil && ctx.Err() == nil {
-		s.warn.damaged(fmt.Errorf("root %d is committed, but the hint is behind: %w", r.Number, err))
+		s.warn.damaged(fmt.Errorf("manifest %d is committed, but the hint is behind: %w", r.Number, err))
 	}
 	return nil
 }
@@ -207,7 +208,7 @@ func (s *store) nothingBelow(ctx context.Context, floor uint64) error {
 	if err != nil || lowest >= floor {
 		return err
 	}
-	return s.corrupt(rootPrefix, fmt.Errorf("there is no root for the segments with records [%d, %d), and "+
+	return s.corrupt(rootPrefix, fmt.Errorf("there is no manifest for the segments with records [%d, %d), and "+
 		"nothing is uploaded after a hole; %s", lowest, floor, repairAdvice))
 }
 

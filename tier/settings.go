@@ -51,7 +51,7 @@ func (s Settings) Validate() error {
 		return fmt.Errorf("%w: days and bandwidth can't be negative", bucket.ErrSettings)
 	}
 	if s.TailSeconds != 0 && s.TailSeconds < tailSecondsMin {
-		return fmt.Errorf("%w: the newest records go up every %d s at most", bucket.ErrSettings, tailSecondsMin)
+		return fmt.Errorf("%w: the tail upload interval must be at least %d s", bucket.ErrSettings, tailSecondsMin)
 	}
 	_, err := bucket.Open(s.URL, s.Options)
 	return err

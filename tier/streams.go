@@ -60,7 +60,7 @@ func (s *store) rootless(ctx context.Context) error {
 	})
 	if found {
 		return s.corrupt(rootPrefix, errors.New(
-			"the stream has objects but no root: its roots were deleted, or its first upload did not finish"))
+			"the stream has objects but no manifest: its manifests were deleted, or its first upload did not finish"))
 	}
 	return err
 }
@@ -125,6 +125,6 @@ func warnRootless(folders map[string]*store, streams []StreamInfo) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(folders)) {
 		s := folders[id]
-		s.warn.damaged(fmt.Errorf("%s has no root and is skipped; its first upload did not finish", s.name("")))
+		s.warn.damaged(fmt.Errorf("%s has no manifest and is skipped; its first upload did not finish", s.name("")))
 	}
 }

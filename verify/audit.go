@@ -136,7 +136,7 @@ func (a *audit) auditSidecars() {
 func (a *audit) auditProducers() {
 	if a.producers == nil && a.stream.Numbered {
 		a.problem(Problem{File: metafile.ProducersFile, Kind: KindMissing, Offset: -1,
-			Detail: "who sent numbered batches is forgotten"})
+			Detail: "the producer state for idempotent appends is lost"})
 	}
 	if a.producers == nil || !a.known {
 		return
@@ -170,7 +170,7 @@ func (a *audit) auditNames() {
 			(e.Name == metafile.Quarantine || e.Name == metafile.Consumers):
 			a.problem(Problem{File: e.Name, Kind: KindType, Offset: -1, Detail: typeDetail(e)})
 		case e.Regular && strings.HasSuffix(e.Name, ".seg"+pending):
-			a.note(e.Name, "left by an interrupted repair; the next one sets it aside")
+			a.note(e.Name, "left by an interrupted repair; the next repair quarantines it")
 		case !streamdir.Owns(e.Name):
 			a.note(e.Name, "not a file of a stream; it is never touched")
 		default:
@@ -255,7 +255,7 @@ func (a *audit) auditJournals() {
 		case h.Generation == 0 && a.known && len(j.data) >= journal.FramesAt:
 			if !a.journalSize(j.size) {
 				a.problem(Problem{File: j.name, Kind: KindSize, Offset: j.size,
-					Detail: fmt.Sprintf("%d bytes is no size of a journal of records of %d bytes",
+					Detail: fmt.Sprintf("%d bytes is not a valid journal size for records of %d bytes",
 						j.size, a.schema.Width())})
 			}
 		}
@@ -336,7 +336,7 @@ func (a *audit) auditGaps() {
 			}
 		}
 	}
-	report(a.plan.Absent(), KindLost, "records that were durable are nowhere")
+	report(a.plan.Absent(), KindLost, "durable records are missing")
 	report(a.plan.Lost, KindGap, "records that are neither in a file nor in drops.json")
 	if !a.commit() && a.plan.Next > a.plan.Stop {
 		report(a.plan.Stranded().Gaps(a.plan.Stop, a.plan.Next), KindHole,

@@ -81,7 +81,7 @@ func describeJournal(data []byte, f facts, capacity int, quiet bool) []Range {
 	}
 	if _, right := journal.Capacity(int64(len(data)), int(h.Width)); ok && err == nil && !right {
 		w.put(Range{Meaning: "end of file", Class: Meta, Check: Bad, kind: KindSize,
-			Detail: fmt.Sprintf("%d bytes is no size of a journal of records of %d bytes", len(data), h.Width)})
+			Detail: fmt.Sprintf("%d bytes is not a valid journal size for records of %d bytes", len(data), h.Width)})
 	}
 	return w.ranges
 }
@@ -132,7 +132,7 @@ func (w *journalWalk) headers(valid bool) {
 		default:
 			w.put(Range{Length: journal.HeaderSize, Meaning: "header", Class: Meta,
 				Check: Bad, kind: KindHeader,
-				Detail: "crc does not hold; the other copy is right"})
+				Detail: "checksum mismatch; the other copy is intact"})
 		}
 		next := int64(journal.HeaderCopy)
 		if off > 0 {

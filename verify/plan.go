@@ -140,10 +140,11 @@ func (r *planner) otherTypes() {
 
 // What is lost with a file that nothing can replace.
 var without = map[string]string{
-	metafile.ProducersFile:  "a producer's batch that is sent again is refused, and not appended twice",
-	metafile.DictionaryFile: "records keep their numbers, and nothing says what they stand for: put a copy back if there is one",
-	metafile.ImportsFile:    "a file that is imported again is appended again, from its beginning",
-	metafile.OwnersFile:     "a producer instance that was taken over can connect again",
+	metafile.ProducersFile: "a producer's retried batch is rejected, not appended twice",
+	metafile.DictionaryFile: "records keep their dictionary codes, but the strings are lost: restore a copy if " +
+		"there is one",
+	metafile.ImportsFile: "a file that is imported again is appended again, from its beginning",
+	metafile.OwnersFile:  "a producer instance that was taken over can connect again",
 }
 
 // sidecars plans to set aside those that are damaged or another stream's.
@@ -207,7 +208,8 @@ func (r *planner) streamFile() error {
 		m.Layout = segment.Rows.String()
 	}
 	compacted := r.recoverCompaction(&m)
-	return r.writeStream(m, fmt.Sprintf("%s, capacity %d, %s, %s, no retention: check it, and alter what isn't so",
+	return r.writeStream(m, fmt.Sprintf("%s, capacity %d, %s, %s, no retention: check these settings, and correct "+
+		"them with alter",
 		m.Schema, m.Capacity, m.Durability, m.Layout)+compacted)
 }
 

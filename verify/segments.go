@@ -51,7 +51,8 @@ func (a *audit) auditSegment(f *segmentFile, proven uint64) {
 		return
 	}
 	if a.obsolete(f) {
-		a.note(f.name, "drops.json names its records as gone; the next writer removes it, or sets it aside if damage took them")
+		a.note(f.name, "drops.json lists its records as dropped; the next writer removes it, or quarantines it if "+
+			"they were lost to corruption")
 		return
 	}
 	switch h := f.walk.header; {
@@ -97,7 +98,8 @@ func (a *audit) claim(f *segmentFile, first, end uint64) {
 func (a *audit) auditBadHeader(f *segmentFile, proven uint64) {
 	end := f.first + a.countOf(f)
 	if (f.blank || a.unsyncedEnd(f)) && (f.first >= proven || a.held(f.first, f.first+1)) {
-		a.note(f.name, "a name without its content: it was not synced before a power loss; the next writer sets it aside")
+		a.note(f.name,
+			"a name without its content: it was not synced before a power loss; the next writer quarantines it")
 		return
 	}
 	for _, r := range f.walk.ranges {
@@ -153,7 +155,7 @@ func (a *audit) auditGoodHeader(f *segmentFile, proven uint64) {
 	for from, ok := a.gone.Next(h.First); ok && from < h.End(); {
 		to := min(a.gone.Skip(from), h.End())
 		a.problem(Problem{File: f.name, Kind: KindOverlap, Offset: -1, FromSeq: from, ToSeq: to,
-			Detail: "these records are here, and drops.json says they are gone"})
+			Detail: "these records are here, and drops.json lists them as dropped"})
 		from, ok = a.gone.Next(to)
 	}
 	a.claimed = append(a.claimed, claim{name: f.name, first: h.First, end: h.End(), right: true})

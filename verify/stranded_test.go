@@ -76,7 +76,7 @@ func TestLossEndsAtNextGoodFrame(t *testing.T) {
 		b[journal.FramesAt+journal.FrameSize+8] ^= 1 // the first frame holds only record 0
 		write(path, b)
 		if _, err := stream.Open(dir, stream.OpenOptions{}); err == nil ||
-			!strings.Contains(err.Error(), "[0, 1) are not there") {
+			!strings.Contains(err.Error(), "[0, 1) are missing") {
 			t.Errorf("%v: Open: got %v, want an error that names only record 0 as absent", mode, err)
 		}
 		readable, _ := served(dir, 6)

@@ -20,31 +20,31 @@ var (
 	// ErrAccess: the credential's principal may not do that with the stream.
 	ErrAccess = errors.New("ledger: access denied")
 	// ErrReadOnly: the server has the streams open for reading only.
-	ErrReadOnly = errors.New("ledger: this server only reads")
+	ErrReadOnly = errors.New("ledger: the server is read-only")
 	// ErrOverloaded: the server has too many connections, requests or handles.
 	// Nothing was done; try again later.
-	ErrOverloaded = errors.New("ledger: the server has too much to do")
+	ErrOverloaded = errors.New("ledger: the server is overloaded")
 	// ErrShutdown: the server is ending. Nothing was done; try again at the next one.
 	ErrShutdown = errors.New("ledger: the server is shutting down")
 	// ErrAborted: an earlier append of the same chain failed, so this one was not
 	// appended.
-	ErrAborted = errors.New("ledger: not appended: one before it failed")
+	ErrAborted = errors.New("ledger: not appended: an earlier batch failed")
 	// ErrFateUnknown: the batch may have been appended or not, and the answer will
 	// not come. Sent again under the same producer's number it is appended once.
-	ErrFateUnknown = errors.New("ledger: whether the batch was appended is not known")
+	ErrFateUnknown = errors.New("ledger: the batch may or may not have been appended")
 	// ErrProducerBusy: another live instance sends under the producer's id.
 	ErrProducerBusy = producer.ErrBusy
 	// ErrFenced: another instance has taken the producer's id over. It is final.
 	ErrFenced = producer.ErrFenced
 	// ErrNotLeader: the server belongs to a cluster that another one of its nodes leads.
 	// Nothing was done. It comes in a *LeaderError.
-	ErrNotLeader = errors.New("ledger: another node of the cluster takes appends")
+	ErrNotLeader = errors.New("ledger: this node is not the leader")
 	// ErrDiverged: the server is a cluster's node that has other records of the stream than the
 	// others. It serves the stream again when it has theirs; other nodes do now.
-	ErrDiverged = errors.New("ledger: this node has other records of the stream than the others; read at another one")
+	ErrDiverged = errors.New("ledger: replica has diverged from the quorum; retry on another node")
 	// ErrStale: the server is a cluster's node that lacks, or may lack, what was acknowledged longer
 	// ago than the reader allows. Another node may have it.
-	ErrStale = errors.New("ledger: what this node has is older than was asked for")
+	ErrStale = errors.New("ledger: replica exceeds the maximum staleness")
 	// ErrNoHandle: the request names a handle that is not open.
 	ErrNoHandle = errors.New("ledger: no such handle")
 )
@@ -58,7 +58,7 @@ func (e *LeaderError) Error() string {
 	if e.Service == "" {
 		return ErrNotLeader.Error()
 	}
-	return ErrNotLeader.Error() + ", at " + e.Service
+	return ErrNotLeader.Error() + "; the leader is at " + e.Service
 }
 
 // Unwrap lets errors.Is find ErrNotLeader.
@@ -179,7 +179,7 @@ func (m *Error) Error() string {
 		return (&LeaderError{m.Text}).Error()
 	}
 	if m.Text == "" {
-		return fmt.Sprintf("ledger: error %d of the server", m.Code)
+		return fmt.Sprintf("ledger: server error %d", m.Code)
 	}
 	return m.Text
 }

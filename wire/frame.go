@@ -174,7 +174,7 @@ func sum(header, body []byte) uint32 {
 }
 
 // ErrChecksum: a frame of records was changed on its way. Nothing of it was used.
-var ErrChecksum = errors.New("ledger: a frame's checksum does not hold")
+var ErrChecksum = errors.New("ledger: frame checksum mismatch")
 
 // Decode reads the body of a frame into m, which must be of the header's type.
 // Slices of m are parts of body. Errors: ErrProtocol, ErrChecksum.

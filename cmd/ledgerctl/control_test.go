@@ -113,7 +113,7 @@ func TestLiveMaintenance(t *testing.T) {
 	run(t, "verify", live, closed, "-q")
 }
 
-// TestNoRequestsTaken: of a writer that takes no requests one hears which process it is,
+// TestNoRequestsTaken: of a writer that does not accept control requests one hears which process it is,
 // and what to do.
 func TestNoRequestsTaken(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
@@ -126,7 +126,7 @@ func TestNoRequestsTaken(t *testing.T) {
 	for _, args := range [][]string{{"seal", dir}, {"retain", dir, "--before-seq", "1", "-y"},
 		{"alter", dir, "--capacity", "5"}} {
 		text := outcome(t, args...)
-		if !strings.HasPrefix(text, "1\n--\n") || !strings.Contains(text, "takes no requests") ||
+		if !strings.HasPrefix(text, "1\n--\n") || !strings.Contains(text, "does not accept control requests") ||
 			!strings.Contains(text, "control.Serve") {
 			t.Errorf("%q says %s", args, text)
 		}

@@ -76,7 +76,7 @@ func TestImportInterrupted(t *testing.T) {
 	cmd := ledgerctl(t, importArgs(dir, "-")...)
 	cmd.Stdin = in
 	said := interrupted(t, dir, rows, cmd)
-	if want := "ledgerctl: interrupted; appended before it: 3172 records; run it again to go on, from a pipe with the rows that are left\n"; said != want {
+	if want := "ledgerctl: interrupted; appended before the error: 3172 records; run it again to resume, piping only the remaining rows\n"; said != want {
 		t.Errorf("it says %q, want %q", said, want)
 	}
 	wholeStream(t, dir, rows, 1)
@@ -112,7 +112,7 @@ func TestImportOfFilesInterrupted(t *testing.T) {
 	defer feed.Close()
 	go func() { _, _ = feed.WriteString(numberedRows(true, 5000, 2048)) }()
 	said := interrupted(t, dir, 7048, ledgerctl(t, importArgs(dir, file, pipe)...))
-	if !strings.HasPrefix(said, "ledgerctl: interrupted; appended before it: 7048 records; ") {
+	if !strings.HasPrefix(said, "ledgerctl: interrupted; appended before the error: 7048 records; ") {
 		t.Errorf("it says %q", said)
 	}
 	wholeStream(t, dir, 7048, 1)

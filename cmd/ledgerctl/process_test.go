@@ -166,7 +166,7 @@ func TestAppendSignals(t *testing.T) {
 			if f.cmd.ProcessState.ExitCode() != 1 {
 				t.Errorf("append ended with %v, want exit code 1", err)
 			}
-			if want := fmt.Sprintf("ledgerctl: interrupted; appended before it: %d records, the last from line %d\n", end, end+1); f.errs.String() != want {
+			if want := fmt.Sprintf("ledgerctl: interrupted; appended before the error: %d records, the last from line %d\n", end, end+1); f.errs.String() != want {
 				t.Errorf("it says %q, want %q", f.errs.String(), want)
 			}
 			if first != 0 { // the last line is the sum of all

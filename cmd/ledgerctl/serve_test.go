@@ -205,7 +205,7 @@ func TestServeTLS(t *testing.T) {
 	s := startServe(t, root, "--cert", cert, "--key", filepath.Join(dir, "key.pem"))
 	tail := ledgerctl(t, "stat", s.url+"a")
 	tail.Env = s.env
-	if out, err := tail.CombinedOutput(); err == nil || !strings.Contains(string(out), "LEDGER_CA names") {
+	if out, err := tail.CombinedOutput(); err == nil || !strings.Contains(string(out), "set LEDGER_CA") {
 		t.Errorf("without the authority: %v, %s", err, out)
 	}
 	s.env = append(s.env, "LEDGER_CA="+cert)

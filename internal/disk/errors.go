@@ -11,7 +11,7 @@ var (
 	// acknowledged are gone. Nothing legitimate does it; nothing repairs it silently.
 	ErrCorrupt = errors.New("ledger: corrupt")
 	// ErrVersion: a later release wrote this file. It is intact; it is not touched.
-	ErrVersion = errors.New("ledger: version not known to this release")
+	ErrVersion = errors.New("ledger: format version not supported by this release")
 	// ErrLocked: another writer has the directory open.
 	ErrLocked = errors.New("ledger: locked by another writer")
 	// ErrNoSpace: the disk, a quota or a limit on sizes is full. It can be

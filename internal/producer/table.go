@@ -19,10 +19,11 @@ const (
 
 // Why a numbered batch is not appended.
 var (
-	ErrMismatch = errors.New("ledger: this producer's number was used for another batch")
-	ErrWindow   = errors.New("ledger: this producer's number was used, and its answer is no longer remembered")
-	ErrGap      = errors.New("ledger: this producer's number is not the next one")
-	ErrUnknown  = errors.New("ledger: producer unknown, or forgotten")
+	ErrMismatch = errors.New("ledger: the batch number was already used for a different batch")
+	ErrWindow   = errors.New("ledger: the batch number was already used, and its result has left the " +
+		"deduplication window")
+	ErrGap     = errors.New("ledger: the batch number is out of sequence")
+	ErrUnknown = errors.New("ledger: unknown or expired producer")
 )
 
 // A Table has the newest batches of each producer. It is not safe for concurrent

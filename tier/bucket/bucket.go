@@ -21,7 +21,7 @@ import (
 var (
 	// ErrExists: the key has an object. Whether it is the one that was to be stored is
 	// not known: an earlier try may have succeeded, and its answer been lost.
-	ErrExists = errors.New("bucket: the key has an object")
+	ErrExists = errors.New("bucket: the object already exists")
 	// ErrNotFound: there is no such object, or no such bucket. It is fs.ErrNotExist, too.
 	ErrNotFound = disk.Sentinel("bucket: not found", fs.ErrNotExist)
 	// ErrDenied: the credentials don't allow it, or the store can only be read.

@@ -12,13 +12,13 @@ import (
 )
 
 // ErrBelow: a consumer commits forward only.
-var ErrBelow = errors.New("state: the consumer is further")
+var ErrBelow = errors.New("state: the consumer is already past that position")
 
 // ErrGone: somebody has removed the consumer since the program heard of it.
 var ErrGone = errors.New("state: the consumer was removed")
 
 // ErrMoved: somebody has set the consumer's position since then.
-var ErrMoved = errors.New("state: the consumer's position was set by another")
+var ErrMoved = errors.New("state: the consumer's position was changed by another client")
 
 // ErrHeld: records that a consumer holds aren't dropped.
 var ErrHeld = errors.New("state: a consumer holds these records")

@@ -356,7 +356,7 @@ func (d Definition) Check() error {
 	case d.Schema == nil || d.Schema.Width() == 0:
 		return errors.New("no schema")
 	case d.Capacity < 1 || d.Capacity > capacityMax:
-		return fmt.Errorf("capacity %d is not 1 to %d records", d.Capacity, capacityMax)
+		return fmt.Errorf("capacity %d must be from 1 to %d records", d.Capacity, capacityMax)
 	case d.First > 1<<62:
 		return fmt.Errorf("first number %d is too high", d.First)
 	}

@@ -18,7 +18,7 @@ import (
 var dictionaries = dictionary.Internal(access.Key{})
 
 // ErrTexts: texts that can't get numbers in that field.
-var ErrTexts = errors.New("state: no number for the text")
+var ErrTexts = errors.New("state: no dictionary code for the string")
 
 // NewTexts is the body of command.Learn and command.Intern.
 type NewTexts struct {

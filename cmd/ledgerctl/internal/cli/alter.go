@@ -85,11 +85,11 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 		case err != nil:
 			return err
 		case f.partitions != 0 && (!unchanged || s.Partitions() == 0):
-			return usagef("--partitions is for a directory of partitions, and goes with no other flag")
+			return usagef("--partitions requires a partition set and cannot be combined with other flags")
 		case f.partitions != 0:
 			return a.grow(ctx, s, dir, f.partitions)
 		case unchanged:
-			return usagef("what is to change? give at least one flag")
+			return usagef("nothing to change: give at least one flag")
 		case c.Schema != nil:
 			return a.alterSchema(ctx, s, dir, c)
 		}
@@ -106,10 +106,10 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 func (a *app) grow(ctx context.Context, s *store.Stream, dir string, n int) error {
 	err := s.Grow(ctx, n)
 	if errors.Is(err, stream.ErrOption) && n > 0 && n <= s.Partitions() && isPartitions(dir) {
-		return usagef("%w; ledgerctl migrate %s NEW --partitions %d copies the records into that many", err, dir, n)
+		return usagef("%w; ledgerctl migrate %s NEW --partitions %d repartitions the records", err, dir, n)
 	}
 	if err == nil {
-		a.note("%s has %d partitions; keys that move to a new one keep their older records where they were", dir, n)
+		a.note("%s has %d partitions; some keys now map to the new ones, and existing records were not moved", dir, n)
 	}
 	return asUsage(err)
 }
@@ -154,7 +154,7 @@ func (f *alterFlags) change(u schema.Unit) (stream.Change, error) {
 	}
 	switch {
 	case f.keepAll && f.policy.given():
-		return c, usagef("--keep-all and a rule exclude each other")
+		return c, usagef("--keep-all cannot be combined with a retention rule")
 	case f.keepAll:
 		c.Retention = &retention.Policy{}
 	case f.policy.given():

@@ -109,7 +109,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	}
 	switch {
 	case f.at.set() && s.Partitions() > 0:
-		return usagef("--at is a number of one partition: name it, such as %s", partitionLocation(location, 0))
+		return usagef("--at applies to a single partition: name one, such as %s", partitionLocation(location, 0))
 	case f.given && f.batch > s.BatchMax():
 		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
 	}
@@ -122,7 +122,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	if !f.input.Raw && !f.rawValues {
 		d, err := s.DictionaryOnDemand(ctx)
 		if err != nil {
-			return &hintedError{err, "with --raw-values the input is taken as numbers"}
+			return &hintedError{err, "--raw-values reads dictionary codes instead of strings"}
 		}
 		b.Encoder = records.NewEncoder(s.Schema(), d)
 		if err := b.Encoder.Learn(f.learn...); err != nil {
@@ -167,7 +167,7 @@ func (a *app) noteRecovery(r stream.OpenReport) {
 			plural(r.Cut, "record"))
 	}
 	for _, lost := range r.Lost {
-		a.note("ledgerctl: records %s were never on disk and are lost: see drops.json",
+		a.note("ledgerctl: records %s were never synced and are lost: see drops.json",
 			seqRange(uint64(lost.From), uint64(lost.To)))
 	}
 	for _, name := range r.SetAside {

@@ -69,7 +69,7 @@ func (p *appender) append(ctx context.Context, batch []byte, lines []int) error 
 	if errors.Is(err, stream.ErrSeqMismatch) {
 		if next := p.next(ctx); next != nil {
 			err = &hintedError{err,
-				fmt.Sprintf("the stream goes on at %d: give the records from there on, with --at %[1]d", *next)}
+				fmt.Sprintf("the next sequence number is %d: resume from that record with --at %[1]d", *next)}
 		}
 	}
 	if mayBeAppended(err) {
@@ -120,23 +120,23 @@ func (p *appender) finish(ctx context.Context, err error) error {
 	}
 	text := "nothing was appended"
 	if count > 0 {
-		text = fmt.Sprintf("appended before it: %s, the last from %s %d",
+		text = fmt.Sprintf("appended before the error: %s, the last from %s %d",
 			plural(uint64(count), "record"), p.place(), p.lastLine)
 	}
 	if errors.As(err, new(*records.LineError)) {
 		text += ": correct the input and append the rest"
 	}
 	if r, ok := errors.AsType[*schema.RangeError](err); ok && r.TooFine {
-		text += "; for all records of another stream, ledgerctl create NEW --like OLD makes one with its decimals"
+		text += "; to copy another stream, create this one with --like OLD, which keeps its scales"
 	}
 	if errors.As(err, new(*records.MissingError)) {
-		text = "with --defaults it would be 0; " + text
+		text = "--defaults sets missing fields to 0; " + text
 	}
 	switch {
 	case errors.Is(err, context.Canceled):
 		err = errInterrupted
 	case errors.Is(err, errPipe):
-		err = errors.New("whoever read the acknowledgements has gone")
+		err = errors.New("cannot write acknowledgements: standard output was closed")
 	}
 	if hint := p.a.hint(err); hint != "" && !errors.Is(err, errInterrupted) {
 		if count > 0 { // what is in the stream must not be given again

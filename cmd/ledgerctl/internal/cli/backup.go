@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -30,7 +29,7 @@ there. --self-contained copies them too, and omits the tier and retention.`,
   ledgerctl verify /mnt/backup/fills`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" || args[1] == "" {
-				return usagef("from where to where? name a stream's directory and the copy's")
+				return usagef("expected two arguments: DIR and DEST")
 			}
 			a.stream = args[0]
 			return nil
@@ -60,9 +59,6 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	r, holds, err := copyLocation(ctx, dir, dest, o)
 	if cerr := remote.Close(); err == nil {
 		err = cerr
-	}
-	if errors.Is(err, stream.ErrExists) {
-		return &hintedError{err, "choose another directory, or remove it with ledgerctl rm " + dest}
 	}
 	if err != nil {
 		return err

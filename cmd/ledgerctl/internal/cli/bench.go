@@ -30,7 +30,7 @@ The results are approximate: other programs and the disk's cache affect them.`,
   ledgerctl bench --duration 5s --format json`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return usagef("one directory, not %d", len(args))
+				return usagef("expected at most one directory, got %d", len(args))
 			}
 			return nil
 		},
@@ -41,7 +41,7 @@ The results are approximate: other programs and the disk's cache affect them.`,
 			dir = args[0]
 		}
 		if d.v <= 0 {
-			return usagef("--duration must be more than nothing")
+			return usagef("--duration must be greater than 0")
 		}
 		return a.bench(ctx, dir, d.v, f)
 	})

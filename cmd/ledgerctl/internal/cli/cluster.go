@@ -73,7 +73,7 @@ them; ledgerctl backup creates an unreplicated copy.`,
 		if err != nil {
 			return err
 		}
-		a.note("node 1 of a new cluster is in %s: ledgerctl serve %s runs it", args[0], args[0])
+		a.note("node 1 of a new cluster is in %s: start it with ledgerctl serve %s", args[0], args[0])
 		return n.Close()
 	})
 	f.add(cmd.Flags())
@@ -101,7 +101,7 @@ ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
 			return err
 		}
 		if len(j.Members) == 0 {
-			return usagef("--member: which node is to be joined?")
+			return usagef("--member is required: give the node address of a current member")
 		}
 		n, err := cluster.Join(ctx, args[0], j, o)
 		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
@@ -111,7 +111,7 @@ ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
 		if err != nil {
 			return err
 		}
-		a.note("node %d of the cluster is in %s: ledgerctl serve %s runs it", n.Status().Node, args[0], args[0])
+		a.note("node %d of the cluster is in %s: start it with ledgerctl serve %s", n.Status().Node, args[0], args[0])
 		return n.Close()
 	})
 	f.add(cmd.Flags())
@@ -182,13 +182,13 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 	}
 	for _, m := range best.Members {
 		if len(m.Diverged) > 0 {
-			a.note("node %d has other records of %s than the others: it doesn't serve them until it has theirs",
+			a.note("node %d has diverged from the quorum on %s, and serves no reads of it until it is repaired",
 				m.ID, strings.Join(m.Diverged, ", "))
 		}
 	}
 	a.noteConnections(best)
 	if best.Leader == 0 {
-		return errors.New("no node leads: appends wait until a majority is up")
+		return errors.New("the cluster has no leader: appends wait until a quorum is up")
 	}
 	return nil
 }
@@ -266,7 +266,7 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error
 	defer c.Close()
 	now, err := c.Cluster(ctx)
 	if err == nil && now == nil {
-		err = usagef("%s is no node of a cluster", at.Nodes[0])
+		err = usagef("%s is not a cluster node", at.Nodes[0])
 	}
 	return now, err
 }
@@ -274,7 +274,7 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error
 func (a *app) serversAndNode(must bool) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 || len(args) > 2 || must && len(args) < 2 {
-			return usagef("want SERVERS and the node's number")
+			return usagef("expected SERVERS and a node ID")
 		}
 		a.stream = args[0]
 		return nil
@@ -287,7 +287,7 @@ func nodeNumber(args []string) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(args[1], 10, 64)
 	if err != nil || n == 0 {
-		return 0, usagef("%q is no node's number", args[1])
+		return 0, usagef("%q is not a node ID; ledgerctl cluster status lists them", args[1])
 	}
 	return n, nil
 }
@@ -333,13 +333,14 @@ their data: empty their directories and join them to the new cluster.`,
 		Example: "  ledgerctl cluster recover data",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
-		if !yes && (!a.inTerminal || !a.ask("give up what only other nodes have, and go on with %s alone?", args[0])) {
-			return &hintedError{errDeclined, "--yes says that a majority is lost for good"}
+		if !yes && (!a.inTerminal || !a.ask("discard records that only other nodes have, and continue with %s alone?",
+			args[0])) {
+			return &hintedError{errDeclined, "pass --yes to confirm that the quorum is permanently lost"}
 		}
 		if err := cluster.RecoverAlone(args[0]); err != nil {
 			return err
 		}
-		a.note("%s is the only node of a new cluster: ledgerctl serve %s runs it", args[0], args[0])
+		a.note("%s is the only node of a new cluster: start it with ledgerctl serve %s", args[0], args[0])
 		return nil
 	})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")

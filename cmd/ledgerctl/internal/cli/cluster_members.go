@@ -33,7 +33,7 @@ chooses a follower. Appends pause briefly during the transfer.
 		if err != nil {
 			return err
 		}
-		a.note("node %d leads", now.Leader)
+		a.note("node %d is the leader", now.Leader)
 		return nil
 	})
 }
@@ -111,7 +111,7 @@ cluster status. It is safe to retry.
 		Example: "  ledgerctl cluster members set ledger://127.0.0.1:7481,127.0.0.1:7491 1 2 4",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return usagef("want SERVERS and the numbers of all nodes that are to vote")
+				return usagef("expected SERVERS and the IDs of all voters")
 			}
 			a.stream = args[0]
 			return nil
@@ -191,7 +191,7 @@ DEST, or on a copy of DEST if you want to keep the backup.`,
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}
-		if errors.Is(err, stream.ErrExists) { // the usual hint would suggest removing ROOT
+		if errors.Is(err, stream.ErrExists) { // the error has its own remedy
 			return &hintedError{err, "the conflict is in " + args[1]}
 		}
 		if err != nil {

@@ -20,7 +20,7 @@ and column names. SHELL is bash, zsh, fish or powershell.`,
   ledgerctl completion fish > ~/.config/fish/completions/ledgerctl.fish`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usagef("which shell? name one of %s", strings.Join(shells, ", "))
+				return usagef("expected a shell, one of %s", strings.Join(shells, ", "))
 			}
 			return nil
 		},
@@ -44,6 +44,6 @@ and column names. SHELL is bash, zsh, fish or powershell.`,
 		case "powershell":
 			return root.GenPowerShellCompletionWithDesc(a.out)
 		}
-		return usagef("no completion for %q; there is one for %s", args[0], strings.Join(shells, ", "))
+		return usagef("unsupported shell %q: use one of %s", args[0], strings.Join(shells, ", "))
 	})
 }

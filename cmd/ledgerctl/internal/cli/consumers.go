@@ -93,19 +93,19 @@ func (f *consumerFlags) check(dirs int, named bool) error {
 	change := f.setPosition || f.setHold || f.remove
 	switch {
 	case !named && (change || f.yes):
-		return usagef("which consumer? give its --name")
+		return usagef("--name is required to change a consumer")
 	case !named:
 		return nil
 	case f.name == "":
-		return usagef("a consumer's name has at least one letter")
+		return usagef("--name must not be empty")
 	case !change:
-		return usagef("what is to change? give --position, --hold or --remove")
+		return usagef("nothing to change: give --position, --hold or --remove")
 	case f.remove && (f.setPosition || f.setHold):
-		return usagef("--remove excludes --position and --hold")
+		return usagef("--remove cannot be combined with --position or --hold")
 	case f.yes && !f.remove:
-		return usagef("--yes is for --remove: nothing else asks")
+		return usagef("--yes applies only to --remove")
 	case dirs > 1:
-		return usagef("a consumer is changed in one stream at a time")
+		return usagef("--name requires exactly one stream")
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (a *app) changeConsumer(ctx context.Context, part *store.Stream, dir string
 
 func (a *app) removeConsumer(ctx context.Context, c store.Consumer, dir string, hold uint64, f *consumerFlags) error {
 	if !f.yes && !a.inTerminal {
-		return usagef("--remove asks, and there is no terminal to ask on: say --yes if you mean it")
+		return usagef("--remove needs confirmation, and there is no terminal: pass --yes")
 	}
 	at, exists, err := c.Position(ctx)
 	state := fmt.Sprintf("reads %d next, %s held", at.Seq, plural(hold, "record"))
@@ -233,7 +233,7 @@ func positionIn(ctx context.Context, part *store.Stream, text string) (stream.Se
 	if seq, err := parseSeq(text); err == nil {
 		end, err := part.Locate(ctx, store.Start{End: true})
 		if err == nil && stream.Seq(seq) > end {
-			err = usagef("--position %d: the next record will be %d", seq, end)
+			err = usagef("--position %d is past the end: the next sequence number is %d", seq, end)
 		}
 		return stream.Seq(seq), err
 	}
@@ -241,7 +241,7 @@ func positionIn(ctx context.Context, part *store.Stream, text string) (stream.Se
 	if text != "end" && text != "oldest" {
 		ts, err := units.ParseBound(text, part.Schema().Unit())
 		if err != nil {
-			return 0, usagef("--position: %q is no seq, not oldest or end, and no time: %w", text, err)
+			return 0, usagef("--position: %q is not a sequence number, a time, oldest or end: %w", text, err)
 		}
 		start.Since = &ts
 	}

@@ -14,7 +14,7 @@ do programs that open the stream with control.Serve.`
 // lockedHint says what to do where another process has the stream open.
 func lockedHint(err error) string {
 	if errors.Is(err, control.ErrUnanswered) || errors.Is(err, control.ErrUnsupported) {
-		return "do it from that program (stream.Stream has Seal, Retain and Alter), let it open the stream with control.Serve, or stop it"
+		return "stop that program, or have it call Seal, Retain or Alter itself or open the stream with control.Serve"
 	}
-	return "wait for the other writer, or stop it; reading verbs work alongside it, and so do seal, retain and alter"
+	return "wait for the other writer, or stop it; reads, seal, retain and alter work while it runs"
 }

@@ -130,7 +130,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		return usagef("--capacity must be at least 1")
 	}
 	if (f.partitions != 0 || f.key != "") && (f.partitions < 1 || f.key == "") {
-		return usagef("--partitions and --key go together, as in --partitions 4 --key sym")
+		return usagef("--partitions and --key must be given together, as in --partitions 4 --key sym")
 	}
 	db, name, err := a.locate(ctx, dir)
 	if err != nil {
@@ -141,7 +141,9 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
-	if err := db.Create(ctx, name, c); err != nil {
+	if err := db.Create(ctx, name, c); errors.Is(err, stream.ErrExists) {
+		return a.hintExisting(ctx, dir, err)
+	} else if err != nil {
 		return asUsage(err)
 	}
 	if created, err := db.Open(ctx, name, store.OpenOptions{}); err == nil {
@@ -163,7 +165,7 @@ var journalsUsage = fmt.Sprintf("use `n` write-ahead logs, one per unsealed segm
 
 // settings writes what alter could change of a stream, and its layout.
 func settings(i store.Config) string {
-	text := fmt.Sprintf("%d records a segment, %s, %s", i.Capacity, i.Durability, i.Layout)
+	text := fmt.Sprintf("%d records per segment, %s, %s", i.Capacity, i.Durability, i.Layout)
 	if i.SyncEvery > 0 {
 		text += ", synced every " + units.FormatDuration(i.SyncEvery)
 	}
@@ -204,16 +206,16 @@ func (a *app) newSchema(ctx context.Context, f *createFlags) (s *schema.Schema, 
 func (f *createFlags) schema() (*schema.Schema, error) {
 	switch {
 	case f.shape == "" && f.fields == nil:
-		return nil, errors.New("what do the records hold? " +
-			"give --shape, or a --field for each, or --like another stream")
+		return nil, errors.New("no schema given: " +
+			"use --shape, --field or --like")
 	case f.shape != "" && f.fields != nil:
-		return nil, errors.New("--shape and --field exclude each other: a shape has all its fields")
+		return nil, errors.New("--shape cannot be combined with --field")
 	case f.like != "":
-		return nil, errors.New("--like and --shape or --field exclude each other: that stream has all its fields")
+		return nil, errors.New("--like cannot be combined with --shape or --field")
 	case f.shape != "":
 		s, ok := shapes.ByName(f.shape)
 		if !ok {
-			return nil, fmt.Errorf("no shape %q; there are %s", f.shape, strings.Join(shapes.Names(), ", "))
+			return nil, fmt.Errorf("unknown shape %q: use one of %s", f.shape, strings.Join(shapes.Names(), ", "))
 		}
 		if f.unit.set() {
 			return s.WithUnit(f.unit.v)
@@ -230,4 +232,13 @@ func (f *createFlags) schema() (*schema.Schema, error) {
 		return nil, err
 	}
 	return schema.New(f.unit.v, fields...)
+}
+
+// hintExisting suggests rm only if an intact stream is in the way. A directory that does not
+// open may hold records that a repair can recover.
+func (a *app) hintExisting(ctx context.Context, dir string, err error) error {
+	if _, unreadable := a.content(ctx, dir); unreadable != nil {
+		return err
+	}
+	return &hintedError{err, "choose another name, or delete the stream with ledgerctl rm " + dir}
 }

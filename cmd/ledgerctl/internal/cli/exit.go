@@ -133,32 +133,32 @@ func (a *app) hint(err error) string {
 	case errors.As(err, &hinted):
 		return hinted.hint
 	case errors.Is(err, report.ErrDictionary):
-		return "with --raw-values numbers are printed as they are stored; " +
-			"numbers in place of texts need no dictionary"
+		return "--raw-values prints the stored codes; " +
+			"filters that use codes need no dictionary"
 	case errors.Is(err, stream.ErrSchemaChanged):
 		return schemaChangedHint(dir)
 	case errors.Is(err, stream.ErrVersion):
-		return "a newer ledgerctl reads it"
+		return "upgrade ledgerctl"
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):
-		return "ledgerctl verify " + dir + " lists all that is wrong"
+		return "ledgerctl verify " + dir + " lists all problems"
 	case errors.Is(err, stream.ErrLocked):
 		return lockedHint(err)
 	case errors.Is(err, tier.ErrNone):
 		return "check the bucket's URL; ledgerctl tier upload stores a stream there"
 	case errors.Is(err, stream.ErrNotFound):
-		return "ledgerctl ls lists the streams below a directory, create makes one"
+		return "list streams with ledgerctl ls, or create one with ledgerctl create"
 	case errors.Is(err, stream.ErrExists):
-		return "choose another directory, or remove it with ledgerctl rm " + dir
+		return "choose another destination"
 	case errors.Is(err, stream.ErrNoSpace):
-		return "make room and run it again"
+		return "free disk space and run it again"
 	case errors.Is(err, stream.ErrPoisoned):
-		return "look after the disk, then run it again: what was acknowledged is kept"
+		return "check the disk, then run it again: acknowledged records are kept"
 	case errors.Is(err, stream.ErrCompacted):
 		return "discard what was read and start from the beginning; with --to, dump reads the range as it is"
 	case errors.Is(err, stream.ErrDropped):
-		return "ledgerctl stat " + dir + " tells the first record that is there"
+		return "ledgerctl stat " + dir + " shows the oldest available record"
 	case errors.Is(err, fs.ErrPermission):
-		return "look at the owner and mode of it and of its directory"
+		return "check the owner and mode of the file and its directory"
 	case errors.Is(err, errInterrupted):
 		return "run it again"
 	}
@@ -169,9 +169,9 @@ func (a *app) hint(err error) string {
 func serverHint(err error) string {
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "LEDGER_CA names the file of who signed it"
+		return "set LEDGER_CA to the PEM file of the server's CA"
 	case errors.Is(err, wire.ErrUnauthorized):
-		return "LEDGER_TOKEN_FILE names the file of a token, LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY a certificate's"
+		return "set LEDGER_TOKEN_FILE, or LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "is ledgerctl serve running there?"
 	}

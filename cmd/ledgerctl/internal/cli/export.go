@@ -90,11 +90,11 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 	format := f.format.v
 	switch {
 	case f.out == "":
-		return usagef("where to? -o FILE is missing")
+		return usagef("-o FILE is required")
 	case f.out == "-" && !f.format.set():
-		return usagef("standard output has no name that says a format: give --format")
+		return usagef("-o - requires --format")
 	case f.out == "-" && a.outTerminal && format != exporter.CSV && format != exporter.JSONL:
-		return usagef("a terminal can't show %s: send it to a file or a program", format)
+		return usagef("cannot write %s to a terminal: redirect it to a file or a pipe", format)
 	case !f.format.set():
 		var err error
 		if format, err = exporter.FormatOf(f.out); err != nil {
@@ -117,7 +117,8 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 		path, extension := f.out, filepath.Ext(f.out)
 		switch {
 		case a.part != nil && path == "-":
-			return usagef("each partition has a file of its own: give -o FILE, or name one, such as %s", location)
+			return usagef("each partition needs its own file: give -o FILE, or name one partition, such as %s",
+				location)
 		case a.part != nil:
 			path = fmt.Sprintf("%s-%03d%s", strings.TrimSuffix(path, extension), a.part.partition, extension)
 		case path == "-":

@@ -122,7 +122,7 @@ func directories(one bool) cobra.CompletionFunc {
 }
 
 // errNoStream: the directory that names a stream is missing.
-var errNoStream = errors.New("which stream? its directory is missing")
+var errNoStream = errors.New("missing argument: the stream's directory or URL")
 
 // someStreams wants at least one argument, and streams' directories only.
 func someStreams(args []string) error {
@@ -138,7 +138,7 @@ func (a *app) oneStream(_ *cobra.Command, args []string) error {
 	case len(args) == 0 || args[0] == "":
 		return &usageError{errNoStream}
 	case len(args) > 1:
-		return usagef("one stream at a time: %q is one argument too many", args[1])
+		return usagef("unexpected argument %q: give one stream", args[1])
 	}
 	a.stream = args[0]
 	return nil

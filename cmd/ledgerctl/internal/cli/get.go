@@ -24,7 +24,7 @@ PARTITION:SEQ, such as 3:4096.`,
   ledgerctl get data/fills 4096 --format json --columns px,qty`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" {
-				return usagef("which record? name a stream's directory and a sequence number")
+				return usagef("expected two arguments: DIR and SEQ")
 			}
 			a.stream = args[0]
 			return nil
@@ -65,7 +65,7 @@ func (a *app) get(ctx context.Context, s *store.Stream, id string, f *recordFlag
 	}
 	record, err := s.Get(ctx, seq)
 	if errors.Is(err, stream.ErrNotFound) {
-		return &hintedError{err, "ledgerctl tail " + a.stream + " prints the last ones"}
+		return &hintedError{err, "ledgerctl tail " + a.stream + " prints the last records"}
 	}
 	if err = cmp.Or(err, p.loadDictionary(ctx)); err != nil {
 		return err

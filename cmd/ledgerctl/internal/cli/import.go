@@ -73,9 +73,9 @@ count at 0, all of its complete records are imported.`,
 			case f.list:
 				return nil
 			case len(args) < 2 || slices.Contains(args, ""):
-				return usagef("import what, and where to? name the stream's directory, then the files")
+				return usagef("expected the stream's directory and at least one file")
 			case f.Preset == "":
-				return usagef("what are the files? give --preset; --list-presets lists them")
+				return usagef("--preset is required; --list-presets lists the presets")
 			}
 			a.stream = args[0]
 			return nil
@@ -102,9 +102,9 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 	case f.list:
 		return a.listPresets(f)
 	case f.Preset == presetOriginal && connect.IsRemote(args[0]):
-		return usagef("--preset %s makes a stream in a directory, and %s is on a server", presetOriginal, args[0])
+		return usagef("--preset %s requires a local directory, and %s is on a server", presetOriginal, args[0])
 	case f.Preset == presetOriginal && isPartitions(args[0]):
-		return usagef("--preset %s keeps the numbers of one stream, and %s holds partitions", presetOriginal, args[0])
+		return usagef("--preset %s requires a single stream, and %s holds partitions", presetOriginal, args[0])
 	case f.Preset == presetOriginal:
 		return a.importOriginal(ctx, args, f)
 	}
@@ -122,7 +122,7 @@ var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column",
 func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	for _, flag := range notOriginal {
 		if f.changed(flag) {
-			return nil, fmt.Errorf("--%s is not for --preset %s", flag, presetOriginal)
+			return nil, fmt.Errorf("--%s does not apply to --preset %s", flag, presetOriginal)
 		}
 	}
 	name := f.Shape
@@ -131,7 +131,7 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	}
 	s, ok := shapes.ByName(name)
 	if !ok {
-		return nil, fmt.Errorf("no shape %q; there are %s", name, strings.Join(shapes.Names(), ", "))
+		return nil, fmt.Errorf("unknown shape %q: use one of %s", name, strings.Join(shapes.Names(), ", "))
 	}
 	unit := schema.Microsecond
 	if f.unit.set() {
@@ -160,10 +160,10 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 		return err
 	}
 	for _, path := range r.Counted {
-		a.note("%s: its writer died: the records are counted from the file's size", path)
+		a.note("%s: its writer crashed; the record count is derived from the file size", path)
 	}
 	if r.Torn > 0 {
-		a.note("%d bytes of records that were not written whole are left out", r.Torn)
+		a.note("%d bytes of incomplete records were skipped", r.Torn)
 	}
 	a.note("%s in %s: records %s, %s to %s", plural(r.Records, "record"), plural(uint64(r.Files), "file"),
 		seqRange(uint64(r.First), uint64(r.Next)), string(units.AppendTime(nil, r.MinTime, unit)),

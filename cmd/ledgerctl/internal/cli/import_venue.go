@@ -61,7 +61,7 @@ func (a *app) describePreset(name string) error {
 	}
 	p, ok := importer.ByName(name)
 	if !ok {
-		return usagef("no preset %q; --list-presets lists them", name)
+		return usagef("unknown preset %q; --list-presets lists them", name)
 	}
 	fmt.Fprintf(a.out, "%s\t%s\n", p.Name, p.About)
 	if p.Doc != "" {
@@ -123,19 +123,19 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 			"candles and latest need --order time", r.Backward, r.Records)
 	}
 	if r.Rejected > 0 {
-		a.note("%s set aside in %s", plural(r.Rejected, "bad row"), f.rejects)
+		a.note("%s written to %s", plural(r.Rejected, "bad row"), f.rejects)
 	}
 	if err := a.importReport(f, r); err != nil {
 		return err
 	}
 	if r.Rejected > 0 && r.Records == 0 {
-		return errors.New("no row was good: is it the right preset?")
+		return errors.New("all rows were rejected: check --preset")
 	}
 	return nil
 }
 
 // composedNote is said where a text isn't kept byte by byte.
-const composedNote = "texts in decomposed Unicode are kept in the composed form (NFC), as one with their like"
+const composedNote = "strings in decomposed Unicode were normalized to NFC"
 
 // named makes columns without a name visible.
 func named(columns []string) []string {
@@ -152,23 +152,23 @@ func named(columns []string) []string {
 func (a *app) importFailed(err error, r importer.Report) error {
 	text := "nothing was appended"
 	if r.Appended > 0 {
-		text = "appended before it: " + plural(r.Appended, "record")
+		text = "appended before the error: " + plural(r.Appended, "record")
 	}
 	if mayBeAppended(err) {
 		text = "outcome unknown: " + plural(r.Appended, "record") + " acknowledged, and more may have been appended"
 	}
 	if errors.Is(err, context.Canceled) {
 		err = errInterrupted
-		if text += "; run it again to go on"; r.Once {
-			text += ", from a pipe with the rows that are left"
+		if text += "; run it again to resume"; r.Once {
+			text += ", piping only the remaining rows"
 		}
 	}
 	var outside *schema.RangeError
 	if errors.As(err, &outside) && (outside.Field == "px" || outside.Field == "qty") {
-		text += fmt.Sprintf("; --%s-scale gives a new stream other decimals", outside.Field)
+		text += fmt.Sprintf("; --%s-scale sets the decimals of a new stream", outside.Field)
 	}
 	if errors.As(err, new(*importer.RowError)) {
-		text += "; correct the row, or set such rows aside with --rejects FILE"
+		text += "; correct the row, or skip bad rows with --rejects FILE"
 	}
 	if hint := a.hint(err); hint != "" && !errors.Is(err, errInterrupted) {
 		text += "; " + hint

@@ -27,7 +27,7 @@ outside a stream, and is not modified. The exit code is 3 if a check fails.
   ledgerctl inspect data/fills/journal.0 --format jsonl | grep '"check":"bad"'`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usagef("which file? name one, such as a .seg file, a journal or stream.json")
+				return usagef("expected one file, such as a .seg file, a journal or stream.json")
 			}
 			return nil
 		},
@@ -78,6 +78,7 @@ func (a *app) inspect(path string, l *listFlags) error {
 	if layout.OK() {
 		return nil
 	}
-	a.note("ledgerctl: %s: %d of %d ranges are bad; ledgerctl verify tells what that means for the stream", path, bad, len(layout.Ranges))
+	a.note("ledgerctl: %s: %d of %d ranges are bad; ledgerctl verify shows the effect on the stream",
+		path, bad, len(layout.Ranges))
 	return errDamage
 }

@@ -123,7 +123,7 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if a.stale.set() && !slices.ContainsFunc(args, connect.IsRemote) {
-		return usagef("--max-staleness is about a cluster's node: %s is on this machine", cmp.Or(a.stream, "this"))
+		return usagef("--max-staleness applies only to a cluster, and %s is local", cmp.Or(a.stream, "this"))
 	}
 	return nil
 }

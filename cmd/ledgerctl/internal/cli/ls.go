@@ -33,7 +33,7 @@ https://HOST:PORT. Only streams that your credential can read are listed.`,
   ledgerctl ls data --format csv | cut -d, -f1,2`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return usagef("one directory at a time: %q is one argument too many", args[1])
+				return usagef("unexpected argument %q: give one directory", args[1])
 			}
 			return nil
 		},
@@ -101,7 +101,7 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 	if err != nil || len(errs) == 0 {
 		return err
 	}
-	return &hintedError{errors.Join(errs...), "ledgerctl verify tells more of each"}
+	return &hintedError{errors.Join(errs...), "ledgerctl verify shows the details"}
 }
 
 // eachStream calls f for each stream of a server, or at any depth below a directory.

@@ -26,7 +26,7 @@ func newMan(a *app) *cobra.Command {
 		header := &doc.GenManHeader{Section: "1", Source: "ledgerctl", Manual: "Ledger"}
 		if dir != "" {
 			if len(args) > 0 {
-				return usagef("--dir writes the pages of all verbs: leave %q out", args[0])
+				return usagef("--dir writes the pages of all commands: omit %q", args[0])
 			}
 			if err := os.MkdirAll(dir, 0o755); err != nil {
 				return err
@@ -35,7 +35,7 @@ func newMan(a *app) *cobra.Command {
 		}
 		topic, rest, err := root.Find(args)
 		if err != nil || len(rest) > 0 {
-			return usagef("no verb %q", strings.Join(args, " "))
+			return usagef("unknown command %q", strings.Join(args, " "))
 		}
 		return doc.GenMan(topic, header, a.out)
 	})

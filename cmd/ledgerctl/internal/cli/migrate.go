@@ -53,7 +53,7 @@ on disk and uses the same bucket.`,
   ledgerctl migrate data/fills data/fills8 --partitions 8 --key sym`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" || args[1] == "" {
-				return usagef("from where to where? name a stream's directory and the new one's")
+				return usagef("expected two arguments: DIR and NEW")
 			}
 			a.stream = args[0]
 			return nil
@@ -86,7 +86,8 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	}
 	spread := f.partitions != 0 || f.key != ""
 	if first == dir && spread && (f.partitions == 0 || f.key == "") {
-		return usagef("%s is one stream: --partitions and --key go together, as in --partitions 4 --key sym", dir)
+		return usagef("%s is one stream: --partitions and --key must be given together, as in --partitions 4 --key sym",
+			dir)
 	}
 	info, err := stream.ReadInfo(first)
 	if err != nil {
@@ -141,9 +142,7 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 func migrationHint(err error, dir string) error {
 	switch {
 	case errors.Is(err, partition.ErrKey):
-		return &hintedError{err, "--key FIELD spreads the records by another field of the new ones"}
-	case errors.Is(err, stream.ErrExists): // migrate.ErrOther is that, too
-		return &hintedError{err, "choose another directory, or remove this one"}
+		return &hintedError{err, "choose another partition key with --key FIELD"}
 	case errors.Is(err, migrate.ErrValue):
 		return &hintedError{err, "choose a kind and scale that hold it, and another directory"}
 	case errors.Is(err, stream.ErrOption):

@@ -38,7 +38,7 @@ func (f *nodeFlags) readTLS() (nodeTLS, error) {
 		RootCAs: nodes, ClientCAs: nodes, ClientAuth: tls.RequireAndVerifyClientCert}
 	read := nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}
 	if !whole {
-		read.damage = fmt.Errorf("%s has a damaged certificate", f.ca)
+		read.damage = fmt.Errorf("%s has a corrupt certificate", f.ca)
 	}
 	return read, nil
 }

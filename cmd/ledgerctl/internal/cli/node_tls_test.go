@@ -40,7 +40,7 @@ func TestDamagedAuthorityStartsButDoesNotReload(t *testing.T) {
 	if o.TLS == nil || s.f.node.loaded.damage == nil {
 		t.Errorf("TLS is %v, and the damage is %v", o.TLS, s.f.node.loaded.damage)
 	}
-	if err := s.reloadNode(); err == nil || !strings.Contains(err.Error(), "has a damaged certificate") {
+	if err := s.reloadNode(); err == nil || !strings.Contains(err.Error(), "has a corrupt certificate") {
 		t.Errorf("reload: %v", err)
 	}
 }

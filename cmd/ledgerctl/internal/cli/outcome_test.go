@@ -27,13 +27,13 @@ func TestReportedOutcome(t *testing.T) {
 	}{
 		{appending, nil, "\n100,1030\n"}, // other clients' records are not counted
 		{appending, steps{denied}, "nothing was appended"},
-		{appending, steps{{}, denied}, "appended before it: 1024 records, the last from line 1025"},
+		{appending, steps{{}, denied}, "appended before the error: 1024 records, the last from line 1025"},
 		{appending, steps{lost, denied}, "outcome unknown: lines 2 to 1025 may have been appended"},
 		{appending, steps{{}, lost, denied}, "lines 1026 to 1031 may have been appended, after 1024 records"},
 		{appending, steps{{Err: stream.ErrProducerWindow}}, "outcome unknown"},
 		{importing, steps{{Disconnect: true, NewStream: true}}, "outcome unknown"},
 		{importing, steps{{}, lost, denied}, "outcome unknown: 1024 records acknowledged"},
-		{importing, steps{{}, denied}, "appended before it: 1024 records"},
+		{importing, steps{{}, denied}, "appended before the error: 1024 records"},
 	} {
 		in, err := os.Open("in.csv")
 		w.check(err)

@@ -56,7 +56,7 @@ func (f *policyFlags) policy(u schema.Unit) (retention.Policy, error) {
 	var errs []error
 	zero := func(set, isZero bool, name string) {
 		if set && isZero {
-			errs = append(errs, fmt.Errorf("--%s must be at least 1; leave it out to keep all", name))
+			errs = append(errs, fmt.Errorf("--%s must be at least 1; omit it to keep all records", name))
 		}
 	}
 	if f.before != "" {

@@ -77,7 +77,7 @@ func (q *queryCommand) request() (report.Request, error) {
 	case err != nil:
 		return r, err
 	case q.plot && q.format.set():
-		return r, usagef("a chart is no listing: leave out --format or --plot")
+		return r, usagef("--plot cannot be combined with --format")
 	case q.plot && q.output != "", r.Follows() && (q.plot || q.output != ""):
 		return r, usagef("--plot, --follow and --output cannot be combined")
 	case samePath(q.stateOut, q.output):
@@ -150,7 +150,7 @@ func (q *queryCommand) explain(names []string, err error) error {
 		return &hintedError{err, "raise --memory, shorten the range, or group by fewer fields"}
 	case errors.Is(err, query.ErrTooMany):
 		return &hintedError{errors.New(strings.TrimPrefix(err.Error(), "query: ")),
-			"make intervals longer, ranges shorter, or group by fewer fields"}
+			"use longer intervals or a shorter range, or group by fewer fields"}
 	case errors.Is(err, report.ErrState):
 		return errors.New(strings.Replace(err.Error(), report.ErrState.Error(), q.stateIn, 1))
 	}

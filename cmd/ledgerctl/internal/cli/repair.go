@@ -56,7 +56,7 @@ func (a *app) repairAll(ctx context.Context, dir string, f *repairFlags) error {
 	dirs, err := partition.Dirs(dir)
 	var backups []string
 	if f.from != "" && !isPartitions(f.from) {
-		return usagef("--from: %s is no backup of partitions", f.from)
+		return usagef("--from: %s is not a backup of a partition set", f.from)
 	} else if f.from != "" && err == nil {
 		backups, err = partition.Dirs(f.from)
 	}
@@ -88,14 +88,14 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 		a.note("nothing to repair: %s is valid", dir)
 		return nil
 	case !f.apply && r.Before.OK:
-		a.note("ledgerctl: %s can be repaired; --apply carries out the above", dir)
+		a.note("ledgerctl: %s can be repaired; --apply runs this plan", dir)
 		return errDamage
 	case !f.apply:
-		a.note("ledgerctl: %s is damaged: %s found; --apply carries out the above", dir,
+		a.note("ledgerctl: %s is corrupt: %s found; --apply runs this plan", dir,
 			plural(uint64(len(r.Before.Problems)), "problem"))
 		return errDamage
 	case r.After == nil || !r.After.OK:
-		a.note("ledgerctl: %s is still damaged: ledgerctl verify %s lists what is wrong", dir, dir)
+		a.note("ledgerctl: %s is still corrupt: ledgerctl verify %s lists the problems", dir, dir)
 		return errDamage
 	}
 	a.note("repaired %s", dir)

@@ -53,7 +53,7 @@ unless you pass --yes. To set a permanent policy, use alter.
 
 func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error) {
 	if !f.policy.given() {
-		return usagef("which segments? give at least one rule, such as --max-age 30d")
+		return usagef("no retention rule: give at least one, such as --max-age 30d")
 	}
 	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
 		p, err := f.policy.policy(part.Schema().Unit())

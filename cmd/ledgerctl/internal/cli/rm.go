@@ -43,7 +43,7 @@ func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 		case errors.Is(err, stream.ErrNotFound) && !interrupted:
 			return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
 		case !a.inTerminal:
-			return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
+			return usagef("rm needs confirmation, and there is no terminal: pass --yes")
 		case !a.ask("remove %s: %s?", dir, cmp.Or(content, "a stream that can't be read")):
 			return errDeclined
 		}
@@ -57,7 +57,7 @@ func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 		return asUsage(err)
 	}
 	if _, err := os.Stat(path); err == nil {
-		a.note("removed the stream; %s stays, for it holds other files", dir)
+		a.note("removed the stream; kept %s because it holds other files", dir)
 	} else {
 		a.note("removed %s", dir)
 	}

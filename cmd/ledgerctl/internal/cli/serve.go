@@ -79,7 +79,7 @@ overrides the file.`,
 		Example: serveExamples,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "" {
-				return usagef("which streams? name the directory that has them")
+				return usagef("missing argument: ROOT, the directory to serve")
 			}
 			return a.oneStream(cmd, args)
 		},
@@ -167,7 +167,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 		case err != nil:
 			return nil, usagef("%s: %w or none", l.flag, err)
 		case !local && f.noAuth:
-			return nil, usagef("%s %s: --no-auth is for this machine only", l.flag, l.address)
+			return nil, usagef("%s %s: --no-auth requires a loopback address or a Unix socket", l.flag, l.address)
 		case !local && f.cert == "":
 			return nil, usagef("%s %s: other machines can reach it, so it needs --cert and --key",
 				l.flag, l.address)
@@ -228,7 +228,7 @@ func off(address string) bool { return address == "" || address == "none" }
 // loadTLS reads the certificate and who signs those of clients.
 func (s *service) loadTLS() error {
 	if (s.f.cert == "") != (s.f.key == "") { // cobra checks only the command line
-		return usagef("--cert and --key go together: want both files, or neither")
+		return usagef("--cert and --key must be given together")
 	}
 	if s.f.cert == "" {
 		if s.f.clientCA != "" {

@@ -70,7 +70,7 @@ func (f *nodeFlags) options() (cluster.Options, error) {
 		}
 		return o, nil
 	case f.ca == "" || f.cert == "" || f.key == "":
-		return o, usagef("--node-ca, --node-cert and --node-key go together")
+		return o, usagef("--node-ca, --node-cert and --node-key must be given together")
 	}
 	o.TLS, err = f.loadTLS()
 	return o, err
@@ -89,7 +89,8 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, &hintedError{err, "ledgerctl cluster create begins a cluster, and ledgerctl cluster join adds a node"}
+		return nil, &hintedError{err,
+			"ledgerctl cluster create creates a cluster, and ledgerctl cluster join adds a node"}
 	}
 	f := &s.f.node
 	if err := f.resume(root, address, s.f.wire); err != nil {
@@ -126,7 +127,7 @@ func (s *service) handOver(ctx context.Context) {
 		return
 	}
 	if err := s.node.Transfer(ctx, 0); err != nil && !errors.Is(err, cluster.ErrMember) {
-		s.log.Warn("no other node leads yet", "err", err)
+		s.log.Warn("leadership transfer failed", "err", err)
 	}
 }
 

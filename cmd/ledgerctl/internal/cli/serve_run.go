@@ -100,7 +100,7 @@ func (s *service) close(doors []door) error {
 	}
 	for range doors {
 		if err := <-ended; err != nil {
-			s.log.Warn("requests were not answered in time", "err", err)
+			s.log.Warn("requests did not finish in time", "err", err)
 		}
 	}
 	return s.closeStreams()

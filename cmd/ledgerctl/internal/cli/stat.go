@@ -79,7 +79,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	a.noteVersions(d.Config)
 	a.noteCompaction(d)
 	if s.Unsynced > 0 {
-		a.note("%s more in the journals, not known to be on disk: the writer syncs them; if it has died, the next one that opens the stream does",
+		a.note("%s more in the write-ahead log, not known to be synced; the current or the next writer syncs them",
 			plural(s.Unsynced, "record"))
 	}
 	if errors.Is(s.FilesErr, stream.ErrCorrupt) { // the other partitions are still shown

@@ -34,9 +34,9 @@ AWS_SECRET_ACCESS_KEY), the AWS credentials file or the instance role.`,
   ledgerctl tier status data/fills`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usagef("unknown verb %q of tier", args[0])
+				return usagef("unknown tier command %q", args[0])
 			}
-			return usagef("which verb of tier?")
+			return usagef("missing tier command")
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(*cobra.Command, []string) error { return nil },
@@ -90,7 +90,7 @@ records unreadable prints a warning, and asks for confirmation on a terminal.`,
 		if !off {
 			s.URL, s.Endpoint, s.Region, s.PathStyle = args[1], f.o.Endpoint, f.o.Region, f.o.PathStyle
 			if tail%time.Second != 0 || tail < 0 {
-				return usagef("--tail-every is in whole seconds")
+				return usagef("--tail-every must be a whole number of seconds")
 			}
 			s.TailSeconds = int(tail / time.Second)
 			b, err := bucket.Open(s.URL, s.Options)
@@ -251,7 +251,7 @@ objects are kept until their lock ends.`,
 		if err != nil || o.DryRun {
 			return err
 		}
-		if segments > 0 && !yes && !a.ask("drop %s from the bucket for good?", plural(uint64(segments), "segment")) {
+		if segments > 0 && !yes && !a.ask("drop %s from the bucket permanently?", plural(uint64(segments), "segment")) {
 			return errDeclined
 		}
 		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {

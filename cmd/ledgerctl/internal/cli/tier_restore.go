@@ -37,7 +37,7 @@ restores what is left, reports each loss, and still exits with 3.`,
   ledgerctl tier restore file:///mnt/archive data/fills --stream fills`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[1] == "" {
-				return usagef("from where to where? name the bucket's URL and a directory")
+				return usagef("expected two arguments: URL and DEST")
 			}
 			return nil
 		},
@@ -137,7 +137,7 @@ func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name 
 }
 
 // errSalvaged ends a salvage that passed over a loss.
-var errSalvaged = &hintedError{fmt.Errorf("%w: the archive is damaged, and the restore may be incomplete",
+var errSalvaged = &hintedError{fmt.Errorf("%w: the archive is corrupt, and the restore may be incomplete",
 	tier.ErrCorrupt), "the warnings name what is missing"}
 
 func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string) error {

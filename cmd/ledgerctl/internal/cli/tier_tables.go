@@ -36,7 +36,7 @@ ledger-iceberg maintains an Iceberg table over the files: see docs/engines.md.`,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		if o.Records == 0 {
-			return usagef("a file needs records: --records is at least 1")
+			return usagef("--records must be at least 1")
 		}
 		archive, err := tables.Open(args[0], tier.Options{})
 		if err != nil {

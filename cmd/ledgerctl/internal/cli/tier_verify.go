@@ -40,15 +40,15 @@ that affects no record is a warning.`,
 				return err
 			}
 			for _, x := range r.Orphans {
-				a.note(t.label+"no root needs %s, %s", printable(x.Key), units.FormatSize(x.Size))
+				a.note(t.label+"no manifest needs %s, %s", printable(x.Key), units.FormatSize(x.Size))
 			}
 			if err := a.showFindings(t, r); err != nil {
 				if o.Orphans {
-					a.note("%sorphans are not listed until the damage is repaired", t.label)
+					a.note("%sorphans are not listed until the corruption is repaired", t.label)
 				}
 				return err
 			}
-			a.note(t.label+"root %d and its %s, %s, are there", r.Root, plural(uint64(r.Segments), "segment"),
+			a.note(t.label+"manifest %d and its %s, %s, are present", r.Root, plural(uint64(r.Segments), "segment"),
 				units.FormatSize(r.Bytes))
 			return nil
 		})
@@ -122,9 +122,9 @@ The exit code is 3 if the bucket is corrupt afterwards.`,
 
 func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 	r, err := t.Heal(ctx, dry)
-	a.noteRanges(t, dry, "brought back", "would bring back", r.Healed)
+	a.noteRanges(t, dry, "restored", "would restore", r.Healed)
 	if err == nil && len(r.Healed) == 0 {
-		a.note("%snothing is damaged here that the bucket has", t.label)
+		a.note("%sno local segment needs repair from the bucket", t.label)
 	}
 	return err
 }
@@ -138,11 +138,11 @@ func (a *app) healBucket(ctx context.Context, t tierTarget, dry bool) error {
 	a.noteRanges(t, dry, "relisted", "would relist", r.Relisted)
 	switch {
 	case r.Root > 0 && dry:
-		a.note("%swould commit root %d", t.label, r.Root)
+		a.note("%swould commit manifest %d", t.label, r.Root)
 	case r.Root > 0:
-		a.note("%scommitted root %d", t.label, r.Root)
+		a.note("%scommitted manifest %d", t.label, r.Root)
 	default:
-		a.note("%sno new root is needed", t.label)
+		a.note("%sno new manifest is needed", t.label)
 	}
 	return nil
 }

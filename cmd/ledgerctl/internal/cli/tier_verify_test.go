@@ -30,13 +30,13 @@ func TestTierLostRoot(t *testing.T) {
 			want, url := w.run("dump a"), w.bucketURL("bucket")
 			w.removeObjects("*/root/*2.json")
 			for _, verb := range []string{"verify --orphans", "status", "upload", "heal", "heal --bucket -n"} {
-				w.tierSays(3, "the newest root is missing", "tier "+verb+" a")
+				w.tierSays(3, "the newest manifest is missing", "tier "+verb+" a")
 			}
 			w.tierSays(3, "records [6, 8)", "dump a")
 			w.tierSays(3, "--salvage restores", "tier restore --stream a", url, "failed")
 			w.tierSays(3, "from unlisted segments", "tier restore --salvage --stream a", url, "salvaged")
 			w.tierSays(0, "relisted records [6, 10)", "tier heal --bucket a")
-			w.tierSays(0, "older roots 2 to 2 are missing", "tier verify --deep a")
+			w.tierSays(0, "older manifests 2 to 2 are missing", "tier verify --deep a")
 			w.removeObjects("catalog/*")
 			w.tierSays(0, "catalog/", "tier restore -q --stream a", url, "repaired")
 			for _, dir := range []string{"a", "salvaged", "repaired"} {

@@ -44,7 +44,7 @@ func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, er
 func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
 	s := t.settings
 	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
-		return tier.ExpireReport{}, usagef("how old? give --keep-days")
+		return tier.ExpireReport{}, usagef("--keep-days is required: the stream has no expiry setting")
 	}
 	if isReplica(t.dir) && !dry {
 		r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: s.KeepDays})

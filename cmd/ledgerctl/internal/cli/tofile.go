@@ -18,10 +18,10 @@ func (a *app) toFile(path string, l *listFlags, print func(*app) error) error {
 	}
 	f, err := listing.ParseFormat(strings.TrimPrefix(filepath.Ext(path), "."))
 	if err != nil || f == listing.Table {
-		return usagef("--output: %q doesn't end in .csv, .json or .jsonl; DuckDB makes a Parquet file of a CSV file", path)
+		return usagef("--output: %q doesn't end in .csv, .json or .jsonl; DuckDB can convert CSV to Parquet", path)
 	}
 	if l.format.set() && l.format.v != f {
-		return usagef("--format %s, and a file called %s: leave out one", l.format.text, path)
+		return usagef("--format %s conflicts with the extension of %s", l.format.text, path)
 	}
 	l.format.v = f
 	return exporter.File(path, func(w io.Writer) error {

@@ -41,7 +41,7 @@ func (a *app) forInput(s *store.Stream, raw bool) (*store.Stream, error) {
 	case a.version.set():
 		return a.inVersion(s)
 	case raw && h.Len() > 1:
-		return nil, usagef("%w: %s has %d versions, and record bytes do not show theirs: give --schema-version; "+
+		return nil, usagef("%w: %s has %d versions, and raw records do not identify theirs: give --schema-version; "+
 			"ledgerctl stat %[2]s --versions lists them", stream.ErrSchemaChanged, a.stream, h.Len())
 	}
 	return s.WithSchema(h.Newest().Stored)
