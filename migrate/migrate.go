@@ -75,7 +75,7 @@ type Report struct {
 var ErrOther = fmt.Errorf("ledger: the destination is in use: %w", stream.ErrExists)
 
 // ErrRemote: records of the stream are in its bucket only, and Options.Remote is nil.
-var ErrRemote = errors.New("ledger: records are in a bucket, and no way there was given")
+var ErrRemote = errors.New("ledger: records are in a bucket, and no access to it was configured")
 
 // ErrBucket means that the stream's current bucket cannot be read.
 var ErrBucket = errors.New("cannot read the bucket")
@@ -257,7 +257,7 @@ func (m *migration) settle() error {
 		m.meta.Capacity = m.o.Capacity
 	}
 	if m.meta.Capacity < 1 || m.meta.Capacity > stream.CapacityMax {
-		return fmt.Errorf("%w: capacity %d is not 1 to %d records", stream.ErrOption, m.meta.Capacity,
+		return fmt.Errorf("%w: capacity %d must be from 1 to %d records", stream.ErrOption, m.meta.Capacity,
 			stream.CapacityMax)
 	}
 	if m.o.Layout != nil {

@@ -87,7 +87,7 @@ func (t *target) resume(x *spreading) error {
 	}
 	if err == nil && t.end() != end {
 		err = &stream.CorruptError{Path: t.dest, Offset: -1, From: t.end(), To: end,
-			Detail: "records are missing: remove it and begin again"}
+			Detail: "records are missing: remove it and start again"}
 	}
 	return err
 }

@@ -41,9 +41,9 @@ An undefined result, such as the minimum of no records, is empty (null in JSON).
 
 Aggregates skip the values given with --null.
 
-` + symbolHelp + ` For a dictionary field, first, last,
-min and max return strings; min and max compare dictionary codes. --raw-values
-prints the stored integers.
+` + symbolHelp + `
+For a dictionary field, first, last, min and max return strings; min and max
+compare dictionary codes. --raw-values prints the stored integers.
 
 ` + ConditionHelp + `
 

@@ -38,9 +38,9 @@ func ExampleNew() {
 		schema.Field{Name: "ts", Kind: schema.I64})
 	fmt.Println(err)
 	// Output:
-	// ledger: bad schema: field 0 "Price": a name is made of a-z, 0-9 and _
+	// ledger: bad schema: field 0 "Price": a name may contain only a-z, 0-9 and _
 	// ledger: bad schema: field 0 "Price": scale 20, at most 18
-	// ledger: bad schema: field 1 "ts": every record has one already
+	// ledger: bad schema: field 1 "ts": the name is reserved
 }
 
 func ExampleParseField() {

@@ -113,7 +113,7 @@ func TestLiveMaintenance(t *testing.T) {
 	run(t, "verify", live, closed, "-q")
 }
 
-// TestNoRequestsTaken: of a writer that does not accept control requests one hears which process it is,
+// TestNoRequestsTaken: of a writer that takes no requests one hears which process it is,
 // and what to do.
 func TestNoRequestsTaken(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")

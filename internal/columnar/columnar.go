@@ -16,7 +16,7 @@ import (
 const BatchRows = 1 << 12
 
 // ErrDamaged means that a file contradicts its format, or uses a feature that is not supported.
-var ErrDamaged = errors.New("the file is damaged, or of a kind that can't be read")
+var ErrDamaged = errors.New("the file is corrupt or has an unsupported format")
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)

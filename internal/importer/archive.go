@@ -39,7 +39,7 @@ func (im *importer) withoutForeign(inputs []input) []input {
 		return inputs
 	}
 	for _, name := range passed {
-		im.o.Note("%s is passed over: by its name it has no rows", name)
+		im.o.Note("%s is skipped: its name is not that of a data file", name)
 	}
 	return kept
 }

@@ -169,20 +169,20 @@ func (b *binder) check(p Preset) error {
 	s := b.r.schema
 	for _, field := range slices.Sorted(maps.Keys(p.Empty)) {
 		if !b.filled[field] {
-			return fmt.Errorf("--empty: no column goes into a field %q", field)
+			return fmt.Errorf("--empty: no column is mapped to a field %q", field)
 		}
 	}
 	switch {
 	case !b.filled["ts"]:
-		return errors.New("nothing fills ts, the records' time: name its column with --time-column")
+		return errors.New("no column is mapped to ts: name the time column with --time-column")
 	case len(b.filled) == 1 && s.NumFields() > 0:
-		return fmt.Errorf("no column goes into a field; the stream has %s, the file %s", s,
+		return fmt.Errorf("no column is mapped to a field; the stream has %s, the file %s", s,
 			strings.Join(b.columns, ", "))
 	}
 	side := p.versions.current("side")
 	_, optional := p.versions.optional(side)
 	if _, ok := s.Index(side); ok && !b.filled[side] && !optional && shapes.Buy == 0 {
-		return errors.New("nothing fills side, and 0 means buy: map its column, " +
+		return errors.New("no column is mapped to side, and 0 means buy: map its column, " +
 			"take it from the sign of qty with --signed-qty, or give --set side=none")
 	}
 	return nil

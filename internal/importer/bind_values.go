@@ -49,7 +49,7 @@ func (b *binder) withSignedSide(rules []Rule) ([]Rule, error) {
 	qty := slices.IndexFunc(rules, func(r Rule) bool { return r.To == quantity })
 	switch {
 	case qty < 0:
-		return nil, errors.New("--signed-qty: no column goes into the field qty")
+		return nil, errors.New("--signed-qty: no column is mapped to the field qty")
 	case slices.ContainsFunc(rules, func(r Rule) bool { return r.To == side }):
 		return rules, nil
 	}

@@ -34,7 +34,7 @@ func (o overrides) apply(s *schema.Schema) (_ *schema.Schema, err error) {
 func (o overrides) check(s *schema.Schema) error {
 	wanted, err := o.apply(s)
 	if err == nil && !wanted.Equal(s) {
-		return fmt.Errorf("the stream is there, and has %s, not %s", s, wanted)
+		return fmt.Errorf("the stream already exists with %s, not %s", s, wanted)
 	}
 	return err
 }

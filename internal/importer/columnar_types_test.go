@@ -265,7 +265,7 @@ func TestColumnsIntoExistingStream(t *testing.T) {
 	if got := outcome(t, dir, Settings{}, "px", file("px", arrow.BinaryTypes.String, `["2.5"]`)); got != "1.50 2.50" {
 		t.Errorf("a price stored as a string: %s, %v", got, err)
 	}
-	if got := outcome(t, dir, Settings{PxScale: new(uint8(3))}, "px", prices); !strings.Contains(got, "is there") {
+	if got := outcome(t, dir, Settings{PxScale: new(uint8(3))}, "px", prices); !strings.Contains(got, "already exists") {
 		t.Errorf("another scale: %s", got)
 	}
 }

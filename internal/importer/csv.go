@@ -45,7 +45,7 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, pipe bool) (*csvTable, erro
 	header, found, err := t.ReadHeader()
 	switch {
 	case err == io.EOF && f.Skip > 0:
-		return nil, fmt.Errorf("nothing comes after the %d lines that --skip-lines passes over", f.Skip)
+		return nil, fmt.Errorf("no data after the %d lines that --skip-lines skips", f.Skip)
 	case err == io.EOF:
 		return nil, errNoRows
 	case err != nil:
@@ -111,13 +111,13 @@ func (t *csvTable) noHeader() error {
 	b := binder{columns: t.names, used: map[int]bool{}}
 	for _, name := range t.needed {
 		if _, err := b.column(name); err != nil && len(t.names) == 1 {
-			return fmt.Errorf("%w; --delimiter says what is between the cells", err)
+			return fmt.Errorf("%w; set it with --delimiter", err)
 		} else if err != nil {
 			return err
 		}
 	}
 	if len(t.needed) == 0 {
-		return errors.New("nothing fills ts, the records' time: name its column with --time-column")
+		return errors.New("no column is mapped to ts: name the time column with --time-column")
 	}
 	return t.atLine(errors.New("the header has a misplaced quote"))
 }

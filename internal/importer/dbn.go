@@ -66,7 +66,7 @@ func newDBN(r io.Reader, kind byte) (*dbnTable, error) {
 	t := &dbnTable{r: bufio.NewReaderSize(r, 256<<10), kind: kind, cells: make([]string, len(dbnColumns))}
 	var head [8]byte
 	if _, err := io.ReadFull(t.r, head[:]); err != nil || string(head[:3]) != "DBN" {
-		return nil, errors.New("this is no DBN: it does not begin with DBN")
+		return nil, errors.New("not a DBN file: it does not begin with DBN")
 	}
 	version, size := head[3], binary.LittleEndian.Uint32(head[4:])
 	if version < 1 || version > 3 {

@@ -128,8 +128,8 @@ func TestDBNRefused(t *testing.T) {
 		in  []byte
 		say string
 	}{
-		"nothing":        {nil, "no DBN"},
-		"a text":         {[]byte("time,price\n1,2\n"), "no DBN"},
+		"nothing":        {nil, "not a DBN"},
+		"a text":         {[]byte("time,price\n1,2\n"), "not a DBN"},
 		"version 4":      {append([]byte("DBN\x04"), good[4:]...), "version 4"},
 		"cut metadata":   {good[:200], "metadata"},
 		"small metadata": {[]byte("DBN\x02\x04\x00\x00\x00abcd"), "4 bytes"},

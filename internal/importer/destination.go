@@ -27,7 +27,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		return err
 	}
 	if im.o.SameSchema && im.o.Schema != nil && !im.versions.has(im.schema, im.o.Schema) {
-		return fmt.Errorf("the stream is there, and has %s, not %s", im.schema, im.o.Schema)
+		return fmt.Errorf("the stream already exists with %s, not %s", im.schema, im.o.Schema)
 	}
 	if err := im.o.overrides.check(im.schema); err != nil {
 		return err

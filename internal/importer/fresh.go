@@ -39,7 +39,7 @@ func (im *importer) create(ctx context.Context, inputs []input) (err error) {
 	if old, err := stream.Open(im.o.Dir, stream.OpenOptions{}); err == nil {
 		_ = old.Close()
 	} else if errors.Is(err, stream.ErrLocked) {
-		return fmt.Errorf("another import is making %s: %w", dir, err)
+		return fmt.Errorf("another import is creating %s: %w", dir, err)
 	}
 	if err := os.RemoveAll(im.o.Dir); err != nil {
 		return err

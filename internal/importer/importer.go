@@ -350,9 +350,9 @@ func (im *importer) useless() error {
 	switch {
 	case im.stats.r.Records == 0:
 	case im.o.Date != "" && !im.usedDate:
-		return errors.New("--date has no meaning here: all times have a date")
+		return errors.New("--date does not apply: all times have a date")
 	case im.o.Zone != nil && im.o.Zone != time.UTC && !im.usedZone:
-		return errors.New("--tz has no meaning here: all times have a zone, or count from 1970 in UTC")
+		return errors.New("--tz does not apply: all times have a zone, or count from 1970 in UTC")
 	}
 	return nil
 }

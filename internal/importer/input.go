@@ -67,7 +67,7 @@ func openAll(ctx context.Context, paths []string, stdin io.Reader,
 	for _, path := range paths {
 		if path == "-" {
 			if stdins++; stdins > 1 {
-				return nil, errors.New("standard input can be read once only")
+				return nil, errors.New("standard input can be given only once")
 			}
 			inputs = append(inputs, onceInput(ctx, "standard input", progress,
 				func() (io.ReadCloser, error) { return keepOpen(stdin), nil }))

@@ -81,7 +81,7 @@ func (p Preset) Schema() (*schema.Schema, error) {
 	case p.Fields != nil:
 		return schema.New(p.Unit, p.Fields...)
 	case p.Shape == "":
-		return nil, errors.New("what are the records? name their fields with --map, or a --shape")
+		return nil, errors.New("no schema given: define the fields with --map or --shape")
 	}
 	s, err := shapes.Scaled(p.Shape, p.Px, p.Qty)
 	if err != nil || p.Unit == 0 {

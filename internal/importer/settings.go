@@ -63,7 +63,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	p, ok := ByName(f.Preset)
 	switch {
 	case !ok:
-		return o, fmt.Errorf("no preset %q; --list-presets lists them", f.Preset)
+		return o, fmt.Errorf("unknown preset %q; --list-presets lists them", f.Preset)
 	case len(paths) == 0:
 		return o, errors.New("no files")
 	case stdin == nil && slices.Contains(paths, "-"):
@@ -202,7 +202,7 @@ func (f *Settings) rules(p Preset) (Preset, []schema.Field, error) {
 		p = p.WithRules([]Rule{{To: "sym", As: FileSymbol(), Must: true}})
 		all.Fields = append(all.Fields, schema.Field{Name: "sym", Kind: schema.U32})
 	case p.Rules[i].From != "":
-		return p, nil, fmt.Errorf("a symbol for all rows, and one for each in the column %s: leave one out",
+		return p, nil, fmt.Errorf("--symbol conflicts with the symbol column %s: omit one",
 			p.Rules[i].From)
 	}
 	return p, all.Fields, nil
@@ -216,7 +216,7 @@ func (f *Settings) schema(p Preset, fields []schema.Field) (*schema.Schema, erro
 	case f.Shape != "":
 		var ok bool
 		if s, ok = shapes.ByName(f.Shape); !ok {
-			return nil, fmt.Errorf("no shape %q; there are %s", f.Shape, strings.Join(shapes.Names(), ", "))
+			return nil, fmt.Errorf("unknown shape %q: use one of %s", f.Shape, strings.Join(shapes.Names(), ", "))
 		}
 		if p.Shape != "" || p.Fields != nil {
 			if s, err = shapes.Scaled(f.Shape, p.Px, p.Qty); err != nil {
@@ -225,7 +225,8 @@ func (f *Settings) schema(p Preset, fields []schema.Field) (*schema.Schema, erro
 		}
 	case p.Shape == "" && p.Fields == nil && fields == nil:
 		if flag := f.schemaFlag(); flag != "" && p.Format.Form != Columnar {
-			return nil, fmt.Errorf("--%s: the files say what a new stream has; ledgerctl create makes another", flag)
+			return nil, fmt.Errorf("--%s: the files define a new stream's schema; use ledgerctl create for another",
+				flag)
 		}
 		return nil, nil
 	case p.Shape == "" && p.Fields == nil:

@@ -128,7 +128,7 @@ func assign(d *dictionary.Dictionary, h *schema.History, field string, entries [
 	s := h.Newest().Stored
 	i, ok := h.Index(s, field)
 	if !ok || s.Field(i).Scale > 0 {
-		return nil, fmt.Errorf("%w: %q is no field of whole numbers", stream.ErrOption, field)
+		return nil, fmt.Errorf("%w: %q is not an integer field", stream.ErrOption, field)
 	}
 	codes, record := make([]uint64, 0, len(entries)), make([]byte, s.Width())
 	for _, e := range entries {

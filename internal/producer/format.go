@@ -80,7 +80,7 @@ func Decode(b []byte, id [16]byte) (*Table, error) {
 	}
 	body := b[:len(b)-4]
 	if crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(b[len(body):]) {
-		return nil, errors.New("checksum does not hold")
+		return nil, errors.New("checksum mismatch")
 	}
 	if v := binary.LittleEndian.Uint16(b[4:]); v != version {
 		return nil, fmt.Errorf("%w: producers of version %d", disk.ErrVersion, v)

@@ -16,7 +16,7 @@ func (e *Encoder) Learn(fields ...string) error {
 		case !ok:
 			return fmt.Errorf("no field %.40q in this stream; it has %s", name, e.schema)
 		case e.schema.Field(i).Scale > 0:
-			return fmt.Errorf("%s is a decimal; a number of a text is whole", name)
+			return fmt.Errorf("%s is a decimal, and cannot hold strings", name)
 		case e.schema.Field(i).IsTime():
 			return fmt.Errorf("%s is a time, and cannot hold strings", name)
 		}

@@ -15,7 +15,7 @@ import (
 // Package tier documents and exports these errors.
 var (
 	ErrFenced = errors.New("tier: another copy of the stream owns it in the bucket; see ledgerctl tier adopt")
-	ErrForked = errors.New("tier: the bucket has other records under the same numbers")
+	ErrForked = errors.New("tier: the bucket has different records with the same sequence numbers")
 )
 
 // ErrBehind means that the cluster has uploaded from a later state than the given one. Retry with a new Cut.

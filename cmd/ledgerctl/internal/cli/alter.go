@@ -33,8 +33,9 @@ func newAlter(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "alter DIR [flags]",
 		Short: "Change a stream's schema or settings",
-		Long: `Change a stream's schema, settings or retention policy. The active segment is
-sealed first. Raising the durability syncs all existing records.
+		Long: `Change a stream's schema, settings or retention policy. A change of schema,
+durability, capacity or layout seals the active segment. Raising the durability
+syncs all existing records.
 
 Retention flags replace the whole policy, so give every rule that should apply.
 On a cluster, the durability, layout and sync settings cannot change.

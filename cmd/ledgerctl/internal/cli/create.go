@@ -206,8 +206,7 @@ func (a *app) newSchema(ctx context.Context, f *createFlags) (s *schema.Schema, 
 func (f *createFlags) schema() (*schema.Schema, error) {
 	switch {
 	case f.shape == "" && f.fields == nil:
-		return nil, errors.New("no schema given: " +
-			"use --shape, --field or --like")
+		return nil, errors.New("no schema given: use --shape, --field or --like")
 	case f.shape != "" && f.fields != nil:
 		return nil, errors.New("--shape cannot be combined with --field")
 	case f.like != "":

@@ -133,8 +133,7 @@ func (a *app) hint(err error) string {
 	case errors.As(err, &hinted):
 		return hinted.hint
 	case errors.Is(err, report.ErrDictionary):
-		return "--raw-values prints the stored codes; " +
-			"filters that use codes need no dictionary"
+		return "--raw-values prints the stored codes; filters that use codes need no dictionary"
 	case errors.Is(err, stream.ErrSchemaChanged):
 		return schemaChangedHint(dir)
 	case errors.Is(err, stream.ErrVersion):

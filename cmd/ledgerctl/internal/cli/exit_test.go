@@ -32,7 +32,7 @@ func TestExit(t *testing.T) {
 		{&usageError{errors.Join(schema.ErrSchema, schema.ErrSchema)}, 2,
 			"ledgerctl: bad schema; bad schema; see ledgerctl dump --help\n"},
 		{fmt.Errorf("ledger: read d: %w", stream.ErrNotFound), 1,
-			"ledgerctl: read d: not found; ledgerctl ls lists "},
+			"ledgerctl: read d: not found; list streams with ledgerctl ls"},
 		{&stream.CorruptError{Path: "f", Offset: 7, From: 1, To: 2}, 3,
 			"ledgerctl: corrupt: f at byte 7: records [1, 2); ledgerctl verify d lists all problems\n"},
 		{errors.Join(io.EOF, stream.ErrCorrupt), 3, "ledgerctl: EOF; corrupt; ledgerctl verify d "},

@@ -184,11 +184,11 @@ func TestImportKinds(t *testing.T) {
 		{"lines that end with CR", csv + "--map px=price",
 			[]file{{"a.csv", "time,price\r2024-01-02T00:00:00Z,1\r"}}, "2024-01-02T00:00:00.000000000Z,1", ""},
 		{"a day for times that have one", csv + "--map px=price --date 2024-01-02",
-			[]file{{"a.csv", "time,price\n2024-01-02T00:00:00Z,1\n"}}, "", "--date has no meaning here"},
+			[]file{{"a.csv", "time,price\n2024-01-02T00:00:00Z,1\n"}}, "", "--date does not apply"},
 		{"a zone for times that have one", csv + "--map px=price --tz Asia/Tokyo",
-			[]file{{"a.csv", "time,price\n2024-01-02T00:00:00Z,1\n"}}, "", "--tz has no meaning here"},
+			[]file{{"a.csv", "time,price\n2024-01-02T00:00:00Z,1\n"}}, "", "--tz does not apply"},
 		{"a zone for times since 1970", csv + "--map px=price --tz Asia/Tokyo",
-			[]file{{"a.csv", "time,price\n1700000000,1\n"}}, "", "--tz has no meaning here"},
+			[]file{{"a.csv", "time,price\n1700000000,1\n"}}, "", "--tz does not apply"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, errs, code := importFiles(t, c.flags, c.files...)

@@ -29,14 +29,14 @@ const anySingle, anySet = "single", "set"
 
 // refusals lists everything that does not work, with a part of its error. The first match applies.
 var refusals = []struct{ group, location, reason string }{
-	{appendGroup, readOnly, "only reads"},
-	{consumerGroup, readOnly, "only reads"},
-	{adminGroup, readOnly, "only reads"},
-	{schemaGroup, readOnly, "only reads"},
-	{compactGroup, readOnly, "only reads"},
+	{appendGroup, readOnly, "read-only"},
+	{consumerGroup, readOnly, "read-only"},
+	{adminGroup, readOnly, "read-only"},
+	{schemaGroup, readOnly, "read-only"},
+	{compactGroup, readOnly, "read-only"},
 	{growGroup, anySingle, "partitions"},
-	{growGroup, readOnly, "only reads"},
-	{settingGroup, readOnly, "only reads"},
+	{growGroup, readOnly, "read-only"},
+	{settingGroup, readOnly, "read-only"},
 	{settingGroup, replicated, "a cluster does not support"},
 	{rangeGroup, anySet, "numbers of one partition"},
 	{fileGroup, served, "directory"},
