@@ -204,7 +204,7 @@ func (a *app) verifySummary(v verified) {
 	}
 	what := "ok"
 	if !v.OK {
-		what = "damaged"
+		what = "corrupt"
 	}
 	a.note("%s: %s: %s in %s and %s, %s", v.Dir, what, plural(v.Records, "record"),
 		plural(uint64(v.Segments), "segment"), plural(uint64(v.Journals), "journal"), units.FormatSize(v.Bytes))
