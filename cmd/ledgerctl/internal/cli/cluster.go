@@ -23,13 +23,14 @@ import (
 func newCluster(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
-		Short: "Replicate streams over three or five machines",
-		Long: `Replicate streams over three or five machines: what was appended is on the disks
-of a majority, and appends go on within a second when a machine is lost.
+		Short: "Create and operate a replicated cluster",
+		Long: `Replicate streams over three or five nodes with Raft. An append is acknowledged
+when a quorum has it on disk. If the leader fails, the followers elect a new
+one, by default in about a second or less.
 
-One machine begins the cluster and the others join it, each with an empty
-directory. Then ledgerctl serve runs each node. Streams are made, and appended
-to, through any list of the nodes: the one that leads is found.`,
+Run cluster create on the first node and cluster join on the others, then start
+each node with ledgerctl serve. Clients take a list of nodes and find the
+leader.`,
 		Example: `  ledgerctl cluster create data --node 127.0.0.1:7482
   ledgerctl serve data &
   ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
@@ -50,13 +51,13 @@ func newClusterCreate(a *app) *cobra.Command {
 	f := &nodeFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "create ROOT --node ADDRESS [flags]",
-		Short: "Begin a cluster with one node",
-		Long: `Begin a cluster whose only node is in the directory ROOT. ledgerctl serve ROOT
-runs it, and others can join then: they fetch what it has.
+		Short: "Create a cluster with one node",
+		Long: `Create a cluster whose only node is in the directory ROOT. Start the node with
+ledgerctl serve ROOT. Other nodes can then join and replicate its data.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
 dictionaries, buckets and import history. From then on only the cluster writes
-them; ledgerctl backup gives an ordinary copy.`,
+them; ledgerctl backup creates an unreplicated copy.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
@@ -72,7 +73,7 @@ them; ledgerctl backup gives an ordinary copy.`,
 		if err != nil {
 			return err
 		}
-		a.note("node 1 of a new cluster is in %s: ledgerctl serve %s runs it", args[0], args[0])
+		a.note("node 1 of a new cluster is in %s: start it with ledgerctl serve %s", args[0], args[0])
 		return n.Close()
 	})
 	f.add(cmd.Flags())
@@ -83,10 +84,10 @@ func newClusterJoin(a *app) *cobra.Command {
 	f, j := &nodeFlags{}, cluster.JoinOptions{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "join ROOT --node ADDRESS --member ADDRESS... [flags]",
-		Short: "Add a node to a cluster that runs",
-		Long: `Add a node in the directory ROOT, which must be empty, to a cluster that runs.
-ledgerctl serve ROOT runs it: it fetches what the others have, and then votes.
-With --replace a node that is lost, or is to go, leaves in the same step.`,
+		Short: "Add a node to a running cluster",
+		Long: `Add a node in the empty directory ROOT to a running cluster. Start the node with
+ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
+--replace removes another node in the same membership change.`,
 		Example: `  ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
   ledgerctl cluster join data4 --node 127.0.0.1:7512 --member 127.0.0.1:7482 \
     --replace 2`,
@@ -100,7 +101,7 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
 			return err
 		}
 		if len(j.Members) == 0 {
-			return usagef("--member: which node is to be joined?")
+			return usagef("--member is required: give the node address of a current member")
 		}
 		n, err := cluster.Join(ctx, args[0], j, o)
 		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
@@ -110,27 +111,29 @@ With --replace a node that is lost, or is to go, leaves in the same step.`,
 		if err != nil {
 			return err
 		}
-		a.note("node %d of the cluster is in %s: ledgerctl serve %s runs it", n.Status().Node, args[0], args[0])
+		a.note("node %d of the cluster is in %s: start it with ledgerctl serve %s", n.Status().Node, args[0], args[0])
 		return n.Close()
 	})
 	f.add(cmd.Flags())
-	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "`addresses` of nodes of the cluster, as they advertise them")
-	cmd.Flags().BoolVar(&j.Learner, "learner", false, "it is a copy that no append waits for, until members set")
-	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "the `node` whose place it takes once it has caught up")
+	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "advertised node `addresses` of current members")
+	cmd.Flags().BoolVar(&j.Learner, "learner", false, "stay a non-voting learner until cluster members set promotes it")
+	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "ID of the `node` to replace after catching up")
 	return cmd
 }
 
-const serversHelp = `SERVERS are the cluster's nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT.`
+const serversHelp = `SERVERS lists the cluster's nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT.`
 
 func newClusterStatus(a *app) *cobra.Command {
 	l := &listFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "status SERVERS [flags]",
-		Short: "List a cluster's nodes, and who leads",
-		Long: `List the nodes of a cluster, a row each, as the one that leads sees them;
-without one, as the first that answers does. lag is how many entries of the log
-a node lacks, free_bytes what its disk has left. Connection and TLS failures
-between nodes are explained on standard error.
+		Short: "List a cluster's nodes and their roles",
+		Long: `List the nodes of a cluster as the leader sees them. If there is no leader, list
+them as the first node to respond sees them, and exit with 1.
+
+lag is the number of log entries that a node lacks, and free_bytes is its free
+disk space. Connection and TLS failures between nodes are reported on standard
+error.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster status ledger://127.0.0.1:7481",
@@ -179,13 +182,13 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 	}
 	for _, m := range best.Members {
 		if len(m.Diverged) > 0 {
-			a.note("node %d has other records of %s than the others: it doesn't serve them until it has theirs",
+			a.note("node %d has diverged from the quorum on %s, and serves no reads of it until it is repaired",
 				m.ID, strings.Join(m.Diverged, ", "))
 		}
 	}
 	a.noteConnections(best)
 	if best.Leader == 0 {
-		return errors.New("no node leads: appends wait until a majority is up")
+		return errors.New("the cluster has no leader: appends wait until a quorum is up")
 	}
 	return nil
 }
@@ -263,7 +266,7 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error
 	defer c.Close()
 	now, err := c.Cluster(ctx)
 	if err == nil && now == nil {
-		err = usagef("%s is no node of a cluster", at.Nodes[0])
+		err = usagef("%s is not a cluster node", at.Nodes[0])
 	}
 	return now, err
 }
@@ -271,7 +274,7 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error
 func (a *app) serversAndNode(must bool) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 || len(args) > 2 || must && len(args) < 2 {
-			return usagef("want SERVERS and the node's number")
+			return usagef("expected SERVERS and a node ID")
 		}
 		a.stream = args[0]
 		return nil
@@ -284,7 +287,7 @@ func nodeNumber(args []string) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(args[1], 10, 64)
 	if err != nil || n == 0 {
-		return 0, usagef("%q is no node's number", args[1])
+		return 0, usagef("%q is not a node ID; ledgerctl cluster status lists them", args[1])
 	}
 	return n, nil
 }
@@ -320,25 +323,26 @@ func newClusterRecover(a *app) *cobra.Command {
 	var yes bool
 	cmd := a.verb(&cobra.Command{
 		Use:   "recover ROOT [flags]",
-		Short: "Go on with one node when a majority is lost for good",
-		Long: `The last resort when a majority of a cluster's nodes is lost for good: the node
-in ROOT, which must not be running, becomes the only one of a new cluster, with
-all that it has. What only the lost nodes had is gone, though acknowledged.
+		Short: "Recover from one node after permanent loss of the quorum",
+		Long: `Turn the stopped node in ROOT into the only node of a new cluster. This is the
+last resort after a majority of the nodes is permanently lost. Records that only
+the lost nodes had are lost, even if they were acknowledged.
 
-Choose the node that has most. The others that are left must not come back with
-what they have: empty their directories, and let them join.`,
+Choose the most up-to-date node. Do not restart the other surviving nodes with
+their data: empty their directories and join them to the new cluster.`,
 		Example: "  ledgerctl cluster recover data",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
-		if !yes && (!a.inTerminal || !a.ask("give up what only other nodes have, and go on with %s alone?", args[0])) {
-			return &hintedError{errDeclined, "--yes says that a majority is lost for good"}
+		if !yes && (!a.inTerminal || !a.ask("discard records that only other nodes have, and continue with %s alone?",
+			args[0])) {
+			return &hintedError{errDeclined, "pass --yes to confirm that the quorum is permanently lost"}
 		}
 		if err := cluster.RecoverAlone(args[0]); err != nil {
 			return err
 		}
-		a.note("%s is the only node of a new cluster: ledgerctl serve %s runs it", args[0], args[0])
+		a.note("%s is the only node of a new cluster: start it with ledgerctl serve %s", args[0], args[0])
 		return nil
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }

@@ -13,14 +13,14 @@ func newCompletion(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "completion SHELL",
 		Short: "Write a completion script for a shell",
-		Long: `Write a script that teaches a shell to complete verbs, flags, their values,
-streams' directories and columns. SHELL is bash, zsh, fish or powershell.`,
+		Long: `Write a script that completes commands, flags, flag values, stream directories
+and column names. SHELL is bash, zsh, fish or powershell.`,
 		Example: `  source <(ledgerctl completion bash)
   ledgerctl completion zsh > "${fpath[1]}/_ledgerctl"
   ledgerctl completion fish > ~/.config/fish/completions/ledgerctl.fish`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usagef("which shell? name one of %s", strings.Join(shells, ", "))
+				return usagef("expected a shell, one of %s", strings.Join(shells, ", "))
 			}
 			return nil
 		},
@@ -44,6 +44,6 @@ streams' directories and columns. SHELL is bash, zsh, fish or powershell.`,
 		case "powershell":
 			return root.GenPowerShellCompletionWithDesc(a.out)
 		}
-		return usagef("no completion for %q; there is one for %s", args[0], strings.Join(shells, ", "))
+		return usagef("unsupported shell %q: use one of %s", args[0], strings.Join(shells, ", "))
 	})
 }

@@ -66,7 +66,7 @@ func (l *listFlags) addFormat(cmd *cobra.Command) {
 // addNoEscape adds --no-escape.
 func (l *listFlags) addNoEscape(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&l.noEscape, "no-escape", false,
-		"in CSV, no apostrophe protects strings such as =1+1 from a spreadsheet")
+		"in CSV, do not escape spreadsheet formulas such as =1+1")
 }
 
 // addRaw adds --raw-values.
@@ -75,8 +75,8 @@ func (l *listFlags) addRaw(cmd *cobra.Command, what string) {
 }
 
 const (
-	rawTimes   = "times as integers in the stream's unit"
-	rawRecords = "times and scaled fields as integers, as they are stored"
+	rawTimes   = "print times as integers in the stream's unit"
+	rawRecords = "print times and scaled fields as stored integers"
 )
 
 // listing begins a listing on standard output.
@@ -122,7 +122,7 @@ func directories(one bool) cobra.CompletionFunc {
 }
 
 // errNoStream: the directory that names a stream is missing.
-var errNoStream = errors.New("which stream? its directory is missing")
+var errNoStream = errors.New("missing argument: the stream's directory or URL")
 
 // someStreams wants at least one argument, and streams' directories only.
 func someStreams(args []string) error {
@@ -138,7 +138,7 @@ func (a *app) oneStream(_ *cobra.Command, args []string) error {
 	case len(args) == 0 || args[0] == "":
 		return &usageError{errNoStream}
 	case len(args) > 1:
-		return usagef("one stream at a time: %q is one argument too many", args[1])
+		return usagef("unexpected argument %q: give one stream", args[1])
 	}
 	a.stream = args[0]
 	return nil
