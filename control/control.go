@@ -50,7 +50,7 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, seal, retain, compact, alter, alter-schema or stats
+	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter, alter-schema or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
@@ -66,7 +66,8 @@ type answer struct {
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
-	Schemas  bool                `json:"schemas,omitempty"` // of hello: the writer knows doAlterSchema
+	Schemas  bool                `json:"schemas,omitempty"`  // of hello: the writer knows doAlterSchema
+	Evidence bool                `json:"evidence,omitempty"` // of hello: the writer knows "sync" and Change.Evidence
 
 	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
@@ -77,7 +78,9 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	case r.Version != version:
 		return a, errors.New("ledger: the writer runs another release: use its ledgerctl")
 	case r.Do == "hello":
-		a.Schemas = true
+		a.Schemas, a.Evidence = true, true
+	case r.Do == "sync":
+		err = s.Sync()
 	case r.Do == "seal":
 		a.From, a.To, err = seal(s)
 	case r.Do == "retain":

@@ -14,22 +14,26 @@ const supported = true
 // trusted returns nil if the process at the other end runs as root, as this one's account
 // or as the owner of the directory.
 func trusted(c *net.UnixConn, dir string) error {
-	raw, err := c.SyscallConn()
+	uid, err := peerUser(c)
 	if err != nil {
 		return err
-	}
-	var uid int
-	var perr error
-	if err := raw.Control(func(fd uintptr) { uid, perr = peer(int(fd)) }); err != nil {
-		return err
-	}
-	if perr != nil {
-		return perr
 	}
 	if uid == 0 || uid == os.Geteuid() || uid == ownerOf(dir) {
 		return nil
 	}
 	return fmt.Errorf("%w: user %d is neither the owner of %s nor root", ErrAccess, uid, dir)
+}
+
+// peerUser returns the user of the process at the other end.
+func peerUser(c *net.UnixConn) (uid int, err error) {
+	raw, err := c.SyscallConn()
+	if err != nil {
+		return -1, err
+	}
+	if cerr := raw.Control(func(fd uintptr) { uid, err = peer(int(fd)) }); cerr != nil {
+		return -1, cerr
+	}
+	return uid, err
 }
 
 // ownerOf returns the user that a directory belongs to, -1 if that isn't known.

@@ -127,8 +127,12 @@ const acceptDelay = 100 * time.Millisecond
 func (v *server) converse(c *net.UnixConn) {
 	var a answer
 	r, err := v.receive(c)
+	s := v.stream
+	if uid, perr := peerUser(c); err == nil && perr == nil && s.Info().Evidence {
+		s = s.As(principalOf(uid))
+	}
 	if err == nil {
-		a, err = carryOut(v.stream, r)
+		a, err = carryOut(s, r)
 	}
 	if errors.Is(err, errSilent) {
 		return

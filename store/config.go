@@ -77,6 +77,8 @@ type Description struct {
 	// expired nothing, and times and segments cover the disk only.
 	TierError string `json:"tier_error,omitempty"`
 
+	Evidence bool `json:"evidence,omitempty"` // tamper evidence is enabled: see package store/audit
+
 	Counters bool `json:"counters"` // whether Stats.SinceOpen is known
 	Writer   int  `json:"-"`        // the writer's process ID, if it is known and on this machine
 }

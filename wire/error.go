@@ -81,6 +81,7 @@ var codes = []struct {
 	{CodeNotLeader, ErrNotLeader}, {17, ErrDiverged}, {18, ErrStale},
 	{CodeDropped, stream.ErrDropped},
 	{60, stream.ErrSchemaChanged}, {61, schema.ErrNeedsMigration}, {62, stream.ErrSchemaMismatch},
+	{63, stream.ErrNoSigner},
 	{33, stream.ErrPoisoned}, {34, stream.ErrNoSpace}, {35, stream.ErrBusy}, {36, stream.ErrSeqMismatch},
 	{37, stream.ErrBatchSize}, {38, stream.ErrBatchTooLarge}, {39, stream.ErrNotDurable},
 	{40, stream.ErrExists},

@@ -68,7 +68,11 @@ func (l *log) maintain(ctx context.Context, f func(*control.Stream) error) error
 	if _, err := l.current(); err != nil {
 		return err
 	}
-	s, err := control.Open(ctx, l.info.Dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	o := stream.OpenOptions{Tier: tier.Attend(tier.Options{})}
+	if own := l.d.backend.o.Stream; own.Evidence != nil {
+		o.Evidence, o.OnEvent = own.Evidence, own.OnEvent
+	}
+	s, err := control.Open(ctx, l.info.Dir, o)
 	if err != nil {
 		return err
 	}

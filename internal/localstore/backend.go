@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"example.com/ledger/control"
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -25,6 +26,9 @@ import (
 type Options struct {
 	// Stream configures writers. Control defaults to control.Serve, and Tier to tier.Serve.
 	Stream stream.OpenOptions
+	// Evidence has the keys and anchors for streams with tamper evidence. With a key, Stream.Evidence
+	// defaults to evidence.Serve.
+	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition has been opened for writing.
 	OnRecovery func(stream.OpenReport)
 }
@@ -46,6 +50,9 @@ func New(root string, o Options) *Backend {
 	}
 	if o.Stream.Tier == nil {
 		o.Stream.Tier = tier.Serve(tier.Options{Logger: o.Stream.Logger})
+	}
+	if o.Stream.Evidence == nil && len(o.Evidence.Keys) > 0 {
+		o.Stream.Evidence = evidence.Serve(o.Evidence)
 	}
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}

@@ -41,7 +41,7 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 		return store.Description{}, err
 	}
 	stats, err := v.Stats()
-	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats}
+	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats, Evidence: v.Info().Evidence}
 	d.Config.FirstSeq = stats.StartSeq
 	if err == nil && stats.FilesErr == nil {
 		d.Stats.FilesErr = missingPrefix(snap)

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"example.com/ledger/client"
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/localstore"
 	"example.com/ledger/store"
@@ -32,6 +33,9 @@ type Options struct {
 	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
 	// and upload to their bucket, as a server does.
 	Stream stream.OpenOptions
+	// Evidence has the keys and anchors with which a directory's streams are signed, if they have tamper
+	// evidence. A server signs with its own. See package store/audit.
+	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition of a directory is opened for writing.
 	OnRecovery func(stream.OpenReport)
 	// OnNote, if not nil, receives warnings, such as that a query had to download its records.
@@ -56,7 +60,11 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 		return nil, fmt.Errorf("%w: %s: want a directory, ledger://HOST:PORT or https://HOST:PORT",
 			ErrLocation, location)
 	}
-	return store.New(localstore.New(location, localstore.Options{Stream: o.Stream, OnRecovery: o.OnRecovery})), nil
+	if err := o.Evidence.Validate(); err != nil {
+		return nil, err
+	}
+	local := localstore.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
+	return store.New(localstore.New(location, local)), nil
 }
 
 // Split divides the location of a stream into arguments for Open and Store.Open.

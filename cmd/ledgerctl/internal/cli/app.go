@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
@@ -36,7 +37,9 @@ type app struct {
 	stores  map[string]*store.Store   // that the command has opened, by location
 	version flagValue[int]            // --schema-version
 	stale   *flagValue[time.Duration] // --max-staleness
-	shared  bool                      // stores belongs to a Runner and outlives the command
+	signing *signingFlags             // of the running command; nil if it has none
+	signers map[*cobra.Command]*signingFlags
+	shared  bool // stores belongs to a Runner and outlives the command
 }
 
 // Main runs the command with the process's arguments and returns its exit code.

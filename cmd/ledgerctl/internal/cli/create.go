@@ -62,7 +62,7 @@ key. DIR names the set, and DIR@0 its first partition.
 
 The flags from --before to --consumed set the retention policy. The writer
 applies it to whole sealed segments. --compact-by keeps the newest record of
-each key instead: see ledgerctl compact.
+each key instead: see ledgerctl compact. --evidence-key enables tamper evidence.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster. docs/locations.md
 lists the settings that a cluster rejects.`,
@@ -101,6 +101,7 @@ lists the settings that a cluster rejects.`,
 	f.policy.add(cmd)
 	f.backlog.add(cmd)
 	f.compaction.add(cmd)
+	a.addSigning(cmd).explicit = true
 	complete(cmd, "shape", shapes.Names()...)
 	_ = cmd.MarkFlagDirname("like") // it is there
 	complete(cmd, "unit", "ns", "us", "ms")
@@ -141,7 +142,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
-	if err := db.Create(ctx, name, c); errors.Is(err, stream.ErrExists) {
+	if err := a.createSigned(ctx, db, name, c); errors.Is(err, stream.ErrExists) {
 		return a.hintExisting(ctx, dir, err)
 	} else if err != nil {
 		return asUsage(err)
@@ -195,7 +196,12 @@ func (a *app) newSchema(ctx context.Context, f *createFlags) (s *schema.Schema, 
 		}
 		return s, nil
 	}
-	err = a.withStream(ctx, f.like, func(like *store.Stream) error { s = like.Schema(); return nil })
+	err = a.withStream(ctx, f.like, func(like *store.Stream) error {
+		if s = like.Schema(); !a.signing.given && hasEvidence(ctx, like) {
+			a.note("ledgerctl: the tamper evidence of %s is not copied; ledgerctl evidence init enables it", f.like)
+		}
+		return nil
+	})
 	if err == nil && f.unit.set() {
 		return s.WithUnit(f.unit.v)
 	}

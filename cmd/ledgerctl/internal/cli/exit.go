@@ -82,7 +82,7 @@ func (a *app) exit(cmd *cobra.Command, err error) int {
 		err = errInterrupted
 	}
 	a.complain(err, a.hint(err))
-	if errors.Is(err, stream.ErrCorrupt) {
+	if errors.Is(err, stream.ErrCorrupt) || isTampering(err) {
 		return exitDamage
 	}
 	return exitFailed
@@ -132,6 +132,8 @@ func (a *app) hint(err error) string {
 	switch {
 	case errors.As(err, &hinted):
 		return hinted.hint
+	case a.evidenceHint(err) != "":
+		return a.evidenceHint(err)
 	case errors.Is(err, report.ErrDictionary):
 		return "--raw-values prints the stored codes; filters that use codes need no dictionary"
 	case errors.Is(err, stream.ErrSchemaChanged):

@@ -127,6 +127,7 @@ func statColumns(l *listFlags) []listing.Column {
 		{Name: "tiered_records", Kind: listing.Number},
 		{Name: "tiered_bytes", Kind: listing.Number},
 		{Name: "tier", Null: true},
+		{Name: "evidence"},
 	}
 }
 

@@ -40,6 +40,9 @@ var argKinds = map[string][]argKind{
 	"get":     {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
 	"retain": {streamArg}, "verify": {streamArg},
 
+	"evidence init": {streamArg}, "evidence checkpoint": {streamArg}, "evidence prove": {streamArg, otherArg},
+	"evidence status": {streamArg}, "evidence log": {streamArg}, "evidence new-generation": {streamArg},
+
 	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg},
 	"cluster status": {otherArg}, "cluster lead": {otherArg}, "cluster drain": {otherArg},
 	"cluster remove": {otherArg}, "cluster members set": {otherArg}, "cluster upgrade": {otherArg},
@@ -89,10 +92,11 @@ func guardPathFlags(cmd *cobra.Command) {
 
 // onServerInstead says what to run in place of a command that needs the files.
 var onServerInstead = map[string]string{
-	"backup":  "; for a cluster run ledgerctl cluster backup on a node, or take the records with ledgerctl export",
-	"inspect": "; ledgerctl segments and ledgerctl verify accept a URL",
-	"repair":  " with the server stopped; ledgerctl verify accepts a URL",
-	"tier":    ", such as data/fills; for a cluster, on any running node",
+	"backup":   "; for a cluster run ledgerctl cluster backup on a node, or take the records with ledgerctl export",
+	"inspect":  "; ledgerctl segments and ledgerctl verify accept a URL",
+	"evidence": "; to rotate a server's key, restart it with --evidence-key NEW,OLD",
+	"repair":   " with the server stopped; ledgerctl verify accepts a URL",
+	"tier":     ", such as data/fills; for a cluster, on any running node",
 }
 
 // commandName returns a command's path without the program's name.

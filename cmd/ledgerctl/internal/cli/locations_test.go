@@ -18,6 +18,8 @@ const (
 	rangeFlagNames   = " from# to# since until where max-staleness schema-version" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
+	anchorFlagNames  = " anchor anchor-cmd"
+	signingFlagNames = " evidence-key/" + anchorFlagNames
 	nodeFlagNames    = " node node-advertise node-ca/ node-cert/ node-key/"
 )
 
@@ -26,13 +28,14 @@ const (
 var flagClasses = map[string]string{
 	"create": "shape field like/ unit capacity journals durability layout sync-every first-seq append-time " +
 		"compact-by tombstone tombstone-lifetime " +
-		"partitions key max-lag max-lag-wait" + policyFlagNames,
+		"partitions key max-lag max-lag-wait" + policyFlagNames + signingFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
-		" add drop rename change" + policyFlagNames,
-	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames,
+		" add drop rename change" + policyFlagNames + signingFlagNames,
+	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames +
+		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column date-column symbol file-name " +
-		"columns delimiter skip-lines" + valueFlagNames + listingFlagNames,
+		"columns delimiter skip-lines" + valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "schema-version columns null max-staleness" + listingFlagNames,
 	"tail":      "schema-version lines follow since where columns null max-staleness" + listingFlagNames,
@@ -50,7 +53,7 @@ var flagClasses = map[string]string{
 	"export":    "schema-version output/ portable columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
-	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames,
+	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http advertise-http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
@@ -58,7 +61,7 @@ var flagClasses = map[string]string{
 
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
-	"inspect": "format no-escape", "verify": "format no-escape",
+	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape", "rm": "yes",
 	"backup":       "quick self-contained",
 	"tier status":  "format no-escape",
@@ -70,6 +73,12 @@ var flagClasses = map[string]string{
 	"bench": "duration format no-escape", "man": "dir/",
 
 	"cluster backup": "wait stale",
+
+	"seal":          signingFlagNames,
+	"evidence init": "key/" + anchorFlagNames, "evidence checkpoint": "key/ latest" + anchorFlagNames,
+	"evidence rotate": "key/ new-key/" + anchorFlagNames, "evidence new-generation": "key/ reason" + anchorFlagNames,
+	"evidence prove": "against/ since/", "evidence check": "pubkey/ against/" + listingFlagNames,
+	"evidence status": "format no-escape", "evidence log": "format no-escape",
 }
 
 const valueFlagNames = " tz time-format date fold decimal thousands currency round signed-qty"

@@ -12,7 +12,6 @@ import (
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
 // locate returns the store of a stream's location, and the stream's name in it.
@@ -31,7 +30,8 @@ func (a *app) connect(ctx context.Context, location string) (*store.Store, error
 		return db, nil
 	}
 	db, err := connect.Open(ctx, location, connect.Options{
-		Stream:     stream.OpenOptions{Tier: tier.Attend(tier.Options{})},
+		Stream:     a.writerOptions(),
+		Evidence:   a.evidenceOptions(),
 		OnRecovery: a.noteRecovery,
 		OnNote:     func(text string) { a.note("ledgerctl: %s", text) },
 	})

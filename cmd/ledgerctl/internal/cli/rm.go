@@ -73,6 +73,9 @@ func (a *app) content(ctx context.Context, dir string) (text string, err error) 
 		} else if err == nil {
 			text = plural(d.Stats.Records, "record") + " in " + plural(uint64(d.Stats.Segments), "segment")
 		}
+		if err == nil && d.Evidence {
+			text += ", with tamper evidence and an audit log"
+		}
 		return err
 	})
 	return text, err

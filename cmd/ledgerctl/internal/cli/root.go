@@ -39,7 +39,7 @@ ledger://HOST:PORT/NAME or https://HOST:PORT/NAME.
 Data goes to standard output, and messages go to standard error. Listings are
 tables on a terminal and CSV in a pipe; --format overrides this.
 
-Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
+Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption or tampering found.
 reconcile exits with 4 if the streams differ.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
@@ -76,7 +76,7 @@ reconcile exits with 4 if the streams differ.`,
 			root.AddCommand(v)
 		}
 	}
-	add(groupWrite, newCreate(a), newAppend(a), newImport(a), newSeal(a))
+	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
 	a.stale = durationFlag()
 	a.version = flagValue[int]{name: "n", parse: parseCapacity}
 	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
@@ -85,8 +85,8 @@ reconcile exits with 4 if the streams differ.`,
 	reads = append(reads, newLs(a), newStat(a), newSegments(a), newConsumers(a))
 	a.addStaleness(reads...)
 	add(groupRead, append(reads, newInspect(a))...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), newRetain(a), newCompact(a), newAlter(a),
-		newTier(a), newRm(a), newServe(a), newCluster(a), newBench(a))
+	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)),
+		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newRm(a), newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
 	root.SetHelpCommand(newHelp())
 	root.SetHelpCommandGroupID(groupHelp)
@@ -124,10 +124,10 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 			return err
 		}
 		if a.shared {
-			return run(cmd.Context(), args)
+			return a.runSigning(cmd, args, run)
 		}
 		a.stores = map[string]*store.Store{}
-		return cmp.Or(run(cmd.Context(), args), a.closeStores())
+		return cmp.Or(a.runSigning(cmd, args, run), a.closeStores())
 	}
 	cmd.DisableFlagsInUseLine = true
 	cmd.Flags().SortFlags = false // related ones stand together

@@ -34,6 +34,7 @@ func newStat(a *app) *cobra.Command {
   tiered_records       records that are only in the bucket
   tiered_bytes         their size in the bucket
   tier                 URL of the bucket
+  evidence             whether tamper evidence is enabled
 
 Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
@@ -70,6 +71,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	row.Uint(d.TieredRecords)
 	row.Int(d.TieredBytes)
 	row.Text(d.Config.TierURL())
+	row.Text(yesNo(d.Evidence))
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/partition"
@@ -17,7 +19,7 @@ import (
 )
 
 func newVerify(a *app) *cobra.Command {
-	l := &listFlags{}
+	l := &verifyFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "verify DIR... [flags]",
 		Short: "Check streams for corruption",
@@ -29,9 +31,16 @@ there are any.
 Crash leftovers that the next writer recovers from, such as a torn write, are
 not problems.
 
+If a stream has tamper evidence, its signed records are hashed again, including
+those in its bucket. That proves nothing against someone who can replace the
+whole directory, unless --against gives a checkpoint that was kept elsewhere.
+Every stream and partition then needs a checkpoint, and every checkpoint a
+stream. On a server, the server hashes the records.
+
 --format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.`,
 		Example: `  ledgerctl verify data/fills
-  ledgerctl verify data/* --format json | jq .ok`,
+  ledgerctl verify data/* --format json | jq .ok
+  ledgerctl verify data/fills --against monday.checkpoint --pubkey venue.pub`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if err := someStreams(args); err != nil {
 				return err
@@ -42,14 +51,22 @@ not problems.
 		ValidArgsFunction: directories(false),
 	}, func(ctx context.Context, args []string) error { return a.verify(ctx, args, l) })
 	l.addFormat(cmd)
+	l.addEvidence(cmd)
 	return cmd
 }
 
-func (a *app) verify(ctx context.Context, dirs []string, l *listFlags) error {
+func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
+	trust, err := l.load()
+	if err != nil {
+		return err
+	}
 	var list []verified
 	result := error(nil)
 	for _, dir := range dirs {
 		list = append(list, a.verifyAll(ctx, dir)...)
+	}
+	if err := a.verifyEvidence(ctx, list, dirs, trust); err != nil {
+		return err
 	}
 	for _, v := range list {
 		switch {
@@ -59,16 +76,15 @@ func (a *app) verify(ctx context.Context, dirs []string, l *listFlags) error {
 			return v.err
 		case v.err == nil && !v.OK:
 			result = errDamage
-		case v.err != nil && result == nil:
+		case (v.err != nil || v.evidenceErr != nil) && result == nil:
 			result = errShown
 		}
 	}
-	var err error
 	switch f := l.format.v.Choose(a.outTerminal); {
 	case f == listing.JSON:
 		err = a.verifyObject(list, result == nil)
 	case f != listing.Table || result == errDamage:
-		err = a.verifyListing(list, l)
+		err = a.verifyListing(list, &l.listFlags)
 	}
 	if err != nil {
 		return err
@@ -83,6 +99,9 @@ func (a *app) verify(ctx context.Context, dirs []string, l *listFlags) error {
 type verified struct {
 	*verify.Report
 	err error
+
+	evidence    *evidence.Report // nil unless the stream's tamper evidence was checked
+	evidenceErr error            // why that check is incomplete
 }
 
 // verifyAll checks a stream or each partition. Local files are checked without opening the stream,
@@ -121,7 +140,7 @@ func newVerified(dir string, r *verify.Report, err error) verified {
 		join = func(parts ...string) string { return strings.Join(parts, "/") }
 	}
 	if err != nil {
-		return verified{&verify.Report{Dir: dir}, err}
+		return verified{Report: &verify.Report{Dir: dir}, err: err}
 	}
 	for i, p := range r.Problems {
 		r.Problems[i].File = join(dir, p.File)
@@ -130,7 +149,7 @@ func newVerified(dir string, r *verify.Report, err error) verified {
 		r.Notes[i].File = join(dir, n.File)
 	}
 	r.Dir = dir
-	return verified{r, nil}
+	return verified{Report: r}
 }
 
 // A verifiedStream is one stream in the JSON object.
@@ -143,6 +162,8 @@ type verifiedStream struct {
 	Records  uint64        `json:"records"`
 	Bytes    int64         `json:"bytes"`
 	Notes    []verify.Note `json:"notes"`
+
+	Evidence *evidence.Report `json:"evidence,omitempty"`
 }
 
 func (a *app) verifyObject(list []verified, ok bool) error {
@@ -153,12 +174,13 @@ func (a *app) verifyObject(list []verified, ok bool) error {
 	}{OK: ok, Problems: []verify.Problem{}}
 	for _, v := range list {
 		text := ""
-		if v.err != nil {
-			text = oneLine(v.err)
+		if err := cmp.Or(v.err, v.evidenceErr); err != nil {
+			text = oneLine(err)
 		}
 		object.Problems = append(object.Problems, v.Problems...)
 		object.Streams = append(object.Streams, verifiedStream{
-			v.Dir, v.OK, text, v.Segments, v.Journals, v.Records, v.Bytes, append([]verify.Note{}, v.Notes...)})
+			v.Dir, v.OK && v.evidenceErr == nil, text, v.Segments, v.Journals, v.Records, v.Bytes,
+			append([]verify.Note{}, v.Notes...), v.evidence})
 	}
 	e := json.NewEncoder(a.shown())
 	e.SetEscapeHTML(false)
@@ -202,9 +224,15 @@ func (a *app) verifySummary(v verified) {
 	for _, n := range v.Notes {
 		a.note("%s: note: %s", n.File, n.Detail)
 	}
+	a.evidenceSummary(v)
 	what := "ok"
-	if !v.OK {
+	switch {
+	case v.tampered():
+		what = "tampered"
+	case !v.OK:
 		what = "corrupt"
+	case v.evidenceErr != nil:
+		what = "not fully verified"
 	}
 	a.note("%s: %s: %s in %s and %s, %s", v.Dir, what, plural(v.Records, "record"),
 		plural(uint64(v.Segments), "segment"), plural(uint64(v.Journals), "journal"), units.FormatSize(v.Bytes))

@@ -1,0 +1,104 @@
+// Package audit gives access to a stream's tamper evidence at every location. Package evidence documents the
+// operations. It is separate from package store so that only programs that use it link the cryptography.
+//
+// In a directory, connect.Options.Evidence has the keys and anchors. A server or cluster signs with its own.
+// A server without tamper evidence fails with errors.ErrUnsupported.
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+
+	"example.com/ledger/evidence"
+	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A Log is the evidence of a plain stream or one partition. It is valid while the stream is open.
+type Log struct{ part *store.Stream }
+
+// Of returns the evidence of a plain stream or one partition. For a set, call it with each of Stream.Parts.
+func Of(part *store.Stream) Log { return Log{part} }
+
+func (l Log) run(ctx context.Context, r evidencecall.Request) (evidencecall.Response, error) {
+	log, err := l.part.Log(ctx, "tamper evidence")
+	if err != nil {
+		return evidencecall.Response{}, err
+	}
+	runner, ok := log.(evidencecall.Runner)
+	if !ok {
+		return evidencecall.Response{}, fmt.Errorf("%w: tamper evidence at this location", errors.ErrUnsupported)
+	}
+	return runner.Evidence(ctx, r)
+}
+
+// Enable permanently enables tamper evidence, and signs the existing records. It may be called again.
+func (l Log) Enable(ctx context.Context) (evidence.Checkpoint, error) {
+	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Init})
+	return a.Checkpoint, err
+}
+
+// Checkpoint syncs the stream if it can, and signs and anchors the durable records.
+func (l Log) Checkpoint(ctx context.Context) (evidence.Checkpoint, error) {
+	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Checkpoint})
+	return a.Checkpoint, err
+}
+
+// NewGeneration abandons the current trees and starts new ones.
+func (l Log) NewGeneration(ctx context.Context, reason string) (evidence.Checkpoint, error) {
+	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.NewGeneration, Reason: reason})
+	return a.Checkpoint, err
+}
+
+// A Status says how much of a stream its evidence covers.
+type Status struct {
+	evidence.Status
+	Signer *stream.EvidenceStats // nil unless a running process is known to sign the stream
+}
+
+// Status returns the figures and the newest checkpoint. It needs no key.
+func (l Log) Status(ctx context.Context) (Status, error) {
+	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Status})
+	return Status{a.Status, a.Signer}, err
+}
+
+// Entries yields the audit log of the current generation, from an index on. An error ends it.
+func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, error] {
+	return func(yield func(evidence.Entry, error) bool) {
+		for next := max(from, 0); ; next += evidencecall.EntriesMax {
+			a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Entries, From: next})
+			if err != nil {
+				yield(evidence.Entry{}, err)
+				return
+			}
+			for _, e := range a.Entries {
+				if !yield(e, nil) {
+					return
+				}
+			}
+			if len(a.Entries) < evidencecall.EntriesMax {
+				return
+			}
+		}
+	}
+}
+
+// Prove returns a proof that a checkpoint covers a record. The zero Checkpoint stands for the newest one.
+func (l Log) Prove(ctx context.Context, seq stream.Seq, at evidence.Checkpoint) (*evidence.Proof, error) {
+	return proofOf(l.run(ctx, evidencecall.Request{Do: evidencecall.Prove, Seq: uint64(seq), At: at}))
+}
+
+// ProveConsistency returns a proof that newer extends older. A zero newer stands for the newest checkpoint.
+func (l Log) ProveConsistency(ctx context.Context, older, newer evidence.Checkpoint) (*evidence.Proof, error) {
+	return proofOf(l.run(ctx, evidencecall.Request{Do: evidencecall.Consistency, Older: older, At: newer}))
+}
+
+func proofOf(a evidencecall.Response, err error) (*evidence.Proof, error) {
+	if err == nil && a.Proof == nil {
+		err = fmt.Errorf("%w: the response has no proof", evidence.ErrMalformed)
+	}
+	return a.Proof, err
+}
