@@ -18,13 +18,13 @@ func newGet(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "get DIR SEQ [flags]",
 		Short: "Print one record",
-		Long: `Print the record with the sequence number SEQ. In a directory of partitions a
-record's id is PARTITION:SEQ, such as 3:4096.`,
+		Long: `Print the record with the sequence number SEQ. In a partition set, give
+PARTITION:SEQ, such as 3:4096.`,
 		Example: `  ledgerctl get data/fills 4096
   ledgerctl get data/fills 4096 --format json --columns px,qty`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" {
-				return usagef("which record? name a stream's directory and a sequence number")
+				return usagef("expected two arguments: DIR and SEQ")
 			}
 			a.stream = args[0]
 			return nil
@@ -65,7 +65,7 @@ func (a *app) get(ctx context.Context, s *store.Stream, id string, f *recordFlag
 	}
 	record, err := s.Get(ctx, seq)
 	if errors.Is(err, stream.ErrNotFound) {
-		return &hintedError{err, "ledgerctl tail " + a.stream + " prints the last ones"}
+		return &hintedError{err, "ledgerctl tail " + a.stream + " prints the last records"}
 	}
 	if err = cmp.Or(err, p.loadDictionary(ctx)); err != nil {
 		return err

@@ -21,46 +21,43 @@ func newImport(a *app) *cobra.Command {
 	f := &importFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "import DIR FILE... --preset NAME [flags]",
-		Short: "Import venue files, CSV and JSON",
-		Long: `Append the rows of files to the stream in DIR, which is made if there is none. A
-preset says what the files are; --list-presets lists them, and with --preset
-shows what one of them does. Files may be compressed (gz, zst, xz, zip); "-" is
-standard input.
+		Short: "Import CSV, JSON, Parquet, Arrow and venue files",
+		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
+--preset names the input format. --list-presets lists the presets, or describes
+the one given with --preset. Files may be compressed (gz, zst, xz, zip), and "-"
+is standard input.
 
-Every value is exact or refused: a digit more than the field's scale, a value
-beyond its kind, a time that could be two, a broken row. All files are checked
-before anything is appended: one bad row stops the import with its file, line
-and column, unless --rejects takes it. Standard input and other pipes are
-appended as they come.
+Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
+are rejected. Files are validated before anything is appended: one bad row stops
+the import and reports its file, line and column, unless you pass --rejects.
+Pipes are appended as they are read.
 
-An import that was interrupted, killed even, can be run again: it goes on where
-it ended, or makes the new stream from the beginning. A file that was imported
-is not appended twice, whatever its name, unless --again asks for it. Where
-downloads overlap, it is refused, and --dedupe leaves out known rows. How far
-each file has come is in imports.json in DIR; the numbers of texts such as
-symbols are in dictionary.json.
+Imports are idempotent. Rerun an interrupted import to complete it. A file that
+was already imported is skipped, even under another name, unless you pass
+--again. Overlapping files are rejected unless you pass --dedupe. Progress is
+stored in imports.json in DIR, and strings in dictionary.json.
 
-For csv and jsonl, and to change another preset, --map FIELD=COLUMN says what
-goes where, and after a colon each what the column holds: a kind and decimals
-for a stream that is made (px=price:i64:2), e4 for whole numbers of 10^-4, int,
-text, uuid, side, sign, a table (side=Side:{1=buy,2=sell}), or a time format.
-FIELD= fills it no more. In JSON a column is a path: data.p, bids[0][1], or
-data[].p for each element of a list.
+--map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
+jsonl or to override another preset. TYPE is a kind and scale for a new stream
+(px=price:i64:2), e4 for integers in units of 10^-4, int, text, uuid, side,
+sign, a lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes
+a mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
+element of an array.
 
-Times are found out where they can be only one: 2026-10-12 09:30:00+02 and the
-like, or a number since 1970 between 2000 and 2100. --time-format says more: s,
-ms, us, ns, midnight (seconds; midnight-ms, …), dmy, mdy, date, or a pattern as
-strptime has it, such as '%d/%m/%Y %H:%M'.
+Unambiguous times are detected: 2026-10-12 09:30:00+02 and similar, or a Unix
+time between 2000 and 2100. Otherwise set --time-format to s, ms, us, ns,
+midnight (seconds; also midnight-ms, …), dmy, mdy, date, or a strptime pattern
+such as '%d/%m/%Y %H:%M'.
 
-DIR may be a set of partitions, where each row goes by its key, or a URL. There,
-standard input is appended when it has ended. A file is recognized whether it
-was imported through the directory or through a server.
+DIR may be a partition set or a URL. Standard input is then appended only after
+it ends. A file is recognized whether it was imported through the directory or
+through a server.
 
-At the end it prints what it did: records, what was appended and what was there
-before, the range of times, times that go back, duplicates, quantities of 0.
+The summary counts records read, appended and already present, out-of-order
+times, duplicates and zero quantities, and shows the time range.
 
-For --preset oxls the stream keeps the files' sequence numbers. A file whose
-count is still 0, because its writer died, gives all the records that it has.`,
+--preset oxls keeps the files' sequence numbers. If a crash left a file's record
+count at 0, all of its complete records are imported.`,
 		Example: `  ledgerctl import data/aapl AAPL_2012-06-21_34200000_57600000_message_50.csv \
     --preset lobster
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip \
@@ -76,9 +73,9 @@ count is still 0, because its writer died, gives all the records that it has.`,
 			case f.list:
 				return nil
 			case len(args) < 2 || slices.Contains(args, ""):
-				return usagef("import what, and where to? name the stream's directory, then the files")
+				return usagef("expected the stream's directory and at least one file")
 			case f.Preset == "":
-				return usagef("what are the files? give --preset; --list-presets lists them")
+				return usagef("--preset is required; --list-presets lists the presets")
 			}
 			a.stream = args[0]
 			return nil
@@ -105,9 +102,9 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 	case f.list:
 		return a.listPresets(f)
 	case f.Preset == presetOriginal && connect.IsRemote(args[0]):
-		return usagef("--preset %s makes a stream in a directory, and %s is on a server", presetOriginal, args[0])
+		return usagef("--preset %s requires a local directory, and %s is on a server", presetOriginal, args[0])
 	case f.Preset == presetOriginal && isPartitions(args[0]):
-		return usagef("--preset %s keeps the numbers of one stream, and %s holds partitions", presetOriginal, args[0])
+		return usagef("--preset %s requires a single stream, and %s holds partitions", presetOriginal, args[0])
 	case f.Preset == presetOriginal:
 		return a.importOriginal(ctx, args, f)
 	}
@@ -125,7 +122,7 @@ var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column",
 func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	for _, flag := range notOriginal {
 		if f.changed(flag) {
-			return nil, fmt.Errorf("--%s is not for --preset %s", flag, presetOriginal)
+			return nil, fmt.Errorf("--%s does not apply to --preset %s", flag, presetOriginal)
 		}
 	}
 	name := f.Shape
@@ -134,7 +131,7 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	}
 	s, ok := shapes.ByName(name)
 	if !ok {
-		return nil, fmt.Errorf("no shape %q; there are %s", name, strings.Join(shapes.Names(), ", "))
+		return nil, fmt.Errorf("unknown shape %q: use one of %s", name, strings.Join(shapes.Names(), ", "))
 	}
 	unit := schema.Microsecond
 	if f.unit.set() {
@@ -163,10 +160,10 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 		return err
 	}
 	for _, path := range r.Counted {
-		a.note("%s: its writer died: the records are counted from the file's size", path)
+		a.note("%s: its writer crashed; the record count is derived from the file size", path)
 	}
 	if r.Torn > 0 {
-		a.note("%d bytes of records that were not written whole are left out", r.Torn)
+		a.note("%d bytes of incomplete records were skipped", r.Torn)
 	}
 	a.note("%s in %s: records %s, %s to %s", plural(r.Records, "record"), plural(uint64(r.Files), "file"),
 		seqRange(uint64(r.First), uint64(r.Next)), string(units.AppendTime(nil, r.MinTime, unit)),

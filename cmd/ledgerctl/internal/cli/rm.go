@@ -20,10 +20,9 @@ func newRm(a *app) *cobra.Command {
 	cmd := a.verb(&cobra.Command{
 		Use:   "rm DIR [flags]",
 		Short: "Remove a stream",
-		Long: `Remove a stream, damaged or not, with what was set aside in its quarantine, and
-its directory. Files that aren't the stream's are left, and the directory with
-them. It asks first; where nobody can be asked it wants --yes. There is no way
-back.
+		Long: `Permanently delete a stream, even a corrupt one, including its quarantined
+files. The directory is removed unless it holds unrelated files. The command
+asks for confirmation, and requires --yes if there is no terminal.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example:           `  ledgerctl rm data/copy`,
@@ -32,7 +31,7 @@ DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 	}, func(ctx context.Context, args []string) error {
 		return a.rm(ctx, args[0], yes)
 	})
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -44,7 +43,7 @@ func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 		case errors.Is(err, stream.ErrNotFound) && !interrupted:
 			return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
 		case !a.inTerminal:
-			return usagef("rm asks, and there is no terminal to ask on: say --yes if you mean it")
+			return usagef("rm needs confirmation, and there is no terminal: pass --yes")
 		case !a.ask("remove %s: %s?", dir, cmp.Or(content, "a stream that can't be read")):
 			return errDeclined
 		}
@@ -58,7 +57,7 @@ func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 		return asUsage(err)
 	}
 	if _, err := os.Stat(path); err == nil {
-		a.note("removed the stream; %s stays, for it holds other files", dir)
+		a.note("removed the stream; kept %s because it holds other files", dir)
 	} else {
 		a.note("removed %s", dir)
 	}
