@@ -69,7 +69,9 @@ func (d *draft) addKeys() error {
 	}
 	d.signers = own[:1:1]
 	for _, k := range own[1:] {
-		if slices.Contains(retire, k.Public) {
+		// A previous key that another node still uses is not retired, but must vouch for the new one.
+		vouches := slices.Contains(add, own[0].Public) && slices.Contains(a.keys, k.Public)
+		if vouches || slices.Contains(retire, k.Public) {
 			d.signers = append(d.signers, k)
 		}
 	}

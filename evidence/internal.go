@@ -22,6 +22,8 @@ type Host struct {
 	// Partition returns the stream's place in a set, or nil.
 	Partition func() (*Partition, error)
 
+	// MaySign is called first by every operation that signs. An error refuses it.
+	MaySign func() error
 	// Keys returns public keys that the audit log should authorize, and others that it should retire.
 	Keys func(ctx context.Context) (add, retire PublicKeys)
 	// Agree is called before a checkpoint that covers new records is signed. An error prevents that.

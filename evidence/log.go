@@ -140,6 +140,11 @@ func (l *Log) reading(ctx context.Context, f func(*tree) error) error {
 // locked runs f while no other call, in any process, can append to the log.
 func (l *Log) locked(ctx context.Context, f func() error) error {
 	return l.exclusively(ctx, func() error {
+		if l.host.MaySign != nil {
+			if err := l.host.MaySign(); err != nil {
+				return err
+			}
+		}
 		if len(l.o.Keys) == 0 {
 			return fmt.Errorf("%w: none was given", ErrKey)
 		}

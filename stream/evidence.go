@@ -188,4 +188,7 @@ func (internalAPI) Evidence(s *Stream) Evidence {
 
 func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { return s.beginAction(a) }
 
+// InfoWith returns the settings that Alter would store.
+func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
+
 func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }

@@ -84,7 +84,9 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 	err = s.Seal()
 	if err == nil && info.Durability != Replicated {
 		if info.Durability != Commit { // which syncs all
-			_, err = s.Alter(Change{Durability: new(Commit)})
+			to := s.newestInfo() // not by Alter: the cluster writes the audit log, if there is one
+			to.Durability, to.SyncEvery = Commit, 0
+			err = s.alterDeeply(to)
 		}
 		if err == nil {
 			to := s.newestInfo()
