@@ -91,6 +91,9 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 	case info.Tier != p.infos[0].Tier:
 		return fmt.Errorf("%w: its tier differs from that of partition 0; run ledgerctl tier set on the set",
 			stream.ErrOption)
+	case info.Evidence != p.infos[0].Evidence:
+		return fmt.Errorf("%w: only some partitions have tamper evidence; run ledgerctl evidence init on the set",
+			stream.ErrOption)
 	case info.AppendTime:
 		return fmt.Errorf("%w: it uses append time, and a cluster does not set timestamps", stream.ErrOption)
 	case info.Versions().Len() != p.infos[0].Versions().Len():
@@ -160,6 +163,11 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		CreatedAt: info.CreatedAt, Next: next, Retention: info.Retention, Producers: producers}
 	if a.Passes, err = passesIn(fsys, dir); err != nil {
 		return err
+	}
+	if info.Evidence {
+		if a.Evidence, err = replica.New(fsys, root, stream.OpenOptions{}).ReadEvidence(name); err != nil {
+			return err
+		}
 	}
 	if info.Tier != "" {
 		a.Tier = state.Tier{Settings: info.Tier, Generation: 1, Previous: ownerIn(fsys, dir)}

@@ -16,8 +16,8 @@ import (
 // stream.ErrNotFound.
 func (n *Node) Alter(ctx context.Context, name string, capacity int) error {
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		return n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Alter, Stream: l.number},
-			state.Alteration{Capacity: capacity})
+		return e.alter(ctx, l.name, stream.Change{Capacity: &capacity},
+			command.Command{Kind: command.Alter, Stream: l.number}, state.Alteration{Capacity: capacity})
 	})
 	if errors.Is(err, command.ErrMalformed) {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)

@@ -279,11 +279,17 @@ func (n *Node) simple(ctx context.Context, e *engine, name string, c command.Com
 }
 
 // execute gets a command into the log, and returns what it came to.
-func (n *Node) execute(ctx context.Context, e *engine, name string, c command.Command) (o state.Outcome, err error) {
+func (n *Node) execute(ctx context.Context, e *engine, name string, c command.Command) (state.Outcome, error) {
+	return n.executeIn(ctx, e, 0, name, c)
+}
+
+// executeIn is execute in one term only, unless that is 0.
+func (n *Node) executeIn(ctx context.Context, e *engine, term uint64, name string,
+	c command.Command) (o state.Outcome, err error) {
 	if c.Size() > BatchBytesMax { // no node would take the entry
 		return o, fmt.Errorf("%w: %d bytes", stream.ErrOption, c.Size())
 	}
-	x := e.do(ctx, newRequest(c, 0))
+	x := e.do(ctx, newRequest(c, term))
 	if x.err != nil {
 		return o, n.explain(x.err)
 	}

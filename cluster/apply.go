@@ -33,6 +33,8 @@ type applier struct {
 	removed []*state.Stream // by this entry
 	altered []*state.Stream
 
+	held map[uint32][]state.Frame // by stream, while its evidence is being fetched
+
 	saving  sync.WaitGroup // a checkpoint is being written
 	mu      sync.Mutex
 	pending bool // so it is
@@ -157,55 +159,7 @@ func (a *applier) commands(entry []byte, requests []*request) error {
 // files lets the streams follow. A full disk is waited for: the log has the records.
 func (a *applier) files(c command.Command, o state.Outcome) error {
 	for {
-		var err error
-		switch c.Kind {
-		case command.Append:
-			err = a.append(c, o)
-		case command.Create, command.CreateSet, command.GrowSet:
-			err = a.create(o.Created)
-		case command.Seal:
-			err = a.e.store.Seal(o.Stream.Number, o.First)
-		case command.Member:
-			a.e.n.setMembers(a.state.Members)
-		case command.Policy:
-			a.e.store.ShowSettings(o.Stream)
-			a.e.catalog.add(o.Stream)
-		case command.SetTier:
-			for _, st := range o.Stream.Group() {
-				a.e.store.ShowSettings(st)
-			}
-			a.e.catalog.add(o.Stream.Group()...)
-		case command.Uploaded, command.Expire:
-			a.e.catalog.add(o.Stream)
-		case command.Drop:
-			var d state.Dropped
-			if err = json.Unmarshal(c.Body, &d); err == nil {
-				err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
-			}
-			a.e.health.learn(o.Stream, a.e.n.id.Node)
-			a.e.store.ShowSettings(o.Stream) // in case the disk was full
-		case command.Alter:
-			err = a.alter(o.Stream)
-		case command.AlterSchema:
-			err = a.alterSchema(o.Stream.Group())
-		case command.Level:
-			a.e.n.level.Store(a.state.Level)
-			err = a.e.n.o.knows(a.state.Level)
-		case command.Mark:
-		case command.Consumer:
-			a.e.shown.set(o.Stream)
-		case command.Learn, command.Intern: // before any record that holds the numbers
-			err = a.e.store.Learn(o.Stream, o.Field, o.Changed)
-		case command.Compact:
-			signal(a.e.toCompact)
-		case command.Compacted:
-			err = a.e.store.CommitPass(a.e.ctx, o.Stream, time.Unix(0, a.state.Clock))
-			a.e.health.learn(o.Stream, a.e.n.id.Node)
-		case command.Sums:
-			a.e.health.learn(o.Stream, a.e.n.id.Node)
-		case command.Remove, command.RemoveSet:
-			a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
-		}
+		err := a.follow(c, o)
 		if !errors.Is(err, stream.ErrNoSpace) {
 			return err
 		}
@@ -216,6 +170,65 @@ func (a *applier) files(c command.Command, o state.Outcome) error {
 		case <-time.After(spaceRetry):
 		}
 	}
+}
+
+// follow changes the files for one command. It may be called again.
+func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
+	switch c.Kind {
+	case command.Append:
+		err = a.append(c, o)
+	case command.Create, command.CreateSet, command.GrowSet:
+		err = a.create(o.Created)
+	case command.Seal:
+		err = a.e.store.Seal(o.Stream.Number, o.First)
+	case command.Member:
+		a.e.n.setMembers(a.state.Members)
+	case command.Keys:
+		a.e.n.setMembers(a.state.Members)
+		a.e.evidence.with((*keeper).signSoon, a.state.Streams()...)
+	case command.Evidence:
+		err = a.putFrame(o.Stream, c.Body)
+	case command.Policy:
+		a.e.store.ShowSettings(o.Stream)
+		a.e.catalog.add(o.Stream)
+	case command.SetTier:
+		for _, st := range o.Stream.Group() {
+			a.e.store.ShowSettings(st)
+		}
+		a.e.catalog.add(o.Stream.Group()...)
+	case command.Uploaded, command.Expire:
+		a.e.catalog.add(o.Stream)
+	case command.Drop:
+		var d state.Dropped
+		if err = json.Unmarshal(c.Body, &d); err == nil {
+			err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
+		}
+		a.e.health.learn(o.Stream, a.e.n.id.Node)
+		a.e.store.ShowSettings(o.Stream) // in case the disk was full
+	case command.Alter:
+		err = a.alter(o.Stream)
+	case command.AlterSchema:
+		err = a.alterSchema(o.Stream.Group())
+	case command.Level:
+		a.e.n.level.Store(a.state.Level)
+		err = a.e.n.o.knows(a.state.Level)
+	case command.Mark:
+	case command.Consumer:
+		a.e.shown.set(o.Stream)
+	case command.Learn, command.Intern: // before any record that holds the numbers
+		err = a.e.store.Learn(o.Stream, o.Field, o.Changed)
+	case command.Compact:
+		signal(a.e.toCompact)
+	case command.Compacted:
+		err = a.e.store.CommitPass(a.e.ctx, o.Stream, time.Unix(0, a.state.Clock))
+		a.e.health.learn(o.Stream, a.e.n.id.Node)
+	case command.Sums: // a node has sealed a segment
+		a.e.health.learn(o.Stream, a.e.n.id.Node)
+		a.e.evidence.with((*keeper).signSoon, o.Stream)
+	case command.Remove, command.RemoveSet:
+		a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
+	}
+	return err
 }
 
 // create creates the files of a stream, or of new partitions of one set, and then publishes them.
@@ -237,6 +250,9 @@ func (a *applier) create(streams []*state.Stream) error {
 		}
 	}
 	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
+	if streams[0].Evidence.Enabled {
+		signal(a.e.evidence.enabled)
+	}
 	if x := streams[0].Set(); x != nil {
 		return a.e.store.WriteLayout(x)
 	}
@@ -287,6 +303,7 @@ func (a *applier) reshape() error {
 		if err == nil {
 			err = a.e.store.Remove(st)
 		}
+		a.e.evidence.forget(st)
 	}
 	for _, st := range a.altered {
 		if err == nil {

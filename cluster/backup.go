@@ -151,6 +151,9 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 		if copies := replica.New(fsys, dest, stream.OpenOptions{}); err == nil {
 			// The node may be changing the schema: the copy gets the versions of the checkpoint.
 			err = errors.Join(copies.WriteVersions(st.Name, st.Versions()), copies.Sidecars(st))
+			if log := st.Evidence.Newest(); err == nil && log.Length > 0 {
+				err = copies.CheckEvidence(st.Name, log)
+			}
 		}
 		if err != nil {
 			return r, err

@@ -30,6 +30,7 @@ type listed struct {
 	tier     state.Tier
 
 	compaction stream.Compaction
+	evidence   state.Evidence
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -40,7 +41,8 @@ func (c *catalog) add(streams ...*state.Stream) {
 	}
 	for _, st := range streams {
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
-			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier, compaction: st.Compaction}
+			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier, compaction: st.Compaction,
+			evidence: st.Evidence}
 	}
 }
 
@@ -70,6 +72,18 @@ func (c *catalog) tiered() map[uint32]*listed {
 	for _, l := range c.byName {
 		if l.tier.Settings != "" {
 			all[l.number] = l
+		}
+	}
+	return all
+}
+
+// withEvidence returns the streams that have tamper evidence.
+func (c *catalog) withEvidence() (all []*listed) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for _, l := range c.byName {
+		if l.evidence.Enabled {
+			all = append(all, l)
 		}
 	}
 	return all

@@ -34,6 +34,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
+	"example.com/ledger/evidence"
 	"example.com/ledger/stream"
 )
 
@@ -127,6 +128,9 @@ type Options struct {
 	// Tier gives the node access to buckets: pass tier.ServeCluster. Without it the node still votes and
 	// leads, but uploads nothing, drops nothing of a tiered stream, and reads only its disk.
 	Tier Archiver
+	// Evidence has this node's keys and anchors for streams with tamper evidence: see EnableEvidence. Every voter
+	// needs a key, because whichever node leads signs. To rotate one, restart the node with the new and the old key.
+	Evidence evidence.Options
 
 	Logger       *slog.Logger       // nil discards
 	OnLeadership func(Leadership)   // called in order, in a goroutine of its own
@@ -195,7 +199,7 @@ func (o Options) withDefaults() Options {
 }
 
 func (o Options) validate() error {
-	var errs []error
+	errs := []error{validateEvidence(o.Evidence)}
 	if o.Listen == "" && o.Listener == nil {
 		errs = append(errs, fmt.Errorf("%w: no listen address", ErrOption))
 	}

@@ -53,11 +53,12 @@ type engine struct {
 	toWrite, toApply chan struct{} // hold one each: there is some
 	looks            chan look     // at the applier's state
 
-	applier applier
-	health  health
-	shown   shown
-	catalog catalog
-	watched map[string]func() // by set: ends the watch for corrupt files; only the applier uses it
+	applier  applier
+	health   health
+	shown    shown
+	catalog  catalog
+	evidence keepers
+	watched  map[string]func() // by set: ends the watch for corrupt files; only the applier uses it
 }
 
 // newEngine begins with what is on disk.
@@ -81,6 +82,7 @@ func (n *Node) newEngine() (*engine, error) {
 	}
 	e := &engine{n: n, log: log, toWrite: make(chan struct{}, 1), toApply: make(chan struct{}, 1), looks: make(chan look),
 		toCompact: make(chan struct{}, 1),
+		evidence:  keepers{altering: make(turnLock, 1), enabled: make(chan struct{}, 1)},
 		store:     replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent})}
 	e.ctx, e.stop = context.WithCancel(n.ctx)
 	if err := e.open(s); err != nil {
@@ -96,6 +98,7 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(e.showLoop)
 	e.done.Go(e.superviseTiers)
 	e.done.Go(e.compactLoop)
+	e.done.Go(e.superviseEvidence)
 	return e, nil
 }
 
@@ -231,11 +234,12 @@ func (e *engine) tend() {
 			e.finishChange()
 			e.promote()
 			e.move()
+			e.tendKeys()
 			if beat%spaceEvery == 0 {
 				e.watchSpace()
 			}
 			if beat++; beat%retainEvery == 0 {
-				e.retain()
+				e.retain(false)
 			}
 		}
 	}

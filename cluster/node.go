@@ -77,7 +77,11 @@ func createOn(fsys disk.FS, root string, o Options) (*Node, error) {
 		All:  []state.Member{{ID: 1, Address: id.Address, Token: id.Token, Service: o.Service, Level: o.level}},
 		Conf: state.Conf{Voters: []uint64{1}}}}
 	ignored := localSettings(fsys, root)
-	if err := adopt(fsys, root, first); err != nil {
+	err := auditAdoption(fsys, root, o.Evidence)
+	if err == nil {
+		err = adopt(fsys, root, first)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("cluster: create %s: %w", root, err)
 	}
 	for _, text := range ignored {

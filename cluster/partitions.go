@@ -43,8 +43,7 @@ func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 	if l.name == name {
 		return fmt.Errorf("%w: %s is not a partition set", stream.ErrOption, name)
 	}
-	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.GrowSet, Stream: l.number},
-		state.Growth{Partitions: partitions, Seed: randomID()})
+	return e.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()})
 }
 
 // Layout returns a set's layout, as far as this node has applied the log. The error is

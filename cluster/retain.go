@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -38,7 +37,7 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 		return err
 	}
 	return n.each(ctx, name, func(e *engine, l *listed) error {
-		return n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Policy, Stream: l.number}, p)
+		return e.alter(ctx, l.name, stream.Change{Retention: &p}, command.Command{Kind: command.Policy, Stream: l.number}, p)
 	})
 }
 
@@ -113,11 +112,8 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {
 			k++
 		}
-		body, err := json.Marshal(state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason,
+		err := e.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason,
 			Tier: l.tier.Active()})
-		if err == nil {
-			err = n.simple(ctx, e, name, command.Command{Kind: command.Drop, Stream: l.number, Body: body})
-		}
 		if err != nil {
 			return chosen[:i], err
 		}
@@ -147,14 +143,15 @@ func (e *engine) inBucket(ctx context.Context, l *listed, chosen []retention.Dro
 }
 
 // retain applies the standing policies, if this node leads. A tiered stream's worker applies its own.
-func (e *engine) retain() {
+// It does either the streams with tamper evidence or the others.
+func (e *engine) retain(evidence bool) {
 	if !e.n.Leader().Here {
 		return
 	}
 	e.catalog.mu.RLock()
 	policies := make(map[string]retention.Policy)
 	for name, l := range e.catalog.byName {
-		if !l.policy.IsZero() && l.tier.Settings == "" {
+		if !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence {
 			policies[name] = l.policy
 		}
 	}

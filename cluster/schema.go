@@ -55,7 +55,8 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 			return err
 		}
 	}
-	err = n.simpleJSON(ctx, e, p.name, command.Command{Kind: command.AlterSchema, Stream: l.number},
+	err = e.alter(ctx, p.name, stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention},
+		command.Command{Kind: command.AlterSchema, Stream: l.number},
 		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention})
 	if err != nil {
 		return err

@@ -35,6 +35,7 @@ type question struct {
 	Tier    *tierQuestion    `json:"tier,omitempty"`    // opTier
 	Reach   *reachQuestion   `json:"reach,omitempty"`   // opReach
 	Built   *state.Built     `json:"built,omitempty"`   // opBuilt
+	Root    *rootQuestion    `json:"root,omitempty"`    // opRoot
 }
 
 const (
@@ -58,13 +59,16 @@ const (
 )
 
 func (q question) check() error {
-	for _, s := range []string{q.Member.Address, q.Member.Service, q.Member.Token, q.Stream, q.File} {
+	for _, s := range []string{q.Member.Address, q.Member.Service, q.Member.Token, q.Member.Keys.Signing, q.Stream, q.File} {
 		if len(s) > nameMax {
 			return fmt.Errorf("a name of %d bytes", len(s))
 		}
 	}
 	if (q.Op == opJoin || q.Op == opMove) && (q.Member.Address == "" || q.Member.Token == "") {
 		return errors.New("a member without an address")
+	}
+	if len(q.Member.Keys.Previous) > keysMax*nameMax {
+		return errors.New("too many previous keys")
 	}
 	if q.Op == opRows && (q.From >= q.To || q.To-q.From > rowsMax) {
 		return fmt.Errorf("records [%d, %d)", q.From, q.To)
@@ -122,6 +126,12 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return json.NewEncoder(w).Encode(respond(TierReport{}, n.reaches(ctx, r.Reach)))
 	case opBuilt:
 		return n.logBuilt(ctx, from.Node, r.Number, r.Built)
+	case opKeys:
+		return n.logKeys(ctx, from.Node, r.Member.Keys)
+	case opAskKeys:
+		return n.announceKeys(ctx)
+	case opRoot:
+		return n.serveRoot(ctx, r.Stream, r.Root, w)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

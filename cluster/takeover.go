@@ -199,6 +199,9 @@ func (n *Node) fetchStreams(s *state.State, from uint64) error {
 		if err := store.Fetch(n.ctx, source{n, from}, st); err != nil {
 			return fmt.Errorf("stream %s: %w", st.Name, err)
 		}
+		if err := store.FetchEvidence(n.ctx, source{n, from}, st); err != nil { // its keeper asks the other nodes
+			n.o.Logger.Warn("the evidence cannot be fetched yet", "stream", st.Name, "from", from, "err", err)
+		}
 	}
 	return nil
 }

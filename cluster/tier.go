@@ -55,7 +55,7 @@ func (n *Node) SetTier(ctx context.Context, name, settings string) error {
 		}
 		x.Same = locationOf(x.Settings) == locationOf(l.tier.Settings)
 	}
-	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.SetTier, Stream: l.number}, x)
+	return e.alter(ctx, name, stream.Change{Tier: &x.Settings}, command.Command{Kind: command.SetTier, Stream: l.number}, x)
 }
 
 // locationOf returns the part of valid settings that says where the bucket is.
@@ -165,8 +165,8 @@ func (j *tierJob) check(ctx context.Context) error {
 }
 
 // propose logs command.Uploaded or command.Expire.
-func (j *tierJob) propose(ctx context.Context, kind command.Kind, below uint64) error {
-	return j.e.n.simpleJSON(ctx, j.e, j.l.name, command.Command{Kind: kind, Stream: j.l.number},
+func (j *tierJob) propose(ctx context.Context, a audit, kind command.Kind, below uint64) error {
+	return a.propose(ctx, j.e, j.l.name, command.Command{Kind: kind, Stream: j.l.number},
 		state.Progress{Generation: j.l.tier.Generation, Below: below})
 }
 
@@ -182,7 +182,7 @@ func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
 	}
 	j.bucket.update(func(s *stream.TierStats) { s.Uploaded += sum.Bytes })
 	if sum.End > j.target().Uploaded {
-		err = errors.Join(err, j.propose(ctx, command.Uploaded, sum.End))
+		err = errors.Join(err, j.propose(ctx, audit{}, command.Uploaded, sum.End))
 	}
 	return sum, err
 }
@@ -216,11 +216,19 @@ func (j *tierJob) uploadSealed(ctx context.Context) (sum TierReport, err error) 
 // records under outdated settings.
 func (j *tierJob) expire(ctx context.Context, keepDays int) (TierReport, error) {
 	floor, err := j.bucket.Expirable(ctx, j.target(), keepDays)
+	var a audit
 	if err == nil && floor > 0 {
-		err = j.propose(ctx, command.Expire, floor)
+		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) })
+	}
+	if err == nil && len(a.done) > 0 { // a restore must find the intent that explains the gap
+		_, err = j.upload(ctx)
+	}
+	if err == nil && floor > 0 {
+		err = j.propose(ctx, a, command.Expire, floor)
 	}
 	if err != nil {
-		return TierReport{}, err
+		return TierReport{}, a.end(err)
 	}
-	return j.bucket.Expire(ctx, j.target(), max(floor, j.l.tier.Floor))
+	r, err := j.bucket.Expire(ctx, j.target(), max(floor, j.l.tier.Floor))
+	return r, a.end(err)
 }

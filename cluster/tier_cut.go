@@ -54,6 +54,9 @@ func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Strea
 }
 
 func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
+	if err := j.e.requireEvidenceFiles(ctx, j.l); err != nil { // the bucket gets them from the directory
+		return c, err
+	}
 	var sidecars func() ([]state.Sidecar, error)
 	target := j.target()
 	err = j.inState(ctx, func(s *state.State, st *state.Stream) {

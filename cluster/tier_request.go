@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/internal/tierapi"
@@ -55,7 +56,8 @@ const (
 
 type tierQuestion struct {
 	TierRequest
-	Stream string `json:"stream"`
+	Stream    string `json:"stream"`
+	Principal string `json:"principal,omitempty"`
 }
 
 type tierResponse struct {
@@ -67,7 +69,8 @@ type tierResponse struct {
 // tierErrors are the errors that errors.Is still finds in a response.
 var tierErrors = map[string]error{"fenced": tierapi.ErrFenced, "forked": tierapi.ErrForked, "level": ErrLevel,
 	"not_leader": ErrNotLeader, "unknown": ErrUnknown, "busy": ErrBusy, "option": stream.ErrOption,
-	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt}
+	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt, "key": evidence.ErrKey,
+	"tampered": evidence.ErrTampered, "anchor": evidence.ErrAnchor}
 
 func respond(r TierReport, err error) tierResponse {
 	x := tierResponse{Report: r}
@@ -115,7 +118,8 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 	if !ok {
 		return TierReport{}, fmt.Errorf("%w: %s is not in a node's directory", ErrNoCluster, dir)
 	}
-	b, err := json.Marshal(tierQuestion{r, replica.New(fsys, root, stream.OpenOptions{}).NameOf(dir)})
+	b, err := json.Marshal(tierQuestion{r, replica.New(fsys, root, stream.OpenOptions{}).NameOf(dir),
+		principalOf(ctx)})
 	if err != nil {
 		return TierReport{}, err
 	}
@@ -247,7 +251,7 @@ func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err er
 	if !now.Here {
 		return r, n.leaderError()
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(WithPrincipal(ctx, q.Principal))
 	defer cancel()
 	go func() {
 		n.awaitTermEnd(ctx, now.Term)

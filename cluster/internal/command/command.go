@@ -20,7 +20,7 @@ import (
 //	8     commands, each:
 //	      0  1   kind
 //	      1  1   flags: 1 a producer's number, 2 the first record's number, 4 packed, 8 a session,
-//	             16 the producer is new
+//	             16 the producer is new, 32 the audit log has the intent
 //	      2  1   of an append: the schema version of its records, minus 1
 //	      3  1   of an append: 1 if its records have that version's retired fields
 //	      4  4   stream, by its number in the log's state
@@ -39,6 +39,7 @@ const (
 	flagPacked   = 4 // since format level 3
 	flagSession  = 8 // since format level 5, as is the next
 	flagNew      = 16
+	flagAudited  = 32 // since format level 8
 )
 
 // A Kind is what a command does. Kinds are on disk: never renumber one.
@@ -95,8 +96,12 @@ const (
 	Compact Kind = 24
 	// Compacted has the checksum of the base file that a node built: its body is the JSON of a state.Built.
 	Compacted Kind = 25
+	// Evidence appends to a stream's tamper evidence: its body is an encoded state.Frame.
+	Evidence Kind = 26
+	// Keys sets a member's public keys for tamper evidence: its body is the JSON of a state.NodeKeys.
+	Keys Kind = 27
 
-	kindMax = Compacted
+	kindMax = Keys
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.
@@ -117,6 +122,7 @@ type Command struct {
 	Session producer.Session // that sends a numbered batch; its Node is 0 for none
 	New     bool             // the producer has never sent a batch
 	Version Version          // of an append's records
+	Audited bool             // the stream's audit log has the intent to do this
 }
 
 // A Version names the schema of an append's records. The zero value is the first one; any other needs format
@@ -158,6 +164,9 @@ func (c Command) Append(b []byte) []byte {
 	}
 	if c.New {
 		flags |= flagNew
+	}
+	if c.Audited {
+		flags |= flagAudited
 	}
 	var stored byte
 	if c.Version.Stored {
@@ -226,13 +235,13 @@ func decode(b []byte) (c Command, n int, err error) {
 	switch {
 	case c.Kind == 0 || c.Kind > kindMax:
 		return c, 0, fmt.Errorf("kind %d", c.Kind)
-	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew) != 0 || b[3] > 1:
+	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew|flagAudited) != 0 || b[3] > 1:
 		return c, 0, errors.New("unknown flags")
 	case c.Kind != Append && b[2]|b[3] != 0:
 		return c, 0, errors.New("only an append has a schema version")
 	}
 	c.Version = Version{Index: b[2], Stored: b[3] == 1}
-	c.Packed, c.New = flags&flagPacked != 0, flags&flagNew != 0
+	c.Packed, c.New, c.Audited = flags&flagPacked != 0, flags&flagNew != 0, flags&flagAudited != 0
 	n = headSize
 	if flags&flagNumbered != 0 {
 		if len(b) < n+32 {

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/evidencelog"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -103,6 +104,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
 	if basefile.IsName(name) {
 		return sendBase(fsys, filepath.Join(st.Info().Dir, name), w)
+	}
+	if _, _, ok := evidencelog.ParseName(name); ok {
+		return sendEvidence(fsys, st.Info().Dir, name, w)
 	}
 	if _, ok := segment.ParseName(name); !ok {
 		return fmt.Errorf("%q is no sealed file", name)

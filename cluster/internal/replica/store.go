@@ -183,16 +183,22 @@ func alter(st *stream.Stream, capacity int, at uint64) error {
 	return err
 }
 
-// ShowSettings records the replicated policy and tier in stream.json for readers of the directory. A replica
-// never applies the policy itself. A failure is only logged: on a full disk, the drops that follow
+// ShowSettings records the replicated policy, tier and evidence in stream.json for readers of the directory. A
+// replica never applies the policy itself. A failure is only logged: on a full disk, the drops that follow
 // must still be applied.
 func (s *Store) ShowSettings(want *state.Stream) {
 	st := s.Stream(want.Number)
-	if st == nil || reflect.DeepEqual(st.Info().Retention, want.Retention) && st.Info().Tier == want.Tier.Settings {
+	if st == nil {
 		return
 	}
-	if _, err := st.Alter(stream.Change{Retention: &want.Retention, Tier: &want.Tier.Settings}); err != nil {
-		s.o.Logger.Warn("stream.json shows an outdated retention policy or tier", "stream", want.Name, "err", err)
+	now := st.Info()
+	c := stream.Change{Retention: &want.Retention, Tier: &want.Tier.Settings,
+		Evidence: len(want.Evidence.Logs) > 0 && !now.Evidence}
+	if reflect.DeepEqual(now.Retention, want.Retention) && now.Tier == want.Tier.Settings && !c.Evidence {
+		return
+	}
+	if _, err := st.Alter(c); err != nil {
+		s.o.Logger.Warn("stream.json shows outdated settings", "stream", want.Name, "err", err)
 	}
 }
 

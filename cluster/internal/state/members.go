@@ -29,6 +29,7 @@ type Member struct {
 
 	Replaces uint64 `json:"replaces,omitempty"` // the node that leaves when this one votes
 	Level    uint32 `json:"level,omitempty"`    // the newest format level that its release knows; 0 is 1
+	Keys     Keys   `json:"keys,omitzero"`      // see command.Keys
 }
 
 // Conf is raft's configuration.

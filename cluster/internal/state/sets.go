@@ -212,7 +212,7 @@ func (s *State) grow(first *Stream, body []byte) Outcome {
 	d.First = 0
 	created := s.addMembers(x, d, g.Seed)
 	for _, st := range created {
-		st.Retention = first.Retention
+		st.Retention, st.Evidence.Enabled = first.Retention, first.Evidence.Enabled
 		st.Tier = Tier{Settings: first.Tier.Settings, Generation: first.Tier.Generation}
 		for _, c := range first.Consumers {
 			if c.Hold > 0 {

@@ -14,7 +14,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelChanges
+const LevelMax = LevelEvidence
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -38,9 +38,14 @@ const LevelTiers = 6
 // LevelChanges adds schema changes and compaction by key.
 const LevelChanges = 7
 
+// LevelEvidence adds tamper evidence: command.Evidence, command.Keys, and a command's Audited.
+const LevelEvidence = 8
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Kind >= command.Evidence || c.Audited:
+		return LevelEvidence
 	case c.Kind >= command.AlterSchema || c.Version != command.Version{}:
 		return LevelChanges
 	case c.Kind >= command.SetTier:
@@ -127,6 +132,7 @@ type Adopted struct {
 	Producers []byte // their file
 	Tier      Tier
 	Passes    Passes
+	Evidence  Evidence
 }
 
 // A Sidecar is a file next to a stream that the engine doesn't read, such as its dictionary.
@@ -139,7 +145,10 @@ type Sidecar struct {
 func (s *State) Adopt(a Adopted) error {
 	st := &Stream{Definition: a.Definition, Number: uint32(len(s.streams)) + 1, CreatedAt: a.CreatedAt, Next: a.Next,
 		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars, Tier: a.Tier,
-		Passes: a.Passes}
+		Passes: a.Passes, Evidence: a.Evidence}
+	if a.Evidence.Enabled && s.Level < LevelEvidence {
+		return fmt.Errorf("%w: tamper evidence needs level %d", ErrLevel, LevelEvidence)
+	}
 	if a.Tier.Settings != "" && s.Level < LevelTiers {
 		return fmt.Errorf("%w: a bucket needs level %d", ErrLevel, LevelTiers)
 	}

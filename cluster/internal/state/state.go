@@ -61,6 +61,7 @@ type Stream struct {
 	Dropped   []Dropped        `json:"dropped,omitempty"`   // ascending, and apart
 	Tier      Tier             `json:"tier,omitzero"`
 	Passes    Passes           `json:"passes,omitzero"`
+	Evidence  Evidence         `json:"evidence,omitzero"`
 	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
 	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
 	Native bool `json:"native,omitempty"`
@@ -154,6 +155,8 @@ func (s *State) Do(c command.Command) Outcome {
 		return Outcome{Kind: c.Kind}
 	case command.Member:
 		return Outcome{Kind: c.Kind, Err: s.Members.Move(c.Body)}
+	case command.Keys:
+		return Outcome{Kind: c.Kind, Err: s.Members.setKeys(c.Body)}
 	}
 	if c.Stream == 0 || uint64(c.Stream) > uint64(len(s.streams)) {
 		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: number %d", ErrNotFound, c.Stream)}
@@ -162,7 +165,7 @@ func (s *State) Do(c command.Command) Outcome {
 	if st.Removed {
 		return Outcome{Kind: c.Kind, Err: fmt.Errorf("%w: %s was removed", ErrNotFound, st.Name)}
 	}
-	if err := st.refuseOnCompacted(c); err != nil {
+	if err := cmp.Or(st.refuseOnCompacted(c), st.requireAudit(c)); err != nil {
 		return Outcome{Kind: c.Kind, Stream: st, Err: err}
 	}
 	return s.change(st, c)
@@ -213,6 +216,8 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		o = st.startPass(s.Clock, c.Body)
 	case command.Compacted:
 		o = st.reportPass(s.Members, c.Body)
+	case command.Evidence:
+		o.Err = st.addFrame(c.Body)
 	case command.Sums:
 		o.Err = st.report(s.Members, c.Body)
 	case command.Remove, command.RemoveSet:
@@ -230,7 +235,7 @@ func (s *State) remove(target *Stream, kind command.Kind) error {
 	for _, st := range target.Group() {
 		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
 		st.liveDictionary = liveDictionary{}
-		st.owners = producer.Owners{}
+		st.owners, st.Evidence = producer.Owners{}, Evidence{}
 		delete(s.byName, st.Name)
 	}
 	return nil

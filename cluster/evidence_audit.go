@@ -1,0 +1,151 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"reflect"
+
+	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/stream"
+)
+
+var infoWith = stream.Internal(access.Key{}).InfoWith
+
+// An audit is an administrative action whose intents are signed. The zero value is that of a stream without
+// evidence. The state refuses such an action unless propose has marked its command.
+type audit struct {
+	signer *signer // of any affected stream, for its term
+	done   []func(error)
+}
+
+// begin signs the intent for one stream. If describe returns no kind, nothing changes and nothing is signed.
+func (a *audit) begin(ctx context.Context, e *engine, l *listed,
+	describe func(*keeper) (stream.Action, error)) error {
+	if now := e.catalog.find(l.name); now == nil || now.id != l.id || !now.evidence.Enabled {
+		return nil
+	}
+	s, err := e.startedSigner(ctx, l, evidence.Start{})
+	if err != nil {
+		return err
+	}
+	if a.signer == nil {
+		a.signer = s
+	}
+	action, err := describe(s.k)
+	if err != nil || action.Kind == "" {
+		return err
+	}
+	action.Principal = principalOf(ctx)
+	done, err := s.log.Begin(ctx, action)
+	if err != nil {
+		return fmt.Errorf("the audit log cannot record this, so it is refused: %w", err)
+	}
+	a.done = append(a.done, done)
+	return nil
+}
+
+// propose logs the command, with a body in JSON. An audited one is applied in the term of its intents or never,
+// so that the next leader can tell its outcome.
+func (a *audit) propose(ctx context.Context, e *engine, name string, c command.Command, body any) (err error) {
+	if a.signer == nil {
+		return e.n.simpleJSON(ctx, e, name, c, body)
+	}
+	if c.Body, err = json.Marshal(body); err != nil {
+		return err
+	}
+	c.Audited = true
+	if err := a.signer.propose(c); err != nil {
+		return err
+	}
+	_ = e.look(a.signer.ctx, func(*state.State) error { return nil }) // the files change after the response
+	return nil
+}
+
+// end signs the outcome, and returns result.
+func (a *audit) end(result error) error {
+	for _, done := range a.done {
+		done(result)
+	}
+	return result
+}
+
+// alter logs a command that changes the settings of the stream or set name in the way that change describes.
+func (e *engine) alter(ctx context.Context, name string, change stream.Change, c command.Command, body any) error {
+	var a audit
+	if l := e.catalog.lookup(name); l != nil && l.evidence.Enabled {
+		unlock, err := e.evidence.altering.lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+		for l := range e.catalog.group(name) {
+			err := a.begin(ctx, e, l, func(k *keeper) (stream.Action, error) {
+				old := k.Info()
+				after, err := infoWith(old, change)
+				if err != nil || reflect.DeepEqual(old, after) {
+					return stream.Action{}, err
+				}
+				return stream.Action{Kind: stream.ActionAlter, After: after}, nil
+			})
+			if err != nil {
+				return a.end(err)
+			}
+		}
+	}
+	return a.end(a.propose(ctx, e, name, c, body))
+}
+
+// drop logs command.Drop.
+func (e *engine) drop(ctx context.Context, l *listed, d state.Dropped) error {
+	action := stream.Action{Kind: stream.ActionDelete, Reason: d.Reason,
+		Ranges: []stream.Range{{From: stream.Seq(d.From), To: stream.Seq(d.To)}}}
+	if d.Tier != 0 {
+		action.Kind = stream.ActionTier
+	}
+	var a audit
+	if err := a.begin(ctx, e, l, func(*keeper) (stream.Action, error) { return action, nil }); err != nil {
+		return err
+	}
+	return a.end(a.propose(ctx, e, l.name, command.Command{Kind: command.Drop, Stream: l.number}, d))
+}
+
+// expiry describes the deletion of the records below floor from the bucket, unless the log allows that already.
+func (k *keeper) expiry(ctx context.Context, floor uint64) (a stream.Action, err error) {
+	err = k.look(ctx, func(st *state.Stream) error {
+		if from := max(st.First, st.Tier.Floor); from < floor {
+			a = stream.Action{Kind: stream.ActionDelete, Reason: metafile.ReasonExpired,
+				Ranges: []stream.Range{{From: stream.Seq(from), To: stream.Seq(floor)}}}
+		}
+		return nil
+	})
+	return a, err
+}
+
+// grow logs command.GrowSet. In a set with evidence, every partition then signs the new count.
+func (e *engine) grow(ctx context.Context, name string, first *listed, g state.Growth) error {
+	c := command.Command{Kind: command.GrowSet, Stream: first.number}
+	if !first.evidence.Enabled {
+		return e.n.simpleJSON(ctx, e, name, c, g)
+	}
+	unlock, err := e.evidence.altering.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	start := evidence.Start{Principal: principalOf(ctx)}
+	if err := e.signAll(ctx, first.name, start); err != nil {
+		return fmt.Errorf("the leader cannot sign, so the set does not grow: %w", err)
+	}
+	if err := e.n.simpleJSON(ctx, e, name, c, g); err != nil {
+		return err
+	}
+	if err := e.signAll(ctx, name, start); err != nil {
+		return fmt.Errorf("%s has grown, but not all partitions are signed yet: %w", name, err)
+	}
+	return nil
+}
