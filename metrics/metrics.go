@@ -104,6 +104,10 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, m := range consumed {
 		ch <- m.desc
 	}
+	for _, m := range signed {
+		ch <- m.desc
+	}
+	ch <- signerUp
 	ch <- asked
 	ch <- up
 	ch <- about
@@ -146,6 +150,9 @@ func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 			for _, r := range st.Tier.Requests {
 				ch <- requests(name, r)
 			}
+		}
+		if info.Evidence {
+			collectEvidence(ch, name, s, f)
 		}
 		if _, writer := s.(interface{ Seal() error }); writer {
 			for _, m := range written {

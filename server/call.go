@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/evidencecall"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -36,7 +37,8 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	} else {
 		release()
 	}
-	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpVerify {
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpVerify ||
+		x.Evidence != nil && x.Evidence.Do == evidencecall.Verify {
 		c.cancelOnDrain(r)
 		var stop func()
 		x.ctx, stop = c.who.While(ctx, RoleRead, x.Name)
@@ -108,6 +110,9 @@ func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
 		d, err := single(s.Describe(ctx))
 		files, consumers := x.failure(d.Stats.FilesErr), x.failure(d.Stats.ConsumersErr)
 		d.Stats.ConsumersErr, d.TierError = nil, x.redact(d.TierError)
+		if d.Stats.Evidence != nil {
+			d.Stats.Evidence.Error = x.redact(d.Stats.Evidence.Error)
+		}
 		return wirecall.Description{Description: d, FilesErr: files, ConsumersErr: consumers}, err
 	case wirecall.OpSegments:
 		return single(s.Segments(ctx))
@@ -128,6 +133,8 @@ func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
 		return single(s.Compact(ctx))
 	case wirecall.OpAlter:
 		return s.Alter(ctx, x.Change)
+	case wirecall.OpEvidence:
+		return x.evidence(ctx, s)
 	case wirecall.OpVerify:
 		r, err := single(s.Verify(ctx, x.progress()))
 		for i := 0; err == nil && i < len(r.Problems); i++ {

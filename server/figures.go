@@ -26,7 +26,8 @@ func (f Figures) Schema() *schema.Schema { return f.info.Schema }
 func (f Figures) Stats() (stream.Stats, error) { return f.stats, f.err }
 
 // Monitored returns the streams to report metrics of. The sorted names are of those to Acquire: the open ones,
-// and on a cluster's node all that have a bucket. A standalone server has its other tiered streams in closed.
+// and on a cluster's node all that have a bucket or tamper evidence. A standalone server has its other
+// such streams in closed.
 // Just after the start it waits until they have been read, or ctx ends.
 func (r *Registry) Monitored(ctx context.Context) (names []string, closed map[string]Figures) {
 	if r.upkeep != nil {
@@ -43,7 +44,7 @@ func (r *Registry) Monitored(ctx context.Context) (names []string, closed map[st
 	}
 	all, _ := r.Names() // the open ones are still worth reporting
 	for _, name := range all {
-		if info, err := stream.ReadInfo(r.dir(name)); err == nil && info.Tier != "" {
+		if info, err := stream.ReadInfo(r.dir(name)); err == nil && (info.Tier != "" || info.Evidence) {
 			names = append(names, name)
 		}
 	}
@@ -51,7 +52,7 @@ func (r *Registry) Monitored(ctx context.Context) (names []string, closed map[st
 	return slices.Compact(names), nil
 }
 
-// figuresExcept returns the figures of the tiered streams whose names are not in a sorted list.
+// figuresExcept returns the figures of the tiered or signed streams whose names are not in a sorted list.
 func (u *upkeep) figuresExcept(names []string) map[string]Figures {
 	u.mu.Lock()
 	streams := slices.Collect(maps.Values(u.streams))
@@ -61,9 +62,18 @@ func (u *upkeep) figuresExcept(names []string) map[string]Figures {
 		k.mu.Lock()
 		f, w := k.figures, k.uploader
 		k.mu.Unlock()
-		if _, open := slices.BinarySearch(names, k.name); !open && w != nil && f.info.Schema != nil {
-			f.stats.Tier = new(w.Stats())
+		signed := k.evidence.figures.Load()
+		switch _, open := slices.BinarySearch(names, k.name); {
+		case open:
+		case w != nil && f.info.Schema != nil:
+			if f.stats.Tier = new(w.Stats()); signed != nil {
+				f.stats.Evidence = signed.stats.Evidence
+			} else {
+				f.info.Evidence = false // nothing is known of it yet
+			}
 			all[k.name] = f
+		case signed != nil:
+			all[k.name] = *signed
 		}
 	}
 	return all

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"iter"
 	"os"
+	"sync/atomic"
 	"time"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -123,6 +125,8 @@ type entry struct {
 	watch watch
 	syncs syncTimes
 
+	evidence atomic.Pointer[evidence.Log] // for requests while no writer signs the stream
+
 	id        [16]byte    // of the stream
 	versioned bool        // its schema had several versions when it was opened
 	directory os.FileInfo // that it was opened in; nil if unknown
@@ -223,6 +227,9 @@ func (r *Registry) openView(e *entry) (View, error) {
 	o.OnEvent = func(ev stream.Event) {
 		if ev.Kind == stream.EventPoisoned {
 			r.reopen(e)
+		}
+		if ev.Kind == stream.EventEvidence && o.Logger == nil {
+			r.log.Error("checkpoint not signed or not anchored", "stream", e.name, "err", ev.Err)
 		}
 		if r.o.Stream.OnEvent != nil {
 			r.o.Stream.OnEvent(ev)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -45,6 +46,9 @@ type RegistryOptions struct {
 	Stream stream.OpenOptions
 	// Tier configures the Registry's work on buckets. A nil Logger means the Registry's.
 	Tier tier.Options
+	// Evidence has the keys and anchors with which the Registry signs all streams that have tamper evidence,
+	// open or not. It must be empty with ReadOnly, and on a Node, which has its own.
+	Evidence evidence.Options
 	// BackgroundInterval is how often the Registry looks for uploads and retention that are due, in all
 	// streams, open or not: 0 means 1 s, a negative value never. It does so neither with ReadOnly nor on a Node.
 	BackgroundInterval time.Duration
@@ -115,7 +119,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("ledger: %s is not a directory", root)
 	}
-	if err := o.setQueryMemory(); err != nil {
+	if err := errors.Join(o.setQueryMemory(), o.setEvidence()); err != nil {
 		return nil, err
 	}
 	if o.IdleTimeout == 0 {

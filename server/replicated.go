@@ -101,6 +101,7 @@ func (h *Handle) Stats() (stream.Stats, error) {
 	}
 	if node := h.registry.o.Node; node != nil && h.replicated() {
 		s.Tier = node.TierStats(h.Name())
+		s.Evidence = node.EvidenceStats(h.Name())
 	}
 	return s, err
 }

@@ -243,9 +243,11 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 		return err
 	}
 	if node := d.r.o.Node; node != nil {
-		return fromCluster(node.Grow(ctx, d.name, partitions))
+		return fromCluster(node.Grow(d.attributed(ctx), d.name, partitions))
 	}
-	return d.r.exclusively(d.name, func() error { return partition.Grow(d.r.dir(d.name), partitions) })
+	return localstore.GrowSigned(ctx, d, d.r.dir(d.name), d.r.o.Evidence, func() error {
+		return d.r.exclusively(d.name, func() error { return partition.Grow(d.r.dir(d.name), partitions) })
+	})
 }
 
 // OpenID opens a stream, set or partition of the principal's Store, with the check of AcquireID. The

@@ -152,9 +152,9 @@ func (l *log) maintain(ctx context.Context, f func(maintainer) error) error {
 	}
 	return l.with(ctx, RoleAdmin, func(h *Handle) error {
 		if w, err := h.Writer(); err == nil {
-			return f(control.Local(w))
+			return f(control.Local(w.As(l.d.who.Name())))
 		}
-		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+		ctx, cancel := context.WithTimeout(l.d.attributed(ctx), replicateTimeout)
 		defer cancel()
 		return fromCluster(f(replicatedStream{ctx, l.d.r.o.Node, h}))
 	})

@@ -35,7 +35,7 @@ type upkeep struct {
 	buckets tier.Buckets
 	looked  chan struct{} // closed after the first look at all streams
 
-	uploads, ships, drops chan struct{} // each holds a value for a running job
+	uploads, ships, drops, signs chan struct{} // each holds a value for a running job
 
 	mu      sync.Mutex
 	streams map[string]*upkept
@@ -51,6 +51,8 @@ type upkept struct {
 	// Only the goroutine that looks uses these.
 	settings fileStamp
 	found    inspection
+
+	evidence idleEvidence
 
 	retry time.Time // no drop or recovery before; owned by the job while working is set
 
@@ -69,7 +71,7 @@ type uploader struct {
 func newUpkeep(r *Registry) *upkeep {
 	u := &upkeep{r: r, looked: make(chan struct{}), streams: make(map[string]*upkept),
 		uploads: make(chan struct{}, uploadsTogether), ships: make(chan struct{}, shipsTogether),
-		drops: make(chan struct{}, dropsTogether)}
+		drops: make(chan struct{}, dropsTogether), signs: make(chan struct{}, signsTogether)}
 	u.ctx, u.cancel = context.WithCancel(context.Background())
 	return u
 }
@@ -117,6 +119,9 @@ func (u *upkeep) lookAtAll(work bool) {
 		if u.look(k) && work {
 			u.startJobs(k)
 		}
+		if work {
+			u.tendEvidence(k)
+		}
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -125,7 +130,7 @@ func (u *upkeep) lookAtAll(work bool) {
 			continue
 		}
 		u.setTier(k, stream.Info{})
-		if k.settings = (fileStamp{}); !k.working.Load() && !k.shipping.Load() {
+		if k.settings = (fileStamp{}); !k.working.Load() && !k.shipping.Load() && !k.evidence.busy.Load() {
 			delete(u.streams, name)
 		}
 	}

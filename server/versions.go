@@ -154,7 +154,7 @@ func (d *driver) alterSchema(ctx context.Context, c stream.Change) error {
 		if err := checkReplicatedChange(d.members()[0].info, c); err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+		ctx, cancel := context.WithTimeout(d.attributed(ctx), replicateTimeout)
 		defer cancel()
 		return fromCluster(alterReplicatedSchema(ctx, node.Pin(d.name, d.Layout().ID), c))
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -28,13 +29,14 @@ const EntriesMax = 1024
 
 // A Request is an operation on the evidence of a plain stream or one partition.
 type Request struct {
-	Do     string                 `json:"do"`
-	Reason string                 `json:"reason,omitzero"`     // NewGeneration
-	From   int64                  `json:"from,omitzero"`       // Entries
-	Seq    uint64                 `json:"seq,string,omitzero"` // Prove
-	Older  evidence.Checkpoint    `json:"older,omitzero"`      // Consistency
-	At     evidence.Checkpoint    `json:"at,omitzero"`         // Prove, Consistency; zero means the newest
-	Verify evidence.VerifyOptions `json:"verify,omitzero"`
+	Do       string                 `json:"do"`
+	WholeSet bool                   `json:"whole_set,omitzero"`  // Init: the caller enables all partitions, which a cluster does at once
+	Reason   string                 `json:"reason,omitzero"`     // NewGeneration
+	From     int64                  `json:"from,omitzero"`       // Entries
+	Seq      uint64                 `json:"seq,string,omitzero"` // Prove
+	Older    evidence.Checkpoint    `json:"older,omitzero"`      // Consistency
+	At       evidence.Checkpoint    `json:"at,omitzero"`         // Prove, Consistency; zero means the newest
+	Verify   evidence.VerifyOptions `json:"verify,omitzero"`
 }
 
 // Signs reports whether the operation needs a private key.
@@ -55,6 +57,22 @@ type Response struct {
 // A Runner is a store.Log that runs requests.
 type Runner interface {
 	Evidence(ctx context.Context, r Request) (Response, error)
+}
+
+// On runs a request at the location of a plain stream or one partition.
+func On(ctx context.Context, part *store.Stream, r Request) (Response, error) {
+	log, err := part.Log(ctx, "tamper evidence")
+	if err != nil {
+		return Response{}, err
+	}
+	runner, ok := log.(Runner)
+	if !ok {
+		return Response{}, fmt.Errorf("%w: tamper evidence at this location", errors.ErrUnsupported)
+	}
+	if r.Verify.SkipTiered && r.Do != Verify {
+		return Response{}, fmt.Errorf("%w: skip_tiered applies only to verify", stream.ErrOption)
+	}
+	return runner.Evidence(ctx, r)
 }
 
 // Run runs any request but Init, which depends on the location. An empty principal means the Log's own.

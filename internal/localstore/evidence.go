@@ -9,6 +9,8 @@ import (
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -96,4 +98,39 @@ func (l *log) signer(ctx context.Context) *stream.EvidenceStats {
 		stats, _, _ = control.Writer(ctx, l.info.Dir)
 	}
 	return stats.Evidence
+}
+
+// GrowSigned runs grow for the set d in dir. If the set has tamper evidence, that needs an authorized key:
+// the new partitions get evidence too, and the old ones sign the new count.
+func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Options, grow func() error) error {
+	run := func(index int, do string) error {
+		_, err := d.Log(index).(evidencecall.Runner).Evidence(ctx, evidencecall.Request{Do: do})
+		return err
+	}
+	info, err := stream.ReadInfo(partition.Dir(dir, 0))
+	switch {
+	case err != nil || !info.Evidence: // grow reports the error
+		return grow()
+	case len(o.Keys) == 0:
+		return fmt.Errorf("%s: %w", dir, stream.ErrNoSigner)
+	}
+	if err := run(0, evidencecall.Checkpoint); err != nil {
+		return err
+	}
+	if err := grow(); err != nil {
+		return err
+	}
+	err = d.Refresh(ctx)
+	for i := 0; err == nil && i < d.Layout().Partitions; i++ {
+		err = run(i, evidencecall.Init)
+	}
+	if err != nil {
+		return fmt.Errorf("the partitions were added, but not all have tamper evidence; run evidence init: %w", err)
+	}
+	return nil
+}
+
+// Grow implements store.Driver.
+func (h *handle) Grow(ctx context.Context, partitions int) error {
+	return GrowSigned(ctx, h, h.dir, h.backend.o.Evidence, func() error { return h.driver.Grow(ctx, partitions) })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/evidence"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -39,6 +40,14 @@ var sentinels = map[string]error{
 	"schema_mismatch": stream.ErrSchemaMismatch,
 	"schema":          schema.ErrSchema,
 	"schema_range":    schema.ErrRange,
+
+	"evidence_tampered":   evidence.ErrTampered,
+	"evidence_signature":  evidence.ErrSignature,
+	"evidence_malformed":  evidence.ErrMalformed,
+	"evidence_key":        evidence.ErrKey,
+	"evidence_disabled":   evidence.ErrDisabled,
+	"evidence_not_signed": evidence.ErrNotSigned,
+	"evidence_anchor":     evidence.ErrAnchor,
 }
 
 // A Failure is an error that keeps its message, and its identity for errors.Is and errors.As.

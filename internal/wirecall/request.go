@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/evidencecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -38,6 +39,7 @@ const (
 	OpCompact    = "compact"
 	OpAlter      = "alter"
 	OpVerify     = "verify"
+	OpEvidence   = "evidence"
 )
 
 // A Request is an operation, its stream and its arguments.
@@ -67,6 +69,8 @@ type Request struct {
 	Policy     retention.Policy   `json:"policy,omitzero"`
 	DryRun     bool               `json:"dry_run,omitzero"`
 	Change     stream.Change      `json:"change,omitzero"`
+
+	Evidence *evidencecall.Request `json:"evidence,omitzero"`
 
 	Rows []byte `json:"-"` // wire.Call.Rows
 }

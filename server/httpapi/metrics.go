@@ -20,8 +20,8 @@ const consumerSeriesMax = 1000
 
 var addSource = metrics.Internal(access.Key{}).Add
 
-// metrics answers with the figures of the streams that the caller may read and that are open or have a
-// bucket. A scrape takes no writer's lock.
+// metrics answers with the figures of the streams that the caller may read and that are open, or have a
+// bucket or tamper evidence. A scrape takes no writer's lock.
 func (c *call) metrics() error {
 	collector := metrics.NewCollector()
 	syncs := &dto.MetricFamily{Name: proto.String("ledger_sync_duration_seconds"),
@@ -46,7 +46,7 @@ func (c *call) metrics() error {
 			collector.Add(name, v)
 			syncs.Metric = append(syncs.Metric, syncMetric(name, s.SyncTimes()))
 		case *stream.Reader:
-			addSource(collector, name, nodeFigures{s})
+			addSource(collector, name, nodeFigures{s, c.h.registry.ReadOnly()})
 		}
 	}
 	registry := prometheus.NewRegistry()
@@ -74,7 +74,13 @@ func (c *call) metrics() error {
 }
 
 // nodeFigures are those of a stream that is open for reading, with what a cluster's node adds to them.
-type nodeFigures struct{ *server.Handle }
+type nodeFigures struct {
+	*server.Handle
+	readOnly bool
+}
+
+// ReadOnly tells the collector that another process writes the stream.
+func (f nodeFigures) ReadOnly() bool { return f.readOnly }
 
 func (f nodeFigures) Info() stream.Info { return f.Settings() }
 

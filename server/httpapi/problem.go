@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/records"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -62,6 +63,9 @@ var classes = []struct {
 	{wire.ErrStale, http.StatusServiceUnavailable, "stale"},
 	{wire.ErrShutdown, http.StatusServiceUnavailable, "closing"},
 	{wire.ErrFateUnknown, http.StatusServiceUnavailable, "unknown"},
+	{evidence.ErrDisabled, http.StatusNotFound, "no_evidence"},
+	{evidence.ErrNotSigned, http.StatusConflict, "not_signed"},
+	{evidence.ErrTampered, http.StatusConflict, "tampered"},
 	{stream.ErrName, http.StatusNotFound, "not_found"},
 	{stream.ErrPoisoned, http.StatusServiceUnavailable, "poisoned"},
 	{stream.ErrConsumerRemoved, http.StatusConflict, "consumer_removed"}, // before ErrNotFound, which it is, too

@@ -84,7 +84,7 @@ var rowTypes = []string{typeJSON, typeCSV, typeLines}
 
 // routes are all resources of the API.
 func routes() []route {
-	return slices.Concat(probeRoutes(), serverRoutes(), recordRoutes(), queryRoutes(), stateRoutes())
+	return slices.Concat(probeRoutes(), serverRoutes(), recordRoutes(), queryRoutes(), stateRoutes(), evidenceRoutes())
 }
 
 // serverRoutes are about the server and all streams.

@@ -23,13 +23,17 @@ func (c *call) verify() error {
 	}
 	var done, total atomic.Int64
 	type result struct {
-		report *verify.Report
+		report verification
 		err    error
 	}
 	ended := make(chan result, 1)
 	go func() {
 		all, err := c.stream.Verify(c.r.Context(), func(d, t int64) { done.Store(d); total.Store(t) })
-		ended <- result{c.joinReports(all), err}
+		var v verification
+		if err == nil {
+			v, err = c.verifyEvidence(c.joinReports(all))
+		}
+		ended <- result{v, err}
 	}()
 	tick := time.NewTicker(progressPeriod)
 	defer tick.Stop()

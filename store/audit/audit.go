@@ -7,7 +7,6 @@ package audit
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 
@@ -24,21 +23,21 @@ type Log struct{ part *store.Stream }
 func Of(part *store.Stream) Log { return Log{part} }
 
 func (l Log) run(ctx context.Context, r evidencecall.Request) (evidencecall.Response, error) {
-	log, err := l.part.Log(ctx, "tamper evidence")
-	if err != nil {
-		return evidencecall.Response{}, err
-	}
-	runner, ok := log.(evidencecall.Runner)
-	if !ok {
-		return evidencecall.Response{}, fmt.Errorf("%w: tamper evidence at this location", errors.ErrUnsupported)
-	}
-	return runner.Evidence(ctx, r)
+	return evidencecall.On(ctx, l.part, r)
 }
 
-// Enable permanently enables tamper evidence, and signs the existing records. It may be called again.
-func (l Log) Enable(ctx context.Context) (evidence.Checkpoint, error) {
-	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Init})
-	return a.Checkpoint, err
+// Enable permanently enables tamper evidence for a stream or all partitions of a set, and returns checkpoints
+// of their records. If it is interrupted, call it again. A cluster refuses it for one partition.
+func Enable(ctx context.Context, s *store.Stream) (all []evidence.Checkpoint, err error) {
+	parts, err := s.Parts(ctx)
+	for _, part := range parts {
+		a, err := Of(part).run(ctx, evidencecall.Request{Do: evidencecall.Init, WholeSet: s.Partitions() > 0})
+		if err != nil {
+			return all, err
+		}
+		all = append(all, a.Checkpoint)
+	}
+	return all, err
 }
 
 // Checkpoint syncs the stream if it can, and signs and anchors the durable records.

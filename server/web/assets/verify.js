@@ -40,7 +40,8 @@ export async function show(main, { name, signal }) {
         get(streamPath(name, 'segments'), {}, signal),
         get(streamPath(name), {}, signal),
       ]);
-      result.replaceChildren(...draw(name, report, segments, facts));
+      const [summary, ...details] = draw(name, report, segments, facts);
+      result.replaceChildren(summary, h('p', {}, evidenceLine(report)), ...details);
     } catch (err) {
       if (!signal.aborted) result.replaceChildren(notice(err.message, true));
     }
@@ -48,11 +49,24 @@ export async function show(main, { name, signal }) {
   });
 }
 
+function evidenceLine({ evidence, problems }) {
+  if (!evidence) return 'Tamper evidence: not enabled.';
+  if (problems.some((p) => p.kind === 'tampered')) {
+    return 'Tamper evidence: the stream contradicts a signed checkpoint. Keep a copy before any repair.';
+  }
+  if (evidence.error) return `Tamper evidence: not checked: ${evidence.error}`;
+  return (
+    `Tamper evidence: ${group(evidence.verified)} records match this server's checkpoints, ` +
+    `${group(evidence.unsigned)} are not signed and ${group(evidence.unanchored)} are not anchored.`
+  );
+}
+
 function draw(name, report, segments, facts) {
   const files = `${group(report.segments)} sealed files and ${report.journals} journals`;
   const checked = `${group(report.records)} records in ${files}, ${bytes(report.bytes)}.`;
   if (report.ok) return [notice(h('span', {}, badge('all right', 'up'), ` ${checked}`))];
   const problems = report.problems ?? [];
+  if (!problems.length) return [notice(h('span', {}, badge('incomplete', 'down'), ` ${checked}`), true)];
   const damage = problems
     .filter((p) => p.from_seq !== p.to_seq)
     .map((p) => ({

@@ -69,6 +69,7 @@ them; ledgerctl backup creates an unreplicated copy.`,
 			a.note("ledgerctl: warning: %v", err)
 		}
 		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }
+		o.Evidence = a.evidenceOptions()
 		n, err := cluster.Create(args[0], o)
 		if err != nil {
 			return err
@@ -77,6 +78,7 @@ them; ledgerctl backup creates an unreplicated copy.`,
 		return n.Close()
 	})
 	f.add(cmd.Flags())
+	a.addSigning(cmd)
 	return cmd
 }
 

@@ -84,16 +84,16 @@ func (a *app) signingVerb(cmd *cobra.Command, run func(ctx context.Context, loca
 // signEach runs an operation that signs on each partition, and passes its checkpoint to done.
 func (a *app) signEach(ctx context.Context, location string,
 	sign func(audit.Log, context.Context) (evidence.Checkpoint, error),
-	done func(part audit.Log, location string, c evidence.Checkpoint) error) error {
-	if !connect.IsRemote(location) && len(a.evidenceOptions().Keys) == 0 {
-		return usagef("--key is required: the file with the private key")
+	done func(part *store.Stream, location string, c evidence.Checkpoint) error) error {
+	if err := a.requireKey(location); err != nil {
+		return err
 	}
 	return a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 		c, err := sign(audit.Of(part), ctx)
 		if err != nil {
 			return asUsage(err)
 		}
-		return done(audit.Of(part), location, c)
+		return done(part, location, c)
 	})
 }
 
@@ -109,11 +109,28 @@ key from now on. If the command is interrupted, run it again.`,
 }
 
 func (a *app) initEvidence(ctx context.Context, location string) error {
-	return a.signEach(ctx, location, audit.Log.Enable, func(_ audit.Log, location string, c evidence.Checkpoint) error {
-		a.note("%s has tamper evidence: %s signed", location, plural(uint64(c.Size), "record"))
-		a.noteOtherSigner(ctx, location)
-		return nil
+	if err := a.requireKey(location); err != nil {
+		return err
+	}
+	return a.withStream(ctx, location, func(s *store.Stream) error {
+		all, err := audit.Enable(ctx, s)
+		for i, c := range all {
+			part := location
+			if s.Partitions() > 0 {
+				part = partitionLocation(location, i)
+			}
+			a.note("%s has tamper evidence: %s signed", part, plural(uint64(c.Size), "record"))
+			a.noteOtherSigner(ctx, part)
+		}
+		return asUsage(err)
 	})
+}
+
+func (a *app) requireKey(location string) error {
+	if !connect.IsRemote(location) && len(a.evidenceOptions().Keys) == 0 {
+		return usagef("--key is required: the file with the private key")
+	}
+	return nil
 }
 
 // noteOtherSigner says so if a running writer of a directory cannot sign with the key that was just authorized.
@@ -162,7 +179,7 @@ func (a *app) printCheckpoints(ctx context.Context, location string, latest bool
 	case !connect.IsRemote(location) && len(a.evidenceOptions().Keys) == 0:
 		return usagef("give --key to sign a checkpoint, or --latest to print the newest one")
 	default:
-		err = a.signEach(ctx, location, audit.Log.Checkpoint, func(_ audit.Log, _ string, c evidence.Checkpoint) error {
+		err = a.signEach(ctx, location, audit.Log.Checkpoint, func(_ *store.Stream, _ string, c evidence.Checkpoint) error {
 			text.WriteString(c.String())
 			return nil
 		})
@@ -204,7 +221,7 @@ func (a *app) rotate(ctx context.Context, location, path string) error {
 		return usagef("--key and --new-key are the same key")
 	}
 	f.keys, f.options.Keys = slices.Insert(f.keys, 0, path), slices.Insert(f.options.Keys, 0, key)
-	return a.signEach(ctx, location, audit.Log.Checkpoint, func(_ audit.Log, location string, _ evidence.Checkpoint) error {
+	return a.signEach(ctx, location, audit.Log.Checkpoint, func(_ *store.Stream, location string, _ evidence.Checkpoint) error {
 		a.note("%s is now signed with the key %s", location, key.Signer.Name())
 		a.noteOtherSigner(ctx, location)
 		return nil
@@ -229,10 +246,10 @@ For one partition of a set, give DIR@N.`,
 		start := func(l audit.Log, ctx context.Context) (evidence.Checkpoint, error) {
 			return l.NewGeneration(ctx, reason)
 		}
-		return a.signEach(ctx, location, start, func(l audit.Log, location string, c evidence.Checkpoint) error {
+		return a.signEach(ctx, location, start, func(part *store.Stream, location string, c evidence.Checkpoint) error {
 			a.note("%s is in generation %d: %s signed", location, c.Generation, plural(uint64(c.Size), "record"))
-			if _, err := l.Status(ctx); errors.Is(err, evidence.ErrDisabled) { // a copy from before it was enabled
-				_, err = l.Enable(ctx)
+			if !hasEvidence(ctx, part) { // a copy from before it was enabled
+				_, err := audit.Enable(ctx, part)
 				return err
 			}
 			a.noteOtherSigner(ctx, location)

@@ -57,7 +57,8 @@ var flagClasses = map[string]string{
 	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
 	"serve": "wire http advertise-http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
-		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames,
+		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
+		" evidence-interval" + signingFlagNames,
 
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
@@ -68,7 +69,7 @@ var flagClasses = map[string]string{
 	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run bucket", "tier adopt": "yes",
 	"tier tables":    "records remainder newest-schema",
-	"cluster create": nodeFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
+	"cluster create": nodeFlagNames + signingFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
 	"cluster status": "format no-escape", "cluster recover": "yes",
 	"bench": "duration format no-escape", "man": "dir/",
 

@@ -42,6 +42,9 @@ type serveFlags struct {
 	memory     *flagValue[int64] // of one query
 	allMemory  *flagValue[int64] // of all queries
 	logFormat  string
+
+	signing   *signingFlags
+	signEvery *flagValue[time.Duration]
 }
 
 const serveExamples = `  ledgerctl create data/fills --shape fill
@@ -89,6 +92,9 @@ overrides the file.`,
 		if err := configure(cmd.Flags(), f.config); err != nil {
 			return &usageError{err}
 		}
+		if err := f.loadEvidence(ctx); err != nil {
+			return err
+		}
 		return a.serve(ctx, args[0], f)
 	})
 	f.drainDelay, f.drainTime = durationFlag(), durationFlag()
@@ -107,6 +113,7 @@ overrides the file.`,
 	flags.Var(f.drainDelay, "drain-delay", "time to keep serving after a shutdown signal while /readyz fails (0)")
 	flags.Var(f.drainTime, "drain-timeout", "time to finish requests in progress at shutdown (10s)")
 	f.addMemory(cmd)
+	a.addServeEvidence(cmd, f)
 	flags.StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
 	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "configuration `file`")
 	flags.BoolVar(&f.check, "check", false, "validate the settings and exit")
@@ -216,6 +223,9 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 func (s *service) registryOptions() server.RegistryOptions {
 	o := server.RegistryOptions{ReadOnly: s.f.readOnly, Node: s.node, Logger: s.log, QueryMemory: s.f.memory.v,
 		TotalQueryMemory: s.f.allMemory.v, Stream: stream.OpenOptions{Control: control.Serve}}
+	if s.node == nil {
+		o.Evidence = s.f.signing.options
+	}
 	if s.f.check {
 		o.BackgroundInterval = -1
 	}
