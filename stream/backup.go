@@ -189,9 +189,6 @@ func (b *backup) run(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := b.evidence(uint64(n.End())); err != nil {
-		return err
-	}
 	if err := b.finish(n, held); err != nil {
 		return err
 	}
@@ -411,6 +408,9 @@ func (b *backup) readBack(path string, want segment.Header) error {
 
 // finish names what the copy doesn't have, and makes it a stream.
 func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
+	if err := b.evidence(uint64(n.End())); err != nil {
+		return err
+	}
 	b.report.FirstSeq = n.End()
 	if len(held) > 0 {
 		b.report.FirstSeq = Seq(held[0].From)
