@@ -7,6 +7,8 @@ PYTHON ?= python3
 SPARK_PYTHON ?= $(PYTHON)
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
+# Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
+FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
 # The last release, which `make compat` compares with.
 RELEASE ?= a7945b9
@@ -30,7 +32,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
-.PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-32 test-32-quick test-python
+.PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -104,20 +106,24 @@ demo-cluster: ## an exchange on three processes: the one that leads is killed tw
 	@mkdir -p data && rm -rf data/cluster
 	$(GO) run ./examples/failover --dir data/cluster
 
-test: ## all tests
-	$(GOTEST) -timeout 20m ./...
+test: ## all tests, with temporary files in memory if there is room; TMPDIR=dir chooses the place
+	$(FAST) $(GOTEST) -timeout 20m ./...
+
+test-long: ## the same with more seeds and cases
+	LEDGER_LONG_TESTS=1 $(FAST) $(GOTEST) -timeout 20m ./...
 
 race: ## all tests under the race detector, whose processes sleep for a second at their end unless told not to
-	GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -timeout 30m ./...
+	LEDGER_LONG_TESTS=1 GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -timeout 30m ./...
 
 race-quick: ## the same without exhaustive and sequential tests
-	GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -vet=off -timeout 30m -skip "$(call exactly,$(RACE_SKIP))" \
+	GORACE="atexit_sleep_ms=50 $$GORACE" $(FAST) $(GOTEST) -race -vet=off -timeout 30m \
+		-skip "$(call exactly,$(RACE_SKIP))" \
 		$(filter-out $(addprefix example.com/ledger/,$(RACE_OMIT)),$(shell $(GO) list ./...))
 
 test-32: ## all tests as 32-bit programs; needs Linux on x86
-	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -timeout 20m ./...
+	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(GOTEST) -timeout 20m ./...
 
-test-32-quick: ## the same for storage, queries and encodings
+test-32-quick: ## the same for storage, queries and encodings, in their quick forms, on disk
 	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -vet=off -timeout 20m -skip "$(call exactly,$(EXHAUSTIVE))" $(WORD_SIZE)
 
 test-python: ## the Python package against real servers; all of it needs pyarrow, pandas, polars and pip in PYTHON
