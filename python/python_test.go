@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,14 +20,22 @@ import (
 	_ "example.com/ledger/server" // a change to the server invalidates cached results
 )
 
-var interpreter = cmp.Or(os.Getenv("PYTHON"), "python3")
+// interpreter is resolved once, because a version manager's wrapper takes longer to start than Python.
+var interpreter = sync.OnceValue(func() string {
+	name := cmp.Or(os.Getenv("PYTHON"), "python3")
+	out, err := exec.CommandContext(context.Background(), name, "-c", "import sys; print(sys.executable)").Output()
+	if err != nil {
+		return name // require reports why
+	}
+	return strings.TrimSpace(string(out))
+})
 
 // python runs the interpreter. A timeout also ends the servers that it has started.
 func python(t *testing.T, dir string, env []string, args ...string) (string, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, interpreter, append([]string{"-B"}, args...)...)
+	cmd := exec.CommandContext(ctx, interpreter(), append([]string{"-B"}, args...)...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
@@ -42,7 +51,7 @@ if sys.version_info < (3, 10): sys.exit("it is older than 3.10")
 for name in sys.argv[1:]:
     if not importlib.util.find_spec(name): sys.exit(name + " is not installed")`
 	if out, err := python(t, ".", nil, append([]string{"-c", check}, modules...)...); err != nil {
-		t.Skipf("%s: %s", interpreter, cmp.Or(strings.TrimSpace(out), err.Error()))
+		t.Skipf("%s: %s", interpreter(), cmp.Or(strings.TrimSpace(out), err.Error()))
 	}
 }
 

@@ -58,14 +58,15 @@ func TestConformance(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("LEDGER_TOKEN_FILE", path)
-	for i, location := range locations {
-		for k, s := range []site{{location, false}, {location, true}} {
+	// The quick form has each kind of data at each location: this one in the set, the others in the stream.
+	quickSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
+	for _, location := range locations {
+		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
 				t.Parallel()
 				for _, data := range []string{plain, tiered, gapped} {
 					t.Run(data, func(t *testing.T) {
-						// The quick form has each kind of data at each location, in either the stream or the set.
-						if data == []string{tiered, gapped}[(i+k)%2] {
+						if s.set != (data == quickSet[location]) {
 							longtest.Only(t)
 						}
 						runCells(t, s, data)
