@@ -9,11 +9,27 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
+
+// removeSpareJournals removes the journals that still hold records below the horizon. Whether there are any
+// depends on the sealer's timing. A repair would recover segments from them, with gaps in between.
+func removeSpareJournals(t *testing.T, dir string, horizon stream.Seq) {
+	paths, err := filepath.Glob(filepath.Join(dir, "journal.*"))
+	compacttest.Check(t, err)
+	for _, path := range paths {
+		content, err := os.ReadFile(path)
+		compacttest.Check(t, err)
+		h, ok, err := journal.DecodeHeaders(content)
+		if compacttest.Check(t, err); ok && h.First < uint64(horizon) {
+			compacttest.Check(t, os.Remove(path))
+		}
+	}
+}
 
 func damageFile(t *testing.T, dir, pattern string, offset int) {
 	paths, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -49,8 +65,9 @@ func TestRepairCompactedStream(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, o := compacttest.Create(t), verify.RepairOptions{Apply: true}
+			var base stream.Base
 			for _, step := range []int{olderBase, sameBase} {
-				if compacttest.Churn(t, dir, 2000); c.backup == step {
+				if base = compacttest.Churn(t, dir, 2000); c.backup == step {
 					o.From = filepath.Join(t.TempDir(), "backup")
 					_, err := stream.Backup(t.Context(), dir, o.From)
 					compacttest.Check(t, err)
@@ -67,6 +84,9 @@ func TestRepairCompactedStream(t *testing.T) {
 			}
 			if report := verifies(true); report.Records != uint64(len(want)) || len(report.Notes) > 0 {
 				t.Errorf("%d records, want %d; notes: %v", report.Records, len(want), report.Notes)
+			}
+			if c.loses {
+				removeSpareJournals(t, dir, base.Horizon)
 			}
 			damageFile(t, dir, c.pattern, c.offset)
 			verifies(false)
