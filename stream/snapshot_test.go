@@ -231,6 +231,7 @@ func TestSnapshotLeak(t *testing.T) {
 		}}))
 	defer s.Close()
 	put(t, s, 2)
+	runFinalizers() // the count includes the snapshots that earlier tests leaked
 	before := must[Stats](t)(s.Stats()).Leaked
 	rows := forget(t, s)
 	put(t, s, 2, 2)
@@ -313,5 +314,16 @@ func TestLocate(t *testing.T) {
 	}
 	if got := locate([]sealed{{first: 1 << 63, end: 1<<63 + 4}}, 1<<64-1); got != 1 {
 		t.Fatalf("after all: %d", got)
+	}
+}
+
+// runFinalizers returns when the finalizers of all unreachable objects have run. Finalizers run in batches,
+// in no fixed order, so only the second round proves that the first batch has ended.
+func runFinalizers() {
+	for range 2 {
+		done := make(chan struct{})
+		runtime.SetFinalizer(new([64]byte), func(*[64]byte) { close(done) })
+		runtime.GC()
+		<-done
 	}
 }
