@@ -32,6 +32,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
+.PHONY: bench-record
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
@@ -191,6 +192,9 @@ bench: ## Ledger, its peers and the machine's limits, a few minutes
 
 bench-full: ## the same with all peers, DuckDB among them, and more rounds
 	cd bench && CGO_ENABLED=0 $(GO) run . --full && $(GO) run -tags duckdb . --full
+
+bench-record: ## the run that docs/internals/performance.md reports; needs an idle machine and PYTHON
+	PYTHON=$(PYTHON) bench/record $(ARGS)
 
 bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver

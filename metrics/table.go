@@ -34,34 +34,34 @@ func ofStream(name string, kind prometheus.ValueType, help string, value func(fi
 
 // both are what a writer and a reader know.
 var both = []metric{
-	ofStream("records", gauge, "Records that are there.",
+	ofStream("records", gauge, "Records on the local disk.",
 		func(f figures) float64 { return float64(f.Records) }),
 	ofStream("segments", gauge, "Segments: sealed, being sealed, and active.",
 		func(f figures) float64 { return float64(f.Segments) }),
 	ofStream("size_bytes", gauge, "Bytes of the sealed files, and of the rows in memory.",
 		func(f figures) float64 { return float64(f.Bytes) }),
-	ofStream("first_sequence", gauge, "Number of the first record that is there.",
+	ofStream("first_sequence", gauge, "Sequence number of the oldest local record.",
 		func(f figures) float64 { return float64(f.FirstSeq) }),
-	ofStream("next_sequence", gauge, "Number that the next record gets.",
+	ofStream("next_sequence", gauge, "Sequence number of the next record.",
 		func(f figures) float64 { return float64(f.NextSeq) }),
-	ofStream("durable_sequence", gauge, "Records below this number are on disk.",
+	ofStream("durable_sequence", gauge, "Records below this sequence number are durable.",
 		func(f figures) float64 { return float64(f.DurableSeq) }),
 	ofStream("durable_lag_records", gauge,
-		"Records that were appended and are not on disk yet. It only grows on a stream that doesn't sync.",
+		"Records that were appended but are not durable yet.",
 		func(f figures) float64 { return float64(f.NextSeq - min(f.NextSeq, f.DurableSeq)) }),
 	ofStream("durable_lag_seconds", gauge,
-		"From the ts of the first record that is not on disk to the newest: how much of the tape a power loss would take.",
+		"Time span of the records that are not durable yet, by their ts.",
 		func(f figures) float64 { return float64(f.DurableLag) / f.perSecond }),
 	ofStream("oldest_timestamp_seconds", gauge,
-		"Smallest ts of the records that are there; 0 if there are none.",
+		"Smallest ts of the local records; 0 if there are none.",
 		func(f figures) float64 { return float64(f.MinTime) / f.perSecond }),
 	ofStream("newest_timestamp_seconds", gauge,
-		"Largest ts of the records that are there; 0 if there are none.",
+		"Largest ts of the local records; 0 if there are none.",
 		func(f figures) float64 { return float64(f.MaxTime) / f.perSecond }),
 	ofStream("open_snapshots", gauge, "Snapshots of this process that are open.",
 		func(f figures) float64 { return float64(f.Snapshots) }),
 	ofStream("dropped_records_total", counter,
-		"Records that were in the stream and are gone, since it was made.",
+		"Records dropped since the stream was created.",
 		func(f figures) float64 { return float64(f.Dropped) }),
 }
 
@@ -80,18 +80,18 @@ var written = []metric{
 		func(f figures) float64 { return float64(f.Unread) }),
 	ofStream("syncs_total", counter, "Syncs of journals.",
 		func(f figures) float64 { return float64(f.Syncs) }),
-	ofStream("file_syncs_total", counter, "Syncs of files of every kind, journals among them.",
+	ofStream("file_syncs_total", counter, "Syncs of all files, including journals.",
 		func(f figures) float64 { return float64(f.FileSyncs) }),
 	ofStream("directory_syncs_total", counter, "Syncs of directories.",
 		func(f figures) float64 { return float64(f.DirSyncs) }),
-	ofStream("rolls_total", counter, "Segments begun.",
+	ofStream("rolls_total", counter, "Segments started.",
 		func(f figures) float64 { return float64(f.Rolls) }),
 	ofStream("seals_total", counter, "Segments sealed.",
 		func(f figures) float64 { return float64(f.Seals) }),
-	ofStream("seal_failures_total", counter, "Failed tries to seal a segment.",
+	ofStream("seal_failures_total", counter, "Failed attempts to seal a segment.",
 		func(f figures) float64 { return float64(f.SealErrors) }),
 	ofStream("seal_backlog_segments", gauge,
-		"Segments that wait to be sealed. With two, appends that need another wait.",
+		"Segments waiting to be sealed. Appends stall when no journal is free.",
 		func(f figures) float64 { return float64(f.Sealing) }),
 	ofStream("poisoned", gauge,
 		"1 after a failed write or sync: nothing is appended until the stream is opened again.",
@@ -100,20 +100,20 @@ var written = []metric{
 
 // tiered are the figures of a stream's bucket.
 var tiered = []metric{
-	ofStream("tier_end_sequence", gauge, "The bucket has the records below this number.",
+	ofStream("tier_end_sequence", gauge, "The bucket has the sealed records below this sequence number.",
 		func(f figures) float64 { return float64(f.Tier.EndSeq) }),
 	ofStream("tier_recovery_sequence", gauge,
-		"The same, with the newest records that were uploaded unsealed: what a lost machine leaves.",
+		"The recovery point: a restore returns the records below this sequence number.",
 		func(f figures) float64 { return float64(max(f.Tier.EndSeq, f.Tier.SafeSeq)) }),
 	ofStream("tier_recovery_age_seconds", gauge,
-		"How long ago the bucket last had all records; 0 where the newest ones aren't uploaded.",
+		"How long ago the bucket last had all records; 0 without tail uploads.",
 		func(f figures) float64 {
 			if f.Tier.SafeAt.IsZero() {
 				return 0
 			}
 			return time.Since(f.Tier.SafeAt).Seconds()
 		}),
-	ofStream("tier_tail_interval_seconds", gauge, "How often the newest records are to be uploaded; 0 if never.",
+	ofStream("tier_tail_interval_seconds", gauge, "Interval of tail uploads; 0 if they are off.",
 		func(f figures) float64 {
 			var settings struct {
 				Seconds float64 `json:"tail_seconds"`
@@ -121,11 +121,11 @@ var tiered = []metric{
 			_ = json.Unmarshal([]byte(f.tier), &settings) // invalid settings show as failures
 			return settings.Seconds
 		}),
-	ofStream("tier_cache_bytes", gauge, "Columns that were read from the bucket, and are kept on the disk.",
+	ofStream("tier_cache_bytes", gauge, "Size of the local cache of columns from the bucket.",
 		func(f figures) float64 { return float64(f.Tier.CacheBytes) }),
-	ofStream("tier_cache_misses_total", counter, "Ranges of segments that were fetched, as the cache didn't have them.",
+	ofStream("tier_cache_misses_total", counter, "Ranges fetched from the bucket after a cache miss.",
 		func(f figures) float64 { return float64(f.Tier.Misses) }),
-	ofStream("tier_lag_records", gauge, "Records that aren't in the bucket yet, those that aren't sealed among them.",
+	ofStream("tier_lag_records", gauge, "Records not yet in the bucket, including unsealed ones.",
 		func(f figures) float64 { return float64(f.NextSeq - min(f.NextSeq, f.Tier.EndSeq)) }),
 	ofStream("tier_lag_seconds", gauge,
 		"Age of the oldest sealed segment that is not known to be in the bucket; 0 if there is none.",
@@ -137,17 +137,17 @@ var tiered = []metric{
 		}),
 	ofStream("tier_uploaded_bytes_total", counter, "Bytes of segments that were uploaded.",
 		func(f figures) float64 { return float64(f.Tier.Uploaded) }),
-	ofStream("tier_failures_total", counter, "Uploads, drops and expiries that failed, and were tried again.",
+	ofStream("tier_failures_total", counter, "Uploads, drops and expiries that failed and were retried.",
 		func(f figures) float64 { return float64(f.Tier.Failures) }),
 	ofStream("tier_fenced", gauge, "1 if another copy of the stream owns the bucket: nothing is uploaded or dropped.",
 		func(f figures) float64 { return number(f.Tier.Fenced) }),
-	ofStream("tier_forked", gauge, "1 if the bucket has other records under the same numbers: likewise.",
+	ofStream("tier_forked", gauge, "1 if the bucket has a conflicting history: nothing is uploaded or dropped.",
 		func(f figures) float64 { return number(f.Tier.Forked) }),
 }
 
 // asked is the histogram of a bucket's requests.
 var asked = prometheus.NewDesc("ledger_tier_request_duration_seconds",
-	"How long requests to the bucket took, by operation and by how they ended.", []string{"stream", "op", "code"}, nil)
+	"Duration of bucket requests, by operation and result.", []string{"stream", "op", "code"}, nil)
 
 // requests makes the histogram of requests that ended alike.
 func requests(name string, r stream.TierRequests) prometheus.Metric {
@@ -179,9 +179,9 @@ var consumed = []consumerMetric{
 	ofConsumer("lag_records", "Records published that the consumer has not committed.",
 		func(c consumerFigures) float64 { return float64(c.Lag) }),
 	ofConsumer("lag_seconds",
-		"The same by ts: from the first record that the consumer has not committed to the newest.",
+		"Time span of the records that the consumer has not committed, by their ts.",
 		func(c consumerFigures) float64 { return float64(c.LagTime) / c.perSecond }),
-	ofConsumer("next_sequence", "Number of the record that the consumer reads next.",
+	ofConsumer("next_sequence", "Sequence number that the consumer reads next.",
 		func(c consumerFigures) float64 { return float64(c.Position.Seq) }),
 	ofConsumer("hold_records", "Records that retention keeps for the consumer at most; 0 if none.",
 		func(c consumerFigures) float64 { return float64(c.Hold) }),
@@ -192,9 +192,9 @@ var consumed = []consumerMetric{
 var (
 	up = prometheus.NewDesc("ledger_up", "1 if the stream's figures could be read.", []string{"stream"}, nil)
 
-	about = prometheus.NewDesc("ledger_stream_info", "Always 1; the labels say what the stream is.",
+	about = prometheus.NewDesc("ledger_stream_info", "Always 1; the labels describe the stream.",
 		[]string{"stream", "durability", "layout"}, nil)
 
 	leaked = prometheus.NewDesc("ledger_leaked_snapshots_total",
-		"Snapshots of the process that were collected without having been closed.", nil, nil)
+		"Snapshots that were garbage-collected without being closed.", nil, nil)
 )

@@ -74,29 +74,29 @@ type clusterMetrics struct{ now *wire.Cluster }
 
 var (
 	clusterLeader = prometheus.NewDesc("ledger_cluster_leader_known",
-		"Whether the node knows which node leads: 1 or 0.", nil, nil)
+		"1 if the node knows the leader.", nil, nil)
 	clusterLeads = prometheus.NewDesc("ledger_cluster_leads",
-		"Whether the node leads: 1 or 0.", nil, nil)
+		"1 if the node is the leader.", nil, nil)
 	clusterTerm = prometheus.NewDesc("ledger_cluster_term",
-		"The term that the node is in. It grows with each election.", nil, nil)
+		"The node's Raft term.", nil, nil)
 	clusterApplied = prometheus.NewDesc("ledger_cluster_applied_entries",
-		"Entries of the cluster's log that are in the node's streams.", nil, nil)
+		"Raft log entries that the node has applied.", nil, nil)
 	clusterLag = prometheus.NewDesc("ledger_cluster_lag_entries",
-		"Entries that a majority has, as far as the node knows, and its streams don't.", nil, nil)
+		"Committed Raft log entries that the node has not applied.", nil, nil)
 	clusterStaleness = prometheus.NewDesc("ledger_cluster_staleness_seconds",
-		"How old what is read at the node may be: it has all that was acknowledged longer ago.", nil, nil)
+		"Upper bound on the staleness of reads at this node.", nil, nil)
 	clusterDiverged = prometheus.NewDesc("ledger_cluster_diverged_streams",
-		"Streams that the node doesn't serve, as it has other records than a majority.", nil, nil)
+		"Streams that the node does not serve because they differ from the quorum's.", nil, nil)
 	clusterDamaged = prometheus.NewDesc("ledger_cluster_damaged_files",
-		"Sealed files of the node that are to be fetched from another one.", nil, nil)
+		"Sealed files that must be fetched from another node.", nil, nil)
 	clusterReplaced = prometheus.NewDesc("ledger_cluster_replaced_files_total",
-		"Damaged files that came from another node.", nil, nil)
+		"Corrupt files replaced from another node.", nil, nil)
 	clusterScrubbed = prometheus.NewDesc("ledger_cluster_scrubbed_bytes_total",
-		"Bytes of sealed files that were read to find damage.", nil, nil)
+		"Bytes of sealed files read by the scrubber.", nil, nil)
 	clusterFree = prometheus.NewDesc("ledger_cluster_free_bytes",
-		"Bytes that the node may still write to its disk.", nil, nil)
+		"Free bytes on the node's disk.", nil, nil)
 	clusterFull = prometheus.NewDesc("ledger_cluster_full",
-		"Whether less is free than what is reserved for the cluster's log: 1 or 0.", nil, nil)
+		"1 if free space is below the reserve for the Raft log.", nil, nil)
 )
 
 // Describe is for the registry.

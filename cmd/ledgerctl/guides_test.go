@@ -1,0 +1,61 @@
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const (
+	makeQuotes = `ledgerctl create data/quotes --field bid_px:i32:2 --field ask_px:i32:2 --field sym:u16 &&
+		printf 'ts,bid_px,ask_px,sym\n2020-01-01T00:00:00Z,1,2,ACME\n' | ledgerctl append data/quotes --learn sym`
+	exportFills = `ledgerctl export data/fills -o fills.parquet && ledgerctl dump data/fills > fills.csv`
+)
+
+// guides lists the pages whose commands run on the demo's day. Other pages have tests of their own.
+var guides = []struct {
+	page    string
+	prepare string
+	replace []string // pairs, for what needs a network or runs until it is stopped
+	want    map[string]string
+}{
+	{"queries.md", makeQuotes, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO"}},
+	{"records.md", makeQuotes, nil, map[string]string{"ledgerctl dump data/quotes": "ACME"}},
+	{"trading.md", makeQuotes + " && cp -R data/orders data/aapl", []string{" --follow", "", "19169737", "4711"},
+		map[string]string{"ledgerctl bars data/fills --ticks": "HALO", "ledgerctl book data/aapl --levels": "ACME"}},
+	{"partitions.md", exportFills + " && rm -r data/fills", []string{"3:1042", "3:104"},
+		map[string]string{"ledgerctl candles": "HALO"}},
+	{"compaction.md", "true", nil, map[string]string{"ledgerctl dump": "seq,ts"}},
+	{"operations.md", "for n in risk old; do ledgerctl consumers data/fills --name $n --position 0; done", nil, nil},
+	{"restore.md", "true", []string{"/mnt/", ""}, nil},
+	{"engines.md", "mkdir bucket && ledgerctl tier set data/fills file://$PWD/bucket && ledgerctl tier upload data/fills",
+		[]string{"duckdb ", "true ", "bin/ledger-iceberg ", "true "}, nil},
+}
+
+func TestGuides(t *testing.T) {
+	day, bin := t.TempDir(), t.TempDir()
+	goBuild(t, filepath.Join(bin, "exchange"), "../../examples/exchange")
+	runPageCommand(t, day, filepath.Join(bin, "exchange")+
+		" --dir data --keep 0 --trades --names ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO --orders 20000")
+	// Code blocks, and sessions with their output, are not commands to run.
+	notCommands := regexp.MustCompile("(?s)```.*?```|\n    \\$ .*?\n\n")
+	for _, g := range guides {
+		t.Run(g.page, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			if err := os.CopyFS(dir, os.DirFS(day)); err != nil {
+				t.Fatal(err)
+			}
+			runPageCommand(t, dir, g.prepare)
+			page := notCommands.ReplaceAllString(readPage(t, "docs/"+g.page), "\n")
+			if !strings.Contains(page, "\n    ledgerctl ") {
+				t.Fatal("the page has no commands")
+			}
+			runPage(t, dir, strings.NewReplacer(append(g.replace, "\\\n", "")...).Replace(page), g.want)
+		})
+	}
+}
