@@ -220,3 +220,39 @@ func TestManipulationsAreDetected(t *testing.T) {
 		}
 	}
 }
+
+// The key's holder edits a record, signs a tree in which the old checkpoint ends inside a stored subtree, and
+// offers the old hashes as edges.
+func TestEdgesDoNotHideAnEdit(t *testing.T) {
+	r := newRig(t, stream.Options{Capacity: 1000})
+	r.append(128)
+	old := r.enable()
+	var frames []frame
+	check(r.log.refresh(t.Context()))
+	must(r.log.t.log.Scan(0, func(_ int64, payload []byte) error {
+		frames = append(frames, must(decodeFrame(payload)))
+		return nil
+	}))
+	r.append(128)
+	f := &forgery{settings: metafile.Stream{ID: metafile.FormatID(old.Stream), Schema: fills, Capacity: forgedCapacity,
+		Durability: "commit", Layout: "columns", Evidence: true}}
+	for seq := range uint64(256) {
+		f.rows = append(f.rows, r.rows[seq])
+	}
+	f.rows[7][16]++
+	log := evidencelog.Log{FS: sim.New().FS(), Dir: dir, Generation: 1}
+	f.write(log.FS)
+	check(log.FS.Mkdir(evidencelog.Folder(dir)))
+	forged := &frames[1]
+	forged.pieces, forged.edges, forged.checkpoint.Size = []int64{256}, []hashed{{node{7, 0}, old.Root}}, 256
+	check(reading(log.FS, Options{}, func(l *Log) error {
+		return l.withRecords(t.Context(), newTree(log, l.id), func(r *records) (err error) {
+			forged.checkpoint.Root, err = r.hash(node{tileLevel, 0})
+			return err
+		})
+	}))
+	forged.hashes, forged.checkpoint = []Hash{forged.checkpoint.Root}, must(forged.checkpoint.signed([]Key{venue}))
+	writeFrames(log, frames[:2])
+	must(verifyOn(log.FS)) // the forgery agrees with itself
+	is(t, failure(verifyOn(log.FS, old)), ErrTampered, "128 records differ")
+}
