@@ -22,6 +22,8 @@ type Host struct {
 	// Partition returns the stream's place in a set, or nil.
 	Partition func() (*Partition, error)
 
+	// Generation returns the highest generation that was ever committed, even if its files are lost.
+	Generation func() int
 	// MaySign is called first by every operation that signs. An error refuses it.
 	MaySign func() error
 	// Keys returns public keys that the audit log should authorize, and others that it should retire.

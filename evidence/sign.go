@@ -84,6 +84,9 @@ func (l *Log) NewGeneration(ctx context.Context, s Start) (Checkpoint, error) {
 		if s.Previous.IsZero() && l.refresh(ctx) == nil {
 			s.Previous = l.t.last
 		}
+		if l.host.Generation != nil {
+			log.Generation = l.host.Generation()
+		}
 		return l.begin(ctx, max(log.Generation, s.Previous.Generation, 1)+1, s)
 	})
 	if err != nil {
