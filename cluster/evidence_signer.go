@@ -68,7 +68,7 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	s := &signer{k: k, term: term}
 	host := k.host()
 	host.Writer, host.Keys, host.Commit, host.MaySign = true, k.e.n.memberKeys, s.commit, s.maySign
-	host.Agree = s.agree
+	host.Agree, host.Generation = s.agree, func() int { return k.committed().Newest().Generation }
 	if s.log, err = evidenceAPI.Open(k, k.e.n.o.Evidence, host); err != nil {
 		return nil, err
 	}
