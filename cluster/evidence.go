@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"example.com/ledger/cluster/internal/state"
@@ -95,11 +96,11 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 		return nil, err
 	}
 	if l.evidence.Enabled && n.led(ctx).Here {
-		s, err := k.signer(ctx)
-		if err != nil {
+		if s, err := k.signer(ctx); err == nil {
+			return s.log, nil
+		} else if !errors.Is(err, ErrNotLeader) {
 			return nil, err
 		}
-		return s.log, nil
 	}
 	// After a restart the files are ahead of the state, whose dictionary would seem to lack signed strings.
 	var extra []state.EvidenceLog
@@ -108,7 +109,9 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 		return err
 	})
 	if err == nil && len(extra) > 0 {
-		err = n.Barrier(ctx)
+		if err = n.Barrier(ctx); err == nil {
+			err = k.look(ctx, k.trimFiles)
+		}
 	}
 	if err != nil {
 		return nil, err

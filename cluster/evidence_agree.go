@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
@@ -16,6 +17,9 @@ import (
 
 // opRoot asks a node for the root over its own records.
 const opRoot = "evidence-root"
+
+// rootWait bounds the work for opRoot. The asker's connection times out after that.
+const rootWait = 30 * time.Second
 
 type rootQuestion struct {
 	ID   [16]byte `json:"id"`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -12,8 +13,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file keeps a node's evidence files equal to what the state describes. Bad files never stop the node:
-// it goes on applying the log and fetches them in the background.
+// This file keeps a node's evidence files equal to what the state describes. Missing or corrupt files do not stop
+// the node: it goes on applying the log and fetches them in the background.
 
 // putFrame applies command.Evidence.
 func (a *applier) putFrame(st *state.Stream, body []byte) error {
@@ -22,8 +23,8 @@ func (a *applier) putFrame(st *state.Stream, body []byte) error {
 	if err == nil {
 		err = e.store.PutFrame(st, f)
 	}
-	if errors.Is(err, stream.ErrNoSpace) {
-		return err
+	if err != nil && !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, fs.ErrNotExist) {
+		return err // the disk has failed or is full, and the log may have the only copy of the frame
 	}
 	if held, fetching := a.held[st.Number]; fetching {
 		f.Payload = slices.Clone(f.Payload)
@@ -39,7 +40,7 @@ func (a *applier) putFrame(st *state.Stream, body []byte) error {
 	e.evidence.with(func(k *keeper) {
 		if err != nil || f.Offset == 0 {
 			k.setDamage(err)
-			k.suspect()
+			k.checkIn(0)
 		}
 		signal(k.wake)
 	}, st)
@@ -61,12 +62,13 @@ func (k *keeper) damaged() error {
 	return k.damage
 }
 
-// suspect makes a check of the files due.
-func (k *keeper) suspect() {
+// checkIn makes a check of the files due after d at the latest.
+func (k *keeper) checkIn(d time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.checkAt = time.Time{}
-	signal(k.wake)
+	if at := time.Now().Add(d); at.Before(k.checkAt) {
+		k.checkAt = at
+	}
 }
 
 // retire discards the Logs, which may have read files that were wrong.
@@ -100,7 +102,7 @@ func (k *keeper) checkFiles(ctx context.Context) error {
 	for i := 0; due && i < len(logs); i++ {
 		err := k.checkLog(ctx, logs[i])
 		if ctx.Err() != nil {
-			k.suspect()
+			k.checkIn(0)
 			return ctx.Err()
 		}
 		if logs[i].Generation != k.committed().Newest().Generation {
@@ -108,9 +110,7 @@ func (k *keeper) checkFiles(ctx context.Context) error {
 				o.Logger.Warn("an earlier generation of the evidence is corrupt", "stream", k.name, "err", err)
 			}
 		} else if k.setDamage(err); err != nil {
-			k.mu.Lock()
-			k.checkAt = time.Now().Add(healRetry)
-			k.mu.Unlock()
+			k.checkIn(healRetry)
 		}
 	}
 	return nil
@@ -169,13 +169,16 @@ func (k *keeper) fetchLog(ctx context.Context, from uint64, generation int) erro
 	})
 }
 
-// trimFiles removes frames that were never committed. It is for a leader that has applied the whole log.
+// trimFiles removes frames that were never committed. The node must have applied all entries that it had
+// applied before its last restart.
 func (k *keeper) trimFiles(st *state.Stream) error {
 	extra, err := k.e.store.ExtraEvidence(st)
 	for _, log := range extra {
 		k.e.n.o.Logger.Error("evidence that the cluster has not committed is removed", "stream", k.name,
 			"generation", log.Generation, "from", log.Length)
-		err = errors.Join(err, k.e.store.EvidenceLog(k.name, log.Generation).Truncate(log.Length))
+		if err := k.e.store.EvidenceLog(k.name, log.Generation).Truncate(log.Length); err != nil {
+			return err
+		}
 		k.retire()
 	}
 	return err

@@ -19,9 +19,6 @@ var (
 	emit        = stream.Internal(access.Key{}).Emit
 )
 
-// rootWait bounds the work for opRoot. The asker's connection times out after that.
-const rootWait = 30 * time.Second
-
 // A turnLock is a mutex whose waiters can give up.
 type turnLock chan struct{}
 
@@ -61,7 +58,7 @@ type keeper struct {
 	signing  *signer       // of the last term in which this node led
 	checkAt  time.Time     // when the files are due for a check
 	damage   error         // why the current generation's files are not the cluster's
-	failure  error         // why the signer could not start
+	failure  error         // the last damage, or why the signer could not start
 	failures uint64
 	status   evidence.Status
 }
@@ -153,7 +150,7 @@ func (k *keeper) run() {
 		k.mu.Lock()
 		wait := time.Until(k.checkAt)
 		k.mu.Unlock()
-		if k.noteFailure(err); err != nil {
+		if k.noteFailure(cmp.Or(err, k.damaged())); err != nil {
 			wait = healRetry
 		}
 		select {
@@ -168,13 +165,13 @@ func (k *keeper) run() {
 // readStatus updates the figures.
 func (k *keeper) readStatus(log *evidence.Log) {
 	status, err := log.Status(k.ctx)
+	if err != nil {
+		k.checkIn(healRetry)
+		return
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err == nil {
-		k.status = status
-	} else if soon := time.Now().Add(healRetry); soon.Before(k.checkAt) {
-		k.checkAt = soon
-	}
+	k.status = status
 }
 
 func (k *keeper) noteFailure(err error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -54,7 +55,7 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	}
 	defer unlock()
 	if k.currentSigner(term) == nil {
-		k.suspect()
+		k.checkIn(0)
 	}
 	if err := k.checkFiles(ctx); err != nil {
 		return nil, err
@@ -172,7 +173,8 @@ func (k *keeper) keepSigning(w *watch) error {
 		*w = now
 		service := evidenceAPI.Run(s.log, nil, func(err error) {
 			if k.report(err); !k.leadershipEnded(err) {
-				k.suspect()
+				k.checkIn(0)
+				signal(k.wake)
 			}
 		})
 		k.mu.Lock()
@@ -193,6 +195,38 @@ func (w *watch) close() {
 	defer s.k.mu.Unlock()
 	s.k.failures += s.service.Stats().Failures
 	s.service = nil
+}
+
+// closeWait is how many election timeouts Close waits for the last checkpoints.
+const closeWait = 4
+
+// signBeforeClose signs and anchors what is new, if this node leads. What it misses, the next leader signs.
+func (n *Node) signBeforeClose() {
+	n.mu.Lock()
+	e := n.engine
+	n.mu.Unlock()
+	now := n.Leader()
+	if e == nil || !now.Here {
+		return
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, closeWait*n.o.ElectionTimeout)
+	defer cancel()
+	var signing sync.WaitGroup
+	defer signing.Wait()
+	for _, l := range e.catalog.withEvidence() {
+		k, err := e.keeperOf(l)
+		if err != nil {
+			continue
+		}
+		if s := k.currentSigner(now.Term); s != nil && k.damaged() == nil {
+			context.AfterFunc(ctx, s.stop)
+			signing.Go(func() {
+				if _, err := s.log.Checkpoint(ctx); err != nil {
+					n.o.Logger.Warn("the newest records are left to the next leader to sign", "stream", k.name, "err", err)
+				}
+			})
+		}
+	}
 }
 
 // signSoon makes the leader sign without waiting for the interval.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/evidencelog"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -133,6 +135,24 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	b.awaitSameFile(0, late)
 	b.write(10)
 	b.verifyAll("orders", old, newer, b.sign("orders"))
+
+	// Frames that span files reach a node by the log and by a fetch. Files that were never committed are removed.
+	var texts []string
+	for i := range 5000 {
+		texts = append(texts, fmt.Sprintf("%0100d", i))
+	}
+	_, err = b.leader().Learn(b.ctx, "orders", "n", texts...)
+	b.ok(err)
+	newer = b.sign("orders")
+	b.stop(0)
+	for node := range 2 {
+		b.ok(os.WriteFile(filepath.Join(filepath.Dir(b.evidenceFile(node)), evidencelog.Name(2, 0)), []byte("x"), 0o600))
+	}
+	b.start(0)
+	b.add()
+	b.verifyAll("orders", old, newer)
+	_, err = os.Stat(filepath.Join(filepath.Dir(b.evidenceFile(2)), evidencelog.Name(1, 1)))
+	b.ok(err)
 }
 
 func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {
@@ -189,6 +209,7 @@ func TestEvidenceKeys(t *testing.T) {
 	b.equal(strings.Contains(err.Error(), "node 2"), true)
 	b.equal(b.leader().EvidenceStats("other") == nil, true)
 	b.await("one votes", func() bool { return b.leader().SetVoters(b.ctx, 1) == nil })
+	b.stop(1)
 
 	b.add(shared)
 	b.signedOrders()
@@ -204,7 +225,9 @@ func TestEvidenceKeys(t *testing.T) {
 		evidence.VerifyOptions{Keys: b.public[:1], Against: []evidence.Checkpoint{old}})
 	b.ok(err)
 
+	b.write(10)
 	b.restart(0)
+	b.equal(b.verifyAll("orders").Unsigned, uint64(0)) // Close has signed them
 	b.write(10)
 	b.is(b.leader().SetRetention(b.ctx, "orders", keepOne), evidence.ErrKey)
 	b.is(b.leader().AlterSchema(b.ctx, "orders", addNote), evidence.ErrKey)
@@ -356,6 +379,7 @@ func TestEvidenceWithBucket(t *testing.T) {
 		b.ok(err)
 	}
 	b.equal(b.audited("orders", evidence.KindDelete), []string{"delete:carol"})
+	b.restart(0, b.keys[0]...) // its view of the bucket still has the expired segments
 	b.equal(b.verify(b.log(b.leader(), "orders"), old).Removed[0].Range, evidence.Range{From: 0, To: 192})
 }
 

@@ -254,6 +254,7 @@ func (n *Node) Err() error {
 // end with ErrUnknown. If the node leads, hand over first (Transfer), and nobody waits for an
 // election.
 func (n *Node) Close() error {
+	n.signBeforeClose()
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
