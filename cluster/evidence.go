@@ -137,3 +137,6 @@ func (n *Node) EvidenceStats(name string) *stream.EvidenceStats {
 	}
 	return &stream.EvidenceStats{Anchors: len(n.o.Evidence.Anchors), Error: errEngineEnded.Error()}
 }
+
+// HasEvidenceKey reports whether this node has a key with which to sign while it leads.
+func (n *Node) HasEvidenceKey() bool { return len(n.o.Evidence.Keys) > 0 }
