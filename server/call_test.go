@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -39,6 +40,10 @@ func callProbes() []probe {
 		call("m", "remove", `,"name":"z"`, "", stream.ErrNotFound),
 		call("m", "seal", `,"name":"b"`, `"End"`, nil),
 		call("m", "compact", `,"name":"b"`, "", stream.ErrNotCompacted),
+		call("r", "evidence", `,"evidence":{"do":"status"}`, "", evidence.ErrDisabled),
+		call("r", "evidence", `,"evidence":{"do":"log"}`, "", evidence.ErrDisabled),
+		call("r", "evidence", `,"evidence":{"do":"prove"}`, "", evidence.ErrDisabled),
+		call("m", "evidence", `,"evidence":{"do":"new-generation"}`, "", stream.ErrOption),
 		call("m", "alter", `,"change":{"Tier":""}`, "", stream.ErrOption),
 	}
 }

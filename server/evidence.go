@@ -65,6 +65,11 @@ func (l *log) Evidence(ctx context.Context, r evidencecall.Request) (evidencecal
 
 func (l *log) runEvidence(ctx context.Context, h *Handle, r evidencecall.Request) (a evidencecall.Response, err error) {
 	node, who := l.d.r.o.Node, l.d.who.Name()
+	if !r.Signs() { // a follower that lacks the caller's checkpoint would report a rollback
+		if err := l.d.r.fresh(ctx, 0); err != nil && r.HasCheckpoint() {
+			return a, err
+		}
+	}
 	if r.Verify.SkipTiered {
 		return evidencecall.VerifyLocal(ctx, h.Dir(), r)
 	}

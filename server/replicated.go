@@ -101,7 +101,9 @@ func (h *Handle) Stats() (stream.Stats, error) {
 	}
 	if node := h.registry.o.Node; node != nil && h.replicated() {
 		s.Tier = node.TierStats(h.Name())
-		s.Evidence = node.EvidenceStats(h.Name())
+		if node.HasEvidenceKey() {
+			s.Evidence = node.EvidenceStats(h.Name())
+		}
 	}
 	return s, err
 }

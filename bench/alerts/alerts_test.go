@@ -42,12 +42,15 @@ type told struct {
 	figures
 	durability stream.Durability
 	tier       string
+	evidence   bool
 	err        error
 }
 
 type figures = struct{ stream.Stats }
 
-func (s *told) Info() stream.Info            { return stream.Info{Durability: s.durability, Tier: s.tier} }
+func (s *told) Info() stream.Info {
+	return stream.Info{Durability: s.durability, Tier: s.tier, Evidence: s.evidence}
+}
 func (s *told) Schema() *schema.Schema       { return shapes.FillSchema() }
 func (s *told) Stats() (stream.Stats, error) { return s.figures.Stats, s.err }
 func (s *told) Seal() error                  { return nil }
@@ -81,6 +84,8 @@ func (s *told) healthy(n int, at time.Time) {
 		Consumers: []stream.ConsumerInfo{{Name: "risk", Lag: 10, LagTime: 1e9, Hold: 100,
 			At: at.Add(-every)}}}}}
 	s.Appends, s.Syncs = uint64(end), uint64(end)
+	s.evidence = true
+	s.Evidence = &stream.EvidenceStats{SignedSeq: end - 10, AnchoredSeq: end - 10, AnchoredAt: at, Anchors: 1}
 }
 
 // scenarios are states of a stream, as a change of a healthy one at its nth scrape, and the
@@ -119,6 +124,18 @@ var scenarios = []struct {
 	}},
 	{"fenced", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Fenced = true }},
 	{"forked", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Forked = true }},
+	{"a rollback", "LedgerEvidenceTampered", func(s *told, n int) {
+		s.Evidence.Tampered, s.Evidence.Failures = true, uint64(n)
+	}},
+	{"no signing key", "LedgerEvidenceNoSigner", func(s *told, _ int) { s.Evidence = nil }},
+	{"no evidence", "", func(s *told, _ int) { s.evidence, s.Evidence = false, nil }},
+	{"signing keeps failing", "LedgerEvidenceFailing", func(s *told, n int) { s.Evidence.Failures = uint64(n / 2) }},
+	{"signing failed twice", "", func(s *told, n int) { s.Evidence.Failures = uint64(2 * (n / 50)) }},
+	{"anchoring stalls", "LedgerEvidenceUnanchored", func(s *told, _ int) { s.Evidence.AnchoredAt = time.Time{} }},
+	{"no anchor", "", func(s *told, _ int) { s.Evidence.AnchoredAt, s.Evidence.Anchors = time.Time{}, 0 }},
+	{"nothing to anchor", "", func(s *told, _ int) {
+		s.Evidence.AnchoredAt, s.Evidence.AnchoredSeq = time.Time{}, s.NextSeq
+	}},
 	{"slow syncs", "LedgerSyncSlow", nil},
 	{"consumer stopped", "LedgerConsumerStopped", func(s *told, n int) {
 		s.Consumers[0].At = s.Consumers[0].At.Add(-time.Duration(n) * every)

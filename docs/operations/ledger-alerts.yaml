@@ -185,6 +185,41 @@ groups:
           summary: "Another copy of stream {{ $labels.stream }} writes to its bucket"
           description: "Nothing is uploaded or dropped here. docs/tier.md says how to decide."
 
+      - alert: LedgerEvidenceTampered
+        expr: ledger_evidence_tampered == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Stream {{ $labels.stream }} contradicts a signed checkpoint"
+          description: "Signed records were changed or lost, so nothing is signed. Appends continue."
+
+      - alert: LedgerEvidenceNoSigner
+        expr: ledger_evidence_signer == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Stream {{ $labels.stream }} has tamper evidence, but its writer has no key"
+          description: "New records are not signed, and retention deletes nothing."
+
+      - alert: LedgerEvidenceFailing
+        expr: increase(ledger_evidence_failures_total[10m]) > 3 unless ledger_evidence_tampered == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Checkpoints of stream {{ $labels.stream }} keep failing"
+          description: "They cannot be signed or anchored. The log has the error."
+
+      - alert: LedgerEvidenceUnanchored
+        expr: ledger_evidence_unanchored_records > 0 and ledger_evidence_anchors > 0 and time() - ledger_evidence_anchored_timestamp_seconds > 600
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "New records of stream {{ $labels.stream }} are not anchored"
+          description: "Changes to them cannot be detected yet. Keep the thresholds above --evidence-interval."
+
       - alert: LedgerSyncSlow
         expr: histogram_quantile(0.99, sum by (instance, stream, le) (rate(ledger_sync_duration_seconds_bucket[5m]))) > 0.1
         for: 10m

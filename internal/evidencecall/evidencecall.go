@@ -42,6 +42,11 @@ type Request struct {
 // Signs reports whether the operation needs a private key.
 func (r Request) Signs() bool { return r.Do == Init || r.Do == NewGeneration || r.Do == Checkpoint }
 
+// HasCheckpoint reports whether the request brings a checkpoint that the stream must extend.
+func (r Request) HasCheckpoint() bool {
+	return !r.At.IsZero() || !r.Older.IsZero() || len(r.Verify.Against) > 0
+}
+
 // A Response has the members that belong to its request.
 type Response struct {
 	Checkpoint evidence.Checkpoint   `json:"checkpoint,omitzero"`

@@ -131,11 +131,12 @@ func (c *call) verifyEvidence(r *verify.Report) (v verification, err error) {
 }
 
 func (c *call) verifyPart(v *verification, part *store.Stream, file string) error {
-	r, err := audit.Of(part).Verify(c.r.Context(), evidence.VerifyOptions{})
-	if errors.Is(err, evidence.ErrDisabled) {
+	all, err := part.Describe(c.r.Context())
+	if err == nil && !all[0].Evidence || err != nil && !v.OK { // the report says why it cannot be described
 		return nil
 	}
 	v.Evidence = cmp.Or(v.Evidence, &evidenceSum{})
+	r, err := audit.Of(part).Verify(c.r.Context(), evidence.VerifyOptions{})
 	if err != nil && len(r.Findings) == 0 {
 		return err
 	}

@@ -51,6 +51,8 @@ var recordSamples = map[string]url.Values{
 func TestDescription(t *testing.T) {
 	root := newRoot(t, 10)
 	newOrders(t, root)
+	_, signed := enableEvidence(t, root)
+	recordSamples["proof"] = url.Values{"seq": {"3"}, "against": {signed.String()}}
 	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
 	node := newNode(t)
 	var doc object

@@ -57,7 +57,8 @@ func newEvidenceKeygen(a *app) *cobra.Command {
 		Long: `Write an Ed25519 private key to NAME.key, which only you can read, and its
 public key to NAME.pub. Existing files are never overwritten. Keep the private
 key outside the stream's directory and its backups.`,
-		Example: `  ledgerctl evidence keygen venue`,
+		Example:           `  ledgerctl evidence keygen venue`,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "" || os.IsPathSeparator(args[0][len(args[0])-1]) {
 				return usagef("expected one argument: the key's NAME")
@@ -238,7 +239,7 @@ records cannot be restored or the key is lost. The audit log records the reason
 and the last anchored checkpoint, and verify reports the new generation.
 For one partition of a set, give DIR@N.`,
 		Example: `  ledgerctl evidence new-generation data/fills --key venue2.key \
-    --reason "restored from Monday's backup"`,
+    --reason restored-from-backup`,
 	}, func(ctx context.Context, location string) error {
 		if strings.TrimSpace(reason) == "" {
 			return usagef("--reason is required")

@@ -104,7 +104,8 @@ func newEvidenceCheck(a *app) *cobra.Command {
 		Use:   "check FILE --pubkey FILE [flags]",
 		Short: "Check a proof or checkpoints offline",
 		Long: `Check a proof, or the signatures in a file of checkpoints, without the stream.
-A proven record is printed as dump prints it, with the field names of its time.
+A proven record is printed as dump prints it, but with all decimals and with
+the fields of its time.
 The exit code is 3 if the proof is false or none of the keys signed it.
 
 A proof shows what the signer stated. To rule out that you were shown another
@@ -112,6 +113,7 @@ history, pass a checkpoint that you kept or took from an anchor to --against.`,
 		Example: `  ledgerctl evidence check fill.proof --pubkey venue.pub
   ledgerctl evidence check week.proof --pubkey venue.pub \
     --against monday.checkpoint`,
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "" {
 				return usagef("expected one argument: the file with the proof or the checkpoints")
@@ -229,6 +231,9 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 	return cmp.Or(p.Print(record.Segment, record.At, nil, w), w.Close())
 }
 
+// allDecimals prints every decimal of a field. A symbol's own scales are not signed, so a proof lacks them.
+const allDecimals = 18
+
 // A provenString is a field's dictionary of which only the last string is known.
 type provenString struct {
 	code int
@@ -244,5 +249,5 @@ func (s provenString) Entry(index int) dictfile.Entry {
 	if index != s.code-1 {
 		return dictfile.Entry{}
 	}
-	return dictfile.Entry{Text: s.text}
+	return dictfile.Entry{Text: s.text, PxScale: allDecimals, QtyScale: allDecimals}
 }

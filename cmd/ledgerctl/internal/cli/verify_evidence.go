@@ -85,7 +85,7 @@ func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string
 		v := &list[i]
 		id, ok := a.verifyPart(ctx, v, trust)
 		unmatched = slices.DeleteFunc(unmatched, func(c evidence.Checkpoint) bool { return c.Stream == id })
-		complete = complete && ok
+		complete = complete && (ok || errors.Is(v.err, stream.ErrNotFound))
 	}
 	if len(unmatched) < len(trust.Against) && !slices.ContainsFunc(args, isWhole) { // the others are their siblings'
 		return ctx.Err()

@@ -34,6 +34,7 @@ var refusals = []struct{ group, location, reason string }{
 	{adminGroup, readOnly, "read-only"},
 	{schemaGroup, readOnly, "read-only"},
 	{compactGroup, readOnly, "read-only"},
+	{signGroup, readOnly, "read-only"},
 	{growGroup, anySingle, "partitions"},
 	{growGroup, readOnly, "read-only"},
 	{settingGroup, readOnly, "read-only"},

@@ -90,7 +90,7 @@ func (c *cell) start() {
 	c.seed()
 	switch c.location {
 	case served:
-		c.serve("")
+		c.serve("--evidence-key " + c.keyFile("venue"))
 	case readOnly:
 		c.serve("--read-only")
 	case replicated:
@@ -109,7 +109,7 @@ func (c *cell) seed() {
 		n = 3
 	}
 	c.model = model{next: make([]int, n), active: make([]int, n)}
-	c.must("create $S --durability os --layout packed " + c.firstFlags())
+	c.must("create $S --durability os --sync-every 1h --layout packed " + c.firstFlags())
 	for i := range 4 {
 		rs := c.model.upcoming(phase)
 		if i == 2 {
@@ -185,7 +185,7 @@ func (c *cell) startCluster() {
 		c.ok(err)
 		c.ok(free.Close())
 		o := cluster.Options{Listen: free.Addr().String(), Service: l.Addr().String(),
-			Logger: slog.New(slog.DiscardHandler), Tier: tier.ServeCluster(tier.Options{})}
+			Logger: slog.New(slog.DiscardHandler), Tier: tier.ServeCluster(tier.Options{}), Evidence: c.nodeEvidence(i)}
 		var node *cluster.Node
 		root := c.root
 		if i == 0 {
