@@ -39,6 +39,9 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if err := t.compare(ctx, base, s.snap); err != nil {
 			return err
 		}
+		if err := t.compareEvidence(base, s); err != nil {
+			return err
+		}
 		shipped, err := t.tailEnd(ctx, base)
 		if err != nil {
 			return err

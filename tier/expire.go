@@ -38,7 +38,7 @@ type ExpireReport struct {
 
 // Expire drops the oldest segments from the bucket: first a root that doesn't list them, then,
 // when the grace is over, the objects, by a later call. Numbers below never come back. Errors:
-// ErrNone, ErrFenced.
+// ErrNone, ErrFenced, and stream.ErrNoSigner if the stream has tamper evidence and Options.Evidence has no key.
 func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error) {
 	if t.replicated() && !o.DryRun {
 		return ExpireReport{}, t.failed("expire", errReplicated)
@@ -89,7 +89,12 @@ func (t *Tier) expire(ctx context.Context, o ExpireOptions, floor uint64, report
 	if err := t.deleteDying(ctx, next, o.Grace, report); err != nil {
 		return err
 	}
-	if err := t.commit(ctx, next); err != nil {
+	done, err := t.beginExpiry(ctx, base, next)
+	if err != nil {
+		return err
+	}
+	err = t.commit(ctx, next)
+	if done(err); err != nil {
 		return err
 	}
 	if err := t.sweepFiles(ctx, next, o.Grace, report); err != nil {

@@ -39,6 +39,8 @@ type smallFiles struct {
 	content map[string][]byte
 	set     *Membership // nil unless the stream is a partition
 
+	evidence map[int]int64 // see evidenceSizes; empty without tamper evidence
+
 	producersAt func(end uint64) ([]byte, error) // their file for a copy that ends there, or nil
 }
 
@@ -71,12 +73,16 @@ func (t *Tier) readFiles() (*smallFiles, error) {
 
 // readAfter reads what must not be behind the records of a snapshot.
 func (f *smallFiles) readAfter(t *Tier) error {
+	sizes, err := t.evidenceSizes()
+	if err != nil {
+		return err
+	}
 	for _, name := range []string{metafile.StreamFile, metafile.DropsFile, metafile.DictionaryFile} {
 		if err := f.read(t, name); err != nil {
 			return err
 		}
 	}
-	return nil
+	return f.keepEvidence(t, sizes)
 }
 
 func (f *smallFiles) read(t *Tier, name string) error {
@@ -129,7 +135,7 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 		return err
 	}
 	before := next.Files
-	next.Files = make([]Ref, 0, len(f.content))
+	next.Files = slices.DeleteFunc(slices.Clone(before), func(r Ref) bool { return !isEvidenceFile(r.Name) })
 	used := make(map[string]bool) // keys
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(uploadsTogether)
@@ -146,13 +152,24 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	slices.SortFunc(next.Files, func(a, b Ref) int { return strings.Compare(a.Name, b.Name) })
-	for _, r := range before {
-		if !used[r.key()] {
-			used[r.key()] = true
-			next.Dying = append(next.Dying, Doomed{Key: r.key(), SHA256: r.SHA256, Root: next.Number})
+	next.supersede(before)
+	return t.storeEvidence(ctx, next, f.evidence)
+}
+
+func byName(a, b Ref) int { return strings.Compare(a.Name, b.Name) }
+
+// supersede sorts the root's files, and lists those of before that it no longer uses as dying.
+func (r *Root) supersede(before []Ref) {
+	slices.SortFunc(r.Files, byName)
+	used := make(map[string]bool)
+	for _, f := range r.Files {
+		used[f.key()] = true
+	}
+	for _, f := range before {
+		if !used[f.key()] {
+			used[f.key()] = true
+			r.Dying = append(r.Dying, Doomed{Key: f.key(), SHA256: f.SHA256, Root: r.Number})
 		}
 	}
-	next.forgetSuperseded()
-	return nil
+	r.forgetSuperseded()
 }

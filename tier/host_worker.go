@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -20,6 +21,7 @@ import (
 const (
 	workEvery    = 10 * time.Second // the least time between two uploads
 	checkEvery   = time.Hour        // the most: an upload also finds a new owner, and stores changed small files
+	signedEvery  = 5 * time.Minute  // the most with a tail and evidence: a checkpoint alone makes no piece
 	expireEvery  = 24 * time.Hour
 	backoffWork  = time.Minute      // the longest extra wait after failures
 	workPatience = 15 * time.Second // for one request; a Worker retries the whole job, and counts the failure
@@ -112,7 +114,7 @@ func (w *Worker) tier() (*Tier, error) {
 	}
 	o := w.options
 	o.Bandwidth = cmp.Or(o.Bandwidth, w.settings.Bandwidth)
-	if o.Sync == nil {
+	if o.writer = &w.writer; o.Sync == nil {
 		o.Sync = w.sync
 	}
 	if w.every > 0 {
@@ -209,6 +211,9 @@ func (w *Worker) Upload(ctx context.Context) error {
 	defer w.mu.Unlock()
 	w.uploads.end(err != nil, w.every)
 	w.check, w.used = time.Now().Add(checkEvery), time.Now()
+	if w.tail.shipping && w.t != nil && w.t.seen() != nil && len(w.t.seen().Evidence) > 0 {
+		w.check = time.Now().Add(signedEvery)
+	}
 	if _, waits := w.local.oldestAbove(w.stats.EndSeq); report.Roots == 0 && !waits && !w.tail.shipping {
 		w.t = nil // thousands of quiet streams must not keep their roots in memory
 	}
@@ -234,6 +239,8 @@ func (w *Worker) expire(ctx context.Context, t *Tier) error {
 	_, err := t.Expire(ctx, ExpireOptions{Before: w.settings.Cutoff(now, w.info.Schema.Unit())})
 	if err == nil {
 		w.expiry = time.Now().Add(expireEvery)
+	} else if unsignable(err) {
+		w.expiry = time.Now().Add(checkEvery)
 	}
 	return err
 }
@@ -258,7 +265,15 @@ func (w *Worker) Drop(ctx context.Context, retain func(*Tier) ([]retention.Dropp
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.drops.end(len(dropped) == 0 && !errors.Is(err, stream.ErrLocked), w.every)
+	if unsignable(err) {
+		w.drops.next = time.Now().Add(checkEvery)
+	}
 	return err
+}
+
+// unsignable reports whether a job failed for want of a usable key, which a retry in this process will not find.
+func unsignable(err error) bool {
+	return errors.Is(err, stream.ErrNoSigner) || errors.Is(err, evidence.ErrKey)
 }
 
 // A pace spaces out the runs of one kind of job.

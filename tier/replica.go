@@ -117,6 +117,10 @@ func (t *Tier) filesAt(c tierapi.Cut) (f *smallFiles, err error) {
 		table.Cut(end, func(b producer.Batch) bool { return b.End() > end })
 		return table.Encode(t.info.ID, end), nil
 	}
+	sizes, err := t.evidenceSizes()
+	if err != nil {
+		return nil, err
+	}
 	m, err := readStreamFile(t.dir)
 	if err != nil {
 		return nil, err
@@ -132,7 +136,7 @@ func (t *Tier) filesAt(c tierapi.Cut) (f *smallFiles, err error) {
 	if f.set, err = membershipOf(t.dir); err != nil {
 		return nil, err
 	}
-	return f, f.read(t, metafile.DropsFile)
+	return f, errors.Join(f.keepEvidence(t, sizes), f.read(t, metafile.DropsFile))
 }
 
 // Check implements tierapi.Bucket.
@@ -180,7 +184,7 @@ func (r *replica) ShipTail(ctx context.Context, c tierapi.Cut) (end stream.Seq, 
 		t.tail.mu.Lock()
 		defer t.tail.mu.Unlock()
 		if err = t.refreshOwned(ctx); err == nil {
-			end, err = t.shipTail(ctx, s)
+			end, err = t.shipTail(ctx, t.seen(), s)
 		}
 		return err
 	})

@@ -76,6 +76,7 @@ type restore struct {
 	tail    []tailRows        // the records after the root's
 	end     uint64            // after all of them
 	newer   map[string][]byte // small files that are newer than the root's
+	extents []extent          // the tail's evidence, in order
 
 	mu     sync.Mutex // while segments are fetched
 	report RestoreReport
@@ -110,6 +111,9 @@ func (r *restore) run(ctx context.Context) (err error) {
 	}
 	held = append(held, filled...)
 	slices.SortFunc(held, func(a, b metafile.Drop) int { return cmp.Compare(a.From, b.From) })
+	if err := r.restoreEvidence(ctx, all[metafile.StreamFile]); err != nil {
+		return err
+	}
 	if err := r.files(all, drops, held); err != nil {
 		return err
 	}
@@ -198,13 +202,12 @@ func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string
 func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 	all := make(map[string][]byte)
 	for _, f := range r.root.Files {
-		b, err := r.store.whole(ctx, f.key(), sidecarMax)
-		if err == nil && sha256.Sum256(b) != f.SHA256 {
-			err = r.store.corrupt(f.key(), errors.New("checksum mismatch"))
+		if isEvidenceFile(f.Name) {
+			continue
 		}
-		if err == nil {
+		if b, err := r.smallFile(ctx, f); err == nil {
 			all[f.Name] = b
-		} else if err := r.tolerate(fmt.Errorf("%s: %w", f.Name, r.store.needed(f.key(), 0, 0, err))); err != nil {
+		} else if err := r.tolerate(err); err != nil {
 			return nil, err
 		}
 	}
@@ -213,6 +216,18 @@ func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 		return nil, r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
 	}
 	return all, nil
+}
+
+// smallFile fetches and checks one of the root's files.
+func (r *restore) smallFile(ctx context.Context, f Ref) ([]byte, error) {
+	b, err := r.store.whole(ctx, f.key(), sidecarMax)
+	if err == nil && sha256.Sum256(b) != f.SHA256 {
+		err = r.store.corrupt(f.key(), errors.New("checksum mismatch"))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Name, r.store.needed(f.key(), 0, 0, err))
+	}
+	return b, nil
 }
 
 // files writes the newest records, and the small files, stream.json last.

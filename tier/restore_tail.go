@@ -47,7 +47,7 @@ func (r *restore) tailByVersion(h *schema.History, id [16]byte) (runs []tailRows
 
 // readTail fetches the records that came after the newest root's.
 func (r *restore) readTail(ctx context.Context) error {
-	r.end, r.newer = r.sealedEnd(), make(map[string][]byte)
+	r.end, r.newer, r.extents = r.sealedEnd(), make(map[string][]byte), nil
 	chain, gap, err := r.survey.tailGap(ctx, r.end)
 	if err == nil && gap.From < gap.To {
 		err = r.tolerate(Problem{r.store.name(tailPrefix), gap.From, gap.To, errTailGap})
@@ -62,7 +62,7 @@ func (r *restore) readTail(ctx context.Context) error {
 			return r.tolerate(r.store.needed(p.key, p.first, p.end, err))
 		}
 		r.tail = append(r.tail, tailRows{p.first, p.end, rows, h.Tag}.from(r.end))
-		r.end = p.end
+		r.end, r.extents = p.end, append(r.extents, takeExtents(files)...)
 		for name, b := range files {
 			// Two leaders may have written the chain. The producers always belong to the piece's end.
 			if h.Index >= max(r.root.Index, indexes[name]) || name == metafile.ProducersFile {

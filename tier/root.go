@@ -19,11 +19,12 @@ import (
 )
 
 // Versions of a root. A cluster writes the second: an older release would lose its Index. The third
-// is for a stream with several schema versions, which an older release cannot read.
+// is for a stream with several schema versions, which an older release cannot read. The fourth has Evidence.
 const (
-	rootVersion        = 1
-	rootVersionIndexed = 2
-	rootVersionAltered = 3
+	rootVersion         = 1
+	rootVersionIndexed  = 2
+	rootVersionAltered  = 3
+	rootVersionEvidence = 4
 )
 
 // Limits of what is read from a bucket.
@@ -61,6 +62,8 @@ type Root struct {
 	Altered     bool   `json:"altered,omitzero"`           // the stream has several schema versions
 	TableSchema int    `json:"table_schema,omitzero"`      // as Table.Schema, for all Tables
 	TablesDue   uint64 `json:"tables_due,string,omitzero"` // see TableState
+
+	Evidence []EvidenceLog `json:"evidence,omitempty"` // oldest first
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -198,13 +201,16 @@ func (r *Root) encode() ([]byte, error) {
 	if r.Altered {
 		r.Version = rootVersionAltered
 	}
+	if len(r.Evidence) > 0 {
+		r.Version = rootVersionEvidence
+	}
 	return metafile.EncodeSidecar(r)
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
 	r := new(Root)
-	if err := metafile.DecodeSidecarUpTo(rootVersionAltered, "", b, r); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionEvidence, "", b, r); err != nil {
 		return nil, err
 	}
 	if _, err := metafile.ParseID(r.Stream); err != nil {
@@ -222,11 +228,11 @@ func decodeRoot(b []byte) (*Root, error) {
 		err = fmt.Errorf("entries up to %d, but the end is %d", end, r.End)
 	}
 	for _, f := range r.Files {
-		if !ownFile(f.Name) || f.Size < 0 || f.Size > sidecarMax {
+		if !ownFile(f.Name) && !isEvidenceFile(f.Name) || f.Size < 0 || f.Size > sidecarMax {
 			err = errors.Join(err, fmt.Errorf("a file %.80q of %d bytes", f.Name, f.Size))
 		}
 	}
-	err = errors.Join(err, r.checkTables(), r.Set.check())
+	err = errors.Join(err, r.checkTables(), r.Set.check(), r.checkEvidence())
 	for _, d := range r.Dying {
 		if !validKey(d.Key) {
 			err = errors.Join(err, fmt.Errorf("an object %.80q to be deleted", d.Key))

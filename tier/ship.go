@@ -20,6 +20,8 @@ type shipper struct {
 	end   uint64 // records below are in the bucket
 	sent  map[string]Sum
 	swept uint64 // the root after which old pieces were last deleted
+
+	evidence shippedEvidence
 }
 
 // ShipTail stores the newest durable records that aren't sealed yet, with the producers' windows and
@@ -32,16 +34,17 @@ func (t *Tier) ShipTail(ctx context.Context) (stream.Seq, error) {
 	var end stream.Seq
 	err := t.refreshOwned(ctx)
 	if err == nil {
+		root := t.seen() // a root that an upload commits from now on may have newer evidence than the source
 		err = t.withSource(func(s *source) (err error) {
-			end, err = t.shipTail(ctx, s)
+			end, err = t.shipTail(ctx, root, s)
 			return err
 		})
 	}
 	return end, t.failed("newest records", err)
 }
 
-func (t *Tier) shipTail(ctx context.Context, src *source) (_ stream.Seq, err error) {
-	root, snap := t.seen(), src.snap
+func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.Seq, err error) {
+	snap := src.snap
 	if err := t.checkOrder(root, src); err != nil {
 		return 0, err
 	}
@@ -109,12 +112,19 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	if src.files.altered() {
 		head.Version, head.Tag = tailVersionAltered, storedAt(src.snap.Versions(), from).Tag(t.info.ID)
 	}
+	evidence, err := t.addExtents(root, src.files, fresh)
+	if err != nil {
+		return err
+	}
+	if len(src.files.evidence) > 0 {
+		head.Version = tailVersionEvidence
+	}
 	p, packed, err := encodePiece(head, fresh, rows)
 	if err == nil {
 		err = t.store.putBytes(ctx, p.key, packed)
 	}
 	if err == nil {
-		t.tail.sent = sent
+		t.tail.sent, t.tail.evidence = sent, evidence
 	}
 	return err
 }

@@ -80,10 +80,11 @@ type tailFile struct {
 }
 
 // Versions of a piece. The second is for a stream with several schema versions. Its records have the stored
-// schema of one of them: the sequence numbers select it, and the tag confirms it.
+// schema of one of them: the sequence numbers select it, and the tag confirms it. The third may have extents.
 const (
-	tailVersion        = 1
-	tailVersionAltered = 2
+	tailVersion         = 1
+	tailVersionAltered  = 2
+	tailVersionEvidence = 3
 )
 
 func encodePiece(h tailHead, files map[string][]byte, rows []byte) (piece, []byte, error) {
@@ -116,12 +117,12 @@ func decodePiece(p piece, packed []byte) (h tailHead, files map[string][]byte, r
 	if err := json.Unmarshal(line, &h); err != nil {
 		return h, nil, nil, err
 	}
-	if h.Version > tailVersionAltered {
+	if h.Version > tailVersionEvidence {
 		return h, nil, nil, ErrVersion
 	}
 	files = make(map[string][]byte)
 	for _, f := range h.Files {
-		if f.Size < 0 || f.Size > len(rest) || !ownFile(f.Name) {
+		if _, frames := parseExtent(f.Name); f.Size < 0 || f.Size > len(rest) || !ownFile(f.Name) && !frames {
 			return h, nil, nil, fmt.Errorf("a file %.80q of %d bytes", f.Name, f.Size)
 		}
 		files[f.Name], rest = rest[:f.Size], rest[f.Size:]
@@ -185,7 +186,7 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 		return end, err
 	}
 	for _, p := range chain {
-		_, _, rows, err := t.store.piece(ctx, p, root.Owner)
+		_, files, rows, err := t.store.piece(ctx, p, root.Owner)
 		if err != nil {
 			return end, err
 		}
@@ -194,6 +195,9 @@ func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (e
 				"it has lost them, or is an older copy", t.shorter(root), p.end, snap.End())
 		}
 		if err := p.compare(snap, end, rows); err != nil {
+			return end, err
+		}
+		if err := t.compareExtents(root, takeExtents(files)); err != nil {
 			return end, err
 		}
 		end = p.end

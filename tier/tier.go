@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -49,13 +50,17 @@ type Options struct {
 	// Source is the URL, endpoint, region and path style of the bucket that a restore reads. They
 	// replace the restored stream's if the bucket has moved. With nil, only the URL is replaced.
 	Source *Settings
+	// Evidence signs the expiry of records that have tamper evidence, unless the stream's writer is attached
+	// and signs. Uploads and restores need no key.
+	Evidence evidence.Options
 
 	Logger *slog.Logger // nil discards
 
-	requests   *requestStats              // of a host; may be nil
-	pace       func(context.Context, int) // of a cluster, in place of a Bandwidth; may be nil
-	retryUnit  time.Duration              // of tests
-	entriesMax int                        // of a root; 0 means openMax
+	writer     *atomic.Pointer[stream.Stream] // of a host; may be nil
+	requests   *requestStats                  // of a host; may be nil
+	pace       func(context.Context, int)     // of a cluster, in place of a Bandwidth; may be nil
+	retryUnit  time.Duration                  // of tests
+	entriesMax int                            // of a root; 0 means openMax
 }
 
 const patienceDefault = 5 * time.Minute

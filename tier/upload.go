@@ -77,9 +77,13 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	if err := t.compare(ctx, base, snap); err != nil {
 		return false, err
 	}
+	signed, err := t.evidenceNews(base, files)
+	if err != nil {
+		return false, err
+	}
 	report.End = stream.Seq(base.End)
 	todo, local := t.waiting(ctx, s, base.End)
-	if len(todo) == 0 && (local != nil || base.Number > 0 && !files.news(base)) {
+	if len(todo) == 0 && (local != nil || base.Number > 0 && !signed && !files.news(base)) {
 		return false, local
 	}
 	stored, uerr := t.storeSegments(ctx, todo)
