@@ -77,7 +77,11 @@ func createOn(fsys disk.FS, root string, o Options) (*Node, error) {
 		All:  []state.Member{{ID: 1, Address: id.Address, Token: id.Token, Service: o.Service, Level: o.level}},
 		Conf: state.Conf{Voters: []uint64{1}}}}
 	ignored := localSettings(fsys, root)
-	if err := adopt(fsys, root, first); err != nil {
+	err := auditAdoption(fsys, root, o.Evidence)
+	if err == nil {
+		err = adopt(fsys, root, first)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("cluster: create %s: %w", root, err)
 	}
 	for _, text := range ignored {
@@ -250,6 +254,7 @@ func (n *Node) Err() error {
 // end with ErrUnknown. If the node leads, hand over first (Transfer), and nobody waits for an
 // election.
 func (n *Node) Close() error {
+	n.signBeforeClose()
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
