@@ -31,7 +31,7 @@ const pending = ".repair"
 //
 // Each step is on disk before the next one begins. ctx is asked between them.
 func (p *plan) apply(ctx context.Context) error {
-	steps := []func() error{p.writeMetadata, p.writeImages, p.nameImages, p.writeHeaders,
+	steps := []func() error{p.writeSmallFiles, p.writeImages, p.nameImages, p.writeHeaders,
 		p.copyAway, p.writeDrops, p.removeAway, p.consumersAway}
 	for _, step := range steps {
 		if err := ctx.Err(); err != nil {

@@ -45,6 +45,7 @@ func auditDir(d *dirState) *audit {
 	a.auditSchemas()
 	a.auditSidecars()
 	a.auditQuarantined()
+	a.auditEvidence()
 	a.auditConsumers()
 	a.auditProducers()
 	a.auditNames()

@@ -47,6 +47,7 @@ type dirState struct {
 	unread     map[string]error // small files that are there and can't be read, by name
 
 	quarantined map[string][]byte // intact sidecars in quarantine, by path
+	evidence    evidenceState
 }
 
 // A segmentFile is one sealed file, walked through.
@@ -117,6 +118,9 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 	}
 	if err := v.readSegments(ctx, fsys, before, progress); err != nil {
 		return nil, err
+	}
+	if v.evidence = scanEvidence(ctx, fsys, dir); ctx.Err() != nil {
+		return nil, ctx.Err()
 	}
 	if err := v.readSidecars(fsys); err != nil {
 		return nil, err

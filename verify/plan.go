@@ -94,6 +94,9 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	if err := r.restoreSidecars(); err != nil {
 		return nil, err
 	}
+	if err := r.restoreEvidence(); err != nil {
+		return nil, err
+	}
 	r.sidecars()
 	r.consumerFiles()
 	r.otherTypes()
@@ -112,6 +115,10 @@ func (a *audit) forbidden() error {
 	}
 	if a.base != nil {
 		errs = append(errs, a.base.errs...)
+	}
+	errs = append(errs, a.evidence.err)
+	for _, l := range a.evidence.logs {
+		errs = append(errs, l.err)
 	}
 	for _, c := range a.consumers {
 		errs = append(errs, c.err)
@@ -214,6 +221,7 @@ func (r *planner) streamFile() error {
 }
 
 func (r *planner) writeStream(m metafile.Stream, detail string) error {
+	detail += r.keepEvidence(&m)
 	m.Version = max(m.Version, r.minVersion())
 	b, err := m.Encode()
 	if err != nil {

@@ -157,6 +157,7 @@ type plan struct {
 	backup *backup // to take lost records from, or nil
 
 	metadata []rewrite // small files, but for drops.json
+	evidence bool      // some of them are of the tamper evidence
 	images   []image   // sealed files to be written
 	headers  []rewrite // parts of journals
 	away     []move    // files to be set aside
