@@ -98,6 +98,9 @@ func checkReplicatedChange(info stream.Info, c stream.Change) error {
 	if c.Tier != nil {
 		return errClientTier
 	}
+	if c.Evidence && !info.Evidence {
+		return fmt.Errorf("%w: tamper evidence is enabled with audit.Enable or ledgerctl evidence init", stream.ErrOption)
+	}
 	if valueOr(c.Layout, info.Layout) != info.Layout {
 		return fmt.Errorf("%w: a cluster does not support changing --layout: it is fixed at creation", stream.ErrOption)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,8 +16,10 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/printing"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
+	"example.com/ledger/stream"
 )
 
 func newEvidenceProve(a *app) *cobra.Command {
@@ -74,7 +77,11 @@ func prove(ctx context.Context, s *store.Stream, ids []string, since, against st
 	if err != nil {
 		return nil, err
 	}
-	return audit.Of(part).Prove(ctx, seq, at)
+	p, err := audit.Of(part).Prove(ctx, seq, at)
+	if errors.Is(err, stream.ErrNotFound) {
+		err = &hintedError{err, "ledgerctl tail prints the last records"}
+	}
+	return p, err
 }
 
 // checkpointIn returns a stream's newest checkpoint in a file, or the zero Checkpoint if path is empty.
@@ -231,9 +238,6 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 	return cmp.Or(p.Print(record.Segment, record.At, nil, w), w.Close())
 }
 
-// allDecimals prints every decimal of a field. A symbol's own scales are not signed, so a proof lacks them.
-const allDecimals = 18
-
 // A provenString is a field's dictionary of which only the last string is known.
 type provenString struct {
 	code int
@@ -249,5 +253,6 @@ func (s provenString) Entry(index int) dictfile.Entry {
 	if index != s.code-1 {
 		return dictfile.Entry{}
 	}
-	return dictfile.Entry{Text: s.text, PxScale: allDecimals, QtyScale: allDecimals}
+	// A symbol's own scales are not signed, so all decimals are printed.
+	return dictfile.Entry{Text: s.text, PxScale: schema.ScaleMax, QtyScale: schema.ScaleMax}
 }

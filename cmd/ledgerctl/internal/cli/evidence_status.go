@@ -121,8 +121,8 @@ func newEvidenceLog(a *app) *cobra.Command {
 		Short: "Print the audit log",
 		Long: `Print the audit log of the current generation: its start, schemas, dictionary
 strings, imports, key changes and administrative actions. An alter, delete or
-tier entry is an intent; a later entry says whether it was completed. The column
-detail has the entry's other members as JSON. Times are by the signer's clock.`,
+tier entry is an intent; a later entry records its outcome. The column detail
+has the entry's other members as JSON. Times are by the signer's clock.`,
 		Example: `  ledgerctl evidence log data/fills`,
 	}, a.evidenceLog)
 }

@@ -172,5 +172,5 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 		return nil
 	}
 	a.note("appended %d to %s; %d were there", r.Appended, args[0], r.There)
-	return nil
+	return a.signImported(ctx, args[0])
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -71,7 +72,8 @@ func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Con
 	f := a.signers[cmd]
 	if a.signing = f; f != nil && !f.deferred {
 		err = f.load(cmd.Context(), len(args) > 0 && connect.IsRemote(args[0]))
-		if err == nil && f.writes && len(args) > 0 {
+		dryRun, _ := cmd.Flags().GetBool("dry-run") // false if there is no such flag
+		if err == nil && f.writes && len(args) > 0 && (f.given || !dryRun) {
 			err = a.checkSigning(cmd.Context(), args[0])
 		}
 	}
@@ -117,6 +119,9 @@ func (f *signingFlags) load(ctx context.Context, remote bool) error {
 		f.command = os.Getenv("LEDGER_ANCHOR_CMD")
 	}
 	if words := strings.Fields(f.command); len(words) > 0 {
+		if _, err := exec.LookPath(words[0]); err != nil {
+			return fmt.Errorf("--anchor-cmd: %w", err)
+		}
 		f.options.Anchors = append(f.options.Anchors, evidence.CommandAnchor(words))
 	} else if f.command != "" {
 		return usagef("--anchor-cmd is blank")
@@ -217,6 +222,17 @@ func (a *app) createSigned(ctx context.Context, db *store.Store, name string, c 
 	return nil
 }
 
+// signImported signs a stream that the command has written without a signer, if it has evidence and a key.
+func (a *app) signImported(ctx context.Context, dir string) error {
+	if info, err := stream.ReadInfo(dir); err != nil || !info.Evidence || len(a.evidenceOptions().Keys) == 0 {
+		return err
+	}
+	return a.withStream(ctx, dir, func(s *store.Stream) error {
+		_, err := audit.Of(s).Checkpoint(ctx)
+		return err
+	})
+}
+
 // isTampering reports whether an error exits like corruption.
 func isTampering(err error) bool {
 	return errors.Is(err, evidence.ErrTampered) || errors.Is(err, evidence.ErrSignature)
@@ -230,6 +246,8 @@ func (a *app) evidenceHint(err error) string {
 		return "the server needs an authorized key in ledgerctl serve --evidence-key"
 	case errors.Is(err, stream.ErrNoSigner):
 		return "pass --evidence-key; if a writer is running, restart it with --evidence-key"
+	case keyless && len(a.evidenceOptions().Keys) == 0:
+		return "pass --evidence-key"
 	case keyless:
 		return "ledgerctl evidence status lists the authorized keys"
 	case errors.Is(err, evidence.ErrNotSigned):

@@ -162,7 +162,7 @@ func (a *app) verifyPart(ctx context.Context, v *verified, trust evidence.Verify
 	switch {
 	case errors.Is(err, evidence.ErrDisabled) && required:
 		v.addFinding("there is no tamper evidence to check")
-	case isTampering(err):
+	case isTampering(err), errors.Is(err, stream.ErrCorrupt) && v.OK:
 		v.addFinding("%s", oneLine(err))
 	default:
 		v.evidenceErr = err
