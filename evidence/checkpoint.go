@@ -54,7 +54,8 @@ func (c *Checkpoint) UnmarshalText(text []byte) (err error) {
 
 // Compare orders the checkpoints of one stream from older to newer.
 func (c Checkpoint) Compare(d Checkpoint) int {
-	return cmp.Or(cmp.Compare(c.Generation, d.Generation), cmp.Compare(c.Size, d.Size), cmp.Compare(c.AuditSize, d.AuditSize))
+	return cmp.Or(cmp.Compare(c.Generation, d.Generation), cmp.Compare(c.Size, d.Size),
+		cmp.Compare(c.AuditSize, d.AuditSize))
 }
 
 // body returns the text that is signed.

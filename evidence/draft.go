@@ -62,7 +62,7 @@ func (d *draft) addKeys() error {
 			ErrKey, own[0].Signer.Name())
 	}
 	add, retire := d.wantedKeys()
-	add = slices.DeleteFunc(add, func(k string) bool { return slices.Contains(a.keys, k) || slices.Contains(a.retired, k) })
+	add = add.without(a.keys).without(a.retired)
 	retire = slices.DeleteFunc(retire, func(k string) bool { return !slices.Contains(a.keys, k) })
 	if len(add)+len(retire) > 0 {
 		d.add(Entry{Kind: KindKeys, Principal: d.l.o.Principal, AddKeys: add, RetireKeys: retire})
@@ -85,8 +85,9 @@ func (d *draft) wantedKeys() (add, retire PublicKeys) {
 	for _, k := range d.l.o.Keys[1:] {
 		retire = append(slices.Clip(retire), k.Public)
 	}
-	retire = slices.DeleteFunc(slices.Sorted(slices.Values(retire)), func(k string) bool { return slices.Contains(add, k) })
+	retire = retire.without(add)
 	slices.Sort(add)
+	slices.Sort(retire)
 	return slices.Compact(add), slices.Compact(retire)
 }
 

@@ -106,5 +106,9 @@ func (keys PublicKeys) verifiers() (note.Verifiers, error) {
 
 // changed returns the keys after an audit entry.
 func (keys PublicKeys) changed(e Entry) PublicKeys {
-	return slices.DeleteFunc(slices.Concat(keys, e.AddKeys), func(k string) bool { return slices.Contains(e.RetireKeys, k) })
+	return slices.Concat(keys, e.AddKeys).without(e.RetireKeys)
+}
+
+func (keys PublicKeys) without(others PublicKeys) PublicKeys {
+	return slices.DeleteFunc(slices.Clone(keys), func(k string) bool { return slices.Contains(others, k) })
 }

@@ -101,7 +101,8 @@ func TestKeyRotation(t *testing.T) {
 		return r.log.Checkpoint(t.Context())
 	}
 	is(t, failure(with(successor)), ErrKey, "rotate")
-	if signers := must(must(with(successor, venue)).Verify(PublicKeys{venue.Public, successor.Public})); len(signers) != 2 {
+	both := PublicKeys{venue.Public, successor.Public}
+	if signers := must(must(with(successor, venue)).Verify(both)); len(signers) != 2 {
 		t.Errorf("the rotation is signed by %v", signers)
 	}
 	tuesday := must(with(successor))
@@ -113,7 +114,8 @@ func TestKeyRotation(t *testing.T) {
 
 // Someone who can write to the disk but has no key must not get the signer to adopt anything.
 func TestSignerRefusesForgedFrames(t *testing.T) {
-	for _, e := range []Entry{{Kind: KindDelete, Ranges: []Range{{0, 5}}}, {Kind: KindKeys, AddKeys: PublicKeys{intruder.Public}}} {
+	for _, e := range []Entry{{Kind: KindDelete, Ranges: []Range{{0, 5}}},
+		{Kind: KindKeys, AddKeys: PublicKeys{intruder.Public}}} {
 		r := newRig(t, stream.Options{})
 		r.append(5)
 		r.enable()
@@ -180,7 +182,8 @@ func TestAnchorFailures(t *testing.T) {
 func TestDirAndCommandAnchors(t *testing.T) {
 	anchors := []Anchor{DirAnchor(t.TempDir())}
 	if runtime.GOOS != "windows" {
-		script := `cd "$0"; case $1 in put) mkdir -p $2; cat >$3;; latest) f=$(ls $2/* | tail -n 1); cat ${f:-/dev/null};; esac`
+		script := `cd "$0"; case $1 in put) mkdir -p $2; cat >$3;;
+			latest) f=$(ls $2/* | tail -n 1); cat ${f:-/dev/null};; esac`
 		anchors = append(anchors, CommandAnchor{"sh", "-c", script, t.TempDir()})
 		is(t, failure(must(Open(newRig(t, stream.Options{}).s, Options{})).latestOf(t.Context(),
 			CommandAnchor{"sh", "-c", "echo full >&2; exit 3"})), ErrAnchor, "full")
@@ -231,7 +234,8 @@ func TestLostRecords(t *testing.T) {
 			want = KindRepair
 		}
 		c := r.checkpoint()
-		if report := must(verifyOn(r.fs, c)); report.Verified != 550 || len(report.Removed) != 1 || report.Removed[0].Kind != want {
+		report := must(verifyOn(r.fs, c))
+		if report.Verified != 550 || len(report.Removed) != 1 || report.Removed[0].Kind != want {
 			t.Errorf("%+v", report)
 		}
 		r.proves(199, c)
@@ -267,8 +271,8 @@ func TestServeWhileBusy(t *testing.T) {
 	path, copied := filepath.Join(t.TempDir(), "fills"), filepath.Join(t.TempDir(), "copy")
 	anchor := DirAnchor(t.TempDir())
 	o := Options{Keys: []Key{venue}, Anchors: []Anchor{anchor}, Interval: 20 * time.Millisecond}
-	s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 300, Durability: stream.Sealed, Evidence: Serve(o),
-		Retention: retention.Policy{KeepRecords: 1000}, OnEvent: func(e stream.Event) {
+	s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 300, Durability: stream.Sealed,
+		Evidence: Serve(o), Retention: retention.Policy{KeepRecords: 1000}, OnEvent: func(e stream.Event) {
 			if e.Err != nil && e.Kind != stream.EventWriteStall {
 				t.Errorf("%s: %v", e.Kind, e.Err)
 			}

@@ -131,7 +131,8 @@ func (l *Log) ProveConsistency(ctx context.Context, older, newer Checkpoint) (p 
 	err = l.proving(ctx, newer, func(r *records, c Checkpoint) (err error) {
 		switch {
 		case older.Stream != c.Stream:
-			return fmt.Errorf("%w: the older checkpoint is of the stream %x, not %x", stream.ErrStreamChanged, older.Stream, l.id)
+			return fmt.Errorf("%w: the older checkpoint is of the stream %x, not %x",
+				stream.ErrStreamChanged, older.Stream, l.id)
 		case older.Generation != c.Generation:
 			return fmt.Errorf("%w: the checkpoints are of generations %d and %d, which do not extend each other",
 				ErrNotSigned, older.Generation, c.Generation)

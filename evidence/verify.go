@@ -178,7 +178,8 @@ func (v *verifier) checkNewest() error {
 	} else if end < signed {
 		v.finding("the stream ends at %d, but records up to %d were signed", end, signed-1)
 	}
-	against := slices.DeleteFunc(slices.Clone(v.o.Against), func(c Checkpoint) bool { return c.Generation != t.log.Generation })
+	against := slices.DeleteFunc(slices.Clone(v.o.Against),
+		func(c Checkpoint) bool { return c.Generation != t.log.Generation })
 	// Retention may have deleted records since the log was read, and may do so while they are hashed.
 	if err := t.catchUp(v.ctx); err != nil {
 		return err
@@ -210,7 +211,8 @@ func (v *verifier) describe() {
 	t := v.newest
 	v.report.Checkpoint, v.report.Partition = t.last, t.audit.partition
 	if s := t.audit.start; t.log.Generation > 1 {
-		v.note("generation %d was started at %s by %q: %q", t.log.Generation, s.At.Format(time.RFC3339), s.Principal, s.Reason)
+		v.note("generation %d was started at %s by %q: %q",
+			t.log.Generation, s.At.Format(time.RFC3339), s.Principal, s.Reason)
 	}
 	signed := t.audit.partition
 	if signed == nil {
