@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 
@@ -114,16 +115,26 @@ func (e *engine) drop(ctx context.Context, l *listed, d state.Dropped) error {
 	return a.end(a.propose(ctx, e, l.name, command.Command{Kind: command.Drop, Stream: l.number}, d))
 }
 
-// expiry describes the deletion of the records below floor from the bucket, unless the log allows that already.
-func (k *keeper) expiry(ctx context.Context, floor uint64) (a stream.Action, err error) {
-	err = k.look(ctx, func(st *state.Stream) error {
-		if from := max(st.First, st.Tier.Floor); from < floor {
-			a = stream.Action{Kind: stream.ActionDelete, Reason: metafile.ReasonExpired,
-				Ranges: []stream.Range{{From: stream.Seq(from), To: stream.Seq(floor)}}}
+// expiry describes the deletion of the records below floor from the bucket.
+func (k *keeper) expiry(floor uint64) (stream.Action, error) {
+	snap, err := k.Snapshot()
+	if err != nil {
+		return stream.Action{}, err
+	}
+	defer snap.Close()
+	from, to := snap.Oldest(), stream.Seq(floor)
+	for _, err := range snap.Parts(from, to) {
+		gone, ok := errors.AsType[*stream.DroppedError](err)
+		if !ok || errors.Is(err, stream.ErrTiered) {
+			break
 		}
-		return nil
-	})
-	return a, err
+		from = gone.To
+	}
+	if from >= to {
+		return stream.Action{}, nil
+	}
+	return stream.Action{Kind: stream.ActionDelete, Reason: metafile.ReasonExpired,
+		Ranges: []stream.Range{{From: from, To: to}}}, nil
 }
 
 // grow logs command.GrowSet. In a set with evidence, every partition then signs the new count.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -107,10 +108,12 @@ func (b *signedBench) log(n *Node, name string) *evidence.Log {
 
 func (b *signedBench) sign(name string) (c evidence.Checkpoint) {
 	b.t.Helper()
-	b.ok(b.atLeader(func(n *Node) (err error) {
-		c, err = b.log(n, name).Checkpoint(b.ctx)
-		return err
-	}))
+	var err error
+	b.await("a leader with a quorum responds", func() bool {
+		c, err = b.log(b.leader(), name).Checkpoint(b.ctx)
+		return !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrUnknown) && !errors.Is(err, ErrBusy)
+	})
+	b.ok(err)
 	return c
 }
 

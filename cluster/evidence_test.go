@@ -6,8 +6,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -363,8 +365,9 @@ func TestEvidenceWithBucket(t *testing.T) {
 	b.add()
 	b.signedOrders()
 	old := b.sign("orders")
+	s := b.dirBucket()
 	_, err := RequestTier(WithPrincipal(b.ctx, "bob"), filepath.Join(b.dirs[1], "orders"),
-		TierRequest{Action: SetTier, Settings: b.dirBucket().String()})
+		TierRequest{Action: SetTier, Settings: s.String()})
 	b.ok(err)
 	b.keep("orders", keepOne)
 	b.awaitDropped("orders", 128)
@@ -373,6 +376,11 @@ func TestEvidenceWithBucket(t *testing.T) {
 	b.ok(err)
 	b.equal(b.audited("orders", evidence.KindAlter, evidence.KindTier)[:3],
 		[]string{"alter:bob", "alter:node", "tier:node"})
+	_, err = b.leader().UploadTier(b.ctx, "orders")
+	b.ok(err)
+	restored := filepath.Join(t.TempDir(), "orders")
+	b.restore(s, restored)
+	b.equal(b.verify(b.dirLog(restored, evidence.Options{})).Verified, uint64(192))
 
 	for range 2 {
 		_, err = b.leader().ExpireTier(WithPrincipal(b.ctx, "carol"), "orders", 1)
@@ -409,4 +417,41 @@ func TestEvidencePowerCuts(t *testing.T) {
 		kept = append(kept, anchored, b.sign("orders"))
 		b.verifyAll("orders", kept...)
 	}
+}
+
+// Leaders stop while they sign, alter and drop. Every intent gets an outcome, and no node raises an alarm.
+func TestEvidenceLeaderKilled(t *testing.T) {
+	t.Parallel()
+	b := newSignedBench(t, 3, nil, func(o *Options) {
+		o.ElectionTimeout, o.Evidence.Interval = 150*time.Millisecond, 20*time.Millisecond
+	})
+	b.onLeader(func(n *Node) error {
+		if err := n.Create(b.ctx, "orders", smallOrders); err != nil && !errors.Is(err, stream.ErrExists) {
+			return err
+		}
+		return n.EnableEvidence(b.ctx, "orders", evidence.Start{})
+	})
+	var kept []evidence.Checkpoint
+	for round := range 3 {
+		n := b.leader()
+		var rounds atomic.Int64
+		var working sync.WaitGroup
+		working.Go(func() {
+			for ; n.ctx.Err() == nil; time.Sleep(time.Millisecond) { // each may fail when the leader changes
+				_, _, _ = n.Append(b.ctx, "orders", records(0, 50))
+				_, _ = n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: 100}, false)
+				_ = n.Alter(b.ctx, "orders", 60+int(rounds.Add(1)%5))
+			}
+		})
+		b.await("some work is done", func() bool { return rounds.Load() > int64(4+round) })
+		n.stop() // without the last checkpoint of Close
+		i := slices.Index(b.nodes, n)
+		b.stop(i)
+		working.Wait()
+		kept = append(kept, b.sign("orders"))
+		b.start(i)
+	}
+	b.verifyAll("orders", kept...)
+	b.equal(len(b.audited("orders", evidence.KindAlter, evidence.KindDelete)),
+		len(b.audited("orders", evidence.KindCompleted, evidence.KindCancelled)))
 }

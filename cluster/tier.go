@@ -218,9 +218,9 @@ func (j *tierJob) expire(ctx context.Context, keepDays int) (TierReport, error) 
 	floor, err := j.bucket.Expirable(ctx, j.target(), keepDays)
 	var a audit
 	if err == nil && floor > 0 {
-		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) })
+		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(floor) })
 	}
-	if err == nil && len(a.done) > 0 { // a restore must find the intent that explains the gap
+	if err == nil && len(a.done) > 0 { // the bucket must have the evidence that explains the gap
 		_, err = j.upload(ctx)
 	}
 	if err == nil && floor > 0 {
