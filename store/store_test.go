@@ -166,7 +166,8 @@ func TestConfigIsComplete(t *testing.T) {
 	var info stream.Info
 	config, options := reflect.ValueOf(c), reflect.ValueOf(c.StreamOptions())
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(info)) {
-		if slices.Contains([]string{"Dir", "ID", "Numbered", "CreatedAt", "History"}, field.Name) {
+		// Evidence is in Description: it needs a key, so copying a Config must not copy it.
+		if slices.Contains([]string{"Dir", "ID", "Numbered", "CreatedAt", "History", "Evidence"}, field.Name) {
 			continue
 		}
 		value := config.FieldByName(field.Name)

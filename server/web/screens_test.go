@@ -176,7 +176,7 @@ func TestScreens(t *testing.T) {
 				b.wait(`document.querySelector('.notice')`)
 				b.check(shot("verify"))
 				if got := value(b, chromedp.Text("main")); strings.Contains(got,
-					"problem") != (c.name == "damage") {
+					"problem") != (c.name == "damage") || !strings.Contains(got, "Tamper evidence: not enabled") {
 					t.Errorf("verify shows %q", got)
 				}
 			})

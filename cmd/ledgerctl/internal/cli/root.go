@@ -39,8 +39,8 @@ ledger://HOST:PORT/NAME or https://HOST:PORT/NAME.
 Data goes to standard output, and messages go to standard error. Listings are
 tables on a terminal and CSV in a pipe; --format overrides this.
 
-Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption or tampering
-found. reconcile exits with 4 if the streams differ.`,
+Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
+Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z --limit 10

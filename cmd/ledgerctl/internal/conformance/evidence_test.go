@@ -37,8 +37,8 @@ var evidenceOperations = []operation{
 					c.Errorf("got %v", row)
 				}
 			}
-			if signed != len(c.model.records) {
-				c.Errorf("%d of %d records are signed", signed, len(c.model.records))
+			if signed != len(c.model.live()) {
+				c.Errorf("%d of %d records are signed", signed, len(c.model.live()))
 			}
 		}},
 	{name: "evidence-prove", group: proveGroup, last: true, cli: (*cell).audit,
