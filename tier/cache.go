@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,16 +53,31 @@ func OpenCache(parent string, bytes int64) (*Cache, error) {
 	parent = cmp.Or(parent, os.TempDir())
 	fsys := disk.OS()
 	sweep(fsys, parent)
-	dir, err := os.MkdirTemp(parent, cachePrefix)
-	if err != nil {
-		return nil, fmt.Errorf("ledger: cache: %w", err)
-	}
-	lock, err := fsys.Lock(dir)
+	dir, lock, err := lockedFolder(fsys, parent)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: cache: %w", err)
 	}
 	return &Cache{fsys: fsys, dir: dir, max: cmp.Or(bytes, cacheBytes), lock: lock,
 		slot: make(chan struct{}, requestsTogether), files: make(map[*cachedFile]uint64)}, nil
+}
+
+// lockedFolder makes and locks a cache's folder. Until it is locked, another process's sweep may take it.
+func lockedFolder(fsys disk.FS, parent string) (dir string, lock io.Closer, err error) {
+	for range 100 {
+		if dir, err = os.MkdirTemp(parent, cachePrefix); err != nil {
+			break
+		}
+		if lock, err = fsys.Lock(dir); err == nil {
+			if _, err = fsys.Stat(dir); err == nil {
+				break
+			}
+			_ = lock.Close()
+		}
+		if !errors.Is(err, disk.ErrLocked) && !errors.Is(err, os.ErrNotExist) {
+			break
+		}
+	}
+	return dir, lock, err
 }
 
 // sweep removes the caches in parent whose processes are dead: nobody holds their locks.
@@ -76,8 +92,10 @@ func sweep(fsys disk.FS, parent string) {
 		}
 		dir := filepath.Join(parent, e.Name)
 		if lock, err := fsys.Lock(dir); err == nil {
-			_ = lock.Close()
-			_ = os.RemoveAll(dir) // what stays is found the next time
+			err := os.RemoveAll(dir) // under the lock, so that a new owner notices
+			if _ = lock.Close(); err != nil {
+				_ = os.RemoveAll(dir) // Windows keeps an open lock file; what stays is found the next time
+			}
 		}
 	}
 }
