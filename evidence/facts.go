@@ -116,7 +116,7 @@ func (d *draft) addFacts() error {
 		d.add(Entry{Kind: KindSchema, Schemas: h.Prefix(n)})
 	}
 	p, err := d.l.readPartition()
-	if old := a.partition; p != nil && err == nil &&
+	if old := a.partition; p != nil && err == nil && p.Index < p.Count && // or it is still being added
 		(old == nil || p.Set == old.Set && p.Index == old.Index && p.Count > old.Count) {
 		d.add(Entry{Kind: KindPartition, Partition: p})
 	}
