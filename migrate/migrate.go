@@ -58,6 +58,9 @@ type Options struct {
 	// SkipStranded omits the records in a bucket that was turned off or replaced. It does not
 	// excuse a failure of the current bucket.
 	SkipStranded bool
+	// WithoutEvidence allows a stream with tamper evidence to be migrated. The new stream has none: after the last
+	// run, start its evidence with the old stream's last checkpoint as evidence.Start.Previous.
+	WithoutEvidence bool
 	// Progress, if not nil, is called after each segment with how many records have been
 	// copied or compared, and how many are to be.
 	Progress func(done, total uint64)
@@ -84,7 +87,7 @@ var ErrBucket = errors.New("cannot read the bucket")
 // The old stream isn't changed. When it returns nil the new one is on disk and may be
 // opened. After an error dest is no stream yet, or as it was, and Run goes on from there
 // with the same options. Errors: ErrOther, ErrValue, ErrRemote, ErrBucket, schema.ErrSchema, stream.ErrOption,
-// ErrCorrupt where the old stream is damaged, stream.ErrTiered for records in a bucket that is no
+// ErrEvidence, ErrCorrupt where the old stream is damaged, stream.ErrTiered for records in a bucket that is no
 // longer the stream's, those of the disk.
 func Run(ctx context.Context, dir, dest string, o Options) (Report, error) {
 	r, err := runOn(ctx, disk.OS(), dir, dest, o)
@@ -126,6 +129,9 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 		return m.report, err
 	}
 	m.old = r.Info()
+	if err := o.checkEvidence(m.old); err != nil {
+		return m.report, err
+	}
 	m.origin = metafile.FormatID(m.old.ID)
 	if err := makeDir(fsys, m.dest); err != nil {
 		return m.report, err
@@ -313,6 +319,9 @@ func (m *migration) earlier() (was metafile.Stream, found bool, err error) {
 		if e.Name == metafile.PartitionsFile {
 			return was, false, fmt.Errorf("%w: %s holds partitions", ErrOther, m.dest)
 		}
+	}
+	if err := m.refuseEvidence(); err != nil {
+		return was, false, err
 	}
 	for _, name := range []string{metafile.MigrationFile, metafile.StreamFile} {
 		path := filepath.Join(m.dest, name)

@@ -61,6 +61,9 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 		if !r.Info().Compaction.IsZero() {
 			return nil, fmt.Errorf("%s: %w", dir, errSpreadCompacted)
 		}
+		if err := o.checkEvidence(r.Info()); err != nil {
+			return nil, fmt.Errorf("%s: %w", dir, err)
+		}
 		if _, err := needsBucket(fsys, dir, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}

@@ -17,20 +17,23 @@ import (
 // one order reads to the end of what was there before appends go on. Holding returns both.
 //
 // Errors: ErrOption for an n that isn't above what there is, and up to Max; ErrLocked;
-// ErrReplicated for a cluster's set.
-func Grow(dir string, n int) error {
+// ErrReplicated for a cluster's set; ErrNoSigner for a set with tamper evidence, which needs GrowWith.
+func Grow(dir string, n int) error { return GrowWith(dir, n, GrowOptions{}) }
+
+// GrowWith is Grow with options.
+func GrowWith(dir string, n int, o GrowOptions) error {
 	lock, err := disk.OS().Lock(dir)
 	if err != nil {
 		return fmt.Errorf("ledger: grow %s: %w", dir, err)
 	}
 	defer lock.Close()
-	if err := grow(dir, n); err != nil {
+	if err := grow(dir, n, o); err != nil {
 		return fmt.Errorf("ledger: grow %s: %w", dir, err)
 	}
 	return nil
 }
 
-func grow(dir string, n int) error {
+func grow(dir string, n int, o GrowOptions) error {
 	set, err := readSettings(dir)
 	if err != nil {
 		return err
@@ -50,8 +53,16 @@ func grow(dir string, n int) error {
 	if t.info.Durability == stream.Replicated {
 		return fmt.Errorf("%w; run ledgerctl alter ledger://HOST:PORT/NAME --partitions %d", stream.ErrReplicated, n)
 	}
+	signed := hasEvidence(dir, set.Partitions)
+	if signed && o.EnableEvidence == nil {
+		return stream.ErrNoSigner
+	}
 	for p := set.Partitions; p < n; p++ {
-		if err := t.create(Dir(dir, p)); err != nil {
+		err := t.create(Dir(dir, p))
+		if err == nil && signed {
+			err = o.enable(Dir(dir, p))
+		}
+		if err != nil {
 			return fmt.Errorf("partition %d: %w", p, err)
 		}
 	}

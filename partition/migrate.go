@@ -42,6 +42,9 @@ func migrateAll(ctx context.Context, dir, dest string, o migrate.Options) ([]mig
 	if err != nil {
 		return nil, err
 	}
+	if !o.WithoutEvidence && hasEvidence(dir, set.Partitions) {
+		return nil, migrate.ErrEvidence
+	}
 	if set.Key != "" {
 		if set.Key, err = movedKey(set.Key, o, old); err != nil {
 			return nil, err

@@ -131,7 +131,7 @@ func Create(dir string, o Options) (*Stream, error) {
 	}
 	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{Schema: o.Schema,
 		WriteStallTimeout: o.WriteStallTimeout, RoomWait: o.RoomWait, Backlog: o.Backlog, Logger: o.Logger,
-		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier}})
+		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier, Evidence: o.Evidence}})
 }
 
 // create makes the partitions, and then the file that says that they are there.
@@ -193,15 +193,19 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 	if s.set, err = readSettings(dir); err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
-	if err := finishChange(dir, s.set.Partitions, o.OpenOptions); err != nil {
+	own, err := settleChange(dir, s.set.Partitions, o.OpenOptions)
+	if err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	s.parts = make([]*stream.Stream, s.set.Partitions)
 	if err := each(len(s.parts), func(i int) (err error) {
-		s.parts[i], err = stream.Open(Dir(dir, i), o.OpenOptions)
+		s.parts[i], err = stream.Open(Dir(dir, i), own)
 		return err
 	}); err != nil {
 		return nil, err
+	}
+	if err := s.shareDictionary(); err != nil {
+		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	s.schema = s.parts[0].Schema()
 	s.commit = s.parts[0].Info().Durability == stream.Commit
