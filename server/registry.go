@@ -134,6 +134,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if len(o.Tier.Evidence.Keys) == 0 {
+		o.Tier.Evidence = o.Evidence
+	}
 	if o.Tier.Logger == nil {
 		o.Tier.Logger = o.Logger
 	}

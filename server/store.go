@@ -245,8 +245,8 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 	if node := d.r.o.Node; node != nil {
 		return fromCluster(node.Grow(d.attributed(ctx), d.name, partitions))
 	}
-	return localstore.GrowSigned(ctx, d, d.r.dir(d.name), d.r.o.Evidence, func() error {
-		return d.r.exclusively(d.name, func() error { return partition.Grow(d.r.dir(d.name), partitions) })
+	return localstore.GrowSigned(ctx, d, d.r.dir(d.name), d.r.o.Evidence, func(o partition.GrowOptions) error {
+		return d.r.exclusively(d.name, func() error { return partition.GrowWith(d.r.dir(d.name), partitions, o) })
 	})
 }
 

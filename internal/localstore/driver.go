@@ -180,14 +180,14 @@ func (d *driver) Intern(_ context.Context, field string, entries []dictionary.En
 	return codes, err
 }
 
-// Grow implements store.Driver. The next append opens the writer again.
-func (d *driver) Grow(ctx context.Context, partitions int) error {
+// grow adds partitions. The next append opens the writer again.
+func (d *driver) grow(ctx context.Context, partitions int, o partition.GrowOptions) error {
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	if err := cmp.Or(d.Refresh(ctx), d.closeWriter()); err != nil {
 		return err
 	}
-	return partition.Grow(d.dir, partitions)
+	return partition.GrowWith(d.dir, partitions, o)
 }
 
 // Close implements store.Driver.

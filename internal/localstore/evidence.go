@@ -102,7 +102,8 @@ func (l *log) signer(ctx context.Context) *stream.EvidenceStats {
 
 // GrowSigned runs grow for the set d in dir. If the set has tamper evidence, that needs an authorized key:
 // the new partitions get evidence too, and the old ones sign the new count.
-func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Options, grow func() error) error {
+func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Options,
+	grow func(partition.GrowOptions) error) error {
 	run := func(index int, do string) error {
 		_, err := d.Log(index).(evidencecall.Runner).Evidence(ctx, evidencecall.Request{Do: do})
 		return err
@@ -110,14 +111,18 @@ func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Opti
 	info, err := stream.ReadInfo(partition.Dir(dir, 0))
 	switch {
 	case err != nil || !info.Evidence: // grow reports the error
-		return grow()
+		return grow(partition.GrowOptions{})
 	case len(o.Keys) == 0:
 		return fmt.Errorf("%s: %w", dir, stream.ErrNoSigner)
 	}
 	if err := run(0, evidencecall.Checkpoint); err != nil {
 		return err
 	}
-	if err := grow(); err != nil {
+	enable := func(s *stream.Stream) error {
+		_, err := evidence.Enable(ctx, s, o)
+		return err
+	}
+	if err := grow(partition.GrowOptions{EnableEvidence: enable}); err != nil {
 		return err
 	}
 	err = d.Refresh(ctx)
@@ -125,12 +130,14 @@ func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Opti
 		err = run(i, evidencecall.Init)
 	}
 	if err != nil {
-		return fmt.Errorf("the partitions were added, but not all have tamper evidence; run evidence init: %w", err)
+		return fmt.Errorf("the partitions were added, but not all have signed the new count; run evidence init: %w", err)
 	}
 	return nil
 }
 
 // Grow implements store.Driver.
 func (h *handle) Grow(ctx context.Context, partitions int) error {
-	return GrowSigned(ctx, h, h.dir, h.backend.o.Evidence, func() error { return h.driver.Grow(ctx, partitions) })
+	return GrowSigned(ctx, h, h.dir, h.backend.o.Evidence, func(o partition.GrowOptions) error {
+		return h.grow(ctx, partitions, o)
+	})
 }

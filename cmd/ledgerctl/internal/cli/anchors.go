@@ -3,15 +3,22 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
+	"strings"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/tier/anchor"
+	"example.com/ledger/tier/bucket"
 )
 
 // openAnchor returns the anchor that a value of --anchor names.
 func openAnchor(_ context.Context, location string) (evidence.Anchor, error) {
+	if strings.HasPrefix(location, "s3://") {
+		return openBucketAnchor(location)
+	}
 	if urlPattern.MatchString(location) {
-		return nil, usagef("%s is an unsupported URL: give a directory, or use --anchor-cmd", location)
+		return nil, usagef("%s is an unsupported URL: give a directory or s3://BUCKET/PREFIX, or use --anchor-cmd", location)
 	}
 	if info, err := os.Stat(location); err != nil {
 		return nil, err
@@ -19,4 +26,26 @@ func openAnchor(_ context.Context, location string) (evidence.Anchor, error) {
 		return nil, fmt.Errorf("%s is not a directory", location)
 	}
 	return evidence.DirAnchor(location), nil
+}
+
+// openBucketAnchor opens s3://BUCKET/PREFIX. Its query has what tier set takes as flags, since each anchor
+// may be on another server.
+func openBucketAnchor(location string) (evidence.Anchor, error) {
+	location, query, _ := strings.Cut(location, "?")
+	values, err := url.ParseQuery(query)
+	o := bucket.Options{Endpoint: values.Get("endpoint"), Region: values.Get("region"),
+		PathStyle: values.Has("path-style")}
+	values.Del("endpoint")
+	values.Del("region")
+	if style := values.Get("path-style"); style == "" || style == "true" {
+		values.Del("path-style")
+	}
+	if err != nil || len(values) > 0 {
+		return nil, usagef("a bucket's URL takes only ?endpoint=URL&region=NAME&path-style")
+	}
+	a, err := anchor.Open(location, o)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	return a, nil
 }

@@ -154,8 +154,9 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 		a.note(importer.DurabilityNote, *f.Durability, args[0], info.Durability)
 	}
 	unit := sch.Unit()
+	own := a.writerOptions()
 	r, err := legacy.Import(ctx, args[0], args[1:],
-		stream.Options{Schema: sch, Durability: f.durability.v}, f.DryRun)
+		stream.Options{Schema: sch, Durability: f.durability.v, Evidence: own.Evidence, OnEvent: own.OnEvent}, f.DryRun)
 	if err != nil {
 		return err
 	}

@@ -52,9 +52,10 @@ var flagClasses = map[string]string{
 		listingFlagNames,
 	"export":    "schema-version output/ portable columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
-	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key",
+	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key" + signingFlagNames,
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
-	"tier set":  "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes",
+	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes" +
+		signingFlagNames,
 	"serve": "wire http advertise-http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
@@ -63,11 +64,11 @@ var flagClasses = map[string]string{
 	"ls":   "max-staleness" + listingFlagNames,
 	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
 	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
-	"repair": "apply from/ format no-escape", "rm": "yes",
+	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
 	"backup":       "quick self-contained",
 	"tier status":  "format no-escape",
 	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
-	"tier expire": "keep-days dry-run yes", "tier heal": "dry-run bucket", "tier adopt": "yes",
+	"tier expire": "keep-days dry-run yes" + signingFlagNames, "tier heal": "dry-run bucket", "tier adopt": "yes",
 	"tier tables":    "records remainder newest-schema",
 	"cluster create": nodeFlagNames + signingFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
 	"cluster status": "format no-escape", "cluster recover": "yes",

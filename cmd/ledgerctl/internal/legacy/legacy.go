@@ -49,7 +49,7 @@ func Import(ctx context.Context, dir string, paths []string, o stream.Options, d
 	if dryRun {
 		return r, nil
 	}
-	s, err := stream.Open(dir, stream.OpenOptions{Schema: o.Schema})
+	s, err := stream.Open(dir, stream.OpenOptions{Schema: o.Schema, Evidence: o.Evidence, OnEvent: o.OnEvent})
 	if errors.Is(err, stream.ErrNotFound) {
 		o.FirstSeq = r.First
 		s, err = stream.Create(dir, o)
