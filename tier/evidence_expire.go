@@ -86,7 +86,11 @@ func (t *Tier) sign(ctx context.Context, a stream.Action) (func(error), error) {
 		return nil, err
 	}
 	return func(result error) {
-		done(result)
-		release()
+		defer release()
+		if done(result); len(t.o.Evidence.Anchors) > 0 {
+			if _, err := l.Checkpoint(ctx); err != nil { // the next checkpoint anchors it
+				t.store.warn.warn("the expiry is not anchored", err)
+			}
+		}
 	}, nil
 }

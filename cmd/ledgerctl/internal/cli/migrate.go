@@ -46,7 +46,10 @@ their order within each key, and get new sequence numbers from 0. Producer state
 and import history are then not copied.
 
 Records that are only in the bucket are downloaded. NEW starts with all records
-on disk and uses the same bucket.`,
+on disk and uses the same bucket.
+
+Tamper evidence is not copied. Pass --evidence-key to the last run: it verifies
+the source (unless --quick), and starts new evidence that cites its checkpoint.`,
 		Example: `  ledgerctl migrate data/fills data/fills2 --add fee:i64:8 --change px:i64:4
   ledgerctl migrate data/fills data/fills2 --rename qty=size --drop acct
   ledgerctl migrate data/fills data/fills2 --capacity 1048576 --layout rows
@@ -72,6 +75,7 @@ on disk and uses the same bucket.`,
 	flags.BoolVar(&f.skipStranded, "skip-stranded", false, "omit records whose bucket was turned off or replaced")
 	flags.IntVar(&f.partitions, "partitions", 0, "repartition into `n` partitions")
 	flags.StringVar(&f.key, "key", "", "partition key `field` (the key of DIR)")
+	a.addSigning(cmd).explicit = true // signing makes this the last run
 	complete(cmd, "unit", "ns", "us", "ms")
 	complete(cmd, "layout", layouts...)
 	completeWith(cmd, "key", completeColumns)
@@ -99,6 +103,22 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	if o, err = f.options(info.Schema); err != nil {
 		return err
 	}
+	signed, err := a.signedDirs(dir)
+	if err == nil {
+		err = a.checkSources(ctx, signed, f)
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.copyRecords(ctx, dir, dest, o, f); err != nil {
+		return err
+	}
+	return a.signMigration(ctx, signed, dest, spread)
+}
+
+// copyRecords runs a migration and reports its result.
+func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Options, f *migrateFlags) (err error) {
+	set, spread := isPartitions(dir), f.partitions != 0 || f.key != ""
 	bar := a.progress("records", 1, true)
 	defer bar.end()
 	o.Progress = func(done, total uint64) { bar.set(int64(done), int64(total)) }
@@ -117,7 +137,7 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	case spread:
 		reports, err = partition.Spread(ctx, dir, dest,
 			partition.SpreadOptions{Options: o, Partitions: f.partitions, Key: f.key})
-	case first != dir:
+	case set:
 		reports, err = partition.Migrate(ctx, dir, dest, o)
 	default:
 		reports = make([]migrate.Report, 1)
@@ -129,7 +149,7 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	}
 	for i, r := range reports {
 		to := dest
-		if first != dir || spread {
+		if set || spread {
 			to = partition.Dir(dest, i)
 		}
 		a.note("%s holds records %s: %s copied, %d compared; %s", to,
@@ -174,7 +194,7 @@ func (f *migrateFlags) options(old *schema.Schema) (o migrate.Options, err error
 		return o, &usageError{err}
 	}
 	o.Renamed, o.Values, o.Capacity, o.Quick = e.renamed, e.values, f.capacity.v, f.quick
-	o.SkipStranded = f.skipStranded
+	o.SkipStranded, o.WithoutEvidence = f.skipStranded, true // see signMigration
 	if f.layout.set() {
 		o.Layout = &f.layout.v
 	}

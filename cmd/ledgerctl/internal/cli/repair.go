@@ -36,7 +36,8 @@ after an interruption.
       drop (mark records as lost) or leave (cannot be repaired)
 
 To recover records marked as lost, use --from or put an intact file back. The
-exit code is 3 while the stream is corrupt.`,
+exit code is 3 while the stream is corrupt. With tamper evidence, pass
+--evidence-key to log the repair and the records that are lost.`,
 		Example: `  ledgerctl repair data/fills
   ledgerctl repair data/fills --from /backup/fills --apply`,
 		Args:              a.oneStream,
@@ -45,11 +46,15 @@ exit code is 3 while the stream is corrupt.`,
 	cmd.Flags().BoolVar(&f.apply, "apply", false, "apply the repair plan")
 	cmd.Flags().StringVar(&f.from, "from", "", "recover lost records from the backup in `dir`")
 	f.addFormat(cmd)
+	a.addSigning(cmd)
 	return cmd
 }
 
 // repairAll repairs a stream or each partition. One that is newer than the backup has none.
 func (a *app) repairAll(ctx context.Context, dir string, f *repairFlags) error {
+	if err := a.checkRepairKey(dir, f); err != nil {
+		return err
+	}
 	if !isPartitions(dir) {
 		return a.repair(ctx, dir, f)
 	}
@@ -86,7 +91,7 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	switch {
 	case r.Before.OK && len(r.Actions) == 0:
 		a.note("nothing to repair: %s is valid", dir)
-		return nil
+		return a.signRepair(ctx, dir, r)
 	case !f.apply && r.Before.OK:
 		a.note("ledgerctl: %s can be repaired; --apply runs this plan", dir)
 		return errDamage
@@ -99,7 +104,7 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 		return errDamage
 	}
 	a.note("repaired %s", dir)
-	return nil
+	return a.signRepair(ctx, dir, r)
 }
 
 func (a *app) listActions(list []verify.Action, f *repairFlags) error {

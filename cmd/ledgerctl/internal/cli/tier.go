@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,7 +42,7 @@ AWS_SECRET_ACCESS_KEY), the AWS credentials file or the instance role.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(*cobra.Command, []string) error { return nil },
 	}
-	cmd.AddCommand(newTierSet(a), newTierStatus(a), newTierUpload(a), newTierRestore(a), newTierVerify(a),
+	cmd.AddCommand(a.signs(newTierSet(a)), newTierStatus(a), newTierUpload(a), newTierRestore(a), newTierVerify(a),
 		newTierExpire(a), newTierHeal(a), newTierAdopt(a), newTierTables(a))
 	return cmd
 }
@@ -55,6 +56,9 @@ func (f *bucketFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.o.Region, "region", "", "region of the bucket (detected)")
 	cmd.Flags().BoolVar(&f.o.PathStyle, "path-style", false, "use path-style bucket addressing, as for MinIO and Ceph")
 }
+
+// withOff are the flags that tier set --off accepts.
+var withOff = []string{"off", "yes", "evidence-key", "anchor", "anchor-cmd"}
 
 func newTierSet(a *app) *cobra.Command {
 	var f bucketFlags
@@ -74,7 +78,7 @@ records unreadable prints a warning, and asks for confirmation on a terminal.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			others := false
 			cmd.Flags().Visit(func(f *pflag.Flag) {
-				others = others || f.Name != "off" && f.Name != "yes" && cmd.InheritedFlags().Lookup(f.Name) == nil
+				others = others || !slices.Contains(withOff, f.Name) && cmd.InheritedFlags().Lookup(f.Name) == nil
 			})
 			if off && others {
 				return usagef("--off cannot be combined with other flags")
@@ -239,6 +243,9 @@ objects are kept until their lock ends.`,
 		Args:              a.oneStream,
 		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
+		if err := a.checkExpiryKey(args[0]); err != nil {
+			return err
+		}
 		now, segments := time.Now(), 0
 		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
 			r, err := t.expire(ctx, now, days, true)
@@ -254,8 +261,11 @@ objects are kept until their lock ends.`,
 		if segments > 0 && !yes && !a.ask("drop %s from the bucket permanently?", plural(uint64(segments), "segment")) {
 			return errDeclined
 		}
-		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
+		return eachTier(args[0], tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
 			r, err := t.expire(ctx, now, days, false)
+			if errors.Is(err, stream.ErrNoSigner) && !isReplica(t.dir) {
+				return &hintedError{err, "pass --evidence-key"}
+			}
 			if err != nil {
 				return err
 			}
@@ -268,6 +278,7 @@ objects are kept until their lock ends.`,
 			return nil
 		})
 	})
+	a.addSigning(cmd)
 	cmd.Flags().IntVar(&days, "keep-days", 0, "days of records to keep (the value from tier set)")
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only print what would be dropped")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")

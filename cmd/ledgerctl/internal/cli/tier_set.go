@@ -19,6 +19,9 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if err != nil {
 		return err
 	}
+	if err := a.refuseReplicaKey(dirs[0]); err != nil {
+		return err
+	}
 	replicated := isReplica(dirs[0])
 	if set := filepath.Join(location, ".."); isPartitions(set) && !replicated {
 		a.warnTier("%s is one partition, and a set can only be restored from one bucket; run tier set on %s",
@@ -72,7 +75,7 @@ func (a *app) alterTiers(ctx context.Context, dirs []string, text string) (err e
 		}
 	}()
 	for _, dir := range dirs {
-		st, err := control.Open(ctx, dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+		st, err := control.Open(ctx, dir, a.writerOptions())
 		if err != nil {
 			return err
 		}

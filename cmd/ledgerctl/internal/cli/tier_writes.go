@@ -40,6 +40,26 @@ func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, er
 	return tier.RepairReport{Root: r.Root, Relisted: r.Relisted, Uploaded: r.Uploaded}, err
 }
 
+// refuseReplicaKey refuses a key for a cluster's stream, whose leader signs with its own.
+func (a *app) refuseReplicaKey(dir string) error {
+	if a.signing.given && isReplica(dir) {
+		return usagef("--evidence-key does not apply: %s is replicated, and the leader signs with its own key", dir)
+	}
+	return nil
+}
+
+// checkExpiryKey refuses a key that an expiry would not use.
+func (a *app) checkExpiryKey(location string) error {
+	if !a.signing.given {
+		return nil
+	}
+	dirs, err := a.signedDirs(location)
+	if err != nil {
+		return err
+	}
+	return a.refuseReplicaKey(dirs[0])
+}
+
 // expire expires records older than days, or than the stream's setting if days is 0.
 func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
 	s := t.settings

@@ -1,0 +1,194 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/evidence"
+	"example.com/ledger/internal/storetest"
+	"example.com/ledger/migrate"
+	"example.com/ledger/partition"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+const (
+	withKey     = " --evidence-key venue.key"
+	againstOld  = " --against old.checkpoint --pubkey venue.pub"
+	importTexts = " in.csv --preset csv --time-column ts --map sym=sym:text"
+)
+
+// signedWorkspace has the stream s with six signed records, and old.checkpoint.
+func signedWorkspace(t *testing.T, flags string) workspace {
+	w := newWorkspace(t)
+	w.run("evidence keygen venue")
+	w.run("create s --field sym:u32 --capacity 3 " + flags + withKey)
+	w.feed("import s"+importTexts+withKey, "1Z,a", "2Z,b", "3Z,c", "4Z,d", "5Z,e", "6Z,f")
+	w.run("seal s" + withKey)
+	w.saveCheckpoint("s")
+	return w
+}
+
+func (w workspace) saveCheckpoint(dir string) {
+	w.Helper()
+	code, out, errs := command(w.T, "evidence", "checkpoint", dir, "--key", "venue.key")
+	if code != 0 {
+		w.Fatal(errs)
+	}
+	w.write("old.checkpoint", []byte(out))
+}
+
+func TestEvidenceThroughABucket(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, flags)
+		url := w.bucketURL("bucket")
+		w.tierSays(1, "--evidence-key", "tier set s", url)
+		w.run("tier set s"+withKey, url)
+		w.run("tier upload s")
+		w.run("retain s --before 2030-01-01T00:00:00Z --yes" + withKey)
+		w.run("verify s" + againstOld)
+		w.run("tier restore", url, "whole")
+		w.run("verify whole/s" + againstOld)
+		w.tierSays(1, "--evidence-key", "tier expire s --keep-days 1 --yes")
+		w.run("tier expire s --keep-days 1 --yes" + withKey)
+		w.tierSays(0, "expired in the bucket", "verify s"+againstOld)
+		w.run("tier restore", url, "expired")
+		w.tierSays(0, "expired in the bucket", "verify expired/s"+againstOld)
+		w.run("tier set s --off" + withKey)
+	}
+}
+
+func TestEvidenceRecordsARepair(t *testing.T) {
+	w := signedWorkspace(t, "")
+	w.run("backup s copy")
+	w.check(os.RemoveAll("s/evidence"))
+	w.tierSays(3, "new-generation", "repair s --apply")
+	w.run("repair s --apply --from copy")
+	w.feed("import s"+importTexts+withKey, "7Z,a", "8Z,a", "9Z,a")
+	w.feed("import s"+importTexts+withKey, "7Z,b", "8Z,b", "9Z,b")
+	w.run("seal s" + withKey)
+	files, err := os.ReadDir("s")
+	w.check(err)
+	w.check(os.Remove("s/" + files[0].Name()))
+	w.refuses("repair s"+withKey, "--apply")
+	w.tierSays(0, "as tampering", "repair s --apply")
+	w.tierSays(3, "does not say why", "verify s"+againstOld)
+	w.tierSays(0, "[0, 3) as lost", "repair s --apply"+withKey)
+	w.run("verify s" + againstOld)
+}
+
+func TestEvidenceOfAMigration(t *testing.T) {
+	for _, c := range []struct{ from, to string }{
+		{"", "--capacity 4"}, {"--partitions 2 --key sym", "--capacity 4"}, {"--partitions 2 --key sym", "--partitions 3"},
+	} {
+		w := signedWorkspace(t, c.from)
+		_, err := partition.Spread(t.Context(), "s", "x", partition.SpreadOptions{Partitions: 2, Key: "sym"})
+		if !errors.Is(err, migrate.ErrEvidence) {
+			t.Errorf("a library call: %v", err)
+		}
+		w.tierSays(0, "has none", "migrate s new "+c.to)
+		w.tierSays(0, "cites", "migrate s new "+c.to+withKey)
+		old, err := evidence.ParseCheckpoints(w.read("old.checkpoint"))
+		w.check(err)
+		for _, checkpoint := range old {
+			w.tierSays(0, fmt.Sprintf("%x", checkpoint.Stream), "evidence log new --format json")
+		}
+		w.saveCheckpoint("new")
+		w.run("verify new" + againstOld)
+		w.run("backup new copy")
+		w.tierSays(1, "has tamper evidence", "migrate s copy "+c.to)
+	}
+}
+
+func TestEvidenceOfAGrowingSet(t *testing.T) {
+	w := signedWorkspace(t, "--partitions 2 --key sym")
+	if err := partition.Grow("s", 3); !errors.Is(err, stream.ErrNoSigner) {
+		t.Errorf("without a key: %v", err)
+	}
+	w.run("alter s --partitions 3" + withKey)
+	w.run("backup s copy")
+	for _, dir := range []string{"s", "copy"} {
+		w.run("verify " + dir + " --pubkey venue.pub")
+		if log := w.run("evidence log " + dir + " --format json"); strings.Count(log, `count\":3`) != 3 {
+			t.Errorf("not every partition has the new count: %s", log)
+		}
+	}
+}
+
+func TestEvidenceLetsAHalfChangedSetTakeAppends(t *testing.T) {
+	w := signedWorkspace(t, "--partitions 2 --key sym")
+	key, err := evidence.ParseKey(w.read("venue.key"))
+	w.check(err)
+	add := &schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.I64}}}}
+	_, err = stream.Alter("s/000", stream.Change{Schema: add},
+		stream.OpenOptions{Evidence: evidence.Serve(evidence.Options{Keys: []evidence.Key{key}})})
+	w.check(err)
+	rows := []string{"7Z,a", "7Z,b", "7Z,c", "7Z,d"}
+	w.feed("append s", rows...)
+	w.feed("append s"+withKey, rows...)
+	if h, err := partition.Versions("s"); err != nil || h.Len() != 2 {
+		t.Errorf("a writer with the key did not complete the change: %v", err)
+	}
+	if n := strings.Count(w.run("dump s"), "2026-"); n != 14 {
+		t.Errorf("%d records", n)
+	}
+	w.run("verify s" + againstOld)
+}
+
+func TestEvidenceSeesTheStringsOfAllPartitions(t *testing.T) {
+	w := signedWorkspace(t, "--partitions 2 --key sym")
+	for i, field := range []string{"sym", "venue"} { // copies that neither extends
+		d, err := dictionary.Open(partition.Dir("s", i))
+		w.check(err)
+		_, err = d.Learn(partition.Dir("s", i), field, "only here")
+		w.check(err)
+	}
+	w.saveCheckpoint("s")
+	w.feed("append s --learn sym"+withKey, "7Z,only here", "8Z,new")
+	for i := range 2 {
+		d, err := dictionary.Open(partition.Dir("s", i))
+		if w.check(err); d.Len("sym") != 8 || d.Len("venue") != 1 {
+			t.Errorf("partition %d has %v", i, d.Texts())
+		}
+	}
+	w.run("verify s" + againstOld)
+}
+
+func TestEvidenceOfImports(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, "")
+		w.run("create big --field sym:u32 " + flags + withKey)
+		var many []string // enough for an indexed dictionary
+		for i := range 1500 {
+			many = append(many, fmt.Sprintf("1Z,%0100d", i))
+		}
+		for i, rows := range [][]string{{"1Z,a"}, {"2Z,refused", "never,b"}, many, {"3Z,b", "4Z,a"}} {
+			if failure := w.tryFeed("import big"+importTexts+withKey, rows...); (failure != "") != (i == 1) {
+				t.Fatalf("import %d: %q", i, failure)
+			}
+			if i > 0 {
+				w.run("verify big" + againstOld)
+			}
+			w.saveCheckpoint("big")
+		}
+		if _, out, _ := command(t, "evidence", "log", "big"); strings.Contains(out, "refused") {
+			t.Error("a string of the refused import was signed")
+		}
+	}
+}
+
+func TestEvidenceInALockedBucket(t *testing.T) {
+	o := storetest.Server(t)
+	w := signedWorkspace(t, "")
+	anchor := " --anchor s3://locked/a?path-style&region=us-east-1&endpoint=" + o.Endpoint
+	w.refuses("seal s"+withKey+anchor+"&bad=1", "takes only")
+	w.tierSays(1, "Object Lock", "evidence checkpoint s --key venue.key"+anchor)
+	storetest.LockByDefault(t, o, "locked")
+	w.run("backup s copy")
+	w.feed("append s"+withKey+anchor, "7Z,a")
+	w.tierSays(3, "anchor", "evidence checkpoint copy --key venue.key"+anchor)
+}
