@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,8 +16,10 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/printing"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
+	"example.com/ledger/stream"
 )
 
 func newEvidenceProve(a *app) *cobra.Command {
@@ -74,7 +77,11 @@ func prove(ctx context.Context, s *store.Stream, ids []string, since, against st
 	if err != nil {
 		return nil, err
 	}
-	return audit.Of(part).Prove(ctx, seq, at)
+	p, err := audit.Of(part).Prove(ctx, seq, at)
+	if errors.Is(err, stream.ErrNotFound) {
+		err = &hintedError{err, "ledgerctl tail prints the last records"}
+	}
+	return p, err
 }
 
 // checkpointIn returns a stream's newest checkpoint in a file, or the zero Checkpoint if path is empty.
@@ -104,7 +111,8 @@ func newEvidenceCheck(a *app) *cobra.Command {
 		Use:   "check FILE --pubkey FILE [flags]",
 		Short: "Check a proof or checkpoints offline",
 		Long: `Check a proof, or the signatures in a file of checkpoints, without the stream.
-A proven record is printed as dump prints it, with the field names of its time.
+A proven record is printed as dump prints it, but with all decimals and with
+the fields of its time.
 The exit code is 3 if the proof is false or none of the keys signed it.
 
 A proof shows what the signer stated. To rule out that you were shown another
@@ -112,6 +120,7 @@ history, pass a checkpoint that you kept or took from an anchor to --against.`,
 		Example: `  ledgerctl evidence check fill.proof --pubkey venue.pub
   ledgerctl evidence check week.proof --pubkey venue.pub \
     --against monday.checkpoint`,
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "" {
 				return usagef("expected one argument: the file with the proof or the checkpoints")
@@ -244,5 +253,6 @@ func (s provenString) Entry(index int) dictfile.Entry {
 	if index != s.code-1 {
 		return dictfile.Entry{}
 	}
-	return dictfile.Entry{Text: s.text}
+	// A symbol's own scales are not signed, so all decimals are printed.
+	return dictfile.Entry{Text: s.text, PxScale: schema.ScaleMax, QtyScale: schema.ScaleMax}
 }
