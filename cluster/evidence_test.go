@@ -387,6 +387,9 @@ func TestEvidenceWithBucket(t *testing.T) {
 		b.ok(err)
 	}
 	b.equal(b.audited("orders", evidence.KindDelete), []string{"delete:carol"})
+	expired := filepath.Join(t.TempDir(), "orders")
+	b.restore(s, expired)
+	b.equal(b.verify(b.dirLog(expired, evidence.Options{})).Removed[0].Range, evidence.Range{From: 0, To: 192})
 	b.restart(0, b.keys[0]...) // its view of the bucket still has the expired segments
 	b.equal(b.verify(b.log(b.leader(), "orders"), old).Removed[0].Range, evidence.Range{From: 0, To: 192})
 }
