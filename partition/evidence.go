@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
@@ -80,7 +78,7 @@ func (s *Stream) shareDictionary() error {
 	for _, p := range s.parts {
 		size := int64(-1)
 		if file, err := os.Stat(dictionaryPath(p)); err == nil {
-			size = dictionary.Internal(access.Key{}).Size(p.Info().Dir, file.Size())
+			size = file.Size()
 		}
 		sizes[size] = true
 	}
@@ -98,7 +96,9 @@ func (s *Stream) shareDictionary() error {
 	return each(len(s.parts), func(i int) error { return extendDictionary(s.parts[i], all) })
 }
 
-func dictionaryPath(p *stream.Stream) string { return filepath.Join(p.Info().Dir, dictionary.File) }
+func dictionaryPath(p *stream.Stream) string {
+	return filepath.Join(p.Info().Dir, metafile.DictionaryFile)
+}
 
 // readDictionary returns nil if there is no file, and false if it is unusable. Verify reports that.
 func readDictionary(p *stream.Stream) (b []byte, ok bool) {
@@ -126,5 +126,5 @@ func extendDictionary(p *stream.Stream, all []byte) error {
 	if err != nil {
 		return err
 	}
-	return streamdir.Replace(disk.OS(), p.Info().Dir, dictionary.File, disk.Content(b))
+	return streamdir.Replace(disk.OS(), p.Info().Dir, metafile.DictionaryFile, disk.Content(b))
 }

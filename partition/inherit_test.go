@@ -38,6 +38,8 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 			switch field.Name {
 			case "Dir", "ID", "CreatedAt", "Numbered", "History": // not settings
 				continue
+			case "Evidence": // needs GrowWith
+				continue
 			case "Compaction": // a compacted set cannot grow
 				continue
 			}

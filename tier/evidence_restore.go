@@ -62,3 +62,19 @@ func (r *restore) restoreLog(ctx context.Context, l evidencelog.Log, end int64, 
 	}
 	return at, nil
 }
+
+// dropOutdated forgets the tail's files that are older than the root's evidence. A root that adds no records
+// leaves earlier pieces in effect, whose files would disable the evidence or lack signed strings.
+func (r *restore) dropOutdated(inRoot map[string][]byte) {
+	if len(r.root.Evidence) == 0 {
+		return
+	}
+	if m, err := metafile.DecodeStream(metafile.StreamFile, r.newer[metafile.StreamFile]); err == nil && !m.Evidence &&
+		inRoot[metafile.StreamFile] != nil {
+		delete(r.newer, metafile.StreamFile)
+	}
+	own, other := inRoot[metafile.DictionaryFile], r.newer[metafile.DictionaryFile]
+	if metafile.DictionaryCovers(own, other) && !metafile.DictionaryCovers(other, own) {
+		delete(r.newer, metafile.DictionaryFile)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/evidencelog"
@@ -155,6 +156,28 @@ func TestEvidenceIsRestored(t *testing.T) {
 	noError(t, openTier(t, dest, x.m, Options{}).Adopt(t.Context()))
 	if c, err := x.logOf(x.restore()).Checkpoint(t.Context()); err != nil || c != x.checkpoint() {
 		t.Errorf("after an adoption: %v, %v", c, err)
+	}
+}
+
+func TestEvidenceOutlivesAnOlderTail(t *testing.T) {
+	x := &signedStream{t: t, m: new(storetest.Memory)}
+	x.o, x.keys = signingKey(t)
+	x.tr, x.Stream = newLive(t, x.m, 3)
+	_, err := x.Alter(stream.Change{SyncEvery: new(time.Hour)})
+	noError(t, err)
+	d, err := dictionary.Of(x.Stream)
+	noError(t, err)
+	_, err = d.Learn(x.tr.dir, "qty", "shipped")
+	noError(t, err)
+	_, err = x.tr.ShipTail(t.Context())
+	noError(t, err)
+	_, err = d.Learn(x.tr.dir, "qty", "signed")
+	noError(t, err)
+	c, err := evidence.Enable(t.Context(), x.Stream, x.o)
+	noError(t, err)
+	x.upload()
+	if r := x.verified(x.logOf(x.restore()), c); r.Verified != 19 {
+		t.Errorf("%+v", r)
 	}
 }
 

@@ -211,6 +211,7 @@ func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 			return nil, err
 		}
 	}
+	r.dropOutdated(all)
 	maps.Copy(all, r.newer)
 	if all[metafile.StreamFile] == nil {
 		return nil, r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
