@@ -100,6 +100,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"0578aa0": {"level 6", "root 2", "tail 1"},
 		"8e9e549": {"level 7", "root 3", "tail 2", "stream.json 5"},
 		"900e1bc": {"level 7", "stream.json 5", "drops.json 1"},
+		"f8d918c": {"level 8", "root 4", "tail 3", "stream.json 5"},
 		"6900696": {"dictionary.json 2"},
 	} {
 		for _, format := range want {

@@ -99,6 +99,23 @@ compacted() {
 	ctl create node/state --capacity 128 "${fields[@]/#/--field=}" "${settings[@]}"
 	killed compacted
 }
+signed() { # the keys protect nothing but this store
+	ctl evidence keygen old
+	ctl evidence keygen venue
+	create tiered
+	ctl evidence init tiered --key old.key
+	records SYM | ctl append tiered --batch 250 --learn sym --evidence-key old.key
+	ctl evidence rotate tiered --key old.key --new-key venue.key
+	mkdir bucket anchor
+	ctl tier set tiered "file://$PWD/bucket" --evidence-key venue.key
+	"$source/ctl" evidence checkpoint tiered --key venue.key --anchor anchor >tiered.checkpoint
+	"$source/ctl" evidence prove tiered 101 >record.proof
+	ctl tier upload tiered
+	ctl retain tiered --before-seq 256 --yes --evidence-key venue.key
+	program tail tiered
+	create node/fills
+	killed signed
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -129,3 +146,4 @@ freeze 0578aa0 tiers
 freeze 6900696 dictionary
 freeze 8e9e549 altered
 freeze 900e1bc compacted
+freeze f8d918c signed
