@@ -85,7 +85,7 @@ func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string
 		v := &list[i]
 		id, ok := a.verifyPart(ctx, v, trust)
 		unmatched = slices.DeleteFunc(unmatched, func(c evidence.Checkpoint) bool { return c.Stream == id })
-		complete = complete && ok
+		complete = complete && (ok || errors.Is(v.err, stream.ErrNotFound))
 	}
 	if len(unmatched) < len(trust.Against) && !slices.ContainsFunc(args, isWhole) { // the others are their siblings'
 		return ctx.Err()
@@ -162,7 +162,7 @@ func (a *app) verifyPart(ctx context.Context, v *verified, trust evidence.Verify
 	switch {
 	case errors.Is(err, evidence.ErrDisabled) && required:
 		v.addFinding("there is no tamper evidence to check")
-	case isTampering(err):
+	case isTampering(err), errors.Is(err, stream.ErrCorrupt) && v.OK:
 		v.addFinding("%s", oneLine(err))
 	default:
 		v.evidenceErr = err
