@@ -33,6 +33,8 @@ type records struct {
 	snap *stream.Snapshot
 	// hashGaps makes every dropped record a gap, not only those that the audit log names.
 	hashGaps bool
+	// inspect, unless it is nil, sees each segment before its records are read. An error makes them unreadable.
+	inspect func(stream.Part, segment.Segment) error
 
 	missing, tiered journal.Ranges // sequence numbers that were found to be deleted, or in a bucket out of reach
 
@@ -94,6 +96,12 @@ func (r *records) acquire(p stream.Part) error {
 	if g = g.Stored(); !g.Schema().Equal(h.Version(version).Stored) || h.At(uint64(p.End)-1) != version {
 		p.Release()
 		return tampered("the records %d to %d are not stored in version %d of the schema", p.First, p.End-1, version)
+	}
+	if r.inspect != nil {
+		if err := r.inspect(p, g); err != nil {
+			p.Release()
+			return err
+		}
 	}
 	r.span.part, r.span.segment, r.span.version = &p, g, version
 	return nil

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/journal"
+	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
@@ -22,6 +24,17 @@ type checked struct {
 func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c checked, err error) {
 	r := t.records(v.ctx, v.snap)
 	defer r.close()
+	var inspected stream.Seq
+	r.inspect = func(p stream.Part, _ segment.Segment) error {
+		if p.End <= inspected {
+			return nil
+		}
+		err := v.checkSegment(p)
+		if err == nil {
+			inspected = p.End
+		}
+		return err
+	}
 	var differ journal.Ranges
 	err = t.compareRecords(r, 0, size, func(x node, err error) error {
 		from, to := t.seq(x.from()), t.seq(x.to())
@@ -58,6 +71,11 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 		err = v.countMissing(r, &c)
 	}
 	return c, err
+}
+
+// checkSegment checks what no hash covers: wrong bounds would hide signed records from filters and time ranges.
+func (v *verifier) checkSegment(p stream.Part) error {
+	return v.found(stream.Internal(access.Key{}).CheckPart(v.ctx, p))
 }
 
 // storedEnd returns the sequence number after the last stored subtree within the first size leaves.

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -192,3 +193,11 @@ func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { re
 func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
 
 func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
+
+// CheckPart checks the whole file of a part, including the bounds by which readers skip it.
+func (internalAPI) CheckPart(ctx context.Context, p Part) error {
+	if p.file == nil {
+		return nil
+	}
+	return p.file.Check(ctx)
+}
