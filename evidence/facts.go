@@ -81,6 +81,9 @@ func (a *auditLog) compareStrings(fields map[string]*dictfile.List, entries, req
 			case i < list.Len() && s.entry < entries && list.Entry(code).Text != s.text:
 				return tampered("code %d of field %s was signed as %q, but the dictionary has %q",
 					code, field, s.text, list.Entry(code).Text)
+			case i < list.Len() && s.entry < entries && list.Find(s.text) != code:
+				return tampered("code %d of field %s was signed as %q, but the dictionary does not find it by that string",
+					code, field, s.text)
 			case i >= list.Len() && s.entry < required:
 				return tampered("code %d of field %s was signed as %q, but the dictionary lacks it", code, field, s.text)
 			}

@@ -3,7 +3,10 @@ package evidence
 import (
 	"testing"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -40,3 +43,59 @@ func TestForgedSegmentBounds(t *testing.T) {
 		is(t, failure(verifyOn(r.fs, c)), ErrTampered, segment.Name(100))
 	}
 }
+
+// editDictionary rewrites the dictionary in the indexed format.
+func (r *rig) editDictionary(edit func(*dictfile.Table)) {
+	table := must(metafile.DecodeDictionary("", r.read(metafile.DictionaryFile)))
+	edit(table)
+	_, b, err := table.Whole()
+	check(err)
+	r.write(metafile.DictionaryFile, b)
+}
+
+func TestStringsThatChangeSignedNumbers(t *testing.T) {
+	for text, want := range map[string]error{"FORGED": ErrTampered, "(reserved code 1)": nil} {
+		r := newRig(t, stream.Options{})
+		r.learn(1)
+		row := make([]byte, fills.Width())
+		check(fills.PutInt(row, 0, 1))
+		_, _, err := r.s.Append(row)
+		check(err)
+		c := r.enable()
+		r.editDictionary(func(d *dictfile.Table) {
+			d.List("px").Add(dictfile.Entry{Text: text})
+			d.List("sym").Add(dictfile.Entry{Text: "UNUSED"})
+		})
+		for range 2 { // before and after the signer has logged them
+			if _, err := verifyOn(r.fs, c); want != nil {
+				is(t, err, want, "added after")
+			} else {
+				check(err)
+			}
+			r.checkpoint()
+		}
+	}
+}
+
+func TestCopyWithoutItsStrings(t *testing.T) {
+	r, _ := signedRig(t, stream.Options{})
+	check(evidencelog.MarkCopy(r.fs, dir, 250))
+	writeDictionary(r.fs, r.s.Info().ID, r.symbols[:2])
+	is(t, failure(verifyOn(r.fs)), ErrTampered, "is missing")
+}
+
+// An empty hash table in the indexed format would make a filter by string match nothing.
+func TestDictionaryLookupIsChecked(t *testing.T) {
+	r, _ := signedRig(t, stream.Options{})
+	r.reopen(r.fs)
+	r.checkpoint()
+	a, list := &r.log.t.audit, must(r.log.readDictionary())["sym"]
+	lists := map[string]*dictfile.List{"sym": dictfile.NewList(unfindable{list})}
+	is(t, a.compareStrings(lists, a.size(), a.size()), ErrTampered, "does not find")
+}
+
+type unfindable struct{ *dictfile.List }
+
+func (u unfindable) Entry(i int) dictfile.Entry { return u.List.Entry(uint64(i + 1)) }
+func (unfindable) Find(string) (int, bool)      { return 0, false }
+func (unfindable) Load() error                  { return nil }

@@ -165,7 +165,7 @@ func (p *Proof) checkRecord() (*Record, error) {
 	r.Row = leaf[leafHeader:]
 	for _, e := range entries[2:] {
 		slot, ok := h.Slot(e.Field)
-		if e.Kind != KindString || !ok || r.Schema.Uint(r.Row, slot) != e.Code {
+		if e.Kind != KindString || !ok || h.Original(e.Field) != e.Field || r.Schema.Uint(r.Row, slot) != e.Code {
 			return nil, tampered("the proof has an audit entry that is not a string of this record")
 		}
 		name := r.Schema.Field(slot).Name

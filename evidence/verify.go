@@ -88,6 +88,7 @@ type verifier struct {
 	snap   *stream.Snapshot
 	newest *tree
 	isCopy bool
+	codes  []codeRange // from checkMeaning, for checkRecords
 }
 
 // found makes a finding of an error that shows a contradiction, and returns any other.
@@ -253,10 +254,13 @@ func (v *verifier) checkMeaning(t *tree, newest, required Checkpoint, against []
 		strings = max(strings, c.AuditSize)
 	}
 	fields, err := v.l.readDictionary()
-	if err == nil {
-		err = t.audit.compareStrings(fields, newest.AuditSize, strings)
+	if v.codes = nil; err != nil {
+		return v.found(err)
 	}
-	return v.found(err)
+	for _, c := range append(slices.Clip(against), newest) {
+		v.codes = append(v.codes, v.changedCodes(t, fields, c)...)
+	}
+	return v.found(t.audit.compareStrings(fields, newest.AuditSize, strings))
 }
 
 // checkEarlier checks the stream against a checkpoint of another generation than the newest.

@@ -25,11 +25,11 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 	r := t.records(v.ctx, v.snap)
 	defer r.close()
 	var inspected stream.Seq
-	r.inspect = func(p stream.Part, _ segment.Segment) error {
+	r.inspect = func(p stream.Part, g segment.Segment) error {
 		if p.End <= inspected {
 			return nil
 		}
-		err := v.checkSegment(p)
+		err := v.checkSegment(p, g)
 		if err == nil {
 			inspected = p.End
 		}
@@ -73,8 +73,14 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 	return c, err
 }
 
-// checkSegment checks what no hash covers: wrong bounds would hide signed records from filters and time ranges.
-func (v *verifier) checkSegment(p stream.Part) error {
+// checkSegment checks what no hash covers: wrong bounds would hide signed records from filters and time ranges,
+// and a new string would change what a signed number means.
+func (v *verifier) checkSegment(p stream.Part, g segment.Segment) error {
+	for _, x := range v.codes {
+		if err := v.found(x.check(g)); err != nil {
+			return err
+		}
+	}
 	return v.found(stream.Internal(access.Key{}).CheckPart(v.ctx, p))
 }
 
