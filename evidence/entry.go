@@ -67,6 +67,7 @@ type Partition struct {
 	Set   string `json:"set"` // its ID
 	Index int    `json:"index"`
 	Count int    `json:"count"`
+	Key   string `json:"key,omitempty"` // the field that chooses a record's partition, if that is known
 }
 
 // Settings are what stream.Change can change.

@@ -66,9 +66,10 @@ func (l *Log) readPartition() (*Partition, error) {
 	var set struct {
 		ID         string `json:"id"`
 		Partitions int    `json:"partitions"`
+		Key        string `json:"key"`
 	}
 	err = metafile.DecodeSidecar(path, b, &set)
-	return &Partition{Set: set.ID, Index: index, Count: set.Partitions}, err
+	return &Partition{Set: set.ID, Index: index, Count: set.Partitions, Key: set.Key}, err
 }
 
 // compareStrings returns an ErrTampered if a string in the first entries of the audit log differs from the
@@ -107,6 +108,19 @@ func (a *auditLog) compareSchemas(h *schema.History, entries int64, signed uint6
 		return tampered("version %d of the schema applies to records that were signed without it", n+1)
 	}
 	return nil
+}
+
+// checkIntended returns an ErrTampered if a version of the schema is neither in the audit log nor announced there.
+func (a *auditLog) checkIntended(version int) error {
+	if len(a.schemas) == 0 || version <= len(a.schemas) {
+		return nil
+	}
+	for _, e := range a.open {
+		if e.Kind == KindAlter && e.Settings != nil && e.Settings.SchemaVersion >= version {
+			return nil
+		}
+	}
+	return tampered("version %d of the schema was added without an entry in the audit log", version)
 }
 
 // addFacts logs the schema versions, strings, imports and partition that are new, as far as they fit.

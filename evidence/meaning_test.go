@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/evidencelog"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -99,3 +100,39 @@ type unfindable struct{ *dictfile.List }
 func (u unfindable) Entry(i int) dictfile.Entry { return u.List.Entry(uint64(i + 1)) }
 func (unfindable) Find(string) (int, bool)      { return 0, false }
 func (unfindable) Load() error                  { return nil }
+
+func (r *rig) editSettings(edit func(*metafile.Stream)) {
+	settings := must(metafile.DecodeStream("", r.read(metafile.StreamFile)))
+	edit(&settings)
+	r.write(metafile.StreamFile, must(settings.Encode()))
+}
+
+func TestSchemaVersionAfterTheCheckpoint(t *testing.T) {
+	swap := schema.Change{Rename: []schema.Rename{{From: "px", To: "fee"}},
+		Add: []schema.NewField{{Field: schema.Field{Name: "price", Kind: schema.I64}, Default: 7}}}
+	r, c := signedRig(t, stream.Options{})
+	r.editSettings(func(s *metafile.Stream) { *s = s.WithVersions(must(s.Versions().With(swap, 250))) })
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "without an entry")
+
+	r, c = signedRig(t, stream.Options{})
+	r.reopen(r.fs)
+	r.alter(swap)
+	if notes := must(verifyOn(r.fs, c)).Notes; len(notes) != 1 {
+		t.Errorf("notes: %q", notes)
+	}
+}
+
+func TestForgedCompaction(t *testing.T) {
+	r, c := signedRig(t, stream.Options{})
+	r.editSettings(func(s *metafile.Stream) { s.Compaction.Key = "sym" })
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "compacted")
+}
+
+func TestForgedPartitionKey(t *testing.T) {
+	r, p := newRig(t, stream.Options{}), Partition{Set: "set", Count: 2, Key: "sym"}
+	r.enable()
+	l := must(open(r.s, r.o, Host{Partition: func() (*Partition, error) { return new(p), nil }}))
+	must(l.Checkpoint(t.Context()))
+	p.Key = "px"
+	is(t, failure(l.Verify(t.Context(), VerifyOptions{})), ErrTampered, "key px")
+}

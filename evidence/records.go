@@ -74,7 +74,10 @@ func (r *records) seek(index int64) *span {
 	r.span = span{from: index, to: math.MaxInt64,
 		err: fmt.Errorf("%w: the stream ends before record %d", stream.ErrNotFound, seq)}
 	for p, err := range r.snap.Parts(stream.Seq(seq), r.snap.End()) {
-		if err == nil {
+		if err == nil && uint64(p.First) != seq {
+			err = tampered("record %d was compacted away", seq)
+			r.span.to = r.t.index(uint64(p.First))
+		} else if err == nil {
 			r.span.to = r.t.index(uint64(p.End))
 			err = r.acquire(p)
 		}

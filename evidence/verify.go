@@ -151,6 +151,9 @@ func (v *verifier) run() error {
 	if err != nil {
 		return err
 	}
+	if !v.l.src.Info().Compaction.IsZero() || v.snap.Horizon() > 0 {
+		return tampered("the stream is compacted, which a stream with evidence never is")
+	}
 	if err := v.checkNewest(); err != nil {
 		return err
 	}
@@ -185,6 +188,7 @@ func (v *verifier) checkNewest() error {
 	if err := t.catchUp(v.ctx); err != nil {
 		return err
 	}
+	v.checkSettings(against)
 	if err := v.checkMeaning(t, t.last, required, against); err != nil {
 		return err
 	}
@@ -227,6 +231,24 @@ func (v *verifier) describe() {
 	case p.Set != signed.Set || p.Index != signed.Index || p.Count < signed.Count:
 		v.finding("this was signed as partition %d of %d in the set %s, but is partition %d of %d in %s",
 			signed.Index, signed.Count, signed.Set, p.Index, p.Count, p.Set)
+	case p.Key != signed.Key && p.Key != "" && signed.Key != "":
+		v.finding("the partitions were signed with the key %s, but have the key %s", signed.Key, p.Key)
+	}
+}
+
+// checkSettings reports schema versions that are newer than a checkpoint, because they rename or hide the
+// fields of old records too.
+func (v *verifier) checkSettings(against []Checkpoint) {
+	a, n := &v.newest.audit, v.snap.Versions().Len()
+	if err := a.checkIntended(n); err != nil && v.isCopy { // its log may be older than its settings
+		v.note("version %d of the schema is not in this copy's audit log", n)
+	} else if err != nil {
+		_ = v.found(err)
+	}
+	for _, c := range against {
+		if signed, _ := slices.BinarySearch(a.schemas, c.AuditSize); signed > 0 && signed < n {
+			v.note("the schema has changed since the checkpoint of %d records, from version %d to %d", c.Size, signed, n)
+		}
 	}
 }
 
