@@ -136,3 +136,16 @@ func TestForgedPartitionKey(t *testing.T) {
 	p.Key = "px"
 	is(t, failure(l.Verify(t.Context(), VerifyOptions{})), ErrTampered, "key px")
 }
+
+func TestKeyChangesOutliveAGeneration(t *testing.T) {
+	r, monday := signedRig(t, stream.Options{})
+	r.o.Keys = []Key{successor, venue}
+	r.reopen(r.fs)
+	rotated := r.checkpoint()
+	old := must(Open(r.s, Options{Keys: []Key{venue}}))
+	is(t, failure(old.NewGeneration(t.Context(), Start{Reason: "stolen"})), ErrKey, "retired")
+	must(r.log.NewGeneration(t.Context(), Start{Reason: "restored"}))
+	must(verifyOn(r.fs, monday)) // the old key has vouched for the new one
+	check(old.begin(t.Context(), 3, Start{Reason: "stolen"}))
+	is(t, failure(verifyOn(r.fs, rotated)), ErrTampered, "venue")
+}

@@ -1,10 +1,12 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/internal/evidencelog"
 	"example.com/ledger/stream"
@@ -81,8 +83,11 @@ func (l *Log) NewGeneration(ctx context.Context, s Start) (Checkpoint, error) {
 		if !l.src.Info().Evidence && s.Previous.IsZero() {
 			return ErrDisabled
 		}
-		if s.Previous.IsZero() && l.refresh(ctx) == nil {
-			s.Previous = l.t.last
+		if l.refresh(ctx) == nil {
+			if key := l.o.Keys[0]; slices.Contains(l.t.audit.retired, key.Public) {
+				return fmt.Errorf("%w: the key %q was retired", ErrKey, key.Signer.Name())
+			}
+			s.Previous = cmp.Or(s.Previous, l.t.last)
 		}
 		if l.host.Generation != nil {
 			log.Generation = l.host.Generation()

@@ -88,7 +88,8 @@ type verifier struct {
 	snap   *stream.Snapshot
 	newest *tree
 	isCopy bool
-	codes  []codeRange // from checkMeaning, for checkRecords
+	keys   []PublicKeys // see keysAt
+	codes  []codeRange  // from checkMeaning, for checkRecords
 }
 
 // found makes a finding of an error that shows a contradiction, and returns any other.
@@ -208,7 +209,7 @@ func (v *verifier) checkNewest() error {
 	}
 	v.checkSigner()
 	v.report.Removed = v.checkMissing(checked.missing, t.audit.removals)
-	return nil
+	return v.ctx.Err()
 }
 
 // describe reports the generation and checks the place in a partition set.
@@ -257,9 +258,24 @@ func (v *verifier) checkSigner() {
 	if len(v.o.Keys) == 0 {
 		return
 	}
-	if _, err := v.newest.last.Verify(v.newest.trusted(v.o.Keys)); err != nil {
+	if _, err := v.newest.last.Verify(v.newest.trusted(v.keysAt(v.newest.log.Generation))); err != nil {
 		v.finding("the newest checkpoint in the log: %v", err)
 	}
+}
+
+// keysAt returns the verifier's keys after the changes of keys in the generations before one.
+func (v *verifier) keysAt(generation int) PublicKeys {
+	if v.keys == nil {
+		v.keys = []PublicKeys{v.o.Keys}
+	}
+	for len(v.keys) < generation {
+		keys := v.keys[len(v.keys)-1]
+		if t, err := v.l.load(v.ctx, len(v.keys)); err == nil { // a lost log is a reason for a new generation
+			keys = t.trusted(keys).without(t.audit.retired)
+		}
+		v.keys = append(v.keys, keys)
+	}
+	return v.keys[generation-1]
 }
 
 // checkMeaning compares schemas and strings. Nothing that newest covers may differ. In a copy, what is newer than
@@ -303,7 +319,7 @@ func (v *verifier) checkEarlier(c Checkpoint) error {
 	var removals []Removal
 	for generation := c.Generation; generation <= v.newest.log.Generation; generation++ {
 		if t, err := v.l.load(v.ctx, generation); err == nil {
-			if _, err := t.last.Verify(t.trusted(v.o.Keys)); err == nil {
+			if _, err := t.last.Verify(t.trusted(v.keysAt(generation))); err == nil {
 				removals = append(removals, t.audit.removals...)
 			}
 		}
