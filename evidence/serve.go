@@ -83,6 +83,9 @@ func (s *Service) keepSigning(ctx context.Context, due chan Checkpoint) {
 		c, err := s.log.sign(ctx, nil)
 		if s.note(ctx, signing, err); err != nil {
 			sealed, retry = nil, time.After(retryPause)
+			if s.writer != nil && errors.Is(err, stream.ErrNoSpace) {
+				s.signed() // retention may use the stream's reserve
+			}
 		} else {
 			if anchor {
 				select {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 )
 
@@ -126,7 +128,18 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 		return nil, ErrNoSigner
 	}
 	a.Principal = s.principal
-	return (*e).Begin(a)
+	done, err = (*e).Begin(a)
+	// A full disk must not prevent the retention that would empty it.
+	reserve := filepath.Join(s.dir, metafile.Reserve)
+	if a.Kind != ActionAlter && errors.Is(err, ErrNoSpace) && s.fsys.Remove(reserve) == nil {
+		if err = disk.SyncNames(s.fsys, s.dir); err == nil {
+			done, err = (*e).Begin(a)
+		}
+		if err != nil {
+			keepReserve(s.fsys, s.dir)
+		}
+	}
+	return done, err
 }
 
 // beginAlter is beginAction for a change of the settings from old to info.

@@ -169,7 +169,11 @@ func (l Log) Recover(end int64) (completed bool, err error) {
 		return false, err
 	}
 	if payload == nil {
-		return false, l.Truncate(end)
+		// Truncate needs space for a copy. Without it the next frame overwrites the rest, which has no trailer.
+		if err := l.Truncate(end); !errors.Is(err, disk.ErrNoSpace) {
+			return false, err
+		}
+		return false, nil
 	}
 	return true, l.Append(end, payload)
 }
