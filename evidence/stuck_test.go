@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"sync/atomic"
 	"testing"
 
 	"example.com/ledger/internal/disk"
@@ -22,5 +23,52 @@ func TestRetentionEmptiesAFullDisk(t *testing.T) {
 			t.Fatalf("%d bytes free: dropped %v: %v", free, dropped, err)
 		}
 		must(verifyOn(r.fs, c, r.checkpoint()))
+	}
+}
+
+func TestEnableIsAChangeOfItsOwn(t *testing.T) {
+	r := newRig(t, stream.Options{})
+	check(must(Open(r.s, r.o)).Start(t.Context(), Start{}))
+	is(t, failure(r.s.Alter(stream.Change{Evidence: true, Capacity: new(50)})), stream.ErrOption, "of its own")
+}
+
+type counted struct {
+	foreground
+	running *atomic.Int32
+}
+
+func (c counted) Close() error {
+	c.running.Add(-1)
+	return nil
+}
+
+// closesSlowly holds Close at the point where it has stopped the evidence but not yet closed the stream.
+type closesSlowly struct {
+	stream.Tier
+	during func()
+}
+
+func (c closesSlowly) Close() error {
+	c.during()
+	return nil
+}
+
+func TestEnableDuringCloseLeavesNoSigner(t *testing.T) {
+	r := newRig(t, stream.Options{})
+	check(must(Open(r.s, r.o)).Start(t.Context(), Start{}))
+	must(r.s.Alter(stream.Change{Tier: new(`{"url":"none"}`)}))
+	check(r.s.Close())
+	var running atomic.Int32
+	s := must(engine.Open(r.fs, dir, stream.OpenOptions{
+		Evidence: func(*stream.Stream) (stream.Evidence, error) {
+			running.Add(1)
+			return counted{running: &running}, nil
+		},
+		Tier: func(s *stream.Stream) (stream.Tier, error) {
+			return closesSlowly{during: func() { must(s.Alter(stream.Change{Evidence: true})) }}, nil
+		}}))
+	check(s.Close())
+	if running.Load() != 0 {
+		t.Error("a signer outlives its stream")
 	}
 }

@@ -84,7 +84,9 @@ func (i Info) CheckEvidence() error {
 }
 
 func (s *Stream) startEvidence() {
-	if s.evidenceStart == nil || s.replica || !s.Info().Evidence {
+	s.startingEvidence.Lock()
+	defer s.startingEvidence.Unlock()
+	if s.evidenceEnded || s.evidenceStart == nil || s.replica || !s.Info().Evidence {
 		return
 	}
 	e, err := s.evidenceStart(s.As(""))
@@ -93,16 +95,13 @@ func (s *Stream) startEvidence() {
 		return
 	}
 	s.evidence.Store(&e)
-	s.mu.Lock()
-	closing := s.closed
-	s.mu.Unlock()
-	if closing { // Close ran during an Alter, and may have missed it
-		s.stopEvidence()
-	}
 }
 
-// stopEvidence ends what startEvidence began. mu must not be held.
+// stopEvidence ends what startEvidence began, and keeps a concurrent Alter from starting it. mu must not be held.
 func (s *Stream) stopEvidence() {
+	s.startingEvidence.Lock()
+	s.evidenceEnded = true
+	s.startingEvidence.Unlock()
 	s.stoppingEvidence.Lock()
 	defer s.stoppingEvidence.Unlock()
 	if e := s.evidence.Load(); e != nil {
@@ -118,7 +117,12 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	if s.replica || !s.Info().Evidence {
 		return func(error) {}, nil
 	}
-	e := s.evidence.Load()
+	s.startingEvidence.Lock() // the signer may apply retention before startEvidence has stored it
+	e, closing := s.evidence.Load(), s.evidenceEnded
+	s.startingEvidence.Unlock()
+	if e == nil && closing {
+		return nil, ErrClosed
+	}
 	if e == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -145,6 +149,11 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 // beginAlter is beginAction for a change of the settings from old to info.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
+		// The audit log would miss another change, and one that waits for the sealer would deadlock with retention.
+		only := old
+		if only.Evidence = true; info != only {
+			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)
+		}
 		if log, err := evidencelog.Newest(s.fsys, s.dir); err != nil {
 			return nil, err
 		} else if log.Generation == 0 {

@@ -114,6 +114,8 @@ type engine struct {
 	evidenceStart    func(*Stream) (Evidence, error) // see OpenOptions
 	evidence         atomic.Pointer[Evidence]
 	stoppingEvidence sync.Mutex
+	startingEvidence sync.Mutex // also guards evidenceEnded
+	evidenceEnded    bool
 
 	alters   sync.Mutex // one Alter at a time; taken before mu
 	altering bool       // appends that need a segment wait for Alter
