@@ -160,18 +160,29 @@ func (d *draft) addImports() error {
 	return err
 }
 
+// A stringBacklog is a dictionary with more new strings than a frame takes. The next frame need not read and
+// compare it again, unless the file has changed or the audit log has other entries.
+type stringBacklog struct {
+	file    disk.Entry
+	fields  map[string]*dictfile.List
+	entries int64
+}
+
 func (d *draft) addStrings() error {
 	l, a := d.l, &d.t.audit
 	file, _ := l.host.FS.Stat(l.dictionaryPath())
 	if file.ID != 0 && file == l.dictionary && l.host.Dictionary == nil {
 		return nil
 	}
-	fields, err := l.readDictionary()
-	if err == nil {
-		err = a.compareStrings(fields, a.size(), a.size())
-	}
-	if err != nil {
-		return err
+	fields := l.backlog.fields
+	if file.ID == 0 || file != l.backlog.file || l.backlog.entries != a.size() || l.host.Dictionary != nil {
+		var err error
+		if fields, err = l.readDictionary(); err != nil {
+			return err
+		}
+		if err := a.compareStrings(fields, a.size(), a.size()); err != nil {
+			return err
+		}
 	}
 	before := d.auditSize()
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
@@ -179,6 +190,9 @@ func (d *draft) addStrings() error {
 			code := uint64(i + 1)
 			d.add(Entry{Kind: KindString, Field: field, Code: code, Text: fields[field].Entry(code).Text})
 		}
+	}
+	if l.backlog = (stringBacklog{}); d.full() {
+		l.backlog = stringBacklog{file, fields, d.auditSize()}
 	}
 	if d.auditSize() == before && !d.full() {
 		l.dictionary = file

@@ -81,8 +81,9 @@ type Log struct {
 
 	turn       chan struct{} // holds one value while the fields below are in use
 	t          *tree
-	confirmed  bool                // t was compared with the records and the anchors
-	dictionary disk.Entry          // the file, when t had all its strings
+	confirmed  bool       // t was compared with the records and the anchors
+	dictionary disk.Entry // the file, when t had all its strings
+	backlog    stringBacklog
 	outcomes   map[int64]EntryKind // of intents, to be logged; "" if the stream's state must tell
 }
 
@@ -182,6 +183,7 @@ func (l *Log) refresh(ctx context.Context) error {
 	}
 	if l.t == nil || l.t.log.Generation != log.Generation {
 		l.t, l.confirmed, l.dictionary, l.outcomes = newTree(log, l.id), false, disk.Entry{}, nil
+		l.backlog = stringBacklog{}
 	}
 	if err := l.t.catchUp(ctx); err != nil {
 		l.t = nil

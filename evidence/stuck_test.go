@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -70,5 +71,33 @@ func TestEnableDuringCloseLeavesNoSigner(t *testing.T) {
 	check(s.Close())
 	if running.Load() != 0 {
 		t.Error("a signer outlives its stream")
+	}
+}
+
+type countingFS struct {
+	disk.FS
+	reads *int
+}
+
+func (c countingFS) Open(path string) (disk.File, error) {
+	if path == dir+"/"+metafile.DictionaryFile {
+		*c.reads++
+	}
+	return c.FS.Open(path)
+}
+
+func (c countingFS) Stat(path string) (disk.Entry, error) {
+	e, err := c.FS.Stat(path)
+	e.ID = 1 // the simulated disk has none
+	return e, err
+}
+
+func TestBacklogOfStringsIsReadOnce(t *testing.T) {
+	r, reads := newRig(t, stream.Options{}), 0
+	r.enable()
+	r.learn(frameEntries + 1)
+	l := must(open(r.s, r.o, Host{FS: countingFS{r.fs, &reads}}))
+	if c := must(l.Checkpoint(t.Context())); reads != 1 || c.AuditSize != frameEntries+3 {
+		t.Errorf("%d reads for %d entries", reads, c.AuditSize)
 	}
 }
