@@ -28,6 +28,8 @@ type auditLog struct {
 	gaps      journal.Ranges
 	removals  []Removal       // gaps, deletions and repairs
 	open      map[int64]Entry // intents without an outcome
+
+	unannounced []int // versions of the schema that the signer found without an intent
 }
 
 type loggedString struct {
@@ -87,6 +89,9 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 		n := len(a.schemas)
 		if e.Schemas == nil || e.Schemas.Len() != n+1 || n > 0 && !sameJSON(e.Schemas.Prefix(n), a.history) {
 			return e, fmt.Errorf("it does not add version %d to the schemas before it", n+1)
+		}
+		if s := a.start.Settings; s != nil && n >= s.SchemaVersion && a.checkIntended(n+1) != nil {
+			a.unannounced = append(a.unannounced, n+1)
 		}
 		a.history, a.schemas = e.Schemas, append(a.schemas, index)
 	case KindString:

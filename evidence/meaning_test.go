@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/dictfile"
@@ -113,6 +114,10 @@ func TestSchemaVersionAfterTheCheckpoint(t *testing.T) {
 	r, c := signedRig(t, stream.Options{})
 	r.editSettings(func(s *metafile.Stream) { *s = s.WithVersions(must(s.Versions().With(swap, 250))) })
 	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "without an entry")
+	r.reopen(r.fs)
+	if notes := must(verifyOn(r.fs, r.checkpoint())).Notes; len(notes) != 1 || !strings.Contains(notes[0], "no alter") {
+		t.Errorf("notes: %q", notes)
+	}
 
 	r, c = signedRig(t, stream.Options{})
 	r.reopen(r.fs)

@@ -246,6 +246,9 @@ func (v *verifier) checkSettings(against []Checkpoint) {
 	} else if err != nil {
 		_ = v.found(err)
 	}
+	for _, version := range a.unannounced {
+		v.note("the signer found version %d of the schema on the disk; the audit log has no alteration for it", version)
+	}
 	for _, c := range against {
 		if signed, _ := slices.BinarySearch(a.schemas, c.AuditSize); signed > 0 && signed < n {
 			v.note("the schema has changed since the checkpoint of %d records, from version %d to %d", c.Size, signed, n)
