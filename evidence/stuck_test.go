@@ -1,6 +1,8 @@
 package evidence
 
 import (
+	"errors"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 
@@ -99,5 +101,23 @@ func TestBacklogOfStringsIsReadOnce(t *testing.T) {
 	l := must(open(r.s, r.o, Host{FS: countingFS{r.fs, &reads}}))
 	if c := must(l.Checkpoint(t.Context())); reads != 1 || c.AuditSize != frameEntries+3 {
 		t.Errorf("%d reads for %d entries", reads, c.AuditSize)
+	}
+}
+
+func TestBackupWithoutRecords(t *testing.T) {
+	path, o := filepath.Join(t.TempDir(), "fills"), Options{Keys: []Key{venue}}
+	s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 10, FirstSeq: 1000, Evidence: Serve(o)}))
+	defer s.Close()
+	for range 2 { // empty from the start, then emptied by retention
+		c, copied := must(Enable(t.Context(), s, o)), filepath.Join(t.TempDir(), "copy")
+		must(stream.Backup(t.Context(), path, copied))
+		reader := must(stream.OpenReader(copied))
+		_, err := must(Open(reader, o)).Verify(t.Context(), VerifyOptions{Against: []Checkpoint{c}, Keys: trusted})
+		if err := errors.Join(err, reader.Close()); err != nil {
+			t.Errorf("after %d records: %v", c.Size, err)
+		}
+		_, _, err = s.Append(make([]byte, 10*fills.Width()))
+		check(errors.Join(err, s.Seal()))
+		must(s.Retain(retention.Policy{BeforeSeq: 2000}, false))
 	}
 }

@@ -372,7 +372,8 @@ func (d *dirState) end() uint64 {
 		// would not be there.
 		end = min(d.batchEnd(end), max(end, d.plan.Stop))
 	}
-	return end
+	// Dropped records were durable. A backup that ends with them has nothing else that says so.
+	return max(end, min(d.plan.Stop, streamdir.Dropped(d.drops).Skip(end)))
 }
 
 // batchEnd is where the batch ends that a sealed end is in, as far as it is
