@@ -143,7 +143,7 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	for i := range 5000 {
 		texts = append(texts, fmt.Sprintf("%0100d", i))
 	}
-	_, err = b.leader().Learn(b.ctx, "orders", "n", texts...)
+	_, err = b.leader().Learn(b.ctx, "orders", "note", texts...)
 	b.ok(err)
 	newer = b.sign("orders")
 	b.stop(0)
