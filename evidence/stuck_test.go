@@ -3,10 +3,13 @@ package evidence
 import (
 	"errors"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -119,5 +122,40 @@ func TestBackupWithoutRecords(t *testing.T) {
 		_, _, err = s.Append(make([]byte, 10*fills.Width()))
 		check(errors.Join(err, s.Seal()))
 		must(s.Retain(retention.Policy{BeforeSeq: 2000}, false))
+	}
+}
+
+// Every call returns, whatever its error, and what remains verifies.
+func TestCloseRacesWithEverything(t *testing.T) {
+	o := Options{Keys: []Key{venue}, Interval: IntervalMin}
+	for i := range longtest.Pick(10, 300) {
+		path := filepath.Join(t.TempDir(), "fills")
+		s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 50, Evidence: Serve(o),
+			Retention: retention.Policy{KeepRecords: 100}}))
+		if i%2 == 0 {
+			must(Enable(t.Context(), s, o))
+		}
+		var work sync.WaitGroup
+		repeat := func(n int, f func()) {
+			work.Go(func() {
+				for range n {
+					f()
+				}
+			})
+		}
+		repeat(1, func() { _, _ = Enable(t.Context(), s, o) })
+		repeat(20, func() { _, _, _ = s.Append(make([]byte, 40*fills.Width())) })
+		repeat(5, func() { _, _ = s.Retain(retention.Policy{KeepRecords: 60}, false) })
+		repeat(1, func() {
+			_, _ = s.Alter(stream.Change{Capacity: new(60)})
+			_, _ = s.Alter(stream.Change{Schema: &addFee})
+		})
+		time.Sleep(time.Duration(i%30) * time.Millisecond)
+		check(s.Close())
+		work.Wait()
+		s = must(stream.Open(path, stream.OpenOptions{Evidence: Serve(o)}))
+		against := []Checkpoint{must(Enable(t.Context(), s, o))}
+		_, err := Of(s).Verify(t.Context(), VerifyOptions{Against: against, Keys: trusted})
+		check(errors.Join(err, s.Close()))
 	}
 }

@@ -143,6 +143,9 @@ func (s *Stream) awaitRoomLocked(n int, e *producer.Entry) error {
 	stale := s.sealer.trying || s.ring.making
 	s.kick(s.rollsFor(n, e))
 	for {
+		if err := s.usable(); err != nil { // closed during an earlier wait: nothing would end this one
+			return err
+		}
 		if late {
 			return ErrBusy
 		}
