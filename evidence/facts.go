@@ -66,9 +66,10 @@ func (l *Log) readPartition() (*Partition, error) {
 	var set struct {
 		ID         string `json:"id"`
 		Partitions int    `json:"partitions"`
+		Key        string `json:"key"`
 	}
 	err = metafile.DecodeSidecar(path, b, &set)
-	return &Partition{Set: set.ID, Index: index, Count: set.Partitions}, err
+	return &Partition{Set: set.ID, Index: index, Count: set.Partitions, Key: set.Key}, err
 }
 
 // compareStrings returns an ErrTampered if a string in the first entries of the audit log differs from the
@@ -81,6 +82,9 @@ func (a *auditLog) compareStrings(fields map[string]*dictfile.List, entries, req
 			case i < list.Len() && s.entry < entries && list.Entry(code).Text != s.text:
 				return tampered("code %d of field %s was signed as %q, but the dictionary has %q",
 					code, field, s.text, list.Entry(code).Text)
+			case i < list.Len() && s.entry < entries && list.Find(s.text) != code:
+				return tampered("code %d of field %s was signed as %q, but the dictionary does not find it by that string",
+					code, field, s.text)
 			case i >= list.Len() && s.entry < required:
 				return tampered("code %d of field %s was signed as %q, but the dictionary lacks it", code, field, s.text)
 			}
@@ -104,6 +108,19 @@ func (a *auditLog) compareSchemas(h *schema.History, entries int64, signed uint6
 		return tampered("version %d of the schema applies to records that were signed without it", n+1)
 	}
 	return nil
+}
+
+// checkIntended returns an ErrTampered if a version of the schema is neither in the audit log nor announced there.
+func (a *auditLog) checkIntended(version int) error {
+	if len(a.schemas) == 0 || version <= len(a.schemas) {
+		return nil
+	}
+	for _, e := range a.open {
+		if e.Kind == KindAlter && e.Settings != nil && e.Settings.SchemaVersion >= version {
+			return nil
+		}
+	}
+	return tampered("version %d of the schema was added without an entry in the audit log", version)
 }
 
 // addFacts logs the schema versions, strings, imports and partition that are new, as far as they fit.
@@ -143,18 +160,29 @@ func (d *draft) addImports() error {
 	return err
 }
 
+// A stringBacklog is a dictionary with more new strings than a frame takes. The next frame need not read and
+// compare it again, unless the file has changed or the audit log has other entries.
+type stringBacklog struct {
+	file    disk.Entry
+	fields  map[string]*dictfile.List
+	entries int64
+}
+
 func (d *draft) addStrings() error {
 	l, a := d.l, &d.t.audit
 	file, _ := l.host.FS.Stat(l.dictionaryPath())
 	if file.ID != 0 && file == l.dictionary && l.host.Dictionary == nil {
 		return nil
 	}
-	fields, err := l.readDictionary()
-	if err == nil {
-		err = a.compareStrings(fields, a.size(), a.size())
-	}
-	if err != nil {
-		return err
+	fields := l.backlog.fields
+	if file.ID == 0 || file != l.backlog.file || l.backlog.entries != a.size() || l.host.Dictionary != nil {
+		var err error
+		if fields, err = l.readDictionary(); err != nil {
+			return err
+		}
+		if err := a.compareStrings(fields, a.size(), a.size()); err != nil {
+			return err
+		}
 	}
 	before := d.auditSize()
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
@@ -162,6 +190,9 @@ func (d *draft) addStrings() error {
 			code := uint64(i + 1)
 			d.add(Entry{Kind: KindString, Field: field, Code: code, Text: fields[field].Entry(code).Text})
 		}
+	}
+	if l.backlog = (stringBacklog{}); d.full() {
+		l.backlog = stringBacklog{file, fields, d.auditSize()}
 	}
 	if d.auditSize() == before && !d.full() {
 		l.dictionary = file

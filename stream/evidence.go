@@ -1,12 +1,15 @@
 package stream
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 )
 
@@ -81,7 +84,9 @@ func (i Info) CheckEvidence() error {
 }
 
 func (s *Stream) startEvidence() {
-	if s.evidenceStart == nil || s.replica || !s.Info().Evidence {
+	s.startingEvidence.Lock()
+	defer s.startingEvidence.Unlock()
+	if s.evidenceEnded || s.evidenceStart == nil || s.replica || !s.Info().Evidence {
 		return
 	}
 	e, err := s.evidenceStart(s.As(""))
@@ -90,16 +95,13 @@ func (s *Stream) startEvidence() {
 		return
 	}
 	s.evidence.Store(&e)
-	s.mu.Lock()
-	closing := s.closed
-	s.mu.Unlock()
-	if closing { // Close ran during an Alter, and may have missed it
-		s.stopEvidence()
-	}
 }
 
-// stopEvidence ends what startEvidence began. mu must not be held.
+// stopEvidence ends what startEvidence began, and keeps a concurrent Alter from starting it. mu must not be held.
 func (s *Stream) stopEvidence() {
+	s.startingEvidence.Lock()
+	s.evidenceEnded = true
+	s.startingEvidence.Unlock()
 	s.stoppingEvidence.Lock()
 	defer s.stoppingEvidence.Unlock()
 	if e := s.evidence.Load(); e != nil {
@@ -115,7 +117,12 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	if s.replica || !s.Info().Evidence {
 		return func(error) {}, nil
 	}
-	e := s.evidence.Load()
+	s.startingEvidence.Lock() // the signer may apply retention before startEvidence has stored it
+	e, closing := s.evidence.Load(), s.evidenceEnded
+	s.startingEvidence.Unlock()
+	if e == nil && closing {
+		return nil, ErrClosed
+	}
 	if e == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -125,12 +132,28 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 		return nil, ErrNoSigner
 	}
 	a.Principal = s.principal
-	return (*e).Begin(a)
+	done, err = (*e).Begin(a)
+	// A full disk must not prevent the retention that would empty it.
+	reserve := filepath.Join(s.dir, metafile.Reserve)
+	if a.Kind != ActionAlter && errors.Is(err, ErrNoSpace) && s.fsys.Remove(reserve) == nil {
+		if err = disk.SyncNames(s.fsys, s.dir); err == nil {
+			done, err = (*e).Begin(a)
+		}
+		if err != nil {
+			keepReserve(s.fsys, s.dir)
+		}
+	}
+	return done, err
 }
 
 // beginAlter is beginAction for a change of the settings from old to info.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
+		// The audit log would miss another change, and one that waits for the sealer would deadlock with retention.
+		only := old
+		if only.Evidence = true; info != only {
+			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)
+		}
 		if log, err := evidencelog.Newest(s.fsys, s.dir); err != nil {
 			return nil, err
 		} else if log.Generation == 0 {
@@ -192,3 +215,11 @@ func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { re
 func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
 
 func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
+
+// CheckPart checks the whole file of a part, including the bounds by which readers skip it.
+func (internalAPI) CheckPart(ctx context.Context, p Part) error {
+	if p.file == nil {
+		return nil
+	}
+	return p.file.Check(ctx)
+}
