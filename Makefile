@@ -90,7 +90,7 @@ demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the mac
 	bin/ledgerctl tier set data/tier/disk/fills $(or $(BUCKET),file://$(CURDIR)/data/tier/archive)
 	bin/ledgerctl tier upload data/tier/disk/fills
 	bin/ledgerctl candles data/tier/disk/fills --every 1h --format csv > data/tier/before.csv
-	@echo "== The disk lets them go; the question is answered over both halves."
+	@echo "== Retention drops them from the disk; the query reads both places."
 	bin/ledgerctl retain data/tier/disk/fills --keep-records 1 --yes --format csv | tail -n 3
 	bin/ledgerctl candles data/tier/disk/fills --every 1h --format csv | cmp - data/tier/before.csv
 	@echo "== The machine is lost. Another one has the bucket's URL only."
@@ -103,7 +103,7 @@ demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the mac
 demo-archive: ## a journal's life on a cluster and MinIO, checked with DuckDB and Spark; needs minio, duckdb, pyspark
 	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test ./cmd/ledgerctl -count 1 -v -run '^TestLifeOfAJournal$$' -life
 
-demo-cluster: ## an exchange on three processes: the one that leads is killed twice
+demo-cluster: ## an exchange on three processes: the leader is killed twice
 	@mkdir -p data && rm -rf data/cluster
 	$(GO) run ./examples/failover --dir data/cluster
 

@@ -292,9 +292,9 @@ func (d *Dictionary) add(field string, e Entry) uint64 {
 func check(text string) error {
 	switch {
 	case text == "" || len(text) > textMax:
-		return fmt.Errorf("a text has 1 to %d bytes, this one %d", textMax, len(text))
+		return fmt.Errorf("a string must have 1 to %d bytes, not %d", textMax, len(text))
 	case !utf8.ValidString(text):
-		return fmt.Errorf("%q is no UTF-8", text)
+		return fmt.Errorf("%q is not valid UTF-8", text)
 	}
 	for _, r := range text {
 		if r < ' ' || r == 0x7f {

@@ -54,7 +54,7 @@ func (y *Steps) See(rec []byte) error {
 	px := y.s.Int(rec, y.px)
 	if e.tick > 0 && px%e.tick != 0 {
 		f := y.s.Field(y.px)
-		return fmt.Errorf("%s is no multiple of the symbol's tick %s", f.AppendValue(nil, px),
+		return fmt.Errorf("%s is not a multiple of the symbol's tick %s", f.AppendValue(nil, px),
 			y.d.Entry(SymbolField, n).Tick)
 	}
 	if px%e.px == 0 && (y.qty < 0 || y.s.Int(rec, y.qty)%e.qty == 0) {

@@ -233,7 +233,7 @@ func (c *comparand) literal(f scopedField, t token) (literal, error) {
 
 func (c *comparand) checkUnordered(pos int) error {
 	if c.op != opEq && c.op != opNe && c.op != opIn {
-		return badAt(pos, "texts of %s have no order: compare them with ==, != or in", c.name)
+		return badAt(pos, "strings of %s have no order: compare them with ==, != or in", c.name)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 		x.note("the levels add up the books of up to %d venues; --where venue==N shows one", venues)
 	}
 	if unknown > 0 {
-		x.note("%s about orders that the journal doesn't have: they rested before it began",
+		x.note("%s about unknown orders, which may predate the stream",
 			units.Plural(unknown, "record"))
 	}
 	if unknown > 0 && venues > 1 {

@@ -83,7 +83,7 @@ func (a *audit) auditMetadata() {
 	case a.streamErr == errUnread:
 	case notExist(a.streamErr):
 		a.problem(Problem{File: metafile.StreamFile, Kind: KindMissing, Offset: -1,
-			Detail: "there is none, but files of a stream"})
+			Detail: "the file is missing, but the directory has other files of a stream"})
 	case a.streamErr != nil:
 		a.problem(Problem{File: metafile.StreamFile, Kind: kindOfError(a.streamErr, KindMetadata),
 			Offset: -1, Detail: detailOf(a.streamErr)})
@@ -94,17 +94,17 @@ func (a *audit) auditMetadata() {
 		a.problem(Problem{File: metafile.DropsFile, Kind: kindOfError(a.dropsErr, KindMetadata),
 			Offset: -1, Detail: detailOf(a.dropsErr)})
 	case a.drops.ID == "" && len(a.drops.Ranges) > 0:
-		a.problem(Problem{File: metafile.DropsFile, Kind: KindMetadata, Offset: -1, Detail: "it has no id"})
+		a.problem(Problem{File: metafile.DropsFile, Kind: KindMetadata, Offset: -1, Detail: "the stream ID is missing"})
 	case a.drops.ID != "" && a.known && a.drops.ID != metafile.FormatID(a.id):
 		a.problem(Problem{File: metafile.DropsFile, Kind: KindForeign, Offset: -1,
-			Detail: "of stream " + a.drops.ID})
+			Detail: "belongs to stream " + a.drops.ID})
 		a.gone = nil
 	}
 	rs := describeCursors(a.cursorPage)
 	a.ranges(metafile.CursorFile, rs)
 	if c, ok, err := metafile.DecodeCursors(a.cursorPage); ok && err == nil && a.known && c.ID != a.id {
 		a.problem(Problem{File: metafile.CursorFile, Kind: KindForeign, Offset: 16,
-			Detail: "of stream " + metafile.FormatID(c.ID)})
+			Detail: "belongs to stream " + metafile.FormatID(c.ID)})
 	} else if id := idOf(a.cursorPage); !ok && err == nil && a.known && id != nil &&
 		string(id) != string(a.id[:]) && !tornFromZeros(id, string(a.id[:])) {
 		// Writers never change the id, so that it holds whatever the CRC does.
@@ -185,9 +185,9 @@ func (a *audit) auditNames() {
 func typeDetail(e disk.Entry) string {
 	switch {
 	case e.Name == metafile.Quarantine || e.Name == metafile.Consumers:
-		return "not a folder, or a link to one; it is never followed"
+		return "not a directory, or a link to one; it is never followed"
 	case e.Link:
-		return "a link, which writers don't follow: the file itself belongs here"
+		return "a link, which writers do not follow; replace it with the file"
 	}
 	return "not a regular file; it is never read"
 }
@@ -203,7 +203,7 @@ func (a *audit) takeBack() {
 		}
 		h := f.walk.header
 		if next, ok := streamdir.Lost(a.drops).Next(h.First); ok && next < h.End() {
-			a.note(f.name, "it has records that drops.json names as lost; the next writer takes them back")
+			a.note(f.name, "has records that drops.json lists as lost; the next writer restores them")
 			a.drops = a.drops.Without(h.First, h.End())
 			a.returned = true
 		}
@@ -248,7 +248,7 @@ func (a *audit) auditJournals() {
 			}
 		case h.Generation != 0 && a.known && h.ID != a.id:
 			a.problem(Problem{File: j.name, Kind: KindForeign, Offset: 40,
-				Detail: fmt.Sprintf("of stream %x", h.ID)})
+				Detail: fmt.Sprintf("belongs to stream %x", h.ID)})
 		case a.earlierJournal(h):
 		case h.Generation != 0 && a.known && (h.Tag != a.tag || int(h.Width) != a.schema.Width()):
 			a.problem(Problem{File: j.name, Kind: KindForeign, Offset: 56,
@@ -327,7 +327,7 @@ func (a *audit) auditGaps() {
 	}
 	report := func(rs []journal.Range, kind, detail string) {
 		if a.dropsErr != nil {
-			detail += "; drops.json, which may explain it, can't be read"
+			detail += "; drops.json may explain this, but cannot be read"
 		}
 		for _, r := range rs {
 			for _, g := range journal.Union(said).Gaps(r.From, r.To) {
@@ -342,7 +342,7 @@ func (a *audit) auditGaps() {
 	report(a.plan.Lost, KindGap, "records that are neither in a file nor in drops.json")
 	if !a.commit() && a.plan.Next > a.plan.Stop {
 		report(a.plan.Stranded().Gaps(a.plan.Stop, a.plan.Next), KindHole,
-			"records can't be read, and good frames follow them")
+			"records cannot be read, but valid frames follow them")
 	}
 }
 

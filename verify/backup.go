@@ -25,7 +25,7 @@ type backup struct {
 func openBackup(fsys disk.FS, dir string) (*backup, error) {
 	b, err := streamdir.Read(fsys, filepath.Join(dir, metafile.StreamFile), streamdir.SmallMax)
 	if notExist(err) {
-		return nil, fmt.Errorf("%w: no stream in %s to take records from", ErrNotFound, dir)
+		return nil, fmt.Errorf("%w: no stream in %s to restore records from", ErrNotFound, dir)
 	}
 	if err != nil {
 		return nil, err

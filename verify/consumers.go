@@ -62,9 +62,9 @@ func (c *consumerFile) problem(id string) (p Problem, ok bool) {
 	case c.err != nil:
 		p.Kind, p.Detail = kindOfError(c.err, KindMetadata), detailOf(c.err)
 	case c.m.Name != c.name:
-		p.Detail = "of consumer " + c.m.Name
+		p.Detail = "belongs to consumer " + c.m.Name
 	case id != "" && c.m.ID != id:
-		p.Detail = "of stream " + c.m.ID
+		p.Detail = "belongs to stream " + c.m.ID
 	default:
 		return Problem{}, true
 	}
@@ -91,7 +91,7 @@ func (r *planner) consumerFiles() {
 		if _, ok := c.problem(id); !ok {
 			r.do.consumers = append(r.do.consumers, consumerMove{id: id, name: c.name,
 				Action: Action{Op: OpQuarantine, File: c.file,
-					Detail: "not a position of a consumer of this stream; it begins at 0 again, and nothing is held for it"}})
+					Detail: "not a valid consumer file of this stream; the consumer restarts at 0 without a hold"}})
 		}
 	}
 }

@@ -99,7 +99,7 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 		return nil, err
 	}
 	if v.streamErr == nil && v.foreign(fsys) {
-		v.streamErr = &disk.CorruptError{Offset: -1, Detail: "of another stream than all other files"}
+		v.streamErr = &disk.CorruptError{Offset: -1, Detail: "belongs to a different stream than all other files"}
 		v.known = false
 	}
 	if v.streamErr != nil {

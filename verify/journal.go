@@ -52,7 +52,7 @@ func describeJournal(data []byte, f facts, capacity int, quiet bool) []Range {
 	if len(data) < journal.FramesAt {
 		w.put(Range{Length: int64(len(data)), Meaning: "part of a header", Class: Meta, Check: None})
 		w.put(Range{Meaning: "end of file", Class: Meta, Check: Bad, kind: KindSize,
-			Detail: fmt.Sprintf("%d bytes are no journal", len(data))})
+			Detail: fmt.Sprintf("%d bytes is too short for a journal", len(data))})
 		return w.ranges
 	}
 	h, ok, err := journal.DecodeHeaders(data)

@@ -142,7 +142,7 @@ func inspectOn(fsys disk.FS, path string) (*FileMap, error) {
 			l.Ranges = describeBase(b)
 		}
 	case FileReserve:
-		l.Ranges = []Range{{Length: size, Meaning: "space kept back for a full disk", Class: Free, Check: None}}
+		l.Ranges = []Range{{Length: size, Meaning: "space reserved for a full disk", Class: Free, Check: None}}
 	case FileJournal:
 		var b []byte
 		if b, err = src.all(streamdir.JournalMax()); err == nil {
@@ -277,7 +277,7 @@ func (s *source) read(b []byte, off int64) error {
 // all returns the whole file, if it has at most limit bytes.
 func (s *source) all(limit int64) ([]byte, error) {
 	if s.size > limit || s.size > math.MaxInt {
-		return nil, fmt.Errorf("%d bytes are too many: %w", s.size, fs.ErrInvalid)
+		return nil, fmt.Errorf("a file of %d bytes is too large: %w", s.size, fs.ErrInvalid)
 	}
 	if err := s.ctx.Err(); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func (r *planner) linkedFiles() error {
 		if b != nil {
 			r.made[e.Name] = true
 			r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: b, link: true, Action: Action{
-				Op: OpRebuild, File: e.Name, Detail: "from what the link leads to"}})
+				Op: OpRebuild, File: e.Name, Detail: "from the link's target"}})
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func (r *planner) keepUnreadable(lost []journal.Range) {
 			if l.From < j.header.First+uint64(room) && j.scan.End < l.To {
 				r.do.away = append(r.do.away, move{copy: true, Action: Action{Op: OpQuarantine,
 					File: j.name, FromSeq: l.From, ToSeq: l.To,
-					Detail: "a copy, as these records may be in frames that can't be read"}})
+					Detail: "a copy, because its unreadable frames may hold these records"}})
 				break
 			}
 		}
@@ -246,7 +246,7 @@ func (r *planner) dropsFile(lost []journal.Range) error {
 		unread = "with the stream's id"
 	case r.dropsErr != nil || old.ID != "" && old.ID != metafile.FormatID(r.id):
 		old, unread = r.withBase(metafile.Drops{Lineages: r.lineages()}),
-			"what it said can't be read: the gaps between the files that are there are named again"
+			"it cannot be read, so it is rebuilt from the gaps between the remaining files"
 	}
 	if len(lost) == 0 && unread == "" && !r.returned {
 		return nil

@@ -89,7 +89,7 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 		return nil, err
 	}
 	if slices.ContainsFunc(a.report.Problems, func(p Problem) bool { return p.File == metafile.CursorFile }) {
-		r.aside(metafile.CursorFile, 0, 0, "not a cursors page of this stream; the next writer makes one")
+		r.aside(metafile.CursorFile, 0, 0, "not a cursors page of this stream; the next writer creates one")
 	}
 	if err := r.restoreSidecars(); err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func (r *planner) otherTypes() {
 		case p.Kind != KindType:
 		case p.File == metafile.Quarantine: // it can't go into itself
 			r.do.leave = append(r.do.leave, Action{Op: OpLeave, File: p.File,
-				Detail: "rename or remove it: a repair needs a folder of that name"})
+				Detail: "rename or remove it: a repair needs a directory of that name"})
 		default:
 			r.aside(p.File, 0, 0, p.Detail)
 		}
@@ -285,13 +285,13 @@ func (r *planner) decide(f *segmentFile) (*keeper, error) {
 		}
 	}
 	if f.err == nil && f.walk.headOK && !f.walk.header.Legacy && !r.ownTag(f.walk.header.Tag) {
-		r.aside(f.name, 0, 0, "of another stream")
+		r.aside(f.name, 0, 0, "belongs to another stream")
 		return nil, nil
 	}
 	end := f.first + r.countOf(f)
 	if f.err != nil && f.err != errShrunk {
 		r.used = max(r.used, end)
-		r.aside(f.name, f.first, end, "the disk can't read it")
+		r.aside(f.name, f.first, end, "the disk cannot read it")
 		return nil, nil
 	}
 	k, err := r.image(filepath.Join(r.dir, f.name), f.first)
@@ -302,9 +302,9 @@ func (r *planner) decide(f *segmentFile) (*keeper, error) {
 		return k, nil
 	case f.walk.headOK || f.written:
 		r.used = max(r.used, end)
-		r.aside(f.name, f.first, end, "nothing proves its records")
+		r.aside(f.name, f.first, end, "its records cannot be verified")
 	default:
-		r.aside(f.name, 0, 0, "nothing shows that it ever was a segment of this stream")
+		r.aside(f.name, 0, 0, "not recognizable as a segment of this stream")
 	}
 	return nil, nil
 }
@@ -355,7 +355,7 @@ func (r *planner) image(path string, first uint64) (*keeper, error) {
 			}
 			y, ok := salvageSegment(b, s, r.stream, first)
 			if !ok || y.header != h {
-				return nil, fmt.Errorf("%s: %w: it has changed meanwhile", path, disk.ErrCorrupt)
+				return nil, fmt.Errorf("%s: %w: it changed during the repair", path, disk.ErrCorrupt)
 			}
 			return rowsOf(nil, y.image, s, h, from, to), nil
 		}}, nil
@@ -375,7 +375,7 @@ func (r *planner) restore(keepers []keeper) {
 			}
 			from := "from " + k.name
 			if k.link {
-				from = "from what the link leads to"
+				from = "from the link's target"
 			}
 			r.write(k.schema, k.header.Layout(), k.header.Flags, k.header.SealedAt, g, from,
 				func() ([]byte, error) { return k.rows(g.From, g.To) })
@@ -383,7 +383,7 @@ func (r *planner) restore(keepers []keeper) {
 	}
 	for _, k := range keepers {
 		if !strings.HasSuffix(k.name, pending) {
-			r.aside(k.name, k.first, k.end, "its records are where they belong")
+			r.aside(k.name, k.first, k.end, "its records are in another file")
 		}
 	}
 }

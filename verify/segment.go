@@ -79,7 +79,7 @@ func (w *segmentWalk) run() error {
 	size := w.src.size
 	if size < headerSize {
 		w.put(Range{Length: size, Meaning: "header", Class: Meta, Check: None})
-		w.miss(KindSize, "%d bytes are no header", size)
+		w.miss(KindSize, "%d bytes is too short for a header", size)
 		return nil
 	}
 	head := make([]byte, headerSize)
@@ -239,7 +239,7 @@ func (w *segmentWalk) rows() error {
 	h, width := w.header, int64(w.header.Width)
 	if most := uint64(w.src.size-headerSize) / uint64(width); w.count > most {
 		w.put(Range{Length: w.src.size - headerSize, Meaning: "records", Class: Data, Check: None})
-		w.miss(KindSize, "%d records need %d bytes a record: there are %d", w.count, width, most)
+		w.miss(KindSize, "%d records of %d bytes do not fit; there is space for %d", w.count, width, most)
 		return nil
 	}
 	// Records are read whole: as many as fit into a piece.
@@ -319,7 +319,7 @@ func (a *rowAudit) add(b []byte) {
 
 func (a *rowAudit) record(rec []byte) {
 	if seq := schema.Seq(rec); seq != a.next && a.bad == "" {
-		a.bad = fmt.Sprintf("record %d has number %d", a.next, seq)
+		a.bad = fmt.Sprintf("record %d has sequence number %d", a.next, seq)
 	}
 	if a.schema != nil && a.schema.Padded() && !a.legacy && a.bad == "" {
 		clean := slices.Clone(rec)

@@ -60,11 +60,11 @@ func (a *audit) auditSegment(f *segmentFile, proven uint64) {
 		a.auditBadHeader(f, proven)
 	case h.Legacy:
 		a.problem(Problem{File: f.name, Kind: KindHeader, Offset: 60, FromSeq: h.First, ToSeq: f.end(),
-			Detail: "a header of the original engine, without a CRC, has no place in a stream"})
+			Detail: "a header of the original engine, without a CRC, is not valid in a stream"})
 		a.claim(f, h.First, f.end())
 	case a.known && !a.ownTag(h.Tag):
 		a.problem(Problem{File: f.name, Kind: KindForeign, Offset: 56,
-			Detail: fmt.Sprintf("tag is %08x, the stream's %08x: of another stream or schema", h.Tag, a.tag)})
+			Detail: fmt.Sprintf("tag is %08x, the stream's %08x: it belongs to another stream or schema", h.Tag, a.tag)})
 	default:
 		a.auditGoodHeader(f, proven)
 	}
@@ -99,7 +99,7 @@ func (a *audit) auditBadHeader(f *segmentFile, proven uint64) {
 	end := f.first + a.countOf(f)
 	if (f.blank || a.unsyncedEnd(f)) && (f.first >= proven || a.held(f.first, f.first+1)) {
 		a.note(f.name,
-			"a name without its content: it was not synced before a power loss; the next writer quarantines it")
+			"the content is missing: it was not synced before a power loss; the next writer quarantines it")
 		return
 	}
 	for _, r := range f.walk.ranges {
@@ -139,7 +139,7 @@ func (a *audit) held(first, end uint64) bool {
 func (a *audit) auditGoodHeader(f *segmentFile, proven uint64) {
 	h := f.walk.header
 	if a.unsyncedEnd(f) && (h.End() > proven || a.held(h.First, h.End())) {
-		a.note(f.name, "cut short: it was not synced before a power loss")
+		a.note(f.name, "truncated: it was not synced before a power loss")
 		return
 	}
 	a.ranges(f.name, f.walk.ranges)

@@ -54,7 +54,7 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 		}
 		// A copy in quarantine may have got another name, one among consumers has not.
 		if sidecarKind(path) == FileConsumer && baseName(path) != m.Name+".json" {
-			return "", fmt.Errorf("of consumer %s", m.Name)
+			return "", fmt.Errorf("belongs to consumer %s", m.Name)
 		}
 		return fmt.Sprintf("%s reads %d next, holds %d", m.Name, m.Position, m.Hold), nil
 	}
@@ -87,9 +87,9 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 		lists = append(lists, fmt.Sprintf("%s: %d", field, len(m.Fields[field])))
 	}
 	if len(lists) == 0 {
-		return "no texts", nil
+		return "no strings", nil
 	}
-	return "texts of " + strings.Join(lists, ", "), nil
+	return "strings of " + strings.Join(lists, ", "), nil
 }
 
 // describeProducers returns the ranges of the file of producers.

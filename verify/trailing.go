@@ -58,7 +58,7 @@ func (w *journalWalk) hole() (kind, why string) {
 	case s.Header.Mode == modeCommit, s.Header.Mode == modeReplicated:
 		return "", ""
 	case len(s.Trailing) > 0 || len(w.trailingMarks()) > 0:
-		return KindHole, "good frames or marks follow it"
+		return KindHole, "valid frames or marks follow it"
 	}
 	return "", ""
 }

@@ -98,9 +98,9 @@ func (p *packedColumn) check(i int, entry, values []byte, n int) {
 	case x.value(x.lo) != lo || x.value(x.hi) != hi:
 		p.bad = fmt.Sprintf("block %d has %d to %d, its entry says %d to %d", i, x.value(x.lo), x.value(x.hi), lo, hi)
 	case int(entry[20]) != widthOf(uint64(hi-lo), 8*p.kind.Size()):
-		p.bad = fmt.Sprintf("block %d has %d bits a value, for %d to %d", i, entry[20], lo, hi)
+		p.bad = fmt.Sprintf("block %d has %d bits per value, for %d to %d", i, entry[20], lo, hi)
 	case n < blockValues && (after.lo != x.lo || after.hi != x.lo):
-		p.bad = fmt.Sprintf("block %d is not filled up with %d", i, lo)
+		p.bad = fmt.Sprintf("block %d is not padded with %d", i, lo)
 	}
 }
 

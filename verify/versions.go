@@ -151,7 +151,7 @@ func (d *dirState) whyUnknown() string {
 		return "the schema has changed, and only stream.json and " + metafile.SchemasFile + " record its versions and " +
 			"defaults: put a copy of one of them back, or repair from a backup that was taken after the last change"
 	}
-	return "no column file and no good part of it says what the stream's records are"
+	return "the schema cannot be recovered from this file or from any column file"
 }
 
 // hasVersionsOf reports whether the backup's schema history agrees with the stream's files.

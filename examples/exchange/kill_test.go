@@ -85,7 +85,7 @@ func TestInterrupt(t *testing.T) {
 	}
 	early := whenAcked(t, run, dir, 32, func() { run.Process.Signal(os.Interrupt) })
 	if code := run.ProcessState.ExitCode(); early &&
-		(code != exitFailed || !strings.Contains(out.String(), "run it again to go on")) && code != exitFine {
+		(code != exitFailed || !strings.Contains(out.String(), "run it again to resume")) && code != exitFine {
 		t.Errorf("interrupted, it ended with %d:\n%s", code, &out)
 	}
 	if got := endState(t, program(t, exitFine, small(dir)...)); got != want {

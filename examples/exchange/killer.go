@@ -28,7 +28,8 @@ func (k *killer) spare(n int) (allowed int, strike bool) {
 // strike sends SIGKILL (on Windows, TerminateProcess) to this process and
 // doesn't return, unless it can't.
 func (k *killer) strike() error {
-	fmt.Fprintf(k.out, "\nKilling this process with SIGKILL after %s acknowledged orders. Run it again to go on.\n", thousands(k.given))
+	fmt.Fprintf(k.out, "\nKilling this process with SIGKILL after %s acknowledged orders. Run it again to resume.\n",
+		thousands(k.given))
 	self, err := os.FindProcess(os.Getpid())
 	if err != nil {
 		return err

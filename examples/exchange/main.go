@@ -69,7 +69,7 @@ from a LOBSTER message file. A run that was killed goes on when it is run again.
 	case err == nil:
 		return exitFine
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
-		fmt.Fprintln(stderr, "exchange: stopped in good order: run it again to go on")
+		fmt.Fprintln(stderr, "exchange: stopped cleanly: run it again to resume")
 		return exitFailed
 	case errors.Is(err, errDamage), errors.Is(err, stream.ErrCorrupt):
 		code = exitDamage

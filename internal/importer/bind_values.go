@@ -134,7 +134,7 @@ func (e *env) rules() values.Rules {
 // parser returns the parser of the column that is being bound. If the field has strings, so has the
 // column, unless the file stores it as numbers.
 func (e *env) parser(f schema.Field, text bool) *values.Parser {
-	target := values.Target{Hint: "--map " + f.Name + "=COLUMN:text stores texts"}
+	target := values.Target{Hint: "--map " + f.Name + "=COLUMN:text stores strings"}
 	if text || e.origin&values.Typed == 0 && e.dict.Has(f.Name) {
 		target.Dictionary, target.Learn = composing{e.dict, e}, true
 	}

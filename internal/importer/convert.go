@@ -385,7 +385,7 @@ func uuidHalf(about string, at int) Conv {
 			ok = err == nil && err2 == nil
 		}
 		if !ok {
-			return 0, fmt.Errorf("%q is no UUID", shorten(text))
+			return 0, fmt.Errorf("%q is not a UUID", shorten(text))
 		}
 		return int64(binary.BigEndian.Uint64(b[:])), nil // the bit pattern, for a field of kind u64
 	})}

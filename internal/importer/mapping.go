@@ -201,7 +201,7 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		}
 		return Table(table), schema.U8, nil
 	}
-	return Conv{}, 0, fmt.Errorf("%q is no kind, number of decimals, eN, int, text, side, sign, "+
+	return Conv{}, 0, fmt.Errorf("%q is not a kind, number of decimals, eN, int, text, side, sign, "+
 		"uuid, table or format of times", part)
 }
 

@@ -213,7 +213,7 @@ func TestTicks(t *testing.T) {
 	}
 	_, _, err = load(t, o, "1672531436,1.05,1\n1672531436,1.07,1\n")
 	if err == nil || !strings.Contains(err.Error(), "line 2, column price") ||
-		!strings.Contains(err.Error(), "no multiple of the symbol's tick 0.05") {
+		!strings.Contains(err.Error(), "not a multiple of the symbol's tick 0.05") {
 		t.Errorf("between ticks: %v", err)
 	}
 }

@@ -218,7 +218,7 @@ func byName() []Preset {
 				As: Time(walltime.Format{})}},
 		},
 		{
-			Name: "segment", About: "segments as export writes them: numbers, without their texts",
+			Name: "segment", About: "segments as export writes them: codes, without their strings",
 			Format: Format{Form: Columnar}, Same: true, Rules: []Rule{{To: "ts", From: "ts",
 				As: Time(walltime.Format{})}},
 		},

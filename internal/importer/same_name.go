@@ -33,7 +33,7 @@ func (t *columnarTable) sameConv(c *fileColumn, f schema.Field, strings bool) Co
 		return timeConv(c)
 	case t.coded && strings:
 		return Conv{about: "number", bind: func(*env, schema.Field) (convert, error) {
-			return nil, fmt.Errorf("its numbers in %s stand for texts that a segment doesn't have: "+
+			return nil, fmt.Errorf("its codes in %s stand for strings that a segment does not store: "+
 				"export Parquet, or leave the field out with --map %[1]s=", f.Name)
 		}}
 	case text && !strings && f.Name == "side":

@@ -29,7 +29,7 @@ func (e *Encoder) Learn(fields ...string) error {
 // Target implements Texts.
 func (e *Encoder) Target(field string) values.Target {
 	return values.Target{Dictionary: sharedDraft{e.draft, e}, Learn: e.learn[field],
-		Hint: "with --learn " + field + " new texts get numbers"}
+		Hint: "--learn " + field + " adds new strings to the dictionary"}
 }
 
 // sharedDraft is the draft as the parser uses it while another goroutine commits.

@@ -91,7 +91,8 @@ func New(r io.Reader, s *schema.Schema, o Options) (Source, error) {
 		return &jsonSource{in: in, b: b}, nil
 	case first == '[':
 		return nil, &LineError{"line", 1,
-			errors.New("a JSON array can't be read as a stream: write one object a line (dump --format jsonl, or jq -c '.[]')")}
+			errors.New("a JSON array can't be read as a stream: write one object per line " +
+				"(dump --format jsonl, or jq -c '.[]')")}
 	}
 	return newCSVSource(in, b), nil
 }

@@ -129,7 +129,7 @@ func (p *Parser) notString(text string) error {
 	if p.hint == "" {
 		return p.rules.Numbers.notNumber(text, p.field)
 	}
-	return fmt.Errorf("%s: %.40q is a text, and this field has numbers; %s", p.field.Name, text, p.hint)
+	return fmt.Errorf("%s: %.40q is a string, but the field is numeric; %s", p.field.Name, text, p.hint)
 }
 
 func (p *Parser) unknownName(text string) error {

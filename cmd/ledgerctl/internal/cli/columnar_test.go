@@ -54,7 +54,7 @@ func TestAppendRawSegment(t *testing.T) {
 	}
 	// Its symbol 1 is not the one of another stream.
 	if code, _, errs := command(t, "import", "s", "a.seg", "-p", "segment"); code != 1 ||
-		!strings.Contains(errs, "stand for texts") {
+		!strings.Contains(errs, "stand for strings") {
 		t.Errorf("numbers of texts: exit code %d, %s", code, errs)
 	}
 	in, err := os.Open("a.seg")

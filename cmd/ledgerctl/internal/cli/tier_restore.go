@@ -194,6 +194,6 @@ func (r bucketRestore) note(dir string, report tier.RestoreReport) {
 			"would append them again", dir, seqRange(uint64(report.End)-report.OpenBatch, uint64(report.End)))
 	}
 	if report.Tail > 0 {
-		r.a.note("%s: the last %s weren't sealed, and are now", dir, plural(uint64(report.Tail), "record"))
+		r.a.note("%s: sealed %s from the tail", dir, plural(uint64(report.Tail), "record"))
 	}
 }

@@ -44,7 +44,7 @@ func checkTarget(path string) error {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && !info.Mode().IsRegular():
-		return fmt.Errorf("%w: %s is no regular file", ErrTarget, path)
+		return fmt.Errorf("%w: %s is not a regular file", ErrTarget, path)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
