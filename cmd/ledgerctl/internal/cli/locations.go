@@ -83,6 +83,9 @@ func guardPathFlags(cmd *cobra.Command) {
 			f.Value = pathValue{f.Value, streamArg}
 		case value == "file" || value == "dir" || value == "directory":
 			f.Value = pathValue{f.Value, localArg}
+			if f.DefValue == "[]" { // pflag no longer recognizes the empty list, and would print it in the help
+				f.DefValue = ""
+			}
 		}
 	})
 	for _, sub := range cmd.Commands() {

@@ -30,6 +30,9 @@ flag's description is its default.
 func TestReference(t *testing.T) {
 	t.Setenv("LEDGER_CONFIG", "") // the default of serve --config
 	want := reference(newRoot(&app{errs: io.Discard, out: newOutput(io.Discard)}))
+	if strings.Contains(want, "(default [])") {
+		t.Error("the help shows an empty list as a default")
+	}
 	if *updateReference {
 		if err := os.WriteFile(referencePath, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
