@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/tier/anchor"
 	"example.com/ledger/tier/bucket"
 )
@@ -25,7 +27,30 @@ func openAnchor(_ context.Context, location string) (evidence.Anchor, error) {
 	} else if !info.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory", location)
 	}
+	if dir := enclosingStream(location); dir != "" {
+		return nil, usagef("%s is within the stream %s and would be rolled back with it: give another directory",
+			location, dir)
+	}
 	return evidence.DirAnchor(location), nil
+}
+
+// enclosingStream returns the directory of the stream or partition set that contains path, or "".
+func enclosingStream(path string) string {
+	dir, err := filepath.Abs(path)
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir)
+	}
+	if err != nil {
+		return ""
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		for _, name := range []string{metafile.StreamFile, metafile.PartitionsFile} {
+			if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+				return dir
+			}
+		}
+	}
+	return ""
 }
 
 // openBucketAnchor opens s3://BUCKET/PREFIX. Its query has what tier set takes as flags, since each anchor

@@ -158,6 +158,9 @@ func (a *app) reportSigning(e stream.Event) {
 	f := a.signing
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.keyFlag == "key" && errors.Is(e.Err, evidence.ErrKey) {
+		return // an evidence command returns this error itself
+	}
 	if e.Kind == stream.EventEvidence && e.Err.Error() != f.last {
 		f.last = e.Err.Error()
 		a.complain(e.Err, "run ledgerctl evidence checkpoint once that is fixed")
