@@ -27,6 +27,8 @@ func (p *Principal) Check(role Role, stream string) error {
 		action = "append to"
 	case RoleAdmin:
 		action = "administer"
+	case RoleAppend | RoleAdmin:
+		action = "sign"
 	}
 	return fmt.Errorf("%w: %s may not %s %.256s", ErrAccess, p.name, action, stream)
 }
