@@ -14,6 +14,10 @@ const (
 	makeQuotes = `ledgerctl create data/quotes --field bid_px:i32:2 --field ask_px:i32:2 --field sym:u16 &&
 		printf 'ts,bid_px,ask_px,sym\n2020-01-01T00:00:00Z,1,2,ACME\n' | ledgerctl append data/quotes --learn sym`
 	exportFills = `ledgerctl export data/fills -o fills.parquet && ledgerctl dump data/fills > fills.csv`
+	// The columns have the names that binary-formats.md maps.
+	exportTicks = `ledgerctl create venue --field time:i64 --field price:i64:2 --field ticker:u16 &&
+		printf 'ts,time,price,ticker\n2020-01-01T00:00:00Z,1577836800000000000,1.25,ACME\n' |
+		ledgerctl append venue --learn ticker && ledgerctl export venue -o ticks.arrow`
 )
 
 // guides lists the pages whose commands run on the demo's day. Other pages have tests of their own.
@@ -34,6 +38,18 @@ var guides = []struct {
 	{"restore.md", "true", []string{"/mnt/", ""}, nil},
 	{"engines.md", "mkdir bucket && ledgerctl tier set data/fills file://$PWD/bucket && ledgerctl tier upload data/fills",
 		[]string{"duckdb ", "true ", "bin/ledger-iceberg ", "true "}, nil},
+	{"evidence.md", "mkdir auditor", []string{"/mnt/", "", "ledgerctl serve data", "exec ledgerctl serve data --check"},
+		map[string]string{
+			"ledgerctl evidence check fill.proof": "covers record 700", "ledgerctl evidence check week.proof": "extends",
+			"ledgerctl verify": "0 not covered", "ledgerctl evidence new-generation": "generation 2",
+		}},
+	{"tier.md", "mkdir bucket", []string{
+		"s3://archive/venue", "file://$PWD/bucket", " --region eu-central-1", "", "adopt data/fills", "adopt data/fills --yes",
+		"ledgerctl tier restore", "ledgerctl tier upload data/fills && rm -r data && ledgerctl tier restore",
+		"ledgerctl create layout", "mv data/fills 000 && mkdir data/fills && mv 000 data/fills && ledgerctl create layout",
+	}, map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"}},
+	{"binary-formats.md", exportFills + " && rm -r data/fills && " + exportTicks, nil,
+		map[string]string{"ledgerctl import data/fills": "px:i32:2", "ledgerctl import data/ticks": "2020-01-01"}},
 }
 
 func TestGuides(t *testing.T) {
