@@ -17,7 +17,7 @@ export async function show(main, { name, signal }) {
   const result = h('div', { 'aria-live': 'polite' });
   main.replaceChildren(
     h('h1', {}, 'Verify'),
-    h('p', {}, 'Reads every byte of the stream and checks it, next to a live writer, and changes nothing.'),
+    h('p', {}, 'Checks every byte of the stream and changes nothing. The writer can keep running.'),
     h('p', {}, run),
     result,
   );
@@ -41,7 +41,8 @@ export async function show(main, { name, signal }) {
         get(streamPath(name), {}, signal),
       ]);
       const [summary, ...details] = draw(name, report, segments, facts);
-      result.replaceChildren(summary, h('p', {}, evidenceLine(report)), ...details);
+      const notes = (report.notes ?? []).map((n) => h('p', {}, `Note: ${n.file ? `${n.file}: ` : ''}${n.detail}`));
+      result.replaceChildren(summary, h('p', {}, evidenceLine(report)), ...notes, ...details);
     } catch (err) {
       if (!signal.aborted) result.replaceChildren(notice(err.message, true));
     }
@@ -64,7 +65,7 @@ function evidenceLine({ evidence, problems }) {
 function draw(name, report, segments, facts) {
   const files = `${group(report.segments)} sealed files and ${report.journals} journals`;
   const checked = `${group(report.records)} records in ${files}, ${bytes(report.bytes)}.`;
-  if (report.ok) return [notice(h('span', {}, badge('all right', 'up'), ` ${checked}`))];
+  if (report.ok) return [notice(h('span', {}, badge('ok', 'up'), ` ${checked}`))];
   const problems = report.problems ?? [];
   if (!problems.length) return [notice(h('span', {}, badge('incomplete', 'down'), ` ${checked}`), true)];
   const damage = problems
@@ -75,6 +76,8 @@ function draw(name, report, segments, facts) {
       kind: 'bad',
       title: `${p.from_seq} to ${p.to_seq}: ${p.detail}`,
     }));
+  // Tampering has no range to mark, so the strip would show the records as intact.
+  const tampered = problems.some((p) => p.kind === 'tampered');
   return [
     notice(
       h(
@@ -85,8 +88,8 @@ function draw(name, report, segments, facts) {
       ),
       true,
     ),
-    strip('Damage by sequence number', 0n, BigInt(facts.next_seq), [...ranges(segments), ...damage]),
-    key({ sealed: 'fine', bad: 'damaged', gone: 'dropped or lost' }),
+    !tampered && strip('Damage by sequence number', 0n, BigInt(facts.next_seq), [...ranges(segments), ...damage]),
+    !tampered && key({ sealed: 'intact', bad: 'corrupt', gone: 'dropped or lost' }),
     table(
       'Problems',
       columns,
@@ -99,7 +102,8 @@ function draw(name, report, segments, facts) {
       ]),
     ).box,
     h('h2', {}, 'What can be done'),
-    facts.writer && h('p', {}, 'A repair needs the stream for itself: end the server first.'),
+    tampered && h('p', {}, 'A repair does not undo tampering. Restore the records from a backup that verifies.'),
+    facts.writer && h('p', {}, 'A repair needs exclusive access: stop the server first.'),
     h(
       'pre',
       { tabindex: 0 },
