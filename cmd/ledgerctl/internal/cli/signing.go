@@ -174,7 +174,7 @@ func (a *app) checkSigning(ctx context.Context, location string) error {
 		return nil
 	}
 	defer func(whole string) { a.stream = whole }(a.stream) // eachPart leaves the last partition there
-	signed, own := false, false // some part has evidence; a running writer signs it
+	signed, own := false, false                             // some part has evidence; a running writer signs it
 	err := a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 		if info, err := stream.ReadInfo(partitionDir(location)); err != nil || !info.Evidence {
 			return err
