@@ -25,7 +25,7 @@ func (c *comparand) stringLiteral(f scopedField, t token) (literal, error) {
 			return l, nil
 		}
 	}
-	return l, badAt(t.pos, "%s has no text %v", c.name, t)
+	return l, badAt(t.pos, "%s has no string %v", c.name, t)
 }
 
 // storedStrings is implemented by the Texts of package report, which may fail to load and may accept

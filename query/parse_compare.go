@@ -85,7 +85,7 @@ func (c *comparand) read() (negate bool, err error) {
 	case negate:
 		err = badAt(o.pos, "expected in or between after not, found %v", o)
 	case o.is("="):
-		err = badAt(o.pos, `"=" is no comparison: write "=="`)
+		err = badAt(o.pos, `"=" is not a comparison: write "=="`)
 	case !ok || o.kind != tokSign:
 		err = badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
 	default:
@@ -132,7 +132,7 @@ func (c *comparand) computed(f scopedField) error {
 		!strings.Contains(t.text, ".")
 	switch {
 	case unknownWord && f.hasTexts():
-		return badAt(t.pos, "expected a value for %s, found %v: texts are written in quotes", c.name, t)
+		return badAt(t.pos, "expected a value for %s, found %v: strings need quotes", c.name, t)
 	case unknownWord:
 		return badAt(t.pos, "expected a value for %s, found %v", c.name, t)
 	case err != nil:

@@ -156,7 +156,7 @@ func (s symbols) Number(_, text string) (uint64, bool) {
 // taken for the numbers that they have elsewhere.
 func TestLearnedSides(t *testing.T) {
 	_, err := ParseWhereTexts(fillLike, `side == "sell"`, learnedSide{})
-	if e, ok := errors.AsType[*SyntaxError](err); !ok || !strings.Contains(e.Msg, "side has no text 'sell'") {
+	if e, ok := errors.AsType[*SyntaxError](err); !ok || !strings.Contains(e.Msg, "side has no string 'sell'") {
 		t.Errorf("a name that isn't among the texts: %v", err)
 	}
 }
@@ -199,18 +199,18 @@ func TestParseWhereTexts(t *testing.T) {
 		pos  int
 		msg  string
 	}{
-		{`sym == "BTC-EUR"`, 7, "sym has no text 'BTC-EUR'"},
-		{`sym == "btc-usd"`, 7, "sym has no text"},
-		{`qty > 1 && sym in ['BTC-USD', 'x']`, 30, "sym has no text 'x'"},
+		{`sym == "BTC-EUR"`, 7, "sym has no string 'BTC-EUR'"},
+		{`sym == "btc-usd"`, 7, "sym has no string"},
+		{`qty > 1 && sym in ['BTC-USD', 'x']`, 30, "sym has no string 'x'"},
 		{`sym > "BTC-USD"`, 6, "no order"},
 		{`sym between 1 and "BTC-USD"`, 18, "no order"},
-		{`sym == BTC`, 7, `found "BTC": texts are written in quotes`},
+		{`sym == BTC`, 7, `found "BTC": strings need quotes`},
 		{`sym == `, 7, "found the end"},
-		{`sym == '99999'`, 7, "sym has no text"},
+		{`sym == '99999'`, 7, "sym has no string"},
 		{`sym == "BTC-USD`, 7, "the quote is not closed"},
 		{`side == "BTC-USD"`, 8, "needs a number"},
 		{`side == "Long"`, 8, "needs a number"},
-		{`sym == '1.5'`, 7, "sym has no text '1.5'"},
+		{`sym == '1.5'`, 7, "sym has no string '1.5'"},
 	} {
 		_, err := ParseWhereTexts(fillLike, c.text, texts)
 		if c.msg == "" {

@@ -87,9 +87,9 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 		lists = append(lists, fmt.Sprintf("%s: %d", field, len(m.Fields[field])))
 	}
 	if len(lists) == 0 {
-		return "no strings", nil
+		return "no texts", nil
 	}
-	return "strings of " + strings.Join(lists, ", "), nil
+	return "texts of " + strings.Join(lists, ", "), nil
 }
 
 // describeProducers returns the ranges of the file of producers.
