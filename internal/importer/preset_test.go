@@ -133,7 +133,7 @@ func TestRefused(t *testing.T) {
 		{"an array in a member", "coinbase", Options{}, `{"type":["match"]}` + "\n", 1, "", "neither a number"},
 		{"a member missing", "coinbase", Options{}, `{"type":"match"}` + "\n", 1, "time", "no value"},
 		{"a UUID cut", "coinbase", Options{},
-			`{"type":"match","time":"2021-04-17T16:43:37Z","price":"1","size":"1","trade_id":1,"sequence":1,"taker_order_id":"2a0da34e-61f7"}` + "\n", 1, "taker_order_id", "no UUID"},
+			`{"type":"match","time":"2021-04-17T16:43:37Z","price":"1","size":"1","trade_id":1,"sequence":1,"taker_order_id":"2a0da34e-61f7"}` + "\n", 1, "taker_order_id", "not a UUID"},
 		{"a time without its parts", "coinbase", Options{}, `{"type":"match","time":"2021-04-17"}` +
 			"\n", 1, "time", "without a time of day"},
 		{"a time that isn't", "coinbase", Options{},

@@ -134,7 +134,7 @@ func TestDigitsAreNeverCodes(t *testing.T) {
 	w.wantPiped("ts,sym\n1s,1\n", "append s", `!no "1"`)
 	w.wantPiped("", "dump s --columns sym", "0700\n0001\n0\n99\n1e3\n(code 0)\n(code 99)\n77\n")
 	for where, want := range map[string]string{`sym == "0001"`: "seq\n1\n", `sym == "0"`: "seq\n2\n",
-		`sym == "(code 0)"`: "seq\n5\n", "sym == 77": "seq\n7\n", `sym == "2"`: "!no text", "sym == 1": "!0001",
+		`sym == "(code 0)"`: "seq\n5\n", "sym == 77": "seq\n7\n", `sym == "2"`: "!no string", "sym == 1": "!0001",
 		"sym == 0002": "!quotes", "sym in [700]": "!0700"} {
 		w.wantPiped("", "dump s --columns seq --where '"+where+"'", want)
 	}
