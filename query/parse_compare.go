@@ -85,7 +85,7 @@ func (c *comparand) read() (negate bool, err error) {
 	case negate:
 		err = badAt(o.pos, "expected in or between after not, found %v", o)
 	case o.is("="):
-		err = badAt(o.pos, `"=" is no comparison: write "=="`)
+		err = badAt(o.pos, `"=" is not a comparison: write "=="`)
 	case !ok || o.kind != tokSign:
 		err = badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
 	default:
@@ -132,7 +132,7 @@ func (c *comparand) computed(f scopedField) error {
 		!strings.Contains(t.text, ".")
 	switch {
 	case unknownWord && f.hasTexts():
-		return badAt(t.pos, "expected a value for %s, found %v: texts are written in quotes", c.name, t)
+		return badAt(t.pos, "expected a value for %s, found %v: strings need quotes", c.name, t)
 	case unknownWord:
 		return badAt(t.pos, "expected a value for %s, found %v", c.name, t)
 	case err != nil:
@@ -233,7 +233,7 @@ func (c *comparand) literal(f scopedField, t token) (literal, error) {
 
 func (c *comparand) checkUnordered(pos int) error {
 	if c.op != opEq && c.op != opNe && c.op != opIn {
-		return badAt(pos, "texts of %s have no order: compare them with ==, != or in", c.name)
+		return badAt(pos, "strings of %s have no order: compare them with ==, != or in", c.name)
 	}
 	return nil
 }

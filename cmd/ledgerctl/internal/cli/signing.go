@@ -158,6 +158,9 @@ func (a *app) reportSigning(e stream.Event) {
 	f := a.signing
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.keyFlag == "key" && errors.Is(e.Err, evidence.ErrKey) {
+		return // an evidence command returns this error itself
+	}
 	if e.Kind == stream.EventEvidence && e.Err.Error() != f.last {
 		f.last = e.Err.Error()
 		a.complain(e.Err, "run ledgerctl evidence checkpoint once that is fixed")
@@ -171,7 +174,7 @@ func (a *app) checkSigning(ctx context.Context, location string) error {
 		return nil
 	}
 	defer func(whole string) { a.stream = whole }(a.stream) // eachPart leaves the last partition there
-	signed, own := false, false // some part has evidence; a running writer signs it
+	signed, own := false, false                             // some part has evidence; a running writer signs it
 	err := a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 		if info, err := stream.ReadInfo(partitionDir(location)); err != nil || !info.Evidence {
 			return err
