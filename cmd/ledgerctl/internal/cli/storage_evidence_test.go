@@ -62,6 +62,24 @@ func TestEvidenceThroughABucket(t *testing.T) {
 	}
 }
 
+func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, flags)
+		url := w.bucketURL("bucket")
+		w.run("tier set s"+withKey, url)
+		w.run("tier upload s")
+		if code, _, errs := command(t, "tier", "restore", url, "whole"); code != 0 || strings.Contains(errs, "signed") {
+			t.Errorf("a complete restore: exit code %d: %s", code, errs)
+		}
+		w.feed("append s"+withKey, "7Z,a") // signed, but not sealed
+		w.run("tier upload s")
+		w.tierSays(0, "lacks the signed records", "tier restore", url, "short")
+		w.run("evidence new-generation short/s --key venue.key --reason restored")
+		w.feed("append short/s"+withKey, "8Z,a")
+		w.run("verify short/s" + againstOld)
+	}
+}
+
 func TestEvidenceRecordsARepair(t *testing.T) {
 	w := signedWorkspace(t, "")
 	w.run("backup s copy")

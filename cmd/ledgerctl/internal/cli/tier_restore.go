@@ -9,9 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/units"
 	"example.com/ledger/partition"
+	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
 )
@@ -162,7 +164,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 		bar.end()
 		for i := range item.set.Layout.Partitions {
 			if report, ok := reports[i]; ok {
-				r.note(partition.Dir(dir, i), report)
+				r.note(ctx, partition.Dir(dir, i), report)
 				if report.Damaged && err == nil {
 					err = errSalvaged
 				}
@@ -175,7 +177,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 	if err != nil {
 		return err
 	}
-	r.note(dir, report)
+	r.note(ctx, dir, report)
 	if item.UnknownSet() {
 		r.a.warnTier("%s appears to be partition %s, but the bucket does not record the set's name, key or "+
 			"partition count; docs/tier.md shows how to rebuild the set", dir, item.Name)
@@ -186,7 +188,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 	return nil
 }
 
-func (r bucketRestore) note(dir string, report tier.RestoreReport) {
+func (r bucketRestore) note(ctx context.Context, dir string, report tier.RestoreReport) {
 	r.a.note("%s: records %s in %s, %s", dir, seqRange(uint64(report.First), uint64(report.End)),
 		plural(uint64(report.Segments), "segment"), units.FormatSize(report.Bytes))
 	if report.OpenBatch > 0 {
@@ -196,4 +198,24 @@ func (r bucketRestore) note(dir string, report tier.RestoreReport) {
 	if report.Tail > 0 {
 		r.a.note("%s: the last %s weren't sealed, and are now", dir, plural(uint64(report.Tail), "record"))
 	}
+	if signed := signedEnd(ctx, dir); signed > uint64(report.End) {
+		r.a.warnTier("%s lacks the signed records %s, so it cannot be signed or altered, and retention stops; "+
+			"restore them, or run ledgerctl evidence new-generation before you append", dir,
+			seqRange(uint64(report.End), signed))
+	}
+}
+
+// signedEnd returns the end of a stream's signed records, or 0 if it has no evidence that can be read.
+func signedEnd(ctx context.Context, dir string) uint64 {
+	r, err := stream.OpenReader(dir)
+	if err != nil {
+		return 0
+	}
+	defer func() { _ = r.Close() }() // it was only read
+	log, err := evidence.Open(r, evidence.Options{})
+	if err != nil {
+		return 0
+	}
+	status, _ := log.Status(ctx) // verify reports the error
+	return status.SignedSeq
 }
