@@ -171,11 +171,13 @@ func (a *app) checkSigning(ctx context.Context, location string) error {
 		return nil
 	}
 	defer func(whole string) { a.stream = whole }(a.stream) // eachPart leaves the last partition there
-	signed, own := false, false // some part has evidence; a running writer signs it
+	signed, own := false, false                             // some part has evidence; a running writer signs it
+	replicated := false                                     // a cluster's leader signs it
 	err := a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 		if info, err := stream.ReadInfo(partitionDir(location)); err != nil || !info.Evidence {
 			return err
 		}
+		replicated = isReplica(partitionDir(location))
 		status, err := audit.Of(part).Status(ctx)
 		signed, own = true, own || status.Signer != nil
 		authorized := func(k evidence.Key) bool { return slices.Contains(status.Keys, k.Public) }
@@ -193,7 +195,7 @@ func (a *app) checkSigning(ctx context.Context, location string) error {
 			"ledgerctl create --evidence-key enables it", f.keyFlag, location)
 	case f.given && own:
 		a.note("ledgerctl: the running writer of %s signs with its own key and anchors, not with the given ones", location)
-	case signed && !own && len(f.options.Keys) == 0:
+	case signed && !own && !replicated && len(f.options.Keys) == 0:
 		a.note("ledgerctl: %s has tamper evidence, but without --%s this command signs nothing", location, f.keyFlag)
 	}
 	return nil

@@ -80,6 +80,18 @@ func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
 	}
 }
 
+func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, flags)
+		w.check(os.Mkdir("node", 0o750))
+		w.check(os.Rename("s", "node/s"))
+		w.run("cluster create node --node 127.0.0.1:7482" + withKey)
+		if _, _, errs := command(t, "tier", "set", "node/s", w.bucketURL("bucket")); strings.Contains(errs, "evidence-key") {
+			t.Errorf("the leader signs, but the command asks for a key: %s", errs)
+		}
+	}
+}
+
 func TestEvidenceRecordsARepair(t *testing.T) {
 	w := signedWorkspace(t, "")
 	w.run("backup s copy")
