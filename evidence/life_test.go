@@ -282,7 +282,7 @@ func TestServeWhileBusy(t *testing.T) {
 		reader := must(stream.OpenReader(path))
 		defer reader.Close()
 		report, err := must(Open(reader, Options{})).Verify(t.Context(), VerifyOptions{Against: against, Keys: trusted})
-		if err != nil {
+		if err != nil && (path != copied || !errors.Is(err, errPartlyKept)) { // retention may overtake the backup
 			t.Error(err)
 		}
 		return report

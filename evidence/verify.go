@@ -76,15 +76,15 @@ func (l *Log) Verify(ctx context.Context, o VerifyOptions) (Report, error) {
 	if err := v.found(v.run()); err != nil {
 		return v.report, l.named(err)
 	}
-	return v.report, l.named(v.report.Err())
+	return v.report, l.named(v.result())
 }
 
 type verifier struct {
 	ctx    context.Context
 	l      *Log
 	o      VerifyOptions
+	parts  journal.Ranges // see partlyMissing
 	report Report
-
 	snap   *stream.Snapshot
 	newest *tree
 	isCopy bool

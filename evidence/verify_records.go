@@ -28,7 +28,7 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 		if errors.Is(err, stream.ErrDropped) {
 			if !r.allMissing(x) {
 				c.failed = c.failed.Add(from, to)
-				v.finding("records among %d to %d cannot be checked, because the others are missing", from, to-1)
+				v.partlyMissing(t, from, to)
 			}
 			return nil
 		}
