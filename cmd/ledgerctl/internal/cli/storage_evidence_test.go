@@ -92,6 +92,18 @@ func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
 	}
 }
 
+func TestEvidenceOfABackupThatRetentionOvertook(t *testing.T) {
+	w := signedWorkspace(t, "")
+	w.feed("append s", "7Z,a") // no checkpoint ends here
+	w.run("backup s copy")
+	w.feed("append s", "8Z,a", "9Z,a", "9Z,b")
+	w.run("retain s --before-seq 9 --yes" + withKey)
+	w.run("backup s copy")
+	w.tierSays(1, "6 to 7 cannot be checked", "verify copy"+againstOld)
+	w.run("retain copy --before-seq 9 --yes" + withKey)
+	w.run("verify copy" + againstOld)
+}
+
 func TestEvidenceRecordsARepair(t *testing.T) {
 	w := signedWorkspace(t, "")
 	w.run("backup s copy")
