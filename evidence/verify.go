@@ -88,6 +88,8 @@ type verifier struct {
 	snap   *stream.Snapshot
 	newest *tree
 	isCopy bool
+	keys   []PublicKeys // see keysAt
+	codes  []codeRange  // from checkMeaning, for checkRecords
 }
 
 // found makes a finding of an error that shows a contradiction, and returns any other.
@@ -150,6 +152,9 @@ func (v *verifier) run() error {
 	if err != nil {
 		return err
 	}
+	if !v.l.src.Info().Compaction.IsZero() || v.snap.Horizon() > 0 {
+		return tampered("the stream is compacted, which a stream with evidence never is")
+	}
 	if err := v.checkNewest(); err != nil {
 		return err
 	}
@@ -184,6 +189,7 @@ func (v *verifier) checkNewest() error {
 	if err := t.catchUp(v.ctx); err != nil {
 		return err
 	}
+	v.checkSettings(against)
 	if err := v.checkMeaning(t, t.last, required, against); err != nil {
 		return err
 	}
@@ -203,7 +209,7 @@ func (v *verifier) checkNewest() error {
 	}
 	v.checkSigner()
 	v.report.Removed = v.checkMissing(checked.missing, t.audit.removals)
-	return nil
+	return v.ctx.Err()
 }
 
 // describe reports the generation and checks the place in a partition set.
@@ -226,6 +232,27 @@ func (v *verifier) describe() {
 	case p.Set != signed.Set || p.Index != signed.Index || p.Count < signed.Count:
 		v.finding("this was signed as partition %d of %d in the set %s, but is partition %d of %d in %s",
 			signed.Index, signed.Count, signed.Set, p.Index, p.Count, p.Set)
+	case p.Key != signed.Key && p.Key != "" && signed.Key != "":
+		v.finding("the partitions were signed with the key %s, but have the key %s", signed.Key, p.Key)
+	}
+}
+
+// checkSettings reports schema versions that are newer than a checkpoint, because they rename or hide the
+// fields of old records too.
+func (v *verifier) checkSettings(against []Checkpoint) {
+	a, n := &v.newest.audit, v.snap.Versions().Len()
+	if err := a.checkIntended(n); err != nil && v.isCopy { // its log may be older than its settings
+		v.note("version %d of the schema is not in this copy's audit log", n)
+	} else if err != nil {
+		_ = v.found(err)
+	}
+	for _, version := range a.unannounced {
+		v.note("the signer found version %d of the schema on the disk; the audit log has no alteration for it", version)
+	}
+	for _, c := range against {
+		if signed, _ := slices.BinarySearch(a.schemas, c.AuditSize); signed > 0 && signed < n {
+			v.note("the schema has changed since the checkpoint of %d records, from version %d to %d", c.Size, signed, n)
+		}
 	}
 }
 
@@ -234,9 +261,24 @@ func (v *verifier) checkSigner() {
 	if len(v.o.Keys) == 0 {
 		return
 	}
-	if _, err := v.newest.last.Verify(v.newest.trusted(v.o.Keys)); err != nil {
+	if _, err := v.newest.last.Verify(v.newest.trusted(v.keysAt(v.newest.log.Generation))); err != nil {
 		v.finding("the newest checkpoint in the log: %v", err)
 	}
+}
+
+// keysAt returns the verifier's keys after the changes of keys in the generations before one.
+func (v *verifier) keysAt(generation int) PublicKeys {
+	if v.keys == nil {
+		v.keys = []PublicKeys{v.o.Keys}
+	}
+	for len(v.keys) < generation {
+		keys := v.keys[len(v.keys)-1]
+		if t, err := v.l.load(v.ctx, len(v.keys)); err == nil { // a lost log is a reason for a new generation
+			keys = t.trusted(keys).without(t.audit.retired)
+		}
+		v.keys = append(v.keys, keys)
+	}
+	return v.keys[generation-1]
 }
 
 // checkMeaning compares schemas and strings. Nothing that newest covers may differ. In a copy, what is newer than
@@ -253,10 +295,13 @@ func (v *verifier) checkMeaning(t *tree, newest, required Checkpoint, against []
 		strings = max(strings, c.AuditSize)
 	}
 	fields, err := v.l.readDictionary()
-	if err == nil {
-		err = t.audit.compareStrings(fields, newest.AuditSize, strings)
+	if v.codes = nil; err != nil {
+		return v.found(err)
 	}
-	return v.found(err)
+	for _, c := range append(slices.Clip(against), newest) {
+		v.codes = append(v.codes, v.changedCodes(t, fields, c)...)
+	}
+	return v.found(t.audit.compareStrings(fields, newest.AuditSize, strings))
 }
 
 // checkEarlier checks the stream against a checkpoint of another generation than the newest.
@@ -277,7 +322,7 @@ func (v *verifier) checkEarlier(c Checkpoint) error {
 	var removals []Removal
 	for generation := c.Generation; generation <= v.newest.log.Generation; generation++ {
 		if t, err := v.l.load(v.ctx, generation); err == nil {
-			if _, err := t.last.Verify(t.trusted(v.o.Keys)); err == nil {
+			if _, err := t.last.Verify(t.trusted(v.keysAt(generation))); err == nil {
 				removals = append(removals, t.audit.removals...)
 			}
 		}
