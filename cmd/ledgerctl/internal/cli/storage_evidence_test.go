@@ -62,6 +62,48 @@ func TestEvidenceThroughABucket(t *testing.T) {
 	}
 }
 
+func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, flags)
+		url := w.bucketURL("bucket")
+		w.run("tier set s"+withKey, url)
+		w.run("tier upload s")
+		if code, _, errs := command(t, "tier", "restore", url, "whole"); code != 0 || strings.Contains(errs, "signed") {
+			t.Errorf("a complete restore: exit code %d: %s", code, errs)
+		}
+		w.feed("append s"+withKey, "7Z,a") // signed, but not sealed
+		w.run("tier upload s")
+		w.tierSays(0, "lacks the signed records", "tier restore", url, "short")
+		w.run("evidence new-generation short/s --key venue.key --reason restored")
+		w.feed("append short/s"+withKey, "8Z,a")
+		w.run("verify short/s" + againstOld)
+	}
+}
+
+func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
+	for _, flags := range []string{"", "--partitions 2 --key sym"} {
+		w := signedWorkspace(t, flags)
+		w.check(os.Mkdir("node", 0o750))
+		w.check(os.Rename("s", "node/s"))
+		w.run("cluster create node --node 127.0.0.1:7482" + withKey)
+		if _, _, errs := command(t, "tier", "set", "node/s", w.bucketURL("bucket")); strings.Contains(errs, "evidence-key") {
+			t.Errorf("the leader signs, but the command asks for a key: %s", errs)
+		}
+	}
+}
+
+func TestEvidenceOfABackupThatRetentionOvertook(t *testing.T) {
+	w := signedWorkspace(t, "")
+	w.feed("append s", "7Z,a") // no checkpoint ends here
+	w.run("backup s copy")
+	w.feed("append s", "8Z,a", "9Z,a", "9Z,b")
+	w.run("retain s --before-seq 9 --yes" + withKey)
+	w.run("backup s copy")
+	w.tierSays(1, "6 to 7 cannot be checked", "verify copy"+againstOld)
+	w.run("retain copy --before-seq 9 --yes" + withKey)
+	w.run("verify copy" + againstOld)
+}
+
 func TestEvidenceRecordsARepair(t *testing.T) {
 	w := signedWorkspace(t, "")
 	w.run("backup s copy")
