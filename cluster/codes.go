@@ -19,7 +19,9 @@ func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	propose func(state.NewTexts) ([]uint64, error)) ([]uint64, error) {
 	native := false
 	err := n.look(ctx, func(s *state.State) error {
-		native = s.Lookup(name) != nil && s.Lookup(name).Group()[0].Native
+		if st := s.Lookup(name); st != nil { // with evidence, a new string must not change what a signed number means
+			native = st.Group()[0].Native && !st.Evidence.Enabled
+		}
 		return nil
 	})
 	if err != nil {

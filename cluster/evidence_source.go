@@ -72,7 +72,7 @@ func (k *keeper) partition() (p *evidence.Partition, err error) {
 		return nil, nil
 	}
 	err = k.look(k.ctx, func(st *state.Stream) error {
-		p = &evidence.Partition{Set: st.Set().ID, Index: index, Count: st.Set().Partitions}
+		p = &evidence.Partition{Set: st.Set().ID, Index: index, Count: st.Set().Partitions, Key: st.Set().Key}
 		return nil
 	})
 	return p, err

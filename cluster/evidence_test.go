@@ -54,7 +54,7 @@ func TestEvidenceSurvivesFailover(t *testing.T) {
 		b.equal(latest, old)
 	}
 	b.equal(b.verifyAll("orders", old).Verified, uint64(200))
-	b.equal(len(b.audited("orders", evidence.KindString)), 2)
+	b.equal(len(b.audited("orders", evidence.KindString)), 199+2) // the codes that records hold get placeholders
 	_, err = b.log(b.nodes[1], "orders").Checkpoint(b.ctx)
 	b.is(err, ErrNotLeader)
 
@@ -155,6 +155,18 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	b.verifyAll("orders", old, newer)
 	_, err = os.Stat(filepath.Join(filepath.Dir(b.evidenceFile(2)), evidencelog.Name(1, 1)))
 	b.ok(err)
+}
+
+func TestEvidenceKeepsSignedNumbersFree(t *testing.T) {
+	t.Parallel()
+	b := newSignedBench(t, 1, nil)
+	b.signedOrders() // n is 0 to 199
+	old := b.sign("orders")
+	codes, err := b.leader().Learn(b.ctx, "orders", "n", "ACME")
+	if b.ok(err); codes[0] != 200 {
+		t.Errorf("ACME has the code %d", codes[0])
+	}
+	b.verifyAll("orders", old, b.sign("orders"))
 }
 
 func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {

@@ -363,7 +363,7 @@ func (d *dirState) sealedEnd() uint64 {
 // be durable.
 func (d *dirState) end() uint64 {
 	sealed := d.sealedEnd()
-	if d.info.Durability != Commit || len(d.files)+len(d.scans) == 0 { // a restored stream may have only drops
+	if d.info.Durability != Commit {
 		return max(d.plan.Stop, sealed)
 	}
 	end := max(sealed, min(d.plan.Stop, d.plan.Watermark))

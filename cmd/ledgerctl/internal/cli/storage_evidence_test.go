@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
@@ -113,9 +114,8 @@ func TestEvidenceRecordsARepair(t *testing.T) {
 	w.feed("import s"+importTexts+withKey, "7Z,a", "8Z,a", "9Z,a")
 	w.feed("import s"+importTexts+withKey, "7Z,b", "8Z,b", "9Z,b")
 	w.run("seal s" + withKey)
-	files, err := os.ReadDir("s")
-	w.check(err)
-	w.check(os.Remove("s/" + files[0].Name()))
+	w.run("backup s sealed") // unlike s, it has no journal that may still hold the first segment
+	w.check(errors.Join(os.RemoveAll("s"), os.Rename("sealed", "s"), os.Remove("s/"+segment.Name(0))))
 	w.refuses("repair s"+withKey, "--apply")
 	w.tierSays(0, "as tampering", "repair s --apply")
 	w.tierSays(3, "does not say why", "verify s"+againstOld)

@@ -84,6 +84,9 @@ func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string
 	for i := range list {
 		v := &list[i]
 		id, ok := a.verifyPart(ctx, v, trust)
+		if trust.SkipTiered && ok && v.evidence == nil && v.evidenceErr == nil {
+			v.addNote("--skip-tiered has no effect: it applies to tamper evidence")
+		}
 		unmatched = slices.DeleteFunc(unmatched, func(c evidence.Checkpoint) bool { return c.Stream == id })
 		complete = complete && (ok || errors.Is(v.err, stream.ErrNotFound))
 	}
