@@ -46,7 +46,8 @@ EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips T
 RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
 	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
 	TestLeaderDiesAtEveryBucketRequest TestRoundTrips TestInternBeyondOneRequest TestLargeDictionary/directory-set \
-	TestCompactionAgainstAMap TestCompactionCrashImages TestSchemaChangeCrashImages TestSchemaChangesAgainstModel \
+	TestManipulationsAreDetected TestRecoveryKeepsCheckpoints TestRandomHistories TestAgainstIndependentMerkleTree \
+	TestChangedProofsFail TestCompactionAgainstAMap TestCompactionCrashImages TestSchemaChangeCrashImages TestSchemaChangesAgainstModel \
 	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions \
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
