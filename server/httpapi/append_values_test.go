@@ -20,7 +20,7 @@ func TestAppendLearnsAndReadsSpellings(t *testing.T) {
 		t.Fatalf("%s: %s, %v", res.Status, body, err)
 	}
 	for row, want := range map[string]string{
-		"1,1,1,1,0001":          `line 2: sym: the stream's dictionary has no "0001"; with learn=sym`,
+		"1,1,1,1,0001":          `line 2: sym: the stream's dictionary has no "0001"; learn=sym adds`,
 		"1,1,1,1,a --round":     `"a --round"`,
 		"1,1.00000001,1,1,0700": "round=1",
 	} {
