@@ -86,7 +86,7 @@ func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
 		w := signedWorkspace(t, flags)
 		w.check(os.Mkdir("node", 0o750))
 		w.check(os.Rename("s", "node/s"))
-		w.run("cluster create node --node 127.0.0.1:7482" + withKey)
+		w.run("cluster create node --node 127.0.0.1:0" + withKey)
 		if _, _, errs := command(t, "tier", "set", "node/s", w.bucketURL("bucket")); strings.Contains(errs, "evidence-key") {
 			t.Errorf("the leader signs, but the command asks for a key: %s", errs)
 		}
