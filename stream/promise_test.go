@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -144,7 +145,10 @@ func recoverySyncsFirst(t *testing.T, rebuilt bool) {
 			})
 		}
 		var written, synced bool
+		var mu sync.Mutex // the journals are rewritten concurrently
 		died.SetHook(func(op sim.Op) error {
+			mu.Lock()
+			defer mu.Unlock()
 			name := filepath.Base(op.Path)
 			switch {
 			case op.Kind == sim.OpWrite && name == journal.Name(0) && !written:
@@ -163,11 +167,14 @@ func recoverySyncsFirst(t *testing.T, rebuilt bool) {
 		})
 		s = must[*Stream](t)(OpenOn(died.FS(), "/s", OpenOptions{}))
 		died.SetHook(nil)
-		if moved := s.live[0].j.N != 0; moved != rebuilt || !synced {
-			t.Errorf("%v: moved to another journal: %v, want %v; synced: %v", mode, moved, rebuilt, synced)
+		mu.Lock() // the journal maker may still be in the hook
+		wasWritten, wasSynced := written, synced
+		mu.Unlock()
+		if moved := s.live[0].j.N != 0; moved != rebuilt || !wasSynced {
+			t.Errorf("%v: moved to another journal: %v, want %v; synced: %v", mode, moved, rebuilt, wasSynced)
 		}
-		if !written || s.Cursors().Durable != 5 {
-			t.Errorf("%v: rewritten: %v, durable below %d", mode, written, s.Cursors().Durable)
+		if !wasWritten || s.Cursors().Durable != 5 {
+			t.Errorf("%v: rewritten: %v, durable below %d", mode, wasWritten, s.Cursors().Durable)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

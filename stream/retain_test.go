@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -120,7 +121,13 @@ func TestRetiredComesBack(t *testing.T) {
 	quiet(t, s) // the hook is called by Retain alone
 	unlinked := false
 	var cut *sim.Disk
+	var hooked sync.Mutex
 	d.SetHook(func(op sim.Op) error {
+		if op.Kind != sim.OpRemove && op.Kind != sim.OpSyncDir || strings.Contains(op.Path, "journal") {
+			return nil // the journal maker runs concurrently
+		}
+		hooked.Lock()
+		defer hooked.Unlock()
 		if unlinked = unlinked || op.Kind == sim.OpRemove; unlinked && op.Kind == sim.OpSyncDir && cut == nil {
 			cut = d.Cut(func(int) int { return 0 }) // nothing that isn't synced is kept
 		}
