@@ -64,7 +64,11 @@ func (b *bench) awaitDropped(name string, first uint64) {
 	b.t.Helper()
 	for i, n := range b.nodes {
 		b.await("a segment leaves the disk", func() bool {
-			return n == nil || n.Barrier(b.ctx) == nil && !b.hasFile(i, name, first)
+			if n == nil || n.Barrier(b.ctx) != nil {
+				return n == nil
+			}
+			stats := n.TierStats(name) // the file is also absent before it is sealed
+			return stats != nil && uint64(stats.EndSeq) > first && !b.hasFile(i, name, first)
 		})
 	}
 }
