@@ -378,6 +378,7 @@ func TestEvidenceWithBucket(t *testing.T) {
 	b.signedOrders()
 	old := b.sign("orders")
 	s := b.dirBucket()
+	b.ok(b.nodes[1].Barrier(b.ctx))
 	_, err := RequestTier(WithPrincipal(b.ctx, "bob"), filepath.Join(b.dirs[1], "orders"),
 		TierRequest{Action: SetTier, Settings: s.String()})
 	b.ok(err)

@@ -367,24 +367,21 @@ func TestHealedBeforeReported(t *testing.T) {
 	}
 }
 
-// TestTakeOverFromRotten: a node needs a file that has rotted, unseen, where it asks for it.
+// TestTakeOverFromRotten: a new node asks the leader for a file whose corruption nobody has noticed. A node that
+// merely lagged would not do: the messages queued for it can bring it up to date without any file.
 func TestTakeOverFromRotten(t *testing.T) {
-	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest = time.Hour })
-	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
-		t.Fatal(err)
-	}
-	lags := slices.IndexFunc(b.nodes, func(n *Node) bool { return n != b.leader() })
-	b.stop(lags)
-	number, gone := uint64(0), b.leader().Status().Last
+	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.ElectionTimeout = time.Hour, steadyTimeout })
+	leader := b.leader()
+	requireOK(t, leader.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}))
+	number := uint64(0)
 	next := b.fill("orders", 0, &number, 10)
-	for b.leader().firstIndex() <= gone+1 {
+	for gone := leader.Status().Last; leader.firstIndex() <= gone; {
 		next = b.fill("orders", next, &number, 10)
 	}
-	b.seal("orders")
-	leader := slices.Index(b.nodes, b.leader())
-	rot(t, filepath.Join(b.dirs[leader], "orders", "00000000000000000000.seg"))
-	b.start(lags)
-	b.await("the node has all", func() bool { return b.nodes[lags].Status().Applied > gone+10 })
+	b.check("orders", next)
+	rot(t, filepath.Join(b.dirs[slices.Index(b.nodes, leader)], "orders", segment.Name(0)))
+	b.join()
+	b.await("the leader has replaced its file", func() bool { return leader.Status().Replaced == 1 })
 	b.check("orders", next)
 }
 

@@ -293,8 +293,11 @@ func TestSchemaChangeOfCompactedStream(t *testing.T) {
 	b.equal(got, append(upTo(100)[64:], upTo(110)...)) // the pass ends before the newest segment
 }
 
-// newSteadyBench has three nodes, for tests that use one leader for several steps. With the usual election
-// timeout, a busy machine can replace that leader in between.
+// steadyTimeout is the election timeout of tests that use one leader for several steps. With the usual one,
+// a busy machine can replace that leader in between.
+const steadyTimeout = 800 * time.Millisecond
+
+// newSteadyBench has three nodes with that timeout.
 func newSteadyBench(t *testing.T) *bench {
-	return newBenchWith(t, 3, nil, func(o *Options) { o.ElectionTimeout = 800 * time.Millisecond })
+	return newBenchWith(t, 3, nil, func(o *Options) { o.ElectionTimeout = steadyTimeout })
 }
