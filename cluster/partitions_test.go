@@ -179,6 +179,7 @@ func TestSetHeals(t *testing.T) {
 	b.stop(i)
 	b.ok(os.RemoveAll(filepath.Join(b.dirs[i], "fills")))
 	b.start(i)
+	b.ok(b.nodes[i].Barrier(b.ctx))
 	b.equal(b.values(b.nodes[i], "fills@1"), values)
 
 	layout := filepath.Join(b.dirs[i], "fills", partition.SettingsFile)
@@ -316,6 +317,7 @@ func TestSetReplacedWhileOffline(t *testing.T) {
 	b.ok(errors.Join(err, writeCheckpoint(b.fs(i), b.dirs[i], content))) // as Node.fetch does for renewed names
 	b.start(0)
 	b.start(i)
+	b.ok(b.nodes[i].Barrier(b.ctx))
 	for _, name := range names {
 		b.equal(b.values(b.nodes[i], name), []int{5, 6})
 	}
