@@ -22,7 +22,8 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 	t := l.t
 	if signed := t.seq(t.size()); uint64(snap.End()) < signed {
 		l.confirmed = false
-		return tampered("the stream ends at %d, but records up to %d were signed; %s", snap.End(), signed-1, rollbackRemedy)
+		return tampered("the stream ends before record %d, but records up to %d were signed; %s",
+			snap.End(), signed-1, rollbackRemedy)
 	}
 	if l.confirmed {
 		return nil
@@ -85,7 +86,9 @@ func (l *Log) compareAnchors(ctx context.Context, r *records) error {
 // It relies on the stored hashes as far as they reach.
 func (t *tree) extends(r *records, c Checkpoint) error {
 	if end := t.seq(c.Size); uint64(r.snap.End()) < end {
-		return tampered("the stream ends at %d, but the checkpoint covers records up to %d", r.snap.End(), end-1)
+		missing := Range{uint64(r.snap.End()), end}
+		return rangeError{tampered("the stream ends before record %d, but the checkpoint covers records up to %d",
+			missing.From, end-1), missing}
 	}
 	if c.AuditSize > t.audit.size() {
 		return tampered("the audit log has %d entries, but the checkpoint covers %d", t.audit.size(), c.AuditSize)
@@ -98,7 +101,8 @@ func (t *tree) extends(r *records, c Checkpoint) error {
 		return tampered("the log does not have the checkpoint of %d records, and some of them are gone: %v", c.Size, err)
 	}
 	if err == nil && root != c.Root {
-		return tampered("the first %d records differ from the checkpoint", c.Size)
+		return rangeError{tampered("the first %d records differ from the checkpoint", c.Size),
+			Range{t.seq(0), t.seq(c.Size)}}
 	}
 	return err
 }

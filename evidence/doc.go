@@ -2,7 +2,7 @@
 //
 // The records are the leaves of an RFC 9162 Merkle tree. A second tree, the audit log, holds what gives them
 // meaning (schemas and dictionary strings) and every administrative action. A Checkpoint is a signed note with
-// the size and root of both. Whoever keeps one can later check the whole stream against it (Log.Verify), or check
+// the size and root of both. Anyone with one can later check the whole stream against it (Log.Verify), or check
 // a Proof of one record without the stream. An Anchor keeps checkpoints out of the operator's reach. Without
 // one, anyone who controls the disk and the signer can rewrite history.
 //
@@ -37,6 +37,14 @@ var (
 func tampered(format string, a ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrTampered}, a...)...)
 }
+
+// A rangeError is an error about some records.
+type rangeError struct {
+	error
+	records Range
+}
+
+func (e rangeError) Unwrap() error { return e.error }
 
 func malformed(format string, a ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrMalformed}, a...)...)

@@ -139,7 +139,7 @@ func TestRestoredImageStopsSigning(t *testing.T) {
 	r.append(50)
 	lost := r.checkpoint()
 	r.reopen(image.FS())
-	is(t, failure(r.log.Checkpoint(t.Context())), ErrTampered, "ends at 150")
+	is(t, failure(r.log.Checkpoint(t.Context())), ErrTampered, "ends before record 150")
 	r.append(60)
 	is(t, failure(r.log.Checkpoint(t.Context())), ErrTampered, "differ")
 	is(t, failure(r.s.Retain(retention.Policy{BeforeSeq: 100}, false)), ErrTampered, "new generation")
@@ -227,7 +227,10 @@ func TestLostRecords(t *testing.T) {
 		}
 		r.lose(200, 300)
 		if c := r.checkpoint(); signed {
-			is(t, failure(verifyOn(r.fs, c)), ErrTampered, "200 to 299 are missing")
+			report, err := verifyOn(r.fs, c)
+			if is(t, err, ErrTampered, "200 to 299 are missing"); report.Affected[0] != (Range{200, 300}) {
+				t.Errorf("affected: %v", report.Affected)
+			}
 			if lost := must(r.log.RecordRepair(t.Context(), "", "bad disk")); len(lost) != 1 || lost[0] != (Range{200, 300}) {
 				t.Errorf("lost: %v", lost)
 			}

@@ -98,7 +98,8 @@ func (r *records) acquire(p stream.Part) error {
 	version := h.At(uint64(p.First))
 	if g = g.Stored(); !g.Schema().Equal(h.Version(version).Stored) || h.At(uint64(p.End)-1) != version {
 		p.Release()
-		return tampered("the records %d to %d are not stored in version %d of the schema", p.First, p.End-1, version)
+		return rangeError{tampered("the records %d to %d are not stored in version %d of the schema",
+			p.First, p.End-1, version), Range{uint64(p.First), uint64(p.End)}}
 	}
 	if r.inspect != nil {
 		if err := r.inspect(p, g); err != nil {

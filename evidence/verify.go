@@ -14,7 +14,7 @@ import (
 )
 
 // VerifyOptions say what Verify trusts. Without Keys and Against it only shows that the stream agrees with its
-// own evidence log, which whoever controls the directory can replace.
+// own evidence log, which anyone who controls the directory can replace.
 type VerifyOptions struct {
 	// Against are checkpoints of this stream that the verifier has kept. They need Keys.
 	Against []Checkpoint `json:"against,omitempty"`
@@ -34,6 +34,8 @@ type Report struct {
 	Removed    []Removal  `json:"removed,omitempty"`   // missing records that the audit log accounts for
 	Notes      []string   `json:"notes,omitempty"`     // what an auditor should know, such as a new generation
 	Findings   []string   `json:"findings,omitempty"`  // contradictions; there are none if the stream is intact
+	// Affected has the records of the findings that are about a range of them, by their index in Findings.
+	Affected map[int]Range `json:"affected,omitempty"`
 }
 
 // A Removal is an audit entry's account of missing records.
@@ -98,13 +100,26 @@ func (v *verifier) found(err error) error {
 		return err
 	}
 	text := strings.TrimPrefix(err.Error(), ErrTampered.Error()+": ")
-	if r := &v.report; len(r.Findings) < findingsMax && !slices.Contains(r.Findings, text) {
-		r.Findings = append(r.Findings, text)
+	r := &v.report
+	if len(r.Findings) >= findingsMax || slices.Contains(r.Findings, text) {
+		return nil
 	}
+	if e, ok := errors.AsType[rangeError](err); ok {
+		if r.Affected == nil {
+			r.Affected = make(map[int]Range)
+		}
+		r.Affected[len(r.Findings)] = e.records
+	}
+	r.Findings = append(r.Findings, text)
 	return nil
 }
 
 func (v *verifier) finding(format string, a ...any) { _ = v.found(tampered(format, a...)) }
+
+// findingIn adds a finding about the records [from, to). Its format takes the first and the last of them.
+func (v *verifier) findingIn(from, to uint64, format string) {
+	_ = v.found(rangeError{tampered(format, from, to-1), Range{from, to}})
+}
 
 func (v *verifier) note(format string, a ...any) {
 	v.report.Notes = append(v.report.Notes, fmt.Sprintf(format, a...))
@@ -178,10 +193,10 @@ func (v *verifier) checkNewest() error {
 			return err
 		}
 		if end < signed {
-			v.note("this copy ends at %d; the stream had signed records up to %d", end, signed-1)
+			v.note("this copy ends before record %d; the stream had signed records up to %d", end, signed-1)
 		}
 	} else if end < signed {
-		v.finding("the stream ends at %d, but records up to %d were signed", end, signed-1)
+		v.findingIn(end, signed, "the stream ends before record %d, but records up to %d were signed")
 	}
 	against := slices.DeleteFunc(slices.Clone(v.o.Against),
 		func(c Checkpoint) bool { return c.Generation != t.log.Generation })
@@ -340,7 +355,7 @@ func (v *verifier) checkMissing(missing journal.Ranges, removals []Removal) (app
 	known := explained(removals)
 	for _, m := range missing {
 		for _, r := range known.Gaps(m.From, m.To) {
-			v.finding("the signed records %d to %d are missing, and the audit log does not say why", r.From, r.To-1)
+			v.findingIn(r.From, r.To, "the signed records %d to %d are missing, and the audit log does not say why")
 		}
 	}
 	for _, r := range removals {

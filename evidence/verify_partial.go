@@ -15,7 +15,7 @@ func (v *verifier) partlyMissing(t *tree, from, to uint64) {
 		v.parts = v.parts.Add(from, to)
 		return
 	}
-	v.finding("records among %d to %d cannot be checked, because the others are missing", from, to-1)
+	v.findingIn(from, to, "records among %d to %d cannot be checked, because the others are missing")
 }
 
 // result returns the error of a check that ran to its end.

@@ -52,7 +52,7 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 		return v.found(err)
 	})
 	for _, d := range differ {
-		v.finding("records among %d to %d differ from what was signed", d.From, d.To-1)
+		v.findingIn(d.From, d.To, "records among %d to %d differ from what was signed")
 	}
 	if err != nil {
 		return c, err

@@ -140,9 +140,9 @@ func (c *call) verifyPart(v *verification, part *store.Stream, file string) erro
 	if err != nil && len(r.Findings) == 0 {
 		return err
 	}
-	for _, text := range r.Findings {
-		detail := c.h.withoutRoot(errors.New(text)).Error()
-		v.OK, v.Problems = false, append(v.Problems, verify.Problem{File: file, Kind: "tampered", Offset: -1, Detail: detail})
+	for i, text := range r.Findings {
+		v.OK, v.Problems = false, append(v.Problems, verify.Problem{File: file, Kind: "tampered", Offset: -1,
+			FromSeq: r.Affected[i].From, ToSeq: r.Affected[i].To, Detail: c.h.withoutRoot(errors.New(text)).Error()})
 	}
 	for _, text := range r.Notes {
 		v.Notes = append(v.Notes, verify.Note{File: file, Detail: text})

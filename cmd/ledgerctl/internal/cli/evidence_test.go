@@ -107,6 +107,8 @@ func TestVerifyFindsRollback(t *testing.T) {
 	w.exits(0, "ok", "verify old")
 	w.exits(3, "old: tampered", "verify old"+trusting)
 	w.exits(3, `"findings"`, "verify old --format json"+trusting)
+	w.exits(3, `"from_seq": "5"`, "verify old --format json"+trusting)
+	w.exits(3, `"to_seq": "6"`, "verify old --format json"+trusting)
 }
 
 func TestEvidenceOfSets(t *testing.T) {

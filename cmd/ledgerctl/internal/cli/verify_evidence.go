@@ -63,10 +63,12 @@ func (f *verifyFlags) addEvidence(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.skipTiered, "skip-tiered", false, "do not hash signed records that are only in the bucket")
 }
 
-func (v *verified) addFinding(format string, args ...any) {
+// addFinding adds a problem with the tamper evidence, and returns it for further details.
+func (v *verified) addFinding(format string, args ...any) *verify.Problem {
 	v.OK = false
 	v.Problems = append(v.Problems,
 		verify.Problem{File: v.Dir, Kind: kindTampered, Offset: -1, Detail: fmt.Sprintf(format, args...)})
+	return &v.Problems[len(v.Problems)-1]
 }
 
 func (v *verified) addNote(text string) {
@@ -75,7 +77,8 @@ func (v *verified) addNote(text string) {
 
 // tampered reports whether a checkpoint is contradicted although the files are intact.
 func (v *verified) tampered() bool {
-	return len(v.Problems) > 0 && !slices.ContainsFunc(v.Problems, func(p verify.Problem) bool { return p.Kind != kindTampered })
+	return len(v.Problems) > 0 &&
+		!slices.ContainsFunc(v.Problems, func(p verify.Problem) bool { return p.Kind != kindTampered })
 }
 
 // verifyEvidence checks the tamper evidence of the streams in list, which the locations in args expand to.
@@ -96,8 +99,7 @@ func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string
 	for _, c := range unmatched {
 		if complete { // otherwise it may belong to a stream that could not be read
 			list[0].addFinding("there is a checkpoint of the stream or partition %x, which is missing or was replaced",
-				c.Stream)
-			list[0].Problems[len(list[0].Problems)-1].File = args[0]
+				c.Stream).File = args[0]
 		}
 	}
 	for i := range list {
@@ -124,7 +126,8 @@ func isWhole(location string) bool { return setOf(location) == "" }
 // isSigned reports whether a location is a partition of a set in which another has evidence.
 func isSigned(list []verified, location string) bool {
 	set := setOf(location)
-	return set != "" && slices.ContainsFunc(list, func(v verified) bool { return v.evidence != nil && setOf(v.Dir) == set })
+	return set != "" &&
+		slices.ContainsFunc(list, func(v verified) bool { return v.evidence != nil && setOf(v.Dir) == set })
 }
 
 // verifyPart checks one stream or partition, and returns its ID if that can be read.
@@ -153,8 +156,9 @@ func (a *app) verifyPart(ctx context.Context, v *verified, trust evidence.Verify
 			return err
 		}
 		v.evidence = &r
-		for _, finding := range r.Findings {
-			v.addFinding("%s", finding)
+		for i, finding := range r.Findings {
+			p := v.addFinding("%s", finding)
+			p.FromSeq, p.ToSeq = r.Affected[i].From, r.Affected[i].To
 		}
 		if len(o.Against) == 0 && len(trust.Against) > 0 {
 			return &hintedError{fmt.Errorf("--against has no checkpoint of %s", v.Dir),
