@@ -14,7 +14,7 @@ import (
 )
 
 // This file keeps a node's evidence files equal to what the state describes. Missing or corrupt files do not stop
-// the node: it goes on applying the log and fetches them in the background.
+// the node: it keeps applying the log and fetches them in the background.
 
 // putFrame applies command.Evidence.
 func (a *applier) putFrame(st *state.Stream, body []byte) error {

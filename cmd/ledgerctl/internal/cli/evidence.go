@@ -22,7 +22,7 @@ func newEvidence(a *app) *cobra.Command {
 		Use:   "evidence COMMAND",
 		Short: "Sign records and prove that they are unchanged",
 		Long: `Make deliberate changes to a stream detectable. A signed checkpoint commits to
-the records and to an audit log. Whoever keeps one can check the stream with
+the records and to an audit log. Anyone who keeps one can check the stream with
 ledgerctl verify --against, or one record with a proof.
 
 An anchor keeps checkpoints out of the operator's reach. Without one, anyone who

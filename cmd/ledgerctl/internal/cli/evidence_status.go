@@ -77,7 +77,7 @@ func (a *app) evidenceStatus(ctx context.Context, log audit.Log, l *listFlags) e
 	}
 	if s.AnchoredAt.IsZero() {
 		a.note("ledgerctl: warning: no checkpoint of %s was ever anchored; unless someone else keeps one, "+
-			"whoever has the disk and the key can rewrite its history", a.stream)
+			"anyone with the disk and the key can rewrite its history", a.stream)
 	}
 	if s.Signer != nil && s.Signer.Error != "" {
 		a.complain(errors.New("the signer failed: "+s.Signer.Error), "")
