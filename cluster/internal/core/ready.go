@@ -172,6 +172,8 @@ func (c *Core) orderCut(out *Output) {
 	if to < c.cut+c.config.CutEntries { // most steps end here, and ask nobody
 		return
 	}
+	// Raft learns of a batch that a membership change has split only at its end, and reads it to campaign.
+	to = min(to, c.node.BasicStatus().Applied)
 	if c.lead.Leads {
 		to = max(c.spare(to), min(to, c.slowest()))
 	}
