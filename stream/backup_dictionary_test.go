@@ -21,12 +21,13 @@ func TestBackupDictionaryInterrupted(t *testing.T) {
 	}
 	old, conflicting, random := encode("ETH-USD"), encode("TSLA"), rand.New(rand.NewPCG(1, 1))
 	for cut := 1; cut < 100; cut++ {
-		d, ops := sim.New(), 0
+		d := sim.New()
 		if err := disk.Replace(d.FS(), "/"+name, disk.Content(old)); err != nil {
 			t.Fatal(err)
 		}
-		d.SetHook(func(sim.Op) error {
-			if ops++; ops >= cut {
+		last := d.Ops() + cut
+		d.SetHook(func(op sim.Op) error {
+			if op.N >= last {
 				return sim.ErrCrashed
 			}
 			return nil

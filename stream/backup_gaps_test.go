@@ -62,9 +62,10 @@ func TestSelfContainedBackupInterrupted(t *testing.T) {
 	base, remote := dependentCopy(t)
 	o, random := BackupOptions{SelfContained: true, Remote: remote}, rand.New(rand.NewPCG(2, 2))
 	for cut := 1; cut < 1000; cut++ {
-		d, ops := base.CutRandom(random, 0.5), 0
-		d.SetHook(func(sim.Op) error {
-			if ops++; ops >= cut {
+		d := base.CutRandom(random, 0.5)
+		last := d.Ops() + cut
+		d.SetHook(func(op sim.Op) error {
+			if op.N >= last {
 				return sim.ErrCrashed
 			}
 			return nil

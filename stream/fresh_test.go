@@ -244,6 +244,7 @@ func TestReaderOneBadFile(t *testing.T) {
 func TestStatsSayWhatIsMissing(t *testing.T) {
 	d, s := onSim(t, Commit, 64)
 	put(t, s, 3)
+	quiet(t, s) // the next sync is then the append's
 	var dead *sim.Disk
 	d.SetHook(func(op sim.Op) error {
 		if op.Kind == sim.OpDataSync && dead == nil {

@@ -23,15 +23,15 @@ func TestRemoveInterrupted(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		ops := 0
-		d.SetHook(func(sim.Op) error {
-			if ops++; ops >= cut {
+		last := d.Ops() + cut
+		d.SetHook(func(op sim.Op) error {
+			if op.N >= last {
 				d.Crash()
 			}
 			return nil
 		})
 		err := RemoveOn(d.FS(), "/s")
-		if err == nil && ops < cut {
+		if err == nil && d.Ops() < last {
 			break // it was complete
 		}
 		d = d.CutRandom(rng, 0.5)
