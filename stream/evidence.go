@@ -221,5 +221,5 @@ func (internalAPI) CheckPart(ctx context.Context, p Part) error {
 	if p.file == nil {
 		return nil
 	}
-	return p.file.Check(ctx)
+	return p.n.remote.current(p.file).Check(ctx)
 }

@@ -45,7 +45,7 @@ func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {
 // record appends record i of a file.
 func (snap *Snapshot) record(dst []byte, f *segment.File, i int) ([]byte, error) {
 	f.Prefetch(i)
-	g, err := snap.acquire(f)
+	f, g, err := snap.acquire(f)
 	if err != nil {
 		return dst, err
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
@@ -45,8 +46,10 @@ type ArchiveView interface {
 type remoteHalf struct {
 	source Remote // nil: there are none
 
-	mu   sync.Mutex
-	view RemoteView
+	mu     sync.Mutex
+	view   RemoteView
+	closed bool
+	moved  atomic.Pointer[movedFiles] // nil until a file has moved
 }
 
 // open returns the view, made at the first call.
@@ -75,6 +78,12 @@ func (r *remoteHalf) close() {
 	defer r.mu.Unlock()
 	if r.view != nil {
 		r.view.Close()
+	}
+	r.closed = true
+	if moved := r.moved.Load(); moved != nil {
+		for _, view := range moved.views {
+			view.Close()
+		}
 	}
 }
 

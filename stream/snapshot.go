@@ -210,9 +210,21 @@ func (snap *Snapshot) missing(seq, upTo uint64) error {
 		Detail: "no segment has these records, and nothing says that they were dropped"}
 }
 
-// acquire maps a file, and checks once for this snapshot that it still has its end.
+// acquire maps a file, or the bucket's copy if the file has moved there. It returns the one to release.
+func (snap *Snapshot) acquire(f *segment.File) (*segment.File, segment.Segment, error) {
+	held := snap.remote.current(f)
+	g, err := snap.acquireFile(held)
+	if err != nil && held == f {
+		if err = snap.remote.follow(f, err); err == nil {
+			return snap.acquire(f)
+		}
+	}
+	return held, g, err
+}
+
+// acquireFile maps a file, and checks once for this snapshot that it still has its end.
 // One that is gone from the directory is named.
-func (snap *Snapshot) acquire(f *segment.File) (segment.Segment, error) {
+func (snap *Snapshot) acquireFile(f *segment.File) (segment.Segment, error) {
 	g, err := f.Acquire()
 	if err == nil {
 		if err = f.CheckCut(snap.serial); err != nil {
@@ -303,13 +315,13 @@ func (p Part) acquireStored() (segment.Segment, error) {
 		w := Seq(p.n.v.stored.Width())
 		return segment.FromRows(p.n.v.stored, uint64(p.First), p.mem.rows[lo*w:hi*w]).Leased(&p.n.lease), nil
 	}
-	g, err := p.n.acquire(p.file)
+	f, g, err := p.n.acquire(p.file)
 	if err != nil {
 		return segment.Segment{}, err
 	}
-	if p.file.Layout() != segment.Rows { // costs no system call, so repeat it for every part
-		if err := p.file.CheckCut(0); err != nil {
-			p.file.Release()
+	if f.Layout() != segment.Rows { // costs no system call, so repeat it for every part
+		if err := f.CheckCut(0); err != nil {
+			f.Release()
 			return segment.Segment{}, err
 		}
 	}
@@ -320,7 +332,7 @@ func (p Part) acquireStored() (segment.Segment, error) {
 // Release ends the use of what Acquire returned without an error.
 func (p Part) Release() {
 	if p.file != nil {
-		p.file.Release()
+		p.n.remote.current(p.file).Release()
 	}
 }
 
