@@ -216,7 +216,8 @@ func (snap *Snapshot) acquire(f *segment.File) (*segment.File, segment.Segment, 
 	g, err := snap.acquireFile(held)
 	if err != nil && held == f {
 		if err = snap.remote.follow(f, err); err == nil {
-			return snap.acquire(f)
+			held = snap.remote.current(f)
+			g, err = snap.acquireFile(held)
 		}
 	}
 	return held, g, err

@@ -119,6 +119,9 @@ func (c *Cache) open(o *object, n int) (disk.Mapping, error) {
 	path := filepath.Join(c.dir, fmt.Sprint(c.serial))
 	c.mu.Unlock()
 	f, err := c.fsys.Create(path)
+	if errors.Is(err, os.ErrNotExist) { // not wrapped: a snapshot would take it for a dropped segment
+		return nil, fmt.Errorf("ledger: the cache directory %s was removed; restart the process", c.dir)
+	}
 	if err != nil {
 		return nil, err
 	}

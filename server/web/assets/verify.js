@@ -76,7 +76,7 @@ function draw(name, report, segments, facts) {
       kind: 'bad',
       title: `${p.from_seq} to ${p.to_seq}: ${p.detail}`,
     }));
-  // Tampering has no range to mark, so the strip would show the records as intact.
+  // Tampering may have no range to mark, so the strip would show the records as intact.
   const tampered = problems.some((p) => p.kind === 'tampered');
   return [
     notice(
