@@ -9,27 +9,12 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/compacttest"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/journaltest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
-
-// removeSpareJournals removes the journals that still hold records below the horizon. Whether there are any
-// depends on the sealer's timing. A repair would recover segments from them, with gaps in between.
-func removeSpareJournals(t *testing.T, dir string, horizon stream.Seq) {
-	paths, err := filepath.Glob(filepath.Join(dir, "journal.*"))
-	compacttest.Check(t, err)
-	for _, path := range paths {
-		content, err := os.ReadFile(path)
-		compacttest.Check(t, err)
-		h, ok, err := journal.DecodeHeaders(content)
-		if compacttest.Check(t, err); ok && h.First < uint64(horizon) {
-			compacttest.Check(t, os.Remove(path))
-		}
-	}
-}
 
 func damageFile(t *testing.T, dir, pattern string, offset int) {
 	paths, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -86,7 +71,7 @@ func TestRepairCompactedStream(t *testing.T) {
 				t.Errorf("%d records, want %d; notes: %v", report.Records, len(want), report.Notes)
 			}
 			if c.loses {
-				removeSpareJournals(t, dir, base.Horizon)
+				journaltest.RemoveBelow(t, dir, uint64(base.Horizon))
 			}
 			damageFile(t, dir, c.pattern, c.offset)
 			verifies(false)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/journaltest"
 	"example.com/ledger/query"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -62,7 +63,8 @@ func TestDeprecatedRaw(t *testing.T) {
 
 func TestDeprecatedGone(t *testing.T) {
 	p := unpack(t, "4a7f566-streams")
-	p.appendRecords("columns", stored, 3000) // reuses the journal that held the segment
+	p.appendRecords("columns", stored, 3000)
+	journaltest.RemoveBelow(t, filepath.Join(p.dir, "columns"), 512)
 	check(t, os.Remove(filepath.Join(p.dir, "columns", "00000000000000000256.seg")))
 	_, err := verify.Repair(t.Context(), filepath.Join(p.dir, "columns"), verify.RepairOptions{Apply: true})
 	check(t, err)
