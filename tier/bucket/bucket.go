@@ -54,6 +54,7 @@ type Bucket interface {
 	// Put stores an object under a key that has none. When it returns nil the object is
 	// durable, as far as the store is. After ErrExists, and after every other error, it
 	// isn't known whether this call stored it: read, then decide.
+	// It does not read body after it has returned.
 	Put(ctx context.Context, key string, body Content, o PutOptions) error
 	// Get returns up to n bytes of an object from off on: fewer where it ends before.
 	Get(ctx context.Context, key string, off, n int64) ([]byte, error)

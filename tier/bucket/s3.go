@@ -63,7 +63,7 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 	creds := credentials.New(sources)
 	core, err := minio.NewCore(endpoint, &minio.Options{
 		Creds: creds, Secure: secure, Region: o.Region, BucketLookup: lookup,
-		Transport:  transport{base, stallTimeout, answerTimeout},
+		Transport:  uploads{transport{base, stallTimeout, answerTimeout}},
 		MaxRetries: 1, // a PUT that succeeded and is sent again would answer that the key is taken
 	})
 	if err != nil {

@@ -1,0 +1,61 @@
+package bucket_test
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/ledger/tier/bucket"
+)
+
+// slowContent takes a moment for each read, as under a bandwidth limit. It counts the reads that end
+// after its owner has released it.
+type slowContent struct {
+	bucket.Content
+	released atomic.Bool
+	late     atomic.Int64
+}
+
+func (c *slowContent) ReadAt(b []byte, off int64) (int, error) {
+	time.Sleep(5 * time.Millisecond)
+	if c.released.Load() {
+		c.late.Add(1)
+	}
+	return c.Content.ReadAt(b, off)
+}
+
+// TestResponseDuringUpload: a server may refuse an upload before it has the body. Put then reports the
+// server's reason, and nothing reads the content after Put has returned.
+func TestResponseDuringUpload(t *testing.T) {
+	for status, code := range map[int]string{301: "PermanentRedirect", 307: "TemporaryRedirect",
+		403: "AccessDenied", 503: "SlowDown"} {
+		t.Run(code, func(t *testing.T) {
+			b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {
+				control := http.NewResponseController(w)
+				_ = control.EnableFullDuplex()
+				text := "<Error><Code>" + code + "</Code><Message>why</Message></Error>"
+				w.Header().Set("Content-Length", fmt.Sprint(len(text)))
+				w.WriteHeader(status)
+				_ = control.Flush()
+				time.Sleep(10 * time.Millisecond) // the reason arrives after the headers
+				_, _ = w.Write([]byte(text))
+				_ = control.Flush()
+				_, _ = new(bytes.Buffer).ReadFrom(r.Body)
+			}))
+			body := &slowContent{Content: bytes.NewReader(make([]byte, 16<<20))}
+			err := b.Put(t.Context(), "key", body, bucket.PutOptions{})
+			body.released.Store(true)
+			if err == nil || !strings.Contains(err.Error(), code+": why") {
+				t.Errorf("Put returned %v", err)
+			}
+			time.Sleep(20 * time.Millisecond) // lets a read that is still running end
+			if n := body.late.Load(); n > 0 {
+				t.Errorf("%d reads ended after Put had returned", n)
+			}
+		})
+	}
+}
