@@ -45,7 +45,6 @@ func newFills(t *testing.T, records int) string {
 // and the upload goes on when that is over; one that lies about what it has is found out, and
 // nothing is dropped here.
 func TestBadServers(t *testing.T) {
-	bucket.SetAnswerTimeout(t, 300*time.Millisecond)
 	faulty := new(storetest.Faulty)
 	o := storetest.Fake(t, faulty.Wrap)
 	dir := newFills(t, 40)
@@ -83,6 +82,9 @@ func TestBadServers(t *testing.T) {
 		each  int
 	}{"late": {storetest.Late, 15}, "cut": {storetest.Cut, 5}, "busy": {storetest.Busy, 4}} {
 		t.Run(name, func(t *testing.T) {
+			if c.fault == storetest.Late {
+				bucket.SetAnswerTimeout(t, 300*time.Millisecond)
+			}
 			tr, b := open(t)
 			faulty.Set(func(n int, _ *http.Request) storetest.Fault {
 				if n%c.each == c.each-1 {

@@ -31,8 +31,11 @@ func (t uploads) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	// Closing an unfinished body breaks the connection, so the response is read first.
-	// An error is returned again when the caller has read the buffer.
-	ahead, _ := io.ReadAll(io.LimitReader(resp.Body, readAheadMax))
+	ahead, err := io.ReadAll(io.LimitReader(resp.Body, readAheadMax))
+	if err != nil {
+		_ = resp.Body.Close()
+		return nil, err
+	}
 	resp.Body = struct {
 		io.Reader
 		io.Closer

@@ -2,7 +2,10 @@ package bucket_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -44,7 +47,7 @@ func TestResponseDuringUpload(t *testing.T) {
 				time.Sleep(10 * time.Millisecond) // the reason arrives after the headers
 				_, _ = w.Write([]byte(text))
 				_ = control.Flush()
-				_, _ = new(bytes.Buffer).ReadFrom(r.Body)
+				_, _ = io.Copy(io.Discard, r.Body)
 			}))
 			body := &slowContent{Content: bytes.NewReader(make([]byte, 16<<20))}
 			err := b.Put(t.Context(), "key", body, bucket.PutOptions{})
@@ -57,5 +60,23 @@ func TestResponseDuringUpload(t *testing.T) {
 				t.Errorf("%d reads ended after Put had returned", n)
 			}
 		})
+	}
+}
+
+// TestCancelDuringResponse: an upload that is canceled in the middle of its response reports the cancellation.
+func TestCancelDuringResponse(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Length", "9999")
+		refuse(w, r, http.StatusServiceUnavailable, "SlowDown", "why")
+		_ = http.NewResponseController(w).Flush()
+		time.Sleep(20 * time.Millisecond) // lets the client begin to read the response's body
+		cancel()
+		<-r.Context().Done()
+	}))
+	err := b.Put(ctx, "key", strings.NewReader("body"), bucket.PutOptions{})
+	if !errors.Is(err, context.Canceled) || bucket.Temporary(err) {
+		t.Errorf("Put returned %v", err)
 	}
 }
