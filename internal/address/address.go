@@ -19,7 +19,7 @@ var defaultPorts = map[string]string{"ledger": "7481", "http": "80", "https": "4
 // Servers is a standalone server, or the nodes of a cluster.
 type Servers struct {
 	Nodes []string // in the form of client.Dial
-	port  string   // of the first node; "" for a Unix socket
+	ports []string // of each node; "" for a Unix socket
 	tls   bool     // required, because the connection may leave this machine
 }
 
@@ -56,7 +56,7 @@ func (s *Servers) add(node string) error {
 	case path != "":
 		return errors.New("names more than a stream: want ledger://HOST:PORT/NAME")
 	}
-	s.Nodes, s.port, s.tls = append(s.Nodes, node), cmp.Or(s.port, port), s.tls || !local || u.Scheme == "https"
+	s.Nodes, s.ports, s.tls = append(s.Nodes, node), append(s.ports, port), s.tls || !local || u.Scheme == "https"
 	return nil
 }
 

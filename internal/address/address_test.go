@@ -8,10 +8,10 @@ import (
 
 func TestParse(t *testing.T) {
 	for location, want := range map[string]string{
-		"ledger://localhost/":          "{[localhost:7481] 7481 false}",
-		"ledger://[::1]:1,b.invalid:2": "{[[::1]:1 b.invalid:2] 1 true}",
-		"ledger+unix:///run/l.sock":    "{[unix:/run/l.sock]  false}",
-		"https://localhost/prefix":     "{[https://localhost:443/prefix] 443 true}",
+		"ledger://localhost/":          "{[localhost:7481] [7481] false}",
+		"ledger://[::1]:1,b.invalid:2": "{[[::1]:1 b.invalid:2] [1 2] true}",
+		"ledger+unix:///run/l.sock":    "{[unix:/run/l.sock] [] false}",
+		"https://localhost/prefix":     "{[https://localhost:443/prefix] [443] true}",
 		"http://a.invalid":             "",
 		"ledger://localhost/stream":    "",
 		"ledger://user@localhost":      "",

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/ledger/client"
@@ -32,37 +33,53 @@ func (s Servers) Dial(ctx context.Context, o client.Options) (*client.Client, er
 	return nil, err
 }
 
-func (s Servers) dial(ctx context.Context, o client.Options) (_ *client.Client, err error) {
-	discover := o.Token == "" && o.TLS == nil
+func (s Servers) dial(ctx context.Context, o client.Options) (c *client.Client, err error) {
+	discover, tokens := o.Token == "" && o.TLS == nil, []string{o.Token}
 	if s.tls && o.TLS == nil {
 		o.TLS, err = environmentTLS()
 	}
 	if err == nil && discover {
-		o.Token, err = s.token(o.TLS != nil && len(o.TLS.Certificates) > 0)
+		tokens, err = s.tokens(o.TLS != nil && len(o.TLS.Certificates) > 0)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return client.Dial(ctx, strings.Join(s.Nodes, ","), o)
+	for _, o.Token = range tokens {
+		if c, err = client.Dial(ctx, strings.Join(s.Nodes, ","), o); !errors.Is(err, wire.ErrUnauthorized) {
+			break
+		}
+	}
+	return c, err
 }
 
-// token prefers LEDGER_TOKEN_FILE, then the client certificate, then a local server's token.
-func (s Servers) token(hasCertificate bool) (string, error) {
+// tokens returns at least one token to try, which may be empty. It prefers LEDGER_TOKEN_FILE, then the client
+// certificate, then the tokens of local servers. Those differ if a stopped node belonged to an earlier cluster.
+func (s Servers) tokens(hasCertificate bool) ([]string, error) {
 	if file := os.Getenv("LEDGER_TOKEN_FILE"); file != "" {
-		return secret.ReadToken(file)
+		token, err := secret.ReadToken(file)
+		return []string{token}, err
 	}
 	if hasCertificate {
-		return "", nil
+		return []string{""}, nil
 	}
-	file, err := TokenPath(s.port)
-	if err != nil {
-		return "", err
+	var tokens []string
+	for _, port := range s.ports {
+		file, err := TokenPath(port)
+		if err != nil {
+			return nil, err
+		}
+		switch token, err := secret.ReadToken(file); {
+		case errors.Is(err, os.ErrNotExist):
+		case err != nil:
+			return nil, err
+		case !slices.Contains(tokens, token):
+			tokens = append(tokens, token)
+		}
 	}
-	token, err := secret.ReadToken(file)
-	if errors.Is(err, os.ErrNotExist) {
-		return "", nil
+	if len(tokens) == 0 {
+		return []string{""}, nil
 	}
-	return token, err
+	return tokens, nil
 }
 
 // TokenPath returns the file in which a local server leaves its token for clients of the same user.

@@ -206,7 +206,7 @@ func (a *app) announce(s *service, doors []door) error {
 			if err != nil {
 				return err
 			}
-			if s.node == nil { // a cluster's token outlives the node, and clients look for it by their first address
+			if s.node == nil { // a cluster's token outlives the node, and clients look for it by their addresses
 				s.tokenFiles = append(s.tokenFiles, path)
 			}
 			header, fragment = fmt.Sprintf(` -H "Authorization: Bearer $(cat '%s')"`, path), "#token="+s.token
