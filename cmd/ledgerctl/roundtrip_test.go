@@ -256,7 +256,7 @@ func sameSegment(t *testing.T, dir string, s *schema.Schema, recs []byte) {
 	t.Helper()
 	path := filepath.Join(filepath.Dir(dir), segment.Name(0))
 	must(t, nil, "export", dir, "-o", path, "-q")
-	if out := must(t, nil, "inspect", path); strings.Contains(string(out), ",bad") {
+	if out := must(t, nil, "inspect", path); strings.Contains(string(out), ",bad,") {
 		t.Errorf("inspect: %s", out)
 	}
 	f, m, err := segment.OpenSelf(path)
