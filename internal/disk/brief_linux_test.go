@@ -23,6 +23,7 @@ func TestLockWaitsOnlyForBriefHolders(t *testing.T) {
 			t.Fatalf("after a brief holder: %v", err)
 		}
 		defer lock.Close()
+		synctest.Wait() // the brief holder may still be in Close, which removes its mark last
 		began := time.Now()
 		for _, fsys := range []FS{Briefly(), OS()} {
 			if _, err := fsys.Lock(dir); !errors.Is(err, ErrLocked) || time.Since(began) != 0 {
