@@ -206,8 +206,11 @@ func TestSyncOrder(t *testing.T) {
 	})
 	s := must[*Stream](t)(CreateOn(d.FS(), "/s", Options{Schema: sch, Capacity: 4}))
 	mu.Lock()
-	if len(unnamed) > 0 {
-		t.Errorf("Create returned with names that are not on disk: %v", unnamed)
+	for name := range unnamed {
+		// Spare journals are made in the background. The loop below checks them once they are used.
+		if spare := strings.HasPrefix(name, "journal.") && name != "journal.0"; !spare {
+			t.Errorf("Create returned before the name %s was on disk", name)
+		}
 	}
 	mu.Unlock()
 	for i := range 40 {
