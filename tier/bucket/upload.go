@@ -12,7 +12,7 @@ const readAheadMax = 1 << 20
 
 // uploads is a transport that has finished with a request's body when RoundTrip returns.
 //
-// If a server responds before it has the whole body, net/http goes on reading the body in the background.
+// If a server responds before it has the whole body, net/http keeps reading the body in the background.
 // Meanwhile the caller releases the content, and after a redirect http.Client closes the body, which makes
 // the S3 client's signing reader panic.
 type uploads struct{ next http.RoundTripper }
