@@ -1,6 +1,8 @@
 package dictionary
 
 import (
+	"os"
+
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
@@ -29,7 +31,9 @@ func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uin
 	return mirror(fsys, d, d.OriginalName(field), codes, dir, id)
 }
 
-func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }
+func (internalAPI) Largest(dirs []string) (index int, file os.FileInfo, uneven bool) {
+	return largest(dirs)
+}
 
 func (internalAPI) JSONSize(d *Dictionary) int64 { return metafile.DictionarySize(d.t) }
 

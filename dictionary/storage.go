@@ -127,6 +127,25 @@ func readWhole(path string, file disk.File) (*dictfile.Table, error) {
 	return metafile.DecodeDictionary(path, b)
 }
 
+// largest returns which of the partitions in dirs has the current copy of their dictionary, and whether another
+// copy lags behind it.
+func largest(dirs []string) (index int, file os.FileInfo, uneven bool) {
+	most := int64(0)
+	for i, dir := range dirs {
+		n := int64(0)
+		info, err := os.Stat(filepath.Join(dir, File))
+		if err == nil {
+			if n = info.Size() + 1; len(dirs) > 1 {
+				n = size(dir, info.Size()) + 1
+			}
+		}
+		if uneven = uneven || i > 0 && n != most; n > most {
+			index, file, most = i, info, n
+		}
+	}
+	return index, file, uneven
+}
+
 // size returns the metafile.DictionarySize of the file in dir, whose size on disk is onDisk.
 func size(dir string, onDisk int64) int64 {
 	path := filepath.Join(dir, File)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 
 	"example.com/ledger/dictionary"
@@ -34,20 +33,11 @@ type cachedDictionary struct {
 
 // largest returns the partition with the current copy, and whether another copy lags behind it.
 func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
-	size := int64(0)
+	dirs := make([]string, len(parts))
 	for i, part := range parts {
-		n := int64(0)
-		info, err := os.Stat(filepath.Join(part.Dir, dictionary.File))
-		if err == nil {
-			if n = info.Size() + 1; len(parts) > 1 {
-				n = dictionaries.Size(part.Dir, info.Size()) + 1
-			}
-		}
-		if uneven = uneven || i > 0 && n != size; n > size {
-			index, file, size = i, info, n
-		}
+		dirs[i] = part.Dir
 	}
-	return index, file, uneven
+	return dictionaries.Largest(dirs)
 }
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
