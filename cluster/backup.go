@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -149,8 +150,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 				stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)
 		}
 		if copies := replica.New(fsys, dest, stream.OpenOptions{}); err == nil {
-			// The node may be changing the schema: the copy gets the versions of the checkpoint.
-			err = errors.Join(copies.WriteVersions(st.Name, st.Versions()), copies.Sidecars(st))
+			err = errors.Join(copies.WriteVersions(st.Name, backupVersions(fsys, dest, st)), copies.Sidecars(st))
 			if log := st.Evidence.Newest(); err == nil && log.Length > 0 {
 				err = copies.CheckEvidence(st.Name, log)
 			}
@@ -164,6 +164,21 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 		return r, err
 	}
 	return r, end()
+}
+
+// backupVersions returns the schema versions for the copy of a stream. The node may be changing the schema, so
+// they are those of the checkpoint. But the copied evidence log may be newer, and the copy verifies only with the
+// versions that the log signs at its last record.
+func backupVersions(fsys disk.FS, dest string, st *state.Stream) *schema.History {
+	h := st.Versions()
+	info, err := readInfo(fsys, partition.Path(dest, st.Name))
+	if err != nil || !info.Evidence { // WriteVersions reports the error
+		return h
+	}
+	for copied := info.Versions(); copied.Len() > h.Len() && copied.Version(h.Len()+1).From <= st.Next; {
+		h = copied.Prefix(h.Len() + 1)
+	}
+	return h
 }
 
 // unfinishedFile is in a backup's directory while some of its streams are newer than others.

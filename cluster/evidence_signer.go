@@ -70,6 +70,7 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	host := k.host()
 	host.Writer, host.Keys, host.Commit, host.MaySign = true, k.e.n.memberKeys, s.commit, s.maySign
 	host.Agree, host.Generation = s.agree, func() int { return k.committed().Newest().Generation }
+	host.Expired, host.BackupEnds = k.expired, k.otherBackupEnds
 	if s.log, err = evidenceAPI.Open(k, k.e.n.o.Evidence, host); err != nil {
 		return nil, err
 	}

@@ -66,6 +66,14 @@ func (k *keeper) dictionary() (*dictfile.Table, error) {
 	})
 }
 
+// expired is evidence.Host.Expired. Once the floor is committed, this or a later leader deletes the records.
+func (k *keeper) expired() uint64 {
+	if l := k.e.catalog.find(k.name); l != nil && l.number == k.number {
+		return l.tier.Floor
+	}
+	return 0
+}
+
 func (k *keeper) partition() (p *evidence.Partition, err error) {
 	_, index, member := partition.SplitName(k.name)
 	if !member {

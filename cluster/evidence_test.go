@@ -319,6 +319,32 @@ func TestEvidenceAdoptionAndBackup(t *testing.T) {
 	b.equal(restored.verifyAll("orders", old, newer, restored.sign("orders")).Verified, uint64(260))
 }
 
+// The leader signs the deletion, and only the follower knows where its backup ends.
+func TestEvidenceOfAFollowersOvertakenBackup(t *testing.T) {
+	t.Parallel()
+	b := newSignedBench(t, 2, nil)
+	b.signedOrders()
+	b.write(11)
+	dest := t.TempDir()
+	_, err := Backup(b.ctx, b.dirs[1], dest)
+	b.ok(err)
+	b.write(100)
+	b.seal("orders")
+	_, err = b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 256}, false)
+	b.ok(err)
+	c := b.sign("orders")
+	_, err = Backup(b.ctx, b.dirs[1], dest)
+	b.ok(err)
+	b.equal(b.verify(b.dirLog(filepath.Join(dest, "orders"), evidence.Options{}), c).Verified, uint64(211+311-256))
+
+	// The node's checkpoint is now older than its evidence log.
+	b.ok(b.leader().AlterSchema(b.ctx, "orders", addNote))
+	b.verifyAll("orders", b.sign("orders"))
+	_, err = BackupWith(b.ctx, b.dirs[1], dest, BackupOptions{Stale: true})
+	b.ok(err)
+	b.verify(b.dirLog(filepath.Join(dest, "orders"), evidence.Options{}), c)
+}
+
 func TestEvidenceAfterRecoverAlone(t *testing.T) {
 	t.Parallel()
 	b := newSignedBench(t, 1, nil)

@@ -132,6 +132,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.announceKeys(ctx)
 	case opRoot:
 		return n.serveRoot(ctx, r.Stream, r.Root, w)
+	case opBackupEnds:
+		return n.serveBackupEnds(ctx, r.Stream, w)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/stream"
 )
@@ -43,6 +46,7 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 	case KindAlter:
 		e.Settings = settingsOf(a.After)
 	case KindDelete, KindTier:
+		e.BackupEdges = e.Kind == KindDelete
 		for _, r := range a.Ranges {
 			e.Ranges = append(e.Ranges, Range{uint64(r.From), uint64(r.To)})
 		}
@@ -51,10 +55,19 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 	}
 	var index int64
 	c, err := l.sign(ctx, func(d *draft) error {
+		if err := d.checkDeletionRules(e); err != nil {
+			return err
+		}
 		for _, r := range e.Ranges {
 			if err := d.addEdges(r); err != nil {
 				return err
 			}
+		}
+		if err := d.addBackupEdges(e.Ranges); err != nil {
+			return err
+		}
+		if e.Kind == KindAlter && e.Settings.SchemaVersion > d.history.Len() {
+			e.Schemas = a.After.Versions() // Settings has neither defaults nor retired fields
 		}
 		index = d.add(e)
 		return nil
@@ -66,6 +79,9 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 }
 
 func (l *Log) finish(ctx context.Context, generation int, intent int64, result error) {
+	if errors.Is(result, stream.ErrPoisoned) || errors.As(result, new(*disk.SyncDirError)) {
+		return // only the next writer can tell what the disk holds
+	}
 	_ = l.exclusively(ctx, func() error {
 		if l.t != nil && l.t.log.Generation == generation {
 			outcome := KindCompleted
@@ -105,15 +121,48 @@ func (d *draft) addOutcomes() {
 		}
 		outcome := d.l.outcomes[index]
 		if outcome == "" {
-			if outcome = KindCancelled; d.tookEffect(intent) {
-				outcome = KindCompleted
-			}
+			outcome = d.outcomeOf(index, intent)
 		}
-		d.add(Entry{Kind: outcome, Intent: index})
+		if outcome != "" {
+			d.add(Entry{Kind: outcome, Intent: index})
+		}
 	}
 }
 
-func (d *draft) tookEffect(intent Entry) bool {
+// outcomeOf reads the outcome of an intent from the stream's state. It returns "" if that cannot be known yet:
+// a cancelled intent explains nothing, so a wrong guess would make Verify report tampering.
+func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
+	if d.tookEffect(index, intent) {
+		return KindCompleted
+	}
+	if intent.Kind != KindDelete || !strings.HasSuffix(intent.Reason, expiryReason) || len(intent.Ranges) == 0 {
+		return KindCancelled
+	}
+	expired, known := d.expired()
+	switch {
+	case !known:
+		return ""
+	case expired >= intent.Ranges[len(intent.Ranges)-1].To:
+		return KindCompleted
+	}
+	return KindCancelled
+}
+
+// expiryReason ends the reason of a deletion from the bucket.
+const expiryReason = "expired in the bucket"
+
+// expired returns where the bucket's records begin. The disk may still have earlier ones.
+func (d *draft) expired() (end uint64, known bool) {
+	if d.l.host.Expired != nil {
+		return d.l.host.Expired(), true
+	}
+	if d.l.src.Info().Tier == "" {
+		return 0, true
+	}
+	return stream.Internal(access.Key{}).BucketFirst(d.snap)
+}
+
+func (d *draft) tookEffect(index int64, intent Entry) bool {
 	if intent.Kind == KindAlter {
 		return sameJSON(intent.Settings, settingsOf(d.l.src.Info()))
 	}
@@ -123,7 +172,20 @@ func (d *draft) tookEffect(intent Entry) bool {
 			gone = gone.Add(uint64(r.From), uint64(r.To))
 		}
 	}
-	return !slices.ContainsFunc(intent.Ranges, func(r Range) bool { return !gone.Covers(r.From, r.To) })
+	if !slices.ContainsFunc(intent.Ranges, func(r Range) bool { return !gone.Covers(r.From, r.To) }) {
+		return true
+	}
+	// A restored backup may have kept some of the records. It is enough that only this intent explains any others.
+	others := slices.Clone(d.t.audit.authorized).without(index)
+	explained := journal.Union(slices.Concat(others.removed(), others.tiered()))
+	for _, r := range intent.Ranges {
+		for _, own := range explained.Gaps(r.From, r.To) {
+			if overlaps(gone, Range{own.From, own.To}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // deleted returns the records that are gone for good, from the disk or from the bucket.
@@ -136,35 +198,6 @@ func (d *draft) deleted() (gone journal.Ranges) {
 	return gone
 }
 
-// addEdges saves the hashes that proofs of the neighbours need once a range is gone. The log has them
-// already unless the segments were rearranged after they were hashed, as a restore may do.
-func (d *draft) addEdges(r Range) error {
-	if signed := d.t.seq(d.frontier.size()); r.To > signed {
-		return fmt.Errorf("%w: the records from %d on are not durable yet", ErrNotSigned, signed)
-	}
-	records := d.t.records(d.ctx, d.snap)
-	defer records.close()
-	stored, computed := d.t.hasher(nil), d.t.hasher(records)
-	for x := range cover(d.t.index(r.From), d.t.index(r.To)) {
-		if x.level == tileLevel {
-			continue
-		}
-		_, err := stored.hash(x)
-		if errors.Is(err, errNotStored) {
-			var h Hash
-			if h, err = computed.hash(x); err == nil {
-				d.frame.edges = append(d.frame.edges, hashed{x, h})
-			} else if d.ctx.Err() == nil {
-				err = nil // unreadable records must remain deletable
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // RecordRepair signs an entry for a repair that has taken place. The entry lists the signed records that are
 // missing without an explanation in the audit log, which Verify then reports as lost rather than as tampering.
 // They are returned too.
@@ -173,7 +206,7 @@ func (l *Log) RecordRepair(ctx context.Context, principal, reason string) (lost 
 		return nil, err
 	}
 	c, err := l.sign(ctx, func(d *draft) error {
-		known := explained(d.t.audit.removals)
+		known := d.t.audit.authorized.removed()
 		for _, gone := range d.deleted() {
 			for _, r := range known.Gaps(max(gone.From, d.t.seq(0)), min(gone.To, d.t.seq(d.t.size()))) {
 				lost = append(lost, Range{r.From, r.To})

@@ -25,16 +25,19 @@ type auditLog struct {
 	strings   map[string][]loggedString
 	imports   map[importKey]bool
 	partition *Partition
+	counts    []int // of partitions, as the set grew
 	gaps      journal.Ranges
-	removals  []Removal       // gaps, deletions and repairs
 	open      map[int64]Entry // intents without an outcome
+	settings  *Settings       // after the last completed alteration
 
-	unannounced []int // versions of the schema that the signer found without an intent
+	authorized  grants
+	unannounced []int // versions of the schema that a signer logged without an alteration
 }
 
 type loggedString struct {
 	text  string
 	entry int64
+	first uint64 // see Entry.First
 }
 
 type importKey struct {
@@ -81,8 +84,10 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 	}
 	switch e.Kind {
 	case KindStart:
-		a.start, a.keys = e, e.AddKeys
+		a.start, a.keys, a.settings = e, e.AddKeys, e.Settings
 		a.strings, a.imports, a.open = map[string][]loggedString{}, map[importKey]bool{}, map[int64]Entry{}
+	case KindBaseline:
+		a.settings = e.Settings
 	case KindKeys:
 		a.keys, a.retired = a.keys.changed(e), slices.Concat(a.retired, e.RetireKeys)
 	case KindSchema:
@@ -90,7 +95,7 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 		if e.Schemas == nil || e.Schemas.Len() != n+1 || n > 0 && !sameJSON(e.Schemas.Prefix(n), a.history) {
 			return e, fmt.Errorf("it does not add version %d to the schemas before it", n+1)
 		}
-		if s := a.start.Settings; s != nil && n >= s.SchemaVersion && a.checkIntended(n+1) != nil {
+		if s := a.start.Settings; s != nil && n >= s.SchemaVersion && !a.authorized.allowsVersion(e.Schemas) {
 			a.unannounced = append(a.unannounced, n+1)
 		}
 		a.history, a.schemas = e.Schemas, append(a.schemas, index)
@@ -98,38 +103,32 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 		if e.Code != uint64(len(a.strings[e.Field]))+1 {
 			return e, fmt.Errorf("code %d of field %q is not the next one", e.Code, e.Field)
 		}
-		a.strings[e.Field] = append(a.strings[e.Field], loggedString{e.Text, index})
+		a.strings[e.Field] = append(a.strings[e.Field], loggedString{e.Text, index, e.First})
 	case KindImport:
 		a.imports[importKey{e.SHA256, e.Imported}] = true
 	case KindPartition:
 		a.partition = e.Partition
-	case KindAlter, KindDelete, KindTier:
-		a.open[index] = e
-	case KindCompleted, KindCancelled:
-		delete(a.open, e.Intent)
-	}
-	a.addRemovals(e)
-	a.entries, a.tree = append(a.entries, slices.Clone(data)), a.tree.with(index, data)
-	return e, nil
-}
-
-func (a *auditLog) addRemovals(e Entry) {
-	if e.Kind != KindGap && e.Kind != KindDelete && e.Kind != KindRepair {
-		return
-	}
-	for _, r := range e.Ranges {
-		a.removals = append(a.removals, Removal{Range: r, Kind: e.Kind, At: e.At, Principal: e.Principal, Reason: e.Reason})
-		if e.Kind == KindGap {
+		if e.Partition != nil {
+			a.counts = append(a.counts, e.Partition.Count)
+		}
+	case KindGap:
+		for _, r := range e.Ranges {
 			a.gaps = a.gaps.Add(r.From, r.To)
 		}
+	case KindAlter, KindDelete, KindTier:
+		a.open[index] = e
+	case KindCompleted:
+		if intent := a.open[e.Intent]; intent.Kind == KindAlter {
+			a.settings = intent.Settings
+		}
+		delete(a.open, e.Intent)
+	case KindCancelled:
+		if _, open := a.open[e.Intent]; open {
+			a.authorized = a.authorized.without(e.Intent)
+		}
+		delete(a.open, e.Intent)
 	}
-}
-
-// explained returns the sequence numbers whose absence the removals account for.
-func explained(removals []Removal) journal.Ranges {
-	all := make([]journal.Range, len(removals))
-	for i, r := range removals {
-		all[i] = journal.Range{From: r.From, To: r.To}
-	}
-	return journal.Union(all)
+	a.authorized = a.authorized.with(index, e)
+	a.entries, a.tree = append(a.entries, slices.Clone(data)), a.tree.with(index, data)
+	return e, nil
 }

@@ -63,10 +63,16 @@ func (c Checkpoint) body() string {
 	return fmt.Sprintf("%s\n%d\n%v\naudit %d %v\n", c.Origin(), c.Size, c.Root, c.AuditSize, c.AuditRoot)
 }
 
-func (c Checkpoint) signed(keys []Key) (Checkpoint, error) {
+// signed signs c with each key. If there are counts, each key also signs them: see counts.go.
+func (c Checkpoint) signed(keys []Key, counts ...uint64) (Checkpoint, error) {
 	var signers []note.Signer
 	for _, k := range keys {
 		signers = append(signers, k.Signer)
+	}
+	if len(counts) > 0 {
+		for _, k := range keys {
+			signers = append(signers, countSigner{k, counts})
+		}
 	}
 	b, err := note.Sign(&note.Note{Text: c.body()}, signers...)
 	if err != nil {
@@ -99,6 +105,9 @@ func (c Checkpoint) Verify(keys PublicKeys) (signers []string, err error) {
 	}
 	if n.Text != c.body() {
 		return nil, fmt.Errorf("%w: the fields of the checkpoint differ from its note", ErrSignature)
+	}
+	if _, err := c.stringCounts(keys); err != nil {
+		return nil, err
 	}
 	for _, sig := range n.Sigs {
 		signers = append(signers, sig.Name)

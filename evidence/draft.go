@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -26,13 +27,15 @@ type draft struct {
 	frame    frame
 	frontier frontier
 	audit    auditTree
+	history  *schema.History // the logged versions, with those of this frame
+	strings  map[string]int  // how many this frame adds to each field
 	signers  []Key
 	err      error
 }
 
 func (l *Log) newDraft(ctx context.Context, t *tree, snap *stream.Snapshot) *draft {
 	return &draft{ctx: ctx, l: l, t: t, snap: snap, frame: frame{kind: frameSigned},
-		frontier: slices.Clone(t.frontier), audit: t.audit.tree}
+		frontier: slices.Clone(t.frontier), audit: t.audit.tree, history: t.audit.history, strings: map[string]int{}}
 }
 
 func (d *draft) auditSize() int64 { return d.t.audit.size() + int64(len(d.frame.entries)) }
@@ -131,7 +134,7 @@ func (d *draft) commit() (err error) {
 			return err
 		}
 	}
-	if d.frame.checkpoint, err = c.signed(d.signers); err != nil {
+	if d.frame.checkpoint, err = c.signed(d.signers, d.stringCounts()...); err != nil {
 		return err
 	}
 	return d.l.commit(d.ctx, d.t.log, d.t.end, d.frame)

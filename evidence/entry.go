@@ -16,6 +16,7 @@ type EntryKind string
 // kind completed or cancelled follows.
 const (
 	KindStart     EntryKind = "start"     // the first entry of a generation
+	KindBaseline  EntryKind = "baseline"  // settings and tiered records from before the first signed record
 	KindSchema    EntryKind = "schema"    // a version of the schema
 	KindString    EntryKind = "string"    // a dictionary string
 	KindKeys      EntryKind = "keys"      // a change of the signing keys
@@ -39,7 +40,7 @@ type Entry struct {
 
 	Origin   string     `json:"origin,omitempty"`          // start: as in its checkpoints
 	Name     string     `json:"name,omitempty"`            // start: the stream's; import: the file's
-	First    uint64     `json:"first,string,omitempty"`    // start: the sequence number of leaf 0
+	First    uint64     `json:"first,string,omitempty"`    // start: of leaf 0; string: no earlier record holds it
 	Previous Checkpoint `json:"previous,omitzero"`         // start: of the generation or stream before
 	Intent   int64      `json:"intent,omitempty"`          // completed, cancelled: the index of that entry
 	Field    string     `json:"field,omitempty"`           // string: the first name of the field
@@ -48,12 +49,15 @@ type Entry struct {
 	SHA256   string     `json:"sha256,omitempty"`          // import: of the file's content
 	Imported uint64     `json:"imported,string,omitempty"` // import: records so far
 
-	Ranges     []Range         `json:"ranges,omitempty"`   // gap, repair, delete, tier
-	Schemas    *schema.History `json:"schemas,omitempty"`  // schema: all versions up to the new one
-	Settings   *Settings       `json:"settings,omitempty"` // start, alter: the result
+	Ranges     []Range         `json:"ranges,omitempty"`   // gap, repair, delete, tier, baseline
+	Schemas    *schema.History `json:"schemas,omitempty"`  // schema, alter: all versions up to the new one
+	Settings   *Settings       `json:"settings,omitempty"` // start, baseline, alter: the result
 	Partition  *Partition      `json:"partition,omitempty"`
 	AddKeys    PublicKeys      `json:"add_keys,omitempty"` // start, keys
 	RetireKeys PublicKeys      `json:"retire_keys,omitempty"`
+
+	// BackupEdges, in a delete entry, says that the signer saved the hashes for backups that end inside Ranges.
+	BackupEdges bool `json:"backup_edges,omitempty"`
 }
 
 // A Range is the sequence numbers [From, To).

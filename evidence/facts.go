@@ -32,17 +32,24 @@ func (l *Log) dictionaryPath() string { return filepath.Join(l.dir, metafile.Dic
 
 // readDictionary returns the strings of each field, by its first name.
 func (l *Log) readDictionary() (map[string]*dictfile.List, error) {
-	var table *dictfile.Table
-	var err error
-	if l.host.Dictionary != nil {
-		table, err = l.host.Dictionary()
-	} else {
-		var b []byte
-		if b, err = l.readOptional(l.dictionaryPath()); b != nil {
-			table, err = metafile.DecodeDictionary(l.dictionaryPath(), b)
-		}
+	if l.host.Dictionary == nil {
+		return l.readDictionaryIn(l.dir)
 	}
+	table, err := l.host.Dictionary()
 	if table == nil || err != nil {
+		return nil, err
+	}
+	return table.Fields, nil
+}
+
+func (l *Log) readDictionaryIn(dir string) (map[string]*dictfile.List, error) {
+	path := filepath.Join(dir, metafile.DictionaryFile)
+	b, err := l.readOptional(path)
+	if b == nil || err != nil {
+		return nil, err
+	}
+	table, err := metafile.DecodeDictionary(path, b)
+	if err != nil {
 		return nil, err
 	}
 	return table.Fields, nil
@@ -53,23 +60,30 @@ func (l *Log) readPartition() (*Partition, error) {
 	if l.host.Partition != nil {
 		return l.host.Partition()
 	}
+	p, _, err := l.readSet()
+	return p, err
+}
+
+// readSet is readPartition from the set's file. It also returns the set's earlier numbers of partitions.
+func (l *Log) readSet() (p *Partition, before []int, err error) {
 	dir, err := filepath.Abs(l.dir)
 	index, notNumber := strconv.Atoi(filepath.Base(dir))
 	if err != nil || notNumber != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	path := filepath.Join(l.dir, "..", metafile.PartitionsFile)
 	b, err := l.readOptional(path)
 	if b == nil || err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var set struct {
 		ID         string `json:"id"`
 		Partitions int    `json:"partitions"`
+		Before     []int  `json:"before"`
 		Key        string `json:"key"`
 	}
 	err = metafile.DecodeSidecar(path, b, &set)
-	return &Partition{Set: set.ID, Index: index, Count: set.Partitions, Key: set.Key}, err
+	return &Partition{Set: set.ID, Index: index, Count: set.Partitions, Key: set.Key}, set.Before, err
 }
 
 // compareStrings returns an ErrTampered if a string in the first entries of the audit log differs from the
@@ -110,27 +124,20 @@ func (a *auditLog) compareSchemas(h *schema.History, entries int64, signed uint6
 	return nil
 }
 
-// checkIntended returns an ErrTampered if a version of the schema is neither in the audit log nor announced there.
-func (a *auditLog) checkIntended(version int) error {
-	if len(a.schemas) == 0 || version <= len(a.schemas) {
-		return nil
-	}
-	for _, e := range a.open {
-		if e.Kind == KindAlter && e.Settings != nil && e.Settings.SchemaVersion >= version {
-			return nil
-		}
-	}
-	return tampered("version %d of the schema was added without an entry in the audit log", version)
-}
-
 // addFacts logs the schema versions, strings, imports and partition that are new, as far as they fit.
 func (d *draft) addFacts() error {
 	a, h := &d.t.audit, d.snap.Versions()
 	if err := a.compareSchemas(h, a.size(), d.t.seq(d.t.size())); err != nil {
 		return err
 	}
+	if len(a.schemas) == 0 {
+		d.addBaseline()
+	} else if err := a.authorized.checkVersions(h, len(a.schemas)); err != nil {
+		return fmt.Errorf("%w; restore stream.json or the evidence log, or start a new generation", err)
+	}
 	for n := len(a.schemas) + 1; n <= h.Len(); n++ {
 		d.add(Entry{Kind: KindSchema, Schemas: h.Prefix(n)})
+		d.history = h
 	}
 	p, err := d.l.readPartition()
 	if old := a.partition; p != nil && err == nil && p.Index < p.Count && // or it is still being added
@@ -138,6 +145,18 @@ func (d *draft) addFacts() error {
 		d.add(Entry{Kind: KindPartition, Partition: p})
 	}
 	return errors.Join(err, d.addImports(), d.addStrings())
+}
+
+// addBaseline logs what the audit log cannot explain otherwise, because it happened before the first frame that
+// signs anything: records that are only in the bucket, and settings that changed during an interrupted Enable.
+func (d *draft) addBaseline() {
+	e := Entry{Kind: KindBaseline, Settings: settingsOf(d.l.src.Info())}
+	for _, r := range d.snap.Tiered() {
+		e.Ranges = append(e.Ranges, Range{uint64(r.From), uint64(r.To)})
+	}
+	if e.Settings.Tier != "" || len(e.Ranges) > 0 || !sameJSON(e.Settings, d.t.audit.start.Settings) {
+		d.add(e)
+	}
 }
 
 func (d *draft) addImports() error {
@@ -186,9 +205,8 @@ func (d *draft) addStrings() error {
 	}
 	before := d.auditSize()
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
-		for i := len(a.strings[field]); i < fields[field].Len() && !d.full(); i++ {
-			code := uint64(i + 1)
-			d.add(Entry{Kind: KindString, Field: field, Code: code, Text: fields[field].Entry(code).Text})
+		if err := d.addStringsOf(field, fields[field]); err != nil {
+			return err
 		}
 	}
 	if l.backlog = (stringBacklog{}); d.full() {
@@ -198,6 +216,29 @@ func (d *draft) addStrings() error {
 		l.dictionary = file
 	} else if l.host.Dictionary == nil {
 		return syncFile(l.host.FS, l.dictionaryPath()) // its writer may not have done so yet
+	}
+	return nil
+}
+
+// addStringsOf logs the new strings of a field. Learning a string needs no key, so the signer cannot tell who
+// added one. It only refuses a string that would change how a signed record reads.
+func (d *draft) addStringsOf(field string, list *dictfile.List) error {
+	logged := len(d.t.audit.strings[field])
+	if logged >= list.Len() || d.full() {
+		return nil
+	}
+	if err := d.checkUnheld(field, list); err != nil {
+		return err
+	}
+	e := Entry{Kind: KindString, Field: field}
+	if d.t.size() > 0 {
+		e.First = d.t.seq(d.t.size())
+	}
+	for i := logged; i < list.Len() && !d.full(); i++ {
+		e.Code = uint64(i + 1)
+		e.Text = list.Entry(e.Code).Text
+		d.add(e)
+		d.strings[field]++
 	}
 	return nil
 }

@@ -21,6 +21,10 @@ type Host struct {
 	Dictionary func() (*dictfile.Table, error)
 	// Partition returns the stream's place in a set, or nil.
 	Partition func() (*Partition, error)
+	// Expired returns the sequence number below which the bucket is bound to delete its records.
+	Expired func() uint64
+	// BackupEnds returns what evidencelog.BackupEnds does for the stream's other replicas, as far as they respond.
+	BackupEnds func(ctx context.Context) []uint64
 
 	// Generation returns the highest generation that was ever committed, even if its files are lost.
 	Generation func() int
@@ -52,6 +56,16 @@ func (internalAPI) Root(ctx context.Context, l *Log, size int64) (root Hash, err
 		})
 	})
 	return root, err
+}
+
+// BackupEnds returns where the backups of this replica end inside a segment.
+func (internalAPI) BackupEnds(l *Log) ([]uint64, error) {
+	snap, err := l.src.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	defer snap.Close()
+	return l.backupEnds(snap)
 }
 
 // Run starts the background work of Serve for any Log. The callbacks may be nil.

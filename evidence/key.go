@@ -93,13 +93,17 @@ func ParsePublicKeys(text []byte) (PublicKeys, error) {
 
 // verifiers accepts a key that is listed twice, which note.VerifierList calls ambiguous.
 func (keys PublicKeys) verifiers() (note.Verifiers, error) {
+	return keys.verifiersWith(func(_ string, v note.Verifier) note.Verifier { return v })
+}
+
+func (keys PublicKeys) verifiersWith(wrap func(key string, v note.Verifier) note.Verifier) (note.Verifiers, error) {
 	var list []note.Verifier
 	for _, key := range slices.Compact(slices.Sorted(slices.Values(keys))) {
 		v, err := note.NewVerifier(key)
 		if err != nil {
 			return nil, malformed("a public key is not of the form NAME+HASH+KEY")
 		}
-		list = append(list, v)
+		list = append(list, wrap(key, v))
 	}
 	return note.VerifierList(list...), nil
 }

@@ -285,7 +285,7 @@ func TestServeWhileBusy(t *testing.T) {
 		reader := must(stream.OpenReader(path))
 		defer reader.Close()
 		report, err := must(Open(reader, Options{})).Verify(t.Context(), VerifyOptions{Against: against, Keys: trusted})
-		if err != nil && (path != copied || !errors.Is(err, errPartlyKept)) { // retention may overtake the backup
+		if err != nil {
 			t.Error(err)
 		}
 		return report

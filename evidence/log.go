@@ -84,6 +84,7 @@ type Log struct {
 	confirmed  bool       // t was compared with the records and the anchors
 	dictionary disk.Entry // the file, when t had all its strings
 	backlog    stringBacklog
+	held       map[string]heldCode // by field
 	outcomes   map[int64]EntryKind // of intents, to be logged; "" if the stream's state must tell
 }
 
@@ -183,7 +184,7 @@ func (l *Log) refresh(ctx context.Context) error {
 	}
 	if l.t == nil || l.t.log.Generation != log.Generation {
 		l.t, l.confirmed, l.dictionary, l.outcomes = newTree(log, l.id), false, disk.Entry{}, nil
-		l.backlog = stringBacklog{}
+		l.backlog, l.held = stringBacklog{}, map[string]heldCode{}
 	}
 	if err := l.t.catchUp(ctx); err != nil {
 		l.t = nil

@@ -56,26 +56,56 @@ func (r *rig) editDictionary(edit func(*dictfile.Table)) {
 }
 
 func TestStringsThatChangeSignedNumbers(t *testing.T) {
-	for text, want := range map[string]error{"FORGED": ErrTampered, "(reserved code 1)": nil} {
-		r := newRig(t, stream.Options{})
-		r.learn(1)
-		row := make([]byte, fills.Width())
-		check(fills.PutInt(row, 0, 1))
-		_, _, err := r.s.Append(row)
-		check(err)
-		c := r.enable()
-		r.editDictionary(func(d *dictfile.Table) {
-			d.List("px").Add(dictfile.Entry{Text: text})
-			d.List("sym").Add(dictfile.Entry{Text: "UNUSED"})
-		})
-		for range 2 { // before and after the signer has logged them
-			if _, err := verifyOn(r.fs, c); want != nil {
-				is(t, err, want, "added after")
-			} else {
-				check(err)
+	for text, want := range map[string]error{"FORGED": ErrTampered, "(reserved code 2)": nil} {
+		for _, layout := range []segment.Layout{segment.Rows, segment.Columns, segment.Packed} {
+			r := newRig(t, stream.Options{Layout: layout})
+			r.learn(1)
+			r.appendPrice(2)
+			check(r.s.Seal())
+			c := r.enable()
+			writeDictionary(r.fs, c.Stream, []string{"SYM1", "UNUSED"}, "unused")
+			r.checkpoint() // the signer now remembers that a record holds 2
+			writeDictionary(r.fs, c.Stream, []string{"SYM1", "UNUSED"}, "unused", text)
+			for _, err := range []error{failure(verifyOn(r.fs, c)), failure(r.log.Checkpoint(t.Context()))} {
+				if want != nil {
+					is(t, err, want, "added after")
+				} else {
+					check(err)
+				}
 			}
-			r.checkpoint()
 		}
+	}
+}
+
+// The record is out of the signer's sight while the string is logged.
+func TestLateStringThatTheSignerMissed(t *testing.T) {
+	r := newRig(t, stream.Options{Capacity: 1})
+	r.appendPrice(1)
+	r.appendPrice(5)
+	r.enable()
+	check(r.s.Seal())
+	image := r.read(segment.Name(0))
+	r.lose(0, 1)
+	writeDictionary(r.fs, r.s.Info().ID, nil, "FORGED")
+	c := r.checkpoint()
+	check(r.s.Close())
+	r.write(segment.Name(0), image)
+	check(r.fs.Remove(dir + "/" + metafile.DropsFile))
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "added after")
+	is(t, reading(r.fs, Options{}, func(l *Log) error { return failure(l.Prove(t.Context(), 0, c)) }),
+		ErrTampered, "added after")
+}
+
+func TestStringForADefaultIsNoted(t *testing.T) {
+	r := newRig(t, stream.Options{})
+	r.append(3)
+	r.enable()
+	r.alter(schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "venue", Kind: schema.U8}, Default: 1}}})
+	r.learn(1)
+	c := r.checkpoint()
+	r.editDictionary(func(d *dictfile.Table) { d.List("venue").Add(dictfile.Entry{Text: "XNYS"}) })
+	if notes := must(verifyOn(r.fs, c)).Notes; len(notes) != 1 || !strings.Contains(notes[0], "XNYS") {
+		t.Errorf("notes: %q", notes)
 	}
 }
 
@@ -115,15 +145,38 @@ func TestSchemaVersionAfterTheCheckpoint(t *testing.T) {
 	r.editSettings(func(s *metafile.Stream) { *s = s.WithVersions(must(s.Versions().With(swap, 250))) })
 	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "without an entry")
 	r.reopen(r.fs)
-	if notes := must(verifyOn(r.fs, r.checkpoint())).Notes; len(notes) != 1 || !strings.Contains(notes[0], "no alter") {
-		t.Errorf("notes: %q", notes)
-	}
+	is(t, failure(r.log.Checkpoint(t.Context())), ErrTampered, "without an entry")
+	is(t, failure(r.s.Alter(stream.Change{Capacity: new(7)})), ErrTampered, "without an entry")
+	second := must(r.log.NewGeneration(t.Context(), Start{Reason: "the signer has stopped"}))
+	must(verifyOn(r.fs, second))
+	is(t, failure(verifyOn(r.fs, c, second)), ErrTampered, "without an entry")
 
 	r, c = signedRig(t, stream.Options{})
 	r.reopen(r.fs)
 	r.alter(swap)
 	if notes := must(verifyOn(r.fs, c)).Notes; len(notes) != 1 {
 		t.Errorf("notes: %q", notes)
+	}
+}
+
+// A crash leaves an alteration without an outcome. It authorizes only the version that it describes.
+func TestOpenAlterationAllowsOneVersion(t *testing.T) {
+	otherDefault := addFee
+	otherDefault.Add = []schema.NewField{{Field: addFee.Add[0].Field, Default: 999}}
+	for i, change := range []schema.Change{addFee, otherDefault, cancelledChange} {
+		r, c := signedRig(t, stream.Options{})
+		r.reopen(r.fs)
+		must(r.log.Begin(t.Context(), r.altering(addFee)))
+		check(r.s.Close())
+		r.editSettings(func(s *metafile.Stream) { *s = s.WithVersions(must(s.Versions().With(change, 250))) })
+		r.reopen(r.fs)
+		for _, err := range []error{failure(verifyOn(r.fs, c)), failure(r.log.Checkpoint(t.Context()))} {
+			if i == 0 {
+				check(err)
+			} else {
+				is(t, err, ErrTampered, "without an entry")
+			}
+		}
 	}
 }
 

@@ -96,7 +96,7 @@ func sameStatement(t *testing.T, text []byte, record, consistency Result) {
 		t.Fatalf("unexpected error: %v", err)
 	case got.Record == nil && got.Older.body() != consistency.Older.body() && got.Older.body() != got.Checkpoint.body(),
 		got.Record != nil && (!bytes.Equal(got.Record.Row, record.Record.Row) ||
-			len(got.Record.Strings) > 0 && got.Record.Strings["sym"] != record.Record.Strings["sym"]):
+			len(got.Record.Uncertain) == 0 && got.Record.Strings["sym"] != record.Record.Strings["sym"]):
 		t.Fatalf("accepted %+v from %s", got, text)
 	}
 }

@@ -95,6 +95,12 @@ type Record struct {
 	Schema  *schema.Schema // of Row, with the names of that time and with retired fields
 	Row     []byte
 	Strings map[string]string // by field: the dictionary string of its value, if the proof has one
+
+	// Codes are the fields that have a dictionary, and whose value is neither 0 nor the code of a string.
+	Codes []string
+	// Uncertain are the fields whose value may be the code of a string that was removed from the proof. It is
+	// empty if the checkpoint states how many strings each field has, as all but those of release d54550d do.
+	Uncertain []string
 }
 
 // Check verifies the proof and the signatures of its checkpoints. It shows what the signer has stated; to rule
@@ -110,6 +116,9 @@ func (p *Proof) Check(keys PublicKeys) (r Result, err error) {
 	}
 	if p.Record != nil {
 		r.Record, err = p.checkRecord()
+		if err == nil {
+			err = r.Record.checkStrings(p.Checkpoint, keys)
+		}
 	} else if _, err = p.Consistency.Older.Verify(keys); err == nil {
 		r.Older, err = p.Consistency.Older, p.checkConsistency()
 	}
@@ -171,6 +180,11 @@ func (p *Proof) checkRecord() (*Record, error) {
 		name := r.Schema.Field(slot).Name
 		if _, twice := r.Strings[name]; twice {
 			return nil, tampered("the proof has two strings for the field %s", name)
+		}
+		if uint64(r.Seq) < e.First {
+			if err := checkCode(uint64(r.Seq), e.Code, name, e.Text, addedLate); err != nil {
+				return nil, err
+			}
 		}
 		r.Strings[name] = e.Text
 	}

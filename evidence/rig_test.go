@@ -141,6 +141,15 @@ func (r *rig) append(n int) {
 	}
 }
 
+// appendPrice appends one record whose other values are 0.
+func (r *rig) appendPrice(px int64) {
+	row := make([]byte, r.s.Schema().Width())
+	check(r.s.Schema().PutInt(row, 0, px))
+	_, _, err := r.s.Append(row)
+	check(err)
+	r.rows[schema.Seq(row)] = row
+}
+
 func (r *rig) alter(c schema.Change) {
 	r.s = must(r.s.WithSchema(must(r.s.Alter(stream.Change{Schema: &c})).Schema))
 }
@@ -152,8 +161,11 @@ func (r *rig) learn(n int) {
 	writeDictionary(r.fs, r.s.Info().ID, r.symbols)
 }
 
-func writeDictionary(fsys disk.FS, id [16]byte, symbols []string) {
+func writeDictionary(fsys disk.FS, id [16]byte, symbols []string, prices ...string) {
 	t := dictfile.New(metafile.FormatID(id))
+	for _, text := range prices {
+		t.List("px").Add(dictfile.Entry{Text: text})
+	}
 	for _, text := range symbols {
 		t.List("sym").Add(dictfile.Entry{Text: text})
 	}

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -26,6 +27,8 @@ type forgery struct {
 	first    int      // the records below are deleted
 	rows     [][]byte // by sequence number; nil if deleted
 	symbols  []string
+	reason   string   // in drops.json, if it is not retention
+	prices   []string // a dictionary for px
 }
 
 const (
@@ -74,6 +77,43 @@ var manipulations = []struct {
 		i := f.anyRecord()
 		clear(f.rows[i:min(len(f.rows), i+1+f.IntN(200))])
 	}},
+	{"list as tiered", func(f *forgery) {
+		i := f.anyRecord()
+		clear(f.rows[i:min(len(f.rows), i+1+f.IntN(200))])
+		f.reason = metafile.ReasonTiered
+	}},
+	{"finish a cancelled deletion", func(f *forgery) { clear(f.rows[cancelled.From:cancelled.To]) }},
+	{"finish a cancelled tiering", func(f *forgery) {
+		clear(f.rows[cancelled.From:cancelled.To])
+		f.reason = metafile.ReasonTiered
+	}},
+	{"add a version", func(f *forgery) {
+		changes := []schema.Change{cancelledChange, {Retire: []string{"px"}},
+			{Rename: []schema.Rename{{From: "px", To: "cost"}, {From: "fee", To: "price"}}}}
+		f.settings = f.settings.WithVersions(must(f.settings.Versions().With(changes[f.IntN(3)], uint64(len(f.rows)))))
+	}},
+	{"change a default", func(f *forgery) {
+		change := addFee
+		change.Add = []schema.NewField{{Field: addFee.Add[0].Field, Default: 8 + f.Int64N(100)}}
+		f.settings = f.settings.WithVersions(must(schema.NewHistory(fills).With(change, forgedAlter)))
+	}},
+	{"name a number", func(f *forgery) { f.prices = []string{"free"} }},
+}
+
+// The signer announced these and then logged that they did not happen.
+var (
+	cancelled       = Range{2 * forgedCapacity, 3 * forgedCapacity}
+	cancelledChange = schema.Change{Rename: []schema.Rename{{From: "px", To: "limit"}}}
+)
+
+// cancel signs an action that fails.
+func (r *rig) cancel(a stream.Action) {
+	must(r.log.Begin(r.Context(), a))(errors.New("the disk failed"))
+}
+
+// altering returns the action that changes the schema.
+func (r *rig) altering(c schema.Change) stream.Action {
+	return stream.Action{Kind: stream.ActionAlter, After: must(engine.InfoWith(r.s.Info(), stream.Change{Schema: &c}))}
 }
 
 func (f *forgery) write(fsys disk.FS) {
@@ -81,7 +121,7 @@ func (f *forgery) write(fsys disk.FS) {
 	put := func(name string, b []byte) { check(disk.Make(fsys, dir+"/"+name, false, disk.Content(b))) }
 	check(fsys.Mkdir(dir))
 	put(metafile.StreamFile, must(f.settings.Encode()))
-	writeDictionary(fsys, id, f.symbols)
+	writeDictionary(fsys, id, f.symbols, f.prices...)
 	drops := metafile.Drops{ID: f.settings.ID}
 	for from, to := 0, 0; from < len(f.rows); from = to {
 		var rows []byte
@@ -93,7 +133,8 @@ func (f *forgery) write(fsys disk.FS) {
 			rows = append(rows, f.rows[to]...)
 		}
 		if rows == nil {
-			drops = drops.Add(metafile.Drop{From: uint64(from), To: uint64(to), Reason: metafile.ReasonRetention})
+			reason := cmp.Or(f.reason, metafile.ReasonRetention)
+			drops = drops.Add(metafile.Drop{From: uint64(from), To: uint64(to), Reason: reason})
 			continue
 		}
 		meta := segment.Meta{ID: id, Capacity: forgedCapacity, Schema: h.Version(h.At(uint64(from))).Stored}
@@ -113,7 +154,7 @@ var coverUps = []struct {
 	{"keep", true, func(_ *forgery, log evidencelog.Log, frames []frame) { writeFrames(log, frames) }},
 	{"pose as a copy", true, func(f *forgery, log evidencelog.Log, frames []frame) {
 		writeFrames(log, frames)
-		check(evidencelog.MarkCopy(log.FS, dir, uint64(len(f.rows))))
+		check(evidencelog.MarkCopy(log.FS, dir, f.Uint64N(uint64(len(f.rows))+1)))
 	}},
 	{"sign again", true, func(_ *forgery, log evidencelog.Log, frames []frame) { signAgain(log, frames, venue) }},
 	{"sign with another key", false, func(_ *forgery, log evidencelog.Log, frames []frame) {
@@ -183,7 +224,13 @@ func TestManipulationsAreDetected(t *testing.T) {
 	r.append(forgedAlter - 330)
 	r.alter(addFee)
 	must(r.s.Retain(retention.Policy{BeforeSeq: forgedCapacity}, false))
-	r.append(220)
+	for _, kind := range []stream.ActionKind{stream.ActionDelete, stream.ActionTier} {
+		r.cancel(stream.Action{Kind: kind,
+			Ranges: []stream.Range{{From: stream.Seq(cancelled.From), To: stream.Seq(cancelled.To)}}})
+	}
+	r.cancel(r.altering(cancelledChange))
+	r.appendPrice(1)
+	r.append(219)
 	r.checkpoint()
 	anchored := must(r.anchor.Latest(t.Context(), [16]byte{}))
 	var frames []frame
@@ -205,15 +252,17 @@ func TestManipulationsAreDetected(t *testing.T) {
 		f.write(fsys)
 		check(fsys.Mkdir(evidencelog.Folder(dir)))
 		coverUps[coverUp].apply(f, evidencelog.Log{FS: fsys, Dir: dir, Generation: 1}, frames)
-		_, err := verifyOn(fsys, anchored)
-		return err
+		return reading(fsys, Options{}, func(l *Log) error {
+			o := VerifyOptions{Against: []Checkpoint{anchored}, Keys: trusted, SkipTiered: f.IntN(2) == 0}
+			return failure(l.Verify(t.Context(), o))
+		})
 	}
 	for i, c := range coverUps {
 		if err := attack(0, func(*forgery) {}, i); (err == nil) != c.honest {
 			t.Fatalf("unchanged records, %s: %v", c.name, err)
 		}
 	}
-	for seed := range longtest.Pick(350, 10_000) {
+	for seed := range longtest.Pick(4*len(manipulations)*len(coverUps), 10_000) {
 		m, c := manipulations[seed%len(manipulations)], seed%len(coverUps)
 		if err := attack(uint64(seed), m.apply, c); !errors.Is(err, ErrTampered) {
 			t.Fatalf("seed %d: %s, %s: %v", seed, m.name, coverUps[c].name, err)

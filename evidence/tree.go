@@ -111,8 +111,13 @@ func (t *tree) apply(offset int64, payload []byte) error {
 			t.keyChanges = append(t.keyChanges, keyChange{e, c})
 		}
 	}
+	before := t.size()
 	if err := t.addRecords(offset, f); err != nil {
 		return err
+	}
+	full := len(f.entries) >= frameEntries || len(f.pieces) >= framePieces || t.size()-before > frameRecords-tileSize
+	if !full && len(t.audit.schemas) > 0 { // the signer had caught up with the stream
+		t.audit.authorized.limitStart(t.seq(t.size()))
 	}
 	if c.Size != t.size() || c.AuditSize != t.audit.size() || t.audit.start.Origin != c.Origin() {
 		return errors.New("the checkpoint does not match the log before it")

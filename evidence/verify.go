@@ -64,7 +64,8 @@ func (r Report) Err() error {
 
 // Verify hashes every signed record again, and compares the records, the schemas and the dictionary with the
 // evidence log and with the given checkpoints. A writer may be running. If there are findings, the error is
-// ErrTampered and the report lists them. Any other error means that the check could not be completed.
+// ErrTampered and the report lists them. Any other error means that the check found nothing, but could not be
+// completed.
 func (l *Log) Verify(ctx context.Context, o VerifyOptions) (Report, error) {
 	v := &verifier{ctx: ctx, l: l, o: o}
 	if len(o.Against) > 0 && len(o.Keys) == 0 {
@@ -75,21 +76,29 @@ func (l *Log) Verify(ctx context.Context, o VerifyOptions) (Report, error) {
 			return Report{}, err
 		}
 	}
-	if err := v.found(v.run()); err != nil {
+	err := v.found(v.run())
+	if err == nil {
+		err = v.incomplete()
+	}
+	if len(v.report.Findings) == 0 || ctx.Err() != nil {
 		return v.report, l.named(err)
 	}
-	return v.report, l.named(v.result())
+	if err != nil { // a finding stands, whatever else could not be checked
+		v.note("the check is incomplete: %v", err)
+	}
+	return v.report, l.named(v.report.Err())
 }
 
 type verifier struct {
 	ctx    context.Context
 	l      *Log
 	o      VerifyOptions
-	parts  journal.Ranges // see partlyMissing
+	parts  journal.Ranges // see checkPartial
 	report Report
 	snap   *stream.Snapshot
 	newest *tree
 	isCopy bool
+	copied uint64       // where the copy says that its records end
 	keys   []PublicKeys // see keysAt
 	codes  []codeRange  // from checkMeaning, for checkRecords
 }
@@ -122,7 +131,9 @@ func (v *verifier) findingIn(from, to uint64, format string) {
 }
 
 func (v *verifier) note(format string, a ...any) {
-	v.report.Notes = append(v.report.Notes, fmt.Sprintf(format, a...))
+	if text := fmt.Sprintf(format, a...); !slices.Contains(v.report.Notes, text) {
+		v.report.Notes = append(v.report.Notes, text)
+	}
 }
 
 // load reads a generation afresh and checks every root in it.
@@ -150,7 +161,7 @@ func (v *verifier) run() error {
 		v.newest, err = v.l.load(v.ctx, log.Generation)
 	}
 	if err == nil {
-		_, v.isCopy, err = evidencelog.CopyEnd(v.l.host.FS, v.l.dir)
+		v.copied, v.isCopy, err = evidencelog.CopyEnd(v.l.host.FS, v.l.dir)
 	}
 	if err == nil { // after the log, so that it has all that the log covers
 		v.snap, err = v.l.src.Snapshot()
@@ -185,18 +196,10 @@ func (v *verifier) run() error {
 
 func (v *verifier) checkNewest() error {
 	t, end := v.newest, uint64(v.snap.End())
-	required := t.last
 	v.describe()
-	if signed := t.seq(t.size()); v.isCopy {
-		var err error
-		if required, err = t.newestWithin(end); err != nil {
-			return err
-		}
-		if end < signed {
-			v.note("this copy ends before record %d; the stream had signed records up to %d", end, signed-1)
-		}
-	} else if end < signed {
-		v.findingIn(end, signed, "the stream ends before record %d, but records up to %d were signed")
+	required, err := v.checkEnd()
+	if err != nil {
+		return err
 	}
 	against := slices.DeleteFunc(slices.Clone(v.o.Against),
 		func(c Checkpoint) bool { return c.Generation != t.log.Generation })
@@ -204,7 +207,10 @@ func (v *verifier) checkNewest() error {
 	if err := t.catchUp(v.ctx); err != nil {
 		return err
 	}
-	v.checkSettings(against)
+	v.checkVersions(t, t.audit.authorized, against)
+	if logged := len(t.audit.schemas); logged > 0 {
+		_ = v.found(t.audit.authorized.checkVersions(v.snap.Versions(), logged))
+	}
 	if err := v.checkMeaning(t, t.last, required, against); err != nil {
 		return err
 	}
@@ -218,13 +224,34 @@ func (v *verifier) checkNewest() error {
 		v.report.Unsigned += min(end, t.seq(0)) - first
 		v.note("the records before %d are older than the evidence", t.seq(0))
 	}
-	v.report.Unchecked = rangesOf(checked.tiered)
 	if err != nil {
 		return err
 	}
 	v.checkSigner()
-	v.report.Removed = v.checkMissing(checked.missing, t.audit.removals)
+	v.checkAbsent(checked, t.audit.authorized)
 	return v.ctx.Err()
+}
+
+// checkEnd compares the end of the records with the log, and returns the checkpoint that they must reach.
+//
+// A copy of a running stream has a longer log than records, and is checked as the stream was at an earlier
+// checkpoint. Its marker is not signed, but a forged one achieves nothing that cutting off the log's end would not:
+// the checkpoints in Against apply either way.
+func (v *verifier) checkEnd() (Checkpoint, error) {
+	t, end := v.newest, uint64(v.snap.End())
+	signed := t.seq(t.size())
+	switch {
+	case end >= signed:
+		return t.last, nil
+	case !v.isCopy:
+		v.findingIn(end, signed, "the stream ends before record %d, but records up to %d were signed")
+		return t.last, nil
+	case end < v.copied:
+		v.findingIn(end, min(signed, v.copied), "the copy ends before record %d, but it had the signed records up to %d")
+	default:
+		v.note("this copy ends before record %d; the stream had signed records up to %d", end, signed-1)
+	}
+	return t.newestWithin(end)
 }
 
 // describe reports the generation and checks the place in a partition set.
@@ -249,24 +276,20 @@ func (v *verifier) describe() {
 			signed.Index, signed.Count, signed.Set, p.Index, p.Count, p.Set)
 	case p.Key != signed.Key && p.Key != "" && signed.Key != "":
 		v.finding("the partitions were signed with the key %s, but have the key %s", signed.Key, p.Key)
+	case v.l.host.Partition == nil:
+		v.checkGrowth()
 	}
 }
 
-// checkSettings reports schema versions that are newer than a checkpoint, because they rename or hide the
-// fields of old records too.
-func (v *verifier) checkSettings(against []Checkpoint) {
-	a, n := &v.newest.audit, v.snap.Versions().Len()
-	if err := a.checkIntended(n); err != nil && v.isCopy { // its log may be older than its settings
-		v.note("version %d of the schema is not in this copy's audit log", n)
-	} else if err != nil {
-		_ = v.found(err)
+// checkGrowth checks the set's earlier numbers of partitions, by which a reader finds the older records of a key.
+func (v *verifier) checkGrowth() {
+	p, before, err := v.l.readSet()
+	if p == nil || err != nil { // describe has just read it
+		return
 	}
-	for _, version := range a.unannounced {
-		v.note("the signer found version %d of the schema on the disk; the audit log has no alteration for it", version)
-	}
-	for _, c := range against {
-		if signed, _ := slices.BinarySearch(a.schemas, c.AuditSize); signed > 0 && signed < n {
-			v.note("the schema has changed since the checkpoint of %d records, from version %d to %d", c.Size, signed, n)
+	for _, count := range v.newest.audit.counts {
+		if count != p.Count && !slices.Contains(before, count) {
+			v.finding("the set was signed with %d partitions, but does not list that among its earlier sizes", count)
 		}
 	}
 }
@@ -296,36 +319,14 @@ func (v *verifier) keysAt(generation int) PublicKeys {
 	return v.keys[generation-1]
 }
 
-// checkMeaning compares schemas and strings. Nothing that newest covers may differ. In a copy, what is newer than
-// required may be absent.
-func (v *verifier) checkMeaning(t *tree, newest, required Checkpoint, against []Checkpoint) error {
-	strings := required.AuditSize
-	if v.isCopy { // its dictionary may be older than its log
-		strings = 0
-	}
-	for _, c := range append(slices.Clip(against), required) {
-		_ = v.found(t.audit.compareSchemas(v.snap.Versions(), c.AuditSize, t.seq(c.Size)))
-	}
-	for _, c := range against {
-		strings = max(strings, c.AuditSize)
-	}
-	fields, err := v.l.readDictionary()
-	if v.codes = nil; err != nil {
-		return v.found(err)
-	}
-	for _, c := range append(slices.Clip(against), newest) {
-		v.codes = append(v.codes, v.changedCodes(t, fields, c)...)
-	}
-	return v.found(t.audit.compareStrings(fields, newest.AuditSize, strings))
-}
-
 // checkEarlier checks the stream against a checkpoint of another generation than the newest.
 func (v *verifier) checkEarlier(c Checkpoint) error {
 	t, err := v.l.load(v.ctx, c.Generation)
 	if err != nil {
 		return err
 	}
-	against := []Checkpoint{c}
+	against, authorized := []Checkpoint{c}, v.grantsSince(c.Generation)
+	v.checkVersions(t, authorized, against)
 	if err := v.checkMeaning(t, c, c, against); err != nil {
 		return err
 	}
@@ -333,42 +334,26 @@ func (v *verifier) checkEarlier(c Checkpoint) error {
 	if err != nil {
 		return err
 	}
-	// A removal counts only in a generation whose last checkpoint the verifier's keys vouch for.
-	var removals []Removal
-	for generation := c.Generation; generation <= v.newest.log.Generation; generation++ {
-		if t, err := v.l.load(v.ctx, generation); err == nil {
-			if _, err := t.last.Verify(t.trusted(v.keysAt(generation))); err == nil {
-				removals = append(removals, t.audit.removals...)
-			}
-		}
-	}
-	for _, r := range v.checkMissing(checked.missing, removals) {
-		if !slices.Contains(v.report.Removed, r) {
-			v.report.Removed = append(v.report.Removed, r)
-		}
-	}
+	v.checkAbsent(checked, v.grantsSince(c.Generation)) // retention may have run meanwhile
 	return v.ctx.Err()
 }
 
-// checkMissing makes findings of missing records that no removal explains, and returns the removals that apply.
-func (v *verifier) checkMissing(missing journal.Ranges, removals []Removal) (applied []Removal) {
-	known := explained(removals)
-	for _, m := range missing {
-		for _, r := range known.Gaps(m.From, m.To) {
-			v.findingIn(r.From, r.To, "the signed records %d to %d are missing, and the audit log does not say why")
+// grantsSince returns what the generations from first on authorize. A generation counts only if the verifier's
+// keys vouch for its last checkpoint. A later one's gaps do not count: they are what it found missing at its start.
+func (v *verifier) grantsSince(first int) (all grants) {
+	for generation := first; generation <= v.newest.log.Generation; generation++ {
+		t, err := v.l.load(v.ctx, generation)
+		if err != nil {
+			continue
+		}
+		if _, err := t.last.Verify(t.trusted(v.keysAt(generation))); err != nil {
+			continue
+		}
+		for _, g := range t.audit.authorized {
+			if g.Kind != KindGap || generation == first {
+				all = append(all, g)
+			}
 		}
 	}
-	for _, r := range removals {
-		if next, ok := missing.Next(r.From); missing.Has(r.From) || ok && next < r.To {
-			applied = append(applied, r)
-		}
-	}
-	return applied
-}
-
-func rangesOf(all journal.Ranges) (ranges []Range) {
-	for _, r := range all {
-		ranges = append(ranges, Range{r.From, r.To})
-	}
-	return ranges
+	return all
 }

@@ -2,23 +2,96 @@ package evidence
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"sort"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 )
 
-// A codeRange is the codes (after, upTo] of a field, which have a string in only one of the dictionary and a
-// checkpoint. A string is saved before any record uses it, so no record that the checkpoint covers may hold one.
+// This file checks what a record's hash does not cover but a reader's result depends on: schemas and strings.
+
+// checkVersions checks the schema versions that are newer than the checkpoints in against, which are of t.
+func (v *verifier) checkVersions(t *tree, authorized grants, against []Checkpoint) {
+	h := v.snap.Versions()
+	for _, version := range t.audit.unannounced {
+		v.note("the signer found version %d of the schema on the disk; the audit log has no alteration for it", version)
+	}
+	for _, c := range against {
+		signed, _ := slices.BinarySearch(t.audit.schemas, c.AuditSize)
+		if signed == 0 || signed >= h.Len() {
+			continue
+		}
+		_ = v.found(authorized.checkVersions(h, signed))
+		v.note("the schema has changed since the checkpoint of %d records, from version %d to %d", c.Size, signed, h.Len())
+	}
+}
+
+// checkMeaning compares schemas and strings. Nothing that newest covers may differ. In a copy, what is newer than
+// required may be absent.
+func (v *verifier) checkMeaning(t *tree, newest, required Checkpoint, against []Checkpoint) error {
+	strings := required.AuditSize
+	if v.isCopy { // its dictionary may be older than its log
+		strings = 0
+	}
+	for _, c := range append(slices.Clip(against), required) {
+		_ = v.found(t.audit.compareSchemas(v.snap.Versions(), c.AuditSize, t.seq(c.Size)))
+	}
+	for _, c := range against {
+		strings = max(strings, c.AuditSize)
+	}
+	v.codes = v.lateCodes(t, newest)
+	dictionaries, err := v.dictionaries()
+	if err != nil {
+		return v.found(err)
+	}
+	for _, fields := range dictionaries {
+		for _, c := range append(slices.Clip(against), newest) {
+			v.codes = append(v.codes, v.changedCodes(t, fields, c)...)
+		}
+		_ = v.found(t.audit.compareStrings(fields, newest.AuditSize, strings))
+	}
+	return nil
+}
+
+// dictionaries returns each dictionary with which the records may be read. Readers of a whole set use the largest
+// one of any partition.
+func (v *verifier) dictionaries() ([]map[string]*dictfile.List, error) {
+	own, err := v.l.readDictionary()
+	all := []map[string]*dictfile.List{own}
+	if err != nil || v.l.host.Dictionary != nil {
+		return all, err
+	}
+	p, _, err := v.l.readSet()
+	if p == nil || err != nil || p.Count > partition.Max { // describe reports that
+		return all, nil
+	}
+	var dirs []string
+	for i := range p.Count {
+		dirs = append(dirs, partition.Dir(filepath.Join(v.l.dir, ".."), i))
+	}
+	largest, file, _ := dictionary.Internal(access.Key{}).Largest(dirs)
+	if file == nil || largest == p.Index {
+		return all, nil
+	}
+	other, err := v.l.readDictionaryIn(dirs[largest])
+	return append(all, other), err
+}
+
+// A codeRange is the codes (after, upTo] of a field, which no record below end may hold.
 type codeRange struct {
 	field       string
 	slot        int
 	after, upTo uint64
-	text        func(code uint64) string
-	end         uint64 // of the checkpoint's records
+	end         uint64
 	problem     string
+	// text returns the string that the record seq would get, or "" if it may hold the code after all.
+	text func(seq, code uint64) string
 }
 
 // changedCodes returns the codes whose strings were added or removed since a checkpoint.
@@ -35,37 +108,58 @@ func (v *verifier) changedCodes(t *tree, fields map[string]*dictfile.List, c Che
 		x := codeRange{field: field, slot: slot, end: t.seq(c.Size),
 			after: uint64(min(signed, list.Len())), upTo: uint64(max(signed, list.Len()))}
 		if signed < list.Len() {
-			x.text, x.problem = func(code uint64) string { return list.Entry(code).Text }, "was added after it was signed"
+			x.text, x.problem = func(_, code uint64) string { return list.Entry(code).Text }, addedLate
+			v.noteDefault(x)
 		} else {
-			x.text, x.problem = func(code uint64) string { return logged[code-1].text }, "is missing"
+			x.text, x.problem = func(_, code uint64) string { return logged[code-1].text }, "is missing"
 		}
 		all = append(all, x)
 	}
 	return all
 }
 
+// noteDefault reports a new string for a field's default, which older records show although they do not store it.
+func (v *verifier) noteDefault(x codeRange) {
+	value, _ := v.snap.Versions().Default(x.field)
+	code := uint64(value)
+	if code <= x.after || code > x.upTo {
+		return
+	}
+	if text := x.text(0, code); !metafile.IsPlaceholder(code, text) {
+		v.note("the default of the field %s has become the string %q since a checkpoint", x.field, text)
+	}
+}
+
+// lateCodes returns the codes whose strings were logged after some records had been signed. A signer refuses such
+// a string for a number that those records hold, but it does not read all of them.
+func (v *verifier) lateCodes(t *tree, c Checkpoint) (all []codeRange) {
+	for _, field := range slices.Sorted(maps.Keys(t.audit.strings)) {
+		slot, ok := v.snap.Versions().Slot(field)
+		logged := t.audit.strings[field]
+		logged = logged[:sort.Search(len(logged), func(i int) bool { return logged[i].entry >= c.AuditSize })]
+		x := codeRange{field: field, slot: slot, upTo: uint64(len(logged)), problem: addedLate}
+		for _, s := range logged {
+			x.end = max(x.end, s.first)
+		}
+		x.text = func(seq, code uint64) string {
+			if s := logged[code-1]; seq < s.first {
+				return s.text
+			}
+			return ""
+		}
+		if ok && x.end > 0 {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
 // check returns an ErrTampered if a record of g, which is in its stored schema, holds one of the codes.
 func (x codeRange) check(g segment.Segment) error {
-	if x.slot >= g.Schema().NumFields() || g.First() >= x.end {
-		return nil
-	}
-	g = g.Slice(0, int(min(uint64(g.Len()), x.end-g.First())))
-	var rows []byte
-	for lo, s := 0, g.Schema(); lo < g.Len(); lo += tileSize {
-		var err error
-		if rows, err = g.Rows(rows[:0], lo, min(lo+tileSize, g.Len())); err != nil {
-			return err
+	return eachCode(g, x.slot, x.after, x.end, func(seq, code uint64) error {
+		if code > x.upTo {
+			return nil
 		}
-		for i := range len(rows) / s.Width() {
-			code := s.Uint(rows[i*s.Width():], x.slot)
-			if code <= x.after || code > x.upTo {
-				continue
-			}
-			if text := x.text(code); text != "" && !metafile.IsPlaceholder(code, text) {
-				return tampered("record %d has code %d of field %s, whose string %q %s",
-					g.SeqAt(lo+i), code, x.field, text, x.problem)
-			}
-		}
-	}
-	return nil
+		return checkCode(seq, code, x.field, x.text(seq, code), x.problem)
+	})
 }

@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/access"
@@ -18,6 +17,7 @@ type checked struct {
 	missing  journal.Ranges
 	tiered   journal.Ranges // not readable, because the source has no bucket
 	failed   journal.Ranges // differ, or cannot be checked
+	partial  []Range        // stored subtrees of which only some records are there
 }
 
 // checkRecords hashes the first size leaves again, and then checks the roots of the checkpoints in against.
@@ -41,7 +41,7 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 		if errors.Is(err, stream.ErrDropped) {
 			if !r.allMissing(x) {
 				c.failed = c.failed.Add(from, to)
-				v.partlyMissing(t, from, to)
+				c.partial = append(c.partial, Range{from, to})
 			}
 			return nil
 		}
@@ -68,7 +68,7 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 		err = v.found(err)
 	}
 	if err == nil {
-		err = v.countMissing(r, &c)
+		v.countMissing(r, &c)
 	}
 	return c, err
 }
@@ -109,7 +109,7 @@ func below(all journal.Ranges, end uint64) (some journal.Ranges) {
 }
 
 // countMissing finds the records below c.end that are gone, and counts those that were verified.
-func (v *verifier) countMissing(r *records, c *checked) error {
+func (v *verifier) countMissing(r *records, c *checked) {
 	first := r.t.seq(0)
 	for _, err := range v.snap.Parts(stream.Seq(first), stream.Seq(c.end)) {
 		if d, ok := errors.AsType[*stream.DroppedError](err); ok {
@@ -117,13 +117,6 @@ func (v *verifier) countMissing(r *records, c *checked) error {
 		}
 	}
 	c.missing, c.tiered = below(r.missing, c.end), below(r.tiered, c.end)
-	if len(c.tiered) > 0 && !v.o.SkipTiered {
-		return fmt.Errorf("%w: the signed records %d to %d cannot be checked without it",
-			stream.ErrTiered, c.tiered[0].From, c.tiered[0].To-1)
-	}
-	if len(c.tiered) > 0 && v.l.src.Info().Tier == "" {
-		v.note("records are listed as tiered, but the stream has no bucket")
-	}
 	others := slices.Clone(c.failed)
 	for _, ranges := range []journal.Ranges{c.missing, c.tiered} {
 		for _, m := range ranges {
@@ -133,5 +126,4 @@ func (v *verifier) countMissing(r *records, c *checked) error {
 	for _, ok := range others.Gaps(first, c.end) {
 		c.verified += ok.To - ok.From
 	}
-	return nil
 }

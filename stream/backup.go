@@ -44,7 +44,8 @@ type BackupReport struct {
 // its own way is refused with ErrExists, as is any other stream in dest, and a
 // dest that is dir or is in it with ErrOption; dest is locked meanwhile.
 // The consumers' positions and the sidecars dictionary.json and imports.json, if they are
-// regular files, are copied with it, other files are not.
+// regular files, are copied with it, other files are not. If the stream has tamper evidence,
+// Backup notes the end of the copy in an empty file in dir, unless that is read-only.
 func Backup(ctx context.Context, dir, dest string) (BackupReport, error) {
 	return BackupWith(ctx, dir, dest, BackupOptions{})
 }
@@ -107,6 +108,8 @@ type backup struct {
 	writer segment.Writer
 	gaps   []metafile.Drop // found while copying
 
+	evidenceFailed bool // damaged says so
+
 	damaged []error // what is told when all else has been copied
 	report  BackupReport
 
@@ -166,6 +169,7 @@ func (b *backup) run(dir string) error {
 	if b.replica != nil {
 		n.end = min(n.end, b.replica.end)
 	}
+	b.announceEnd(n)
 	texts, err := readSidecar(b.fsys, dir, metafile.DictionaryFile)
 	if err != nil {
 		return err
@@ -192,6 +196,7 @@ func (b *backup) run(dir string) error {
 	if err := b.finish(n, held); err != nil {
 		return err
 	}
+	b.withdrawEnds(n)
 	if err := writeSchemas(b.fsys, b.dest, b.info.ID, b.info.History); err != nil {
 		return err
 	}

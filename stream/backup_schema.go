@@ -21,6 +21,11 @@ func (b *backup) followSchema(n *Snapshot) error {
 	if err != nil || copied.Versions().Len() == h.Len() {
 		return err
 	}
+	if copied.Evidence { // without their alterations in the audit log, the versions would look forged
+		if err := b.copyEvidence(0); err != nil {
+			return err
+		}
+	}
 	return replaceSettings(b.fsys, copied.withHistory(h))
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"time"
 
@@ -184,19 +185,6 @@ func DropAction(chosen []retention.Dropped, tiered bool) Action {
 	return a
 }
 
-// evidence copies the evidence after the records, so that it explains every gap in them.
-func (b *backup) evidence(end uint64) error {
-	if !b.info.Evidence {
-		return nil
-	}
-	err := evidencelog.Copy(b.fsys, b.dir, b.dest, end)
-	if errors.Is(err, ErrCorrupt) || errors.Is(err, evidencelog.ErrDiverged) {
-		b.damaged = append(b.damaged, fmt.Errorf("the tamper evidence was not copied: %w", err))
-		return nil
-	}
-	return err
-}
-
 func (internalAPI) FS(s *Stream) disk.FS { return s.fsys }
 
 func (internalAPI) Emit(s *Stream, e Event) { s.emit(e) }
@@ -215,6 +203,19 @@ func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { re
 func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
 
 func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
+
+// BucketFirst returns where the records in the snapshot's bucket begin. It reports false if no bucket can be read.
+func (internalAPI) BucketFirst(snap *Snapshot) (first uint64, ok bool) {
+	if snap.remote.source == nil {
+		return 0, false
+	}
+	view, err := snap.remote.open(snap.v)
+	if err != nil {
+		return 0, false
+	}
+	first = uint64(view.First())
+	return first, first != math.MaxUint64
+}
 
 // CheckPart checks the whole file of a part, including the bounds by which readers skip it.
 func (internalAPI) CheckPart(ctx context.Context, p Part) error {

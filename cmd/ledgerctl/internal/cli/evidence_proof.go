@@ -113,7 +113,8 @@ func newEvidenceCheck(a *app) *cobra.Command {
 		Long: `Check a proof, or the signatures in a file of checkpoints, without the stream.
 A proven record is printed as dump prints it, but with all decimals and with
 the fields of its time.
-The exit code is 3 if the proof is false or none of the keys signed it.
+The exit code is 3 if the proof is false, lacks a string of its record, or was
+signed by none of the keys.
 
 A proof shows what the signer stated. To rule out that you were shown another
 history, pass a checkpoint that you kept or took from an anchor to --against.`,
@@ -192,8 +193,22 @@ func (a *app) checkProof(p *evidence.Proof, trust evidence.VerifyOptions, l *lis
 		a.note("ok: the second checkpoint extends the first")
 		return err
 	}
+	for _, kept := range trust.Against {
+		// The kept copy may have counts of strings that were removed from the proof's.
+		if len(r.Record.Uncertain) > 0 && kept.Origin() == r.Checkpoint.Origin() && kept.Compare(r.Checkpoint) == 0 {
+			p.Checkpoint = kept
+			if r, err = p.Check(trust.Keys); err != nil {
+				return err
+			}
+		}
+	}
 	if err := cmp.Or(a.printProven(r.Record, l), a.out.Flush(), a.noteSigners(trust.Keys, r.Checkpoint)); err != nil {
 		return err
+	}
+	if fields := r.Record.Uncertain; len(fields) > 0 { // also with --quiet, because the row may mislead
+		_, _ = fmt.Fprintf(a.errs, "ledgerctl: warning: the checkpoint does not say which fields have strings, so the "+
+			"numbers in %s may be codes whose strings were removed from the proof; ask for a proof with a newer "+
+			"checkpoint\n", strings.Join(fields, ", "))
 	}
 	a.note("ok: the checkpoint covers record %d of %s", r.Record.Seq, r.Record.Stream)
 	return nil
@@ -231,6 +246,9 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 		for field, text := range r.Strings {
 			index, _ := r.Schema.Index(field)
 			dictionary.Internal(access.Key{}).SetSource(d, field, provenString{int(r.Schema.Uint(r.Row, index)), text})
+		}
+		for _, field := range r.Codes { // any string will do: the value is above all codes
+			dictionary.Internal(access.Key{}).SetSource(d, field, provenString{code: 1})
 		}
 		p.SetDictionary(d)
 	}

@@ -68,6 +68,34 @@ func TestEvidenceProofs(t *testing.T) {
 	w.exits(0, "6 records verified", "verify s"+trusting)
 }
 
+func TestEvidenceProofWithoutItsString(t *testing.T) {
+	w := newSigned(t, "")
+	w.save("proof", "evidence prove s 1")
+	p, err := evidence.ParseProof(w.read("proof"))
+	w.check(err)
+	p.Entries = p.Entries[:2]
+	w.write("proof", p.Encode())
+	w.exits(3, "lacks the string for code 2", "evidence check proof --pubkey venue.pub")
+
+	firstSignature := strings.Join(strings.SplitAfter(p.Checkpoint.String(), "\n")[:6], "")
+	p.Checkpoint, err = evidence.ParseCheckpoint([]byte(firstSignature))
+	w.check(err)
+	w.write("proof", p.Encode())
+	w.exits(0, "numbers in sym may be codes", "evidence check proof --pubkey venue.pub --quiet")
+	w.exits(3, "lacks the string for code 2", "evidence check proof"+trusting)
+
+	w.wantPiped("ts,sym\n6,9\n", "append s --raw-values --evidence-key venue.key", "5,1")
+	w.save("proof", "evidence prove s 5")
+	w.exits(0, "(code 9)", "evidence check proof --pubkey venue.pub")
+}
+
+// One partition poses as the whole set, beside a file that makes its parent look like the set.
+func TestVerifyOfASetThatLostPartitions(t *testing.T) {
+	w := newSigned(t, "--partitions 2 --key sym")
+	w.check(os.Rename("s/000", "s/fills"))
+	w.exits(3, "missing or was replaced", "verify s/fills"+trusting)
+}
+
 func TestEvidenceFlagsTakeEffectOrAreRefused(t *testing.T) {
 	w := newSigned(t, "")
 	w.run("evidence keygen other")

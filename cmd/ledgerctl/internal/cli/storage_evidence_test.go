@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/storetest"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
@@ -94,15 +95,48 @@ func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
 }
 
 func TestEvidenceOfABackupThatRetentionOvertook(t *testing.T) {
-	w := signedWorkspace(t, "")
-	w.feed("append s", "7Z,a") // no checkpoint ends here
-	w.run("backup s copy")
-	w.feed("append s", "8Z,a", "9Z,a", "9Z,b")
-	w.run("retain s --before-seq 9 --yes" + withKey)
-	w.run("backup s copy")
-	w.tierSays(1, "6 to 7 cannot be checked", "verify copy"+againstOld)
-	w.run("retain copy --before-seq 9 --yes" + withKey)
-	w.run("verify copy" + againstOld)
+	for _, tiered := range []bool{false, true} {
+		w := signedWorkspace(t, "")
+		w.feed("append s", "7Z,a") // no checkpoint ends here
+		w.run("backup s copy")
+		w.feed("append s", "8Z,a", "9Z,a", "9Z,b")
+		if tiered {
+			w.run("tier set s"+withKey, w.bucketURL("bucket"))
+			w.run("tier upload s")
+		}
+		w.run("retain s --before-seq 9 --yes" + withKey)
+		w.run("backup s copy")
+		w.tierSays(0, "8 records verified", "verify copy --skip-tiered"+againstOld)
+		if tiered {
+			w.tierSays(0, "10 records verified", "verify copy"+againstOld)
+			w.run("tier expire s --keep-days 1 --yes" + withKey)
+			w.run("backup s copy")
+		}
+		w.tierSays(0, "8 records verified", "verify copy"+againstOld)
+	}
+}
+
+// Records that were tiered before they were signed have no tier entry, but the others need one.
+func TestEvidenceOfAStreamThatWasTieredBefore(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("evidence keygen venue")
+	w.run("create s --field sym:u32 --capacity 2")
+	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,C", "4Z,D", "5Z,E")
+	w.run("tier set s", w.bucketURL("bucket"))
+	w.run("tier upload s")
+	w.run("retain s --before-seq 2 --yes")
+	w.run("evidence init s --key venue.key")
+	w.saveCheckpoint("s")
+	w.tierSays(0, "5 records verified", "verify s"+againstOld)
+	w.tierSays(0, "3 records verified", "verify s --skip-tiered"+againstOld)
+
+	drops, err := metafile.DecodeDrops("", w.read("s/drops.json"))
+	w.check(err)
+	forged, err := drops.Add(metafile.Drop{From: 2, To: 4, Reason: metafile.ReasonTiered}).Encode()
+	w.check(err)
+	w.write("s/drops.json", forged)
+	w.check(os.Remove("s/00000000000000000002.seg"))
+	w.exits(3, "records 2 to 3 are missing and listed as tiered", "verify s --skip-tiered"+againstOld)
 }
 
 func TestEvidenceRecordsARepair(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -115,7 +116,10 @@ func setOf(location string) string {
 	if set, _, ok := partition.SplitName(location); ok && (connect.IsRemote(location) || isPartitions(set)) {
 		return set
 	}
-	if parent := filepath.Dir(filepath.Clean(location)); !connect.IsRemote(location) && isPartitions(parent) {
+	// The name must be a partition's: a partitions.json beside any other stream is not signed, and proves nothing.
+	parent, name := filepath.Dir(filepath.Clean(location)), filepath.Base(location)
+	index, err := strconv.Atoi(name)
+	if err == nil && name == partition.Dir("", index) && !connect.IsRemote(location) && isPartitions(parent) {
 		return parent
 	}
 	return ""

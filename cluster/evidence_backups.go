@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"sync"
+
+	"example.com/ledger/cluster/internal/replica"
+)
+
+// A backup leaves a note of its end in the directory that it copies, and that may be a follower's. The leader needs
+// all of them when it signs a deletion: see evidence.Host.BackupEnds.
+
+// opBackupEnds asks a node where its backups of a stream end.
+const opBackupEnds = "evidence-backup-ends"
+
+// otherBackupEnds asks the other nodes. Retention must not wait for one that is down, so any failure is no answer.
+func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
+	n := k.e.n
+	ctx, cancel := context.WithTimeout(ctx, n.o.ElectionTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for _, m := range n.members().All {
+		if m.ID == n.id.Node {
+			continue
+		}
+		asking.Go(func() {
+			b := replica.Buffer{Limit: answerMax}
+			var ends []uint64
+			if err := n.call(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &b); err != nil {
+				return
+			}
+			if err := json.Unmarshal(b.Bytes(), &ends); err != nil {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, ends...)
+		})
+	}
+	asking.Wait()
+	return all
+}
+
+// serveBackupEnds answers opBackupEnds.
+func (n *Node) serveBackupEnds(ctx context.Context, name string, w io.Writer) error {
+	log, err := n.Evidence(ctx, name)
+	if err != nil {
+		return err
+	}
+	ends, err := evidenceAPI.BackupEnds(log)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(w).Encode(ends)
+}
