@@ -86,7 +86,27 @@ func (t *Tier) evidenceSizes() (map[int]int64, error) {
 	return sizes, err
 }
 
-// keepEvidence sets f.evidence to sizes, which were taken before stream.json was read.
+// readSettings reads stream.json, and returns the evidenceSizes of a moment at which it had that content. The log
+// then has the alteration for each schema version, without which a restored stream would look forged.
+func (f *smallFiles) readSettings(t *Tier) (sizes map[int]int64, err error) {
+	if err := f.read(t, metafile.StreamFile); err != nil {
+		return nil, err
+	}
+	for {
+		before := f.content[metafile.StreamFile]
+		if sizes, err = t.evidenceSizes(); err != nil {
+			return nil, err
+		}
+		if err := f.read(t, metafile.StreamFile); err != nil {
+			return nil, err
+		}
+		if bytes.Equal(before, f.content[metafile.StreamFile]) {
+			return sizes, nil
+		}
+	}
+}
+
+// keepEvidence sets f.evidence to the sizes that readSettings returned.
 func (f *smallFiles) keepEvidence(t *Tier, sizes map[int]int64) error {
 	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
 	if err != nil || !m.Evidence {

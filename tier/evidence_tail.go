@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"example.com/ledger/internal/metafile"
 )
 
 // An extent is a run of complete frames of an evidence log. A piece of the tail has it as a file, named by
@@ -60,7 +62,8 @@ func (t *Tier) addExtents(root *Root, f *smallFiles, files map[string][]byte) (s
 	for generation, end := range ends {
 		size += end - shipped.ends[generation]
 	}
-	if size > tailMax && len(root.Evidence) == 0 { // a restored stream would have the feature but no log
+	// Without the frames, a restored stream would have the feature but no log, or settings that the log lacks.
+	if size > tailMax && (len(root.Evidence) == 0 || files[metafile.StreamFile] != nil && f.altered()) {
 		return shipped, errEvidenceWaits
 	} else if size > tailMax {
 		return shipped, nil

@@ -73,11 +73,11 @@ func (t *Tier) readFiles() (*smallFiles, error) {
 
 // readAfter reads what must not be behind the records of a snapshot.
 func (f *smallFiles) readAfter(t *Tier) error {
-	sizes, err := t.evidenceSizes()
+	sizes, err := f.readSettings(t)
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{metafile.StreamFile, metafile.DropsFile, metafile.DictionaryFile} {
+	for _, name := range []string{metafile.DropsFile, metafile.DictionaryFile} {
 		if err := f.read(t, name); err != nil {
 			return err
 		}

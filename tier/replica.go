@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -117,11 +119,15 @@ func (t *Tier) filesAt(c tierapi.Cut) (f *smallFiles, err error) {
 		table.Cut(end, func(b producer.Batch) bool { return b.End() > end })
 		return table.Encode(t.info.ID, end), nil
 	}
-	sizes, err := t.evidenceSizes()
+	sizes, err := f.readSettings(t)
 	if err != nil {
 		return nil, err
 	}
-	m, err := readStreamFile(t.dir)
+	path := filepath.Join(t.dir, metafile.StreamFile)
+	if f.content[metafile.StreamFile] == nil {
+		return nil, fmt.Errorf("%s: %w", path, fs.ErrNotExist)
+	}
+	m, err := metafile.DecodeStream(path, f.content[metafile.StreamFile])
 	if err != nil {
 		return nil, err
 	}
