@@ -1,6 +1,7 @@
 package walltime
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -12,10 +13,11 @@ type pattern []step
 type step struct {
 	directive byte
 	literal   byte
+	digits    int // of a fraction, as in %3f; 0 is any number
 }
 
 // directives are those that are known. %f takes the digits of a fraction, however
-// many there are; %S takes a fraction that follows it after a point, too.
+// many there are, and %1f to %9f exactly so many. %S takes a fraction that follows it after a point, too.
 const directives = "YymdbBHIMSfpzZjs"
 
 var shorthands = strings.NewReplacer("%T", "%H:%M:%S", "%F", "%Y-%m-%d", "%R", "%H:%M", "%e", "%d",
@@ -35,6 +37,9 @@ func parsePattern(s string) (pattern, error) {
 		switch {
 		case full[i] == '%':
 			p = append(p, step{literal: '%'})
+		case full[i] >= '1' && full[i] <= '9' && strings.HasPrefix(full[i+1:], "f"):
+			p = append(p, step{directive: 'f', digits: int(full[i] - '0')})
+			i++
 		case strings.IndexByte(directives, full[i]) < 0:
 			return nil, fmt.Errorf("%%%c in %s is none of %%%s", full[i], quote(s),
 				strings.Join(strings.Split(directives, ""), " %"))
@@ -58,6 +63,9 @@ func (p pattern) read(text string) (wall, error) {
 	c := cursor{s: text}
 	f := fields{year: -1, month: -1, day: -1, half: -1}
 	for i, s := range p {
+		if err := p.checkDigits(i, c); err != nil {
+			return w, fmt.Errorf("%s %w", quote(text), err)
+		}
 		if s.directive == 0 {
 			if c.s == "" || c.s[0] != s.literal {
 				return w, notOfPattern(text)
@@ -68,11 +76,52 @@ func (p pattern) read(text string) (wall, error) {
 		if !f.read(&c, &w, s.directive, i+1 < len(p) && p[i+1].directive == 0 && p[i+1].literal == '.') {
 			return w, notOfPattern(text)
 		}
+		if s.digits > 0 && len(w.fraction) != s.digits {
+			return w, notOfPattern(text)
+		}
 	}
 	if c.s != "" {
 		return w, notOfPattern(text)
 	}
 	return w, f.into(&w, text)
+}
+
+// ErrLeadingZero means that a number has too few digits for its pattern.
+var ErrLeadingZero = errors.New("may have lost a leading zero")
+
+// numeric reports whether the pattern has a step i that reads digits.
+func (p pattern) numeric(i int) bool {
+	return i >= 0 && i < len(p) && strings.IndexByte("YymdjHIMSf", p[i].directive) >= 0
+}
+
+// checkDigits refuses a short number where step i begins several directives without a separator. Only the
+// position of a digit shows its directive there, so 01:30:00 as the number 13000 would be read as 13:00:00.
+func (p pattern) checkDigits(i int, c cursor) error {
+	if p.numeric(i-1) || !p.numeric(i) || !p.numeric(i+1) {
+		return nil
+	}
+	need, open := 0, false
+	for k := i; p.numeric(k); k++ {
+		switch {
+		case p[k].directive != 'f':
+			need += width(p[k].directive)
+		case p[k].digits > 0:
+			need += p[k].digits
+		default:
+			open = true
+		}
+	}
+	digits := c.digits()
+	switch {
+	case digits == "":
+		return nil // the directive reports that
+	case len(digits) < need:
+		return fmt.Errorf("%w: the pattern needs %d digits", ErrLeadingZero, need)
+	case open && (len(digits)-need)%3 != 0 && digits[0] != '0' && p[i].directive != 'Y':
+		// A fraction of any length would hide the missing digit.
+		return fmt.Errorf("%w: restore it, or give the digits of the fraction, as in %%2f", ErrLeadingZero)
+	}
+	return nil
 }
 
 func notOfPattern(text string) error {

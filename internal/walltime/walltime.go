@@ -22,6 +22,9 @@ import (
 // its rows doesn't show which of the two each is in. No single row is to blame.
 var ErrOrder = errors.New("an hour that the clock shows twice")
 
+// ErrFiner means that a time was recognized, but has more decimals than the unit.
+var ErrFiner = errors.New("finer than the stream's")
+
 // A Fold decides the hour that a clock shows twice.
 type Fold uint8
 
@@ -255,7 +258,7 @@ func (r *Reader) fraction(digits, text string) (int64, error) {
 
 func (r *Reader) finer(text string) error {
 	unit := map[int]string{3: "ms", 6: "us", 9: "ns"}[r.digits]
-	return fmt.Errorf("%s is finer than the stream's %s; --round rounds it", quote(text), unit)
+	return fmt.Errorf("%s is %w %s; --round rounds it", quote(text), ErrFiner, unit)
 }
 
 // quote shows the text of a file in an error. The result is a copy.
