@@ -8,4 +8,7 @@ var (
 	ErrOverlap = engine.ErrOverlap
 	// ErrConflict means that Dedupe met a row with a known key but other values. Rejects takes such rows.
 	ErrConflict = engine.ErrConflict
+	// ErrRemoved means that Dedupe met a row that a compacted stream lacks, but may have had. Rejects takes such
+	// rows, and Again appends them.
+	ErrRemoved = engine.ErrRemoved
 )

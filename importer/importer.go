@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	engine "example.com/ledger/internal/importer"
 	"example.com/ledger/internal/values"
@@ -43,6 +44,10 @@ type Options struct {
 	Again   bool      // append files that were imported before, or that overlap
 	DryRun  bool      // only check the files
 	Rejects io.Writer // if not nil, receives bad rows as JSON lines, and the import continues
+
+	// Note, if not nil, receives the notes and warnings of the import, such as that of an overlap that cannot
+	// be checked. The calls are not concurrent, and the texts may change between releases.
+	Note func(text string)
 }
 
 // A Report has the counts of an import.
@@ -77,6 +82,9 @@ func Import(ctx context.Context, db *store.Store, name string, o Options) (Repor
 		return Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
 	}
 	r, err := engine.Into(ctx, db, name, resolved)
+	if err == nil && o.Note != nil && len(r.Unused) > 0 {
+		o.Note("columns that are not kept: " + strings.Join(r.Unused, ", "))
+	}
 	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected, r.Rounded}, err
 }
 
@@ -97,5 +105,8 @@ func (o Options) resolve() (engine.Options, error) {
 	}
 	resolved, err := s.Options(o.Files, o.Stdin)
 	resolved.Rejects = o.Rejects
+	if o.Note != nil {
+		resolved.Note = func(format string, args ...any) { o.Note(fmt.Sprintf(format, args...)) }
+	}
 	return resolved, err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"example.com/ledger/internal/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -46,11 +47,16 @@ type binder struct {
 	columns []string
 	used    map[int]bool
 	filled  map[string]bool
+	ts      Conv // the conversion of the record's time
 }
 
 // bind finds the column and the field of each rule.
 func (r *rowReader) bind(p Preset) error {
-	b := &binder{r: r, columns: r.table.columns(), used: map[int]bool{}, filled: map[string]bool{}}
+	b := &binder{r: r, columns: r.addFolders(), used: map[int]bool{}, filled: map[string]bool{}}
+	b.ts = Time(walltime.Format{})
+	if i := slices.IndexFunc(p.Rules, func(r Rule) bool { return r.To == "ts" && r.As.time }); i >= 0 {
+		b.ts = p.Rules[i].As
+	}
 	rules := slices.Clone(p.Rules)
 	for _, f := range r.schema.Fields() {
 		if !p.same(f.Name) {
@@ -61,7 +67,7 @@ func (r *rowReader) bind(p Preset) error {
 			return err
 		}
 		if column != "" {
-			rules = append(rules, Rule{To: f.Name, From: column, As: r.sameConv(column, r.spelled(f))})
+			rules = append(rules, Rule{To: f.Name, From: column, As: b.sameConv(column, r.spelled(f))})
 		}
 	}
 	if err := b.rules(rules, p); err != nil {
@@ -76,7 +82,7 @@ func (r *rowReader) bind(p Preset) error {
 		r.filters = append(r.filters, boundFilter{column, f.Values, f.Not})
 	}
 	for i, name := range b.columns {
-		if !b.used[i] && !b.usedWithTime(i) {
+		if !b.used[i] && (i >= r.fileColumns || !b.usedWithTime(i)) {
 			r.unused = append(r.unused, name)
 		}
 	}
@@ -85,6 +91,7 @@ func (r *rowReader) bind(p Preset) error {
 			r.unfilled = append(r.unfilled, f.Name)
 		}
 	}
+	b.settleFolders()
 	return b.check(p)
 }
 
@@ -132,6 +139,10 @@ func (b *binder) rule(rule Rule, p Preset) error {
 		if next.field, f = i, r.spelled(r.schema.Field(i)); f.Kind.Size() == 8 {
 			next.wordAt = r.schema.Offset(i)
 		}
+	}
+	if f.IsTime() && rule.As.about == Decimal().about && !b.hasTimes(rule.From) {
+		rule.As = mappedTime(b.ts)
+		next.rule = rule
 	}
 	var err, err2 error
 	next.from, err = b.column(rule.From)

@@ -18,7 +18,7 @@ const seqColumn = "seq"
 func (b *binder) origin(rule Rule) (from values.Origin) {
 	t, columnar := b.r.table.(*columnarTable)
 	_, json := b.r.table.(*jsonTable)
-	if columnar && rule.From != "" && !t.isText(rule.From) {
+	if columnar && rule.From != "" && !t.isText(rule.From) && b.r.folderOf(rule.From) == nil {
 		from |= values.Typed
 	}
 	if rule.From == rule.To && !json && (codetext.IsListing(b.columns[0]) || columnar && t.stream != "") {

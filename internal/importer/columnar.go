@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/columnar"
+	"example.com/ledger/schema"
 )
 
 // A columnarTable reads the rows of Parquet, of Arrow IPC and of segments.
@@ -17,7 +18,8 @@ type columnarTable struct {
 	copy   *columnar.TempFile // nil unless the format is read from its end
 	fields []fileColumn
 	stream string // the schema of the stream that the file was exported from, "" if none
-	coded  bool   // numbers that stand for texts are numbers here
+
+	exported *schema.Schema // stream, parsed; nil if that is no schema
 
 	textual []int         // the columns whose cells next fills
 	inputs  []columnInput // one for each binding
@@ -56,7 +58,6 @@ func newColumnar(r io.Reader) (*columnarTable, error) {
 	case bytes.HasPrefix(mark, []byte{0xff, 0xff, 0xff, 0xff}):
 		t.file, err = columnar.OpenArrowStream(br)
 	case bytes.HasPrefix(mark, []byte("OXLS")):
-		t.coded = true
 		t.file, err = columnar.OpenSegment(br)
 	default:
 		err = errors.New("neither Parquet, Arrow IPC nor a segment, by its first bytes")
@@ -68,6 +69,7 @@ func newColumnar(r io.Reader) (*columnarTable, error) {
 		t.fields = append(t.fields, fileColumn{Column: c, source: i})
 	}
 	t.stream, t.cells = t.file.Schema, make([]string, len(t.fields))
+	t.exported, _ = parseSchema(t.stream) // only a new stream needs it, and record reports the error
 	t.useNanos()
 	return t, nil
 }
@@ -125,9 +127,11 @@ func (t *columnarTable) columns() []string {
 // isText reports whether a column has strings.
 func (t *columnarTable) isText(column string) bool {
 	return slices.ContainsFunc(t.fields, func(f fileColumn) bool {
-		return f.Name == column && (f.Type == columnar.String || f.Type == columnar.UUID)
+		return f.Name == column && f.isText()
 	})
 }
+
+func (c *fileColumn) isText() bool { return c.Type == columnar.String || c.Type == columnar.UUID }
 
 func (t *columnarTable) row() int    { return t.n }
 func (t *columnarTable) ready() bool { return t.at+1 < t.rows }

@@ -61,18 +61,34 @@ func (r *rowReader) bindTypes() error {
 		if b.other >= 0 {
 			t.textual = append(t.textual, b.other)
 		}
-		if b.from >= 0 {
+		if b.from >= 0 && b.from < len(t.fields) {
 			needed = append(needed, b.from)
 			if err := r.bindType(t, b, &t.inputs[i]); err != nil {
 				return err
 			}
 		}
 	}
-	return t.selectColumns(append(needed, t.textual...), r.in.storedBytes())
+	t.textual = slices.DeleteFunc(t.textual, func(column int) bool { return column >= len(t.fields) }) // folders
+	if err := t.selectColumns(append(needed, t.textual...), r.in.storedBytes()); err != nil {
+		return err
+	}
+	for i, in := range t.inputs {
+		if in.column != nil { // it may be a copy with another type
+			in.column.values = t.fields[r.bindings[i].from].values
+		}
+	}
+	if t.hasCodes() {
+		r.env.notes = append(r.env.notes, "it has no strings: a field that had them, such as sym, has their codes")
+	}
+	return nil
 }
 
 func (r *rowReader) bindType(t *columnarTable, b *binding, in *columnInput) (err error) {
-	c, f, as := &t.fields[b.from], schema.Field{Name: "ts", Kind: schema.I64}, b.rule.As
+	c, err := r.explained(t, b)
+	if err != nil {
+		return err
+	}
+	f, as := schema.Field{Name: "ts", Kind: schema.I64}, b.rule.As
 	if b.field != timeField {
 		f = r.spelled(r.schema.Field(b.field))
 	}
@@ -87,6 +103,9 @@ func (r *rowReader) bindType(t *columnarTable, b *binding, in *columnInput) (err
 	case number && c.Type == columnar.Bool && f.Name == "side":
 		return fmt.Errorf("the column %q has booleans: say which side they mean, as in --map %q", c.Name,
 			"side="+c.Name+":{true=buy,false=sell}")
+	case as.about == Decimal().about && t.stream != "" && !c.isText() && r.env.dict.Has(f.Name):
+		b.convert = refuseCodes(f, c.Name)
+		return nil
 	case number && c.Type == columnar.Int && t.stream == "" && r.env.dict.Has(f.Name) && shapes.NamesOf(f.Name) == nil:
 		return fmt.Errorf("the field %s holds strings, and the numbers of the column %q are not their codes: "+
 			"store the digits with --map %q", f.Name, c.Name, f.Name+"="+c.Name+":text")

@@ -11,8 +11,8 @@ import (
 // useNanos reads the times of a portable export or an archived table from their nanosecond columns,
 // because the timestamps of such a file are rounded down to microseconds.
 func (t *columnarTable) useNanos() {
-	s, err := parseSchema(t.stream)
-	if err != nil || s.Unit() != schema.Nanosecond { // only Ledger's own files are known to follow the rule
+	s := t.exported
+	if s == nil || s.Unit() != schema.Nanosecond { // only Ledger's own files are known to follow the rule
 		return
 	}
 	names := t.columns()

@@ -42,8 +42,8 @@ func (o overrides) check(s *schema.Schema) error {
 const mapAdvice = "choose the fields with --map FIELD=COLUMN, one for each column to keep"
 
 // record returns the schema of a stream for the rows: the one that our own exports name, or the
-// nearest to the types of the columns. It may read the rows.
-func (t *columnarTable) record(o overrides, storedBytes int64) (*schema.Schema, error) {
+// nearest to the types of the columns and folders. t is the first of the inputs. It may read the rows.
+func (t *columnarTable) record(o overrides, inputs []input) (*schema.Schema, error) {
 	if t.stream != "" {
 		s, err := parseSchema(t.stream)
 		if err != nil {
@@ -51,7 +51,7 @@ func (t *columnarTable) record(o overrides, storedBytes int64) (*schema.Schema, 
 		}
 		return o.apply(s)
 	}
-	negative, huge, err := t.scanSigns(storedBytes)
+	negative, huge, err := t.scanSigns(inputs[0].storedBytes())
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (t *columnarTable) record(o overrides, storedBytes int64) (*schema.Schema, 
 		}
 		fields = append(fields, f)
 	}
-	s, err := schema.New(schema.Nanosecond, fields...)
+	s, err := schema.New(schema.Nanosecond, withFolderFields(fields, t.columns(), inputs, o)...)
 	if err != nil {
 		return nil, fmt.Errorf("%w; %s", err, mapAdvice)
 	}

@@ -26,7 +26,12 @@ type Conv struct {
 	whole  bool   // Integer
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
 	bind   func(*env, schema.Field) (convert, error)
+
+	format walltime.Format // of a time
 }
+
+// isDefault reports whether the conversion leaves the meaning of a value to its field and its column.
+func (c Conv) isDefault() bool { return c.about == Decimal().about || c.time && c.key == "auto" }
 
 // A convert reads the cells of one column into a field: for ts one of 64 bits with
 // that name. Texts are valid during the call only.
@@ -47,6 +52,7 @@ type env struct {
 	composed bool           // a text was in decomposed Unicode
 	ends     []func() error // called after the last row
 	clocks   []*walltime.Reader
+	notes    []string // for the user, after the last row
 }
 
 // Numbers describe how a file writes numbers.
@@ -284,7 +290,11 @@ func Constant(text string, as Conv) Conv {
 	return Conv{about: fmt.Sprintf("%q", text), key: text, bind: func(e *env, f schema.Field) (convert, error) {
 		numbers, doubt := e.numbers, e.doubt
 		e.origin, e.numbers, e.doubt = 0, Numbers{}, false // the separators are only those of the file
-		c, err := as.bind(e, f)
+		bind := as.bind
+		if f.IsTime() {
+			bind = mappedTime(Time(walltime.Format{})).bind
+		}
+		c, err := bind(e, f)
 		e.numbers, e.doubt = numbers, doubt
 		if err != nil {
 			return nil, err
@@ -400,7 +410,7 @@ func TimeOn(date string, f walltime.Format) Conv {
 	if date != "" {
 		about += " on " + date
 	}
-	return Conv{about: about, key: about, other: date, time: true,
+	return Conv{about: about, key: about, other: date, time: true, format: f,
 		bind: func(e *env, field schema.Field) (convert, error) {
 			rules := e.rules()
 			if rules.Format = f; field.Name != "ts" && !e.round {

@@ -24,13 +24,19 @@ type csvTable struct {
 }
 
 // newCSV reads far enough to know the columns.
-func newCSV(r io.Reader, p Preset, s *schema.Schema, pipe bool) (*csvTable, error) {
+func newCSV(r io.Reader, p Preset, s *schema.Schema, from *input) (*csvTable, error) {
 	in, err := newLines(r)
 	if err != nil {
 		return nil, err
 	}
 	f := p.Format
-	t := &csvTable{format: f, pipe: pipe, needed: neededColumns(p, s), names: firstNames(f.Columns)}
+	t := &csvTable{format: f, pipe: from.once, needed: neededColumns(p, s), names: firstNames(f.Columns)}
+	for _, folder := range from.folders {
+		if i, _ := textio.FindColumn(t.needed, folder.key); i > 0 { // the time stays, to find the header by
+			name := t.needed[i]
+			t.needed = slices.DeleteFunc(t.needed, func(needed string) bool { return needed == name })
+		}
+	}
 	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, NoEscape: f.NoEscape, Match: t.match,
 		Least: len(f.Columns) - f.Optional, Width: len(f.Columns), Time: t.timeIn(t.names)}
 	if len(p.Filters) > 0 {

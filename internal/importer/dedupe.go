@@ -42,6 +42,10 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 			return false, err
 		}
 	}
+	if ts := schema.Time(rec); im.o.Dedupe && !there && im.o.Rejects != nil && im.removed.compacted.contains(ts) {
+		// Without Rejects, the plan decides, because the file may be one that needs no append.
+		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
+	}
 	again := im.stats.duplicate(rec)
 	leave := im.o.Dedupe && im.stats.keys != nil && (there || again)
 	if leave {

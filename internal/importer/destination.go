@@ -16,7 +16,13 @@ import (
 func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	im.dest, err = im.db.Open(ctx, im.name, store.OpenOptions{})
 	_, _, member := im.db.Backend().Split(im.name) // a missing partition cannot be created
-	if errors.Is(err, stream.ErrNotFound) && (im.direct || !member) {
+	missing := errors.Is(err, stream.ErrNotFound) && (im.direct || !member)
+	if im.o.Preset.Same { // the presets of venues have fixed columns
+		if err := findFolders(inputs, missing); err != nil {
+			return err
+		}
+	}
+	if missing {
 		im.dict = dictionary.New([16]byte{})
 		im.schema, err = im.newSchema(inputs)
 		return err
@@ -43,6 +49,11 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		im.known = &known{keys: k}
 	} else if im.o.Dedupe {
 		if err := im.findEnds(ctx); err != nil {
+			return fmt.Errorf("--dedupe reads the stream: %w", err)
+		}
+	}
+	if im.o.Dedupe { // for admit
+		if err := im.findRemovals(ctx); err != nil {
 			return fmt.Errorf("--dedupe reads the stream: %w", err)
 		}
 	}

@@ -88,7 +88,7 @@ func (im *importer) newPipeWatch(in *input, s *stream.Stream) *pipeWatch {
 
 // see refuses a batch with known rows if nothing was appended yet, and otherwise warns once.
 func (w *pipeWatch) see(ctx context.Context, rows []byte) error {
-	if w.done || len(rows) == 0 {
+	if len(rows) == 0 {
 		return nil
 	}
 	im, o := w.im, &overlap{im: w.im}
@@ -97,7 +97,10 @@ func (w *pipeWatch) see(ctx context.Context, rows []byte) error {
 	for record := range slices.Chunk(rows, im.width) {
 		im.cover(&e, record)
 	}
-	if w.clear.contains(e.lo) {
+	if err := im.checkRemoved(w.in, e.lo); err != nil {
+		return err
+	}
+	if w.done || w.clear.contains(e.lo) {
 		return nil
 	}
 	later := span{e.lo, math.MaxInt64, true}

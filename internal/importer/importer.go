@@ -119,6 +119,7 @@ type importer struct {
 
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper
+	removed  removals
 
 	appendTime bool // the stream replaces the time of each record
 	planned    bool // the inputs were checked for overlaps
@@ -161,7 +162,11 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 }
 
 func (im *importer) run(ctx context.Context) error {
-	inputs, err := openAll(ctx, im.o.Paths, im.o.Stdin, im.o.Progress)
+	paths, err := im.o.files()
+	if err != nil {
+		return err
+	}
+	inputs, err := openAll(ctx, paths, im.o.Stdin, im.o.Progress)
 	if err != nil {
 		return err
 	}
@@ -275,7 +280,7 @@ func (im *importer) newSchema(inputs []input) (*schema.Schema, error) {
 		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
 	}
 	defer t.Close()
-	s, err := t.record(im.o.overrides, inputs[0].storedBytes())
+	s, err := t.record(im.o.overrides, inputs)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
 	}
@@ -366,9 +371,13 @@ func (im *importer) finish(r *rowReader) {
 	im.report.Rejected += r.rejected
 	im.report.Unused, im.report.Unfilled = r.unused, r.unfilled
 	if t, ok := r.table.(*csvTable); ok {
-		for _, note := range t.notes() {
-			im.o.Note("%s: %s", r.in.name, note)
-		}
+		r.env.notes = append(r.env.notes, t.notes()...)
+	}
+	if r.raw != nil && r.raw.matched {
+		r.env.notes = append(r.env.notes, "check its prices and strings: "+rawTextAdvice)
+	}
+	for _, note := range r.env.notes {
+		im.o.Note("%s: %s", r.in.name, note)
 	}
 	for _, c := range r.env.clocks {
 		date, zone := c.Used()

@@ -45,9 +45,16 @@ type input struct {
 	extent  extent           // of the records
 	naming  naming
 
-	index int    // among the inputs
-	id    string // under which the destination remembers it
-	plan  plan
+	folders   []folder // of its path
+	partition []folder // those that are columns of its rows
+	merged    bool     // no field keeps one of those
+
+	index   int    // among the inputs
+	content string // its ID, unless its name makes it another file
+	id      string // under which the destination remembers it
+	twin    bool   // a file of another partition has the same bytes
+	doubted bool   // the user knows that its rows may be removed records
+	plan    plan
 }
 
 func (in *input) close() {

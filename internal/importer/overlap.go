@@ -182,5 +182,6 @@ func (im *importer) refuseOverlap(ctx context.Context, in *input, pending []*inp
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return o.verdict(in, true)
+	// Equal files of two partitions give equal records if the stream does not keep what tells them apart.
+	return o.verdict(in, !in.twin || !in.merged)
 }

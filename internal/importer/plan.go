@@ -39,6 +39,9 @@ func (p planner) plan(ctx context.Context, inputs []input) error {
 			continue
 		}
 		in.identify(p.listed)
+		if err := p.findUnpartitioned(ctx, in); err != nil {
+			return fmt.Errorf("%s: %w", in.name, err)
+		}
 		if err := p.decide(ctx, in); err != nil {
 			return err
 		}
@@ -50,7 +53,41 @@ func (p planner) plan(ctx context.Context, inputs []input) error {
 		return nil
 	}
 	im.planned = true
-	return im.refuseOverlaps(ctx, inputs)
+	if err := im.refuseOverlaps(ctx, inputs); err != nil {
+		return err
+	}
+	return im.checkRemovals(ctx, inputs)
+}
+
+// findUnpartitioned gives a file of a partition the ID under which an earlier release has sent it. Producers
+// cannot be listed, so identify does not find that.
+func (p planner) findUnpartitioned(ctx context.Context, in *input) error {
+	if p.sender == nil || in.content == in.sum || p.listed.find(in.id) != nil || p.listed.find(in.sum) != nil {
+		return nil
+	}
+	for _, id := range []string{in.content, in.sum} {
+		whole, deduped, err := p.sender.history(ctx, id)
+		if err != nil {
+			return err
+		}
+		if whole.begun() || deduped.begun() {
+			in.content, in.id = id, id
+			p.listed.claim(in)
+			break
+		}
+	}
+	return nil
+}
+
+// sentWithoutFolders reports whether an earlier release has sent all of an input, and left the fields of
+// its folders 0.
+func (p planner) sentWithoutFolders(ctx context.Context, in *input, whole progress) bool {
+	if in.id != in.sum || len(in.partition) == 0 {
+		return false
+	}
+	plain := &input{name: in.name, base: in.base, member: in.member, open: in.open, sum: in.sum}
+	complete, _ := p.sender.recognize(ctx, plain, whole) // the caller has a refusal to report
+	return complete
 }
 
 // decide sets the plan of an input that can be read again.
@@ -86,6 +123,10 @@ func (p planner) decide(ctx context.Context, in *input) error {
 			"finish it there, or use --dedupe to append only the missing rows", in.name)
 	}
 	in.plan, err = p.sender.plan(ctx, in, whole, deduped)
+	if errors.Is(err, errOtherWay) && p.sentWithoutFolders(ctx, in, whole) {
+		in.plan = plan{complete: true, count: in.records}
+		return nil
+	}
 	if p.namesake(ctx, in, err) {
 		in.id = in.namedID()
 		return p.decide(ctx, in)
@@ -114,7 +155,7 @@ func (p planner) history(ctx context.Context, in *input) (whole, deduped progres
 // namesake reports whether an input that was refused is another file with the same content. A producer
 // does not record how its file was read, so the stream must have no record of the input's times and symbol.
 func (p planner) namesake(ctx context.Context, in *input, refusal error) bool {
-	if !errors.Is(refusal, errOtherWay) && !errors.Is(refusal, errDeduped) || in.id != in.sum ||
+	if !errors.Is(refusal, errOtherWay) && !errors.Is(refusal, errDeduped) || in.id != in.content ||
 		!in.naming.nameSymbol && !in.naming.nameDate || p.im.appendTime {
 		return false
 	}

@@ -41,7 +41,8 @@ type positions struct {
 	Stream  string     `json:"stream"` // its id
 	Imports []position `json:"imports"`
 
-	dir string
+	dir    string
+	claims map[string][]folder // by content ID: the partition of the input that has it in this run
 }
 
 func loadPositions(dir string, id [16]byte) (*positions, error) {

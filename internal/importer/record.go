@@ -19,12 +19,12 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 		exact := false
 		switch {
 		case b.from < 0 || b.same >= 0:
-		case typed == nil:
+		case typed == nil || b.from >= r.fileColumns:
 			if text = cells[b.from]; b.instead != nil {
 				b, err = b.choose(cells)
 				text = cells[b.from]
 			}
-			r.env.unquoted = json != nil && json.pick.Numbers()[b.from]
+			r.env.unquoted = json != nil && b.from < r.fileColumns && json.pick.Numbers()[b.from]
 		default:
 			in := &typed.inputs[i]
 			if exact = in.shortcut != nil && in.exact[typed.at]; exact {

@@ -34,6 +34,11 @@ type rowReader struct {
 	env      env
 	steps    *dictionary.Steps // nil where the stream has no prices by symbol
 
+	fileColumns int       // how many columns the table has; those of folders follow
+	folders     []folder  // that are columns
+	cells       []string  // of the current row, with the folders
+	raw         *rawWatch // nil once the input cannot be the output of --raw-values
+
 	rejects  io.Writer
 	rejected uint64
 	skipped  uint64
@@ -78,7 +83,7 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	r.mapping = p.fingerprint(symbol, date, zone.String(), r.versions.first(r.schema))
 	p = r.versions.adapt(p)
 	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)
-	if r.table, err = newTable(r.all, p, r.schema, r.in.once); err != nil {
+	if r.table, err = newTable(r.all, p, r.schema, r.in); err != nil {
 		return err
 	}
 	if c, ok := r.table.(io.Closer); ok {
@@ -99,10 +104,11 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	if err != nil {
 		return err
 	}
+	r.raw = r.newRawWatch()
 	return r.bindTypes()
 }
 
-func newTable(in io.Reader, p Preset, s *schema.Schema, pipe bool) (table, error) {
+func newTable(in io.Reader, p Preset, s *schema.Schema, from *input) (table, error) {
 	switch p.Format.Form {
 	case JSON:
 		return newJSON(in, p.wanted(s))
@@ -113,7 +119,7 @@ func newTable(in io.Reader, p Preset, s *schema.Schema, pipe bool) (table, error
 	case Columnar:
 		return newColumnar(in)
 	}
-	return newCSV(in, p, s, pipe)
+	return newCSV(in, p, s, from)
 }
 
 // next fills rec with the next good row. io.EOF says that there is none.
@@ -131,9 +137,15 @@ func (r *rowReader) step(rec []byte) (good bool, err error) {
 	if err != nil {
 		return false, r.failed(err)
 	}
+	cells = r.withFolders(cells)
 	if !r.wanted(cells) {
 		r.skipped++
 		return false, nil
+	}
+	if r.raw != nil {
+		if err := r.watchRaw(cells); err != nil {
+			return false, r.failed(err)
+		}
 	}
 	if wrong := r.record(rec, cells); wrong != nil {
 		return false, r.refuse(wrong)

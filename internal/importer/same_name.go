@@ -1,41 +1,52 @@
 package importer
 
 import (
-	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/columnar"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
 // sameConv is the conversion of a column that has a name of its field.
-func (r *rowReader) sameConv(column string, f schema.Field) Conv {
+func (b *binder) sameConv(column string, f schema.Field) Conv {
+	r := b.r
+	if f.IsTime() && !b.hasTimes(column) {
+		return timeLike(b.ts)
+	}
 	if t, ok := r.table.(*columnarTable); ok {
 		if i := slices.Index(t.columns(), column); i >= 0 {
 			return t.sameConv(&t.fields[i], f, r.env.dict.Has(f.Name))
 		}
+		return t.folderConv(r.folderOf(column), f, r.env.dict.Has(f.Name))
 	}
-	switch {
-	case f.IsTime():
-		return Time(walltime.Format{})
-	case r.env.dict.Has(f.Name):
+	if r.env.dict.Has(f.Name) {
 		return TextOrNone()
 	}
 	return Decimal()
 }
 
+// folderConv is sameConv for a folder, whose type is only a guess from its text.
+func (t *columnarTable) folderConv(from *folder, f schema.Field, strings bool) Conv {
+	raw := t.exported != nil && t.hasType("ts", columnar.Int) // an export that another program has partitioned
+	meant, _ := t.meaning(from.asColumn())
+	switch {
+	case raw && strings && t.exportedField(from.key).Name != "":
+		return Conv{about: "code", bind: plainly(refuseCodes(f, from.key))}
+	case raw && meant.Type == columnar.Decimal:
+		return Scaled(uint8(meant.Scale))
+	case !strings && f.Kind == schema.I64: // a field that was created for numbers does not start to hold strings
+		return Decimal()
+	}
+	return t.sameConv(from.asColumn(), f, strings)
+}
+
 // sameConv chooses by the column's type. strings reports whether the field holds dictionary codes.
 func (t *columnarTable) sameConv(c *fileColumn, f schema.Field, strings bool) Conv {
-	text, own := t.isText(c.Name), t.stream != ""
+	text, own := c.isText(), t.stream != ""
 	switch {
 	case f.IsTime():
 		return timeConv(c)
-	case t.coded && strings:
-		return Conv{about: "number", bind: func(*env, schema.Field) (convert, error) {
-			return nil, fmt.Errorf("its codes in %s stand for strings that a segment does not store: "+
-				"export Parquet, or leave the field out with --map %[1]s=", f.Name)
-		}}
 	case text && !strings && f.Name == "side":
 		return Side()
 	case text && !strings && (f.Scale > 0 || isAmount(f.Name) && !own):

@@ -128,7 +128,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	if err := a.importReport(f, r); err != nil {
 		return err
 	}
-	if r.Rejected > 0 && r.Records == 0 {
+	if r.Rejected > 0 && r.Records+r.There+r.Duplicates == 0 {
 		return errors.New("all rows were rejected: check --preset")
 	}
 	return nil
