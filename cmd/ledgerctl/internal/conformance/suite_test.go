@@ -49,7 +49,7 @@ var frontEnds = []struct {
 
 func operations() []operation {
 	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings,
-		schemaChanges, compactions, evidenceOperations, removal)
+		schemaChanges, compactions, imports, evidenceOperations, removal)
 }
 
 func TestConformance(t *testing.T) {
