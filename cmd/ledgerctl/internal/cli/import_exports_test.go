@@ -101,14 +101,16 @@ func TestRawExportKeepsPricesAndTimes(t *testing.T) {
 		if _, notes := succeeds(t, "import new-"+format+from); !strings.Contains(notes, "has their codes") {
 			t.Errorf("%s: no note about the strings: %s", format, notes)
 		}
-		prints(t, "dump --raw-values new-"+format, "0,1709546400000000,1,1250,0 1,1709546401000000,2,-700,1641600000000")
+		prints(t, "dump --raw-values new-"+format,
+			"0,1709546400000000,1,1250,0 1,1709546401000000,2,-700,1641600000000")
 
 		// The time of 1970 would be one of 2022 if its size gave the unit.
 		for i, flags := range []string{"", " --map px=px --map venue_ts=venue_ts", " --map px=px:e2"} {
 			name := fmt.Sprint(format, i)
 			other(name)
 			succeeds(t, "import "+name+from+" --map sym=sym:int"+flags)
-			prints(t, "dump --raw-values --from 2 "+name, "2,1709546400000,1,125000,0 3,1709546401000,2,-70000,1641600000")
+			prints(t, "dump --raw-values --from 2 "+name,
+				"2,1709546400000,1,125000,0 3,1709546401000,2,-70000,1641600000")
 		}
 		isRefused(t, "import "+format+"0"+from+" --map sym=sym --again", "stand for strings")
 	}
@@ -190,5 +192,6 @@ func TestTimeFieldsFromOtherSources(t *testing.T) {
 	prints(t, dump+"preset", july)
 
 	writeInput(t, "in.csv", "t,v\n01022024093000,1022024093000\n") // which is also a Unix time of 2002
-	isRefused(t, "import short in.csv -p csv --time-column t --time-format %m%d%Y%H%M%S --map venue_ts=v", "leading zero")
+	isRefused(t, "import short in.csv -p csv --time-column t --time-format %m%d%Y%H%M%S --map venue_ts=v",
+		"leading zero")
 }

@@ -36,7 +36,8 @@ var importCoverage = map[string]string{
 func TestImportCoversEverySetting(t *testing.T) {
 	for field := range reflect.TypeFor[store.Config]().Fields() {
 		name, listed := importCoverage[field.Name]
-		if !listed || name != "" && !slices.ContainsFunc(operations(), func(o operation) bool { return o.name == name }) {
+		exists := slices.ContainsFunc(operations(), func(o operation) bool { return o.name == name })
+		if !listed || name != "" && !exists {
 			t.Errorf("store.Config.%s needs a row in imports and an entry in importCoverage", field.Name)
 		}
 	}
@@ -160,7 +161,8 @@ func importExports(c *cell, run importFunc) error {
 	}
 	c.model.append(c.model.upcoming(1))
 	c.must("export $S$PART $FRESH -o $TMP/all.parquet")
-	c.imported(run, "s", importer.Options{Files: []string{c.expand("$TMP/all.parquet")}, Preset: "parquet", Dedupe: true})
+	all := importer.Options{Files: []string{c.expand("$TMP/all.parquet")}, Preset: "parquet", Dedupe: true}
+	c.imported(run, "s", all)
 	c.must("export $S$PART $FRESH -o $TMP/raw.arrow --raw-values")
 	raw := importer.Options{Files: []string{c.expand("$TMP/raw.arrow")}, Preset: "arrow", Again: true}
 	c.importRefused(run, "s", raw, "stand for strings")
