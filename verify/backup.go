@@ -19,7 +19,7 @@ type backup struct {
 	stream metafile.Stream
 	id     [16]byte
 
-	lineages []metafile.Lineage // as its drops.json has them
+	drops metafile.Drops // empty if its drops.json cannot be read
 }
 
 func openBackup(fsys disk.FS, dir string) (*backup, error) {
@@ -42,7 +42,7 @@ func openBackup(fsys disk.FS, dir string) (*backup, error) {
 	path := filepath.Join(dir, metafile.DropsFile)
 	if b, err := streamdir.Read(fsys, path, streamdir.SmallMax); err == nil {
 		if d, err := metafile.DecodeDrops(path, b); err == nil && d.ID == m.ID {
-			from.lineages = d.Lineages
+			from.drops = d
 		}
 	}
 	return from, err
@@ -109,6 +109,23 @@ func (r *planner) fromBackup(found []journalRun, end uint64) error {
 		}
 	}
 	return nil
+}
+
+// rangeInBackup returns the range of the backup's copy of a segment, or else fallback and false. A
+// backup seals the records of the journals too, so a file of another size is not a copy.
+func (r *planner) rangeInBackup(f *segmentFile, fallback journal.Range) (journal.Range, bool) {
+	if r.do.backup == nil {
+		return fallback, false
+	}
+	head, size, err := streamdir.ReadHead(r.do.fsys, filepath.Join(r.do.backup.dir, f.name), headerSize)
+	if err != nil || size != f.size {
+		return fallback, false
+	}
+	h, err := segment.DecodeHeader(head)
+	if err != nil || h.Legacy || !r.ownTag(h.Tag) || h.First != f.first {
+		return fallback, false
+	}
+	return journal.Range{From: h.First, To: h.End()}, true
 }
 
 // wanted returns what of [from, to) nothing here has.

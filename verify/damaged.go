@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"github.com/klauspost/crc32"
 )
 
 // readDamaged finds out what a file whose header is damaged still proves: its records, or
@@ -37,8 +38,7 @@ func (d *dirState) readDamaged(fsys disk.FS, f *segmentFile) error {
 	return err
 }
 
-// footerCount returns how many records the footer says that ends the image of a damaged
-// packed file, or 0.
+// footerCount returns the number of records that the footer of a corrupt segment proves, or 0.
 func (d *dirState) footerCount(image []byte, s *schema.Schema) uint64 {
 	at := len(image) - streamEntry - (1+s.NumFields())*columnEntry
 	if at < headerSize {
@@ -48,7 +48,21 @@ func (d *dirState) footerCount(image []byte, s *schema.Schema) uint64 {
 	if err != nil || f.Meta.ID != d.id || f.Count > uint64(len(image))*blockValues/blockEntry {
 		return 0
 	}
-	return f.Count
+	if f.Count > 0 || !f.Meta.Schema.Equal(s) {
+		return f.Count
+	}
+	// Only a packed footer has a count. Elsewhere, the CRC of any intact column shows its length.
+	size := int64(len(image))
+	for n := countBySize(s, segment.Columns, size); n > 0 && segment.Size(s, segment.Columns, n) == size; n-- {
+		geo, _ := segment.Locate(s, segment.Columns, n) // valid, because it has a size
+		for c, column := range f.Columns {
+			values := image[geo.Column[c]:][:int(n)*columnField(s, c).Kind.Size()]
+			if crc32.ChecksumIEEE(values) == column.CRC {
+				return n
+			}
+		}
+	}
+	return 0
 }
 
 // readImage returns the part of a sealed file that salvageSegment can prove something of:

@@ -36,6 +36,7 @@ type dirState struct {
 	cursorPage []byte
 	cursor     metafile.Cursors // zero if the page doesn't count
 	drops      metafile.Drops
+	dropsBytes []byte
 	dropsErr   error
 	schemasErr error
 	journals   []*journalFile
@@ -294,6 +295,7 @@ func (d *dirState) readDrops(fsys disk.FS) error {
 	case err != nil:
 		return err
 	}
+	d.dropsBytes = b
 	d.drops, d.dropsErr = metafile.DecodeDrops(metafile.DropsFile, b)
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 // word if it was left out.
 func (r *planner) lineages() []metafile.Lineage {
 	current, known := r.currentLineage()
-	if from := r.do.backup; known && from != nil && metafile.Current(from.lineages) == current {
-		return from.lineages
+	if from := r.do.backup; known && from != nil && metafile.Current(from.drops.Lineages) == current {
+		return from.drops.Lineages
 	}
 	if known && current == 0 {
 		return nil

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -20,7 +21,7 @@ func (r *planner) journalsAndLosses() error {
 	scans := r.brokenJournals()
 	found := r.frames(scans)
 	if r.do.backup != nil {
-		if err := r.fromBackup(found, max(r.plan.Next, r.used)); err != nil {
+		if err := r.fromBackup(found, max(r.plan.Next, r.plan.Watermark, r.used)); err != nil {
 			return err
 		}
 		slices.SortFunc(r.seen, func(a, b journal.Sealed) int { return cmp.Compare(a.First, b.First) })
@@ -238,6 +239,29 @@ func rowsOfFrames(run []journalRun, end uint64) []byte {
 	return rows
 }
 
+// beforeFirst returns the numbers below the stream's first record, if they are about to be declared
+// lost. Only drops.json says that they never existed, so the backup's copy is asked, and then what is
+// legible of a corrupt one.
+func (r *planner) beforeFirst(lost []journal.Range) (metafile.Drop, bool) {
+	if len(lost) == 0 || lost[0].From > 0 {
+		return metafile.Drop{}, false
+	}
+	var ranges []metafile.Drop
+	if r.do.backup != nil {
+		ranges = r.do.backup.drops.Ranges
+	}
+	var legible metafile.Drops
+	if json.Unmarshal(r.dropsBytes, &legible) == nil && legible.ID == metafile.FormatID(r.id) {
+		ranges = slices.Concat(ranges, legible.Ranges)
+	}
+	for _, d := range ranges {
+		if d.Reason == metafile.ReasonBefore && d.From == 0 && d.To > 0 && d.To <= lost[0].To {
+			return d, true
+		}
+	}
+	return metafile.Drop{}, false
+}
+
 // dropsFile plans to write drops.json, if it can't be read or if numbers are lost.
 func (r *planner) dropsFile(lost []journal.Range) error {
 	old, unread := r.drops, ""
@@ -247,6 +271,14 @@ func (r *planner) dropsFile(lost []journal.Range) error {
 	case r.dropsErr != nil || old.ID != "" && old.ID != metafile.FormatID(r.id):
 		old, unread = r.withBase(metafile.Drops{Lineages: r.lineages()}),
 			"it cannot be read, so it is rebuilt from the gaps between the remaining files"
+	}
+	if before, ok := r.beforeFirst(lost); ok {
+		old = old.Add(before)
+		lost[0].From = before.To
+		if lost[0].From == lost[0].To {
+			lost = lost[1:]
+		}
+		unread = cmp.Or(unread, "with the stream's first sequence number")
 	}
 	if len(lost) == 0 && unread == "" && !r.returned {
 		return nil

@@ -288,10 +288,8 @@ func (r *planner) decide(f *segmentFile) (*keeper, error) {
 		r.aside(f.name, 0, 0, "belongs to another stream")
 		return nil, nil
 	}
-	end := f.first + r.countOf(f)
 	if f.err != nil && f.err != errShrunk {
-		r.used = max(r.used, end)
-		r.aside(f.name, f.first, end, "the disk cannot read it")
+		r.giveUp(f, "the disk cannot read it")
 		return nil, nil
 	}
 	k, err := r.image(filepath.Join(r.dir, f.name), f.first)
@@ -301,12 +299,24 @@ func (r *planner) decide(f *segmentFile) (*keeper, error) {
 	case k != nil:
 		return k, nil
 	case f.walk.headOK || f.written:
-		r.used = max(r.used, end)
-		r.aside(f.name, f.first, end, "its records cannot be verified")
+		r.giveUp(f, "its records cannot be verified")
 	default:
 		r.aside(f.name, 0, 0, "not recognizable as a segment of this stream")
 	}
 	return nil, nil
+}
+
+// giveUp plans to quarantine a segment of the stream, and keeps its sequence numbers from reuse.
+func (r *planner) giveUp(f *segmentFile, reason string) {
+	had, known := r.rangeOf(f)
+	if !known {
+		had, known = r.rangeInBackup(f, had)
+	}
+	if !known {
+		reason += "; no file gives its number of records, so this is the largest possible range"
+	}
+	r.used = max(r.used, had.To)
+	r.aside(f.name, had.From, had.To, reason)
 }
 
 // lacks reports whether nothing of [from, to) is in the set.

@@ -1,14 +1,11 @@
 package verify
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/streamdir"
-	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -44,10 +41,10 @@ func (a *audit) auditSegment(f *segmentFile, proven uint64) {
 		if f.err == errShrunk {
 			kind = KindSize
 		}
-		first, end := f.first, f.first+a.countOf(f)
-		a.problem(Problem{File: f.name, Kind: kind, Offset: -1, FromSeq: first, ToSeq: end,
+		had, _ := a.rangeOf(f)
+		a.problem(Problem{File: f.name, Kind: kind, Offset: -1, FromSeq: had.From, ToSeq: had.To,
 			Detail: reasonOf(f.err)})
-		a.claim(f, first, end)
+		a.claim(f, had.From, had.To)
 		return
 	}
 	if a.obsolete(f) {
@@ -93,10 +90,9 @@ func (a *audit) claim(f *segmentFile, first, end uint64) {
 	}
 }
 
-// auditBadHeader checks a file whose header doesn't say what it has. Its records are
-// counted from its size.
+// auditBadHeader checks a file whose header doesn't say what it has.
 func (a *audit) auditBadHeader(f *segmentFile, proven uint64) {
-	end := f.first + a.countOf(f)
+	had, _ := a.rangeOf(f)
 	if (f.blank || a.unsyncedEnd(f)) && (f.first >= proven || a.held(f.first, f.first+1)) {
 		a.note(f.name,
 			"the content is missing: it was not synced before a power loss; the next writer quarantines it")
@@ -104,12 +100,12 @@ func (a *audit) auditBadHeader(f *segmentFile, proven uint64) {
 	}
 	for _, r := range f.walk.ranges {
 		if r.Check == Bad {
-			r.from, r.to = f.first, end
+			r.from, r.to = had.From, had.To
 			a.ranges(f.name, []Range{r})
 		}
 	}
 	if f.written || f.first < proven {
-		a.claim(f, f.first, end)
+		a.claim(f, had.From, had.To)
 	}
 }
 
@@ -164,61 +160,4 @@ func (a *audit) auditGoodHeader(f *segmentFile, proven uint64) {
 	if !f.bad() {
 		a.report.Records += h.Count
 	}
-}
-
-// countOf returns how many records a file whose header is damaged has: as many
-// as it proves, or as many as its size allows and as are below the next file.
-func (a *audit) countOf(f *segmentFile) uint64 {
-	if f.count > 0 {
-		return f.count
-	}
-	n := min(a.countBySize(f), uint64(a.stream.Capacity))
-	i, _ := slices.BinarySearchFunc(a.segments, f.first,
-		func(o *segmentFile, first uint64) int { return cmp.Compare(o.first, first) })
-	if i++; i < len(a.segments) {
-		n = min(n, a.segments[i].first-f.first)
-	}
-	return n
-}
-
-// countBySize returns the largest number of records that a file's size allows:
-// in the layout that its header says, if it says any, or else in the stream's. That of a
-// packed file allows any, but its header may be right.
-func (a *audit) countBySize(f *segmentFile) uint64 {
-	if f.schema == nil {
-		return 0
-	}
-	if h, err := segment.DecodeHeader(f.raw); err == nil && h.Layout() == segment.Packed {
-		return h.Count
-	}
-	l, _ := segment.ParseLayout(a.stream.Layout)
-	if len(f.raw) >= 6 && string(f.raw[:4]) == "OXLS" && f.raw[5] == 0 {
-		switch f.raw[4] {
-		case 1:
-			l = segment.Rows
-		case 2:
-			l = segment.Columns
-		case 3:
-			l = segment.Packed
-		}
-	}
-	if l == segment.Packed {
-		return math.MaxUint64
-	}
-	return countBySize(f.schema, l, f.size)
-}
-
-// countBySize returns the largest number of records whose file is not larger
-// than size.
-func countBySize(s *schema.Schema, l segment.Layout, size int64) uint64 {
-	lo, hi := uint64(0), uint64(max(size, 0))/8+1 // lo fits, hi doesn't
-	for hi-lo > 1 {
-		mid := lo + (hi-lo)/2
-		if n := segment.Size(s, l, mid); n >= 0 && n <= size {
-			lo = mid
-		} else {
-			hi = mid
-		}
-	}
-	return lo
 }

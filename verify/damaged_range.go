@@ -1,0 +1,116 @@
+package verify
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/journal"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// rangeOf returns the sequence numbers of a corrupt segment. Repair declares them lost and continues
+// after them, so too many would invent a loss, and too few would reuse numbers. If nothing gives the
+// end, known is false and the range is the largest possible one.
+func (a *audit) rangeOf(f *segmentFile) (had journal.Range, known bool) {
+	h, err := segment.DecodeHeader(f.raw)
+	if err == nil && !h.Legacy && a.ownTag(h.Tag) {
+		return journal.Range{From: h.First, To: h.End()}, true
+	}
+	n, known := a.countOf(f)
+	return journal.Range{From: f.first, To: f.first + n}, known
+}
+
+// countOf is rangeOf for a segment without a valid header. Its size gives only an upper bound:
+// columns are padded, and a packed segment can have any count.
+func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
+	if f.count > 0 {
+		return f.count, true
+	}
+	if f.schema == nil {
+		return 0, true // nothing was read, so only the other files can show a loss
+	}
+	layout := a.layoutOf(f)
+	most := uint64(a.stream.Capacity)
+	if layout != segment.Packed {
+		most = min(most, countBySize(f.schema, layout, f.size))
+	}
+	if next, ok := a.nextStart(f); ok {
+		return min(most, next-f.first), true // every number below next was assigned
+	}
+	written := max(a.writtenEnd(), f.first) - f.first
+	fits := func(n uint64) bool {
+		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
+	}
+	// The cursors page can lag on other streams, so there it must agree with the size.
+	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
+		return min(most, written), true
+	}
+	// Most corruption of a header leaves its count intact.
+	if len(f.raw) == headerSize && fits(unsigned(f.raw[16:24])) {
+		return unsigned(f.raw[16:24]), true
+	}
+	return most, false
+}
+
+// layoutOf returns the layout that a corrupt header names, or else the stream's.
+func (a *audit) layoutOf(f *segmentFile) segment.Layout {
+	if len(f.raw) >= 6 && string(f.raw[:4]) == "OXLS" && f.raw[5] == 0 {
+		switch f.raw[4] {
+		case 1:
+			return segment.Rows
+		case 2:
+			return segment.Columns
+		case 3:
+			return segment.Packed
+		}
+	}
+	layout, _ := segment.ParseLayout(a.stream.Layout) // checkStream has accepted it
+	return layout
+}
+
+// nextStart returns the first sequence number of the segment, journal or dropped range that follows f.
+func (a *audit) nextStart(f *segmentFile) (uint64, bool) {
+	next := uint64(math.MaxUint64)
+	i, _ := slices.BinarySearchFunc(a.segments, f.first,
+		func(o *segmentFile, first uint64) int { return cmp.Compare(o.first, first) })
+	if i+1 < len(a.segments) {
+		next = a.segments[i+1].first
+	}
+	for _, j := range a.journals {
+		if j.ok && j.header.First > f.first {
+			next = min(next, j.header.First)
+		}
+	}
+	if dropped, ok := a.gone.Next(f.first + 1); ok {
+		next = min(next, dropped)
+	}
+	return next, next < math.MaxUint64
+}
+
+// writtenEnd returns the end of the stream according to the journals and the cursors page.
+func (a *audit) writtenEnd() uint64 {
+	end := a.cursor.Durable
+	for _, j := range a.journals {
+		if j.ok {
+			end = max(end, j.scan.Durable, j.scan.End)
+		}
+	}
+	return end
+}
+
+// countBySize returns the largest number of records whose file is not larger
+// than size.
+func countBySize(s *schema.Schema, l segment.Layout, size int64) uint64 {
+	lo, hi := uint64(0), uint64(max(size, 0))/8+1 // lo fits, hi doesn't
+	for hi-lo > 1 {
+		mid := lo + (hi-lo)/2
+		if n := segment.Size(s, l, mid); n >= 0 && n <= size {
+			lo = mid
+		} else {
+			hi = mid
+		}
+	}
+	return lo
+}
