@@ -27,6 +27,10 @@ func amendmentFlags(s *schema.Schema) (field int, ok bool) {
 // It reads only that field, and only in segments whose bounds allow these bits.
 func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	p, err := q.recordPlan()
+	if err != nil && q.err == nil && q.join != nil {
+		// The condition names joined fields. It only narrows the search, so the search can do without it.
+		p, err = From(q.snapshots()...).recordPlan()
+	}
 	if err != nil {
 		return false, err
 	}

@@ -34,7 +34,8 @@ type Join struct {
 	Tolerance *time.Duration
 }
 
-// AsOf joins another stream for Run. Parse text that uses its fields with a Scope.
+// AsOf joins another stream for Run. Parse text that uses its fields with a Scope. Busts and
+// corrections in either stream count as stored; HasAmendments of q and of j.Right reports them.
 //
 // While both streams are in time order, the join keeps one record per key. Otherwise it keeps the
 // needed fields of all right records, within the memory budget.

@@ -22,7 +22,6 @@ var (
 type amendmentLog struct {
 	query.AmendmentOptions
 	x                                   *execution
-	schema                              *schema.Schema // of the trades
 	applied, unmatched, ambiguous, late amendmentCount
 }
 
@@ -38,7 +37,7 @@ func (c *amendmentCount) add(a query.Amendment) {
 }
 
 func (x *execution) newAmendmentLog() *amendmentLog {
-	l := &amendmentLog{x: x, schema: x.schema}
+	l := &amendmentLog{x: x}
 	l.Mode, l.OnAmendment = amendmentModes[x.args["amendments"]], l.add
 	return l
 }
@@ -56,7 +55,7 @@ func (l *amendmentLog) add(a query.Amendment) {
 
 // note reports what q did with amendments.
 func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
-	l.noteUnapplied(ctx, q)
+	l.noteUnapplied(ctx, l.x.schema, q)
 	l.noteCounts()
 }
 
@@ -75,27 +74,39 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 
-// noteUnapplied warns of flags that look like amendments in a schema that does not define them.
-func (l *amendmentLog) noteUnapplied(ctx context.Context, q *query.Query) {
-	if l.Mode != query.AmendmentsBySchema || l.Mode.Applies(l.schema) {
+// noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
+// a stream with the schema s. The result reports whether there was a warning.
+func (l *amendmentLog) noteUnapplied(ctx context.Context, s *schema.Schema, q *query.Query) bool {
+	if l.Mode != query.AmendmentsBySchema || l.Mode.Applies(s) {
+		return false
+	}
+	// An error here concerns values that the result does not depend on.
+	found, _ := q.HasAmendments(ctx)
+	if found {
+		l.x.note("records with the flag of a bust (512) or a correction (256) count as stored, because the stream " +
+			"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
+	}
+	return found
+}
+
+// noteStored warns that a query takes the busts and corrections of a stream as ordinary records. q reads
+// that stream, which has the schema s. effect says what the query does with them.
+func (x *execution) noteStored(ctx context.Context, name string, s *schema.Schema, q *query.Query, effect string) {
+	if !query.AmendmentsBySchema.Applies(s) {
 		return
 	}
 	// An error here concerns values that the result does not depend on.
 	if found, _ := q.HasAmendments(ctx); found {
-		l.x.note("records with the flag of a bust (512) or a correction (256) count as stored, because the stream " +
-			"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
+		x.note("%s has busts or corrections, and %s; candles, bars, levels and positions apply them", name, effect)
 	}
 }
 
-// noteAmendments warns that aggregates take busts and corrections as ordinary records. Call it after
-// selection and before begin.
+// noteAmendments is noteStored for the streams of an aggregate. Call it after selection and before begin.
 func (x *execution) noteAmendments(ctx context.Context) {
-	if !query.AmendmentsBySchema.Applies(x.schema) {
-		return
+	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
+	if j := x.joined; j != nil {
+		q.AsOf(j.Join) // the condition may name its fields
+		x.noteStored(ctx, "the joined stream "+j.Name, j.schema, j.Right, "the join matches all records as stored")
 	}
-	// An error here concerns values that the result does not depend on.
-	if found, _ := x.from(x.view).Seqs(x.bounds()).Where(x.holds).HasAmendments(ctx); found {
-		x.note("the stream has busts or corrections, and aggregates count all records as stored; " +
-			"candles, bars, levels and positions apply them")
-	}
+	x.noteStored(ctx, "the stream", x.schema, q, "aggregates count all records as stored")
 }

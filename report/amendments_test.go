@@ -3,11 +3,14 @@ package report
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -49,6 +52,82 @@ func TestFollowedCandlesWithBusts(t *testing.T) {
 	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "3" || got.Rows[1][5] != "5" ||
 		len(got.Notes) != 2 || !strings.Contains(got.Notes[1], "1 too late") {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
+	}
+}
+
+// fill returns a journal with the given fields, and a record for each row of values.
+func fill(t *testing.T, fields string, rows ...[]int64) *journal {
+	var list []schema.Field
+	for text := range strings.FieldsSeq(fields) {
+		f, err := schema.ParseField(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, f)
+	}
+	layout, err := schema.New(schema.Nanosecond, list...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := stream.Create(t.TempDir(), stream.Options{Schema: layout, Durability: stream.Os})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close() })
+	for _, row := range rows {
+		record := make([]byte, layout.Width())
+		for i, value := range row {
+			copy(record[layout.Offset(i):], binary.LittleEndian.AppendUint64(nil, uint64(value))[:list[i].Kind.Size()])
+		}
+		if _, _, err := s.Append(record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return &journal{Stream: s}
+}
+
+// Every query that takes a bust as an ordinary record says so, whichever of its streams has the bust.
+func TestEveryStreamWarnsOfBusts(t *testing.T) {
+	const (
+		fields  = " trade:u64 px:i32 qty:i32 order:u32 taker:u32 maker:u32 kind:u8 side:u8"
+		unknown = "lacks flags:u32"
+	)
+	trade := []int64{0, 7, 100, 1, 1, 1, 2, int64(shapes.Execute), 0}
+	bust := append([]int64{shapes.FlagBust}, trade[1:]...)
+	streams := map[string]*journal{
+		"clean":  fill(t, "flags:u32"+fields, trade),
+		"busted": fill(t, "flags:u32"+fields, trade, bust),
+		"narrow": fill(t, "flags:u16"+fields, trade, bust), // its schema does not define busts
+	}
+	o := Options{Open: func(_ context.Context, name string) (Source, error) { return streams[name], nil }}
+	for _, c := range []struct {
+		stream, query string
+		args          Args
+		want          []string // a part of each warning
+	}{
+		{"clean", "query", Args{"asof": "t=clean"}, nil},
+		{"clean", "query", Args{"asof": "t=busted"}, []string{"the joined stream t has"}},
+		{"clean", "query", Args{"asof": "t=busted", "asof_where": "flags == 0"}, []string{"the joined stream t has"}},
+		{"busted", "query", Args{"asof": "t=clean", "where": "px >= t.px"}, []string{"the stream has"}},
+		{"busted", "query", Args{"asof": "t=busted"}, []string{"the joined stream t has", "the stream has"}},
+		{"clean", "reconcile", Args{"right": "clean", "key": "trade"}, nil},
+		{"clean", "reconcile", Args{"right": "busted", "key": "trade"}, []string{"the right stream has"}},
+		{"busted", "reconcile", Args{"right": "clean", "key": "trade"}, []string{"the left stream has"}},
+		{"clean", "latest", Args{"by": "trade"}, nil},
+		{"busted", "latest", Args{"by": "trade", "columns": "px"}, []string{"the stream has"}},
+		{"clean", "lifecycle", Args{"fills": "narrow", "order": "1"}, []string{unknown}},
+		{"narrow", "lifecycle", Args{"fills": "clean", "order": "1"}, []string{unknown}},
+		{"narrow", "lifecycle", Args{"fills": "narrow", "order": "1"}, []string{unknown}},
+		{"busted", "book", Args{}, nil},
+		{"narrow", "book", Args{}, []string{unknown}},
+		{"narrow", "book", Args{"quotes": "1"}, []string{unknown}},
+		{"narrow", "book", Args{"amendments": "ignore"}, nil},
+	} {
+		notes := streams[c.stream].run(t, c.query, c.args, o).Notes
+		notes = slices.DeleteFunc(notes, func(note string) bool { return !strings.Contains(note, "bust") })
+		if !slices.EqualFunc(notes, c.want, strings.Contains) {
+			t.Errorf("%s of %s with %v: notes %q, want %q", c.query, c.stream, c.args, notes, c.want)
+		}
 	}
 }
 

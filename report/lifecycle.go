@@ -1,12 +1,12 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -100,6 +100,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
 	}
 	var fills *query.Query
+	var fillSchema *schema.Schema
 	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
 	if x.args.has("fills") {
 		source, v, err := x.openOther(ctx, "fills", x.args["fills"])
@@ -110,7 +111,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 			return err
 		}
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
-		amendments.schema = v.Snapshots[0].Schema()
+		fillSchema = v.Snapshots[0].Schema()
 	}
 	if o.OrderDictionary, err = x.idStrings(ctx, x.source); err != nil {
 		return err
@@ -127,7 +128,11 @@ func lifecycle(ctx context.Context, x *execution) error {
 		return err
 	}
 	x.noteVenues(events)
-	amendments.note(ctx, cmp.Or(fills, x.from(x.view)))
+	warned := amendments.noteUnapplied(ctx, x.schema, x.from(x.view))
+	if fills != nil && !warned {
+		amendments.noteUnapplied(ctx, fillSchema, fills)
+	}
+	amendments.noteCounts()
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}

@@ -142,6 +142,9 @@ func reconcile(ctx context.Context, x *execution) error {
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
 	}
+	for _, s := range []*comparedStream{left, right} {
+		x.noteStored(ctx, "the "+s.side+" stream", s.schema, s.query, "all records are compared as stored")
+	}
 	x.note("%d equal, %d differing, %d missing, %d extra; compared: %s", r.Equal, r.Differing, r.Missing, r.Extra,
 		cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
 	w := &differenceWriter{result: r, left: left, right: right, w: x.w}
