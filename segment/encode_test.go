@@ -3,6 +3,7 @@ package segment_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"math"
 	"testing"
@@ -123,6 +124,31 @@ func TestEncode(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+	encodeRareShapes(t)
+}
+
+// encodeRareShapes packs columns that random records seldom form: a full block, then a partial one.
+func encodeRareShapes(t *testing.T) {
+	const block, n = 1024, 1124
+	m := segment.Meta{Capacity: n, Schema: mustSchema(t, schema.Field{Name: "v", Kind: schema.U64})}
+	for name, masks := range map[string][2]uint64{
+		"the first block is too wide to pack, and the second is narrow": {math.MaxUint64, 0xf},
+		"the first block leaves wider values behind the second":         {0xffff, 0xf},
+	} {
+		r := newRand(1)
+		rows := randomRows(m.Schema, r, 0, n, true)
+		for i := range n {
+			binary.LittleEndian.PutUint64(rows[i*m.Schema.Width()+m.Schema.Offset(0):], r.Uint64()&masks[i/block])
+		}
+		f := writeFile(t, m, segment.Packed, rows)
+		got, err := acquire(t, f).Rows(nil, 0, n)
+		if err != nil || !bytes.Equal(got, rows) || f.Layout() != segment.Packed {
+			t.Errorf("%s: the records differ in layout %v: %v", name, f.Layout(), err)
+		}
+		if err := f.Check(t.Context()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }
 
 func checkFacts(t *rapid.T, f *segment.File, want facts) {

@@ -2,8 +2,6 @@ package verify_test
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,15 +17,16 @@ import (
 // the stream is set aside.
 func TestLinks(t *testing.T) {
 	k := kind{durability: stream.Commit, layout: segment.Columns, records: 75, closed: true, retained: 8}
-	for _, name := range names(must(k.dir(t))) {
-		dir := k.makeIn(t.TempDir())
-		must(stream.Alter(dir, stream.Change{Retention: &retention.Policy{KeepRecords: 1000}}, stream.OpenOptions{}))
-		rows, first, next := readAll(t, dir)
-		info := must(stream.OpenReader(dir)).Info()
+	// Timing decides which journal has the last records, so every file is tried in a copy of one stream.
+	original := k.makeIn(t.TempDir())
+	must(stream.Alter(original, stream.Change{Retention: &retention.Policy{KeepRecords: 1000}}, stream.OpenOptions{}))
+	rows, first, next := readAll(t, original)
+	info := must(stream.OpenReader(original)).Info()
+	for _, name := range names(original) {
+		dir := filepath.Join(t.TempDir(), "s")
+		copyDir(dir, original)
 		path, moved := filepath.Join(dir, name), filepath.Join(t.TempDir(), "moved")
-		if err := os.Rename(path, moved); errors.Is(err, fs.ErrNotExist) {
-			continue // a journal that this one didn't need
-		}
+		check(os.Rename(path, moved))
 		if err := os.Symlink(moved, path); err != nil {
 			t.Skip(err)
 		}
