@@ -68,8 +68,11 @@ func (c Config) TierURL() string {
 type Description struct {
 	ID     [16]byte `json:"id"`
 	Config Config   `json:"config"` // in force
-	// Stats covers the whole stream, including its bucket, except that Bytes counts the disk only.
+	// Stats covers the whole stream, including its bucket, except that Bytes counts local records only.
 	Stats stream.Stats `json:"stats"`
+	// DirectoryBytes is the total length of all files in the directory, including the write-ahead log, the
+	// dictionary and quarantine. It is nil if an older server omits it, or if the directory cannot be listed.
+	DirectoryBytes *int64 `json:"directory_bytes,omitempty"`
 
 	TieredRecords uint64 `json:"tiered_records"` // only in the bucket
 	TieredBytes   int64  `json:"tiered_bytes"`

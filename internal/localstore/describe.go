@@ -43,6 +43,7 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 	stats, err := v.Stats()
 	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats, Evidence: v.Info().Evidence}
 	d.Config.FirstSeq = stats.StartSeq
+	d.DirectoryBytes = DirectoryBytes(v.Info().Dir)
 	if err == nil && stats.FilesErr == nil {
 		d.Stats.FilesErr = missingPrefix(snap)
 	}
@@ -71,6 +72,29 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 		addTiered(&d, g.First, g.Count)
 	}
 	return d, ctx.Err()
+}
+
+// DirectoryBytes returns the total length of the files below dir, or nil if some cannot be listed.
+// Only dir itself may be a link.
+func DirectoryBytes(dir string) *int64 {
+	var total int64
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			var info fs.FileInfo
+			info, err = e.Info()
+			if err == nil {
+				total += info.Size()
+			}
+		}
+		if name != "." && errors.Is(err, fs.ErrNotExist) {
+			return nil // the writer has removed it meanwhile
+		}
+		return err
+	})
+	if err != nil {
+		return nil
+	}
+	return &total
 }
 
 func addTiered(d *store.Description, first stream.Seq, records uint64) {

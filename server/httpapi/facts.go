@@ -44,6 +44,8 @@ type facts struct {
 	TieredBytes   int64      `json:"tiered_bytes"`
 	Tier          string     `json:"tier,omitempty"`
 
+	DirectoryBytes *int64 `json:"directory_bytes"` // null if unknown
+
 	// Only for a set, whose counts and sequence numbers are sums.
 	Key        string   `json:"key,omitempty"`
 	Partitions []*facts `json:"partitions,omitempty"`
@@ -94,7 +96,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 		FirstSeq: s.FirstSeq, NextSeq: s.NextSeq, DurableSeq: s.DurableSeq, Dropped: s.Dropped,
 		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
 		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
-		Consumers: len(s.Consumers), Lag: s.Lag(),
+		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes,
 		LagTime: units.FormatDuration(toDuration(s.LagTime(), i.Schema.Unit())),
 	}
 	if s.Records > 0 {
@@ -216,7 +218,10 @@ func (c *call) facts() error {
 		return err
 	}
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
-		return c.json(sumFacts(c.name, layout, all))
+		sum := sumFacts(c.name, layout, all)
+		// The set's directory has files of its own.
+		sum.DirectoryBytes = localstore.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
+		return c.json(sum)
 	}
 	return c.json(all[0])
 }

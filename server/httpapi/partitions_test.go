@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -84,6 +85,36 @@ func TestSetRoutes(t *testing.T) {
 	} {
 		if err != nil || !strings.Contains(got, want) {
 			t.Errorf("%s is missing from %s: %v", want, got, err)
+		}
+	}
+}
+
+// The size of a set covers its partitions and its own files.
+func TestDirectoryBytesOfSet(t *testing.T) {
+	root := t.TempDir()
+	c := store.Config{Schema: tradeSchema(t), Capacity: 64, Partitions: 2, Key: "sym"}
+	if err := localstore.Create(filepath.Join(root, "set"), c); err != nil {
+		t.Fatal(err)
+	}
+	a := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.TokenAccess(token)})
+	size := func(pattern string) (total int64) {
+		paths, err := filepath.Glob(filepath.Join(root, "set", pattern))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, path := range paths {
+			if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+				total += info.Size()
+			}
+		}
+		return total
+	}
+	for path, want := range map[string]int64{
+		setPath: size("*") + size("*/*"), setPath + "@1": size("001/*"), "/api/v1/streams": size("000/*"),
+	} {
+		if got := a.get(path); !strings.Contains(got, fmt.Sprintf(`"directory_bytes":%d,`, want)) &&
+			!strings.Contains(got, fmt.Sprintf(`"directory_bytes":%d}`, want)) {
+			t.Errorf("%s: want %d bytes in %s", path, want, got)
 		}
 	}
 }

@@ -75,6 +75,7 @@ export const facts = (list) =>
 export const group = (n) => String(n).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
 
 export function bytes(n) {
+  if (n === null || n === undefined) return 'unknown';
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let i = 0;
   while (n >= 1024 && i < units.length - 1) {

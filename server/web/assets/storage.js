@@ -100,7 +100,8 @@ function draw(body, f, segments, journals) {
       .join(', ') || 'keep all';
   const info = [
     ['Records', group(f.records)],
-    ['Size', bytes(f.bytes)],
+    ['Size of records', bytes(f.bytes)],
+    ['Size of all files', bytes(f.directory_bytes)],
     ['Durability', f.durability + (f.sync_every !== '0' ? `, synced every ${f.sync_every}` : '')],
     ['On disk up to', group(f.durable_seq)],
     ['Not on disk yet', group(BigInt(f.next_seq) - BigInt(f.durable_seq))],

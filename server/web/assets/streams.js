@@ -44,7 +44,7 @@ export async function show(main, { signal, address }) {
           group(s.records),
           rate(s),
           full(s.max_ts),
-          bytes(s.bytes),
+          bytes(s.directory_bytes),
           s.consumers,
           group(s.lag),
           s.durability,

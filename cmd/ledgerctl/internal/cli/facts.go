@@ -48,6 +48,15 @@ func (r *factRow) sealedAt(ms int64) {
 	r.time(ms, schema.Millisecond)
 }
 
+// size adds a number of bytes, or nothing if it is unknown.
+func (r *factRow) size(bytes *int64) {
+	if bytes == nil {
+		r.Empty()
+		return
+	}
+	r.Int(*bytes)
+}
+
 // duration adds a duration, or nothing for 0.
 func (r *factRow) duration(d time.Duration) {
 	if d != 0 {
@@ -128,6 +137,7 @@ func statColumns(l *listFlags) []listing.Column {
 		{Name: "tiered_bytes", Kind: listing.Number},
 		{Name: "tier", Null: true},
 		{Name: "evidence"},
+		{Name: "directory_bytes", Kind: listing.Number},
 	}
 }
 

@@ -23,8 +23,9 @@ func newLs(a *app) *cobra.Command {
 		Use:   "ls [ROOT] [flags]",
 		Short: "List the streams below a directory",
 		Long: `List the streams below ROOT (default: the current directory), at any depth. If a
-stream cannot be opened, the last column shows the error and the exit code is
-not 0. Use stat for the details of one stream.
+stream cannot be opened, the column error shows why and the exit code is not 0.
+bytes is the size of the local records, and directory_bytes that of all files.
+Use stat for the details of one stream.
 
 ROOT may be a server: ledger://HOST:PORT, ledger+unix:///PATH or
 https://HOST:PORT. Only streams that your credential can read are listed.`,
@@ -61,6 +62,7 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 		{Name: "max_ts", Kind: l.timeKind()},
 		{Name: "durability"},
 		{Name: "error"},
+		{Name: "directory_bytes", Kind: listing.Number},
 	}
 	w := a.listing(l, columns)
 	row := factRow{raw: l.rawValues}
@@ -79,6 +81,7 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 		row.times(d.Stats.MinTime, d.Stats.MaxTime, part.Schema().Unit(), d.Stats.Records)
 		row.Text(d.Config.Durability.String())
 		row.Text(d.TierError)
+		row.size(d.DirectoryBytes)
 		return w.Write(&row.Row)
 	}
 	err := a.eachStream(ctx, root, func(location string) error {
@@ -89,10 +92,11 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 		errs = append(errs, err)
 		row.Reset()
 		row.Text(location)
-		for range len(columns) - 2 {
+		for range len(columns) - 3 {
 			row.Empty()
 		}
 		row.Text(oneLine(err))
+		row.Empty()
 		return w.Write(&row.Row)
 	})
 	if err == nil {

@@ -19,7 +19,8 @@ func newStat(a *app) *cobra.Command {
 		Long: `Show a stream's settings and statistics.
 
   records, segments    totals on disk and in the bucket
-  bytes                size of local files and of records in memory
+  bytes                size of the local records: sealed segments, the base
+                       file, and unsealed records in row form
   first_seq, next_seq  sequence numbers of the oldest and the next record
   durable_seq          all records below it are known to be on disk
   min_ts, max_ts       smallest and largest timestamp
@@ -35,6 +36,8 @@ func newStat(a *app) *cobra.Command {
   tiered_bytes         their size in the bucket
   tier                 URL of the bucket
   evidence             whether tamper evidence is enabled
+  directory_bytes      total length of all files in the directory, including
+                       the write-ahead log and the dictionary; empty if unknown
 
 Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
@@ -72,6 +75,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	row.Int(d.TieredBytes)
 	row.Text(d.Config.TierURL())
 	row.Text(yesNo(d.Evidence))
+	row.size(d.DirectoryBytes)
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}

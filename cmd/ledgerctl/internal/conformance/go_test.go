@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -195,11 +196,13 @@ func (p program) append(rs []record) result {
 
 func (p program) stat() result {
 	all, err := p.s.Describe(p.ctx)
-	t := newTable("partition records segments first_seq next_seq min_ts max_ts dropped tiered_records tiered_bytes tier")
+	t := newTable("partition records segments first_seq next_seq min_ts max_ts dropped tiered_records tiered_bytes tier" +
+		" directory_bytes")
 	for i, d := range all {
 		s := d.Stats
 		t.add(i, s.Records, s.Segments, s.FirstSeq, s.NextSeq, timestamp(secondOf(s.MinTime)),
-			timestamp(secondOf(s.MaxTime)), s.Dropped, d.TieredRecords, d.TieredBytes, d.Config.TierURL())
+			timestamp(secondOf(s.MaxTime)), s.Dropped, d.TieredRecords, d.TieredBytes, d.Config.TierURL(),
+			*cmp.Or(d.DirectoryBytes, new(int64)))
 	}
 	return result{table: t, err: err}
 }

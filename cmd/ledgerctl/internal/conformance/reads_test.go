@@ -127,6 +127,11 @@ func statOverHTTP(c *cell) (all result) {
 
 func checkStat(c *cell, r result) {
 	c.equal(r, c.model.stat())
+	for _, got := range r.rows {
+		if c.number(got["directory_bytes"]) < 4096 { // the cursors page alone has that many
+			c.Errorf("got a directory of %q bytes", got["directory_bytes"])
+		}
+	}
 	if c.data != tiered {
 		return
 	}
