@@ -196,8 +196,8 @@ func (p program) append(rs []record) result {
 
 func (p program) stat() result {
 	all, err := p.s.Describe(p.ctx)
-	t := newTable("partition records segments first_seq next_seq min_ts max_ts dropped tiered_records tiered_bytes tier" +
-		" directory_bytes")
+	t := newTable("partition records segments first_seq next_seq min_ts max_ts dropped tiered_records " +
+		"tiered_bytes tier directory_bytes")
 	for i, d := range all {
 		s := d.Stats
 		t.add(i, s.Records, s.Segments, s.FirstSeq, s.NextSeq, timestamp(secondOf(s.MinTime)),
