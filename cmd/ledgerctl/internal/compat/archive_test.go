@@ -102,6 +102,9 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"900e1bc": {"level 7", "stream.json 5", "drops.json 1"},
 		"f8d918c": {"level 8", "root 4", "tail 3", "stream.json 5"},
 		"6900696": {"dictionary.json 2"},
+		"d54550d": {"stream.json 5", "dictionary.json 2", "book.json 2", "root 2", "root 3", "root 4", "tail 2",
+			"tail 3", "schemas.json 1", "base file 1", "evidence log 1", "proof 1", "owners.json 1",
+			"addresses.json 1", "level 8"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -130,8 +133,16 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if version, ok := bytes.CutPrefix(b, []byte("Ledger dictionary, indexed, v")); ok {
 		return []string{"dictionary.json " + string(version[:1])}
 	}
+	if version, ok := bytes.CutPrefix(b, []byte("LEDGBAS")); ok {
+		return []string{"base file " + string(version[:1])}
+	}
+	if version, ok := bytes.CutPrefix(b, []byte("{\n  \"ledger_proof\": ")); ok {
+		return []string{"proof " + string(version[:1])}
+	}
 	kind := path.Base(path.Dir(name))
 	switch {
+	case kind == "evidence" && bytes.Contains(b, []byte("EVIDENCE")): // the trailer of a frame; there is no header
+		return []string{"evidence log 1"}
 	case kind == "tail":
 		z, err := zstd.NewReader(nil)
 		check(t, err)

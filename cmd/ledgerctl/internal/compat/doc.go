@@ -4,5 +4,6 @@
 // testdata/freeze/freeze.sh. They need only Go.
 //
 // The TestRelease tests, behind the build tag compat, compare ledgerctl with the last
-// release. `make compat` builds both programs and runs them.
+// release. `make compat` builds both programs and runs them. It also runs the tests of clients and
+// servers, and the TestA7945b9 tests, with that earlier release.
 package compat

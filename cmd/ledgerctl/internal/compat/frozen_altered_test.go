@@ -21,8 +21,9 @@ func (p program) expectAltered(location string, end int) {
 	p.expect("dump --columns fee "+location, lines("fee", 0, end, func(int) string { return "7" }))
 }
 
-func TestFrozenClusterSchemas(t *testing.T) {
-	p := unpack(t, frozenAltered)
+func TestFrozenClusterSchemas(t *testing.T) { alsoOfRelease(t, frozenAltered, checkClusterSchemas) }
+
+func checkClusterSchemas(t *testing.T, p program) {
 	p.run("verify node/fills")
 	// Batch 3 is newer than the checkpoint, so the Raft log alone must restore it.
 	journals, err := filepath.Glob(filepath.Join(p.dir, "node", "fills", "journal*"))
@@ -48,8 +49,9 @@ func TestFrozenClusterSchemas(t *testing.T) {
 	p.run("verify node/fills")
 }
 
-func TestFrozenBucketSchemas(t *testing.T) {
-	p := unpack(t, frozenAltered)
+func TestFrozenBucketSchemas(t *testing.T) { alsoOfRelease(t, frozenAltered, checkBucketSchemas) }
+
+func checkBucketSchemas(t *testing.T, p program) {
 	if _, err := os.Stat(filepath.Join(p.dir, "tiered", segment.Name(0))); err == nil {
 		t.Fatal("the first version is not only in the bucket")
 	}

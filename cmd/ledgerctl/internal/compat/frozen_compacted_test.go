@@ -28,8 +28,9 @@ func (p program) expectCompacted(location string, horizon, end int) {
 	p.run("verify " + location)
 }
 
-func TestFrozenCompactedStream(t *testing.T) {
-	p := unpack(t, frozenCompacted)
+func TestFrozenCompactedStream(t *testing.T) { alsoOfRelease(t, frozenCompacted, checkCompactedStream) }
+
+func checkCompactedStream(t *testing.T, p program) {
 	p.expectCompacted("state", 500, stored)
 	p.run("backup state copy")
 	p.expectCompacted("copy", 500, stored)
@@ -39,8 +40,9 @@ func TestFrozenCompactedStream(t *testing.T) {
 	p.expectCompacted("state", 628, stored)
 }
 
-func TestFrozenCompactedNode(t *testing.T) {
-	p := unpack(t, frozenCompacted)
+func TestFrozenCompactedNode(t *testing.T) { alsoOfRelease(t, frozenCompacted, checkCompactedNode) }
+
+func checkCompactedNode(t *testing.T, p program) {
 	p.expectCompacted("node/state", 500, stored)
 	n, err := cluster.Open(filepath.Join(p.dir, "node"), cluster.Options{Listen: "127.0.0.1:0"})
 	check(t, err)

@@ -11,8 +11,11 @@ import (
 )
 
 func TestFrozenIndexedDictionary(t *testing.T) {
+	alsoOfRelease(t, "6900696-dictionary", checkIndexedDictionary)
+}
+
+func checkIndexedDictionary(t *testing.T, p program) {
 	const count = 4001
-	p := unpack(t, "6900696-dictionary")
 	dir := filepath.Join(p.dir, "orders")
 	d, err := dictionary.Open(dir)
 	check(t, err)

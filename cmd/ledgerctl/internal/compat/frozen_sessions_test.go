@@ -18,7 +18,10 @@ import (
 )
 
 func TestFrozenClusterSessions(t *testing.T) {
-	p := unpack(t, "84b67b8-sessions")
+	alsoOfRelease(t, "84b67b8-sessions", checkClusterSessions)
+}
+
+func checkClusterSessions(t *testing.T, p program) {
 	root := filepath.Join(p.dir, "node")
 	if address, err := cluster.ListenAddress(root); err != nil || address != "127.0.0.1:25001" {
 		t.Errorf("the node listened on %q, %v", address, err)
@@ -41,7 +44,16 @@ func TestFrozenClusterSessions(t *testing.T) {
 }
 
 func TestFrozenOwners(t *testing.T) {
-	p := unpack(t, "84b67b8-sessions")
+	for commit, fenced := range map[string]string{
+		"84b67b8": "00fa3cb87c8ec2fc3c1ed36e9bdeb655",
+		"d54550d": "7ab1643c137cd15a746dd134b158b1a5",
+	} {
+		t.Run(commit, func(t *testing.T) { checkOwners(t, unpack(t, commit+"-sessions"), fenced) })
+	}
+}
+
+// checkOwners requires that the instance with the ID fenced, in hexadecimal, stays fenced.
+func checkOwners(t *testing.T, p program, fenced string) {
 	registry, err := serving.OpenRegistry(filepath.Join(p.dir, "served"), serving.RegistryOptions{})
 	check(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -50,7 +62,7 @@ func TestFrozenOwners(t *testing.T) {
 	go func() { _ = s.Serve(l) }()
 	c, err := net.Dial("tcp", l.Addr().String())
 	check(t, err)
-	old, err := hex.DecodeString("00fa3cb87c8ec2fc3c1ed36e9bdeb655")
+	old, err := hex.DecodeString(fenced)
 	check(t, err)
 	hello := wire.Append(nil, 0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: "frozen"})
 	_, err = c.Write(wire.Append(hello, 1, &wire.Open{Name: "fills", Producer: [16]byte{1}, Instance: [16]byte(old)}))

@@ -13,7 +13,12 @@ import (
 )
 
 func TestFrozenClusterSets(t *testing.T) {
-	p := unpack(t, "15ac80d-sets")
+	for commit, level := range map[string]uint32{"15ac80d": 4, "d54550d": 8} {
+		t.Run(commit, func(t *testing.T) { checkClusterSets(t, unpack(t, commit+"-sets"), level) })
+	}
+}
+
+func checkClusterSets(t *testing.T, p program, level uint32) {
 	// This set is newer than the checkpoint, so the Raft log alone must restore it.
 	check(t, os.RemoveAll(filepath.Join(p.dir, "node", "late")))
 	n, err := cluster.Open(filepath.Join(p.dir, "node"), cluster.Options{Listen: "127.0.0.1:0"})
@@ -21,8 +26,8 @@ func TestFrozenClusterSets(t *testing.T) {
 	_, err = n.Lead(t.Context())
 	check(t, err)
 	check(t, n.Barrier(t.Context()))
-	if got := n.Status().Level; got != 4 {
-		t.Errorf("level %d, want 4", got)
+	if got := n.Status().Level; got != level {
+		t.Errorf("level %d, want %d", got, level)
 	}
 	for _, name := range []string{"fills", "late"} {
 		l, err := n.Layout(t.Context(), name)

@@ -14,8 +14,9 @@ import (
 
 const frozenSigned = "f8d918c-signed"
 
-func TestFrozenEvidence(t *testing.T) {
-	p := unpack(t, frozenSigned)
+func TestFrozenEvidence(t *testing.T) { alsoOfRelease(t, frozenSigned, checkEvidence) }
+
+func checkEvidence(t *testing.T, p program) {
 	if record := p.run("evidence check record.proof --pubkey venue.pub"); !strings.Contains(record, "102.37,3,3,SYM2") {
 		t.Errorf("the proof shows %s", record)
 	}
@@ -33,8 +34,9 @@ func TestFrozenEvidence(t *testing.T) {
 	p.run("evidence check since.proof --pubkey venue.pub")
 }
 
-func TestFrozenEvidenceOfANode(t *testing.T) {
-	p := unpack(t, frozenSigned)
+func TestFrozenEvidenceOfANode(t *testing.T) { alsoOfRelease(t, frozenSigned, checkEvidenceOfANode) }
+
+func checkEvidenceOfANode(t *testing.T, p program) {
 	text, err := os.ReadFile(filepath.Join(p.dir, "venue.key"))
 	check(t, err)
 	key, err := evidence.ParseKey(text)

@@ -44,8 +44,17 @@ func encode(t *testing.T, from, to int) (b []byte) {
 }
 
 func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {
-	for _, release := range []string{"4a7f566", "a7945b9"} {
+	for _, release := range []string{"4a7f566", "a7945b9", "d54550d"} {
 		t.Run(release, func(t *testing.T) { test(t, unpack(t, release+"-streams"), release) })
+	}
+}
+
+// alsoOfRelease runs a test on the store of the commit that introduced a format, and on the same store
+// as release d54550d wrote it.
+func alsoOfRelease(t *testing.T, store string, test func(t *testing.T, p program)) {
+	_, content, _ := strings.Cut(store, "-")
+	for _, name := range []string{store, "d54550d-" + content} {
+		t.Run(name, func(t *testing.T) { test(t, unpack(t, name)) })
 	}
 }
 
@@ -86,7 +95,10 @@ func TestFrozenImports(t *testing.T) {
 // A killed writer's batches are still idempotent, even where their numbers have gaps.
 func TestFrozenProducers(t *testing.T) {
 	eachRelease(t, func(t *testing.T, p program, release string) {
-		numbers := map[string][]uint64{"4a7f566": {10, 20, 30, 31}, "a7945b9": {1, 2, 3, 4}}[release]
+		numbers := []uint64{1, 2, 3, 4}
+		if release == "4a7f566" {
+			numbers = []uint64{10, 20, 30, 31}
+		}
 		ends := []int{0, 250, 500, stored, extended}
 		for _, clean := range []bool{false, true} {
 			s, err := stream.Open(filepath.Join(p.dir, "killed"), stream.OpenOptions{})
@@ -149,6 +161,15 @@ func TestFrozenPositions(t *testing.T) {
 			t.Errorf("no position %q in\n%s", want, got)
 		}
 	}
+}
+
+func TestFrozenBook(t *testing.T) {
+	p := unpack(t, "d54550d-book")
+	p.run("retain events --before-seq 4 --yes") // only the saved book has these orders
+	p.pipe("ts,kind,order,side,px,qty,sym,venue\n5,1,4,0,99,2,7,2\n", "append events --defaults", 0)
+	p.expect("book events --opening book.json", "sym,level,bid_orders,bid_qty,bid_px,ask_px,ask_qty,ask_orders\n"+
+		"7,1,2,15.00000000,100.00000000,103.00000000,4.00000000,1\n"+
+		"7,2,1,2.00000000,99.00000000,104.00000000,1.00000000,1\n")
 }
 
 func TestFrozenBucket(t *testing.T) {

@@ -6,8 +6,9 @@ import "testing"
 
 const frozenTiers = "0578aa0-tiers"
 
-func TestFrozenClusterTier(t *testing.T) {
-	p := unpack(t, frozenTiers)
+func TestFrozenClusterTier(t *testing.T) { alsoOfRelease(t, frozenTiers, checkClusterTier) }
+
+func checkClusterTier(t *testing.T, p program) {
 	p.run("tier restore file://$PWD/bucket restored")
 	p.expectRecords("restored/fills", 0, stored)
 

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -92,11 +93,11 @@ func TestReleaseOutput(t *testing.T) {
 	})
 }
 
-// settings returns the line of stat without its size, which a release may change.
+var sizes = regexp.MustCompile(`,"(directory_)?bytes":\d+`)
+
+// settings returns the line of stat without its sizes, which a release may change.
 func settings(p program, dir string) string {
-	before, rest, _ := strings.Cut(p.run("stat --format jsonl "+dir), `"bytes":`)
-	_, after, _ := strings.Cut(rest, ",")
-	return before + after
+	return sizes.ReplaceAllString(p.run("stat --format jsonl "+dir), "")
 }
 
 func TestReleasePartitionOutput(t *testing.T) {

@@ -59,7 +59,12 @@ func TestReleaseClientAcrossSchemaChange(t *testing.T) {
 	s.stop()
 	host.serve("data --wire " + s.wire)
 	tailOne()
-	old.expectRecords(url, 0, 4)
+	want := records(0, 4)
+	if strings.Contains(old.run("stat --help"), "--versions") { // otherwise it reads version 1
+		want = strings.Replace(want, "qty", "size", 1)
+	}
+	header, _, _ := strings.Cut(want, "\n")
+	old.expect("dump --raw-values --columns "+header+" "+url, want)
 	host.expect("dump --columns fee "+url, "fee\n7\n7\n7\n7\n")
 }
 
@@ -77,7 +82,8 @@ func contents(t *testing.T, dir string) map[string]string {
 	return files
 }
 
-func TestReleaseRefusesAlteredStream(t *testing.T) {
+// That release does not know schema versions.
+func TestA7945b9RefusesAlteredStream(t *testing.T) {
 	for _, flags := range []string{"", " --partitions 2 --key sym"} {
 		p := newProgram(t, *newPath)
 		p.run("create fills --capacity 256" + fields + flags)
@@ -101,7 +107,7 @@ func TestReleaseRefusesAlteredStream(t *testing.T) {
 }
 
 // An older writer would ignore the member of a change that it does not know.
-func TestReleaseWriterRefusesSchemaChange(t *testing.T) {
+func TestA7945b9WriterRefusesSchemaChange(t *testing.T) {
 	old := newProgram(t, *oldPath)
 	old.createStreams("data", "")
 	p := old

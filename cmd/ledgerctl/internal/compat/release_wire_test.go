@@ -13,8 +13,8 @@ import (
 // returns the release's facts.
 func crossed(t *testing.T, observe func(t *testing.T, client, server string) facts) (want facts) {
 	want = observe(t, *oldPath, *oldPath)
-	t.Run("old client, new server", func(t *testing.T) { want.requireIn(t, observe(t, *oldPath, *newPath)) })
-	t.Run("new client, old server", func(t *testing.T) { want.requireIn(t, observe(t, *newPath, *oldPath)) })
+	t.Run("old client and new server", func(t *testing.T) { want.requireIn(t, observe(t, *oldPath, *newPath)) })
+	t.Run("new client and old server", func(t *testing.T) { want.requireIn(t, observe(t, *newPath, *oldPath)) })
 	return want
 }
 
@@ -91,7 +91,7 @@ func TestReleaseCluster(t *testing.T) {
 
 // startCluster starts one node of each program and returns the cluster's URL. Node 1, the
 // leader, comes last in it, so that clients are redirected.
-func startCluster(t *testing.T, paths []string) (nodes []server, url string) {
+func startCluster(t *testing.T, paths []string, flags string) (nodes []server, url string) {
 	var first string
 	for _, path := range paths {
 		host, address := newProgram(t, path), freeAddress(t)
@@ -101,18 +101,22 @@ func startCluster(t *testing.T, paths []string) (nodes []server, url string) {
 		} else {
 			host.run("cluster join data --node " + address + " --member " + first)
 		}
-		s := host.serve("data --election-timeout 2s --wire " + freeAddress(t))
+		s := host.serve("data --election-timeout 2s --wire " + freeAddress(t) + flags)
 		nodes, url = append(nodes, s), ","+s.wire+url
 	}
 	return nodes, "ledger://" + url[1:]
 }
 
+func (p program) awaitVoters(url string, nodes int) {
+	until(p.t, "all followers to vote", func() bool {
+		return strings.Count(p.run("cluster status "+url), ",voter,up,") == nodes-1
+	})
+}
+
 func observeCluster(p program, paths ...string) facts {
 	t, f := p.t, facts{}
-	nodes, url := startCluster(t, paths)
-	until(t, "all followers to vote", func() bool {
-		return strings.Count(p.run("cluster status "+url), ",voter,up,") == len(nodes)-1
-	})
+	nodes, url := startCluster(t, paths, "")
+	p.awaitVoters(url, len(nodes))
 	p.createStreams(url, "")
 	p.fillStreams(url, f)
 	for _, s := range nodes {

@@ -116,6 +116,12 @@ signed() { # the keys protect nothing but this store
 	create node/fills
 	killed signed
 }
+book() { # two venues use the same order ID
+	ctl create events --shape mbo --capacity 4
+	printf '%s\n' ts,kind,order,side,px,qty,sym,venue 1,1,1,0,100,10,7,2 2,1,1,0,100,5,7,300 3,1,2,1,103,4,7,2 \
+		4,1,3,1,104,1,7,300 | ctl append events --defaults
+	ctl book events --save book.json
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -147,3 +153,12 @@ freeze 6900696 dictionary
 freeze 8e9e549 altered
 freeze 900e1bc compacted
 freeze f8d918c signed
+freeze d54550d streams
+freeze d54550d sets
+freeze d54550d sessions
+freeze d54550d tiers
+freeze d54550d dictionary
+freeze d54550d altered
+freeze d54550d compacted
+freeze d54550d signed
+freeze d54550d book

@@ -1,0 +1,208 @@
+//go:build compat && unix
+
+package compat
+
+import (
+	"cmp"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The tests of this file use features that a7945b9 lacks.
+
+const (
+	// Trade 2 is busted, and the venue's number 3 is missing.
+	trades = "ts,sym,px,qty,trade,venue_seq,flags\n1s,AAA,100,1,1,1,0\n2s,AAA,999,2,2,2,0\n" +
+		"3s,AAA,999,2,2,4,512\n4s,BBB,50,3,3,5,0\n"
+	keyed = "ts,sym,qty\n1,AAA,1\n2,BBB,2\n3,AAA,3\n4,CCC,4\n5,BBB,0\n"
+)
+
+// observeQueries runs the queries that read two streams or keep state.
+func (p program) observeQueries(root string, f facts) {
+	for name, input := range map[string]string{"/trades": trades, "/copy": strings.Replace(trades, "50", "51", 1)} {
+		p.run("create " + root + name + " --shape trade")
+		p.pipe(input, "append --defaults --learn sym "+root+name, 0)
+	}
+	f.addListings(p, root, []listing{
+		{line: "bars ROOT/trades --ticks 1 --by sym", detail: values},
+		{line: "candles ROOT/trades --every 1m --by sym --amendments ignore", detail: values},
+		{line: "latest ROOT/trades --by sym", detail: values},
+		{line: "gaps ROOT/trades", detail: values},
+		{line: "reconcile ROOT/trades ROOT/copy --key trade", detail: values, code: 4},
+		{line: "query ROOT/trades -s median(px),twap(px),sum(px*qty) --by sym --having count()>1", detail: values},
+		{line: "query ROOT/trades --asof c=ROOT/copy --on sym -s sum(c.px-px)", detail: values},
+	})
+}
+
+// observeStorage uses partitions, schema versions and compaction.
+func (p program) observeStorage(root string, f facts) {
+	const keyedFields = " --field sym:u16 --field qty:i32"
+	p.run("create " + root + "/set --field sym:u16 --field px:i64:2 --field qty:i32 --partitions 2 --key sym")
+	p.run("create " + root + "/altered" + keyedFields)
+	p.run("create " + root + "/state --compact-by sym --tombstone qty==0" + keyedFields)
+	for _, name := range []string{"/set", "/altered", "/state"} {
+		p.pipe(keyed, "append --defaults --learn sym "+root+name, 0)
+	}
+	p.run("alter " + root + "/set --partitions 3")
+	p.run("alter " + root + "/altered --change qty:i64 --rename qty=size" + addFee)
+	p.pipe("ts,sym,size,fee\n6,AAA,6,1\n", "append "+root+"/altered", 0)
+	p.run("seal " + root + "/state")
+	// Compaction leaves the newest segment alone.
+	p.pipe("ts,sym,qty\n6,DDD,6\n", "append --learn sym "+root+"/state", 0)
+	p.run("seal " + root + "/state")
+	p.run("compact " + root + "/state")
+	p.expect("dump --columns seq "+root+"/state", "seq\n2\n3\n4\n5\n")
+	f.addListings(p, root, []listing{
+		{line: "dump ROOT/set", detail: values},
+		{line: "dump ROOT/set@1", detail: values},
+		{line: "stat ROOT/set"},
+		{line: "dump ROOT/altered", detail: values},
+		{line: "stat ROOT/altered --versions"},
+		{line: "dump ROOT/state", detail: values},
+		{line: "dump ROOT/state --latest-by sym --having qty>0", detail: values},
+		{line: "segments ROOT/state"},
+		{line: "verify ROOT/state"},
+		{line: "retain ROOT/altered --keep-records 1 --dry-run"},
+	})
+}
+
+// observeEvidence signs a stream and checks its proofs. keys is the path of a key pair without its extension.
+func (p program) observeEvidence(root, keys string, f facts) {
+	location, key, public := root+"/signed", "", " --pubkey "+keys+".pub"
+	if !strings.Contains(root, "://") { // a server signs with its own key
+		key = " --key " + keys + ".key"
+	}
+	p.run("create " + location + " --field sym:u16 --field qty:i32")
+	p.pipe(keyed, "append --learn sym "+location, 0)
+	p.run("evidence init " + location + key)
+	p.write("first.checkpoint", p.run("evidence checkpoint "+location+key))
+	p.pipe(keyed, "append "+location, 0)
+	p.run("evidence checkpoint " + location + key)
+	p.write("record.proof", p.run("evidence prove "+location+" 1 --against first.checkpoint"))
+	p.write("since.proof", p.run("evidence prove "+location+" --since first.checkpoint"))
+	p.run("evidence check since.proof --against first.checkpoint" + public)
+	f.addListings(p, root, []listing{
+		{line: "evidence status ROOT/signed"},
+		{line: "evidence log ROOT/signed"},
+	})
+	// These lines have a temporary path, which must not become part of a fact.
+	f.addCSV(p.t, "evidence check", p.run("evidence check record.proof --format csv"+public), values)
+	f.addJSON(p.t, "verify --against", p.run("verify --format json --against first.checkpoint "+location+public), shape)
+}
+
+func (p program) observeFeatures(root, keys string, f facts) {
+	p.observeQueries(root, f)
+	p.observeStorage(root, f)
+	p.observeEvidence(root, keys, f)
+}
+
+// keygen returns the path of a new key pair without its extension.
+func (p program) keygen() string {
+	p.run("evidence keygen venue")
+	return filepath.Join(p.dir, "venue")
+}
+
+func TestReleaseFeatureOutput(t *testing.T) {
+	compare(t, func(p program, f facts) { p.observeFeatures("data", p.keygen(), f) })
+}
+
+func TestReleaseFeatureResponses(t *testing.T) {
+	compare(t, func(p program, f facts) {
+		keys := p.keygen()
+		p.observeFeatures("data", keys, facts{})
+		s := p.serve("data --evidence-key " + keys + ".key")
+		for path, d := range map[string]detail{
+			"/trades/bars?ticks=1": values, "/trades/latest?by=sym": values, "/trades/gaps?by=venue": values,
+			"/trades/reconcile?right=copy&key=trade": values, "/trades/query?asof=c=copy&select=sum(c.px)": values,
+			"/set/records?limit=5": values, "/altered/records?limit=5": values, "/state/records?limit=5": values,
+		} {
+			line := "GET /api/v1/streams" + path + "&format="
+			f.addJSON(t, line+"json", s.request(t, line+"json", "", http.StatusOK), shape)
+			f.addCSV(t, line+"csv", s.request(t, line+"csv", "", http.StatusOK), d)
+		}
+		for _, path := range []string{"/set", "/altered", "/state", "/signed/evidence", "/signed/evidence/proof?seq=1"} {
+			f.addJSON(t, path, s.request(t, "GET /api/v1/streams"+path, "", http.StatusOK), shape)
+		}
+		f.addJSON(t, "verify", s.request(t, "POST /api/v1/streams/signed/verify", "", http.StatusOK), shape)
+		f.addMetrics(t, s)
+	})
+}
+
+// libraries are the Go and Python clients of one version.
+type libraries struct{ goClient, pythonPath string }
+
+// buildLibraries returns the libraries of the release and of the working tree, by the path of their ledgerctl.
+func buildLibraries(t *testing.T) map[string]libraries {
+	here, err := os.Getwd()
+	check(t, err)
+	all := map[string]libraries{}
+	for ledgerctl, source := range map[string]string{*oldPath: *oldSource, *newPath: filepath.Join(here, "../../../..")} {
+		l := libraries{filepath.Join(t.TempDir(), "client"), filepath.Join(source, "python", "src")}
+		build := exec.CommandContext(t.Context(), "go", "-C", source, "build", "-buildvcs=false", "-o", l.goClient,
+			filepath.Join(here, "testdata", "client", "main.go"))
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("building the Go client in %s: %v\n%s", source, err, out)
+		}
+		all[ledgerctl] = l
+	}
+	return all
+}
+
+// observeClients uses a server with ledgerctl, and then with the libraries of the same version.
+func (p program) observeClients(l libraries, s server, keys string) facts {
+	f, url := facts{}, "ledger://"+s.wire
+	p.observeFeatures(url, keys, f)
+	script, err := os.ReadFile("testdata/client/client.py")
+	check(p.t, err)
+	p.t.Setenv("PYTHONPATH", l.pythonPath)
+	goClient, python := p, p
+	goClient.path, python.path = l.goClient, cmp.Or(os.Getenv("PYTHON"), "python3")
+	printed := goClient.run(url+" "+keys+".pub") + python.pipe(string(script), "-B - "+s.wire, 0)
+	for line := range strings.Lines(printed) {
+		f.add("a library printed %s", line)
+	}
+	return f
+}
+
+func TestReleaseFeatureClients(t *testing.T) {
+	built := buildLibraries(t)
+	t.Run("server", func(t *testing.T) {
+		crossed(t, func(t *testing.T, client, server string) facts {
+			p, host := newProgram(t, client), newProgram(t, server)
+			keys := host.keygen()
+			check(t, os.Mkdir(filepath.Join(host.dir, "data"), 0o700))
+			return p.observeClients(built[client], host.serve("data --evidence-key "+keys+".key"), keys)
+		})
+	})
+	t.Run("cluster", func(t *testing.T) {
+		observe := func(t *testing.T, client string, servers ...string) facts {
+			p := newProgram(t, client)
+			keys := p.keygen()
+			nodes, url := startCluster(t, servers, " --evidence-key "+keys+".key")
+			p.awaitVoters(url, len(nodes))
+			return p.observeClients(built[client], nodes[0], keys)
+		}
+		want := crossed(t, func(t *testing.T, client, server string) facts {
+			return observe(t, client, server, server, server)
+		})
+		t.Run("mixed nodes", func(t *testing.T) { want.requireIn(t, observe(t, *newPath, *oldPath, *newPath, *oldPath)) })
+	})
+}
+
+// A server reports the true size of a directory or none, whatever its release.
+func TestReleaseServerDirectoryBytes(t *testing.T) {
+	p, host := newProgram(t, *newPath), newProgram(t, *oldPath)
+	host.createStreams("data", "")
+	url := "ledger://" + host.serve("data").wire
+	reports := strings.Contains(host.run("stat data/fills"), "directory_bytes")
+	for _, line := range []string{"stat " + url + "/fills", "ls " + url} {
+		out := p.run(line + " --format jsonl")
+		if strings.Contains(out, `"directory_bytes":null`) == reports || strings.Contains(out, `"directory_bytes":0`) {
+			t.Errorf("%s: %s", line, out)
+		}
+	}
+}
