@@ -11,11 +11,13 @@ GOTEST ?= $(GO) test
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
 # The last release, which `make compat` compares with.
-RELEASE ?= a7945b9
+RELEASE ?= d54550d
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
 MUTANTS_BASE ?= $(RELEASE)
+# The position of `make mutants-rotating` in the list of faults.
+TURN ?= $(shell git rev-list --count HEAD)
 # The absolute path of golangci-lint. The default is built on first use.
 LINT_VERSION = 2.12.2
 GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
@@ -32,7 +34,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
-.PHONY: bench-record
+.PHONY: bench-record mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
@@ -149,7 +151,7 @@ $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git, ruff, mypy and npm
 	.ci/lint-scripts $(LINT_BASE)
 
-compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api or programs; needs git
+compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api, programs or a7945b9; needs git
 	.ci/compat $(RELEASE) $(ONLY)
 
 cross: ## vet, tests included, for other systems and machines
@@ -179,6 +181,9 @@ mutants: ## plant known faults, one at a time, and see each found by its test: O
 
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
 	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
+
+mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 10 of changed files; needs git
+	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) -plant.changed "$(MUTANTS_BASE)"
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk

@@ -28,6 +28,7 @@ const root = "../.."
 type mutant struct {
 	file, dir, test string
 	old, new        []string
+	line            int // in planted.txt
 }
 
 // list reads planted.txt. A block is a line with the file and the test, [DIR:]Test, DIR
@@ -54,7 +55,7 @@ func list(t *testing.T) (all []mutant) {
 			if !ok {
 				t.Fatalf("line %d has no test: %s", i+1, line)
 			}
-			all = append(all, mutant{file: file, dir: dir, test: name})
+			all = append(all, mutant{file: file, dir: dir, test: name, line: i + 1})
 			last = 0
 			continue
 		}
@@ -117,20 +118,11 @@ func TestListApplies(t *testing.T) {
 // TestPlanted plants the faults, each in its own build, by an overlay. Each test has to
 // fail, and not by hanging.
 func TestPlanted(t *testing.T) {
-	if *plant == "" && *plantChanged == "" {
+	if *plant == "" && *plantChanged == "" && *plantTurn <= 0 {
 		t.Skip("make mutants runs it")
 	}
 	chosen := regexp.MustCompile(*plant)
-	all := list(t)
-	if *plantChanged != "" {
-		changed, err := changedFiles(root, *plantChanged)
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = affected(t, all, changed)
-		t.Logf("%d faults are in, or tested by, files changed since %s", len(all), *plantChanged)
-	}
-	for _, m := range all {
+	for _, m := range selected(t) {
 		if chosen.MatchString(m.file + " " + m.test) {
 			t.Run(m.test, func(t *testing.T) {
 				t.Parallel()
@@ -138,6 +130,30 @@ func TestPlanted(t *testing.T) {
 			})
 		}
 	}
+}
+
+// selected returns the faults that -plant.changed and -plant.turn select, or all without these flags.
+func selected(t *testing.T) []mutant {
+	all := list(t)
+	var changed []mutant
+	if *plantChanged != "" {
+		files, err := changedFiles(root, *plantChanged)
+		if err != nil {
+			t.Fatal(err)
+		}
+		changed = affected(t, all, files)
+		t.Logf("%d faults are in, or tested by, files changed since %s", len(changed), *plantChanged)
+	}
+	switch {
+	case *plantTurn > 0:
+		part := due(all, changed, *plantTurn)
+		t.Logf("planting %d of %d faults; repeat with: make mutants-rotating TURN=%d MUTANTS_BASE=%s",
+			len(part), len(all), *plantTurn, *plantChanged)
+		return part
+	case *plantChanged != "":
+		return changed
+	}
+	return all
 }
 
 func (m mutant) run(t *testing.T) {
