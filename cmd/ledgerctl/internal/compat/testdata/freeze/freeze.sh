@@ -116,6 +116,50 @@ signed() { # the keys protect nothing but this store
 	create node/fills
 	killed signed
 }
+audited() { # signed streams that were tiered and altered, with their backups and proofs
+	local key=(--evidence-key venue.key) name
+	ctl evidence keygen venue
+	mkdir bucket copies
+	for name in early late; do # when the first records move to the bucket: before or after evidence init
+		create $name
+		[ $name = early ] || ctl evidence init $name --key venue.key
+		records SYM | ctl append $name --batch 250 --learn sym
+		if [ $name = early ]; then
+			ctl tier set $name "file://$PWD/bucket"
+			ctl tier upload $name
+			ctl retain $name --before-seq 256 --yes
+			ctl evidence init $name --key venue.key
+		else
+			ctl tier set $name "file://$PWD/bucket" "${key[@]}"
+		fi
+		"$source/ctl" evidence checkpoint $name --key venue.key >$name.checkpoint
+		ctl alter $name --add fee:i32:2=0.05 --drop side "${key[@]}"
+		records SYM | cut -d, -f1-5 | ctl append $name --batch 250 "${key[@]}"
+		ctl alter $name --rename taker_acct=taker "${key[@]}"
+		ctl tier upload $name
+		ctl retain $name --before-seq 512 --yes "${key[@]}"
+		ctl backup $name copies/$name
+		ctl backup $name copies/$name-whole --self-contained
+		"$source/ctl" evidence prove $name 801 >$name.proof
+		"$source/ctl" evidence prove $name --since $name.checkpoint >$name-since.proof
+	done
+	ctl create overtaken --capacity 1000 "${fields[@]/#/--field=}" "${key[@]}"
+	records | ctl append overtaken
+	ctl backup overtaken copies/overtaken
+	records | ctl append overtaken
+	ctl retain overtaken --before-seq 1000 --yes "${key[@]}"
+	"$source/ctl" evidence checkpoint overtaken --key venue.key >overtaken.checkpoint
+	ctl backup overtaken copies/overtaken
+	# The signer finds a schema version for which its log has no alteration, and signs it.
+	create adopted "${key[@]}"
+	records | ctl append adopted "${key[@]}"
+	"$source/ctl" evidence checkpoint adopted --key venue.key >before.checkpoint
+	cp -r adopted/evidence log
+	ctl alter adopted --rename px=cost "${key[@]}"
+	rm -r adopted/evidence
+	mv log adopted/evidence
+	"$source/ctl" evidence checkpoint adopted --key venue.key >adopted.checkpoint
+}
 book() { # two venues use the same order ID
 	ctl create events --shape mbo --capacity 4
 	printf '%s\n' ts,kind,order,side,px,qty,sym,venue 1,1,1,0,100,10,7,2 2,1,1,0,100,5,7,300 3,1,2,1,103,4,7,2 \
@@ -162,3 +206,4 @@ freeze d54550d altered
 freeze d54550d compacted
 freeze d54550d signed
 freeze d54550d book
+freeze d54550d audited
