@@ -28,6 +28,9 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 	if l.confirmed {
 		return nil
 	}
+	if err := l.confirmGeneration(); err != nil {
+		return err
+	}
 	from := max(0, t.size()-recheckRecords)
 	if end, isCopy, err := evidencelog.CopyEnd(l.host.FS, l.dir); err != nil {
 		return err
@@ -51,6 +54,30 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 	l.confirmed = true
 	if l.host.Writer {
 		l.adoptIntents()
+	}
+	return nil
+}
+
+// confirmGeneration returns an ErrTampered if only others have signed a later generation. Starting one needs no
+// earlier key, so anyone can list this signer's key in theirs, and its signature would vouch for their deletions.
+// A cluster's nodes do continue each other's generations, which they get from the replicated log.
+func (l *Log) confirmGeneration() error {
+	t := l.t
+	if t.log.Generation == 1 || l.host.Commit != nil {
+		return nil
+	}
+	var own PublicKeys
+	for _, k := range l.o.Keys {
+		own = append(own, k.Public)
+	}
+	for _, change := range t.keyChanges {
+		if _, err := change.checkpoint.Verify(own); err == nil {
+			return nil
+		}
+	}
+	if _, err := t.last.Verify(own); err != nil {
+		return tampered("generation %d was not started with this key (%v); if its key is yours, rotate from it, "+
+			"or else start a new generation", t.log.Generation, err)
 	}
 	return nil
 }

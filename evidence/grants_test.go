@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"context"
 	"errors"
 	"math"
 	"strings"
@@ -154,4 +155,21 @@ func TestOutcomeOfAnExpiry(t *testing.T) {
 			t.Errorf("the bucket starts at %d: %s", first, kinds)
 		}
 	}
+}
+
+// Anyone can write a generation that lists the venue's key beside their own. One signature by the venue would vouch
+// for all its entries.
+func TestForgedGenerationIsNotSigned(t *testing.T) {
+	r, c := signedRig(t, stream.Options{})
+	r.reopen(r.fs)
+	both := Host{Keys: func(context.Context) (add, retire PublicKeys) { return trusted, nil }}
+	forger := must(open(r.s, Options{Keys: []Key{intruder}}, both))
+	must(forger.NewGeneration(t.Context(), Start{Reason: "maintenance"}))
+	must(forger.Begin(t.Context(), stream.Action{Kind: stream.ActionDelete, Ranges: []stream.Range{{To: 100}}}))
+	r.lose(0, 100)
+	r.append(1)
+	is(t, failure(r.log.Checkpoint(t.Context())), ErrTampered, "intruder")
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "intruder")
+	must(verifyOn(r.fs, must(r.log.NewGeneration(t.Context(), Start{Reason: "the signer has stopped"}))))
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "0 to 99 are missing")
 }
