@@ -173,3 +173,21 @@ func TestForgedGenerationIsNotSigned(t *testing.T) {
 	must(verifyOn(r.fs, must(r.log.NewGeneration(t.Context(), Start{Reason: "the signer has stopped"}))))
 	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "0 to 99 are missing")
 }
+
+// A new generation takes the tiered ranges from drops.json, which is not signed.
+func TestNewGenerationDoesNotExplainTieredRecords(t *testing.T) {
+	r, c := signedRig(t, stream.Options{})
+	drop := metafile.Drop{From: 0, To: 100, Reason: metafile.ReasonTiered}
+	r.write(metafile.DropsFile, must(metafile.Drops{ID: metafile.FormatID(c.Stream)}.Add(drop).Encode()))
+	check(r.fs.Remove(dir + "/" + segment.Name(0)))
+	r.reopen(r.fs)
+	// NewGeneration would need a bucket to hash the records.
+	check(r.log.begin(t.Context(), 2, Start{Reason: "restored"}))
+	baseline := Entry{Kind: KindBaseline, Ranges: []Range{{0, 100}}, Settings: settingsOf(r.s.Info())}
+	d := r.log.newDraft(t.Context(), r.log.t, nil)
+	check(d.addKeys())
+	d.add(baseline)
+	check(d.commit())
+	_, err := r.log.Verify(t.Context(), VerifyOptions{Against: []Checkpoint{c}, Keys: trusted, SkipTiered: true})
+	is(t, err, ErrTampered, "listed as tiered")
+}

@@ -339,7 +339,8 @@ func (v *verifier) checkEarlier(c Checkpoint) error {
 }
 
 // grantsSince returns what the generations from first on authorize. A generation counts only if the verifier's
-// keys vouch for its last checkpoint. A later one's gaps do not count: they are what it found missing at its start.
+// keys vouch for its last checkpoint. A later one's gaps and baseline do not count: they are what it found
+// at its start, in files that nobody had signed.
 func (v *verifier) grantsSince(first int) (all grants) {
 	for generation := first; generation <= v.newest.log.Generation; generation++ {
 		t, err := v.l.load(v.ctx, generation)
@@ -350,7 +351,8 @@ func (v *verifier) grantsSince(first int) (all grants) {
 			continue
 		}
 		for _, g := range t.audit.authorized {
-			if g.Kind != KindGap || generation == first {
+			found := g.Kind == KindGap || g.Kind == KindBaseline || g.index == 0
+			if !found || generation == first {
 				all = append(all, g)
 			}
 		}
