@@ -168,7 +168,8 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 			})
 	}
 	d.amended = takes("amendments") && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
-	if !d.amended { // otherwise a later record can bust or correct a trade within the times
+	warns := r.Name == "query" && query.AmendmentsBySchema.Applies(s.d.schema)
+	if !d.amended && !warns { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to
 	}
 	if scan.From != nil || from > span.Next.Seq {

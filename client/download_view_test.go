@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/metafile"
@@ -34,6 +35,11 @@ func TestDownloadFindsAmendments(t *testing.T) {
 		if !reflect.DeepEqual(got, want) || must(got.Value(0, "volume")).String() != c[2] || len(f.notes) == 0 {
 			t.Errorf("%v: got %+v, want %+v; notes %q", c, got, want, f.notes)
 		}
+	}
+	// The bust comes after the selected times, but concerns a trade within them.
+	got := must(remote.Query(f.ctx, "query", report.Args{"until": "2ns", "where": "qty >= 0" + tooLong}))
+	if len(got.Notes) != 1 || !strings.Contains(got.Notes[0], "busts") || must(got.Value(0, "count")).String() != "2" {
+		t.Errorf("an aggregate of downloaded records: %+v", got)
 	}
 }
 
