@@ -35,7 +35,7 @@ type factor struct{ up, down uint64 }
 // newConverter finds the fields: each has a value of its own where one is given, or is the
 // old one that renamed names, or the old one of the same name, or 0.
 func newConverter(from, to *schema.Schema, renamed map[string]string, values map[string]int64) (*converter, error) {
-	c := &converter{from: from, to: to, plain: from.Equal(to) && len(renamed) == 0,
+	c := &converter{from: from, to: to, plain: from.Equal(to) && len(renamed) == 0 && len(values) == 0,
 		time: ratio(uint64(to.Unit().PerSecond()), uint64(from.Unit().PerSecond()))}
 	for name := range renamed {
 		if _, ok := to.Index(name); !ok {

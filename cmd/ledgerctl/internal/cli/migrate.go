@@ -36,6 +36,9 @@ state, the dictionary and import history are preserved. Nothing is rounded: a
 value that does not fit stops the migration and reports its sequence number. The
 copy is compared with the source before NEW becomes a stream.
 
+--change, --drop and --rename name the fields of DIR and apply together, in any
+order, so two fields can swap names. --key names a field of NEW.
+
 The writer can keep running. A later run with the same flags resumes and copies
 new records. To minimize downtime, migrate, stop the writer, migrate again with
 --quick, and start the writer on NEW.
@@ -182,8 +185,8 @@ func (f *migrateFlags) options(old *schema.Schema) (o migrate.Options, err error
 	if err != nil {
 		return o, err
 	}
-	e := fieldEdits{fields: old.Fields(), renamed: map[string]string{}, values: map[string]int64{}}
-	if err := e.apply(c); err != nil {
+	e, err := editFields(old, c)
+	if err != nil {
 		return o, err
 	}
 	unit := old.Unit()
@@ -201,46 +204,63 @@ func (f *migrateFlags) options(old *schema.Schema) (o migrate.Options, err error
 	return o, nil
 }
 
-// fieldEdits are a schema's fields while they are changed.
+// fieldEdits are what the flags make of a schema's fields.
 type fieldEdits struct {
 	fields  []schema.Field
 	renamed map[string]string // new name to old one
 	values  map[string]int64
 }
 
-func (e *fieldEdits) find(flag, name string) (int, error) {
-	i := slices.IndexFunc(e.fields, func(f schema.Field) bool { return f.Name == name })
-	if i < 0 {
-		return i, usagef("--%s: no field %s in this stream", flag, name)
-	}
-	return i, nil
-}
-
-func (e *fieldEdits) apply(c schema.Change) error {
+// editFields applies all flags at once. --change, --drop and --rename name fields of the old schema, so that
+// their order does not matter.
+func editFields(old *schema.Schema, c schema.Change) (fieldEdits, error) {
+	e := fieldEdits{renamed: map[string]string{}, values: map[string]int64{}}
+	changed, newNames := map[string]schema.Field{}, map[string]string{}
 	for _, f := range c.Widen {
-		i, err := e.find("change", f.Name)
-		if err != nil {
-			return err
+		if err := requireField(old, "change", f.Name); err != nil {
+			return e, err
 		}
-		e.fields[i] = f
+		if other, twice := changed[f.Name]; twice && other != f {
+			return e, usagef("--change: %s is given as both %v and %v", f.Name, other, f)
+		}
+		changed[f.Name] = f
 	}
 	for _, name := range c.Retire {
-		i, err := e.find("drop", name)
-		if err != nil {
-			return err
+		if err := requireField(old, "drop", name); err != nil {
+			return e, err
 		}
-		e.fields = slices.Delete(e.fields, i, i+1)
 	}
 	for _, r := range c.Rename {
-		i, err := e.find("rename", r.From)
-		if err != nil {
-			return err
+		if err := requireField(old, "rename", r.From); err != nil {
+			return e, err
 		}
-		e.fields[i].Name, e.renamed[r.To] = r.To, r.From
+		if _, twice := newNames[r.From]; twice || slices.Contains(c.Retire, r.From) {
+			return e, usagef("--rename: %s is also named by another --rename or --drop", r.From)
+		}
+		newNames[r.From], e.renamed[r.To] = r.To, r.From
+	}
+	for _, f := range old.Fields() {
+		if slices.Contains(c.Retire, f.Name) {
+			continue
+		}
+		if to, ok := changed[f.Name]; ok {
+			f = to
+		}
+		if to, ok := newNames[f.Name]; ok {
+			f.Name = to
+		}
+		e.fields = append(e.fields, f)
 	}
 	for _, n := range c.Add {
 		e.values[n.Field.Name] = n.Default // also where the old stream has a field of that name
 		e.fields = append(e.fields, n.Field)
+	}
+	return e, nil
+}
+
+func requireField(s *schema.Schema, flag, name string) error {
+	if _, ok := s.Index(name); !ok {
+		return usagef("--%s: no field %s in this stream", flag, name)
 	}
 	return nil
 }
