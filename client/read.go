@@ -7,6 +7,7 @@ import (
 	"iter"
 	"sync"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -47,6 +48,9 @@ func (s *Stream) Range(ctx context.Context, from, to stream.Seq) iter.Seq2[Batch
 
 // Tail yields the records from number from on, and then new ones as they are published,
 // until ctx ends, with its error, or the loop is left. See Range.
+//
+// The base file of a compacted stream is a gap: read it with store.Stream.Scan. If the tail is within
+// the base file, the gap may delete records that it has read, and the error is also stream.ErrCompacted.
 //
 // In a cluster it outlives elections and any time without a leader, and leaves a node that is cut off
 // for one that is not. With MaxStaleness it also leaves a node that cannot keep the bound. If no node
@@ -107,7 +111,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 				gone := &stream.DroppedError{From: max(stream.Seq(m.From), dropped.From),
 					To: min(stream.Seq(m.To), dropped.To), Reason: dropped.Reason}
 				m.From = max(m.From, uint64(dropped.To))
-				if !yield(Batch{}, gone) || m.From >= m.To {
+				if !yield(Batch{}, skipsDeletions(gone, dropped, m.Follow)) || m.From >= m.To {
 					return
 				}
 				continue
@@ -125,6 +129,15 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 			}
 		}
 	}
+}
+
+// skipsDeletions adds stream.ErrCompacted to the gap of a tail that has read a part of the compacted range. The
+// rest may delete its records, and Tail cannot send it.
+func skipsDeletions(gap, whole *stream.DroppedError, follow bool) error {
+	if !follow || whole.Reason != metafile.ReasonCompacted || gap.From == whole.From {
+		return gap
+	}
+	return fmt.Errorf("%w: %w", stream.ErrCompacted, gap)
 }
 
 // staleIfDiverged lets a read leave a diverged node as it leaves a stale one.

@@ -122,6 +122,7 @@ func (p *part) Consumer(name string) store.Consumer {
 			if m.Handle, err = s.handle(ctx, l); err != nil {
 				return err
 			}
+			m.HasHorizon = l.welcome.Horizons
 			return l.call(ctx, m, &now)
 		})
 		return now, err

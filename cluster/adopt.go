@@ -174,7 +174,7 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 	}
 	for _, c := range consumers {
 		a.Consumers = append(a.Consumers, state.Consumer{Name: c.Name, Position: uint64(c.Position.Seq),
-			Lineage: c.Position.Lineage, Hold: c.Hold, At: c.At.UnixNano()})
+			Lineage: c.Position.Lineage, Hold: c.Hold, At: c.At.UnixNano(), Horizon: uint64(c.Position.Horizon)})
 	}
 	slices.SortFunc(a.Consumers, func(a, b state.Consumer) int { return cmp.Compare(a.Name, b.Name) })
 	for _, name := range []string{metafile.DictionaryFile, metafile.ImportsFile} {

@@ -80,6 +80,9 @@ func (c *Consumer) Position(ctx context.Context) (p stream.Position, err error) 
 			c.heard(x.Moves)
 		}
 		p = stream.Position{Stream: st.StreamID(), Lineage: x.Lineage, Seq: stream.Seq(x.Position)}
+		if x.Horizon > x.Position {
+			p.Horizon = stream.Seq(x.Horizon)
+		}
 		return nil
 	})
 	return p, err
@@ -90,24 +93,32 @@ func (c *Consumer) Position(ctx context.Context) (p stream.Position, err error) 
 // stream.ErrConsumerName; stream.ErrConsumerRemoved and stream.ErrConsumerMoved where somebody has
 // removed the consumer, or set its position, since c heard of it.
 func (c *Consumer) Commit(ctx context.Context, next stream.Seq) error {
-	return c.change(ctx, state.ConsumerCommit, uint64(next))
+	return c.CommitWithHorizon(ctx, next, 0)
+}
+
+// CommitWithHorizon is Commit for a reader of a compacted stream. It also stores the stream.Position.Horizon
+// that Position returns, unless that is 0 or a lower one is stored.
+func (c *Consumer) CommitWithHorizon(ctx context.Context, next, horizon stream.Seq) error {
+	return c.change(ctx, state.ConsumerChange{Do: state.ConsumerCommit, Value: uint64(next), Horizon: uint64(horizon)})
 }
 
 // Reset sets the position, back too: what follows is read again. Errors: those of Commit.
 func (c *Consumer) Reset(ctx context.Context, next stream.Seq) error {
-	return c.change(ctx, state.ConsumerReset, uint64(next))
+	return c.change(ctx, state.ConsumerChange{Do: state.ConsumerReset, Value: uint64(next)})
 }
 
 // Hold asks retention to keep what the consumer has not committed, but at most so many of the
 // newest records. 0 ends that. Errors: those of Commit.
 func (c *Consumer) Hold(ctx context.Context, records uint64) error {
-	return c.change(ctx, state.ConsumerHold, records)
+	return c.change(ctx, state.ConsumerChange{Do: state.ConsumerHold, Value: records})
 }
 
 // Remove forgets the consumer, and what it held. Errors: those of Commit.
-func (c *Consumer) Remove(ctx context.Context) error { return c.change(ctx, state.ConsumerRemove, 0) }
+func (c *Consumer) Remove(ctx context.Context) error {
+	return c.change(ctx, state.ConsumerChange{Do: state.ConsumerRemove})
+}
 
-func (c *Consumer) change(ctx context.Context, do string, value uint64) error {
+func (c *Consumer) change(ctx context.Context, x state.ConsumerChange) error {
 	if err := metafile.CheckName(c.name); err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
 	}
@@ -118,7 +129,7 @@ func (c *Consumer) change(ctx context.Context, do string, value uint64) error {
 	if err != nil {
 		return err
 	}
-	x := state.ConsumerChange{Name: c.name, Do: do, Value: value}
+	x.Name = c.name
 	if moves := c.Moves(); moves != unheard && c.n.level.Load() >= state.LevelTexts {
 		x.Moves = &moves
 	}
@@ -139,7 +150,7 @@ func (c *Consumer) change(ctx context.Context, do string, value uint64) error {
 	switch {
 	case err != nil:
 		return err
-	case do == state.ConsumerRemove:
+	case x.Do == state.ConsumerRemove:
 		c.heard(unheard)
 	default:
 		c.heard(o.Moves)

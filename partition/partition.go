@@ -92,6 +92,7 @@ type Stream struct {
 	spread *sync.Pool // *spreading
 
 	assumed bool // the schema has several versions, and the caller named none
+	named   bool // the caller chose the version
 }
 
 // Create makes the partitions in the directory dir. When it returns they are on disk.
@@ -218,6 +219,7 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 	}
 	h := s.parts[0].Info().Versions()
 	s.assumed = o.Schema == nil && h.Len() > 1
+	s.named = o.Schema != nil
 	s.key, err = s.set.keyIn(h, s.schema, o.KeyFunc)
 	return s, err
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -114,11 +115,10 @@ func begin(p source, i int, o TailOptions, h *head) (at stream.Position, err err
 	if i < len(o.From) && o.From[i] != (stream.Position{}) {
 		at = o.From[i]
 	} else {
-		seq, err := o.Start.In(snap)
+		at, err = stream.Internal(access.Key{}).StartPosition(o.Start, snap)
 		if err != nil {
 			return at, err
 		}
-		at = snap.Position(seq)
 	}
 	h.more = at.Seq < snap.End() || snap.Check(at) != nil // an error comes
 	return at, nil
@@ -128,6 +128,9 @@ func consume(ctx context.Context, parts []source, name string, o ConsumeOptions)
 	return func(yield func(Entry, error) bool) {
 		m := newMerge(ctx, parts, o.Delay)
 		defer m.cancel()
+		if o.Read.Schema != nil { // the records have its width
+			m.schema = o.Read.Schema
+		}
 		for i, p := range parts {
 			remote, err := remoteFor(o.Read.Remote, p.Info().Dir, len(parts))
 			if err != nil {

@@ -19,6 +19,9 @@ func Bind[T any](s *Stream) (Typed[T], error) {
 		named = nil
 	}
 	version, err := stream.SchemaFor[T](s.parts[0].Info().Versions(), named)
+	if err != nil && !s.named { // the caller did not choose the version, so the struct does
+		version, err = stream.SchemaFor[T](s.parts[0].Info().Versions(), nil)
+	}
 	if err == nil {
 		s, err = s.WithSchema(version)
 	}

@@ -11,8 +11,9 @@ import (
 )
 
 var (
-	consumerHeard = stream.Internal(access.Key{}).ConsumerHeard
-	consumerMoves = stream.Internal(access.Key{}).ConsumerMoves
+	consumerHeard  = stream.Internal(access.Key{}).ConsumerHeard
+	consumerMoves  = stream.Internal(access.Key{}).ConsumerMoves
+	consumerCommit = stream.Internal(access.Key{}).ConsumerCommit
 )
 
 // Consumer does something with a consumer of the stream for a principal, and returns where
@@ -39,6 +40,9 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (
 	}
 	at := h.Cursors()
 	now.Next, now.Lineage, now.HasMoves = uint64(p.Seq), p.Lineage, m.HasMoves
+	if m.HasHorizon {
+		now.HasHorizon, now.Horizon = true, uint64(p.Horizon)
+	}
 	now.Published, now.Durable = uint64(at.Published), uint64(at.Durable)
 	return now, err
 }
@@ -55,7 +59,7 @@ func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position,
 	switch m.Action {
 	case wire.ActionPosition:
 	case wire.ActionCommit:
-		err = c.Commit(stream.Seq(m.Value))
+		err = consumerCommit(c, stream.Position{Seq: stream.Seq(m.Value), Horizon: stream.Seq(m.Horizon)})
 	case wire.ActionReset:
 		err = c.Reset(stream.Seq(m.Value))
 	case wire.ActionHold:
@@ -86,7 +90,7 @@ func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
 	defer cancel()
 	switch m.Action {
 	case wire.ActionCommit:
-		err = c.Commit(ctx, stream.Seq(m.Value))
+		err = c.CommitWithHorizon(ctx, stream.Seq(m.Value), stream.Seq(m.Horizon))
 	case wire.ActionReset:
 		err = c.Reset(ctx, stream.Seq(m.Value))
 	case wire.ActionHold:

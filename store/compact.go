@@ -38,6 +38,8 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if ok && span.Next.Seq <= compacted.From {
 		span.Horizon = compacted.To
 	}
+	// A lagging node or a restored copy has an older base, and records that the reader's base had superseded.
+	span.Horizon = min(span.Horizon, compacted.To)
 	if span.Next.Seq >= span.End {
 		return nil
 	}
@@ -45,6 +47,18 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	span.End = max(span.End, min(compacted.To, snap.End()))
 	// The records that came from a base are the newest below its horizon, so only later tombstones matter.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
+}
+
+// withSpanHorizons returns a copy of the cursor in which the horizon of a position, such as a consumer's, is
+// that of its span. Scans and servers read it only there.
+func (c Cursor) withSpanHorizons() Cursor {
+	c = slices.Clone(c)
+	for i := range c {
+		if span := &c[i]; span.Next.Horizon != 0 {
+			span.Horizon, span.Next.Horizon = span.Next.Horizon, 0
+		}
+	}
+	return c
 }
 
 // errOvertaken converts the gap that a snapshot finds where another process has compacted its files.

@@ -20,8 +20,14 @@ type Start struct {
 
 // Locate returns the sequence number of a start in a plain stream or one partition.
 func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err error) {
+	seq, _, err = s.locate(ctx, start)
+	return seq, err
+}
+
+// locate is Locate. It also returns the horizon that a new reader needs to start at a time in a base file.
+func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
 	if _, err := s.single(ctx, "a sequence number"); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true}
 	if start.End {
@@ -30,16 +36,16 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 	for records, err := range s.Scan(ctx, r) {
 		switch {
 		case err != nil && !errors.Is(err, stream.ErrDropped):
-			return 0, err
+			return 0, 0, err
 		case start == Start{} && records.Cursor[0].inBase():
-			return records.Cursor[0].Next.Seq, nil
+			return records.Cursor[0].Next.Seq, 0, nil
 		case records.Len() > 0:
-			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), nil
+			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
 		case records.Cursor != nil:
 			seq = records.Cursor[0].End
 		}
 	}
-	return seq, nil
+	return seq, 0, nil
 }
 
 // Consumer returns a named consumer of a plain stream or one partition.
@@ -61,6 +67,9 @@ type ConsumeOptions struct {
 // loop's body returns to ask for the next, so every record is delivered at least once. If someone
 // resets the consumer, the loop continues there. The name is not locked: run one loop per name.
 // While a cluster has no leader, the loop waits for one.
+//
+// On a compacted stream, a consumer that may have missed a deletion, also of a record that it has not
+// committed, gets stream.ErrCompacted. Discard its state, and reset it to 0.
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	ctx = follow.Patient(ctx)
@@ -83,6 +92,7 @@ type consumption struct {
 	name      string
 	consumers []Consumer
 	committed Cursor
+	guards    []*tombstoneGuard // nil for a stream that is not compacted
 }
 
 // load reads the position in each partition, and stores one where there is none. An existing
@@ -99,9 +109,14 @@ func (c *consumption) load(ctx context.Context, start *Start) error {
 		start = nil
 	}
 	c.consumers, c.committed = make([]Consumer, len(parts)), make(Cursor, len(parts))
+	c.guards = make([]*tombstoneGuard, len(parts))
 	for i, part := range slices.Backward(parts) {
 		c.consumers[i] = part.log().Consumer(c.name)
 		if c.committed[i].Next, err = positionOf(ctx, part, c.consumers[i], start); err != nil {
+			return c.stream.inPartition(i, err)
+		}
+		c.guards[i], err = newTombstoneGuard(ctx, part, c.consumers[i], c.committed[i].Next.Horizon)
+		if err != nil {
 			return c.stream.inPartition(i, err)
 		}
 	}
@@ -113,15 +128,19 @@ func positionOf(ctx context.Context, part *Stream, c Consumer, start *Start) (st
 	if err != nil || exists {
 		return p, err
 	}
-	var seq stream.Seq
+	var seq, horizon stream.Seq
 	if start != nil {
-		seq, err = part.Locate(ctx, *start)
+		seq, horizon, err = part.locate(ctx, *start)
 	}
 	if err == nil {
 		err = c.Reset(ctx, seq)
 	}
 	if err == nil {
 		p, _, err = c.Position(ctx)
+	}
+	if err == nil && horizon > p.Seq {
+		p.Horizon = horizon
+		err = c.Commit(ctx, p)
 	}
 	return p, err
 }
@@ -134,6 +153,11 @@ func (c *consumption) run(ctx context.Context, where string, yield func(Records,
 		}
 		if len(records.Cursor) > len(c.consumers) {
 			return stream.ErrConsumerMoved // the set has grown: load the positions again
+		}
+		for i, span := range records.Cursor {
+			if err := c.guards[i].beforeStep(ctx, c.committed[i].Next, span); err != nil {
+				return c.stream.inPartition(i, err)
+			}
 		}
 		if (err != nil || records.Len() > 0) && !yield(records, err) {
 			return nil
@@ -148,12 +172,11 @@ func (c *consumption) run(ctx context.Context, where string, yield func(Records,
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
 	for i, span := range cursor {
 		switch old := c.committed[i].Next; {
-		case span.inBase() && span.Next.Seq > old.Seq: // a later base may lack tombstones for the records read so far
-			continue
 		case span.Next.Seq > old.Seq:
 			err = c.consumers[i].Commit(ctx, span.Next)
 		case span.Next.Seq < old.Seq: // rewound
 			err = c.consumers[i].Reset(ctx, span.Next.Seq)
+			c.guards[i].reset()
 		}
 		if err != nil {
 			return c.stream.inPartition(i, err)

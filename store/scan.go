@@ -69,11 +69,13 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 //   - stream.ErrCorrupt or stream.ErrFault, for a segment that cannot be read.
 //
 // On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
+// From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	if err := s.usable(ctx); err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
 	r.Where = report.ResolveWhere(r.Where, s.Schema().Unit())
+	r.Resume = r.Resume.withSpanHorizons()
 	if executor, ok := s.Source().(Executor); ok {
 		return executor.Scan(ctx, r)
 	}

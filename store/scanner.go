@@ -100,7 +100,8 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if s.admit != nil && !s.live() {
+	empty := s.request.To != nil && *s.request.To == 0 // a consumer starts with such a scan, and must not wait
+	if s.admit != nil && !s.live() && !empty {
 		slot, _, done, err := s.admit(ctx)
 		if err != nil {
 			return err

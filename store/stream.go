@@ -28,6 +28,7 @@ type Stream struct {
 	closed  *atomic.Bool
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller named none
+	chosen  bool // the caller named the version
 }
 
 // Name returns the stream's name in its store.

@@ -17,6 +17,9 @@ type Typed[T any] struct{ s *Stream }
 // is stream.ErrSchemaMismatch. OpenOptions.Schema also checks scales and the time unit.
 func Bind[T any](s *Stream) (Typed[T], error) {
 	version, err := stream.SchemaFor[T](s.Versions(), s.named())
+	if err != nil && !s.chosen { // the caller did not choose the version, so the struct does
+		version, err = stream.SchemaFor[T](s.Versions(), nil)
+	}
 	if err != nil {
 		return Typed[T]{}, fmt.Errorf("%s: %w", s.Name(), err)
 	}

@@ -48,7 +48,8 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 			h.Newest().Schema, version)
 	}
 	view := *s
-	if view.assumed = false; !own.Equal(s.Schema()) {
+	view.assumed, view.chosen = false, true
+	if !own.Equal(s.Schema()) {
 		view.driver = s.driver.WithSchema(h, own)
 	}
 	return &view, nil

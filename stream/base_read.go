@@ -77,6 +77,24 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
+// horizonAfter returns the Position.Horizon of a reader at p once it has read more from the snapshot, or
+// ErrCompacted if it may have missed a deletion.
+func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
+	if snap.gone.key == nil && snap.v.base == nil {
+		return 0, nil
+	}
+	from := Seq(snap.compactsFrom())
+	if snap.v.base != nil {
+		from = Seq(snap.v.base.From)
+	}
+	// Without a base file, the record after the first one may already be a tombstone for it.
+	horizon := max(snap.Horizon(), from+1)
+	if p.Seq <= from && p.Horizon == 0 { // the reader has no records
+		return horizon, nil
+	}
+	return min(horizon, max(p.Horizon, from+1)), snap.CheckTombstones(max(p.Seq, p.Horizon))
+}
+
 // BaseRows yields the records of [from, to) that are below the horizon, in row format, up to 1024 at a time.
 // It is much faster than Range, which yields each run of consecutive sequence numbers separately. The rows
 // are valid until the next iteration. An error ends the loop.

@@ -16,6 +16,8 @@ import (
 type Batch struct {
 	g segment.Segment
 	n *Snapshot
+
+	horizon Seq // of the tail that yielded the batch: see Position.Horizon
 }
 
 // First is the number of the first record.
@@ -120,7 +122,7 @@ func (p Part) each(yield func(Batch, error) bool) bool {
 		return yield(Batch{}, err) && errors.Is(err, ErrDropped)
 	}
 	defer p.reclaim(l)
-	return yield(Batch{g, p.n}, nil)
+	return yield(Batch{g: g, n: p.n}, nil)
 }
 
 // TimeRange yields the records whose time is in [from, to), in the stream's
@@ -185,7 +187,7 @@ func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
 			yield(Batch{}, err)
 			return false
 		}
-		return lo == hi || yield(Batch{g.Slice(lo, hi), p.n}, nil)
+		return lo == hi || yield(Batch{g: g.Slice(lo, hi), n: p.n}, nil)
 	}
 	for i := 0; i < ts.Len(); {
 		var lo, hi int
@@ -198,7 +200,7 @@ func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
 			yield(Batch{}, err)
 			return false
 		}
-		if lo < hi && !yield(Batch{g.Slice(lo, hi), p.n}, nil) {
+		if lo < hi && !yield(Batch{g: g.Slice(lo, hi), n: p.n}, nil) {
 			return false
 		}
 		i = hi

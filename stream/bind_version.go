@@ -14,8 +14,11 @@ import (
 // SchemaFor returns the version of h whose records have the layout of the struct T, by the rules of Bind.
 //
 // Several versions can have the same layout and different fields, for example after one field was
-// retired and another of the same kind was added. The struct's field names then decide. If they do not,
-// named decides, which is the version that the caller chose, or nil. The error is ErrSchemaMismatch.
+// retired and another of the same kind was added. The struct's field names then decide.
+//
+// named is the version that the caller chose, or nil. If T has its layout, the result is named, or an error
+// if the struct's field names are those of another version. A struct with another layout gets its own version,
+// unless that replaces fields of named by ones that the struct does not name. The error is ErrSchemaMismatch.
 func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, error) {
 	t := reflect.TypeFor[T]()
 	if known, ok := chosenVersions.Load(t); ok {
@@ -34,8 +37,48 @@ func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, 
 		return nil, fmt.Errorf("%w: %v fits both %v and %v; name its fields as in the version that it is for, "+
 			"or open the stream with that schema", ErrSchemaMismatch, t, best[i], chosen)
 	}
+	if err := checkNamed(t, h, named, chosen); err != nil {
+		return nil, err
+	}
 	chosenVersions.Store(t, chosenVersion{h, named, chosen})
 	return chosen, nil
+}
+
+// checkNamed refuses a choice that could put a value meant for a field of named into another field, which may
+// have another scale. If the struct's names contradict named, either can be the mistake, so neither is used.
+func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema) error {
+	if named == nil || named.Equal(chosen) {
+		return nil
+	}
+	if bindable(t, named) == nil {
+		return fmt.Errorf("%w: the stream is open with %v, but %v has the field names of %v; name its fields "+
+			"as in the version that it is for, and open the stream with that", ErrSchemaMismatch, named, t, chosen)
+	}
+	lacks := func(s *schema.Schema, f schema.Field) bool {
+		_, found := h.Index(s, f.Name)
+		return !found
+	}
+	if !slices.ContainsFunc(named.Fields(), func(f schema.Field) bool { return lacks(chosen, f) }) {
+		return nil
+	}
+	for i, matches := range matchingNames(t, h, chosen) {
+		if !matches && lacks(named, chosen.Field(i)) {
+			return fmt.Errorf("%w: the stream is open with %v: %w", ErrSchemaMismatch, named, bindable(t, named))
+		}
+	}
+	return nil
+}
+
+// versionFor is SchemaFor for a handle or snapshot in the view v.
+func versionFor[T any](h *schema.History, v view) (*schema.Schema, error) {
+	if v.assumed {
+		return SchemaFor[T](h, nil)
+	}
+	version, err := SchemaFor[T](h, v.schema)
+	if err != nil && !v.named { // it was the only version at the time, and the caller did not choose it
+		return SchemaFor[T](h, nil)
+	}
+	return version, err
 }
 
 // chosenVersions has the last result of SchemaFor for each type, because a loop asks for every batch.
@@ -56,7 +99,13 @@ func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 			if bindable(t, s) != nil {
 				continue
 			}
-			switch shared := sharedNames(t, h, s); {
+			shared := 0
+			for _, matches := range matchingNames(t, h, s) {
+				if matches {
+					shared++
+				}
+			}
+			switch {
 			case shared > most:
 				best, most = []*schema.Schema{s}, shared
 			case shared == most:
@@ -67,21 +116,21 @@ func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 	return best
 }
 
-// sharedNames counts the fields of t that are named after their field in s, by any name that it has had.
-func sharedNames(t reflect.Type, h *schema.History, s *schema.Schema) int {
+// matchingNames reports for each field of s whether t, which fits s, names it by any name that it has had.
+func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches []bool) {
 	fold := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
-	shared, field := 0, -2 // seq and ts come first
+	field := -2 // seq and ts come first
 	for f := range t.Fields() {
 		if f.Name == "_" {
 			continue
 		}
 		same := func(name string) bool { return fold(name) == fold(f.Name) }
-		if field >= 0 && slices.ContainsFunc(h.Names(s.Field(field).Name), same) {
-			shared++
+		if field >= 0 {
+			matches = append(matches, slices.ContainsFunc(h.Names(s.Field(field).Name), same))
 		}
 		field++
 	}
-	return shared
+	return matches
 }
 
 // sameSlots reports whether a and b differ only in the names of their fields.
@@ -91,20 +140,12 @@ func sameSlots(h *schema.History, a, b *schema.Schema) bool {
 	})
 }
 
-// named returns s unless it is only assumed.
-func named(s *schema.Schema, assumed bool) *schema.Schema {
-	if assumed {
-		return nil
-	}
-	return s
-}
-
 // recordsFor returns the records of a batch in the version that T is for.
 func recordsFor[T any](b Batch) (segment.Segment, error) {
 	if b.n == nil || b.n.v.history == nil {
 		return b.g, fits[T](b.g.Schema())
 	}
-	s, err := SchemaFor[T](b.n.v.history, named(b.n.s, b.n.assumed))
+	s, err := versionFor[T](b.n.v.history, view{schema: b.n.s, assumed: b.n.assumed, named: b.n.named})
 	if err != nil {
 		return b.g, err
 	}

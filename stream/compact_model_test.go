@@ -159,7 +159,7 @@ func (p *replayer) catchUp(r *keyedRig) {
 		p.next, p.state = snap.First(), map[uint64]update{}
 		p.rebuilds++
 	}
-	p.next, _ = snap.tail(r.t.Context(), p.next, func(b Batch, err error) bool {
+	p.next, _ = snap.tailFrom(r.t.Context(), p.next, func(b Batch, err error) bool {
 		noError(r.t, err)
 		updates, err := Records[update](nil, b)
 		noError(r.t, err)

@@ -66,6 +66,16 @@ func (s Start) In(n *Snapshot) (Seq, error) {
 	return n.oldestKept(), nil
 }
 
+// position is In as a position. Only FromSeq continues an earlier read. Any other start is that of a reader
+// without records, which needs none of the tombstones that a base file omits.
+func (s Start) position(n *Snapshot) (Position, error) {
+	seq, err := s.In(n)
+	if err != nil || s.kind != startTime {
+		return n.Position(seq), err
+	}
+	return n.Position(seq).withHorizon(n.Horizon()), nil
+}
+
 // ConsumeOptions are what a loop over a consumer's records chooses.
 type ConsumeOptions struct {
 	// Start is where a consumer begins that is new. It is on disk before the first
@@ -78,7 +88,7 @@ type ConsumeOptions struct {
 	// and the position goes forward only.
 	Shared bool
 	// Read is where the loop waits for more, and how it checks. A Reader that is open has
-	// its own.
+	// its own, and takes only Schema from here.
 	Read ReadOptions
 }
 
@@ -131,8 +141,9 @@ func (g *gapLookup) consumer(name string) (*Consumer, error) {
 // batch that it is dealing with. Where somebody removes the consumer, the loop ends with
 // ErrConsumerRemoved.
 //
-// On a compacted stream nothing is committed below the horizon, and a consumer that may
-// have missed a deletion gets ErrCompacted: discard its state, and set Restart.
+// On a compacted stream the position does not advance below the horizon, so a restart reads the base
+// file again. A consumer that may have missed a deletion, also of a record that it has not committed,
+// gets ErrCompacted: discard its state, and set Restart.
 func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		r, err := OpenReaderWith(dir, o.Read)
@@ -147,7 +158,18 @@ func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[
 
 // Consume is the function Consume over a reader that is open, up to where its options say.
 func (r *Reader) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Batch, error] {
-	return func(yield func(Batch, error) bool) { consume(ctx, r, name, o, yield) }
+	return func(yield func(Batch, error) bool) {
+		if o.Read.Schema == nil {
+			consume(ctx, r, name, o, yield)
+			return
+		}
+		view, err := r.WithSchema(o.Read.Schema)
+		if err != nil {
+			yield(Batch{}, err)
+			return
+		}
+		consume(ctx, view, name, o, yield)
+	}
 }
 
 // Consume is the function Consume within the writer's process: the loop is woken by the
@@ -195,6 +217,11 @@ func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield f
 		return nil
 	}
 	for b, err := range from.Resume(ctx, p) {
+		if err == nil {
+			if err := c.commitHorizon(b.horizon); err != nil {
+				return err
+			}
+		}
 		if !yield(b, err) {
 			return nil
 		}
@@ -209,16 +236,35 @@ func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield f
 	return nil
 }
 
+// commitHorizon stores the horizon of a batch before the caller gets it. The caller may keep the records
+// without a commit, and a position at the start of the stream would then pass for that of a new consumer.
+func (c *Consumer) commitHorizon(horizon Seq) error {
+	p := c.Position()
+	if horizon <= p.Seq || p.Horizon != 0 && p.Horizon <= horizon {
+		return nil
+	}
+	return c.change(false, func(m *metafile.Consumer, now metafile.Consumer, _ []metafile.Lineage) error {
+		if now.Moves > m.Moves {
+			return errMoved(now)
+		}
+		if now.Name != "" { // a loop that shares the name may be ahead
+			*m = now
+		}
+		m.Horizon = metafile.LowerHorizon(now.Horizon, uint64(horizon))
+		return nil
+	})
+}
+
 // dealtWith commits a batch. After a rewinding the consumer goes on where that says.
 func (c *Consumer) dealtWith(b Batch, err error) error {
 	var rewound *RewoundError
 	switch {
 	case errors.As(err, &rewound):
-		return c.reset(false, rewound.To)
+		return c.reset(false, Position{Seq: rewound.To})
 	case err != nil:
 		return nil // the tail knows whether it goes on
 	case b.End() < b.n.Horizon():
-		return nil // a later base may lack tombstones for the records read so far
+		return nil // a batch of a base file can be a single record, which is not worth a sync
 	}
 	return c.CommitPosition(b.Next())
 }
@@ -231,11 +277,11 @@ func (c *Consumer) begin(from follower, at Start) error {
 		return err
 	}
 	defer n.Close()
-	seq, err := at.In(n)
+	p, err := at.position(n)
 	if err != nil {
 		return err
 	}
-	return c.Reset(seq)
+	return c.reset(true, p)
 }
 
 // resume returns where the consumer goes on, and the rewinding that it hasn't heard of.

@@ -115,7 +115,7 @@ func (c *Consumer) Position() Position {
 
 func positionOf(m metafile.Consumer) Position {
 	id, _ := metafile.ParseID(m.ID) // it was formatted from one
-	return Position{Stream: id, Lineage: m.Lineage, Seq: Seq(m.Position)}
+	return Position{Stream: id, Lineage: m.Lineage, Seq: Seq(m.Position)}.withHorizon(Seq(m.Horizon))
 }
 
 // Held is the number of records that retention keeps for the consumer at most; 0
@@ -130,9 +130,12 @@ func (c *Consumer) Held() uint64 {
 // is on disk. It goes forward only: below the position the error is ErrRange. It
 // is not compared with the stream's end. Where somebody has removed the consumer since it
 // was opened, the error is ErrConsumerRemoved.
-func (c *Consumer) Commit(next Seq) error {
+func (c *Consumer) Commit(next Seq) error { return c.commit(Position{Seq: next}) }
+
+// commit is Commit with a horizon. It ignores the stream and the lineage of p.
+func (c *Consumer) commit(p Position) error {
 	return c.change(false, func(m *metafile.Consumer, now metafile.Consumer, ls []metafile.Lineage) error {
-		return moveTo(m, now, uint64(next), metafile.Current(ls))
+		return moveTo(m, now, p, metafile.Current(ls))
 	})
 }
 
@@ -147,17 +150,17 @@ func (c *Consumer) CommitPosition(p Position) error {
 		if to, ok := metafile.Rewound(ls, p.Lineage, uint64(p.Seq)); ok {
 			return &RewoundError{From: p.Seq, To: Seq(to)}
 		}
-		return moveTo(m, now, uint64(p.Seq), metafile.Current(ls))
+		return moveTo(m, now, p, metafile.Current(ls))
 	})
 }
 
 // moveTo moves a consumer forward. What another handle of the same name has committed
 // counts, unless numbers were given again since.
-func moveTo(m *metafile.Consumer, now metafile.Consumer, next, lineage uint64) error {
+func moveTo(m *metafile.Consumer, now metafile.Consumer, to Position, lineage uint64) error {
 	if now.Moves > m.Moves {
-		return fmt.Errorf("%w: consumer %s is at %d now", ErrConsumerMoved, m.Name, now.Position)
+		return errMoved(now)
 	}
-	at := uint64(0)
+	next, at := uint64(to.Seq), uint64(0)
 	if m.Lineage == lineage {
 		at = m.Position
 	}
@@ -168,18 +171,24 @@ func moveTo(m *metafile.Consumer, now metafile.Consumer, next, lineage uint64) e
 		return fmt.Errorf("%w: consumer %s is at %d, and %d is below that", ErrRange, m.Name, at, next)
 	}
 	m.Position, m.At, m.Lineage, m.RewoundFrom = next, time.Now().UTC(), lineage, 0
+	m.Horizon = metafile.LowerHorizon(now.Horizon, uint64(to.Horizon))
 	return nil
+}
+
+func errMoved(now metafile.Consumer) error {
+	return fmt.Errorf("%w: consumer %s is at %d now", ErrConsumerMoved, now.Name, now.Position)
 }
 
 // Reset sets the position, back too: what follows is read again. A program that has the
 // consumer open gets ErrConsumerMoved at its next commit; a loop of Consume goes on there.
 // One that was removed is there again.
-func (c *Consumer) Reset(next Seq) error { return c.reset(true, next) }
+func (c *Consumer) Reset(next Seq) error { return c.reset(true, Position{Seq: next}) }
 
-func (c *Consumer) reset(again bool, next Seq) error {
+func (c *Consumer) reset(again bool, to Position) error {
 	return c.change(again, func(m *metafile.Consumer, now metafile.Consumer, ls []metafile.Lineage) error {
 		m.Moves = max(m.Moves, now.Moves) + 1
-		m.Position, m.At, m.Lineage, m.RewoundFrom = uint64(next), time.Now().UTC(), metafile.Current(ls), 0
+		m.Position, m.At, m.Lineage, m.RewoundFrom = uint64(to.Seq), time.Now().UTC(), metafile.Current(ls), 0
+		m.Horizon = uint64(to.Horizon)
 		return nil
 	})
 }
@@ -296,7 +305,7 @@ func (c *Consumer) Remove() error {
 	if errors.Is(err, ErrNotFound) {
 		err = nil
 	}
-	c.c.Position, c.c.Hold, c.c.At = 0, 0, time.Time{}
+	c.c.Position, c.c.Hold, c.c.Horizon, c.c.At = 0, 0, 0, time.Time{}
 	c.known = c.known && err != nil
 	return err
 }

@@ -64,6 +64,14 @@ func (internalAPI) ConsumerMoves(c *Consumer) uint64 {
 	return c.moves()
 }
 
+func (internalAPI) ConsumerCommit(c *Consumer, p Position) error {
+	return c.commit(p)
+}
+
+func (internalAPI) StartPosition(s Start, snap *Snapshot) (Position, error) {
+	return s.position(snap)
+}
+
 func (internalAPI) CreateReplica(fsys disk.FS, dir string, id [16]byte, at time.Time, o Options) (*Stream, error) {
 	return createReplica(fsys, dir, id, at, o)
 }

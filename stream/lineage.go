@@ -19,6 +19,17 @@ type Position struct {
 	Stream  [16]byte // the stream's id
 	Lineage uint64   // 0 is the first
 	Seq     Seq
+	// Horizon is 0 unless the stream is compacted. Otherwise the reader has records, and no tombstone below
+	// Horizon deletes one of them, so it can continue in a base file that omits such tombstones.
+	Horizon Seq `json:",omitzero"`
+}
+
+// withHorizon returns p with a horizon, unless its sequence number already says as much.
+func (p Position) withHorizon(horizon Seq) Position {
+	if horizon > p.Seq {
+		p.Horizon = horizon
+	}
+	return p
 }
 
 // ErrRewound: numbers that a reader had passed were given to other records since.
@@ -54,7 +65,7 @@ func (snap *Snapshot) Position(seq Seq) Position {
 }
 
 // Next returns the position after the batch, to go on from later.
-func (b Batch) Next() Position { return b.n.Position(b.End()) }
+func (b Batch) Next() Position { return b.n.Position(b.End()).withHorizon(b.horizon) }
 
 // Check returns nil if a reader can go on at p. Errors: ErrStreamChanged for another
 // stream's position, a *RewoundError where numbers below p were given again.

@@ -31,6 +31,7 @@ type Snapshot struct {
 	serial  uint64         // of the process's snapshots, from 1
 	s       *schema.Schema // in which records are read
 	assumed bool           // see view
+	named   bool           // see view
 	first   uint64
 	end     uint64
 	stats   scanCounters

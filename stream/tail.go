@@ -17,14 +17,15 @@ import (
 // *DroppedError with their range, after which the loop may go on. The last
 // pair has the context's error, ErrClosed when the stream was closed and all
 // was yielded, ErrPoisoned, or damage. On a compacted stream it is ErrCompacted
-// if tombstones expired before the tail came to them.
+// if tombstones expired before the tail came to them. To continue in the base file,
+// keep Batch.Next and use Resume.
 func (s *Stream) Tail(ctx context.Context, from Seq) iter.Seq2[Batch, error] {
 	return s.TailWith(ctx, from, ReadOptions{})
 }
 
 // TailWith is Tail with a choice of where it waits for more, and how it checks.
 func (s *Stream) TailWith(ctx context.Context, from Seq, o ReadOptions) iter.Seq2[Batch, error] {
-	return func(yield func(Batch, error) bool) { s.tail(ctx, from, o, yield) }
+	return func(yield func(Batch, error) bool) { s.tail(ctx, Position{Seq: from}, o, yield) }
 }
 
 // Resume is Tail from a position that was kept. If the stream can't go on there, the
@@ -50,19 +51,19 @@ func (s *Stream) resumeWith(ctx context.Context, p Position, o ReadOptions) iter
 }
 
 // resume returns where a reader at p goes on, and whether its loop does.
-func (snap *Snapshot) resume(p Position, yield func(Batch, error) bool) (from Seq, goOn bool) {
+func (snap *Snapshot) resume(p Position, yield func(Batch, error) bool) (from Position, goOn bool) {
 	err := snap.Check(p)
 	if err == nil {
-		return p.Seq, true
+		return p, true
 	}
 	rewound, ok := errors.AsType[*RewoundError](err)
 	if !yield(Batch{}, err) || !ok {
-		return p.Seq, false
+		return p, false
 	}
-	return rewound.To, true
+	return snap.Position(rewound.To), true
 }
 
-func (s *Stream) tail(ctx context.Context, from Seq, o ReadOptions, yield func(Batch, error) bool) {
+func (s *Stream) tail(ctx context.Context, from Position, o ReadOptions, yield func(Batch, error) bool) {
 	end := &s.published
 	if o.UpTo == Durable {
 		end = &s.durableNow
@@ -79,21 +80,34 @@ func (s *Stream) tail(ctx context.Context, from Seq, o ReadOptions, yield func(B
 			return
 		}
 		from = next
-		if err := s.awaitEnd(ctx, end, from); err != nil {
+		if err := s.awaitEnd(ctx, end, from.Seq); err != nil {
 			yield(Batch{}, err)
 			return
 		}
 	}
 }
 
-// tail yields what a snapshot has from number from on. It returns where the
+// tail yields what a snapshot has from a position on. It returns where the
 // next one goes on, and whether the loop does.
-func (snap *Snapshot) tail(ctx context.Context, from Seq, yield func(Batch, error) bool) (next Seq, goOn bool) {
-	next = from
-	if err := snap.CheckTombstones(from); err != nil {
+func (snap *Snapshot) tail(ctx context.Context, at Position, yield func(Batch, error) bool) (_ Position, goOn bool) {
+	horizon, err := snap.horizonAfter(at)
+	if err != nil {
 		yield(Batch{}, err)
-		return next, false
+		return at, false
 	}
+	next, goOn := snap.tailFrom(ctx, at.Seq, func(b Batch, err error) bool {
+		b.horizon = horizon
+		return yield(b, err)
+	})
+	if next == at.Seq {
+		horizon = at.Horizon // nothing was read
+	}
+	return snap.Position(next).withHorizon(horizon), goOn
+}
+
+// tailFrom is tail after the check for expired tombstones.
+func (snap *Snapshot) tailFrom(ctx context.Context, from Seq, yield func(Batch, error) bool) (next Seq, goOn bool) {
+	next = from
 	for b, err := range snap.Range(from, snap.End()) {
 		if overtaken(err) {
 			return next, true
@@ -194,20 +208,19 @@ func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(B
 			yield(Batch{}, err)
 			return
 		}
-		next, goOn := at.Seq, true
+		from, goOn := at, true
 		if known {
-			next, goOn = n.resume(at, yield)
+			from, goOn = n.resume(at, yield)
 		}
-		from := next
 		if goOn {
-			next, goOn = n.tail(ctx, from, yield)
+			at, goOn = n.tail(ctx, from, yield)
 		}
-		at, known = n.Position(next), true
+		known = true
 		_ = n.Close()
 		if !goOn {
 			return
 		}
-		if next > from {
+		if at.Seq > from.Seq {
 			wait, last = pollMin, time.Now()
 		}
 		for idle := true; idle; idle = r.idle() {

@@ -25,9 +25,10 @@ type Typed[T any] struct {
 // has some at its end. The error is ErrSchemaMismatch, naming every difference. Readers
 // have no stream to bind to: see Records.
 //
-// If the schema has several versions, the result uses the one that T matches: see SchemaFor.
+// If the schema has several versions, the result uses the one that T matches. It never replaces a
+// version that the caller named and that T fits: see SchemaFor.
 func Bind[T any](s *Stream) (Typed[T], error) {
-	version, err := SchemaFor[T](s.newestInfo().Versions(), named(s.view.schema, s.view.assumed))
+	version, err := versionFor[T](s.newestInfo().Versions(), s.view)
 	if err == nil {
 		s, err = s.WithSchema(version)
 	}

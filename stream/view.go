@@ -20,11 +20,12 @@ type view struct {
 	stampsMore bool // stampMore has something to do
 	// assumed means that the stream had several versions and the caller named none.
 	assumed bool
+	named   bool // the caller chose the version
 }
 
 // viewOf returns the view in the schema s of the stream i, or in its newest version if s is nil.
 func viewOf(i Info, s *schema.Schema) (view, error) {
-	v := view{schema: i.Schema, assumed: s == nil && i.History != nil}
+	v := view{schema: i.Schema, assumed: s == nil && i.History != nil, named: s != nil}
 	if s != nil {
 		if v.schema, _ = i.Versions().Find(s); v.schema == nil {
 			return view{}, fmt.Errorf("%w: %v, not %v", ErrSchemaMismatch, i.Schema, s)
@@ -118,7 +119,7 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 		return nil, fmt.Errorf("%w: %v is no longer one of its versions; open it again", ErrSchemaChanged, v.schema)
 	}
 	snap := newSnapshot(present, s, end, gone, o)
-	snap.assumed = assumed
+	snap.assumed, snap.named = assumed, v.named || o.Schema != nil
 	return snap, nil
 }
 

@@ -166,6 +166,7 @@ func (m *Records) decode(b []byte) error {
 //	    24    8 lineage
 //	    32    8 moves      only of a Commit that has them: how often the consumer's position
 //	                       was set, not committed; 2⁶⁴−1 if there is none
+//	    40    8 horizon    only of a Commit that has one: that of the consumer's stream.Position
 type End struct {
 	Next      uint64
 	Published uint64
@@ -173,6 +174,9 @@ type End struct {
 	Lineage   uint64
 	HasMoves  bool
 	Moves     uint64
+
+	HasHorizon bool // only with HasMoves
+	Horizon    uint64
 }
 
 // Type returns TypeEnd.
@@ -185,17 +189,23 @@ func (m *End) appendBody(b []byte) []byte {
 	if m.HasMoves {
 		b = le.AppendUint64(b, m.Moves)
 	}
+	if m.HasMoves && m.HasHorizon {
+		b = le.AppendUint64(b, m.Horizon)
+	}
 	return b
 }
 
 func (m *End) decode(b []byte) error {
-	if err := fixed(TypeEnd, b, 32, len(b) == 40); err != nil {
+	if err := fixed(TypeEnd, b, 32, len(b) == 40 || len(b) == 48); err != nil {
 		return err
 	}
 	*m = End{Next: le.Uint64(b), Published: le.Uint64(b[8:]), Durable: le.Uint64(b[16:]),
 		Lineage: le.Uint64(b[24:])}
-	if len(b) == 40 {
+	if len(b) >= 40 {
 		m.HasMoves, m.Moves = true, le.Uint64(b[32:])
+	}
+	if len(b) == 48 {
+		m.HasHorizon, m.Horizon = true, le.Uint64(b[40:])
 	}
 	return nil
 }
@@ -253,9 +263,10 @@ const (
 //	offset size field
 //	     0    4 handle
 //	     4    2 action
-//	     6    2 flags   1: it has moves
+//	     6    2 flags   1: it has moves; 2, only with 1: it has a horizon
 //	     8    8 value   a number, or for Hold a count
 //	    16    8 moves   with flag 1: as in the last End; 2⁶⁴−1 if the client has none
+//	    24    8 horizon with flag 2: that of the stream.Position to commit, or 0
 //	            name    of the consumer, 1 to 64 bytes
 type Commit struct {
 	Handle   uint32
@@ -264,6 +275,9 @@ type Commit struct {
 	HasMoves bool
 	Moves    uint64
 	Name     string
+
+	HasHorizon bool // only with HasMoves
+	Horizon    uint64
 }
 
 // nameMax is the length of a consumer's longest name, in bytes.
@@ -274,10 +288,13 @@ func (*Commit) Type() Type { return TypeCommit }
 
 func (m *Commit) appendBody(b []byte) []byte {
 	b = le.AppendUint32(b, m.Handle)
-	b = le.AppendUint32(b, uint32(m.Action)&0xffff|bitIf(m.HasMoves, 1<<16))
+	b = le.AppendUint32(b, uint32(m.Action)&0xffff|bitIf(m.HasMoves, 1<<16)|bitIf(m.HasHorizon, 1<<17))
 	b = le.AppendUint64(b, m.Value)
 	if m.HasMoves {
 		b = le.AppendUint64(b, m.Moves)
+	}
+	if m.HasHorizon {
+		b = le.AppendUint64(b, m.Horizon)
 	}
 	return append(b, m.Name...)
 }
@@ -287,12 +304,18 @@ func (m *Commit) decode(b []byte) error {
 		return err
 	}
 	*m = Commit{Handle: le.Uint32(b), Action: Action(le.Uint16(b[4:])), Value: le.Uint64(b[8:]),
-		HasMoves: b[6]&1 != 0}
+		HasMoves: b[6]&1 != 0, HasHorizon: b[6]&2 != 0}
 	if b = b[16:]; m.HasMoves {
 		if err := fixed(TypeCommit, b, 8, true); err != nil {
 			return err
 		}
 		m.Moves, b = le.Uint64(b), b[8:]
+	}
+	if m.HasHorizon {
+		if !m.HasMoves || len(b) < 8 {
+			return malformed(TypeCommit, "a horizon needs moves and 8 bytes")
+		}
+		m.Horizon, b = le.Uint64(b), b[8:]
 	}
 	if len(b) > nameMax {
 		return malformed(TypeCommit, "a name of %d bytes", len(b))

@@ -23,6 +23,18 @@ type Consumer struct {
 
 	Lineage     uint64 `json:"lineage,string,omitzero"`      // that the position is of
 	RewoundFrom uint64 `json:"rewound_from,string,omitzero"` // where it was before numbers below were given again; until it commits
+
+	// Horizon is that of stream.Position. It is 0 until the consumer gets records of a compacted stream.
+	Horizon uint64 `json:"horizon,string,omitzero"`
+}
+
+// LowerHorizon returns a consumer's horizon after a commit. A commit never raises it, because the consumer
+// still has the records that it got under the stored horizon. 0 means none.
+func LowerHorizon(stored, committed uint64) uint64 {
+	if stored == 0 || committed == 0 {
+		return max(stored, committed)
+	}
+	return min(stored, committed)
 }
 
 // Encode returns the bytes of the file.

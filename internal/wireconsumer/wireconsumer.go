@@ -11,7 +11,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A SendFunc carries out one request. It sets the handle, if there is one.
+// A SendFunc carries out one request. It sets the handle, if there is one, and clears HasHorizon if the
+// server does not know it.
 type SendFunc func(ctx context.Context, m *wire.Commit) (wire.End, error)
 
 type consumer struct {
@@ -29,9 +30,9 @@ func New(id [16]byte, name string, send SendFunc) store.Consumer {
 	return c
 }
 
-func (c *consumer) do(ctx context.Context, action wire.Action, value uint64) (wire.End, error) {
-	m := &wire.Commit{Name: c.name, Action: action, Value: value, HasMoves: true, Moves: c.moves.Load()}
-	now, err := c.send(ctx, m)
+func (c *consumer) do(ctx context.Context, m wire.Commit) (wire.End, error) {
+	m.Name, m.HasMoves, m.Moves, m.HasHorizon = c.name, true, c.moves.Load(), true
+	now, err := c.send(ctx, &m)
 	if err == nil {
 		c.moves.Store(now.Moves)
 	}
@@ -40,8 +41,9 @@ func (c *consumer) do(ctx context.Context, action wire.Action, value uint64) (wi
 
 // Position implements store.Consumer.
 func (c *consumer) Position(ctx context.Context) (stream.Position, bool, error) {
-	now, err := c.do(ctx, wire.ActionPosition, 0)
-	p := stream.Position{Stream: c.stream, Lineage: now.Lineage, Seq: stream.Seq(now.Next)}
+	now, err := c.do(ctx, wire.Commit{Action: wire.ActionPosition})
+	p := stream.Position{Stream: c.stream, Lineage: now.Lineage, Seq: stream.Seq(now.Next),
+		Horizon: stream.Seq(now.Horizon)}
 	return p, err == nil && now.Moves != wire.AnyMoves, err
 }
 
@@ -50,19 +52,19 @@ func (c *consumer) Commit(ctx context.Context, next stream.Position) error {
 	if next.Stream != c.stream {
 		return fmt.Errorf("%w: the position belongs to stream %x", stream.ErrStreamChanged, next.Stream)
 	}
-	_, err := c.do(ctx, wire.ActionCommit, uint64(next.Seq))
+	_, err := c.do(ctx, wire.Commit{Action: wire.ActionCommit, Value: uint64(next.Seq), Horizon: uint64(next.Horizon)})
 	return err
 }
 
 // Reset implements store.Consumer.
 func (c *consumer) Reset(ctx context.Context, next stream.Seq) error {
-	_, err := c.do(ctx, wire.ActionReset, uint64(next))
+	_, err := c.do(ctx, wire.Commit{Action: wire.ActionReset, Value: uint64(next)})
 	return err
 }
 
 // Hold implements store.Consumer.
 func (c *consumer) Hold(ctx context.Context, records uint64) error {
-	_, err := c.do(ctx, wire.ActionHold, records)
+	_, err := c.do(ctx, wire.Commit{Action: wire.ActionHold, Value: records})
 	return err
 }
 
@@ -73,7 +75,7 @@ func (c *consumer) Remove(ctx context.Context) error {
 		err = fmt.Errorf("%w: no consumer %s", stream.ErrNotFound, c.name)
 	}
 	if err == nil {
-		_, err = c.do(ctx, wire.ActionRemove, 0)
+		_, err = c.do(ctx, wire.Commit{Action: wire.ActionRemove})
 	}
 	return err
 }

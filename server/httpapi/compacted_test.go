@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -45,6 +46,15 @@ func TestPagesOfACompactedStream(t *testing.T) {
 		t.Errorf("%d records, want %d; %+v", records, want, report)
 	}
 	a.refused(http.StatusGone, "compacted", http.MethodGet, path+"/records?from=250", "")
+	// An event's ID continues in the base file, unless it is from before the tombstones expired.
+	id := a.events(path + "/tail?from=0")().id
+	start, _, _ := strings.Cut(id, ".0-")
+	a.refused(http.StatusGone, "compacted", http.MethodGet, path+"/tail", "", "Last-Event-ID", start+".250")
+	a.refused(http.StatusGone, "compacted", http.MethodGet, path+"/tail", "", "Last-Event-ID", start+".250-256")
+	resumed := a.events(path+"/tail", "Last-Event-ID", fmt.Sprint(start, ".250-", report.Base.Horizon))
+	if e := resumed(); e.name != "records" {
+		t.Errorf("got %+v, want records", e)
+	}
 	if facts := a.get(path); !strings.Contains(facts, `"compaction"`) {
 		t.Errorf("no settings in %s", facts)
 	}

@@ -18,7 +18,7 @@ const consumerSuffix = ".json"
 // ConsumerFile is a consumer of the stream with that id as its file has it.
 func ConsumerFile(id string, c state.Consumer) metafile.Consumer {
 	return metafile.Consumer{ID: id, Name: c.Name, Position: c.Position, Lineage: c.Lineage, Hold: c.Hold,
-		Moves: c.Moves, At: time.Unix(0, c.At).UTC()}
+		Moves: c.Moves, At: time.Unix(0, c.At).UTC(), Horizon: c.Horizon}
 }
 
 // ShowConsumers makes the files of a stream's consumers those of the log's, for whoever lists them

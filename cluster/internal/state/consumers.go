@@ -31,6 +31,10 @@ type Consumer struct {
 	Hold     uint64 `json:"hold,omitempty"`    // retention keeps what is unread, at most so many records
 	Moves    uint64 `json:"moves,omitempty"`   // how often the position was set, not committed
 	At       int64  `json:"at"`                // of the last change, Unix nanoseconds
+
+	// Horizon is that of stream.Position. It needs no format level: no outcome and no record depends on it,
+	// so a node that ignores it stays in step with the others.
+	Horizon uint64 `json:"horizon,omitempty"`
 }
 
 // What a ConsumerChange does. They are in the log.
@@ -47,6 +51,7 @@ type ConsumerChange struct {
 	Do      string `json:"do"`
 	Value   uint64 `json:"value,omitempty"`
 	Lineage uint64 `json:"lineage,omitempty"` // of the stream, at the leader
+	Horizon uint64 `json:"horizon,omitempty"` // of a commit
 
 	// Moves is what the consumer had when the program last heard of it; nil if it hasn't, or
 	// wants a change whatever became of the consumer.
@@ -123,8 +128,10 @@ func (s *Stream) consume(clock int64, body []byte) Outcome {
 			return Outcome{First: c.Position, Err: fmt.Errorf("%w: consumer %s is at %d", ErrBelow, c.Name, c.Position)}
 		}
 		c.Position, c.Lineage = x.Value, x.Lineage
+		c.Horizon = metafile.LowerHorizon(c.Horizon, x.Horizon)
 	case ConsumerReset:
 		c.Position, c.Lineage, c.Moves = x.Value, x.Lineage, c.Moves+1
+		c.Horizon = 0
 	case ConsumerHold:
 		c.Hold = x.Value
 	default:

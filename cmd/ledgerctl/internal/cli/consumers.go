@@ -191,6 +191,14 @@ func (a *app) changeConsumer(ctx context.Context, part *store.Stream, dir string
 			err = c.Reset(ctx, at.Seq)
 		}
 	}
+	if err == nil && !exists && isTimePosition(f.position) && at.Seq < d.Stats.Base.Horizon {
+		// A new consumer has no records, so it needs none of the tombstones that the base file omits.
+		at, _, err = c.Position(ctx)
+		if err == nil {
+			at.Horizon = d.Stats.Base.Horizon
+			err = c.Commit(ctx, at)
+		}
+	}
 	if err == nil && f.setHold {
 		err = c.Hold(ctx, hold)
 	}
@@ -226,6 +234,12 @@ func (a *app) removeConsumer(ctx context.Context, c store.Consumer, dir string, 
 		a.note("removed consumer %s of %s", f.name, dir)
 	}
 	return err
+}
+
+// isTimePosition reports whether --position is given as a time.
+func isTimePosition(text string) bool {
+	_, err := parseSeq(text)
+	return err != nil && text != "" && text != "end" && text != "oldest"
 }
 
 // positionIn returns the sequence number that --position means. One beyond the end is refused.

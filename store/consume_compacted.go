@@ -1,0 +1,78 @@
+package store
+
+import (
+	"context"
+
+	"example.com/ledger/stream"
+)
+
+// A tombstoneGuard makes a consumer of one compacted partition notice the deletions that it has missed.
+//
+// A position alone does not say which records a consumer has. At the start of the stream, it may have none or
+// a step that it has not committed. Within a base file, it may need the tombstones that the file omits or not.
+// The guard therefore stores a stream.Position.Horizon before the consumer gets records.
+//
+// A nil guard, for a stream that is not compacted, does nothing.
+type tombstoneGuard struct {
+	part     *Stream
+	consumer Consumer
+	first    stream.Seq // where the partition starts
+	horizon  stream.Seq // as stored, or 0
+}
+
+func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon stream.Seq) (*tombstoneGuard, error) {
+	// An empty range shows whether the stream is compacted. Describe would also list the bucket.
+	span, err := part.firstSpan(ctx, ScanRequest{To: new(stream.Seq)})
+	if err != nil || span.Horizon != fixedRange {
+		return nil, err
+	}
+	return &tombstoneGuard{part: part, consumer: c, first: span.Next.Seq, horizon: horizon}, nil
+}
+
+// firstSpan returns the range of a scan of one partition, without reading its records.
+func (s *Stream) firstSpan(ctx context.Context, r ScanRequest) (span Span, err error) {
+	r.Checkpoints = true
+	for step, err := range s.Scan(ctx, r) {
+		if err != nil {
+			return span, err
+		}
+		return step.Cursor[0], nil
+	}
+	return span, nil
+}
+
+// beforeStep is called before the consumer gets the step that leads from its committed position to span.
+func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Position, span Span) error {
+	if g == nil || span.Next.Seq <= committed.Seq {
+		return nil
+	}
+	// A scan from the start assumes a reader without records, and takes the horizon of the newest base. If the
+	// consumer has records from before that, a scan from the first tombstone that it needs makes the check.
+	needed := max(committed.Seq, g.horizon)
+	if g.horizon != 0 && needed < span.Horizon {
+		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
+			return err
+		}
+	}
+	// Without a base file, the record after the first one may already be a tombstone for it.
+	horizon := max(span.Horizon, g.first+1)
+	switch {
+	case g.horizon == 0 && horizon > committed.Seq:
+	case g.horizon > max(horizon, committed.Seq): // this node has an older base
+	default:
+		return nil
+	}
+	committed.Lineage, committed.Horizon = span.Next.Lineage, horizon
+	if err := g.consumer.Commit(ctx, committed); err != nil {
+		return err
+	}
+	g.horizon = horizon
+	return nil
+}
+
+// reset notes that the consumer was reset, which clears its horizon.
+func (g *tombstoneGuard) reset() {
+	if g != nil {
+		g.horizon = 0
+	}
+}
