@@ -8,6 +8,7 @@ from ._consumer import Consumer
 from ._errors import (
     AbortedError,
     AccessError,
+    CompactedError,
     ConsumerChangedError,
     FencedError,
     GapError,
@@ -36,6 +37,7 @@ __all__ = [
     "AbortedError",
     "AccessError",
     "Client",
+    "CompactedError",
     "Consumer",
     "ConsumerChangedError",
     "FencedError",

@@ -7,13 +7,16 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, Any
 
 from ._connection import Connection
-from ._cursor import Span, format_cursor
-from ._errors import GapError
+from ._cursor import Span
+from ._errors import GapError, ServerError
 from ._producer import check_sequence
 from ._reader import Reader
+from ._scan import Scan
 from ._session import Nodes
 from ._target import Target, shared_handle
-from ._wire import ANY, HAS_MOVES, Type
+from ._tombstones import TombstoneGuard
+from ._values import stored_nulls
+from ._wire import ANY, HAS_HORIZONS, HAS_MOVES, Code, Type
 
 if TYPE_CHECKING:
     from ._stream import Stream
@@ -36,6 +39,7 @@ class Consumer:
         self._lock = threading.Lock()
         self._moves = ANY  # how often the position had been reset, by the last response
         self._absent = False  # the last response said that there is no such consumer
+        self._position = 0  # by the last response
 
     def position(self) -> int:
         """Returns the sequence number of the first record that has not been committed."""
@@ -50,12 +54,17 @@ class Consumer:
         on_gap: Callable[[GapError], object] | None = None,
         idle_timeout: float | None = None,
     ) -> Reader:
-        """Follows the stream from the position, or for a new consumer from the oldest record. It commits nothing."""
+        """Follows the stream from the position, or for a new consumer from the oldest record. It commits no record.
+
+        On a compacted stream it raises CompactedError if the consumer may have missed a deletion, also of a record
+        that it has not committed. Discard its state, and call reset(0).
+        """
         span = self._do(_Action.POSITION, 0)
-        resume = None if self._absent else format_cursor((span,))
-        return self._stream.tail(
-            resume=resume, where=where, raw=raw, nulls=nulls, on_gap=on_gap, idle_timeout=idle_timeout
-        )
+        scan = Scan(self._target, follow=True, cursor=() if self._absent else (span,), with_dictionary=not raw)
+        if where is not None:
+            scan.filters["where"] = where
+        scan.before_step = TombstoneGuard(self._nodes, self._target, span.horizon, self._store_horizon).before_step
+        return Reader(self._nodes, scan, stored_nulls(self._stream.schema, nulls, raw), on_gap, idle_timeout)
 
     def commit(self, next_seq: int) -> None:
         """Records that everything below next_seq is processed. It creates the consumer and only moves forward."""
@@ -73,13 +82,25 @@ class Consumer:
         """Deletes the consumer."""
         self._do(_Action.REMOVE, 0)
 
-    def _do(self, action: _Action, value: int) -> Span:
+    def _store_horizon(self, first: int, horizon: int) -> None:
+        """Commits the position again, with a horizon. first is the position of a new consumer."""
+        try:
+            self._do(_Action.COMMIT, max(self._position, first), horizon)
+        except ServerError as e:
+            if e.code not in (Code.RANGE, Code.READ_ONLY):  # another commit is ahead, or there will be none
+                raise
+
+    def _do(self, action: _Action, value: int, horizon: int = 0) -> Span:
         check_sequence(f"the argument of {action.name.lower()}", value)
 
         def attempt(c: Connection, deadline: float) -> bytes:
-            moves = struct.pack("<Q", self._moves) if c.flags & HAS_MOVES else b""
-            head = struct.pack("<IHHQ", shared_handle(c, self._target, deadline), action, bool(moves), value)
-            return c.ask(Type.COMMIT, head + moves + self.name.encode(), Type.END, deadline)
+            flags, optional = 0, b""
+            if c.flags & HAS_MOVES:
+                flags, optional = 1, struct.pack("<Q", self._moves)
+            if c.flags & HAS_HORIZONS:
+                flags, optional = flags | 2, optional + struct.pack("<Q", horizon)
+            head = struct.pack("<IHHQ", shared_handle(c, self._target, deadline), action, flags, value)
+            return c.ask(Type.COMMIT, head + optional + self.name.encode(), Type.END, deadline)
 
         with self._lock:
             body = self._nodes.run(attempt)
@@ -87,4 +108,5 @@ class Consumer:
             if len(body) >= 40:
                 (self._moves,) = struct.unpack_from("<Q", body, 32)
                 self._absent = self._moves == ANY and position == 0
-        return Span(self._target.id, lineage, position, published)
+            self._position = position
+        return Span(self._target.id, lineage, position, published, int.from_bytes(body[40:48], "little"))

@@ -11,17 +11,26 @@ class Span(NamedTuple):
     lineage: int
     next: int
     end: int  # exclusive
+    horizon: int = 0  # 0 unless the stream is compacted; ANY for a read with an end
 
 
 Cursor = tuple[Span, ...]
 
 
 def cursor_to_json(cursor: Cursor) -> list[dict[str, Any]]:
-    return [{"next": {"Stream": list(s.stream), "Lineage": s.lineage, "Seq": s.next}, "end": s.end} for s in cursor]
+    spans: list[dict[str, Any]] = []
+    for s in cursor:
+        spans.append({"next": {"Stream": list(s.stream), "Lineage": s.lineage, "Seq": s.next}, "end": s.end})
+        if s.horizon:  # a server without compaction refuses the key
+            spans[-1]["horizon"] = s.horizon
+    return spans
 
 
 def cursor_from_json(spans: list[dict[str, Any]]) -> Cursor:
-    return tuple(Span(bytes(s["next"]["Stream"]), s["next"]["Lineage"], s["next"]["Seq"], s["end"]) for s in spans)
+    return tuple(
+        Span(bytes(s["next"]["Stream"]), s["next"]["Lineage"], s["next"]["Seq"], s["end"], s.get("horizon", 0))
+        for s in spans
+    )
 
 
 def format_cursor(cursor: Cursor) -> str:

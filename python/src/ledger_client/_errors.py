@@ -130,6 +130,10 @@ class RewoundError(ServerError):
         return self.a
 
 
+class CompactedError(ServerError):
+    """The reader may have missed a deletion, because tombstones have expired. Discard its state and start again."""
+
+
 _CLASSES: dict[int, type[ServerError]] = {
     Code.UNAUTHORIZED: AccessError,
     Code.ACCESS: AccessError,
@@ -156,9 +160,9 @@ def from_failure(failure: dict[str, Any]) -> ServerError:
     e = failure["error"]
     code = e["Code"]
     text = e["Text"] if code in (Code.NOT_LEADER, Code.DROPPED) else failure["message"]
-    return _CLASSES.get(code, ServerError)(
-        code, text, a=e["A"], b=e["B"], retry=e["Retry"], unknown=e["Unknown"], kinds=failure.get("kinds", ())
-    )
+    kinds = failure.get("kinds", ())
+    error = CompactedError if "compacted" in kinds else _CLASSES.get(code, ServerError)
+    return error(code, text, a=e["A"], b=e["B"], retry=e["Retry"], unknown=e["Unknown"], kinds=kinds)
 
 
 def code_of(error: BaseException) -> int | None:

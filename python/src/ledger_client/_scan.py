@@ -4,7 +4,7 @@ import contextlib
 import json
 import struct
 import time
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, NamedTuple
@@ -20,6 +20,7 @@ from ._target import Opened, Target, describe, open_handle, release_handle
 from ._wire import ANY, CREDIT, HEADER, Code, Type
 
 _PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
+_WITH_HORIZONS = 1 << 31  # in a step's number of spans
 
 
 class Step(NamedTuple):
@@ -50,9 +51,10 @@ class Scan:
     last: int | None = None
     filters: dict[str, Any] = field(default_factory=dict)  # where, since and until
     cursor: Cursor = ()
-    by_handle: bool = False  # use Read and Tail even if the server has Call
+    by_handle: bool = False  # use Read and Tail even if the server has Call, until compaction requires it
     with_dictionary: bool = False
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
+    before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
 
     def steps(self, session: Session) -> Steps:
         retry = Retry(session)
@@ -92,6 +94,8 @@ class Scan:
                 if self.with_dictionary and (step.rows or first):  # a node stores a string before its records
                     deadline = time.monotonic() + nodes.timeout
                     self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
+                if self.before_step and self.cursor:
+                    self.before_step(self.cursor, step.cursor)
                 advanced, self.cursor, first = step.cursor != self.cursor, step.cursor, False
                 if advanced:
                     retry.progress()
@@ -104,7 +108,8 @@ class Scan:
     def _by_call(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
         request = {**self.filters, "follow": self.follow}
         if self.cursor and self.cursor[0].lineage == ANY:  # from a server without Call
-            request |= {"from": self.cursor[0].next, "to": None if self.follow else self.cursor[0].end}
+            open_ended = self.follow or self.end == ANY  # only then does the server check for expired tombstones
+            request |= {"from": self.cursor[0].next, "to": None if open_ended else self.cursor[0].end}
         elif self.cursor:
             request["resume"] = cursor_to_json(self.cursor)
         else:
@@ -128,6 +133,8 @@ class Scan:
             yield from self._ranges(c, opened)
         finally:
             release_handle(c, opened.handle)
+        if not self.by_handle and _call.has_calls(c):
+            yield from self._by_call(c, max_staleness, retry)
 
     def _ranges(self, c: Connection, opened: Opened) -> Steps:
         if self.cursor:
@@ -143,6 +150,11 @@ class Scan:
                 return
             except (GapError, RewoundError) as e:
                 span = self.cursor[0]
+                if isinstance(e, GapError) and e.text == "compacted":  # only Call can send the records that remain
+                    self.by_handle = False
+                    if self.end != ANY:  # otherwise the server would extend the read to the end of the base file
+                        self.cursor = (span._replace(horizon=ANY),)
+                    return
                 rewound = isinstance(e, RewoundError)
                 span = span._replace(next=e.a, lineage=ANY) if rewound else span._replace(next=max(span.next, e.b))
                 yield Step((span,), problem=e)
@@ -169,6 +181,7 @@ class Scan:
 
 def _decode_step(content: bytes) -> Step:
     spans, indexes = struct.unpack_from("<II", content)
-    at = 8 + 40 * spans
-    cursor = tuple(map(Span._make, struct.iter_unpack("<16sQQQ", content[8:at])))
+    layout = "<16sQQQQ" if spans & _WITH_HORIZONS else "<16sQQQ"
+    at = 8 + struct.calcsize(layout) * (spans & ~_WITH_HORIZONS)
+    cursor = tuple(Span(*span) for span in struct.iter_unpack(layout, content[8:at]))
     return Step(cursor, content[at + 2 * indexes :], struct.unpack_from(f"<{indexes}H", content, at))

@@ -10,9 +10,11 @@ from typing import Any
 from ._address import Address
 from ._errors import (
     ConnectionLostError,
+    GapError,
     LedgerError,
     NotLeaderError,
     OutcomeUnknownError,
+    RewoundError,
     ServerError,
     from_frame,
 )
@@ -169,7 +171,10 @@ class Stream:
                 raise refusal
 
     def read(self, start: int = 0, end: int = ANY) -> Iterator[tuple[int, ...]]:
-        """Yields the records in [start, end) as tuples of seq, ts and the fields. Dropped records are skipped."""
+        """Yields the records in [start, end) as tuples of seq, ts and the fields. Dropped records are skipped.
+
+        On a compacted stream, it raises Refused if there is no end and tombstones from start on have expired.
+        """
         return self._records(False, start, end)
 
     def tail(self, start: int = 0) -> Iterator[tuple[int, ...]]:
@@ -184,8 +189,11 @@ class Stream:
             if start > end:
                 raise ServerError(Code.RANGE, f"start {start} is greater than end {end}")
             for step in steps:
-                if isinstance(step, Step):
-                    yield from self.record.iter_unpack(step.rows)
+                if not isinstance(step, Step):
+                    continue
+                if step.problem and not isinstance(step.problem, (GapError, RewoundError)):
+                    raise step.problem
+                yield from self.record.iter_unpack(step.rows)
 
 
 def main(address: str, name: str, verb: str, *numbers: Any) -> None:
