@@ -17,15 +17,19 @@ var changes = []operation{
 	consumer("oldest", "oldest", 0),
 	consumer("time", since, 60),
 	consumer("end", "end", math.MaxInt32),
-	{name: "consume", group: consumerGroup, changes: true, api: inGo(program.consume), check: everything},
+	{name: "consume", group: consumerGroup, changes: true, api: inGo(program.consume),
+		python: inPython("consume_twice(stream())"),
+		check:  everything},
 	{name: "append", group: appendGroup, changes: true,
-		api:   inGo(func(p program) result { return p.append(p.model.upcoming(4)) }),
-		check: appended(4),
-		cli:   func(c *cell) result { return c.pipe(input(c.model.upcoming(4)), "append $S") },
-		http:  func(c *cell) result { return c.request(http.MethodPost, "/records", input(c.model.upcoming(4))) }},
+		api:    inGo(func(p program) result { return p.append(p.model.upcoming(4)) }),
+		python: func(c *cell) result { return c.appendInPython(c.model.upcoming(4)) },
+		check:  appended(4),
+		cli:    func(c *cell) result { return c.pipe(input(c.model.upcoming(4)), "append $S") },
+		http:   func(c *cell) result { return c.request(http.MethodPost, "/records", input(c.model.upcoming(4))) }},
 	{name: "follow-tail", group: followGroup, changes: true,
-		api:   inGo(program.follow),
-		check: newest(1), http: followEvents,
+		api:    inGo(program.follow),
+		python: followInPython,
+		check:  newest(1), http: followEvents,
 		cli: func(c *cell) result {
 			r := c.follow("tail $S $FRESH -f -n 2", 2)
 			newest(3)(c, r)
@@ -47,8 +51,9 @@ var changes = []operation{
 			checkSegments(c, c.command("segments $S $FRESH"))
 		}},
 	{name: "append-learn", group: appendGroup, changes: true,
-		cli: func(c *cell) result { return c.pipe(input(c.newSymbol()), "append $S --learn sym") },
-		api: inGo(func(p program) result { return p.append(p.newSymbol()) }),
+		cli:    func(c *cell) result { return c.pipe(input(c.newSymbol()), "append $S --learn sym") },
+		api:    inGo(func(p program) result { return p.append(p.newSymbol()) }),
+		python: func(c *cell) result { return c.appendInPython(c.newSymbol()) },
 		check: func(c *cell, r result) {
 			c.ok(r.err)
 			c.model.append(c.newSymbol())

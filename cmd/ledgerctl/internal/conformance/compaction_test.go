@@ -39,7 +39,12 @@ var compactions = []operation{
 			p.expireTombstones("by-go")
 			return result{}
 		}),
-		check: func(c *cell, r result) { c.ok(r.err) }},
+		python: (*cell).compactInPython,
+		check:  func(c *cell, r result) { c.ok(r.err) }},
+	{name: "compact-restart", group: compactGroup, plainOnly: true,
+		api:    inGo(func(p program) result { return p.restartConsumers("restart-go", p.consumeOpen) }),
+		python: func(c *cell) result { return c.restartConsumers("restart-python", c.consumeOpenInPython) },
+		check:  func(c *cell, r result) { c.ok(r.err) }},
 }
 
 const updates = 300
@@ -246,5 +251,13 @@ func (p program) oldReadsSkipTheBase(name string) {
 	}
 	if next != 2*updates {
 		p.Errorf("a gap and consecutive records reach %d, want %d", next, 2*updates)
+	}
+	for _, from := range []stream.Seq{0, 1} { // only the second tail can have records
+		for _, err := range s.Tail(p.ctx, from) {
+			if !errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrCompacted) != (from > 0) {
+				p.Errorf("a tail from %d: %v", from, err)
+			}
+			break
+		}
 	}
 }

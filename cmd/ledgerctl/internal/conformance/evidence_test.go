@@ -24,6 +24,9 @@ var evidenceOperations = []operation{
 				return r
 			}
 			c.add("$S", c.model.upcoming(symbols))
+			if c.hasPython() {
+				appended(2)(c, c.appendInPython(c.model.upcoming(2)))
+			}
 			c.must("alter $S --capacity 32" + strings.Replace(c.ownKey(), "--key", "--evidence-key", 1))
 			c.must("evidence new-generation $S --reason test" + c.ownKey())
 			c.save("kept", "evidence checkpoint $S"+c.ownKey())
@@ -91,6 +94,7 @@ func (c *cell) audit() result {
 	} else {
 		c.must("evidence init $S" + c.ownKey())
 	}
+	c.holdsModel()
 	const trust = " --against $TMP/kept --pubkey $TMP/keys.pub"
 	kept := c.save("kept", "evidence checkpoint $S --latest")
 	// This record is in the bucket, if there is one. These columns have the same names in all schema versions.

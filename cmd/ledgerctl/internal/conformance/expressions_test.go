@@ -15,16 +15,22 @@ const (
 var expressions = []operation{
 	{name: "expressions", group: queryGroup,
 		cli:  command("query $S $FRESH --by sym --where order>side --having sym!='S2' --select " + spreadSelect),
-		http: get("/query?" + spreadArgs), api: ask("query", spreadArgs), check: computed(spreads)},
+		http: get("/query?" + spreadArgs), api: ask("query", spreadArgs),
+		python: askPython("query", spreadArgs),
+		check:  computed(spreads)},
 	{name: "asof", group: queryGroup, cli: command("query $S $FRESH --asof q=$S" + asOfFlags),
-		api: ask("query", asOfArgs), check: func(c *cell, r result) {
+		api:    ask("query", asOfArgs),
+		python: askPython("query", asOfArgs),
+		check: func(c *cell, r result) {
 			if len(c.model.gaps(false)) > 0 {
 				c.refused(r, "in the joined stream")
 			} else {
 				previousOfSymbol(c, r)
 			}
 		}},
-	{name: "asof_partial", group: queryGroup, http: get("/query?asof_partial=1&" + asOfArgs), check: previousOfSymbol},
+	{name: "asof_partial", group: queryGroup, http: get("/query?asof_partial=1&" + asOfArgs),
+		python: askPython("query", "asof_partial=1&"+asOfArgs),
+		check:  previousOfSymbol},
 }
 
 func spreads(rs []record) table {

@@ -13,18 +13,21 @@ const (
 
 var queries = slices.Concat([]operation{
 	{name: "query", group: queryGroup, cli: command(totalsCommand), http: get(totalsRoute),
-		api:   ask("query", totalsArgs),
-		check: computed(totals)},
+		api:    ask("query", totalsArgs),
+		python: askPython("query", totalsArgs),
+		check:  computed(totals)},
 	{name: "query-filter", group: queryGroup,
-		cli:  command(totalsCommand + " --where qty!=3 --since " + since + " --until " + until),
-		http: get(totalsRoute + "&where=qty!=3&since=" + since + "&until=" + until),
-		api:  ask("query", totalsArgs+"&where=qty!=3&since="+since+"&until="+until),
+		cli:    command(totalsCommand + " --where qty!=3 --since " + since + " --until " + until),
+		http:   get(totalsRoute + "&where=qty!=3&since=" + since + "&until=" + until),
+		api:    ask("query", totalsArgs+"&where=qty!=3&since="+since+"&until="+until),
+		python: askPython("query", totalsArgs+"&where=qty!=3&since="+since+"&until="+until),
 		check: func(c *cell, r result) {
 			c.equal(r, totals(filter(c.model.live(), func(r record) bool { return inWindow(r) && r.qty != 3 })))
 		}},
 	{name: "query-range", group: rangeGroup, cli: command(totalsCommand + " --from 50 --to 160"),
-		http: get(totalsRoute + "&from=50&to=160"),
-		api:  ask("query", totalsArgs+"&from=50&to=160"),
+		http:   get(totalsRoute + "&from=50&to=160"),
+		api:    ask("query", totalsArgs+"&from=50&to=160"),
+		python: askPython("query", totalsArgs+"&from=50&to=160"),
 		check: func(c *cell, r result) {
 			c.equal(r, totals(filter(c.model.live(), func(r record) bool { return r.seq >= 50 && r.seq < 160 })))
 		}},
@@ -35,11 +38,13 @@ var queries = slices.Concat([]operation{
 	{name: "query-csv-skip", group: queryGroup, http: get(totalsRoute + "&format=csv&gaps=skip"),
 		check: computed(totals)},
 	{name: "candles", group: queryGroup, cli: command("candles $S $FRESH --every 1m"), http: get("/candles?every=1m"),
-		api:   ask("candles", "every=1m"),
-		check: computed(func(rs []record) table { return candles(rs, 60) })},
+		api:    ask("candles", "every=1m"),
+		python: askPython("candles", "every=1m"),
+		check:  computed(func(rs []record) table { return candles(rs, 60) })},
 	{name: "levels", group: queryGroup, cli: command("levels $S $FRESH"), http: get("/levels"),
-		api:   ask("levels", ""),
-		check: computed(levels)},
+		api:    ask("levels", ""),
+		python: askPython("levels", ""),
+		check:  computed(levels)},
 },
 	history("positions", "--taker account", "/positions?taker=account", "taker=account"),
 	history("book", "--levels 3", "/book?levels=3", "levels=3"),
@@ -78,8 +83,11 @@ func history(name, args, route, encoded string) []operation {
 	line := name + " $S $FRESH " + args
 	return []operation{
 		{name: name, group: queryGroup, cli: command(line), http: get(route), api: ask(name, encoded),
-			check: unlessGapped("are gone", check)},
+			python: askPython(name, encoded),
+			check:  unlessGapped("are gone", check)},
 		{name: name + "-partial", group: queryGroup, cli: command(line + " --partial"),
-			http: get(route + "&partial=1"), api: ask(name, encoded+"&partial=1"), check: check},
+			http: get(route + "&partial=1"), api: ask(name, encoded+"&partial=1"),
+			python: askPython(name, encoded+"&partial=1"),
+			check:  check},
 	}
 }

@@ -9,23 +9,27 @@ const recordGroup = "`latest`, `gaps`, `reconcile`"
 
 var recordQueries = []operation{
 	{name: "latest", group: recordGroup, cli: command("dump $S $FRESH --latest-by sym"),
-		api:   ask("latest", "by=sym"),
-		check: unlessGapped("are gone", latestOf(func(r record) int { return r.sym }, 0))},
+		api:    ask("latest", "by=sym"),
+		python: askPython("latest", "by=sym"),
+		check:  unlessGapped("are gone", latestOf(func(r record) int { return r.sym }, 0))},
 	{name: "latest-partial", group: recordGroup,
-		cli:   command("latest $S $FRESH --by qty --having qty>2 --partial"),
-		http:  get("/latest?by=qty&having=qty%3E2&partial=1"),
-		check: latestOf(func(r record) int { return r.qty }, 2)},
+		cli:    command("latest $S $FRESH --by qty --having qty>2 --partial"),
+		http:   get("/latest?by=qty&having=qty%3E2&partial=1"),
+		python: askPython("latest", "by=qty&having=qty>2&partial=1"),
+		check:  latestOf(func(r record) int { return r.qty }, 2)},
 	{name: "gaps", group: recordGroup, cli: command("gaps $S $FRESH --field order --where order!=160"),
 		http: get("/gaps?field=order&where=order!=160"), api: ask("gaps", "field=order&where=order!=160"),
+		python: askPython("gaps", "field=order&where=order!=160"),
 		check: computed(func([]record) table {
 			t := newTable("ts event previous next missing")
 			t.add(timestamp(160), "gap", 159, 161, 1)
 			return t
 		})},
 	{name: "reconcile", group: recordGroup,
-		cli:  reconcileWithReference,
-		http: get("/reconcile?right=s&key=order&right_where=order!=160&partial=1"),
-		api:  ask("reconcile", "right=s&key=order&right_where=order!=160&partial=1"),
+		cli:    reconcileWithReference,
+		http:   get("/reconcile?right=s&key=order&right_where=order!=160&partial=1"),
+		api:    ask("reconcile", "right=s&key=order&right_where=order!=160&partial=1"),
+		python: askPython("reconcile", "right=s&key=order&right_where=order!=160&partial=1"),
 		check: func(c *cell, r result) {
 			t := newTable("difference order left_seq right_seq")
 			t.add("missing", 160, c.model.records[159].seq, "")

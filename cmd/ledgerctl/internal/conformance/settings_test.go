@@ -34,5 +34,6 @@ func stored(name string, holds func(stream.Info) bool) func(*cell, result) {
 		if c.ok(err); !holds(info) {
 			c.Errorf("the stored settings are %+v", info)
 		}
+		c.holdsModel()
 	}
 }

@@ -58,6 +58,8 @@ type fixture struct {
 	nodes []*cluster.Node
 	stops []func() error
 	ready bool
+
+	interpreter *interpreter // started by the first Python cell
 }
 
 func (f *fixture) dir() string    { return filepath.Join(f.base, "root", "s") }

@@ -18,6 +18,7 @@ type operation struct {
 	last           bool   // the model does not describe the stream afterwards
 	plainOnly      bool   // the records do not matter
 	cli, http, api action // nil: the front end does not offer the operation
+	python         action // nil: withoutPython has the reason
 	check          func(*cell, result)
 }
 
@@ -45,6 +46,7 @@ var frontEnds = []struct {
 	{"http", true, func(o operation) action { return o.http }},
 	{"go", false, func(o operation) action { return o.api }},
 	{"cli", false, func(o operation) action { return o.cli }},
+	{"python", true, func(o operation) action { return o.python }},
 }
 
 func operations() []operation {
@@ -162,7 +164,12 @@ func (c *cell) namesGaps(r result, prefix bool) {
 	}
 }
 
+// holdsModel also reads with Python where it can, so that the client meets the result of every change.
 func (c *cell) holdsModel() {
 	c.Helper()
-	c.equal(c.command("dump $S $FRESH"), recordTable(c.model.live(), c.set))
+	want := recordTable(c.model.live(), c.set)
+	c.equal(c.command("dump $S $FRESH"), want)
+	if c.hasPython() {
+		c.equal(c.python("stream().read(on_gap=gap)"), want)
+	}
 }

@@ -9,7 +9,8 @@ import (
 var trading = []operation{
 	{name: "bars", group: queryGroup, cli: command("bars $S $FRESH --ticks 25 --amendments ignore"),
 		http: get("/bars?ticks=25&amendments=ignore"), api: ask("bars", "ticks=25&amendments=ignore"),
-		check: computed(tickBars)},
+		python: askPython("bars", "ticks=25&amendments=ignore"),
+		check:  computed(tickBars)},
 	{name: "book-opening", group: queryGroup,
 		cli: func(c *cell) result {
 			file := c.write("book.json", "")
@@ -18,6 +19,7 @@ var trading = []operation{
 			}
 			return c.command("book $S $FRESH --partial --opening " + file)
 		},
+		python: inPython("book_from_opening(stream())"),
 		check: func(c *cell, r result) {
 			c.equal(r, c.reference("book $REF"))
 			c.namesGaps(r, true)

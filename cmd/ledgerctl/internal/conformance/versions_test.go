@@ -43,6 +43,7 @@ var versionTests = []struct {
 }{
 	{"chains", (*versioned).chains}, {"padding", (*versioned).fieldInPadding}, {"retry", (*versioned).retry},
 	{"refusals", (*versioned).refusals}, {"dictionary", (*versioned).dictionary}, {"consumer", (*versioned).consumer},
+	{"named", (*versioned).bindNamed},
 }
 
 // TestSchemaVersions runs wherever a schema can change. The tests of one site share its servers.
@@ -173,7 +174,9 @@ func (v *versioned) appendIn(n int, s *store.Stream, small bool) {
 	view := v.want.Views[n-1]
 	rows := v.want.RandomRows(v.random, view, 1+v.random.IntN(20), small)
 	var err error
-	switch way := v.random.IntN(5); {
+	switch way := v.random.IntN(6); {
+	case way == 5 && v.hasPython():
+		err = v.python(fmt.Sprintf("append_raw(%q, %q)", view.Schema, csvOf(tableOf(view.Schema, rows)))).err
 	case way == 0 && v.location != directory: // the test holds a directory's lock
 		err = v.pipe(string(rows), fmt.Sprint("append $S --raw --schema-version ", n)).err
 	case way == 1 && v.location != directory:
@@ -208,15 +211,22 @@ func (v *versioned) readIn(n int, s *store.Stream) {
 	view := v.want.Views[n-1]
 	rows, fits := v.want.Rows(view, 0, v.want.Len())
 	flags := fmt.Sprint(" $S $FRESH --raw-values --schema-version ", n)
+	inVersion := fmt.Sprintf("client.stream('s', schema=%q).read(raw=True)", view.Schema)
 	if !fits {
 		v.is(v.scan(s).err, stream.ErrSchemaChanged)
 		v.refused(v.command("dump"+flags), "does not fit")
+		if v.hasPython() {
+			v.refused(v.python(inVersion), "does not fit")
+		}
 		return
 	}
 	want := tableOf(view.Schema, rows)
 	v.equal(v.scan(s), want)
 	v.equal(v.command("dump"+flags), want)
 	v.equal(v.command("tail -n 1000"+flags), want)
+	if v.hasPython() {
+		v.equal(v.python(inVersion), want)
+	}
 	if !v.set {
 		v.equal(v.command("export -o - --format csv"+flags), want)
 		v.equal(v.command("get"+flags+" 0"), table{want.columns, want.rows[:1]})
