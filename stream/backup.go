@@ -166,10 +166,7 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	defer n.Close()
-	if b.replica != nil {
-		n.end = min(n.end, b.replica.end)
-	}
-	b.announceEnd(n)
+	b.fixEnd(n)
 	texts, err := readSidecar(b.fsys, dir, metafile.DictionaryFile)
 	if err != nil {
 		return err
@@ -207,6 +204,14 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	return errors.Join(b.damaged...)
+}
+
+// fixEnd decides where the copy ends.
+func (b *backup) fixEnd(n *Snapshot) {
+	if b.replica != nil {
+		n.end = min(n.end, b.replica.end)
+	}
+	b.announceEnd(n)
 }
 
 // list reads what the destination holds.
