@@ -96,6 +96,16 @@ func TestLateStringThatTheSignerMissed(t *testing.T) {
 		ErrTampered, "added after")
 }
 
+func TestFirstStringOfAFieldIsNoted(t *testing.T) {
+	r := newRig(t, stream.Options{})
+	r.appendPrice(5)
+	c := r.enable()
+	writeDictionary(r.fs, c.Stream, []string{"SYM1"}, "x") // the record's sym is 0, which prints as before
+	if notes := must(verifyOn(r.fs, c)).Notes; len(notes) != 1 || !strings.Contains(notes[0], "field px") {
+		t.Errorf("notes: %q", notes)
+	}
+}
+
 func TestStringForADefaultIsNoted(t *testing.T) {
 	r := newRig(t, stream.Options{})
 	r.append(3)

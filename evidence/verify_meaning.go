@@ -90,6 +90,7 @@ type codeRange struct {
 	after, upTo uint64
 	end         uint64
 	problem     string
+	first       bool // the field had no strings before these
 	// text returns the string that the record seq would get, or "" if it may hold the code after all.
 	text func(seq, code uint64) string
 }
@@ -109,6 +110,7 @@ func (v *verifier) changedCodes(t *tree, fields map[string]*dictfile.List, c Che
 			after: uint64(min(signed, list.Len())), upTo: uint64(max(signed, list.Len()))}
 		if signed < list.Len() {
 			x.text, x.problem = func(_, code uint64) string { return list.Entry(code).Text }, addedLate
+			x.first = signed == 0
 			v.noteDefault(x)
 		} else {
 			x.text, x.problem = func(_, code uint64) string { return logged[code-1].text }, "is missing"
@@ -127,6 +129,19 @@ func (v *verifier) noteDefault(x codeRange) {
 	}
 	if text := x.text(0, code); !metafile.IsPlaceholder(code, text) {
 		v.note("the default of the field %s has become the string %q since a checkpoint", x.field, text)
+	}
+}
+
+// noteNumbers reports a field whose first strings make the signed numbers in g print as codes. Learning a string
+// needs no key, and no value changes, so that is no finding.
+func (v *verifier) noteNumbers(x codeRange, g segment.Segment) {
+	found := false
+	_ = eachCode(g, x.slot, 0, x.end, func(_, _ uint64) error { // check has reported any error
+		found = true
+		return nil
+	})
+	if found {
+		v.note("the field %s had no strings when some of its numbers were signed; they now print as codes", x.field)
 	}
 }
 

@@ -80,6 +80,9 @@ func (v *verifier) checkSegment(p stream.Part, g segment.Segment) error {
 		if err := v.found(x.check(g)); err != nil {
 			return err
 		}
+		if x.first {
+			v.noteNumbers(x, g)
+		}
 	}
 	return v.found(stream.Internal(access.Key{}).CheckPart(v.ctx, p))
 }
