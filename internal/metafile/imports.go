@@ -5,6 +5,7 @@ import "math"
 // An Import is one entry of imports.json. If Sum is taken by a file of another symbol or date, the hash
 // covers those too. The first Done of its Records are durable. Any further ones are the stream's records
 // from Next on, in order, so a resumed import compares the file with the stream from there.
+// For a file in key=value folders, Sum may end with those, as in /sym=AAA/.
 type Import struct {
 	Sum     string `json:"sha256"` // of the file's content, uncompressed: what the file is, whatever its name
 	Name    string `json:"name"`   // for people
