@@ -100,6 +100,9 @@ func (p pattern) checkDigits(i int, c cursor) error {
 	if p.numeric(i-1) || !p.numeric(i) || !p.numeric(i+1) {
 		return nil
 	}
+	if p[i].directive == 'Y' && !p.numeric(i+2) {
+		return nil // a year has no leading zero, and the remaining digits belong to one directive
+	}
 	need, open := 0, false
 	for k := i; p.numeric(k); k++ {
 		switch {

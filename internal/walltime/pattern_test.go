@@ -25,6 +25,8 @@ func TestDroppedLeadingZeros(t *testing.T) {
 		{"%Y%m%d%H%M%S%f", "202401021300015", "2024-01-02T13:00:01.5Z"},
 		{"%m/%d/%Y %H:%M", "1/2/2024 1:30", "2024-01-02T01:30:00Z"},
 		{"%d%b%Y", "2Jan2024", "2024-01-02T00:00:00Z"},
+		{"%Y%j", "20245", "2024-01-05T00:00:00Z"},
+		{"%Y%m%d", "2024112", ""},
 	} {
 		got, err := read(t, c.format, c.text, "", Options{Date: "2024-01-02"})
 		if c.want == "" && !errors.Is(err, ErrLeadingZero) || c.want != "" && (err != nil || got != c.want) {
