@@ -71,6 +71,9 @@ func (r *rowReader) watchRaw(cells []string) error {
 	if !first || !w.ts.rule.As.isDefault() {
 		return nil
 	}
+	if !listing && isUnixSeconds(cells[w.ts.from]) {
+		return nil // no stream counts seconds
+	}
 	for _, b := range w.coded {
 		text, size := cells[b.from], r.env.dict.Len(b.rule.To)
 		if size == 0 && listing && len(w.scaled) > 0 {
@@ -86,4 +89,11 @@ func (r *rowReader) watchRaw(cells []string) error {
 		}
 	}
 	return nil
+}
+
+// isUnixSeconds reports whether text is a time between 2000 and 2100 in seconds.
+func isUnixSeconds(text string) bool {
+	const year2000, year2100 = 946684800, 4102444800
+	n, err := strconv.ParseInt(text, 10, 64)
+	return err == nil && n >= year2000 && n < year2100
 }
