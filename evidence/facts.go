@@ -132,6 +132,7 @@ func (d *draft) addFacts() error {
 	}
 	if len(a.schemas) == 0 {
 		d.addBaseline()
+		d.addEarlierExpiry()
 	} else if err := a.authorized.checkVersions(h, len(a.schemas)); err != nil {
 		return fmt.Errorf("%w; restore stream.json or the evidence log, or start a new generation", err)
 	}
@@ -157,6 +158,25 @@ func (d *draft) addBaseline() {
 	if e.Settings.Tier != "" || len(e.Ranges) > 0 || !sameJSON(e.Settings, d.t.audit.start.Settings) {
 		d.add(e)
 	}
+}
+
+// addEarlierExpiry logs the deletion of records that expired in the bucket before Enable and are still on the disk.
+// They get signed, but retention later logs them as tiered, and the bucket does not expire them a second time.
+// A later generation logs nothing, because the bucket's state is unsigned and must not explain signed records.
+func (d *draft) addEarlierExpiry() {
+	if d.t.log.Generation > 1 {
+		return
+	}
+	expired, known := d.expired()
+	expired = min(expired, uint64(d.snap.End()))
+	from := max(uint64(d.snap.First()), d.t.seq(0))
+	if !known || expired <= from {
+		return
+	}
+	// The tier entry saves the edges before the records leave the disk.
+	intent := d.add(Entry{Kind: KindDelete, Principal: d.l.principal(""), Reason: expiryReason,
+		Ranges: []Range{{from, expired}}, BackupEdges: true})
+	d.add(Entry{Kind: KindCompleted, Intent: intent})
 }
 
 func (d *draft) addImports() error {

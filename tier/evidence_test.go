@@ -42,6 +42,14 @@ type signedStream struct {
 }
 
 func newSigned(t *testing.T, records int) *signedStream {
+	x := newUnsigned(t, records)
+	_, err := evidence.Enable(t.Context(), x.Stream, x.o)
+	noError(t, err)
+	return x
+}
+
+// newUnsigned is newSigned before evidence.Enable.
+func newUnsigned(t *testing.T, records int) *signedStream {
 	x := &signedStream{t: t, m: new(storetest.Memory)}
 	x.o, x.keys = signingKey(t)
 	dir := newStreamOf(t, records, stream.Options{Schema: fills, Capacity: 8})
@@ -53,8 +61,6 @@ func newSigned(t *testing.T, records int) *signedStream {
 	noError(t, err)
 	t.Cleanup(func() { _ = x.Close() }) // a test may have closed it
 	_, err = x.Alter(stream.Change{Tier: new(`{"url": "s3://bucket"}`)})
-	noError(t, err)
-	_, err = evidence.Enable(t.Context(), x.Stream, x.o)
 	noError(t, err)
 	return x
 }
@@ -239,6 +245,24 @@ func TestEvidenceSurvivesExpiry(t *testing.T) {
 		noError(t, err)
 		_, err = p.Check(x.keys)
 		noError(t, err)
+	}
+}
+
+func TestExpiryBeforeEvidenceIsLogged(t *testing.T) {
+	x := newUnsigned(t, 40)
+	x.upload()
+	if r, err := x.tr.Expire(t.Context(), ExpireOptions{Before: 16_000}); err != nil || r.First != 16 {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	_, err := evidence.Enable(t.Context(), x.Stream, x.o)
+	noError(t, err)
+	old := x.checkpoint()
+	x.upload()
+	_, err = x.Retain(retention.Policy{KeepRecords: 8}, false)
+	noError(t, err)
+	r := x.verified(evidence.Of(x.Stream), old)
+	if r.Verified != 24 || len(r.Removed) != 1 || r.Removed[0].Range != (evidence.Range{To: 16}) {
+		t.Errorf("%+v", r)
 	}
 }
 
