@@ -134,6 +134,11 @@ func (r *rowReader) next(rec []byte) error {
 // step reads one row into rec. good is false if the row was skipped or set aside.
 func (r *rowReader) step(rec []byte) (good bool, err error) {
 	cells, err := r.table.next()
+	if errors.Is(err, io.EOF) && r.raw != nil {
+		if err := r.raw.end(); err != nil {
+			return false, r.failed(err)
+		}
+	}
 	if err != nil {
 		return false, r.failed(err)
 	}
@@ -149,6 +154,9 @@ func (r *rowReader) step(rec []byte) (good bool, err error) {
 	}
 	if wrong := r.record(rec, cells); wrong != nil {
 		return false, r.refuse(wrong)
+	}
+	if r.raw != nil {
+		r.raw.noteTime(cells, rec)
 	}
 	return true, nil
 }

@@ -121,6 +121,12 @@ func TestTextThatLooksLikeRawValues(t *testing.T) {
 	const flags = " -p csv --time-column ts" + exportedFields
 	succeeds(t, "export source --raw-values -o raw.csv")
 	isRefused(t, "import new raw.csv"+flags, "output of --raw-values")
+	succeeds(t, "export source --raw-values -o raw.jsonl")
+	succeeds(t, "create empty --like source") // it has no strings whose codes could be recognized
+	for _, format := range []string{"csv", "jsonl"} {
+		isRefused(t, "import empty raw."+format+" --time-column ts -p "+format, "output of --raw-values")
+	}
+	prints(t, "query empty --select count()", "0")
 	for i, c := range []struct {
 		rows, flags string
 		noted       bool
