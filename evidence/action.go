@@ -79,8 +79,10 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 }
 
 func (l *Log) finish(ctx context.Context, generation int, intent int64, result error) {
-	if errors.Is(result, stream.ErrPoisoned) || errors.As(result, new(*disk.SyncDirError)) {
-		return // only the next writer can tell what the disk holds
+	// After these errors the disk may have a change that the writer lacks, so the next writer logs the outcome.
+	ended := errors.Is(result, stream.ErrPoisoned) || errors.Is(result, stream.ErrClosed)
+	if ended || errors.As(result, new(*disk.SyncDirError)) {
+		return
 	}
 	_ = l.exclusively(ctx, func() error {
 		if l.t != nil && l.t.log.Generation == generation {

@@ -105,6 +105,17 @@ func TestPoisonedActionIsNotCancelled(t *testing.T) {
 	}
 }
 
+// Close can overtake an alteration that has just replaced stream.json.
+func TestAlterationThatCloseOvertookIsNotCancelled(t *testing.T) {
+	r, c := signedRig(t, stream.Options{})
+	r.reopen(r.fs)
+	done := must(r.log.Begin(t.Context(), r.altering(addFee)))
+	r.editSettings(func(s *metafile.Stream) { *s = s.WithVersions(must(s.Versions().With(addFee, 250))) })
+	done(stream.ErrClosed)
+	r.reopen(r.fs)
+	must(verifyOn(r.fs, c, r.checkpoint()))
+}
+
 // A backup taken during a deletion has its intent, and keeps those of the records that it had copied before.
 func TestOutcomeOfADeletionInARestoredBackup(t *testing.T) {
 	r, c := signedRig(t, stream.Options{})
