@@ -31,6 +31,8 @@ func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uin
 	return mirror(fsys, d, d.OriginalName(field), codes, dir, id)
 }
 
+func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }
+
 func (internalAPI) Largest(dirs []string) (index int, file os.FileInfo, uneven bool) {
 	return largest(dirs)
 }
