@@ -135,11 +135,13 @@ func largest(dirs []string) (index int, file os.FileInfo, uneven bool) {
 		n := int64(0)
 		info, err := os.Stat(filepath.Join(dir, File))
 		if err == nil {
-			if n = info.Size() + 1; len(dirs) > 1 {
+			n = info.Size() + 1
+			if len(dirs) > 1 {
 				n = size(dir, info.Size()) + 1
 			}
 		}
-		if uneven = uneven || i > 0 && n != most; n > most {
+		uneven = uneven || i > 0 && n != most
+		if n > most {
 			index, file, most = i, info, n
 		}
 	}
