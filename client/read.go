@@ -67,7 +67,8 @@ func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch,
 			yield(Batch{}, fmt.Errorf("%w: the position belongs to stream %x", stream.ErrStreamChanged, p.Stream))
 		}
 	}
-	return s.read(ctx, wire.Read{Follow: true, From: uint64(p.Seq), To: wire.AnySeq, Lineage: p.Lineage})
+	m := wire.Read{Follow: true, From: uint64(p.Seq), To: wire.AnySeq, Lineage: p.Lineage, Session: p.Session}
+	return s.read(ctx, m)
 }
 
 func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] {
@@ -111,6 +112,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 				gone := &stream.DroppedError{From: max(stream.Seq(m.From), dropped.From),
 					To: min(stream.Seq(m.To), dropped.To), Reason: dropped.Reason}
 				m.From = max(m.From, uint64(dropped.To))
+				m.Session = 0 // the server has checked it, and later sessions may have written the gap
 				if !yield(Batch{}, skipsDeletions(gone, dropped, m.Follow)) || m.From >= m.To {
 					return
 				}
@@ -189,7 +191,7 @@ func (f *flow) add(a answer) {
 
 func (f *flow) receive(_ *link, h wire.Header, body []byte) (bool, error) {
 	f.add(answer{h: h, body: body})
-	return h.Type != wire.TypeRecords, nil
+	return h.Type != wire.TypeRecords && h.Type != wire.TypeSession, nil
 }
 
 func (f *flow) lost(*link) { f.add(answer{err: errLost}) }
@@ -217,6 +219,8 @@ func (f *flow) take(ctx context.Context) (answer, error) {
 func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 	yield func(Batch, error) bool) (left bool, err error) {
 	f := &flow{more: make(chan struct{}, 1)}
+	m.HasSession = l.welcome.Sessions
+	session := wire.Session{ID: m.Session} // of the next Records
 	id, err := l.ask(m, f)
 	if err != nil {
 		return false, err
@@ -242,6 +246,12 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 		case wire.TypeEnd:
 			ended = true
 			return false, nil
+		case wire.TypeSession:
+			if err := wire.Decode(a.h, a.body, &session); err != nil {
+				l.fail(err)
+				return false, err
+			}
+			continue
 		}
 		var r wire.Records
 		if err := wire.Decode(a.h, a.body, &r); err != nil {
@@ -250,8 +260,11 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 		}
 		b := Batch{First: stream.Seq(r.First), Rows: r.Rows, count: int(r.Count), schema: s.schema,
 			Published: stream.Seq(r.Published), Durable: stream.Seq(r.Durable)}
-		m.From, m.Lineage = uint64(b.End()), r.Lineage
-		b.next = stream.Position{Stream: s.opened.ID, Lineage: r.Lineage, Seq: b.End()}
+		m.From, m.Lineage, m.Session = uint64(b.End()), r.Lineage, 0
+		if m.HasSession {
+			m.Session = session.ID
+		}
+		b.next = stream.Position{Stream: s.opened.ID, Lineage: r.Lineage, Seq: b.End(), Session: m.Session}
 		if !yield(b, nil) {
 			return true, nil
 		}

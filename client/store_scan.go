@@ -60,12 +60,21 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 	return s.retryRead(ctx, r.Follow, func(l *link) (progress bool, err error) {
 		call := s.read(wirecall.OpScan)
 		call.Scan = *r
+		var sessions wirecall.Sessions
+		if !l.welcome.Sessions { // it would refuse them
+			call.Scan.Resume = slices.Clone(r.Resume)
+			sessions.Set(call.Scan.Resume)
+		}
 		err = l.invoke(ctx, call, func(item wirecall.Item) (err error) {
 			var step store.Records
 			var problem error
 			switch item.Kind {
+			case wirecall.KindSessions:
+				sessions, err = item.Sessions()
+				return err
 			case wirecall.KindStep:
 				step, err = item.Step(s.d.schema)
+				sessions.Set(step.Cursor)
 				r.Last = nil
 			case wirecall.KindProblem:
 				var p wirecall.Problem

@@ -124,12 +124,14 @@ func (r *response) redact(message string) string {
 func (r *response) scan(s *store.Stream, request store.ScanRequest) error {
 	request.Checkpoints = true
 	reported := ""
+	var sessions wirecall.Sessions
 	defer r.endPage()
 	for records, err := range s.Scan(r.ctx, request) {
 		if records.Cursor == nil {
 			return err
 		}
 		if err == nil {
+			r.items = sessions.Append(r.items, records.Cursor)
 			if r.items, err = wirecall.AppendStep(r.items, records); err != nil {
 				if !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, stream.ErrFault) {
 					return err

@@ -159,6 +159,7 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 		return next, wire.End{}, err
 	}
 	defer memory.release()
+	session := asked.Session
 	frame, m, err := gather(memory.bytes[:fields], h, next, asked, atMost)
 	now := wire.End{Published: m.Published, Durable: m.Durable, Lineage: m.Lineage}
 	if err != nil || m.Count == 0 {
@@ -166,6 +167,9 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 	}
 	if err := context.Cause(ctx); err != nil { // the role may have ended before the snapshot was taken
 		return next, now, err
+	}
+	if asked.HasSession && asked.Session != session {
+		c.out.Send(wire.Append(nil, id, &wire.Session{ID: asked.Session}))
 	}
 	m.PutFields(frame[wire.HeaderSize:])
 	wire.Seal(frame, wire.TypeRecords, id)
@@ -177,6 +181,7 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 // gather copies the records from next on, but at most so many, after the room for a
 // frame's fields. The engine checks them on the way. Records that are gone are an error
 // once they are next; so is a lineage under which numbers below next were given again.
+// If there are records, their session replaces that of the request.
 func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost int) (_ []byte,
 	m wire.Records, err error) {
 	n, err := h.Snapshot()
@@ -188,7 +193,7 @@ func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost i
 	m = wire.Records{First: uint64(next), Published: uint64(n.End()),
 		Durable: uint64(h.Cursors().Durable), Lineage: here.Lineage}
 	if asked.Lineage != wire.AnyLineage {
-		here.Lineage = asked.Lineage
+		here.Lineage, here.Session = asked.Lineage, asked.Session
 		if err := n.Check(here); err != nil {
 			return nil, m, err
 		}
@@ -201,6 +206,7 @@ func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost i
 		return nil, m, err
 	}
 	to = min(to, next+stream.Seq(atMost))
+	asked.Session = n.Position(to).Session
 	for b, err := range n.Range(next, to) {
 		if err == nil {
 			frame, err = b.Rows(frame)

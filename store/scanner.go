@@ -160,6 +160,9 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 		}
 		span := &s.cursor[0]
 		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
+		if r.From != nil {
+			span.Next.Session = 0 // From may be beyond the records of that session
+		}
 	}
 	if err := s.update(ctx, v); err != nil {
 		return err
@@ -188,14 +191,19 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 			return err
 		}
 		now := snap.Position(span.Next.Seq)
+		if ok {
+			now = snap.Position(rewound.To)
+		} else if now.Seq > snap.End() {
+			now.Session = span.Next.Session // the next writer will show whether the volume was rolled back
+		}
 		switch {
 		case s.request.Follow:
 			span.End = snap.End()
-		case span.End > snap.End() && now == span.Next:
+		case span.End > snap.End() && now.Lineage == span.Next.Lineage && !ok:
 			return errLagging
 		}
 		if span.Next, span.End = now, min(span.End, snap.End()); ok {
-			span.Next.Seq, span.Horizon = rewound.To, 0
+			span.Horizon = 0
 			if err := s.emit(Records{}, rewound); err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"math"
 	"path/filepath"
 
@@ -24,10 +25,30 @@ func (b *backup) better(p Part) *segment.File {
 		h := f.Header()
 		if h.End() <= b.again && h.First < uint64(p.End) && uint64(p.First) < h.End() &&
 			(h.First < uint64(p.First) || uint64(p.End) < h.End()) {
-			return f
+			if sameRecords(f, p) {
+				return f
+			}
+			b.again = min(b.again, h.First) // the volume was rolled back, which begins no lineage
 		}
 	}
 	return nil
+}
+
+// sameRecords reports whether a segment of the copy and an overlapping part agree. Histories that have diverged
+// differ from there on, so it compares their last common record. If that is unreadable, the copy is kept.
+func sameRecords(f *segment.File, p Part) bool {
+	last := min(f.Header().End(), uint64(p.End)) - 1
+	copied, err := f.Record(nil, int(last-f.Header().First))
+	if err != nil {
+		return true
+	}
+	g, err := p.acquireStored()
+	if err != nil {
+		return true
+	}
+	defer p.Release()
+	own, err := g.Record(nil, int(last-uint64(p.First)))
+	return err != nil || bytes.Equal(copied, own)
 }
 
 // removeOvertaken removes segments of the copy with records that the stream has no more,

@@ -112,6 +112,9 @@ func (s *Stream) resetPage() {
 	if err == nil {
 		s.movesPage(moves)
 		if err = s.usePage(page); err == nil {
+			if err := s.saveSessions(); err != nil {
+				s.forgetSessions(err)
+			}
 			return
 		}
 		_ = page.Unmap()
@@ -124,6 +127,7 @@ func (s *Stream) hidePage(err error) {
 	s.emit(Event{Kind: EventLost,
 		Err: fmt.Errorf("%s: other processes cannot see the stream's end until it is reopened: %w",
 			metafile.CursorFile, err)})
+	s.sessions = nil
 	s.movesPage(false)
 	_ = s.usePage(make(privatePage, metafile.CursorSize)) // memory doesn't fail
 }

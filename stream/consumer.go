@@ -147,8 +147,8 @@ func (c *Consumer) CommitPosition(p Position) error {
 			ErrStreamChanged, id, c.c.Name, c.id)
 	}
 	return c.change(false, func(m *metafile.Consumer, now metafile.Consumer, ls []metafile.Lineage) error {
-		if to, ok := metafile.Rewound(ls, p.Lineage, uint64(p.Seq)); ok {
-			return &RewoundError{From: p.Seq, To: Seq(to)}
+		if err := p.rewound(ls, readSessions(c.fsys, c.dir, p.Stream)); err != nil {
+			return err
 		}
 		return moveTo(m, now, p, metafile.Current(ls))
 	})

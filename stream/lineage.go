@@ -14,7 +14,8 @@ import (
 // A Position is where a reader goes on later: the number that it reads next, and the
 // history that the numbers below are of. On Sealed and Os streams a power loss, and on
 // any stream a restore, may give numbers again to other records: a new lineage begins.
-// Who keeps a Position rather than a number hears of it.
+// Who keeps a Position rather than a number hears of it. Keep all of its fields, and
+// take a new one after reading on: raising Seq in an old one makes it look rewound.
 type Position struct {
 	Stream  [16]byte // the stream's id
 	Lineage uint64   // 0 is the first
@@ -22,6 +23,9 @@ type Position struct {
 	// Horizon is 0 unless the stream is compacted. Otherwise the reader has records, and no tombstone below
 	// Horizon deletes one of them, so it can continue in a base file that omits such tombstones.
 	Horizon Seq `json:",omitzero"`
+	// Session identifies the newest writer whose records the reader could see. It reveals a volume that was
+	// rolled back to a snapshot, which begins no lineage. With 0 that check is skipped.
+	Session uint64 `json:",omitzero"`
 }
 
 // withHorizon returns p with a horizon, unless its sequence number already says as much.
@@ -61,7 +65,11 @@ func (r *Reader) Lineage() uint64 { return metafile.Current(r.versions.present.L
 
 // Position returns the position of a reader of this snapshot that reads seq next.
 func (snap *Snapshot) Position(seq Seq) Position {
-	return Position{Stream: snap.gone.id, Lineage: metafile.Current(snap.v.lineages), Seq: seq}
+	p := Position{Stream: snap.gone.id, Lineage: metafile.Current(snap.v.lineages), Seq: seq}
+	if seq <= snap.End() { // a later writer may fill the numbers beyond the end
+		p.Session = snap.v.sessions.Newest(uint64(snap.End()))
+	}
+	return p
 }
 
 // Next returns the position after the batch, to go on from later.
@@ -73,10 +81,7 @@ func (snap *Snapshot) Check(p Position) error {
 	if p.Stream != snap.gone.id {
 		return fmt.Errorf("%w: the position belongs to stream %s", ErrStreamChanged, metafile.FormatID(p.Stream))
 	}
-	if to, ok := metafile.Rewound(snap.v.lineages, p.Lineage, uint64(p.Seq)); ok {
-		return &RewoundError{From: p.Seq, To: Seq(to)}
-	}
-	return nil
+	return p.rewound(snap.v.lineages, snap.v.sessions)
 }
 
 // numbersMayRepeat reports whether records may have been read whose numbers the next
@@ -84,15 +89,20 @@ func (snap *Snapshot) Check(p Position) error {
 // a copy of the one that was written last. A stream without a record is no exception: a
 // power loss may have taken them all.
 func (d *dirState) numbersMayRepeat(fsys disk.FS) bool {
-	if d.session == nil { // backups have no cursors page
-		return true
-	}
-	page := filepath.Join(d.info.Dir, metafile.CursorFile)
-	if origin := disk.Origin(fsys, page); origin != 0 && d.session.Origin != 0 && origin != d.session.Origin {
+	if d.isCopy(fsys) {
 		return true
 	}
 	boot := disk.BootID(fsys)
 	return d.info.Durability != Commit && !d.plan.Closed && (boot == [16]byte{} || boot != d.session.Boot)
+}
+
+// isCopy reports whether the directory is known to be a copy of the one that was written last.
+func (d *dirState) isCopy(fsys disk.FS) bool {
+	if d.session == nil { // backups have no cursors page
+		return true
+	}
+	origin := disk.Origin(fsys, filepath.Join(d.info.Dir, metafile.CursorFile))
+	return origin != 0 && d.session.Origin != 0 && origin != d.session.Origin
 }
 
 // beginLineage puts a new lineage on disk. It comes before the cursors page is reset:

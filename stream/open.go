@@ -254,6 +254,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 	}
 	s := newStream(fsys, v.info, o)
 	s.view = handle
+	s.beginSession(v)
 	again := !created && !s.replica && v.numbersMayRepeat(fsys)
 	if again {
 		err = s.beginLineage(v)

@@ -167,12 +167,18 @@ func (r *Reader) readOn(now cursorState) bool {
 		want = now.cursor.Durable
 		end = min(end, want)
 	}
-	if end < want {
+	if end < want || end > want && !r.sameWriter(now) {
 		return false
 	}
 	r.end, r.reached = max(r.end, end), max(r.reached, a.f.Seq())
 	r.state = now
 	return true
+}
+
+// sameWriter reports whether the stream was not reopened since the page was polled.
+func (r *Reader) sameWriter(polled cursorState) bool {
+	now, err := r.pollCursors()
+	return err == nil && now.cursor.Generation == polled.cursor.Generation
 }
 
 // idle reports whether nothing has changed since the last snapshot.
@@ -324,6 +330,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	p := d.plan
 	n := &version{drops: d.drops.Ranges, lineages: d.drops.Lineages, bad: d.bad, dir: r.dir, unread: d.unread,
 		stored: d.info.stored(), history: d.info.History}
+	n.sessions = readSessions(r.fsys, r.dir, r.gone.id) // after the records, so that it has their writers
 	if d.dropsErr != nil {
 		n.unread = append(n.unread, d.dropsErr)
 	}

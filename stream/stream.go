@@ -107,6 +107,7 @@ type engine struct {
 	shown     *uint64      // published, in the page
 	changes   *uint64      // of drops.json, in the page
 	session   uint64
+	sessions  metafile.Sessions
 
 	tierStart func(*Stream) (Tier, error) // see OpenOptions
 	tier      atomic.Pointer[Tier]

@@ -102,7 +102,11 @@ func (snap *Snapshot) tail(ctx context.Context, at Position, yield func(Batch, e
 	if next == at.Seq {
 		horizon = at.Horizon // nothing was read
 	}
-	return snap.Position(next).withHorizon(horizon), goOn
+	after := snap.Position(next).withHorizon(horizon)
+	if next > snap.End() {
+		after.Session = at.Session // the next writer will show whether the volume was rolled back
+	}
+	return after, goOn
 }
 
 // tailFrom is tail after the check for expired tombstones.

@@ -56,6 +56,7 @@ type version struct {
 	base   *base // nil unless records were compacted
 
 	lineages []metafile.Lineage
+	sessions metafile.Sessions
 
 	stored  *schema.Schema  // of mems
 	history *schema.History // nil if there is one version
@@ -116,7 +117,7 @@ func (v *version) release() {
 func (v *version) unchecked() *version {
 	out := &version{number: v.number, files: make([]sealed, len(v.files)), mems: v.mems,
 		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
-		dir: v.dir, unread: v.unread, owner: v.owner, base: v.base.unchecked()}
+		sessions: v.sessions, dir: v.dir, unread: v.unread, owner: v.owner, base: v.base.unchecked()}
 	for i, f := range v.files {
 		f.File = f.Unchecked()
 		out.files[i] = f

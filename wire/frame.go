@@ -74,6 +74,7 @@ const (
 	TypeCall     Type = 23
 	TypeResult   Type = 24
 	TypeRelease  Type = 25
+	TypeSession  Type = 26
 
 	OptionalTypes Type = 128
 )
@@ -84,7 +85,7 @@ var typeNames = [...]string{
 	TypeEnd: "End", TypeCancel: "Cancel", TypeGrant: "Grant", TypePing: "Ping", TypePong: "Pong",
 	TypeGoAway: "GoAway", TypeError: "Error", TypeCommit: "Commit", TypeStats: "Stats",
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
-	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release",
+	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release", TypeSession: "Session",
 }
 
 // String returns the type's name in docs/wire.md.

@@ -66,6 +66,7 @@ func (m *Hello) decode(b []byte) error {
 //	                      8: the server accepts Call and Release
 //	                      16: an Open may name a schema version
 //	                      32: a Commit may have a horizon
+//	                      64: a Read and the cursor of a scan may have a session
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -82,6 +83,7 @@ type Welcome struct {
 	Calls     bool
 	Versions  bool
 	Horizons  bool
+	Sessions  bool
 }
 
 // Type returns TypeWelcome.
@@ -90,7 +92,7 @@ func (*Welcome) Type() Type { return TypeWelcome }
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
 	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)|
-		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)))
+		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)|bitIf(m.Sessions, 64)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -103,7 +105,7 @@ func (m *Welcome) decode(b []byte) error {
 	}
 	*m = Welcome{Version: le.Uint16(b), ReadOnly: b[2]&1 != 0, Moves: b[2]&2 != 0, BodyMax: le.Uint32(b[4:]),
 		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0,
-		Versions: b[2]&16 != 0, Horizons: b[2]&32 != 0}
+		Versions: b[2]&16 != 0, Horizons: b[2]&32 != 0, Sessions: b[2]&64 != 0}
 	return nil
 }
 

@@ -39,11 +39,15 @@ func (m *Wait) decode(b []byte) error {
 //	     8    8 from
 //	    16    8 to       exclusive; above the end means the end; of a Tail 2⁶⁴−1
 //	    24    8 lineage  that the records below From are of; 2⁶⁴−1: not known
+//	    32    8 session  optional, with Welcome.Sessions: of the same records, or 0; it asks for Session frames
 type Read struct {
 	Follow   bool
 	Handle   uint32
 	From, To uint64
 	Lineage  uint64
+
+	HasSession bool
+	Session    uint64
 }
 
 // Type returns TypeTail or TypeRead.
@@ -59,10 +63,19 @@ func (m *Read) appendBody(b []byte) []byte {
 	b = le.AppendUint32(b, 0)
 	b = le.AppendUint64(b, m.From)
 	b = le.AppendUint64(b, m.To)
-	return le.AppendUint64(b, m.Lineage)
+	b = le.AppendUint64(b, m.Lineage)
+	if m.HasSession {
+		b = le.AppendUint64(b, m.Session)
+	}
+	return b
 }
 
 func (m *Read) decode(b []byte) error {
+	m.HasSession, m.Session = len(b) == 40, 0
+	if m.HasSession {
+		m.Session = le.Uint64(b[32:])
+		b = b[:32]
+	}
 	if err := fixed(m.Type(), b, 32, false); err != nil {
 		return err
 	}

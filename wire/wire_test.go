@@ -67,6 +67,8 @@ func examples() []struct {
 		{"call", 11, &Call{JSON: []byte(`{"op":"append"}`), Rows: []byte{1, 2}}},
 		{"result", 11, &Result{Last: true, Data: []byte{1, 1, 0, 0, 0, '7'}}},
 		{"release", 0, &Release{Handle: 3}},
+		{"read with a session", 4, &Read{Handle: 1, From: 2, To: 3, Lineage: 4, HasSession: true, Session: 5}},
+		{"session", 4, &Session{ID: 5}},
 	}
 }
 
@@ -115,6 +117,8 @@ func blank(t Type) Message {
 		return &Result{}
 	case TypeRelease:
 		return &Release{}
+	case TypeSession:
+		return &Session{}
 	}
 	return nil
 }
@@ -142,13 +146,13 @@ func TestGoldenFrames(t *testing.T) {
 		}
 		seen[h.Type] = true
 	}
-	for at := TypeHello; at <= TypeRelease; at++ {
+	for at := TypeHello; at <= TypeSession; at++ {
 		if !seen[at] {
 			t.Errorf("no example of %v", at)
 		}
 	}
 	var want []byte
-	for _, name := range []string{"frames.golden", "calls.golden"} { // new frames get a new file
+	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden"} { // new frames get a new file
 		frames, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

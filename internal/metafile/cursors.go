@@ -24,6 +24,7 @@ import (
 //	    72    8 changes     one aligned store, outside the checksum: how often the
 //	                        session has replaced drops.json
 //	    80   32 session     outside the checksum: see Session
+//	   256 3840 sessions    with a checksum of their own: see Sessions
 const (
 	CursorSize  = 4096
 	PublishedAt = 64

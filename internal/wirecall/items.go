@@ -26,6 +26,7 @@ const (
 	KindRow      Kind = 6 // one row of a query
 	KindEvent    Kind = 7 // report.Event
 	KindProgress Kind = 8 // [done, total]
+	KindSessions Kind = 9 // the sessions of the cursor in the steps that follow
 )
 
 const (
@@ -78,7 +79,7 @@ func Cut(b []byte) (item Item, size int, err error) {
 	return Item{Kind(b[0]), b[itemHeader:size:size]}, size, nil
 }
 
-// AppendJSON appends an item of any kind except KindStep and KindRow.
+// AppendJSON appends an item of any kind except KindStep, KindRow and KindSessions.
 func AppendJSON(b []byte, kind Kind, value any) ([]byte, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -118,6 +119,51 @@ func (i Item) Row(row *report.Row, columns int) error {
 		return i.malformed()
 	}
 	return nil
+}
+
+// Sessions has stream.Position.Session for each span of a scan's cursor. It seldom changes, and released clients
+// cannot skip a new field of a step, so it travels in an item of its own.
+type Sessions []uint64
+
+// Append appends an item to b if the cursor has other sessions than the last item.
+func (s *Sessions) Append(b []byte, cursor store.Cursor) []byte {
+	changed := false
+	for i, span := range cursor {
+		if i == len(*s) {
+			*s = append(*s, 0)
+		}
+		changed = changed || (*s)[i] != span.Next.Session
+		(*s)[i] = span.Next.Session
+	}
+	if !changed {
+		return b
+	}
+	out := begin(b, KindSessions)
+	for _, session := range *s {
+		out = le.AppendUint64(out, session)
+	}
+	return finish(out, len(b))
+}
+
+// Sessions decodes what Sessions.Append wrote.
+func (i Item) Sessions() (s Sessions, err error) {
+	if len(i.Data)%8 != 0 {
+		return nil, i.malformed()
+	}
+	for b := range slices.Chunk(i.Data, 8) {
+		s = append(s, le.Uint64(b))
+	}
+	return s, nil
+}
+
+// Set puts the sessions into the cursor of a step. Spans beyond the list have none.
+func (s Sessions) Set(cursor store.Cursor) {
+	for i := range cursor {
+		cursor[i].Next.Session = 0
+		if i < len(s) {
+			cursor[i].Next.Session = s[i]
+		}
+	}
 }
 
 // AppendStep appends a step of a scan. If the records cannot be read, b is unchanged.

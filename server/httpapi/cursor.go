@@ -16,13 +16,18 @@ import (
 
 // A cursor's text has one item per partition, joined by "_". In an event's ID an item is
 // STREAM.LINEAGE.SEQ. For a page of records, .END.HASH follows, where HASH identifies the condition.
-// On a compacted stream an item may end with -HORIZON.
+// LINEAGE is followed by ~SESSION if the position has one. On a compacted stream an item may end
+// with -HORIZON.
 
 // formatCursor returns the text of a page's cursor, or of an event's ID if hash is nil.
 func formatCursor(cursor store.Cursor, hash *uint32) string {
 	items := make([]string, len(cursor))
 	for i, span := range cursor {
-		if items[i] = fmt.Sprintf("%x.%x.%d", span.Next.Stream, span.Next.Lineage, span.Next.Seq); hash != nil {
+		history := fmt.Sprintf("%x", span.Next.Lineage)
+		if span.Next.Session != 0 {
+			history += fmt.Sprintf("~%x", span.Next.Session)
+		}
+		if items[i] = fmt.Sprintf("%x.%s.%d", span.Next.Stream, history, span.Next.Seq); hash != nil {
 			items[i] += fmt.Sprintf(".%d.%x", span.End, *hash)
 		}
 		if span.Horizon != 0 {
@@ -46,6 +51,13 @@ func parseCursor(text string) (cursor store.Cursor, hash *uint32, err error) {
 		if err != nil || len(id) != 16 || len(parts) != 3 && len(parts) != 5 || len(cursor) == partition.Max {
 			return nil, nil, bad
 		}
+		var session uint64
+		if lineage, hexSession, found := strings.Cut(parts[1], "~"); found {
+			parts[1] = lineage
+			if session, err = strconv.ParseUint(hexSession, 16, 64); err != nil {
+				return nil, nil, bad
+			}
+		}
 		var numbers [4]uint64
 		for i, part := range parts[1:] {
 			if numbers[i], err = strconv.ParseUint(part, []int{16, 10, 10, 16}[i], 64); err != nil {
@@ -55,7 +67,7 @@ func parseCursor(text string) (cursor store.Cursor, hash *uint32, err error) {
 		if len(parts) == 5 {
 			hash = new(uint32(numbers[3]))
 		}
-		next := stream.Position{Stream: [16]byte(id), Lineage: numbers[0], Seq: stream.Seq(numbers[1])}
+		next := stream.Position{Stream: [16]byte(id), Lineage: numbers[0], Seq: stream.Seq(numbers[1]), Session: session}
 		cursor = append(cursor, store.Span{Next: next, End: stream.Seq(numbers[2]), Horizon: stream.Seq(horizon)})
 	}
 	return cursor, hash, nil

@@ -21,6 +21,7 @@ class Item(IntEnum):
     COLUMNS = 5
     ROW = 6
     EVENT = 7
+    SESSIONS = 9
 
 
 def has_calls(c: Connection) -> bool:

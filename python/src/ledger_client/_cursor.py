@@ -1,6 +1,7 @@
 """The position of a read in each partition."""
 
 import json
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from ._wire import ANY
@@ -12,6 +13,7 @@ class Span(NamedTuple):
     next: int
     end: int  # exclusive
     horizon: int = 0  # 0 unless the stream is compacted; ANY for a read with an end
+    session: int = 0  # of the newest writer whose records were visible; 0 if unknown
 
 
 Cursor = tuple[Span, ...]
@@ -23,14 +25,24 @@ def cursor_to_json(cursor: Cursor) -> list[dict[str, Any]]:
         spans.append({"next": {"Stream": list(s.stream), "Lineage": s.lineage, "Seq": s.next}, "end": s.end})
         if s.horizon:  # a server without compaction refuses the key
             spans[-1]["horizon"] = s.horizon
+        if s.session:
+            spans[-1]["next"]["Session"] = s.session
     return spans
 
 
 def cursor_from_json(spans: list[dict[str, Any]]) -> Cursor:
-    return tuple(
-        Span(bytes(s["next"]["Stream"]), s["next"]["Lineage"], s["next"]["Seq"], s["end"], s.get("horizon", 0))
-        for s in spans
-    )
+    return tuple(_span_from_json(span) for span in spans)
+
+
+def _span_from_json(span: dict[str, Any]) -> Span:
+    at = span["next"]
+    horizon, session = span.get("horizon", 0), at.get("Session", 0)
+    return Span(bytes(at["Stream"]), at["Lineage"], at["Seq"], span["end"], horizon, session)
+
+
+def with_sessions(cursor: Cursor, sessions: Sequence[int]) -> Cursor:
+    """Returns the cursor with these sessions. Spans beyond the list have none."""
+    return tuple(span._replace(session=sessions[i] if i < len(sessions) else 0) for i, span in enumerate(cursor))
 
 
 def format_cursor(cursor: Cursor) -> str:

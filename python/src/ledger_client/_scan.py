@@ -12,12 +12,12 @@ from typing import Any, NamedTuple
 from . import _call, _dictionary
 from ._call import Item
 from ._connection import Connection
-from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json
+from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json, with_sessions
 from ._dictionary import Dictionary
 from ._errors import GapError, LedgerError, RewoundError, ServerError, UnsupportedError, code_of, from_failure
 from ._session import Retry, Session
 from ._target import Opened, Target, describe, open_handle, release_handle
-from ._wire import ANY, CREDIT, HEADER, Code, Type
+from ._wire import ANY, CREDIT, HAS_SESSIONS, HEADER, Code, Type
 
 _PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
 _WITH_HORIZONS = 1 << 31  # in a step's number of spans
@@ -111,15 +111,20 @@ class Scan:
             open_ended = self.follow or self.end == ANY  # only then does the server check for expired tombstones
             request |= {"from": self.cursor[0].next, "to": None if open_ended else self.cursor[0].end}
         elif self.cursor:
-            request["resume"] = cursor_to_json(self.cursor)
+            accepted = self.cursor if c.flags & HAS_SESSIONS else with_sessions(self.cursor, ())
+            request["resume"] = cursor_to_json(accepted)
         else:
             request |= {"from": self.start, "to": self.end, "last": self.last}
+        sessions: tuple[int, ...] = ()
         with contextlib.closing(_call.items(c, self.target.call("scan", max_staleness, scan=request))) as items:
             for kind, content in items:
                 if kind == Item.IDLE:
                     yield Pause.IDLE
+                elif kind == Item.SESSIONS:
+                    sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
                 elif kind == Item.STEP:
-                    yield _decode_step(content)
+                    step = _decode_step(content)
+                    yield step._replace(cursor=with_sessions(step.cursor, sessions))
                 elif kind == Item.PROBLEM:
                     problem = json.loads(content)
                     yield Step(cursor_from_json(problem["cursor"]), problem=from_failure(problem["failure"]))
@@ -157,16 +162,24 @@ class Scan:
                     return
                 rewound = isinstance(e, RewoundError)
                 span = span._replace(next=e.a, lineage=ANY) if rewound else span._replace(next=max(span.next, e.b))
+                span = span._replace(session=0)  # the server has checked it, and later sessions may have written a gap
                 yield Step((span,), problem=e)
 
     def _records(self, c: Connection, handle: int, span: Span) -> Steps:
         kind, end = (Type.TAIL, ANY) if self.follow else (Type.READ, span.end)
-        request = c.start(kind, struct.pack("<I4xQQQ", handle, span.next, end, span.lineage))
+        fields = struct.pack("<I4xQQQ", handle, span.next, end, span.lineage)
+        session = span.session if c.flags & HAS_SESSIONS else 0
+        if c.flags & HAS_SESSIONS:
+            fields += struct.pack("<Q", session)
+        request = c.start(kind, fields)
         used = 0
         try:
             while (frame := c.receive(request)) is None or frame.type != Type.END:
                 if frame is None:
                     yield Pause.IDLE
+                    continue
+                if frame.type == Type.SESSION:
+                    session = int.from_bytes(frame.body, "little")
                     continue
                 body = c.body_of(frame, Type.RECORDS)
                 count, first, lineage = struct.unpack_from("<IQ16xQ", body)
@@ -174,7 +187,7 @@ class Scan:
                 if used >= CREDIT // 4:
                     c.grant(request, used)
                     used = 0
-                yield Step((span._replace(lineage=lineage, next=first + count),), body[36:])
+                yield Step((span._replace(lineage=lineage, session=session, next=first + count),), body[36:])
         finally:
             c.finish(request, cancel=True)
 

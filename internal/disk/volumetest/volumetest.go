@@ -1,0 +1,47 @@
+// Package volumetest imitates a snapshot of a volume, for tests.
+package volumetest
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// Snapshot reads all files below dir. The function that it returns puts their bytes back in place, so that the
+// files keep their inodes as after the rollback of a volume, and removes newer files.
+func Snapshot(t testing.TB, dir string) (rollBack func()) {
+	t.Helper()
+	saved := make(map[string][]byte)
+	eachFile(t, dir, func(path string) (err error) {
+		saved[path], err = os.ReadFile(path)
+		return err
+	})
+	return func() {
+		t.Helper()
+		eachFile(t, dir, func(path string) error {
+			if _, existed := saved[path]; existed {
+				return nil
+			}
+			return os.Remove(path)
+		})
+		for path, content := range saved {
+			if err := os.WriteFile(path, content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+func eachFile(t testing.TB, dir string, do func(path string) error) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || !e.Type().IsRegular() {
+			return err
+		}
+		return do(path)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,121 @@
+package metafile
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+)
+
+// Sessions lists the writers that appended to a stream, oldest first.
+//
+// A volume that is rolled back to a snapshot looks exactly as it did then, so no writer can notice it and begin a
+// lineage. Only a reader that saw the lost records can. Each writer therefore draws a random ID, and a position
+// carries the ID of the newest writer whose records the reader could see. After a rollback the list lacks that ID,
+// or says that the next writer began below the position.
+type Sessions []SessionStart
+
+// A SessionStart says where a writer began.
+type SessionStart struct {
+	// ID is never 0. Its lower half is random. Its upper half follows from the previous session and From, so it
+	// is the same for two writers that began in the same state of the directory.
+	ID   uint64
+	From uint64 // the first sequence number that the writer could assign
+}
+
+// The list fills the end of the cursors page: CRC-32C u32 of what follows, count u32, and per session ID u64 and
+// From u64.
+const (
+	SessionsAt   = 256
+	sessionsHead = 8
+	sessionBytes = 16
+	SessionsMax  = (CursorSize - SessionsAt - sessionsHead) / sessionBytes
+)
+
+// Begin returns the list with a session that begins at from. A last session without records is replaced, because
+// no position names it.
+func (s Sessions) Begin(from uint64, random uint32) Sessions {
+	if len(s) > 0 && s[len(s)-1].From == from {
+		s = s[:len(s)-1]
+	}
+	var previous uint64
+	if len(s) > 0 {
+		previous = s[len(s)-1].ID
+	}
+	state := binary.LittleEndian.AppendUint64(nil, previous)
+	state = binary.LittleEndian.AppendUint64(state, from)
+	id := uint64(crc32.Checksum(state, castagnoli))<<32 | uint64(random|1)
+
+	forgotten := max(0, len(s)+1-SessionsMax)
+	kept := slices.Clone(s[forgotten:])
+	return append(kept, SessionStart{ID: id, From: from})
+}
+
+// Newest returns the ID of the last session that wrote a record below end, or 0 if none is listed.
+func (s Sessions) Newest(end uint64) uint64 {
+	for _, session := range slices.Backward(s) {
+		if session.From < end {
+			return session.ID
+		}
+	}
+	return 0
+}
+
+// Rewound reports whether a reader that came to next, with the records of the session id, has read sequence
+// numbers that were reused, and from which one on. That is 0 if the list does not tell.
+func (s Sessions) Rewound(id, next uint64) (to uint64, ok bool) {
+	if id == 0 || len(s) == 0 {
+		return next, false
+	}
+	// The sessions from this index on are not part of the reader's history.
+	foreign := slices.IndexFunc(s, func(x SessionStart) bool { return x.ID>>32 == id>>32 })
+	if foreign < 0 {
+		forgotten := next <= s[0].From
+		return 0, !forgotten
+	}
+	if s[foreign].ID == id {
+		foreign++
+	}
+	to = next
+	for _, session := range s[foreign:] {
+		to = min(to, session.From)
+	}
+	return to, to < next
+}
+
+// Encode returns the bytes of the cursors page from SessionsAt on. An empty list is all zeros.
+func (s Sessions) Encode() []byte {
+	b := make([]byte, CursorSize-SessionsAt)
+	if len(s) == 0 {
+		return b
+	}
+	binary.LittleEndian.PutUint32(b[4:], uint32(len(s)))
+	for i, session := range s {
+		entry := b[sessionsHead+i*sessionBytes:]
+		binary.LittleEndian.PutUint64(entry, session.ID)
+		binary.LittleEndian.PutUint64(entry[8:], session.From)
+	}
+	end := sessionsHead + len(s)*sessionBytes
+	binary.LittleEndian.PutUint32(b, crc32.Checksum(b[4:end], castagnoli))
+	return b
+}
+
+// DecodeSessions reads the list in the cursors page of the stream id. ok is false if the list is damaged, or is
+// being written.
+func DecodeSessions(page []byte, id [16]byte) (s Sessions, ok bool) {
+	if _, _, own := PeekCursors(page, id); !own || len(page) != CursorSize {
+		return nil, true
+	}
+	b := page[SessionsAt:]
+	count := binary.LittleEndian.Uint32(b[4:])
+	if count == 0 || count > SessionsMax {
+		return nil, count == 0
+	}
+	end := sessionsHead + int(count)*sessionBytes
+	if binary.LittleEndian.Uint32(b) != crc32.Checksum(b[4:end], castagnoli) {
+		return nil, false
+	}
+	for entry := range slices.Chunk(b[sessionsHead:end], sessionBytes) {
+		s = append(s, SessionStart{ID: binary.LittleEndian.Uint64(entry), From: binary.LittleEndian.Uint64(entry[8:])})
+	}
+	return s, true
+}

@@ -1,0 +1,86 @@
+package stream
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
+)
+
+// Lineages (lineage.go) cover the restores that a writer can notice. This file keeps metafile.Sessions, with which
+// a reader notices the others. The list is in the cursors page: a snapshot of the volume includes it, a backup does
+// not, and writing it needs no free space.
+
+// beginSession adds this writer to the list in memory. resetPage stores the list.
+func (s *Stream) beginSession(d *dirState) {
+	if s.replica { // a position must be valid on every node
+		return
+	}
+	// A copy begins a lineage, which tells readers exactly where it ends.
+	if !d.isCopy(s.fsys) {
+		s.sessions = readSessions(s.fsys, s.dir, s.id)
+	}
+	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
+}
+
+// saveSessions writes the list into the cursors page and syncs it. If records outlived their session's entry,
+// their readers would be told of a rollback after a power loss.
+func (s *Stream) saveSessions() error {
+	f, err := s.fsys.OpenRW(filepath.Join(s.dir, metafile.CursorFile))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // the sync has reported what can fail
+	if _, err := f.WriteAt(s.sessions.Encode(), metafile.SessionsAt); err != nil {
+		return err
+	}
+	if s.replica {
+		return nil
+	}
+	return f.DataSync()
+}
+
+// forgetSessions continues after the list could not be saved. The page may or may not list this writer, so its
+// positions name no session.
+func (s *Stream) forgetSessions(err error) {
+	s.sessions = nil
+	s.emit(Event{Kind: EventLost,
+		Err: fmt.Errorf("%s: readers will not notice a rollback of the volume until the stream is reopened: %w",
+			metafile.CursorFile, err)})
+}
+
+// sessionReads bounds how often the list is read while a new writer may be replacing it.
+const sessionReads = 3
+
+// readSessions returns the sessions of the stream id in dir, or nil if the page has no valid list.
+func readSessions(fsys disk.FS, dir string, id [16]byte) metafile.Sessions {
+	for range sessionReads {
+		page, err := streamdir.Read(fsys, filepath.Join(dir, metafile.CursorFile), streamdir.SmallMax)
+		if err != nil {
+			return nil
+		}
+		if sessions, ok := metafile.DecodeSessions(page, id); ok {
+			return sessions
+		}
+	}
+	return nil
+}
+
+// rewound returns a *RewoundError if sequence numbers below p were reused.
+func (p Position) rewound(lineages []metafile.Lineage, sessions metafile.Sessions) error {
+	next := uint64(p.Seq)
+	to, reused := metafile.Rewound(lineages, p.Lineage, next)
+	if !reused {
+		to = next
+	}
+	if from, rolledBack := sessions.Rewound(p.Session, to); rolledBack {
+		to = from
+	}
+	if to == next {
+		return nil
+	}
+	return &RewoundError{From: p.Seq, To: Seq(to)}
+}
