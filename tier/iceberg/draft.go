@@ -65,7 +65,8 @@ func (d *draft) addSafeguards() {
 // moved reports whether the table was written at another URL.
 func (d *draft) moved() bool { return canonical(d.base.Location()) != d.c.o.URL(d.c.folder) }
 
-// reset empties the table and gives it the schema s. Earlier snapshots stay, unless the table has moved.
+// reset empties the table and gives it the schema s. Earlier snapshots stay, unless the table has moved or
+// their files cannot be read with s: a rollback or a branch would then give wrong values.
 func (d *draft) reset(s *iceberg.Schema) {
 	if d.base.CurrentSnapshot() != nil {
 		d.add(table.NewRemoveSnapshotRefUpdate(table.MainBranch))
@@ -82,6 +83,9 @@ func (d *draft) reset(s *iceberg.Schema) {
 	if d.moved() {
 		d.add(table.NewSetLocationUpdate(d.c.o.URL(d.c.folder)),
 			table.NewRemoveSnapshotsUpdate(snapshotIDs(d.base), false))
+	} else if !readsFilesOf(s, d.base.Schema()) {
+		d.expired = snapshotIDs(d.base)
+		d.add(table.NewRemoveSnapshotsUpdate(d.expired, false))
 	}
 }
 
@@ -99,7 +103,7 @@ func allowCleanup() table.Update {
 
 // expire drops the snapshots that are older than age. The base's current snapshot stays, whatever its age.
 func (d *draft) expire(age time.Duration) error {
-	if d.moved() {
+	if d.moved() || len(d.expired) > 0 {
 		return nil // reset has dropped them all
 	}
 	before, err := d.c.view(d.base.Metadata(), allowCleanup())

@@ -40,6 +40,28 @@ func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	return iceberg.NewSchema(0, fields...)
 }
 
+// readsFilesOf reports whether Iceberg's rules let the schema s read files that were written with old. All fields
+// are required, so each one must be in old.
+func readsFilesOf(s, old *iceberg.Schema) bool {
+	for _, field := range s.Fields() {
+		before, ok := old.FindFieldByID(field.ID)
+		if !ok || !promotes(before.Type, field.Type) {
+			return false
+		}
+	}
+	return true
+}
+
+// promotes reports whether the specification allows a field to change from one type to the other.
+func promotes(from, to iceberg.Type) bool {
+	narrow, wasDecimal := from.(iceberg.DecimalType)
+	wide, isDecimal := to.(iceberg.DecimalType)
+	if wasDecimal && isDecimal {
+		return narrow.Scale() == wide.Scale() && narrow.Precision() <= wide.Precision()
+	}
+	return from.Equals(to) || from.Equals(iceberg.PrimitiveTypes.Int32) && to.Equals(iceberg.PrimitiveTypes.Int64)
+}
+
 // digits is how many decimal digits the values of a kind have at most.
 var digits = [...]int{schema.I8: 3, schema.U8: 3, schema.I16: 5, schema.U16: 5, schema.I32: 10, schema.U32: 10,
 	schema.I64: 19, schema.U64: 20}

@@ -58,14 +58,11 @@ func TestSchemaChange(t *testing.T) {
 	}
 	f.wantRecords(0, 768)
 	for _, end := range []stream.Seq{1024, 1280, 1536} {
-		if end == 1536 { // the old files must not stay under the new columns
-			d := &draft{c: f.mirror.c, base: f.table()}
-			d.add(table.NewSetSnapshotRefUpdate(table.MainBranch, old, table.BranchRef, 0, 0, 0))
-			_, err := d.commit(t.Context())
-			check(t, err)
-		}
 		f.grow()
 		check(t, update())
+		if f.table().SnapshotByID(old) != nil {
+			t.Error("a rollback could put the old files under the new columns")
+		}
 		f.wantRecords(0, end)
 		if got := sumOfFees(t, f.table()); got != 7*int(end) {
 			t.Errorf("the fees of %d records add up to %d", end, got)
@@ -76,6 +73,32 @@ func TestSchemaChange(t *testing.T) {
 		if now.Name != strings.Replace(was.Name, "side", "direction", 1) {
 			t.Errorf("field ID %d was %s and is %s", was.ID, was.Name, now.Name)
 		}
+	}
+}
+
+// Iceberg allows a rename, so the snapshots stay. The next run undoes a rollback to the old files.
+func TestRollbackAfterRename(t *testing.T) {
+	f := newFixture(t)
+	update := func() {
+		f.grow()
+		_, err := Update(t.Context(), f.tier, fills, "fills")
+		check(t, err)
+	}
+	rename := schema.Change{Rename: []schema.Rename{{From: "side", To: "direction"}}}
+	_, err := stream.Alter(f.dir, stream.Change{Schema: &rename}, stream.OpenOptions{})
+	check(t, err)
+	update()
+	old := f.table().CurrentSnapshot().SnapshotID
+	check(t, f.tier.RestartTables(t.Context(), 2))
+	update()
+	d := &draft{c: f.mirror.c, base: f.table()}
+	d.add(table.NewSetSnapshotRefUpdate(table.MainBranch, old, table.BranchRef, 0, 0, 0))
+	_, err = d.commit(t.Context())
+	check(t, err)
+	update()
+	f.wantRecords(0, 1280)
+	if _, ok := f.table().Schema().FindFieldByName("direction"); !ok {
+		t.Errorf("the table has the columns %v", f.table().Schema())
 	}
 }
 
