@@ -39,13 +39,13 @@ func newChain() *chain {
 	return &chain{sources: []source{
 		{"environment", new(credentials.EnvAWS), nil},
 		{"MinIO environment", new(credentials.EnvMinio), nil},
-		{"AWS files", new(credentials.FileAWSCredentials), noProfile},
+		{"AWS files", new(profile), noProfile},
 		{"role", newRole(), noRole},
 	}}
 }
 
 func noProfile(err error) bool {
-	if os.Getenv("AWS_PROFILE") != "" {
+	if namedProfile() != "" {
 		return false
 	}
 	if _, homeErr := os.UserHomeDir(); homeErr != nil && homeErr.Error() == err.Error() {
