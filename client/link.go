@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -113,16 +114,27 @@ func (l *link) introduce() error {
 	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: l.client.o.Token})
 	l.out.Flush()
 	h, body, err := l.in.Frame(wire.BodyMax)
-	if errors.Is(err, io.EOF) && l.at.tls == nil {
-		return fmt.Errorf("ledger: the server closed the connection without a response; it may require TLS: %w", err)
-	}
 	if err != nil {
-		return fmt.Errorf("ledger: %w", err)
+		return l.explainGreeting(err)
 	}
 	if h.Type == wire.TypeError {
 		return refusal(h, body)
 	}
 	return wire.Decode(h, body, &l.welcome)
+}
+
+// explainGreeting adds the likely cause to an error in place of the server's first frame.
+func (l *link) explainGreeting(err error) error {
+	switch {
+	case errors.Is(err, wire.ErrProtocol) || strings.Contains(err.Error(), "tls: no application protocol"):
+		return fmt.Errorf("ledger: %s does not speak the wire protocol; check the port, and use an http:// or "+
+			"https:// URL for the HTTP port: %w", l.at.address, err)
+	case errors.Is(err, io.EOF) && l.at.tls == nil:
+		return fmt.Errorf("ledger: the server closed the connection without a response; it may require TLS, "+
+			"or the port is not the wire protocol's: %w", err)
+	}
+	return fmt.Errorf("ledger: no greeting from %s; check that it is the wire port, not the HTTP port: %w",
+		l.at.address, err)
 }
 
 // refusal returns the error that a frame has.

@@ -132,7 +132,7 @@ func (osFS) Mkdir(path string) error {
 	return nil
 }
 
-func (osFS) Rename(oldpath, newpath string) error { return Classify(os.Rename(oldpath, newpath)) }
+func (osFS) Rename(oldpath, newpath string) error { return Classify(rename(oldpath, newpath)) }
 
 func (osFS) Remove(path string) error { return Classify(os.Remove(path)) }
 

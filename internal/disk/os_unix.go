@@ -17,6 +17,8 @@ const (
 
 var noSpaceErrnos = []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG}
 
+func rename(oldpath, newpath string) error { return os.Rename(oldpath, newpath) }
+
 // uninterrupted calls f again as long as a signal cuts it short.
 func uninterrupted(f func() error) error {
 	for {

@@ -19,8 +19,8 @@ var noSpaceErrnos = []syscall.Errno{
 	windows.ERROR_FILE_TOO_LARGE,
 }
 
-// syncDir has nothing to do: Windows can't sync a directory, and writes the
-// names of a file with the file.
+// syncDir has nothing to do: Windows can't sync a directory. It writes the
+// name of a new file with the file, and rename writes through.
 func syncDir(string) error { return nil }
 
 func syncOpenDir(*os.File) error { return nil }

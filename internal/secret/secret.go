@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"strings"
 
 	"example.com/ledger/internal/textio"
@@ -25,8 +24,8 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}
-	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("ledger: %s has mode %04o: others have rights to it; want 0600",
+	if !isPrivate(info) {
+		return nil, fmt.Errorf("ledger: %s has mode %04o: others have rights to it; want 0600, or 0440 if root owns it",
 			path, info.Mode().Perm())
 	}
 	b, err := io.ReadAll(io.LimitReader(f, secretMax+1))

@@ -138,14 +138,15 @@ func walkStreams(root string, f func(dir string) error) error {
 		})
 	}
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || !d.IsDir() {
-			return err
+		ok := false
+		if err == nil && d.IsDir() {
+			ok, err = isStream(path)
 		}
-		switch ok, err := isStream(path); {
-		case err != nil:
-			return err
+		switch {
+		case errors.Is(err, fs.ErrPermission) && path != root && metafile.CheckName(d.Name()) != nil:
+			return fs.SkipDir // the system's, such as lost+found
 		case !ok:
-			return nil
+			return err
 		}
 		if err := f(path); err != nil {
 			return err

@@ -173,6 +173,9 @@ func listen(address string) (net.Listener, error) {
 	}
 	l, err := net.Listen("unix", path)
 	if errors.Is(err, syscall.EADDRINUSE) {
+		if info, serr := os.Lstat(path); serr == nil && info.Mode()&os.ModeSocket == 0 {
+			return nil, fmt.Errorf("%s exists and is not a socket", path)
+		}
 		if c, derr := net.Dial("unix", path); derr == nil {
 			_ = c.Close()
 			return nil, err

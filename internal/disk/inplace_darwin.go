@@ -1,0 +1,4 @@
+package disk
+
+// InPlace is false: APFS shares blocks with clones and snapshots.
+func (f *osFile) InPlace() bool { return false }
