@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -25,7 +26,7 @@ func (b *backup) better(p Part) *segment.File {
 		h := f.Header()
 		if h.End() <= b.again && h.First < uint64(p.End) && uint64(p.First) < h.End() &&
 			(h.First < uint64(p.First) || uint64(p.End) < h.End()) {
-			if sameRecords(f, p) {
+			if p.n.lostIn(h) || sameRecords(f, p) {
 				return f
 			}
 			b.again = min(b.again, h.First) // the volume was rolled back, which begins no lineage
@@ -34,10 +35,22 @@ func (b *backup) better(p Part) *segment.File {
 	return nil
 }
 
+// lostIn reports whether damage took records of the stream that a segment with this header has.
+func (snap *Snapshot) lostIn(h segment.Header) bool {
+	return slices.ContainsFunc(snap.v.drops, func(d metafile.Drop) bool {
+		return d.ByDamage() && d.From < h.End() && h.First < d.To
+	})
+}
+
 // sameRecords reports whether a segment of the copy and an overlapping part agree. Histories that have diverged
 // differ from there on, so it compares their last common record. If that is unreadable, the copy is kept.
 func sameRecords(f *segment.File, p Part) bool {
 	last := min(f.Header().End(), uint64(p.End)) - 1
+	if _, err := f.Acquire(); err != nil {
+		return true
+	}
+	defer f.Evict()
+	defer f.Release()
 	copied, err := f.Record(nil, int(last-f.Header().First))
 	if err != nil {
 		return true
