@@ -14,6 +14,7 @@ import (
 	"sort"
 	"sync"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
@@ -50,12 +51,16 @@ func Open(root string, o stream.OpenOptions) (*Ledger, error) {
 }
 
 // Dir returns the directory of the stream of that name, there or not. The error
-// is ErrName.
+// is ErrName, also if the file system ignores case and has the name in another spelling.
 func (l *Ledger) Dir(name string) (string, error) {
 	if err := metafile.CheckName(name); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrName, err)
 	}
-	return filepath.Join(l.root, name), nil
+	dir := filepath.Join(l.root, name)
+	if err := disk.CheckSpelling(disk.OS(), dir); err != nil {
+		return "", fmt.Errorf("%w: %w", ErrName, err)
+	}
+	return dir, nil
 }
 
 // Create makes a stream and opens it. See stream.Create.

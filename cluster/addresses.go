@@ -112,24 +112,28 @@ func (n *Node) seeds(saved savedAddresses) []string {
 	return slices.Concat(n.o.Peers, saved.Joined)
 }
 
-// move gets this node's addresses and format level into the log, if the log has others.
+// move gets this node's addresses, format level and treatment of case into the log, if the log has others.
 func (e *engine) move() {
 	n := e.n
 	m, ok := n.members().Find(n.id.Node)
-	if !ok || m.Address == n.id.Address && m.Service == n.o.Service && m.Knows() == n.o.level {
+	leader := n.Leader()
+	// A node of an older release forgets FoldsCase, so each leader is told once, whatever this node's copy says.
+	caseKnown := e.toldCase == leader.Node || !n.o.foldsCase && !m.FoldsCase
+	if !ok || m.Address == n.id.Address && m.Service == n.o.Service && m.Knows() == n.o.level && caseKnown {
 		return
 	}
+	m.FoldsCase = n.o.foldsCase
 	relocated := m.Address != n.id.Address
 	m.Address, m.Service, m.Level = n.id.Address, n.o.Service, n.o.level
 	ctx, cancel := context.WithTimeout(e.ctx, 10*n.o.ElectionTimeout)
 	defer cancel()
 	request := question{Op: opMove, Member: m}
 	var err error
-	switch l := n.Leader(); {
-	case l.Here:
+	switch {
+	case leader.Here:
 		err = n.moved(ctx, m)
-	case l.Node != 0:
-		err = n.call(ctx, l.Node, request, io.Discard)
+	case leader.Node != 0:
+		err = n.call(ctx, leader.Node, request, io.Discard)
 	case relocated:
 		// A leader of an older release sends to the old address until it is asked, so try everyone.
 		for _, other := range n.members().All {
@@ -138,7 +142,9 @@ func (e *engine) move() {
 			}
 		}
 	}
-	if err != nil && e.ctx.Err() == nil && n.events.due("move") {
+	if err == nil {
+		e.toldCase = leader.Node
+	} else if e.ctx.Err() == nil && n.events.due("move") {
 		n.o.Logger.Warn("the others don't know this node's address yet", "err", err)
 	}
 }

@@ -238,7 +238,9 @@ func (n *Node) Create(ctx context.Context, name string, o StreamOptions) error {
 	if err != nil {
 		return err
 	}
-	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.Create}, d)
+	return n.withName(ctx, streamNames, name, func() error {
+		return n.simpleJSON(ctx, e, name, command.Command{Kind: command.Create}, d)
+	})
 }
 
 // define validates a new stream or set, and checks that this node can propose it.

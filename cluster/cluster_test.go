@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -31,6 +32,8 @@ type bench struct {
 	addr  []string
 	o     Options
 	disks []*sim.Disk // the nodes' model disks; nil: real ones
+
+	ignoresCase map[int]bool // by node
 }
 
 var orders = func() *schema.Schema {
@@ -115,6 +118,9 @@ func (b *bench) addNode(j JoinOptions) int {
 }
 
 func (b *bench) fs(i int) disk.FS {
+	if b.ignoresCase[i] {
+		return volumetest.IgnoreCase(disk.OS())
+	}
 	if b.disks == nil {
 		return disk.OS()
 	}

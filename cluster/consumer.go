@@ -75,6 +75,9 @@ func (c *Consumer) Position(ctx context.Context) (p stream.Position, err error) 
 		if err := c.pin(st.StreamID()); err != nil {
 			return err
 		}
+		if err := c.n.checkName(st.ConsumerNames(), c.name, stream.ErrConsumerName); err != nil {
+			return err // before the consumer works on records that it cannot commit
+		}
 		x, found := st.FindConsumer(c.name)
 		if c.heard(unheard); found {
 			c.heard(x.Moves)
@@ -140,7 +143,11 @@ func (c *Consumer) change(ctx context.Context, x state.ConsumerChange) error {
 	if err != nil {
 		return err
 	}
-	o, err := c.n.execute(ctx, e, c.stream, command.Command{Kind: command.Consumer, Stream: l.number, Body: body})
+	var o state.Outcome
+	err = c.n.withName(ctx, consumerNames(c.stream), c.name, func() (err error) {
+		o, err = c.n.execute(ctx, e, c.stream, command.Command{Kind: command.Consumer, Stream: l.number, Body: body})
+		return err
+	})
 	for is, as := range map[error]error{state.ErrBelow: stream.ErrRange, state.ErrGone: stream.ErrConsumerRemoved,
 		state.ErrMoved: stream.ErrConsumerMoved} {
 		if errors.Is(err, is) {

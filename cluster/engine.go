@@ -59,6 +59,7 @@ type engine struct {
 	catalog  catalog
 	evidence keepers
 	watched  map[string]func() // by set: ends the watch for corrupt files; only the applier uses it
+	toldCase uint64            // the last leader that move has told whether this node ignores case
 }
 
 // newEngine begins with what is on disk.

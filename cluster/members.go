@@ -175,6 +175,7 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 			}
 		}()
 	}
+	o.foldsCase = foldsCase(fsys, root)
 	answer, err := askToJoin(ctx, j, id, o)
 	if err == nil {
 		err = savedAddresses{Joined: j.Members}.write(fsys, root)
@@ -207,7 +208,7 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 		address := addresses[try%len(addresses)]
 		a, err := ask[joined](ctx, o, address, question{Op: opJoin,
 			Member: state.Member{Address: id.Address, Token: id.Token, Learner: j.Learner, Replaces: j.Replaces, Service: o.Service,
-				Level: o.withDefaults().level}})
+				Level: o.withDefaults().level, FoldsCase: o.foldsCase}})
 		switch {
 		case err == nil && a.Cluster != "":
 			return a, nil
@@ -264,6 +265,13 @@ func (n *Node) join(ctx context.Context, m state.Member) (joined, error) {
 	}
 	if level := n.level.Load(); m.Knows() < level {
 		return joined{Level: level}, nil
+	}
+	if m.FoldsCase {
+		if err := n.look(ctx, (*state.State).CheckSpelling); errors.Is(err, disk.ErrSpelling) {
+			return joined{Refused: err.Error()}, nil
+		} else if err != nil {
+			return joined{}, err
+		}
 	}
 	if m.Replaces != 0 && !slices.Contains(members.Conf.Voters, m.Replaces) {
 		return joined{Refused: fmt.Sprintf("node %d is not a voter and cannot be replaced", m.Replaces)}, nil

@@ -34,6 +34,8 @@ type Node struct {
 
 	sessions sessions
 
+	naming chan struct{} // holds one while a new name is checked and logged; see withName
+
 	level      atomic.Uint32 // of the format
 	reserving  sync.Mutex    // see learnUnused
 	healed     healed
@@ -135,10 +137,11 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
 	}
+	o.foldsCase = foldsCase(fsys, root)
 	previous := id.Address
 	id.Address = o.address()
 	n := &Node{fsys: fsys, root: root, o: o, lock: lock, id: id, next: make(chan struct{}), roused: make(chan struct{}, 1),
-		offers: make(chan offered, 1)}
+		offers: make(chan offered, 1), naming: make(chan struct{}, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	if err := n.start(previous); err != nil {
 		n.stop()

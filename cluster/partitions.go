@@ -28,8 +28,10 @@ func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOption
 	if err != nil {
 		return err
 	}
-	return n.simpleJSON(ctx, e, name, command.Command{Kind: command.CreateSet},
-		state.NewSet{Definition: d, Partitions: partitions, Key: key})
+	set := state.NewSet{Definition: d, Partitions: partitions, Key: key}
+	return n.withName(ctx, streamNames, name, func() error {
+		return n.simpleJSON(ctx, e, name, command.Command{Kind: command.CreateSet}, set)
+	})
 }
 
 // Grow atomically raises a set's partition count. New partitions inherit the settings, dictionary

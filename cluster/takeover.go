@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/ledger/cluster/internal/core"
@@ -219,7 +220,7 @@ func (n *Node) fetch(o core.Offer) error {
 	if s.Members.Cluster != n.id.Cluster || s.Index < o.At.Index {
 		return fmt.Errorf("node %d sends the checkpoint %d of cluster %s", o.From, s.Index, s.Members.Cluster)
 	}
-	if err := n.o.knows(s.Level); err != nil {
+	if err := errors.Join(n.o.knows(s.Level), n.checkSpelling(s)); err != nil {
 		return err
 	}
 	own, err := readCheckpoint(n.fsys, n.root)
@@ -242,9 +243,11 @@ func (n *Node) fetch(o core.Offer) error {
 // removes it, and repairs what is missing.
 func (n *Node) renewed(s *state.State) bool {
 	store := replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger})
+	live := s.Names()
 	return slices.ContainsFunc(s.Streams(), func(st *state.Stream) bool {
 		name, _, _ := partition.SplitName(st.Name)
-		return st.Removed && s.Lookup(name) != nil && store.Holds(st)
+		sameFile := func(other string) bool { return other == name || n.o.foldsCase && strings.EqualFold(other, name) }
+		return st.Removed && slices.ContainsFunc(live, sameFile) && store.Holds(st)
 	})
 }
 

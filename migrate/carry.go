@@ -3,6 +3,7 @@ package migrate
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -212,6 +213,9 @@ func (m *migration) writeConsumers(list []metafile.Consumer, end uint64) error {
 	}
 	for _, c := range list {
 		c.ID, c.Position = m.meta.ID, min(c.Position, end)
+		if err := disk.CheckSpelling(m.fsys, filepath.Join(folder, c.Name+consumerSuffix)); err != nil {
+			return fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
+		}
 		err := m.replace(filepath.Join(metafile.Consumers, c.Name+consumerSuffix), c.Encode)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/disk"
@@ -56,16 +57,25 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 			return err
 		}
 	}
-	keep := make(map[string]bool)
+	for _, e := range old { // first, as a new name may differ from one of these only in case
+		name, isConsumer := strings.CutSuffix(e.Name, consumerSuffix)
+		kept := slices.ContainsFunc(list, func(c metafile.Consumer) bool { return c.Name == name })
+		if e.Regular && isConsumer && !kept {
+			if err := b.fsys.Remove(filepath.Join(folder, e.Name)); err != nil {
+				return err
+			}
+		}
+	}
 	for _, c := range list {
 		c.Position = min(c.Position, end) // one may be ahead of what is there
 		content, err := c.Encode()
 		if err != nil {
 			return err
 		}
-		name := c.Name + consumerSuffix
-		keep[name] = true
-		path := filepath.Join(folder, name)
+		path := filepath.Join(folder, c.Name+consumerSuffix)
+		if err := checkConsumerSpelling(b.fsys, path); err != nil {
+			return err
+		}
 		if now, err := streamdir.Read(b.fsys, path, streamdir.SmallMax); err == nil &&
 			bytes.Equal(now, content) {
 			continue
@@ -73,13 +83,6 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 		if err := streamdir.Replace(b.fsys, b.dest, filepath.Join(metafile.Consumers, filepath.Base(path)),
 			disk.Content(content)); err != nil {
 			return err
-		}
-	}
-	for _, e := range old {
-		if e.Regular && strings.HasSuffix(e.Name, consumerSuffix) && !keep[e.Name] {
-			if err := b.fsys.Remove(filepath.Join(folder, e.Name)); err != nil {
-				return err
-			}
 		}
 	}
 	return nil

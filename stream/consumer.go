@@ -74,6 +74,9 @@ func openConsumerOn(fsys disk.FS, dir, name string) (*Consumer, error) {
 		return nil, fmt.Errorf("consumer %s: %w", name, ErrReplicated)
 	}
 	c := &Consumer{fsys: fsys, dir: dir, id: metafile.FormatID(info.ID)}
+	if err := checkConsumerSpelling(fsys, c.path(name)); err != nil {
+		return nil, err
+	}
 	c.c, err = readConsumer(fsys, c.path(name))
 	c.known = err == nil
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,6 +89,14 @@ func openConsumerOn(fsys disk.FS, dir, name string) (*Consumer, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// checkConsumerSpelling returns ErrConsumerName if path leads to the file of a consumer with another name.
+func checkConsumerSpelling(fsys disk.FS, path string) error {
+	if err := disk.CheckSpelling(fsys, path); err != nil {
+		return fmt.Errorf("%w: %w", ErrConsumerName, err)
+	}
+	return nil
 }
 
 func readConsumer(fsys disk.FS, path string) (metafile.Consumer, error) {
@@ -237,6 +248,11 @@ func (c *Consumer) change(again bool, f edit) error {
 	} else if errors.Is(err, fs.ErrNotExist) {
 		now = metafile.Consumer{} // removed, and what it held with it
 	}
+	if now.Name != "" && now.Name != m.Name { // the other one was made after this one was opened
+		if err := checkConsumerSpelling(c.fsys, c.path(m.Name)); err != nil {
+			return err
+		}
+	}
 	m.Hold = now.Hold
 	if gone := now.Name == "" && c.known; gone && !again && !c.setAside(m.Name) {
 		return fmt.Errorf("%w: %s", ErrConsumerRemoved, m.Name)
@@ -327,7 +343,11 @@ func removeConsumer(fsys disk.FS, dir, name string) error {
 	turn, err := disk.LockWait(fsys, folder)
 	if err == nil {
 		defer turn.Close()
-		err = fsys.Remove(filepath.Join(folder, name+consumerSuffix))
+		path := filepath.Join(folder, name+consumerSuffix)
+		if err := checkConsumerSpelling(fsys, path); err != nil {
+			return err
+		}
+		err = fsys.Remove(path)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: no consumer %s of %s", ErrNotFound, name, dir)

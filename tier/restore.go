@@ -290,6 +290,9 @@ func (r *restore) consumer(path string, b []byte) error {
 	if err := r.fsys.Mkdir(filepath.Dir(path)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
+	if err := disk.CheckSpelling(r.fsys, path); err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
+	}
 	return disk.Replace(r.fsys, path, disk.Content(b))
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -66,12 +67,21 @@ func (b *Backend) dir(name string) (string, error) {
 	case b.open == nil:
 		return "", stream.ErrClosed
 	case b.root == "" && name != "":
-		return name, nil
+		return name, checkSpelling(name)
 	}
 	if err := metafile.CheckName(name); err != nil {
 		return "", fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
-	return filepath.Join(b.root, name), nil
+	dir := filepath.Join(b.root, name)
+	return dir, checkSpelling(dir)
+}
+
+// checkSpelling returns stream.ErrName if dir leads to a stream or set with another name.
+func checkSpelling(dir string) error {
+	if err := disk.CheckSpelling(disk.OS(), filepath.Clean(dir)); err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrName, err)
+	}
+	return nil
 }
 
 func exists(path ...string) bool {
@@ -116,6 +126,9 @@ func (b *Backend) Create(_ context.Context, name string, c store.Config) error {
 
 // Create makes a stream or a set in dir, and leaves it closed.
 func Create(dir string, c store.Config) (err error) {
+	if err := checkSpelling(dir); err != nil {
+		return err
+	}
 	var created io.Closer
 	switch set, _, _ := partition.SplitName(dir); {
 	case exists(set, partition.SettingsFile):

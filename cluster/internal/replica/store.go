@@ -399,6 +399,9 @@ func (s *Store) makeWay(name string) error {
 	if _, err := s.fsys.Stat(s.Dir(name)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	if err := disk.CheckSpelling(s.fsys, s.Dir(name)); err != nil && s.isOpenInAnyCase(name) {
+		return fmt.Errorf("%w; remove one of the streams and replace this node, or use another file system", err)
+	}
 	free, err := streamdir.FreeName(s.fsys, s.root, strings.ReplaceAll(name, "@", ".")+".aside")
 	if err == nil {
 		err = s.fsys.Rename(s.Dir(name), s.Dir(free))
@@ -412,6 +415,19 @@ func (s *Store) makeWay(name string) error {
 	s.o.Logger.Error("a stream that isn't the cluster's was renamed: the cluster has one of its name",
 		"stream", s.Dir(name), "now", s.Dir(free))
 	return nil
+}
+
+// isOpenInAnyCase reports whether a stream or set of that name is open, however it is spelled.
+func (s *Store) isOpenInAnyCase(name string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, h := range s.streams {
+		open, _, _ := partition.SplitName(s.NameOf(h.writer.Info().Dir))
+		if strings.EqualFold(open, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // Holds reports whether a stream that the log has removed is still here, damaged or not.

@@ -30,6 +30,8 @@ type Member struct {
 	Replaces uint64 `json:"replaces,omitempty"` // the node that leaves when this one votes
 	Level    uint32 `json:"level,omitempty"`    // the newest format level that its release knows; 0 is 1
 	Keys     Keys   `json:"keys,omitzero"`      // see command.Keys
+
+	FoldsCase bool `json:"folds_case,omitempty"` // its file system ignores case
 }
 
 // Conf is raft's configuration.
@@ -101,6 +103,7 @@ func (m *Members) Move(body []byte) error {
 	}
 	m.All = slices.Clone(m.All) // others may hold the old ones
 	m.All[i].Address, m.All[i].Service, m.All[i].Level = x.Address, x.Service, x.Level
+	m.All[i].FoldsCase = x.FoldsCase
 	return nil
 }
 

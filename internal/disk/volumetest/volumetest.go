@@ -1,4 +1,4 @@
-// Package volumetest imitates a snapshot of a volume, for tests.
+// Package volumetest imitates, for tests, volumes that are rolled back and volumes that ignore case.
 package volumetest
 
 import (
