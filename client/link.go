@@ -131,7 +131,7 @@ func (l *link) explainGreeting(err error) error {
 			"https:// URL for the HTTP port: %w", l.at.address, err)
 	case errors.Is(err, io.EOF) && l.at.tls == nil:
 		return fmt.Errorf("ledger: the server closed the connection without a response; it may require TLS, "+
-			"or the port is not the wire protocol's: %w", err)
+			"have too many connections, or not be the wire port: %w", err)
 	}
 	return fmt.Errorf("ledger: no greeting from %s; check that it is the wire port, not the HTTP port: %w",
 		l.at.address, err)

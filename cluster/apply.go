@@ -12,8 +12,10 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/core"
+	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
 
@@ -156,14 +158,14 @@ func (a *applier) commands(entry []byte, requests []*request) error {
 	return nil
 }
 
-// files lets the streams follow. A full disk is waited for: the log has the records.
+// files lets the streams follow. It waits for space and descriptors: the log has the records.
 func (a *applier) files(c command.Command, o state.Outcome) error {
 	for {
 		err := a.follow(c, o)
-		if !errors.Is(err, stream.ErrNoSpace) {
+		if !isShortage(err) {
 			return err
 		}
-		a.e.n.o.Logger.Warn("no space: applying waits", "stream", o.Stream.Name, "err", err)
+		a.e.n.o.Logger.Warn(shortage(err)+": applying waits", "stream", o.Stream.Name, "err", err)
 		select {
 		case <-a.e.ctx.Done():
 			return a.e.ctx.Err()
@@ -314,6 +316,21 @@ func (a *applier) reshape() error {
 	return err
 }
 
+// isShortage reports whether an operation may succeed once there is space, a descriptor or memory.
+func isShortage(err error) bool {
+	_, unsynced := errors.AsType[*disk.SyncDirError](err)
+	final := unsynced || errors.Is(err, stream.ErrPoisoned) || errors.Is(err, raftlog.ErrFailed)
+	return errors.Is(err, stream.ErrNoSpace) || disk.Exhausted(err) && !final
+}
+
+// shortage names what is lacking, for the log.
+func shortage(err error) string {
+	if errors.Is(err, stream.ErrNoSpace) {
+		return "no space"
+	}
+	return "no descriptors or memory"
+}
+
 // spaceRetry is how often a full disk is tried again.
 const spaceRetry = 200 * time.Millisecond
 
@@ -359,7 +376,7 @@ func (a *applier) checkpoint(must bool) {
 		a.mu.Lock()
 		a.pending = false
 		a.mu.Unlock()
-		if errors.Is(err, stream.ErrNoSpace) {
+		if isShortage(err) {
 			return // the engine has ended: the next one begins with the last checkpoint
 		}
 		if err != nil {
@@ -383,7 +400,7 @@ func (e *engine) persist(checkpoint []byte) error {
 		if err == nil {
 			err = writeCheckpoint(e.n.fsys, e.n.root, checkpoint)
 		}
-		if !errors.Is(err, stream.ErrNoSpace) || e.ctx.Err() != nil {
+		if !isShortage(err) || e.ctx.Err() != nil {
 			return err
 		}
 		e.n.pauseIn(e.ctx, spaceRetry)

@@ -332,8 +332,8 @@ func (e *engine) write() {
 func (e *engine) carryOut(batch []core.Write, from int) {
 	for i := from; i < len(batch); i++ {
 		err := batch[i].Do(e.log)
-		if errors.Is(err, stream.ErrNoSpace) {
-			e.n.o.Logger.Warn("no space: the log waits", "err", err)
+		if isShortage(err) {
+			e.n.o.Logger.Warn(shortage(err)+": the log waits", "err", err)
 			e.writers.Go(func() {
 				if e.n.pause(spaceRetry); e.ctx.Err() == nil {
 					e.carryOut(batch, i)

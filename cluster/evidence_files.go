@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
 
@@ -107,7 +108,7 @@ func (k *keeper) checkFiles(ctx context.Context) error {
 		}
 		if logs[i].Generation != k.committed().Newest().Generation {
 			if err != nil {
-				o.Logger.Warn("an earlier generation of the evidence is corrupt", "stream", k.name, "err", err)
+				o.Logger.Warn("an earlier generation of the evidence is "+condition(err), "stream", k.name, "err", err)
 			}
 		} else if k.setDamage(err); err != nil {
 			k.checkIn(healRetry)
@@ -118,8 +119,11 @@ func (k *keeper) checkFiles(ctx context.Context) error {
 
 func (k *keeper) checkLog(ctx context.Context, log state.EvidenceLog) error {
 	why := k.e.store.CheckEvidence(k.name, log)
-	if why == nil {
-		return nil
+	if disk.FromSystem(why) { // only a sector that stays unreadable is a reason to replace the files
+		why = k.e.store.CheckEvidence(k.name, log)
+	}
+	if why == nil || disk.Exhausted(why) {
+		return why
 	}
 	n := k.e.n
 	err := errors.New("there is no other node")

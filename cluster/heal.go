@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/segment"
 )
 
@@ -113,10 +114,19 @@ func (e *engine) healAll() bool {
 		if err == nil {
 			e.health.healed(f)
 		} else if done = false; e.ctx.Err() == nil {
-			e.n.o.Logger.Error("cannot replace a corrupt file yet", "stream", f.stream, "first", f.first, "err", err)
+			e.n.o.Logger.Error("a file is "+condition(err)+", and cannot be replaced yet",
+				"stream", f.stream, "first", f.first, "err", err)
 		}
 	}
 	return done
+}
+
+// condition is the word for a file whose check failed.
+func condition(err error) string {
+	if errors.Is(err, disk.ErrCorrupt) || errors.Is(err, replica.ErrDiverged) {
+		return "corrupt"
+	}
+	return "unreadable"
 }
 
 // healFile makes one file right, and says so to the others.
@@ -129,13 +139,15 @@ func (e *engine) healFile(f damagedFile) error {
 	if err != nil {
 		return err
 	}
-	if err = e.store.CheckFile(e.ctx, f.stream, h, sum); err != nil {
+	if err = e.store.CheckFile(e.ctx, f.stream, h, sum); disk.Exhausted(err) {
+		return err
+	} else if err != nil {
 		why := err
 		if err = e.replace(f, h, sum); err != nil {
 			return errors.Join(why, err)
 		}
 		e.n.healed.replaced.Add(1)
-		e.n.o.Logger.Warn("replaced a corrupt file with another node's copy",
+		e.n.o.Logger.Warn("a file was "+condition(why)+", and was replaced with another node's copy",
 			"stream", f.stream, "first", f.first, "err", why)
 	}
 	files, _, err := e.store.Sums(f.stream, f.first, 1)
@@ -199,7 +211,7 @@ func (e *engine) scrub() time.Duration {
 			err = e.store.CheckFile(e.ctx, number, h, sum)
 		}
 		switch {
-		case err == nil || e.ctx.Err() != nil:
+		case err == nil || e.ctx.Err() != nil || disk.Exhausted(err):
 		case errors.Is(err, replica.ErrDiverged):
 			e.health.add(f, differs)
 		default:

@@ -132,7 +132,7 @@ func (n *Node) restart() {
 		case errors.Is(err, replica.ErrBehind) && n.hasPeers():
 			n.repair(err)
 			return
-		case !errors.Is(err, stream.ErrNoSpace):
+		case !isShortage(err):
 			n.fail(err)
 			return
 		}

@@ -67,7 +67,9 @@ func (f *File) acquireSlow() (Segment, error) {
 	defer f.mu.Unlock()
 	if !f.hold() {
 		if err := f.mapFile(); err != nil {
-			f.damaged()
+			if !disk.Exhausted(err) {
+				f.damaged()
+			}
 			return Segment{}, err
 		}
 		f.kept = true

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/wire"
 )
 
@@ -29,7 +30,7 @@ type Options struct {
 
 // Limits bound what connections take. 0 means the default.
 type Limits struct {
-	Connections          int           // 10,000
+	Connections          int           // 10,000, or a third of the limit of open files if that is less
 	ConnectionsPrincipal int           // of one principal: 256
 	ConnectionsNew       int           // that have not shown a credential yet: 1,024
 	Pending              int           // unanswered requests of a connection: 1,024
@@ -46,7 +47,7 @@ func orDefault[T int | int64 | time.Duration](v *T, to T) {
 }
 
 func (l Limits) withDefaults() Limits {
-	orDefault(&l.Connections, 10_000)
+	orDefault(&l.Connections, min(10_000, descriptors.Wire()))
 	orDefault(&l.ConnectionsPrincipal, 256)
 	orDefault(&l.ConnectionsNew, 1024)
 	orDefault(&l.Pending, 1024)
@@ -71,6 +72,7 @@ type Server struct {
 	mu         sync.Mutex
 	listeners  map[net.Listener]bool
 	conns      map[*conn]bool
+	refused    time.Time      // when a refused connection was last logged
 	fresh      int            // connections without a credential yet
 	principals map[string]int // connections by principal's name
 	draining   bool
@@ -152,6 +154,7 @@ func (s *Server) ServeConn(c net.Conn) {
 	defer s.mu.Unlock()
 	if s.draining || len(s.conns) >= s.o.Limits.Connections || s.fresh >= s.o.Limits.ConnectionsNew {
 		_ = c.Close()
+		s.noteRefusal()
 		return
 	}
 	n := newConn(s, c)
@@ -161,6 +164,16 @@ func (s *Server) ServeConn(c net.Conn) {
 	}
 	s.fresh++
 	s.all.Go(n.serve)
+}
+
+// noteRefusal logs that a connection was closed for a limit, at most once a minute. Under mu.
+func (s *Server) noteRefusal() {
+	if s.draining || time.Since(s.refused) < time.Minute {
+		return
+	}
+	s.refused = time.Now()
+	s.log.Warn("too many connections; new ones are closed", "open", len(s.conns), "limit", s.o.Limits.Connections,
+		"without_credential", s.fresh)
 }
 
 // admit counts a connection as the principal's. It reports false where that has

@@ -293,8 +293,10 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 			return nil, fmt.Errorf("compaction overtook the backup; run it again: %w", err)
 		case dropped: // before the snapshot, or retention overtook us
 			b.gaps = append(b.gaps, metafile.Drop{From: uint64(gap.From), To: uint64(gap.To), Reason: gap.Reason})
-		case errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault):
+		case errors.Is(err, ErrCorrupt):
 			b.damaged = append(b.damaged, fmt.Errorf("corrupt in the stream, and not copied: %w", err))
+		case errors.Is(err, ErrFault):
+			b.damaged = append(b.damaged, fmt.Errorf("not copied: %w", err))
 		case err != nil:
 			return nil, err
 		case has:

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
@@ -192,13 +193,24 @@ func (d *dirState) readFiles(fsys disk.FS, known openFiles) error {
 	return d.readFrames(fsys)
 }
 
-// ends reports whether the error of a file other than stream.json ends the scan. One
-// of a later release always does. Others are kept.
+// isFatal reports whether a scan cannot go on without a file. A reader can, unless the error is not about that file.
+func (d *dirState) isFatal(err error) bool {
+	return d.alone || errors.Is(err, ErrVersion) || disk.Exhausted(err)
+}
+
+// hasReadErrors reports whether the system failed to read a file, which it may not do the next time.
+func (d *dirState) hasReadErrors() bool {
+	failed := func(err error) bool { return errors.Is(err, syscall.EIO) || errors.Is(err, ErrFault) }
+	badFailed := func(b badFile) bool { return failed(b.err) }
+	return failed(d.dropsErr) || slices.ContainsFunc(d.unread, failed) || slices.ContainsFunc(d.bad, badFailed)
+}
+
+// ends reports whether the error of a file other than stream.json ends the scan. Others are kept.
 func (d *dirState) ends(err error) bool {
 	if err == nil {
 		return false
 	}
-	if d.alone || errors.Is(err, ErrVersion) {
+	if d.isFatal(err) {
 		return true
 	}
 	d.unread = append(d.unread, err)
@@ -212,7 +224,7 @@ func (d *dirState) readCursors(fsys disk.FS) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err != nil && d.alone {
+	if err != nil && d.alone && !disk.Exhausted(err) {
 		d.session = new(metafile.Session) // a hint: the writer replaces it, or goes on without
 		return nil
 	}
@@ -236,8 +248,7 @@ func (d *dirState) readCursors(fsys disk.FS) error {
 // list reads drops.json and opens the segments by their headers.
 func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	d.drops, d.dropsErr = readDrops(fsys, d.info.Dir, d.info.ID)
-	if d.dropsErr != nil && (d.alone || errors.Is(d.dropsErr, ErrVersion) ||
-		errors.Is(d.dropsErr, errForeign)) {
+	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, errForeign)) {
 		return d.dropsErr
 	}
 	entries := d.names
@@ -276,7 +287,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		case errors.Is(err, fs.ErrNotExist): // retention took it meanwhile
 		case errors.Is(err, ErrCorrupt) && gone.Has(first) && !lost.Has(first):
 			d.obsolete = append(d.obsolete, e.Name)
-		case err != nil && !errors.Is(err, ErrCorrupt) && (d.alone || errors.Is(err, ErrVersion)):
+		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
 			return err
 		default:
 			// What damage took is not deleted, but set aside.
@@ -458,7 +469,7 @@ func (d *dirState) checkUnsynced() error {
 			return false
 		case errors.Is(cerr, fs.ErrNotExist): // retention took it meanwhile
 			return true
-		case errors.Is(cerr, ErrCorrupt) || !d.alone:
+		case errors.Is(cerr, ErrCorrupt) || !d.isFatal(cerr):
 			d.bad = append(d.bad, badFile{name: filepath.Base(f.Path()), first: f.Header().First,
 				size: f.Size(), err: cerr, layout: f.Layout(), count: f.Header().Count})
 			return true

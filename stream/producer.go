@@ -165,7 +165,7 @@ func readProducers(fsys disk.FS, info Info) (*producer.Table, error) {
 	if b == nil && !missing && !unreadable(fsys, path, err) || errors.Is(err, ErrVersion) {
 		return nil, fmt.Errorf("%s: %w", metafile.ProducersFile, err)
 	}
-	err = &CorruptError{Path: path, Offset: -1, Detail: "producers are forgotten", Err: err}
+	err = disk.Damage(&CorruptError{Path: path, Offset: -1, Detail: "producers are forgotten", Err: err})
 	t := new(producer.Table)
 	t.ForgetAll()
 	return t, err

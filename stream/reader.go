@@ -275,7 +275,10 @@ func (r *Reader) rescan() error {
 		return err
 	}
 	r.install(d, damaged)
-	r.state, r.seen = state, serr == nil
+	r.state, r.seen = state, serr == nil && !d.hasReadErrors()
+	if d.info.Durability != Commit && len(d.unread) > 0 {
+		r.end = max(r.end, state.published) // so that the records of an unread journal are missed
+	}
 	return nil
 }
 

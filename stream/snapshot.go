@@ -199,13 +199,13 @@ func (snap *Snapshot) missing(seq, upTo uint64) error {
 	}
 	for _, b := range snap.v.bad {
 		if b.first >= seq && b.first < upTo {
-			return &CorruptError{Path: filepath.Join(snap.v.dir, b.name), Offset: -1,
-				From: seq, To: upTo, Err: b.err}
+			return disk.Damage(&CorruptError{Path: filepath.Join(snap.v.dir, b.name), Offset: -1,
+				From: seq, To: upTo, Err: b.err})
 		}
 	}
 	if len(snap.v.unread) > 0 {
-		return &CorruptError{Offset: -1, From: seq, To: upTo,
-			Detail: "no segment has these records", Err: errors.Join(snap.v.unread...)}
+		return disk.Damage(&CorruptError{Offset: -1, From: seq, To: upTo,
+			Detail: "no segment has these records", Err: errors.Join(snap.v.unread...)})
 	}
 	return &CorruptError{Offset: -1, From: seq, To: upTo,
 		Detail: "no segment has these records, and nothing says that they were dropped"}

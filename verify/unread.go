@@ -32,8 +32,8 @@ func aboutFile(fsys disk.FS, path string, err error) bool {
 	if errors.Is(err, disk.ErrCorrupt) { // too large
 		return true
 	}
-	if errno, ok := errors.AsType[syscall.Errno](err); ok {
-		return errno != syscall.EMFILE && errno != syscall.ENFILE && errno != syscall.ENOMEM
+	if errors.As(err, new(syscall.Errno)) {
+		return !disk.Exhausted(err)
 	}
 	e, serr := fsys.Stat(path)
 	return serr == nil && !e.Regular

@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 )
 
@@ -17,8 +18,8 @@ var (
 	// ErrNoSpace: the disk, a quota or a limit on sizes is full. It can be
 	// retried once there is room.
 	ErrNoSpace = errors.New("ledger: no space")
-	// ErrFault: mapped bytes could not be read: the file was cut short by
-	// others, or the disk failed under it.
+	// ErrFault: records could not be read: others cut a mapped file short, the disk
+	// failed, or the system refused. They are not known to be corrupt.
 	ErrFault = errors.New("ledger: mapped file could not be read")
 )
 
@@ -75,4 +76,23 @@ func (e *CorruptError) Unwrap() []error {
 		return []error{ErrCorrupt}
 	}
 	return []error{ErrCorrupt, e.Err}
+}
+
+// An unreadableError is the place of records that the system could not read, and that may well be intact.
+type unreadableError struct{ place *CorruptError }
+
+// Error has the place and the cause.
+func (e unreadableError) Error() string {
+	return "ledger: unreadable" + strings.TrimPrefix(e.place.Error(), ErrCorrupt.Error())
+}
+
+// Unwrap lets errors.Is find ErrFault, after which a scan continues as it does after corruption, and the cause.
+func (e unreadableError) Unwrap() []error { return []error{ErrFault, e.place.Err} }
+
+// Damage returns e, unless its cause is only that a file could not be read. That is ErrFault, with the same place.
+func Damage(e *CorruptError) error {
+	if !FromSystem(e.Err) || errors.Is(e.Err, ErrCorrupt) || errors.Is(e.Err, fs.ErrNotExist) {
+		return e
+	}
+	return unreadableError{e}
 }

@@ -17,6 +17,8 @@ const (
 
 var noSpaceErrnos = []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG}
 
+var exhaustedErrnos = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM}
+
 func rename(oldpath, newpath string) error { return os.Rename(oldpath, newpath) }
 
 // uninterrupted calls f again as long as a signal cuts it short.
@@ -34,7 +36,11 @@ func openDir(path string) (*os.File, error) {
 }
 
 func syncDir(path string) error {
-	d, err := openDir(path)
+	var d *os.File
+	err := awaitDescriptor(func() (err error) {
+		d, err = openDir(path)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,11 @@ var noSpaceErrnos = []syscall.Errno{
 	windows.ERROR_FILE_TOO_LARGE,
 }
 
+var exhaustedErrnos = []syscall.Errno{
+	windows.ERROR_TOO_MANY_OPEN_FILES, windows.ERROR_NOT_ENOUGH_MEMORY, windows.ERROR_OUTOFMEMORY,
+	windows.ERROR_NO_SYSTEM_RESOURCES, windows.ERROR_COMMITMENT_LIMIT, syscall.EMFILE, syscall.ENOMEM,
+}
+
 // syncDir has nothing to do: Windows can't sync a directory. It writes the
 // name of a new file with the file, and rename writes through.
 func syncDir(string) error { return nil }

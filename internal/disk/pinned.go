@@ -285,7 +285,11 @@ func entriesIn(root *os.Root, dir string, names []string) ([]Entry, error) {
 
 func (p *pinnedFS) SyncDir(path string) error {
 	ok, err := p.within(path, func(root *os.Root, name string) error {
-		d, err := root.Open(name)
+		var d *os.File
+		err := awaitDescriptor(func() (err error) {
+			d, err = root.Open(name)
+			return err
+		})
 		if err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package evidencelog
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 
@@ -13,20 +14,23 @@ import (
 
 var errStop = errors.New("stop scanning")
 
-// Reaches reports whether the log has the byte before an offset.
-func (l Log) Reaches(end int64) bool {
+// Reaches reports whether the log has the byte before an offset. After an error that is not known.
+func (l Log) Reaches(end int64) (bool, error) {
 	if end == 0 {
-		return true
+		return true, nil
 	}
 	_, err := l.ReadAt(make([]byte, 1), end-1)
-	return err == nil
+	if errors.Is(err, io.EOF) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // Put is Append for a frame that the log may have already. Any other bytes from the offset on are removed.
 // The error is disk.ErrCorrupt if the log ends before the offset.
 func (l Log) Put(offset int64, payload []byte) error {
-	if !l.Reaches(offset) {
-		return l.corrupt(offset)
+	if reached, err := l.Reaches(offset); !reached {
+		return cmp.Or(err, l.corrupt(offset))
 	}
 	found, complete, err := readFrame(l.from(offset), offset)
 	switch {
@@ -34,8 +38,11 @@ func (l Log) Put(offset int64, payload []byte) error {
 		return err
 	case !complete || !bytes.Equal(found, payload):
 		err = errors.Join(makeFolder(l.FS, l.Dir), l.Truncate(offset))
-	case l.Reaches(offset + FrameSize(payload) + 1):
-		return nil // the next append has made it durable
+	default:
+		var followed bool
+		if followed, err = l.Reaches(offset + FrameSize(payload) + 1); followed {
+			return nil // the next append has made it durable
+		}
 	}
 	if err != nil {
 		return err

@@ -32,7 +32,8 @@ func TestPutIsIdempotent(t *testing.T) {
 			err = errors.Join(err, log.Put(offsets[i], payloads[i]))
 		}
 		err = errors.Join(err, log.ScanTo(end, func(p []byte) { found = append(found, p) }))
-		if err != nil || !slices.EqualFunc(found, payloads, bytes.Equal) || log.Reaches(end+1) {
+		longer, reachErr := log.Reaches(end + 1)
+		if err != nil || reachErr != nil || !slices.EqualFunc(found, payloads, bytes.Equal) || longer {
 			t.Fatalf("round %d, from frame %d: %d frames, %v", round, from, len(found), err)
 		}
 		last := rng.IntN(len(payloads))

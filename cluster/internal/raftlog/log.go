@@ -174,8 +174,8 @@ func (l *Log) Lost() Position {
 // index that changes alone is written with the next frame or sync. The entries must not be
 // changed afterwards.
 //
-// Errors: ErrOrder, ErrTooLarge and disk.ErrNoSpace for a new file leave the log as it was.
-// Any other is final.
+// Errors: ErrOrder, ErrTooLarge and a lack of space or descriptors for a new file leave the log
+// as it was. Any other is final.
 func (l *Log) Append(hard *pb.HardState, entries []*pb.Entry, sync bool) error {
 	if l.failed != nil {
 		return l.failed

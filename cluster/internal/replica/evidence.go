@@ -86,7 +86,8 @@ func (s *Store) DownloadEvidence(ctx context.Context, from Source, name string,
 func (s *Store) FetchEvidence(ctx context.Context, from Source, want *state.Stream) error {
 	var errs []error
 	for _, log := range want.Evidence.Logs {
-		if s.CheckEvidence(want.Name, log) == nil {
+		if err := s.CheckEvidence(want.Name, log); err == nil || disk.Exhausted(err) {
+			errs = append(errs, err)
 			continue
 		}
 		content, err := s.DownloadEvidence(ctx, from, want.Name, log)
@@ -108,7 +109,14 @@ func (s *Store) ExtraEvidence(want *state.Stream) (extra []state.EvidenceLog, er
 		if i := slices.IndexFunc(want.Evidence.Logs, is); i >= 0 {
 			log = want.Evidence.Logs[i]
 		}
-		if generation >= want.Evidence.Newest().Generation && s.EvidenceLog(want.Name, generation).Reaches(log.Length+1) {
+		if generation < want.Evidence.Newest().Generation {
+			continue
+		}
+		longer, err := s.EvidenceLog(want.Name, generation).Reaches(log.Length + 1)
+		if err != nil {
+			return nil, err
+		}
+		if longer {
 			extra = append(extra, log)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // accept takes connections until Close.
@@ -40,7 +42,7 @@ const connsMax = 512
 func (t *Transport) keep(c net.Conn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.ctx.Err() != nil || len(t.conns) >= connsMax {
+	if t.ctx.Err() != nil || len(t.conns) >= min(connsMax, descriptors.Peers()) {
 		return false
 	}
 	t.conns[c] = true

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"
@@ -146,10 +148,11 @@ func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 		}
 	}
 	api := httpapi.New(s.registry, o)
+	connections := &httpConnections{bound: descriptors.HTTP, open: make(map[net.Conn]*list.Element)}
 	h := &http.Server{
 		Handler: web.New(api, web.Options{Hosts: o.Hosts}), TLSConfig: s.tls.Clone(),
 		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, ConnContext: httpapi.ConnContext,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn),
+		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn), ConnState: connections.track,
 	}
 	serve := func() error {
 		if s.tls != nil {

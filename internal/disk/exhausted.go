@@ -1,0 +1,36 @@
+package disk
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// Exhausted reports whether the process or the system has run out of descriptors or memory. Such an error says
+// nothing about the file, and the operation can be repeated later.
+func Exhausted(err error) bool {
+	return slices.ContainsFunc(exhaustedErrnos, func(errno syscall.Errno) bool { return errors.Is(err, errno) })
+}
+
+// FromSystem reports whether a system call failed, as opposed to a check of what it returned. Bytes that could not
+// be read are not known to be corrupt.
+func FromSystem(err error) bool {
+	return errors.As(err, new(syscall.Errno)) || errors.Is(err, ErrFault)
+}
+
+const (
+	descriptorTries = 100
+	descriptorPause = 20 * time.Millisecond
+)
+
+// awaitDescriptor repeats open for a while if no descriptor is free. It is for syncing a directory: a failure of
+// that is final for a writer, although nothing is wrong with the disk.
+func awaitDescriptor(open func() error) error {
+	err := open()
+	for try := 1; try < descriptorTries && Exhausted(err); try++ {
+		time.Sleep(descriptorPause)
+		err = open()
+	}
+	return err
+}
