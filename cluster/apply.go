@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -29,6 +30,8 @@ type applier struct {
 	half     bool // an entry is applied in part: this is no state to begin with
 
 	saved uint64 // index of the last checkpoint
+
+	noSpace atomic.Bool // it waits for room on the disk
 
 	removed []*state.Stream // by this entry
 	altered []*state.Stream
@@ -160,7 +163,8 @@ func (a *applier) commands(entry []byte, requests []*request) error {
 func (a *applier) files(c command.Command, o state.Outcome) error {
 	for {
 		err := a.follow(c, o)
-		if !errors.Is(err, stream.ErrNoSpace) {
+		a.noSpace.Store(errors.Is(err, stream.ErrNoSpace))
+		if !a.noSpace.Load() {
 			return err
 		}
 		a.e.n.o.Logger.Warn("no space: applying waits", "stream", o.Stream.Name, "err", err)
@@ -201,6 +205,7 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 	case command.Drop:
 		var d state.Dropped
 		if err = json.Unmarshal(c.Body, &d); err == nil {
+			a.e.summarize(o.Stream, d)
 			err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
 		}
 		a.e.health.learn(o.Stream, a.e.n.id.Node)

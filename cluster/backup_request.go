@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/wait"
 )
 
 // A backup asks a running node for a current checkpoint by creating an empty file with this prefix
@@ -79,7 +80,7 @@ func (n *Node) serveRequests() {
 func (n *Node) checkpointNow() error {
 	e, err := n.current(n.ctx)
 	if err == nil {
-		err = n.Barrier(e.ctx)
+		err = n.Barrier(wait.ForClient(e.ctx)) // tier commands are next in line
 	}
 	if err != nil {
 		return err

@@ -92,6 +92,10 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(e.writeLoop)
 	e.done.Go(e.applyLoop)
 	e.done.Go(e.tend)
+	e.done.Go(func() {
+		failed := make(map[[16]byte]time.Time)
+		e.every(summariesEvery*n.o.ElectionTimeout, func() { e.completeSummaries(failed) })
+	})
 	e.done.Go(e.heal)
 	e.done.Go(func() { e.every(n.o.trust, e.distrust) })
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
@@ -226,6 +230,7 @@ func (e *engine) every(d time.Duration, f func()) {
 func (e *engine) tend() {
 	t := time.NewTicker(e.n.o.ElectionTimeout / 2)
 	defer t.Stop()
+	var told appliedAt
 	for beat := 0; ; {
 		select {
 		case <-e.ctx.Done():
@@ -238,6 +243,7 @@ func (e *engine) tend() {
 			if beat%spaceEvery == 0 {
 				e.watchSpace()
 			}
+			e.tellApplied(&told)
 			if beat++; beat%retainEvery == 0 {
 				e.retain(false)
 			}

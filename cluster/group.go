@@ -144,12 +144,18 @@ var errEngineEnded = fmt.Errorf("%w: the node has stopped or is fetching a check
 // look is Node.look for this engine only.
 func (e *engine) look(ctx context.Context, f func(*state.State) error) error {
 	l := look{f, make(chan error, 1)}
-	select {
-	case e.looks <- l:
-		return <-l.done
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-e.ctx.Done():
-		return errEngineEnded
+	err := e.unlessStalled(ctx, func(ctx context.Context) error {
+		select {
+		case e.looks <- l:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-e.ctx.Done():
+			return errEngineEnded
+		}
+	})
+	if err != nil {
+		return err
 	}
+	return <-l.done
 }

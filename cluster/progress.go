@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -108,9 +109,15 @@ func (n *Node) Barrier(ctx context.Context) error {
 			return err
 		}
 		began := time.Now()
-		if index, ok := e.readIndex(ctx); ok && e.await(ctx, index) == nil {
-			n.age.complete(began)
-			return nil
+		if index, ok := e.readIndex(ctx); ok {
+			err := e.unlessStalled(ctx, func(ctx context.Context) error { return e.await(ctx, index) })
+			if err == nil {
+				n.age.complete(began)
+				return nil
+			}
+			if errors.Is(err, errStalled) && !n.Leader().Here { // a leader may be confirming what it has done
+				return err
+			}
 		}
 		select { // raft drops questions silently: this one is asked again
 		case <-ctx.Done():

@@ -28,6 +28,8 @@ type question struct {
 	To     uint64       `json:"to,omitempty"`
 	Free   int64        `json:"free,omitempty"` // opSpace: bytes that the asker may still write
 
+	Applied *uint64 `json:"applied,omitempty"` // opSpace: the last entry that is in the asker's streams
+
 	Number uint32        `json:"number,omitempty"` // opSums: of the stream
 	Report *state.Report `json:"report,omitempty"`
 
@@ -115,6 +117,7 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return err
 	case opSpace:
 		n.spaces.set(from.Node, r.Free)
+		n.spaces.applied.set(from.Node, n.Leader().Term, r.Applied)
 		return nil
 	case opMove:
 		return n.moved(ctx, r.Member)

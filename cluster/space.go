@@ -14,10 +14,11 @@ const spaceEvery = 8
 
 // spaces are the bytes that nodes may still write, as far as this one knows.
 type spaces struct {
-	mu   sync.Mutex
-	free map[uint64]int64
-	told told        // what the leader knows of this node
-	full atomic.Bool // this node leads, has less than the reserve, and nobody else has more
+	mu      sync.Mutex
+	free    map[uint64]int64
+	applied appliedBy   // which nodes say along with their space
+	told    told        // what the leader knows of this node
+	full    atomic.Bool // this node leads, has less than the reserve, and nobody else has more
 }
 
 type told struct {
@@ -86,7 +87,7 @@ func (e *engine) watchSpace() {
 		if l.Node != 0 && n.spaces.told.news(l.Term, free, n.o.ReserveBytes) {
 			ctx, cancel := context.WithTimeout(e.ctx, 4*n.o.ElectionTimeout)
 			defer cancel()
-			if n.call(ctx, l.Node, question{Op: opSpace, Free: free}, io.Discard) == nil {
+			if n.call(ctx, l.Node, question{Op: opSpace, Free: free, Applied: new(e.seen.index())}, io.Discard) == nil {
 				n.spaces.told = told{l.Term, free}
 			}
 		}

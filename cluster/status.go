@@ -58,6 +58,9 @@ type MemberStatus struct {
 
 	Connected bool  // this node has a connection to it, or is that node
 	Err       error // why this node's last attempt to connect to it failed; nil while connected
+
+	// Applied is the last entry that is in its streams, as it last told the leader; nil if that isn't known.
+	Applied *uint64
 }
 
 // Status returns what the node knows now. It waits for nothing.
@@ -107,6 +110,11 @@ func (n *Node) Status() Status {
 		}
 		if i := slices.IndexFunc(seen, func(s core.Member) bool { return s.ID == x.ID }); i >= 0 {
 			y.Active, y.Match = seen[i].Active, seen[i].Match
+		}
+		if x.ID == n.id.Node {
+			y.Applied = new(s.Applied)
+		} else if s.Here && y.Active {
+			y.Applied = n.spaces.applied.get(x.ID, s.Term)
 		}
 		s.Members = append(s.Members, y)
 	}

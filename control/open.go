@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -128,7 +129,11 @@ func (s *Stream) Close() error {
 func (s *Stream) do(r request) (answer, error) {
 	if s.here != nil {
 		r.Version = version
-		return carryOut(s.here, r)
+		here := s.here
+		if s.ctx != nil && s.ctx.Err() == nil { // one that has ended was for Open only
+			here = stream.Internal(access.Key{}).StreamFor(s.ctx, here)
+		}
+		return carryOut(here, r)
 	}
 	return s.ask(r)
 }

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
 
@@ -94,6 +95,8 @@ func (l *Log) finish(ctx context.Context, generation int, intent int64, result e
 		}
 		return nil
 	})
+	ctx, cancel := wait.Limit(ctx, patience, nil)
+	defer cancel()
 	_, _ = l.sign(ctx, nil)
 }
 
@@ -134,6 +137,9 @@ func (d *draft) addOutcomes() {
 // outcomeOf reads the outcome of an intent from the stream's state. It returns "" if that cannot be known yet:
 // a cancelled intent explains nothing, so a wrong guess would make Verify report tampering.
 func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
+	if intent.Kind != KindAlter && d.l.src.Info().Tier != "" && !d.l.bucketResponds(d.ctx) {
+		return "" // new records are signed meanwhile
+	}
 	if d.tookEffect(index, intent) {
 		return KindCompleted
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"example.com/ledger/internal/wait"
 )
 
 // An Anchor keeps checkpoints where the operator of a stream cannot change or delete them. One anchor serves
@@ -18,6 +20,9 @@ type Anchor interface {
 
 // AnchorTimeout bounds each call of an Anchor.
 const AnchorTimeout = 30 * time.Second
+
+// anAnchor is what a call of an Anchor waits for. One in a directory cannot notice that its context ends.
+const anAnchor = "an anchor"
 
 // AnchorName returns a relative path for a checkpoint. The names of one stream's checkpoints start with
 // its ID and a slash, and sort from older to newer.
@@ -37,7 +42,7 @@ func CheckAnchored(c Checkpoint, stored []byte) error {
 func (l *Log) latestOf(ctx context.Context, a Anchor) (Checkpoint, error) {
 	ctx, cancel := context.WithTimeout(ctx, AnchorTimeout)
 	defer cancel()
-	c, err := a.Latest(ctx, l.id)
+	c, err := wait.Call(ctx, anAnchor, func() (Checkpoint, error) { return a.Latest(ctx, l.id) })
 	if err == nil && !c.IsZero() && c.Stream != l.id {
 		err = fmt.Errorf("it returned a checkpoint of %s", c.Origin())
 	}
@@ -69,7 +74,7 @@ func (l *Log) publish(ctx context.Context, c Checkpoint) error {
 	var errs []error
 	for _, a := range l.o.Anchors {
 		ctx, cancel := context.WithTimeout(ctx, AnchorTimeout)
-		errs = append(errs, a.Put(ctx, c))
+		errs = append(errs, wait.Do(ctx, anAnchor, func() error { return a.Put(ctx, c) }))
 		cancel()
 	}
 	if err := errors.Join(errs...); err != nil {

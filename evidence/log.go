@@ -79,6 +79,7 @@ type Log struct {
 	figures   atomic.Pointer[stream.EvidenceStats]
 	published atomic.Pointer[Checkpoint] // this Log has given it to all anchors
 
+	wanted     chan struct{} // those who wait for the turn send on it
 	turn       chan struct{} // holds one value while the fields below are in use
 	t          *tree
 	confirmed  bool       // t was compared with the records and the anchors
@@ -107,7 +108,8 @@ func open(src Source, o Options, host Host) (*Log, error) {
 		o.Principal = processPrincipal()
 	}
 	info := src.Info()
-	return &Log{src: src, o: o, host: host, dir: info.Dir, id: info.ID, turn: make(chan struct{}, 1)}, nil
+	return &Log{src: src, o: o, host: host, dir: info.Dir, id: info.ID,
+		turn: make(chan struct{}, 1), wanted: make(chan struct{})}, nil
 }
 
 // named adds the place to an error.
@@ -120,10 +122,8 @@ func (l *Log) named(err error) error {
 
 // exclusively runs f while no other call uses the Log.
 func (l *Log) exclusively(ctx context.Context, f func() error) error {
-	select {
-	case l.turn <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := l.takeTurn(ctx); err != nil {
+		return err
 	}
 	defer func() { <-l.turn }()
 	return f()

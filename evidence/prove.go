@@ -10,14 +10,16 @@ import (
 )
 
 func (l *Log) withRecords(ctx context.Context, t *tree, f func(*records) error) error {
-	snap, err := l.src.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer snap.Close()
-	r := t.records(ctx, snap)
-	defer r.close()
-	return f(r)
+	return l.givingWay(ctx, func(ctx context.Context) error {
+		snap, err := l.snapshot(ctx)
+		if err != nil {
+			return err
+		}
+		defer snap.Close()
+		r := t.records(ctx, snap)
+		defer r.close()
+		return f(r)
+	})
 }
 
 // proving runs f with the tree that a checkpoint belongs to, and with the checkpoint itself. The zero

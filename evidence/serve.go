@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
 
@@ -46,6 +47,7 @@ type Service struct {
 	failed func(error)
 
 	sealed chan struct{}
+	ctx    context.Context // ends when Close begins
 	stop   context.CancelFunc
 	work   sync.WaitGroup
 
@@ -61,7 +63,8 @@ const (
 
 func run(l *Log, writer *stream.Stream, signed func(), failed func(error)) *Service {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &Service{log: l, writer: writer, signed: signed, failed: failed, sealed: make(chan struct{}, 1), stop: stop}
+	s := &Service{log: l, writer: writer, signed: signed, failed: failed, sealed: make(chan struct{}, 1),
+		ctx: ctx, stop: stop}
 	due := make(chan Checkpoint, 1)
 	s.work.Go(func() { s.keepSigning(ctx, due) })
 	s.work.Go(func() {
@@ -130,7 +133,18 @@ func (s *Service) note(ctx context.Context, step int, err error) {
 
 // Begin implements stream.Evidence.
 func (s *Service) Begin(a stream.Action) (func(error), error) {
-	return s.log.Begin(context.Background(), a)
+	return s.BeginContext(context.Background(), a)
+}
+
+// BeginContext is Begin for one request. A wait for an anchor or a bucket ends with ctx, and does not hold up Close.
+func (s *Service) BeginContext(ctx context.Context, a stream.Action) (func(error), error) {
+	ctx, cancel := wait.LimitOnce(ctx, s.ctx, patience/2, errClosing)
+	defer cancel()
+	done, err := s.log.Begin(ctx, a)
+	if err != nil && errors.Is(context.Cause(ctx), errClosing) {
+		return nil, fmt.Errorf("%w: %w", stream.ErrClosed, errClosing)
+	}
+	return done, err
 }
 
 // Sealed implements stream.Evidence.
@@ -166,6 +180,11 @@ func (s *Service) Close() error {
 		return nil // Close of the stream reports it
 	}
 	s.signed()
-	_, err := s.log.Checkpoint(context.Background())
+	ctx, cancel := wait.Limit(context.Background(), patience, errClosing)
+	defer cancel()
+	_, err := s.log.Checkpoint(ctx)
+	if err != nil && ctx.Err() != nil {
+		return s.log.named(fmt.Errorf("%w: no response within %v, and %w", ErrAnchor, patience, errClosing))
+	}
 	return err
 }

@@ -112,7 +112,7 @@ func (l *Log) begin(ctx context.Context, generation int, s Start) error {
 		return err
 	}
 	durable := l.src.Cursors().Durable
-	snap, err := l.src.Snapshot()
+	snap, err := l.snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (l *Log) sign(ctx context.Context, finish func(*draft) error) (c Checkpoint
 
 // signFrame appends one frame, and reports whether it reaches end.
 func (l *Log) signFrame(ctx context.Context, end uint64, finish func(*draft) error) (done bool, err error) {
-	snap, err := l.src.Snapshot()
+	snap, err := l.snapshot(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -213,6 +213,9 @@ func (l *Log) signFrame(ctx context.Context, end uint64, finish func(*draft) err
 		if err := finish(d); err != nil {
 			return false, err
 		}
+	}
+	if err := ctx.Err(); err != nil { // the draft may lack what the bucket would have said
+		return false, err
 	}
 	if err := d.commit(); err != nil {
 		return false, err

@@ -164,7 +164,7 @@ func (v *verifier) run() error {
 		v.copied, v.isCopy, err = evidencelog.CopyEnd(v.l.host.FS, v.l.dir)
 	}
 	if err == nil { // after the log, so that it has all that the log covers
-		v.snap, err = v.l.src.Snapshot()
+		v.snap, err = v.l.snapshot(v.ctx)
 	}
 	if err == nil {
 		defer v.snap.Close()

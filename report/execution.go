@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -41,6 +42,9 @@ func (x *execution) admit() (err error) {
 	x.scan = x.request
 	if x.o.Admit != nil {
 		x.scan, x.workers, x.leave, err = x.o.Admit(x.request)
+	}
+	if err == nil && x.leave != nil && x.o.SharedMemory != nil {
+		x.spareMemory()
 	}
 	return err
 }
@@ -79,7 +83,7 @@ func (x *execution) failure(err error) error {
 	case errors.Is(err, query.ErrInvalid) && !errors.As(err, new(*ArgumentError)):
 		return invalid("%s", bare(err))
 	case x.leave != nil && x.scan.Err() != nil && errors.Is(err, x.scan.Err()):
-		return context.Cause(x.scan)
+		return wait.Cause(x.scan, err)
 	}
 	return err
 }

@@ -2,8 +2,11 @@ package report
 
 import (
 	"cmp"
+	"context"
+	"time"
 
 	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 )
 
@@ -15,6 +18,26 @@ var memoryParam = Param{Name: "memory", check: parsedBy(units.ParseMemory),
 func newBudget(a Args, o Options) *query.Budget {
 	limit := cmp.Or(parsed(a["memory"], units.ParseSize), o.MaxMemory, query.MemoryDefault)
 	return query.NewBudget(o.SharedMemory, min(limit, cmp.Or(o.MaxMemory, limit)))
+}
+
+// memoryStall is how long a query may wait for a bucket with memory that others lack.
+const memoryStall = 2 * time.Second
+
+// spareMemory ends the scan if it stalls with memory while over half of the shared budget is taken. So queries
+// that wait for a bucket cannot keep more than half.
+func (x *execution) spareMemory() {
+	ctx, cancel := context.WithCancelCause(x.scan)
+	own, shared, leave := x.memory, x.o.SharedMemory, x.leave
+	x.scan = wait.OnStall(ctx, memoryStall, func() func() {
+		if own.Used() > 0 && shared.Used() > shared.Limit()/2 {
+			cancel(query.ErrMemoryBusy)
+		}
+		return nil
+	})
+	x.leave = func() {
+		cancel(nil)
+		leave()
+	}
 }
 
 // from starts a query of a view, within the request's limits.

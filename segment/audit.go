@@ -28,7 +28,7 @@ func (f *File) Check(ctx context.Context) error {
 	}
 	defer f.Release()
 	a := audit{ctx: ctx, f: f, v: g.v}
-	err = g.v.fetched(0, len(g.v.data), func() error { return nil })
+	err = g.v.fetched(ctx, 0, len(g.v.data), func() error { return nil })
 	if err == nil {
 		err = disk.Guard(func() error {
 			if err := f.rereadHeader(g.v); err != nil {

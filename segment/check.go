@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -24,16 +25,16 @@ func (v *view) allChecked() uint32 {
 }
 
 // checkAll checks everything that was not checked before.
-func (f *File) checkAll(v *view) error {
+func (f *File) checkAll(ctx context.Context, v *view) error {
 	all := v.allChecked()
 	if f.checked.Load()&all == all && v.opened() {
 		return nil
 	}
-	if err := v.fetched(0, len(v.data), func() error { return nil }); err != nil { // at once
+	if err := v.fetched(ctx, 0, len(v.data), func() error { return nil }); err != nil { // at once
 		return err
 	}
 	for c := range v.n {
-		if err := f.checkColumn(v, c-1); err != nil {
+		if err := f.checkColumn(ctx, v, c-1); err != nil {
 			return err
 		}
 	}
@@ -42,7 +43,7 @@ func (f *File) checkAll(v *view) error {
 
 // checkColumn checks a field, or TimeField, unless that was done before. Two
 // goroutines may do it at the same time, to the same end.
-func (f *File) checkColumn(v *view, field int) error {
+func (f *File) checkColumn(ctx context.Context, v *view, field int) error {
 	c := field + 1
 	if v.geo.Layout == Rows {
 		c = 0
@@ -53,12 +54,12 @@ func (f *File) checkColumn(v *view, field int) error {
 	}
 	var err error
 	if v.geo.Layout == Rows {
-		err = v.fetched(0, len(v.data), func() error { return disk.Guard(v.checkRecords) })
+		err = v.fetched(ctx, 0, len(v.data), func() error { return disk.Guard(v.checkRecords) })
 	} else {
 		var foot *Footer
 		if foot, err = f.loadFooter(v); err == nil {
 			p := v.cols[c]
-			err = v.fetched(p.off, p.bytes, func() error {
+			err = v.fetched(ctx, p.off, p.bytes, func() error {
 				return disk.Guard(func() error {
 					if !known { // else only its directory is wanted again
 						if err := v.checkValues(c, foot.Columns[c].CRC); err != nil {

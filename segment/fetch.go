@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"context"
 	"errors"
 
 	"example.com/ledger/internal/disk"
@@ -9,21 +10,44 @@ import (
 // fetched calls check, which reads bytes [off, off+n) of the file. Where they come from
 // elsewhere they are brought first, and once more if check finds damage: what is stored there
 // may be right, and only its copy here damaged.
-func (v *view) fetched(off, n int, check func() error) error {
+func (v *view) fetched(ctx context.Context, off, n int, check func() error) error {
 	r, ok := v.m.(disk.Fetcher)
 	if !ok {
 		return check()
 	}
-	if err := r.Fetch(off, n, false); err != nil {
+	if err := r.Fetch(ctx, off, n, false); err != nil {
 		return err
 	}
 	err := check()
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, disk.ErrFault) {
-		if err = r.Fetch(off, n, true); err == nil {
+		if err = r.Fetch(ctx, off, n, true); err == nil {
 			err = check()
 		}
 	}
 	return err
+}
+
+// For returns the records for a request: waits for bytes that are elsewhere end with its context. That comes
+// by reference, to keep a Segment small.
+func (internalAPI) For(seg Segment, request *context.Context) Segment {
+	seg.request = request
+	return seg
+}
+
+func (seg *Segment) context() context.Context {
+	if seg.request == nil {
+		return context.Background()
+	}
+	return *seg.request
+}
+
+// willNeed asks for bytes [off, off+n) of the file ahead.
+func (seg *Segment) willNeed(off, n int) {
+	if far, ok := seg.v.m.(disk.Fetcher); ok {
+		far.FetchAhead(seg.context(), off, n)
+		return
+	}
+	seg.v.m.WillNeed(off, n)
 }
 
 // forget makes a mapping that was just made be checked again where its bytes come from
@@ -77,7 +101,7 @@ func (seg Segment) Ahead(fields []int) {
 		}
 		off, size := p.off, p.bytes
 		if from < to && off-to > (to-from+size)/gapShare {
-			seg.v.m.WillNeed(from, to-from)
+			seg.willNeed(from, to-from)
 			from, to = 0, 0
 		}
 		if from == to {
@@ -85,5 +109,5 @@ func (seg Segment) Ahead(fields []int) {
 		}
 		to = off + size
 	}
-	seg.v.m.WillNeed(from, to-from)
+	seg.willNeed(from, to-from)
 }

@@ -61,7 +61,7 @@ func (seg Segment) Rows(dst []byte, lo, hi int) ([]byte, error) {
 // copyTo appends the run of a file to dst in row form.
 func (seg *Segment) copyTo(dst []byte) ([]byte, error) {
 	f := seg.v.f
-	if err := f.checkAll(seg.v); err != nil {
+	if err := f.checkAll(seg.context(), seg.v); err != nil {
 		return dst, err
 	}
 	size := seg.n * seg.s.Width()

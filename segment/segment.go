@@ -13,6 +13,7 @@
 package segment
 
 import (
+	"context"
 	"fmt"
 
 	"example.com/ledger/internal/lease"
@@ -32,9 +33,10 @@ type Segment struct {
 	first uint64 // number of the first record of the run
 	lo, n int    // the run, in records of the file
 
-	m      *schema.Mapping // from s to what callers see; nil if they see s
-	lease  *lease.Lease
-	sparse bool // see FromRecords
+	m       *schema.Mapping // from s to what callers see; nil if they see s
+	lease   *lease.Lease
+	request *context.Context // see internalAPI.For; may be nil
+	sparse  bool             // see FromRecords
 }
 
 // Leased returns the records, readable until l ends. It is for package stream, which
@@ -104,7 +106,7 @@ func (seg Segment) Check(field int) error {
 	if err := seg.lease.Err(); err != nil || seg.v == nil || !stored {
 		return err
 	}
-	return seg.v.f.checkColumn(seg.v, field)
+	return seg.v.f.checkColumn(seg.context(), seg.v, field)
 }
 
 // WillNeed asks the system to read a field, or TimeField, of the run ahead. It
@@ -115,13 +117,13 @@ func (seg Segment) WillNeed(field int) {
 		return
 	}
 	if seg.v.geo.Layout == Rows {
-		seg.v.m.WillNeed(HeaderSize+seg.lo*seg.s.Width(), seg.n*seg.s.Width())
+		seg.willNeed(HeaderSize+seg.lo*seg.s.Width(), seg.n*seg.s.Width())
 		return
 	}
 	p, all := seg.v.cols[field+1], int64(seg.v.geo.Count)
 	from := int64(p.bytes) * int64(seg.lo) / all // of a packed column about there
 	to := int64(p.bytes) * int64(seg.lo+seg.n) / all
-	seg.v.m.WillNeed(p.off+int(from), int(to-from))
+	seg.willNeed(p.off+int(from), int(to-from))
 }
 
 // bytes returns a field's values, unchecked, from the run's first on. They aren't packed.

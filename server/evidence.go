@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -53,7 +54,9 @@ func (l *log) Evidence(ctx context.Context, r evidencecall.Request) (evidencecal
 			if !l.d.r.verifying.TryLock() {
 				return a, ErrVerifying
 			}
-			defer l.d.r.verifying.Unlock()
+			var done func()
+			ctx, done = wait.Releasing(ctx, stallTime, l.d.r.verifying.Unlock)
+			defer done()
 		}
 		if a, err = l.runEvidence(ctx, h, r); err == nil && r.Do == evidencecall.Status {
 			stats, _ := h.Stats() // the status is valid without the signer's figures

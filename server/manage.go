@@ -36,7 +36,8 @@ func (r *Registry) Cluster() *wire.Cluster {
 	for _, m := range s.Members {
 		c.Members = append(c.Members, wire.Member{ID: m.ID, Address: m.Address, Service: m.Service,
 			Voter: m.Voter, Leaving: m.Leaving, Active: m.Active || m.ID == s.Node, Has: m.Match,
-			Free: m.Free, Diverged: m.Diverged, Connected: m.Connected, Error: errorText(m.Err)})
+			Free: m.Free, Diverged: m.Diverged, Connected: m.Connected, Error: errorText(m.Err),
+			Applied: m.Applied})
 	}
 	return c
 }

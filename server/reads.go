@@ -72,7 +72,7 @@ func (c *conn) newReading(id uint64, records bool) (context.Context, *reading) {
 	if c.draining && records {
 		cancel(wire.ErrShutdown)
 	}
-	return ctx, r
+	return c.endingOnStall(ctx, r), r
 }
 
 // cancelOnDrain marks a request that a shutdown does not wait for.
@@ -143,16 +143,20 @@ func (c *conn) sendFrames(ctx context.Context, o *opened, id uint64, r *reading,
 // has memory for a frame at a time.
 func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading, next stream.Seq,
 	asked *wire.Read) (stream.Seq, wire.End, error) {
+	h = h.during(ctx)
+	width := h.Schema().Width()
+	// Sized before the snapshot is taken, so that none is held while the budget is exhausted.
+	available := max(next, min(stream.Seq(asked.To), h.Cursors().Published)) - next
+	atMost := max(1, int(min(available, stream.Seq(recordsBytes/width))))
+	if err := fetchAhead(h, next, next+min(available, stream.Seq(atMost))); err != nil {
+		return next, wire.End{}, err
+	}
 	select {
 	case c.records <- struct{}{}:
 		defer func() { <-c.records }()
 	case <-ctx.Done():
 		return next, wire.End{}, context.Cause(ctx)
 	}
-	width := h.Schema().Width()
-	// Sized before the snapshot is taken, so that none is held while the budget is exhausted.
-	available := max(next, min(stream.Seq(asked.To), h.Cursors().Published)) - next
-	atMost := max(1, int(min(available, stream.Seq(recordsBytes/width))))
 	const fields = wire.HeaderSize + wire.RecordsFields
 	memory, err := acquireBuffer(ctx, c.server.frames, fields+atMost*width)
 	if err != nil {

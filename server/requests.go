@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 		release()
 		if err != nil {
 			if errors.Is(err, context.Canceled) {
-				err = context.Cause(ctx) // why, rather than that
+				err = cmp.Or(context.Cause(ctx), err) // why, rather than that
 			}
 			answer = wire.NewError(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"
 )
@@ -18,6 +19,8 @@ const (
 	scanTimeout     = 30 * time.Second
 	expressionMax   = 4 << 10 // bytes
 	expressionDepth = 32      // of brackets
+	// asideTime is how long a scan keeps its slot while it waits for a bucket.
+	asideTime = 250 * time.Millisecond
 )
 
 // Errors of scans and queries that exceed a server's limits.
@@ -33,13 +36,25 @@ var (
 // admission returns the report.Admit of one request. Only a new request is refused when the queue
 // is full. A follower is not, because many of them wake at once.
 func (j *jobs) admission(who string, running bool) report.Admit {
+	follows := running
 	return func(ctx context.Context) (context.Context, int, func(), error) {
-		workers, release, err := j.acquire(ctx, who, running)
+		w, err := j.enter(ctx, who, running)
 		if running = true; err != nil {
 			return nil, 0, nil, cmp.Or(context.Cause(ctx), err)
 		}
 		ctx, cancel := context.WithTimeoutCause(ctx, scanTimeout, ErrScanTime)
-		return ctx, workers, func() { cancel(); release() }, nil
+		ctx, refuse := context.WithCancelCause(ctx)
+		ctx = wait.OnStall(ctx, asideTime, func() func() {
+			if j.stepAside(w) > jobsAside && !follows {
+				refuse(ErrScanQueue)
+			}
+			return func() { j.stepBack(w) }
+		})
+		return ctx, w.workers, func() {
+			refuse(nil)
+			cancel()
+			j.end(w)
+		}, nil
 	}
 }
 

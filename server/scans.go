@@ -11,6 +11,7 @@ import (
 const (
 	jobsByPrincipal = 2
 	jobsWaiting     = 16
+	jobsAside       = 64 // new requests of a principal that wait for a bucket
 )
 
 // jobs share a number of workers among scans.
@@ -20,33 +21,36 @@ type jobs struct {
 	mu      sync.Mutex
 	busy    int
 	by      map[string]int // scans of a principal
+	aside   map[string]int // scans of a principal that have given up their workers to wait for a bucket
 	waiting []*waiter      // the longest first
 }
 
 type waiter struct {
-	who     string
-	running bool // it follows, or has had a slot before
-	workers int
-	ready   chan struct{} // closed when the scan may begin
+	who          string
+	running      bool // it follows, or has had a slot before
+	workers      int
+	aside, ended bool          // under jobs.mu
+	ready        chan struct{} // closed when the scan may begin
 }
 
-func newJobs(limit int) *jobs { return &jobs{limit: limit, by: make(map[string]int)} }
+func newJobs(limit int) *jobs {
+	return &jobs{limit: limit, by: make(map[string]int), aside: make(map[string]int)}
+}
 
-// acquire waits until who may scan, and returns with how many workers. Call
-// release when the scan has ended.
-func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers int, release func(), err error) {
+// enter waits until who may scan, with as many workers as the result says. Call end when the scan has ended.
+func (j *jobs) enter(ctx context.Context, who string, running bool) (*waiter, error) {
 	w := &waiter{who: who, running: running, ready: make(chan struct{})}
 	j.mu.Lock()
 	if !running && j.queued(who) >= jobsWaiting {
 		j.mu.Unlock()
-		return 0, nil, ErrScanQueue
+		return nil, ErrScanQueue
 	}
 	j.waiting = append(j.waiting, w)
 	j.grant()
 	j.mu.Unlock()
 	select {
 	case <-w.ready:
-		return w.workers, func() { j.end(w) }, nil
+		return w, nil
 	case <-ctx.Done():
 	}
 	j.mu.Lock()
@@ -56,7 +60,7 @@ func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers i
 	} else { // it was granted meanwhile
 		j.free(w)
 	}
-	return 0, nil, ctx.Err()
+	return nil, ctx.Err()
 }
 
 // queued counts a principal's new requests that wait. Followers and other principals do not use up
@@ -73,7 +77,43 @@ func (j *jobs) queued(who string) (n int) {
 func (j *jobs) end(w *waiter) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.resume(w)
+	w.ended = true
 	j.free(w)
+}
+
+// stepAside gives the workers of a scan that waits for a bucket to others. It returns how many scans of its
+// principal wait like that.
+func (j *jobs) stepAside(w *waiter) int {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !w.ended {
+		w.aside = true
+		j.aside[w.who]++
+		j.free(w)
+	}
+	return j.aside[w.who]
+}
+
+// stepBack ends stepAside. It does not wait for free workers, because the scan may hold what the others wait for.
+// New scans wait instead, until there are no more than the limit.
+func (j *jobs) stepBack(w *waiter) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.resume(w)
+}
+
+// resume is stepBack under mu.
+func (j *jobs) resume(w *waiter) {
+	if !w.aside {
+		return
+	}
+	w.aside = false
+	j.busy += w.workers
+	j.by[w.who]++
+	if j.aside[w.who]--; j.aside[w.who] == 0 {
+		delete(j.aside, w.who)
+	}
 }
 
 // free gives back what a scan had. mu must be held.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -21,13 +22,14 @@ func (c *conn) span(ctx context.Context, m *wire.Span) (wire.Message, error) {
 	}
 	select { // one of a connection's reads at a time
 	case c.records <- struct{}{}:
-		defer func() { <-c.records }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
+	ctx, done := wait.Releasing(ctx, stallTime, func() { <-c.records })
+	defer done()
 	answer := *m
 	err = o.with(ctx, func(h *Handle) error {
-		n, err := h.Snapshot()
+		n, err := h.during(ctx).Snapshot()
 		if err != nil {
 			return err
 		}

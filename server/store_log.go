@@ -62,7 +62,7 @@ func (l *log) BatchMax() int { return 2 * l.info.Capacity }
 // Describe implements store.Log.
 func (l *log) Describe(ctx context.Context) (store.Description, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) (store.Description, error) {
-		d, err := localstore.Describe(ctx, h)
+		d, err := localstore.Describe(ctx, h.during(ctx))
 		first := d.Config.FirstSeq
 		d.Config = store.ConfigOf(h.Settings())
 		d.Config.FirstSeq = first
@@ -73,7 +73,9 @@ func (l *log) Describe(ctx context.Context) (store.Description, error) {
 
 // Segments implements store.Log.
 func (l *log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
-	return fetch(ctx, l, RoleRead, func(h *Handle) ([]stream.SegmentInfo, error) { return localstore.Segments(h) })
+	return fetch(ctx, l, RoleRead, func(h *Handle) ([]stream.SegmentInfo, error) {
+		return localstore.Segments(h.during(ctx))
+	})
 }
 
 // Imports implements store.Log. The history has no records, and an import needs it to recognize a file,
@@ -152,7 +154,7 @@ func (l *log) maintain(ctx context.Context, f func(maintainer) error) error {
 	}
 	return l.with(ctx, RoleAdmin, func(h *Handle) error {
 		if w, err := h.Writer(); err == nil {
-			return f(control.Local(w.As(l.d.who.Name())))
+			return f(control.Local(localstore.For(ctx, w.As(l.d.who.Name()))))
 		}
 		ctx, cancel := context.WithTimeout(l.d.attributed(ctx), replicateTimeout)
 		defer cancel()
@@ -173,7 +175,7 @@ func (l *log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (dropped []retention.Dropped, err error) {
 	if dryRun && l.d.mayManage(l.d.name) != nil {
 		return fetch(ctx, l, RoleRead, func(h *Handle) ([]retention.Dropped, error) {
-			return localstore.DryRun(ctx, h, p)
+			return localstore.DryRun(ctx, h.during(ctx), p)
 		})
 	}
 	err = l.maintain(ctx, func(m maintainer) (err error) {

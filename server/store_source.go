@@ -39,7 +39,7 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 	}
 	for _, l := range s.logs() {
 		err := l.with(ctx, RoleRead, func(h *Handle) error {
-			snap, err := h.Snapshot()
+			snap, err := h.during(ctx).Snapshot()
 			if err != nil {
 				return err
 			}

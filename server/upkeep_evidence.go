@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -41,15 +43,30 @@ func (u *upkeep) tendEvidence(k *upkept) {
 	if e.busy.Load() || time.Now().Before(e.next) && e.figures.Load() != nil {
 		return
 	}
-	u.start(u.ctx, &e.busy, u.signs, func() {
+	u.startYielding(&e.busy, u.signs, func(ctx context.Context) {
 		e.next = time.Now().Add(cmp.Or(u.r.o.Evidence.Interval, evidence.IntervalDefault))
 		stamp := evidenceStamp(info.Dir)
 		if stamp.same(e.stamp) && e.figures.Load() != nil {
 			return
 		}
-		f, err := u.signIdle(k.name, info)
+		f, err := u.signIdle(ctx, k.name, info)
 		if e.stamp = stamp; u.ctx.Err() == nil {
 			u.noteSigning(k, f, err)
+		}
+	})
+}
+
+// startYielding is start for a job that gives its slot to the next one when it has to wait for a bucket or an anchor.
+func (u *upkeep) startYielding(busy *atomic.Bool, slots chan struct{}, job func(context.Context)) {
+	busy.Store(true)
+	u.jobs.Go(func() {
+		defer busy.Store(false)
+		select {
+		case slots <- struct{}{}:
+			ctx, done := wait.Releasing(u.ctx, stallTime, func() { <-slots })
+			defer done()
+			job(ctx)
+		case <-u.ctx.Done():
 		}
 	})
 }
@@ -71,7 +88,7 @@ func newestEvidenceFile(dir string) string {
 }
 
 // signIdle signs through a reader, so it takes no writer's lock. Only a crashed stream is opened, to recover it.
-func (u *upkeep) signIdle(name string, info stream.Info) (f Figures, err error) {
+func (u *upkeep) signIdle(ctx context.Context, name string, info stream.Info) (f Figures, err error) {
 	f.info = info
 	bucket := tier.NewRemote(u.ctx, info.Dir, u.r.o.Tier)
 	defer func() { err = errors.Join(err, bucket.Close()) }()
@@ -91,8 +108,8 @@ func (u *upkeep) signIdle(name string, info stream.Info) (f Figures, err error) 
 	if err != nil {
 		return f, err
 	}
-	_, err = log.Checkpoint(u.ctx)
-	if s, unreadable := log.Status(u.ctx); unreadable == nil {
+	_, err = log.Checkpoint(ctx)
+	if s, unreadable := log.Status(ctx); unreadable == nil {
 		e := f.stats.Evidence
 		e.SignedSeq, e.SignedAt = stream.Seq(s.SignedSeq), s.SignedAt
 		e.AnchoredSeq, e.AnchoredAt = stream.Seq(s.AnchoredSeq), s.AnchoredAt

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/follow"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -120,7 +121,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		}
 	}
 	if err = f(ctx, v); err != nil && errors.Is(err, ctx.Err()) {
-		return context.Cause(ctx)
+		return wait.Cause(ctx, err)
 	}
 	return err
 }

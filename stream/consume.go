@@ -189,7 +189,7 @@ func consume(ctx context.Context, from follower, name string, o ConsumeOptions, 
 		}
 	}
 	if err == nil && (o.Restart || !c.known) {
-		err = c.begin(from, o.Start)
+		err = c.begin(ctx, from, o.Start)
 	}
 	if err != nil {
 		yield(Batch{}, err)
@@ -271,12 +271,13 @@ func (c *Consumer) dealtWith(b Batch, err error) error {
 
 // begin puts where a new consumer begins on disk, so that it misses nothing if it dies
 // before its first commit.
-func (c *Consumer) begin(from follower, at Start) error {
+func (c *Consumer) begin(ctx context.Context, from follower, at Start) error {
 	n, err := from.Snapshot()
 	if err != nil {
 		return err
 	}
 	defer n.Close()
+	n.remote.ctx = ctx
 	p, err := at.position(n)
 	if err != nil {
 		return err

@@ -68,7 +68,7 @@ type EvidenceStats struct {
 
 // As returns a handle of the same open stream whose administrative actions the audit log attributes to principal.
 func (s *Stream) As(principal string) *Stream {
-	return &Stream{engine: s.engine, view: s.view, principal: principal}
+	return &Stream{engine: s.engine, view: s.view, principal: principal, ctx: s.ctx}
 }
 
 // CheckEvidence returns an ErrOption if a stream with these settings cannot have tamper evidence.
@@ -133,12 +133,12 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 		return nil, ErrNoSigner
 	}
 	a.Principal = s.principal
-	done, err = (*e).Begin(a)
+	done, err = s.beginWith(*e, a)
 	// A full disk must not prevent the retention that would empty it.
 	reserve := filepath.Join(s.dir, metafile.Reserve)
 	if a.Kind != ActionAlter && errors.Is(err, ErrNoSpace) && s.fsys.Remove(reserve) == nil {
 		if err = disk.SyncNames(s.fsys, s.dir); err == nil {
-			done, err = (*e).Begin(a)
+			done, err = s.beginWith(*e, a)
 		}
 		if err != nil {
 			keepReserve(s.fsys, s.dir)

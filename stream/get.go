@@ -49,10 +49,13 @@ func (snap *Snapshot) record(dst []byte, f *segment.File, i int) ([]byte, error)
 	if err != nil {
 		return dst, err
 	}
-	if snap.v.history == nil {
-		dst, err = f.Record(dst, i)
-	} else {
+	switch {
+	case snap.v.history != nil:
 		dst, err = snap.projectedRecord(dst, g, i)
+	case snap.remote.ctx != nil: // only g has the context
+		dst, err = g.Record(dst, i)
+	default:
+		dst, err = f.Record(dst, i)
 	}
 	f.Release()
 	return dst, err

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,6 +32,7 @@ import (
 type Reader struct {
 	*readerState
 	view view
+	ctx  context.Context // of the request that has this handle, or nil
 }
 
 // readerState is what all handles of one reader share.
@@ -127,6 +129,7 @@ func (r *Reader) Snapshot() (*Snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
+	n.remote.ctx = r.ctx
 	return n.withRemote(r.o.Remote), nil
 }
 

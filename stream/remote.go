@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"strings"
@@ -44,7 +45,8 @@ type ArchiveView interface {
 // remoteHalf is what a snapshot knows of the segments that are elsewhere. It asks for them
 // when something isn't here.
 type remoteHalf struct {
-	source Remote // nil: there are none
+	source Remote          // nil: there are none
+	ctx    context.Context // of the request that has the snapshot, or nil
 
 	mu     sync.Mutex
 	view   RemoteView
@@ -65,7 +67,7 @@ func (r *remoteHalf) open(v *version) (RemoteView, error) {
 			need = Seq(d.To)
 		}
 	}
-	view, err := r.source.View(need)
+	view, err := r.ask(need)
 	if err != nil {
 		return nil, fmt.Errorf("records that aren't on this disk: %w", err)
 	}

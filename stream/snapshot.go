@@ -114,6 +114,7 @@ func (s *Stream) SnapshotWith(o ReadOptions) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.remote.ctx = s.ctx
 	return n.withRemote(s.remoteOf(o)), nil
 }
 
@@ -220,6 +221,9 @@ func (snap *Snapshot) acquire(f *segment.File) (*segment.File, segment.Segment, 
 			held = snap.remote.current(f)
 			g, err = snap.acquireFile(held)
 		}
+	}
+	if snap.remote.ctx != nil {
+		g = segmentFor(g, &snap.remote.ctx)
 	}
 	return held, g, err
 }

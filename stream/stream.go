@@ -18,6 +18,7 @@
 package stream
 
 import (
+	"context"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -39,7 +40,8 @@ import (
 type Stream struct {
 	*engine
 	view      view
-	principal string // see As
+	principal string          // see As
+	ctx       context.Context // of the request that has this handle, or nil
 }
 
 // An engine is the state that all handles of an open stream share.

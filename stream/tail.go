@@ -74,6 +74,7 @@ func (s *Stream) tail(ctx context.Context, from Position, o ReadOptions, yield f
 			yield(Batch{}, err)
 			return
 		}
+		n.remote.ctx = ctx
 		next, goOn := n.tail(ctx, from, yield)
 		_ = n.Close()
 		if !goOn {
@@ -208,6 +209,7 @@ func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(B
 			yield(Batch{}, err)
 			return
 		}
+		n.remote.ctx = ctx
 		from, goOn := at, true
 		if known {
 			from, goOn = n.resume(at, yield)

@@ -105,7 +105,7 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 	}
 	var sure []retention.Dropped
 	if t := s.tier.Load(); t != nil {
-		if sure, err = (*t).Confirm(chosen); err != nil {
+		if sure, err = s.confirmWith(*t, chosen); err != nil {
 			return nil, fmt.Errorf("nothing is dropped that isn't confirmed: %w", err)
 		}
 	}

@@ -69,7 +69,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{engine: s.engine, view: v, principal: s.principal}, nil
+	return &Stream{engine: s.engine, view: v, principal: s.principal, ctx: s.ctx}, nil
 }
 
 // newestInfo is Info with the newest schema, not that of the handle.
@@ -93,7 +93,7 @@ func (r *Reader) WithSchema(version *schema.Schema) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{readerState: r.readerState, view: v}, nil
+	return &Reader{readerState: r.readerState, view: v, ctx: r.ctx}, nil
 }
 
 // Versions returns the history of the stream's schema when the snapshot was taken. It is never nil.

@@ -58,7 +58,7 @@ func OpenCache(parent string, bytes int64) (*Cache, error) {
 		return nil, fmt.Errorf("ledger: cache: %w", err)
 	}
 	return &Cache{fsys: fsys, dir: dir, max: cmp.Or(bytes, cacheBytes), lock: lock,
-		slot: make(chan struct{}, requestsTogether), files: make(map[*cachedFile]uint64)}, nil
+		slot: make(chan struct{}, fetchesTogether()), files: make(map[*cachedFile]uint64)}, nil
 }
 
 // lockedFolder makes and locks a cache's folder. Until it is locked, another process's sweep may take it.
@@ -137,12 +137,14 @@ func (c *Cache) open(o *object, n int) (disk.Mapping, error) {
 	if err == nil {
 		m, err = f.Map(n, false)
 	}
-	if err != nil {
-		_ = f.Close()
+	if err = errors.Join(err, f.Close()); err != nil { // a mapping needs no descriptor
+		if m != nil {
+			_ = m.Unmap()
+		}
 		_ = c.fsys.Remove(path)
 		return nil, err
 	}
-	out := &cachedFile{Mapping: m, c: c, o: o, f: f, path: path}
+	out := &cachedFile{Mapping: m, c: c, o: o, path: path}
 	out.have = out.have.add(span{0, len(o.e.Header)})
 	if len(o.e.Footer) > 0 {
 		out.have = out.have.add(span{n - len(o.e.Footer), n})
@@ -199,6 +201,16 @@ func (c *Cache) reserve(f *cachedFile, n int64) error {
 		return fmt.Errorf("%w: a cache leaves %d MiB free in %s", disk.ErrNoSpace, leaveFree>>20, c.dir)
 	}
 	return nil
+}
+
+// unreserve gives back the room of a fetch that failed.
+func (c *Cache) unreserve(f *cachedFile, n int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, ok := c.files[f]; ok {
+		c.used -= n
+		f.bytes -= n
+	}
 }
 
 // forget gives back what a file had.

@@ -1,23 +1,28 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/wait"
 )
 
 // fetchPiece is the largest range of one request: larger ones are fetched in pieces at once.
 const fetchPiece = 4 << 20
 
 // A cachedFile is an object's mapping: a sparse file of its size, whose bytes are fetched when
-// they are wanted. It lives as long as the mapping.
+// they are wanted. It lives as long as the mapping, and is open only while bytes are written to it.
 type cachedFile struct {
 	disk.Mapping
 	c      *Cache
 	o      *object
-	f      disk.File
 	path   string
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -28,35 +33,57 @@ type cachedFile struct {
 	fetches []*fetch // on their way
 }
 
-// A fetch is a request for a range.
+// linger is how long a fetch goes on when the last read that wanted it has ended. The next page of a scan
+// wants what the last one asked for ahead.
+const linger = time.Second
+
+// A fetch is a request for a range, which all reads that need the range share.
 type fetch struct {
 	span
-	done chan struct{}
-	err  error // once done is closed
+	done   chan struct{}
+	err    error // once done is closed
+	cancel context.CancelFunc
+
+	// These are under cachedFile.mu.
+	wanted int           // by so many reads that have not ended
+	forget []func() bool // each stops watching one of them
 }
 
 // Fetch returns when the bytes are there: see disk.Fetcher.
-func (m *cachedFile) Fetch(off, n int, again bool) error {
+func (m *cachedFile) Fetch(ctx context.Context, off, n int, again bool) error {
 	if again {
 		m.mu.Lock()
 		m.have = m.have.remove(span{off, off + n})
 		m.mu.Unlock()
 	}
-	var errs []error
-	for _, f := range m.begin(span{off, off + n}) {
-		<-f.done
-		if f.err != nil && len(errs) == 0 { // the others say the same
-			errs = append(errs, f.err)
+	need := m.begin(ctx, span{off, off + n})
+	if len(need) == 0 {
+		return nil
+	}
+	defer wait.Begin(ctx)()
+	var first error // the others say the same
+	for _, f := range need {
+		select {
+		case <-f.done:
+			first = cmp.Or(first, f.err)
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return m.o.r.t.store.interrupted(ctx)
 		}
 	}
-	return errors.Join(errs...)
+	return first
 }
 
-// WillNeed begins to fetch the bytes.
-func (m *cachedFile) WillNeed(off, n int) { m.begin(span{off, off + n}) }
+// FetchAhead begins to fetch the bytes: see disk.Fetcher.
+func (m *cachedFile) FetchAhead(ctx context.Context, off, n int) { m.begin(ctx, span{off, off + n}) }
 
-// begin requests what is missing of a range, and returns all fetches that the range needs.
-func (m *cachedFile) begin(x span) (need []*fetch) {
+// WillNeed begins to fetch the bytes.
+func (m *cachedFile) WillNeed(off, n int) { m.FetchAhead(context.Background(), off, n) }
+
+// begin requests what is missing of a range, and returns all fetches that the range needs. They go on
+// at least until ctx ends.
+func (m *cachedFile) begin(ctx context.Context, x span) (need []*fetch) {
 	m.c.touch(m)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -74,57 +101,99 @@ func (m *cachedFile) begin(x span) (need []*fetch) {
 	for _, gap := range missing {
 		for _, gap := range coming.without(gap) {
 			for at := gap.from; at < gap.to; at += fetchPiece {
-				f := &fetch{span: span{at, min(at+fetchPiece, gap.to)}, done: make(chan struct{})}
-				m.fetches = append(m.fetches, f)
-				need = append(need, f)
-				go m.run(f)
+				need = append(need, m.start(span{at, min(at+fetchPiece, gap.to)}))
 			}
 		}
+	}
+	for _, f := range need {
+		f.wanted++
+		f.forget = append(f.forget, context.AfterFunc(ctx, func() {
+			time.AfterFunc(linger, func() { m.abandon(f) })
+		}))
 	}
 	return need
 }
 
+// start begins a fetch. mu must be held.
+func (m *cachedFile) start(x span) *fetch {
+	ctx, cancel := context.WithCancel(m.ctx)
+	f := &fetch{span: x, done: make(chan struct{}), cancel: cancel}
+	m.fetches = append(m.fetches, f)
+	go m.run(ctx, f)
+	return f
+}
+
+// abandon notes that one read does not want f any more, and ends f if it was the last.
+func (m *cachedFile) abandon(f *fetch) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f.wanted--
+	if f.wanted == 0 {
+		m.end(f)
+	}
+}
+
+// end cancels a fetch, which no read can join from then on. mu must be held.
+func (m *cachedFile) end(f *fetch) {
+	m.fetches = slices.DeleteFunc(m.fetches, func(x *fetch) bool { return x == f })
+	f.cancel()
+	for _, forget := range f.forget {
+		forget()
+	}
+}
+
 // run carries out a fetch.
-func (m *cachedFile) run(f *fetch) {
-	f.err = m.bring(f.span)
+func (m *cachedFile) run(ctx context.Context, f *fetch) {
+	f.err = m.bring(ctx, f.span)
 	m.mu.Lock()
 	if f.err == nil {
 		m.have = m.have.add(f.span)
 	}
-	for i, x := range m.fetches {
-		if x == f {
-			m.fetches = append(m.fetches[:i:i], m.fetches[i+1:]...)
-			break
-		}
-	}
+	m.end(f)
 	m.mu.Unlock()
 	close(f.done)
 }
 
-func (m *cachedFile) bring(x span) error {
+func (m *cachedFile) bring(ctx context.Context, x span) error {
 	select {
 	case m.c.slot <- struct{}{}:
 		defer func() { <-m.c.slot }()
-	case <-m.ctx.Done():
-		return m.ctx.Err()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 	n := int64(x.to - x.from)
 	if err := m.c.reserve(m, n); err != nil {
 		return err
 	}
 	m.c.misses.Add(1)
-	b, err := m.o.r.fetch(m.ctx, m.o.e, int64(x.from), n)
+	b, err := m.o.r.fetch(ctx, m.o.e, int64(x.from), n)
+	if err == nil {
+		err = m.write(b, int64(x.from))
+	}
+	if err != nil {
+		m.c.unreserve(m, n)
+	}
+	return err
+}
+
+// write stores fetched bytes in the file.
+func (m *cachedFile) write(b []byte, off int64) error {
+	f, err := m.c.fsys.OpenRW(m.path)
+	if errors.Is(err, os.ErrNotExist) { // not wrapped: a snapshot would take it for a dropped segment
+		m.o.r.evict(m.o.key)
+		return fmt.Errorf("ledger: the cache file %s was removed", m.path)
+	}
 	if err != nil {
 		return err
 	}
-	_, err = m.f.WriteAt(b, int64(x.from))
-	return err
+	_, err = f.WriteAt(b, off)
+	return errors.Join(err, f.Close())
 }
 
 // Unmap ends the mapping and removes the file. Fetches that are on their way fail.
 func (m *cachedFile) Unmap() error {
 	m.cancel()
-	err := errors.Join(m.Mapping.Unmap(), m.f.Close())
+	err := m.Mapping.Unmap()
 	m.c.forget(m)
 	return errors.Join(err, m.c.fsys.Remove(m.path))
 }

@@ -2,6 +2,7 @@ package tier
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
@@ -13,11 +14,13 @@ import (
 // searchPatience limits the retries of a search, because appends wait for it.
 const searchPatience = 5 * time.Second
 
-// summarize ignores errors: the summary is a cache, and retention must work on a full disk.
+// summarize only logs a failure: the summary is a cache, and retention must work on a full disk.
 func (t *Tier) summarize(ctx context.Context, leaving []retention.Dropped) {
 	r := t.NewReader(ctx, nil) // only the manifest is read, so it needs no cache
-	_ = codes.Summarize(t.dir, leaving, r)
-	_ = r.Close()
+	err := codes.Summarize(ctx, t.dir, leaving, r)
+	if err = errors.Join(err, r.Close()); err != nil && ctx.Err() == nil {
+		t.o.Logger.Warn(codes.Unsummarized, "stream", t.name(), "err", err)
+	}
 }
 
 // A dictionary must see the records that are only in the bucket before it assigns a code.

@@ -7,6 +7,7 @@ import (
 	"math"
 	"sync"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -19,7 +20,7 @@ type Remote struct {
 	dir string
 	o   Options
 
-	mu         sync.Mutex
+	mu         sync.Mutex // never held during a request
 	closed     bool
 	cache      *Cache
 	reader     *Reader
@@ -44,35 +45,66 @@ func (nothing) Close() {}
 
 // View is for package stream. A stream without a bucket has nothing there. Errors: ErrNone, those
 // of requests.
-func (r *Remote) View(need stream.Seq) (stream.RemoteView, error) {
+func (r *Remote) View(need stream.Seq) (stream.RemoteView, error) { return r.ViewContext(r.ctx, need) }
+
+// ViewContext is View for one request. Its waits, and those of the view, also end with ctx.
+func (r *Remote) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	m, err := readStreamFile(r.dir)
+	key := m.ID + string(m.Tier)
+	reader, closed := r.readerOf(key)
+	switch {
+	case closed:
+		return nil, stream.ErrClosed
+	case err != nil:
+		return nil, err
+	case len(m.Tier) == 0:
+		return nothing{}, nil
+	case reader == nil:
+		if reader, err = r.open(ctx, key); err != nil {
+			return nil, err
+		}
+	}
+	view, err := reader.viewFor(ctx, need)
+	if need == 0 && errors.Is(err, ErrNone) { // nothing was uploaded or moved yet
+		return nothing{}, nil
+	}
+	return view, err
+}
+
+// readerOf returns the Reader for a stream ID and settings, or nil if there is none yet.
+func (r *Remote) readerOf(key string) (_ *Reader, closed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if key != r.key {
+		return nil, r.closed
+	}
+	return r.reader, r.closed
+}
+
+// open makes the Reader for key, unless another call has done so meanwhile.
+func (r *Remote) open(ctx context.Context, key string) (*Reader, error) {
+	ctx, cancel := wait.Either(ctx, r.ctx)
+	defer cancel()
+	t, err := wait.Call(ctx, "the bucket of "+r.dir, func() (*Tier, error) { // a directory's mount may hang
+		t, _, err := OpenStream(r.dir, r.o)
+		return t, err
+	})
+	if err != nil {
+		return nil, err
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
 		return nil, stream.ErrClosed
 	}
-	m, err := readStreamFile(r.dir)
-	if err != nil {
-		return nil, err
-	}
-	if len(m.Tier) == 0 {
-		return nothing{}, nil
-	}
-	if key := m.ID + string(m.Tier); key != r.key {
-		t, _, err := OpenStream(r.dir, r.o)
-		if err != nil {
-			return nil, err
-		}
+	if key != r.key {
 		if r.cache, err = OpenCache("", 0); err != nil {
 			return nil, err
 		}
 		r.key, r.reader = key, t.NewReader(r.ctx, r.cache)
 		r.opened = append(r.opened, r.reader, r.cache)
 	}
-	view, err := r.reader.View(need)
-	if need == 0 && errors.Is(err, ErrNone) { // nothing was uploaded or moved yet
-		return nothing{}, nil
-	}
-	return view, err
+	return r.reader, nil
 }
 
 // For implements partition.Remote. Closing r closes the result.

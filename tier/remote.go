@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -30,9 +31,11 @@ type Reader struct {
 	t     *Tier
 	cache *Cache
 
-	mu    sync.Mutex
-	at    time.Time // when the newest root was last asked for
-	view  *view     // of the newest root
+	refreshing turn
+
+	mu    sync.Mutex // never held during a request
+	at    time.Time  // when the newest root was last asked for
+	view  *view      // of the newest root
 	files map[string]*segment.File
 }
 
@@ -43,13 +46,41 @@ func (t *Tier) NewReader(ctx context.Context, c *Cache) *Reader {
 
 // View returns what the newest root lists. It asks for that root where the known one may be
 // too old: see stream.Remote.
-func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) {
+func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) { return r.viewFor(r.ctx, need) }
+
+// viewFor is View for one request. Its waits, and those of the view, also end with ctx.
+func (r *Reader) viewFor(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	ctx, cancel := wait.Either(ctx, r.ctx)
+	v := r.recent(need)
+	if v != nil {
+		return &remoteView{r, v, ctx, cancel}, nil
+	}
+	err := r.refreshing.take(ctx, r.t.store, func() (err error) {
+		if v = r.recent(need); v == nil {
+			v, err = r.refresh(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		cancel()
+		return nil, r.t.failed("read", err)
+	}
+	return &remoteView{r, v, ctx, cancel}, nil
+}
+
+// recent returns the known view, or nil if it may be too old.
+func (r *Reader) recent(need stream.Seq) *view {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.view != nil && time.Since(r.at) < refreshEvery && uint64(need) <= r.view.root.End {
-		return &remoteView{r, r.view}, nil
+		return r.view
 	}
-	root, err := r.t.refresh(r.ctx)
+	return nil
+}
+
+// refresh returns the view of the newest root.
+func (r *Reader) refresh(ctx context.Context) (*view, error) {
+	root, err := r.t.refresh(ctx)
 	if lost, ok := errors.AsType[*lostRoot](err); ok && lost.last != nil {
 		r.t.store.warn.damaged(err) // reading a record that only the lost root listed fails
 		root, err = lost.last, nil
@@ -58,8 +89,10 @@ func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) {
 		err = fmt.Errorf("%w: %s", ErrNone, r.t.store.b)
 	}
 	if err != nil {
-		return nil, r.t.failed("read", err)
+		return nil, err
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.at = time.Now(); r.view == nil || r.view.root.Number != root.Number {
 		next := &view{store: r.t.store, root: root}
 		if r.view != nil {
@@ -67,7 +100,7 @@ func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) {
 		}
 		r.view = next
 	}
-	return &remoteView{r, r.view}, nil
+	return r.view, nil
 }
 
 // filesMax is how many segments a Reader keeps open by their headers.
@@ -120,8 +153,11 @@ func (r *Reader) evict(key string) {
 
 // gone returns the error of an object that isn't there although a root lists it: an expiry
 // may have taken it since.
-func (r *Reader) gone(e Entry, err error) error {
-	root, rerr := r.t.refresh(r.ctx)
+func (r *Reader) gone(ctx context.Context, e Entry, err error) error {
+	root, rerr := r.t.refresh(ctx)
+	if rerr != nil && ctx.Err() != nil {
+		return r.t.store.interrupted(ctx)
+	}
 	if rerr == nil && root != nil && e.First < root.Floor {
 		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()),
 			Reason: metafile.ReasonExpired}
@@ -135,7 +171,7 @@ func (r *Reader) fetch(ctx context.Context, e Entry, off, n int64) ([]byte, erro
 	b, err := r.t.store.get(ctx, e.key(), off, n)
 	switch {
 	case errors.Is(err, bucket.ErrNotFound):
-		return nil, r.gone(e, err)
+		return nil, r.gone(ctx, e, err)
 	case err != nil:
 		return nil, err
 	case int64(len(b)) != n:
@@ -147,8 +183,10 @@ func (r *Reader) fetch(ctx context.Context, e Entry, off, n int64) ([]byte, erro
 
 // A remoteView is a root as package stream sees it.
 type remoteView struct {
-	r *Reader
-	v *view
+	r      *Reader
+	v      *view
+	ctx    context.Context // of its requests
+	cancel context.CancelFunc
 }
 
 // First is the number below which records have expired. Above it, a missing record is damage.
@@ -156,7 +194,7 @@ func (v *remoteView) First() stream.Seq { return stream.Seq(v.v.root.Floor) }
 
 // Find returns the segment that has record seq: see stream.RemoteView.
 func (v *remoteView) Find(seq stream.Seq) (f *segment.File, next stream.Seq, err error) {
-	e, ok, err := v.v.at(v.r.ctx, uint64(seq))
+	e, ok, err := v.v.at(v.ctx, uint64(seq))
 	switch {
 	case err != nil:
 		return nil, 0, v.r.t.failed("read", err)
@@ -173,13 +211,13 @@ var _ stream.ArchiveView = (*remoteView)(nil)
 
 // Start implements stream.ArchiveView.
 func (v *remoteView) Start() (stream.Seq, error) {
-	start, err := v.v.store.start(v.r.ctx, v.v.root)
+	start, err := v.v.store.start(v.ctx, v.v.root)
 	return stream.Seq(start), v.r.t.failed("read", err)
 }
 
 // ReadSegment implements stream.ArchiveView. It bypasses the cache.
 func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
-	e, ok, err := v.v.at(v.r.ctx, uint64(first))
+	e, ok, err := v.v.at(v.ctx, uint64(first))
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +226,7 @@ func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
 	}
 	var file []byte
 	for off := int64(0); off < e.Size; off += readPiece {
-		b, err := v.r.fetch(v.r.ctx, e, off, min(readPiece, e.Size-off))
+		b, err := v.r.fetch(v.ctx, e, off, min(readPiece, e.Size-off))
 		if err != nil {
 			return nil, err
 		}
@@ -200,5 +238,5 @@ func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
 	return file, nil
 }
 
-// Close does nothing: a root is never changed.
-func (v *remoteView) Close() {}
+// Close ends the view's requests.
+func (v *remoteView) Close() { v.cancel() }

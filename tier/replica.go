@@ -226,11 +226,6 @@ func (r *replica) Confirm(ctx context.Context, target tierapi.Target,
 		return nil, err
 	}
 	sure, err := t.confirm(ctx, State{}, chosen)
-	if len(sure) > 0 {
-		r.opening.Lock() // one writer of the summary
-		defer r.opening.Unlock()
-		t.summarize(ctx, sure)
-	}
 	return sure, t.failed("confirm", err)
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -35,10 +36,11 @@ type retrier struct {
 
 // do calls f until it succeeds or fails for good, or patience is at its end.
 func (r retrier) do(ctx context.Context, f func() error) error {
+	defer wait.Begin(ctx)()
 	began := time.Now()
-	wait := r.unit
-	if wait == 0 {
-		wait = backoffMin
+	window := r.unit
+	if window == 0 {
+		window = backoffMin
 	}
 	for {
 		err := f()
@@ -46,8 +48,8 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 			return err
 		}
 		var pause time.Duration
-		pause, wait = backoff(wait, backoffMax)
-		if time.Since(began)+pause > r.patience {
+		pause, window = backoff(window, backoffMax)
+		if spent := time.Since(began) + pause; spent > r.patience || outOfDescriptors(err) && spent > descriptorPatience {
 			return err
 		}
 		r.warn.retrying(err)

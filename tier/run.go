@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -73,18 +74,26 @@ func (w *Worker) attach(s *stream.Stream) *host {
 // View implements stream.Remote.
 func (h *host) View(need stream.Seq) (stream.RemoteView, error) { return h.remote.View(need) }
 
-// withTier calls f with the tier. A bucket that cannot be opened now is tried again at the next call.
-func withTier[T any](h *host, f func(*Tier, context.Context) (T, error)) (result T, err error) {
-	t, err := h.tier()
-	if err != nil {
-		return result, err
-	}
-	return f(t, h.ctx)
+// ViewContext is Remote.ViewContext.
+func (h *host) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	return h.remote.ViewContext(ctx, need)
 }
 
 // Confirm is Tier.Confirm.
 func (h *host) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
-	return withTier(h, func(t *Tier, ctx context.Context) ([]retention.Dropped, error) {
+	return h.ConfirmContext(h.ctx, chosen)
+}
+
+// ConfirmContext is Confirm for one request. A bucket that cannot be opened now is tried again at the next call.
+func (h *host) ConfirmContext(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
+	ctx, cancel := wait.Either(ctx, h.ctx)
+	defer cancel()
+	// An upload keeps the Tier's turn for as long as it waits for the bucket itself.
+	return wait.Call(ctx, "the bucket of "+h.dir, func() ([]retention.Dropped, error) {
+		t, err := h.tier()
+		if err != nil {
+			return nil, err
+		}
 		return t.Confirm(ctx, chosen)
 	})
 }

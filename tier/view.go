@@ -17,8 +17,9 @@ type view struct {
 	store *store
 	root  *Root
 
-	mu    sync.Mutex
-	parts map[int][]Entry
+	mu      sync.Mutex
+	parts   map[int][]Entry
+	reading turn
 }
 
 // at returns the entry that has record seq; without one the first after it. It is false
@@ -40,16 +41,31 @@ func (v *view) at(ctx context.Context, seq uint64) (e Entry, ok bool, err error)
 	return e, false, nil
 }
 
-func (v *view) part(ctx context.Context, i int) ([]Entry, error) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if es := v.parts[i]; es != nil {
+func (v *view) part(ctx context.Context, i int) (es []Entry, err error) {
+	if es = v.kept(i); es != nil {
 		return es, nil
 	}
-	es, err := v.store.part(ctx, v.root.Parts[i])
-	if err != nil {
-		return nil, err
-	}
+	err = v.reading.take(ctx, v.store, func() (err error) {
+		if es = v.kept(i); es != nil {
+			return nil
+		}
+		if es, err = v.store.part(ctx, v.root.Parts[i]); err == nil {
+			v.keep(i, es)
+		}
+		return err
+	})
+	return es, err
+}
+
+func (v *view) kept(i int) []Entry {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.parts[i]
+}
+
+func (v *view) keep(i int, es []Entry) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
 	if v.parts == nil {
 		v.parts = make(map[int][]Entry)
 	}
@@ -60,7 +76,6 @@ func (v *view) part(ctx context.Context, i int) ([]Entry, error) {
 		delete(v.parts, old)
 	}
 	v.parts[i] = es
-	return es, nil
 }
 
 // take takes over the parts that an older view has, and that are parts still.

@@ -102,6 +102,8 @@ type Member struct {
 
 	Connected bool   `json:"connected,omitempty"` // the answering node has a connection to it
 	Error     string `json:"error,omitempty"`     // why the answering node cannot connect to it
+
+	Applied *uint64 `json:"applied,omitempty"` // entries of the log that are in its streams; nil: not known
 }
 
 // Role returns what a member is: leader, voter, leaving or learner.

@@ -3,6 +3,7 @@
 package codes
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -50,14 +52,15 @@ func InDir(dir, field string, from uint64) (set Set, err error) {
 	if _, err := os.Stat(filepath.Join(dir, metafile.StreamFile)); errors.Is(err, fs.ErrNotExist) {
 		return newSet(from), nil
 	}
-	err = withSnapshot(dir, nil, func(info stream.Info, snap *stream.Snapshot) (err error) {
+	err = withSnapshot(context.Background(), dir, nil, func(info stream.Info, snap *stream.Snapshot) (err error) {
 		set, err = InSnapshot(info, snap, field, from)
 		return err
 	})
 	return set, err
 }
 
-func withSnapshot(dir string, bucket stream.Remote, f func(stream.Info, *stream.Snapshot) error) error {
+func withSnapshot(ctx context.Context, dir string, bucket stream.Remote,
+	f func(stream.Info, *stream.Snapshot) error) error {
 	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{Remote: bucket})
 	if err != nil {
 		return err
@@ -66,7 +69,7 @@ func withSnapshot(dir string, bucket stream.Remote, f func(stream.Info, *stream.
 	if err != nil {
 		return errors.Join(err, r.Close())
 	}
-	snap, err := stored.Snapshot()
+	snap, err := stream.Internal(access.Key{}).ReaderFor(ctx, stored).Snapshot()
 	if err == nil {
 		err = errors.Join(f(stored.Info(), snap), snap.Close())
 	}

@@ -1,14 +1,21 @@
 package codes
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
+	"slices"
+	"sync"
+	"time"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/jsonfile"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -18,6 +25,11 @@ import (
 var OpenBucket func(dir string) (stream.Remote, io.Closer)
 
 var errNoBucket = errors.New(`some records are only in the bucket; import "example.com/ledger/tier" to read them`)
+
+// searchStall is how long a search waits for a bucket that does not respond, because appends wait for it.
+const searchStall = 6 * time.Second
+
+var errSilent = fmt.Errorf("some records are only in the bucket, which did not respond within %v", searchStall)
 
 var summaryFile = filepath.Join(metafile.Tier, "codes.json")
 
@@ -30,49 +42,99 @@ type summary struct {
 	Highest []uint64       `json:"highest"`
 }
 
+// Unsummarized is the message with which an error of Summarize or Complete is logged.
+const Unsummarized = "cannot note the codes of tiered records: a new dictionary value may need the bucket"
+
 // readSummary returns an empty summary if the file is unusable: the bucket has the same facts.
 func readSummary(info stream.Info) summary {
 	var s summary
-	id, fields := metafile.FormatID(info.ID), len(info.Schema.Fields())
-	if _, err := jsonfile.Read(info.Dir, summaryFile, &s); err != nil || s.Stream != id || len(s.Highest) != fields {
+	id, fields := metafile.FormatID(info.ID), len(info.Versions().Newest().Stored.Fields())
+	if _, err := jsonfile.Read(info.Dir, summaryFile, &s); err != nil || s.Stream != id || len(s.Highest) > fields {
 		return summary{Version: 1, Stream: id, Highest: make([]uint64, fields)}
 	}
+	// Fields that were added since come last. The records have only their default, which counts as held anyway.
+	s.Highest = append(s.Highest, make([]uint64, fields-len(s.Highest))...)
 	return s
 }
 
-// Summarize records the highest values of segments that are about to leave the local disk, and of
-// those that left without a summary. It reads no records from the bucket. The caller holds the lock
-// of the stream's tier folder.
-func Summarize(dir string, segments []retention.Dropped, bucket stream.Remote) error {
-	return withSnapshot(dir, nil, func(info stream.Info, snap *stream.Snapshot) error {
+// saving orders the goroutines that change summaries. It is not held while a bucket is read.
+var saving sync.Mutex
+
+// save adds s to the stream's file.
+func (s *summary) save(info stream.Info) error {
+	saving.Lock()
+	defer saving.Unlock()
+	stored := readSummary(info)
+	if !slices.ContainsFunc(s.Records, func(r journal.Range) bool { return !stored.Records.Covers(r.From, r.To) }) {
+		return nil
+	}
+	for field := range min(len(s.Highest), len(stored.Highest)) {
+		stored.Highest[field] = max(stored.Highest[field], s.Highest[field])
+	}
+	stored.Records = journal.Union(slices.Concat(stored.Records, s.Records))
+	if err := disk.OS().Mkdir(filepath.Join(info.Dir, metafile.Tier)); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return jsonfile.Write(info.Dir, summaryFile, stored)
+}
+
+// Summarize records the highest values of segments that are about to leave the local disk. Unless bucket is nil,
+// it adds those that left without a summary, for which it reads no records. No other process may be doing so.
+func Summarize(ctx context.Context, dir string, segments []retention.Dropped, bucket stream.Remote) error {
+	return withSnapshot(ctx, dir, nil, func(info stream.Info, snap *stream.Snapshot) error {
 		s := readSummary(info)
 		for _, d := range segments {
-			for p, err := range snap.Parts(stream.Seq(d.First), stream.Seq(d.End)) {
-				if err == nil {
-					err = s.add(p)
-				}
-				if err != nil {
+			for _, r := range s.Records.Gaps(d.First, d.End) {
+				if err := s.addLocal(snap, r); err != nil {
 					return err
 				}
 			}
 		}
-		var unknown []journal.Range
-		for _, d := range snap.Dropped() {
-			if isTiered(d) {
-				unknown = append(unknown, s.Records.Gaps(uint64(d.From), uint64(d.To))...)
-			}
-		}
-		err := s.addTiered(dir, bucket, unknown)
-		return errors.Join(err, jsonfile.Write(dir, summaryFile, s))
+		err := s.addTiered(ctx, dir, bucket, s.unknown(snap))
+		return errors.Join(err, s.save(info))
 	})
 }
 
+// Complete is Summarize for no segments of an open stream. It is cheap if nothing is missing.
+func Complete(ctx context.Context, st *stream.Stream, bucket stream.Remote) error {
+	snap, err := st.Snapshot()
+	if err != nil {
+		return err
+	}
+	s := readSummary(st.Info())
+	unknown := s.unknown(snap)
+	if err := snap.Close(); err != nil || len(unknown) == 0 {
+		return err
+	}
+	return Summarize(ctx, st.Info().Dir, nil, bucket)
+}
+
+// unknown returns the records that are only in the bucket, and not in the summary.
+func (s *summary) unknown(snap *stream.Snapshot) (ranges []journal.Range) {
+	for _, d := range snap.Tiered() {
+		ranges = append(ranges, s.Records.Gaps(uint64(d.From), uint64(d.To))...)
+	}
+	return ranges
+}
+
+func (s *summary) addLocal(snap *stream.Snapshot, r journal.Range) error {
+	for p, err := range snap.Parts(stream.Seq(r.From), stream.Seq(r.To)) {
+		if err == nil {
+			err = s.add(p)
+		}
+		if err != nil && !errors.Is(err, stream.ErrDropped) { // a node applies a drop again after a restart
+			return err
+		}
+	}
+	return nil
+}
+
 // addTiered adds ranges from the bounds in the bucket's manifest. It stops at a segment without bounds.
-func (s *summary) addTiered(dir string, bucket stream.Remote, ranges []journal.Range) error {
-	if len(ranges) == 0 || len(s.Highest) == 0 {
+func (s *summary) addTiered(ctx context.Context, dir string, bucket stream.Remote, ranges []journal.Range) error {
+	if len(ranges) == 0 || len(s.Highest) == 0 || bucket == nil {
 		return nil
 	}
-	return withSnapshot(dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
+	return withSnapshot(ctx, dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
 		for _, r := range ranges {
 			for p, err := range snap.Parts(stream.Seq(r.From), stream.Seq(r.To)) {
 				if errors.Is(err, stream.ErrDropped) { // expired
@@ -133,7 +195,9 @@ func (s *Set) searchTiered(info stream.Info, field int, start stream.Seq, tiered
 	}
 	bucket, closer := OpenBucket(info.Dir)
 	defer func() { err = errors.Join(err, closer.Close()) }()
-	return withSnapshot(info.Dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
+	ctx, cancel := wait.Limit(context.Background(), searchStall, errSilent)
+	defer cancel()
+	err = withSnapshot(ctx, info.Dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
 		for _, r := range unknown {
 			if _, err := s.search(snap, field, stream.Seq(r.From), stream.Seq(r.To)); err != nil {
 				return err
@@ -141,4 +205,8 @@ func (s *Set) searchTiered(info stream.Info, field int, start stream.Seq, tiered
 		}
 		return nil
 	})
+	if err != nil && ctx.Err() != nil {
+		return wait.Cause(ctx, err)
+	}
+	return err
 }

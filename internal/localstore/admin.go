@@ -33,12 +33,12 @@ func (l *log) Describe(ctx context.Context) (store.Description, error) {
 }
 
 // Segments implements store.Log.
-func (l *log) Segments(context.Context) ([]stream.SegmentInfo, error) {
+func (l *log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
 	v, err := l.view()
 	if err != nil {
 		return nil, err
 	}
-	return Segments(v)
+	return Segments(For(ctx, v))
 }
 
 // Imports implements store.Log.
@@ -57,13 +57,13 @@ func (l *log) maintain(ctx context.Context, f func(*control.Stream) error) error
 	l.d.writing.RLock()
 	if w := l.writer.Load(); w != nil {
 		defer l.d.writing.RUnlock()
-		return f(control.Local(w))
+		return f(control.Local(For(ctx, w)))
 	}
 	l.d.writing.RUnlock()
 	l.d.writing.Lock()
 	defer l.d.writing.Unlock()
 	if w := l.writer.Load(); w != nil {
-		return f(control.Local(w))
+		return f(control.Local(For(ctx, w)))
 	}
 	if _, err := l.current(); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (drop
 		if err != nil {
 			return nil, err
 		}
-		return DryRun(ctx, v, p)
+		return DryRun(ctx, For(ctx, v), p)
 	}
 	err = l.maintain(ctx, func(s *control.Stream) (err error) {
 		dropped, err = s.Retain(p, dryRun)

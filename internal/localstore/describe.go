@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -34,12 +35,18 @@ type View interface {
 // bucketTimeout bounds how long statistics wait for a bucket: they are needed most when it is down.
 const bucketTimeout = 3 * time.Second
 
+var errBucketTime = fmt.Errorf("the bucket did not respond within %v", bucketTimeout)
+
 // Describe returns the description of a partition, except for Counters and Writer.
 func Describe(ctx context.Context, v View) (store.Description, error) {
+	brief, cancel := wait.Limit(ctx, bucketTimeout, errBucketTime)
+	defer cancel()
+	v = For(brief, v)
 	snap, err := v.Snapshot() // before the statistics, so that no segment is counted twice
 	if err != nil {
 		return store.Description{}, err
 	}
+	streams.SnapshotFor(brief, snap) // v may wrap another view
 	stats, err := v.Stats()
 	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats, Evidence: v.Info().Evidence}
 	d.Config.FirstSeq = stats.StartSeq
@@ -51,7 +58,10 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 	if err != nil || len(ranges) == 0 {
 		return d, errors.Join(err, snap.Close())
 	}
-	found, err := readBucket(ctx, v, snap)
+	found, err := readBucket(v, snap)
+	if brief.Err() != nil {
+		found, err = bucketFacts{}, context.Cause(brief)
+	}
 	if found.consumers != nil {
 		d.Stats.Consumers = found.consumers
 	}
@@ -121,25 +131,12 @@ type bucketFacts struct {
 	consumers []stream.ConsumerInfo // with lag times that include tiered records
 }
 
-// readBucket asks the bucket with a time limit, and closes the snapshot.
-func readBucket(ctx context.Context, v View, snap *stream.Snapshot) (bucketFacts, error) {
-	var found bucketFacts
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		if found.segments, err = snap.TieredSegments(); err == nil {
-			found.consumers, _ = v.Consumers() // Stats.ConsumersErr reports unreadable ones
-		}
-		done <- errors.Join(err, snap.Close())
-	}()
-	select {
-	case err := <-done:
-		return found, err
-	case <-time.After(bucketTimeout):
-		return bucketFacts{}, fmt.Errorf("the bucket did not respond within %v", bucketTimeout)
-	case <-ctx.Done():
-		return bucketFacts{}, ctx.Err()
+// readBucket asks the bucket, and closes the snapshot.
+func readBucket(v View, snap *stream.Snapshot) (found bucketFacts, err error) {
+	if found.segments, err = snap.TieredSegments(); err == nil {
+		found.consumers, _ = v.Consumers() // Stats.ConsumersErr reports unreadable ones
 	}
+	return found, errors.Join(err, snap.Close())
 }
 
 // Segments lists the segments on the disk and in the bucket, oldest first.

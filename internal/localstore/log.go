@@ -54,7 +54,7 @@ func (l *log) view() (View, error) {
 	return r, nil
 }
 
-func (l *log) snapshot(version *schema.Schema) (*stream.Snapshot, error) {
+func (l *log) snapshot(ctx context.Context, version *schema.Schema) (*stream.Snapshot, error) {
 	v, err := l.view()
 	if err == nil {
 		v, err = l.reading.get(v, version)
@@ -62,7 +62,7 @@ func (l *log) snapshot(version *schema.Schema) (*stream.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.Snapshot()
+	return For(ctx, v).Snapshot()
 }
 
 // current returns the stored settings, and fails if the directory now holds another stream.

@@ -33,7 +33,7 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 		v.ID, v.Partitioned = s.only.info.ID, false
 	}
 	for _, l := range s.logs() {
-		snap, err := l.snapshot(s.of.schema)
+		snap, err := l.snapshot(ctx, s.of.schema)
 		if err != nil {
 			v.Close()
 			return nil, err

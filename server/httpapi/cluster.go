@@ -38,6 +38,7 @@ type memberFacts struct {
 	Address     string  `json:"address"`
 	FreeBytes   *int64  `json:"free_bytes,string"` // null if it isn't known
 	Error       string  `json:"error,omitempty"`   // why this node cannot connect to it
+	Applied     *uint64 `json:"applied,string"`    // null if it isn't known
 }
 
 var errNoCluster = errors.New("this server is no node of a cluster")
@@ -56,7 +57,8 @@ func (c *call) cluster() error {
 		f.Staleness = &now.Staleness
 	}
 	for _, m := range now.Members {
-		one := memberFacts{Node: m.ID, Role: now.Role(m), NodeAddress: m.Address, Address: m.Service, Error: m.Error}
+		one := memberFacts{Node: m.ID, Role: now.Role(m), NodeAddress: m.Address, Address: m.Service, Error: m.Error,
+			Applied: m.Applied}
 		state, lag := now.State(m)
 		if one.State = state; state == "up" {
 			one.Lag = &lag

@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
 )
@@ -98,7 +99,7 @@ func New(registry *server.Registry, o Options) *Handler {
 }
 
 // Close ends the live tails, which would keep a server from shutting down, and
-// refuses new ones. Other requests go on.
+// refuses new ones. Other requests go on, unless they wait for a bucket or an anchor.
 func (h *Handler) Close() { h.close() }
 
 // ServeHTTP serves a request.
@@ -157,14 +158,22 @@ func (h *Handler) noRoute(w http.ResponseWriter, r *http.Request) {
 	)
 }
 
+// stallTime is how long a request may wait for a bucket or an anchor once the Handler is closed.
+const stallTime = time.Second
+
 // serve answers a request that a route matches.
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
-	c := &call{h: h, w: w, r: r, rc: http.NewResponseController(w), route: rt, name: r.PathValue("stream")}
+	ctx, cancel := wait.LimitOnce(wait.ForClient(r.Context()), h.ctx, stallTime, wire.ErrShutdown)
+	defer cancel()
+	c := &call{h: h, w: w, r: r.WithContext(ctx), rc: http.NewResponseController(w), route: rt, name: r.PathValue("stream")}
 	if !r.ProtoAtLeast(1, 1) {
 		c.held = &spool{until: time.Now().Add(h.spoolTime)}
 		defer func() { h.dropSpool(c.held) }()
 	}
 	err := c.run()
+	if err != nil && r.Context().Err() == nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
 	if err == nil && c.resets {
 		c.resetOnClose(false)
 	}

@@ -152,9 +152,9 @@ func schemas() object {
 		"Streams": of("streams read_only cluster",
 			object{"streams": list(ref("Stream")), "sets": list(text), "read_only": yes, "cluster": yes}),
 		"Cluster": clusterSchema(of, list(ref("Member")), text, exact, yes),
-		"Member": of("node role state lag node_address address free_bytes", object{"node": exact, "role": text,
+		"Member": of("node role state lag node_address address free_bytes applied", object{"node": exact, "role": text,
 			"state": text, "lag": null(exact), "node_address": text, "address": text,
-			"free_bytes": null(exact), "error": text}),
+			"free_bytes": null(exact), "error": text, "applied": null(exact)}),
 		"Rows": of(
 			"stream id rows gaps next complete",
 			object{

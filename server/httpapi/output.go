@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/localstore"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
 	"example.com/ledger/server"
@@ -184,6 +185,7 @@ func (c *call) eachHandle(f func(index int, h *server.Handle) error) error {
 		if err != nil {
 			return err
 		}
+		h.View = localstore.For(c.r.Context(), h.View)
 		err = f(i, h)
 		if h.Release(); err != nil {
 			return err

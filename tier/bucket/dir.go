@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/wait"
 )
 
 // Dir is a directory as a Bucket: an object is a file, its key the file's path in it. A file
@@ -69,7 +70,8 @@ func (d *Dir) failed(op, key string, off, n int64, err error) error {
 
 // Put writes and syncs a file, and then gives it its name, synced too.
 func (d *Dir) Put(ctx context.Context, key string, body Content, o PutOptions) error {
-	return d.failed("put", key, 0, 0, d.put(ctx, key, body, o))
+	err := wait.Do(ctx, d.String(), func() error { return d.put(ctx, key, body, o) })
+	return d.failed("put", key, 0, 0, err)
 }
 
 func (d *Dir) put(ctx context.Context, key string, body Content, o PutOptions) error {
@@ -146,7 +148,7 @@ func write(ctx context.Context, f disk.File, body Content, want [32]byte) error 
 
 // Get reads a part of a file.
 func (d *Dir) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
-	b, err := d.get(ctx, key, off, n)
+	b, err := wait.Call(ctx, d.String(), func() ([]byte, error) { return d.get(ctx, key, off, n) })
 	return b, d.failed("get", key, off, n, err)
 }
 
@@ -176,7 +178,7 @@ func (d *Dir) get(ctx context.Context, key string, off, n int64) ([]byte, error)
 
 // Head reads a file, and returns its checksum with its size.
 func (d *Dir) Head(ctx context.Context, key string) (Object, error) {
-	o, err := d.head(ctx, key)
+	o, err := wait.Call(ctx, d.String(), func() (Object, error) { return d.head(ctx, key) })
 	return o, d.failed("head", key, 0, 0, err)
 }
 
@@ -209,7 +211,7 @@ func (d *Dir) head(ctx context.Context, key string) (o Object, err error) {
 // List yields the files whose paths begin with prefix, but for unfinished ones.
 func (d *Dir) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
-		all, err := d.list(ctx, prefix)
+		all, err := wait.Call(ctx, d.String(), func() ([]Object, error) { return d.list(ctx, prefix) })
 		if err != nil {
 			yield(Object{}, d.failed("list", prefix, 0, 0, err))
 			return
@@ -260,10 +262,10 @@ func (d *Dir) list(ctx context.Context, prefix string) ([]Object, error) {
 }
 
 // Delete removes a file. Its folder stays.
-func (d *Dir) Delete(_ context.Context, key, _ string) error {
+func (d *Dir) Delete(ctx context.Context, key, _ string) error {
 	path, err := d.path(key)
 	if err == nil {
-		err = d.fsys.Remove(path)
+		err = wait.Do(ctx, d.String(), func() error { return d.fsys.Remove(path) })
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

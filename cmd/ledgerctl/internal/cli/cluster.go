@@ -134,8 +134,9 @@ func newClusterStatus(a *app) *cobra.Command {
 them as the first node to respond sees them, and exit with 1.
 
 lag is the number of log entries that a node lacks, and free_bytes is its free
-disk space. Connection and TLS failures between nodes are reported on standard
-error.
+disk space. applied is the last log entry that is in its streams: a node whose
+number stays below the leader's is stalled, for example by a full disk.
+Connection and TLS failures between nodes are reported on standard error.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster status ledger://127.0.0.1:7481",
@@ -157,7 +158,7 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 	}
 	w := a.listing(l, []listing.Column{{Name: "node", Kind: listing.Exact}, {Name: "role"}, {Name: "state"},
 		{Name: "lag", Kind: listing.Number}, {Name: "node_address"}, {Name: "address"},
-		{Name: "free_bytes", Kind: listing.Exact}})
+		{Name: "free_bytes", Kind: listing.Exact}, {Name: "applied", Kind: listing.Exact}})
 	for _, m := range best.Members {
 		row := listing.Row{}
 		row.Uint(m.ID)
@@ -172,6 +173,11 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 		row.Text(m.Service)
 		if m.Free >= 0 {
 			row.Uint(uint64(m.Free))
+		} else {
+			row.Empty()
+		}
+		if m.Applied != nil {
+			row.Uint(*m.Applied)
 		} else {
 			row.Empty()
 		}

@@ -1,0 +1,60 @@
+package stream
+
+import (
+	"context"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/retention"
+	"example.com/ledger/segment"
+)
+
+// A handle or a snapshot may belong to a request, whose context then ends its waits for a bucket or an anchor.
+// Remote, Tier and Evidence take no context. Those of packages tier and evidence also have these methods.
+type (
+	contextRemote interface {
+		ViewContext(ctx context.Context, need Seq) (RemoteView, error)
+	}
+	contextTier interface {
+		ConfirmContext(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error)
+	}
+	contextEvidence interface {
+		BeginContext(ctx context.Context, a Action) (done func(error), err error)
+	}
+)
+
+var segmentFor = segment.Internal(access.Key{}).For
+
+// SnapshotFor gives a snapshot that nobody has used yet to a request.
+func (internalAPI) SnapshotFor(ctx context.Context, snap *Snapshot) { snap.remote.ctx = ctx }
+
+// StreamFor returns a handle of s for one request.
+func (internalAPI) StreamFor(ctx context.Context, s *Stream) *Stream {
+	return &Stream{engine: s.engine, view: s.view, principal: s.principal, ctx: ctx}
+}
+
+// ReaderFor returns a handle of r for one request.
+func (internalAPI) ReaderFor(ctx context.Context, r *Reader) *Reader {
+	return &Reader{readerState: r.readerState, view: r.view, ctx: ctx}
+}
+
+// ask returns a new view of the source.
+func (r *remoteHalf) ask(need Seq) (RemoteView, error) {
+	if source, ok := r.source.(contextRemote); ok && r.ctx != nil {
+		return source.ViewContext(r.ctx, need)
+	}
+	return r.source.View(need)
+}
+
+func (s *Stream) confirmWith(t Tier, chosen []retention.Dropped) ([]retention.Dropped, error) {
+	if t, ok := t.(contextTier); ok && s.ctx != nil {
+		return t.ConfirmContext(s.ctx, chosen)
+	}
+	return t.Confirm(chosen)
+}
+
+func (s *Stream) beginWith(e Evidence, a Action) (done func(error), err error) {
+	if e, ok := e.(contextEvidence); ok && s.ctx != nil {
+		return e.BeginContext(s.ctx, a)
+	}
+	return e.Begin(a)
+}
