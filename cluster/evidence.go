@@ -109,7 +109,7 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 		return err
 	})
 	if err == nil && len(extra) > 0 {
-		if err = n.Barrier(ctx); err == nil {
+		if err = n.caughtUp(ctx); err == nil {
 			err = k.look(ctx, k.trimFiles)
 		}
 	}

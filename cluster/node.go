@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/wait"
 )
 
 // A Node is one of a cluster's machines, and its copy of the streams. Its methods may be called
@@ -206,6 +208,7 @@ func (n *Node) install(e *engine) {
 
 // current returns the engine, or why there is none. It waits for one that is about to be.
 func (n *Node) current(ctx context.Context) (*engine, error) {
+	var late <-chan time.Time
 	for {
 		n.mu.Lock()
 		e, next, err := n.engine, n.next, n.err
@@ -216,9 +219,14 @@ func (n *Node) current(ctx context.Context) (*engine, error) {
 		if err != nil || e != nil {
 			return e, err
 		}
+		if late == nil && wait.IsForClient(ctx) {
+			late = time.After(stallTime)
+		}
 		select {
 		case <-next:
 		case <-n.ctx.Done():
+		case <-late:
+			return nil, fmt.Errorf("%w while node %d fetches a checkpoint", errStalled, n.id.Node)
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}

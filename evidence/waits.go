@@ -3,10 +3,10 @@ package evidence
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
@@ -17,7 +17,7 @@ var patience = 5 * time.Second
 
 var (
 	errClosing = errors.New("the stream is closing; its next writer signs and anchors what is left")
-	errInWay   = fmt.Errorf("%w: the bucket does not respond, and others need the evidence", stream.ErrBusy)
+	errInWay   = disk.Sentinel("the bucket does not respond, and others need the evidence", stream.ErrBusy)
 )
 
 // snapshot takes a snapshot whose waits for a bucket end with ctx.

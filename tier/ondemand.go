@@ -64,7 +64,7 @@ func (r *Remote) ViewContext(ctx context.Context, need stream.Seq) (stream.Remot
 			return nil, err
 		}
 	}
-	view, err := reader.viewFor(ctx, need)
+	view, err := reader.ViewContext(ctx, need)
 	if need == 0 && errors.Is(err, ErrNone) { // nothing was uploaded or moved yet
 		return nothing{}, nil
 	}

@@ -46,10 +46,10 @@ func (t *Tier) NewReader(ctx context.Context, c *Cache) *Reader {
 
 // View returns what the newest root lists. It asks for that root where the known one may be
 // too old: see stream.Remote.
-func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) { return r.viewFor(r.ctx, need) }
+func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) { return r.ViewContext(r.ctx, need) }
 
-// viewFor is View for one request. Its waits, and those of the view, also end with ctx.
-func (r *Reader) viewFor(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+// ViewContext is View for one request. Its waits, and those of the view, also end with ctx.
+func (r *Reader) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
 	ctx, cancel := wait.Either(ctx, r.ctx)
 	v := r.recent(need)
 	if v != nil {
