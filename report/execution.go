@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"example.com/ledger/internal/printing"
 	"example.com/ledger/internal/wait"
@@ -24,9 +25,10 @@ type execution struct {
 	request context.Context
 	memory  *query.Budget // held until the result is written
 
-	scan    context.Context // of the current or last scan slot
-	workers int             // that the slot allows; 0 means no limit
-	leave   func()          // gives up the slot; nil without one
+	scan    context.Context                 // of the current or last scan slot
+	workers int                             // that the slot allows; 0 means no limit
+	slot    atomic.Pointer[context.Context] // scan, for other goroutines
+	leave   func()                          // gives up the slot; nil without one
 	cleanup []func()
 	view    *View
 	schema  *schema.Schema
@@ -43,10 +45,14 @@ func (x *execution) admit() (err error) {
 	if x.o.Admit != nil {
 		x.scan, x.workers, x.leave, err = x.o.Admit(x.request)
 	}
-	if err == nil && x.leave != nil && x.o.SharedMemory != nil {
+	if err != nil {
+		return err
+	}
+	if x.leave != nil && x.o.SharedMemory != nil {
 		x.spareMemory()
 	}
-	return err
+	x.slot.Store(new(x.scan))
+	return nil
 }
 
 func (x *execution) yieldSlot() {
@@ -61,12 +67,35 @@ func (x *execution) acquire() (_ context.Context, err error) {
 	if err := x.admit(); err != nil {
 		return nil, err
 	}
-	if x.view, err = x.source.View(x.scan); err != nil {
+	if x.view, err = x.source.View(x.viewContext()); err != nil {
 		return nil, err
 	}
 	x.cleanup = append(x.cleanup, x.view.Close)
 	x.schema = x.view.Snapshots[0].Schema()
 	return x.scan, nil
+}
+
+// viewContext returns the context of a view's waits for a bucket. A view may outlive its scan slot, so each wait
+// counts as one of the slot that the query has then, and ends if that slot is taken away.
+func (x *execution) viewContext() context.Context {
+	if x.leave == nil {
+		return x.request
+	}
+	ctx, cancel := context.WithCancelCause(x.request)
+	x.cleanup = append(x.cleanup, func() { cancel(nil) })
+	return wait.OnStall(ctx, 0, func() func() {
+		slot := *x.slot.Load()
+		end := wait.Begin(slot)
+		forget := context.AfterFunc(slot, func() {
+			if cause := context.Cause(slot); !errors.Is(cause, context.Canceled) { // else the query gave it up
+				cancel(cause)
+			}
+		})
+		return func() {
+			forget()
+			end()
+		}
+	})
 }
 
 func (x *execution) release() {
@@ -82,7 +111,8 @@ func (x *execution) failure(err error) error {
 	switch {
 	case errors.Is(err, query.ErrInvalid) && !errors.As(err, new(*ArgumentError)):
 		return invalid("%s", bare(err))
-	case x.leave != nil && x.scan.Err() != nil && errors.Is(err, x.scan.Err()):
+	case x.leave != nil && x.scan.Err() != nil &&
+		(errors.Is(err, x.scan.Err()) || errors.Is(err, context.Cause(x.scan))):
 		return wait.Cause(x.scan, err)
 	}
 	return err

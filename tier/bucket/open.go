@@ -1,13 +1,17 @@
 package bucket
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"example.com/ledger/internal/wait"
 )
 
 // Options are what a bucket's URL doesn't say. The zero value is Amazon's S3 with the
@@ -46,7 +50,7 @@ func Open(where string, o Options) (Bucket, error) {
 		if u.Host != "" || path == "" {
 			return nil, fmt.Errorf("%w: want file:///DIRECTORY", ErrSettings)
 		}
-		return OpenDir(filepath.FromSlash(path))
+		return openMounted(filepath.FromSlash(path))
 	case "s3":
 		if err := o.check(); err != nil {
 			return nil, err
@@ -64,6 +68,16 @@ func Open(where string, o Options) (Bucket, error) {
 		return openS3(u.Host, prefix, o)
 	}
 	return nil, fmt.Errorf("%w: %q is neither s3://BUCKET/PREFIX nor file:///DIRECTORY", ErrSettings, u.Scheme)
+}
+
+// mountTime is how long the directory of a bucket may take to appear. A mount that hangs must not hang its user.
+const mountTime = 8 * time.Second
+
+// openMounted is OpenDir with a time limit.
+func openMounted(root string) (Bucket, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), mountTime)
+	defer cancel()
+	return wait.Call(ctx, "the directory "+root, func() (Bucket, error) { return OpenDir(root) })
 }
 
 func (o Options) check() error {

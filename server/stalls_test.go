@@ -1,0 +1,145 @@
+package server
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/wait"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+	"example.com/ledger/wire"
+)
+
+// An outage is a server whose stream "old" is in a bucket that accepts requests and stays silent.
+// Its stream "live" has no bucket.
+type outage struct {
+	*site
+	silent atomic.Bool
+	asked  atomic.Int32 // requests that got no response
+}
+
+func newOutage(t *testing.T) *outage {
+	o := new(outage)
+	options := storetest.Fake(t, func(h http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if o.silent.Load() && r.Method != http.MethodPut { // nothing notices that the client of a body has left
+				o.asked.Add(1)
+				<-r.Context().Done()
+				return
+			}
+			h.ServeHTTP(w, r)
+		})
+	})
+	root := newRoot(t, "old", "live")
+	dir := filepath.Join(root, "old")
+	s, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	check(t, err)
+	settings := tier.Settings{URL: "s3://ledger/v", Options: options}
+	check(t, errorOf(s.Alter(stream.Change{Durability: new(stream.Commit), Tier: new(settings.String())})))
+	for first := 3; first < 12; first += 3 {
+		check(t, s.Seal())
+		_, _, err = s.Append(rows(s.Schema(), first, 3))
+		check(t, err)
+	}
+	uploader, _, err := tier.OpenStream(dir, tier.Options{})
+	check(t, err)
+	check(t, errorOf(uploader.Upload(bounded(t))))
+	if dropped, err := s.Retain(retention.Policy{BeforeSeq: 3}, false); len(dropped) != 1 {
+		t.Fatalf("dropped %v: %v", dropped, err)
+	}
+	check(t, s.Close())
+	o.silent.Store(true)
+	o.site = startSite(t, root, false)
+	return o
+}
+
+func (o *outage) store(name string) *store.Stream {
+	who := newPrincipal("ops")
+	who.setRules([]rule{{roles: RoleRead | RoleAdmin, globs: []string{"*"}}})
+	s, err := o.server.registry.Store(who).Open(bounded(o.t), name, store.OpenOptions{})
+	check(o.t, err)
+	return s
+}
+
+func sumOf(ctx context.Context, s *store.Stream) error {
+	return errorOf(s.Query(ctx, "query", report.Args{"select": "sum(qty)"}))
+}
+
+// bucketCalls are requests that need the bucket.
+var bucketCalls = map[string]func(context.Context, *store.Stream) error{
+	"query":    sumOf,
+	"get":      func(ctx context.Context, s *store.Stream) error { return errorOf(s.Get(ctx, 0)) },
+	"segments": func(ctx context.Context, s *store.Stream) error { return errorOf(s.Segments(ctx)) },
+	"describe": func(ctx context.Context, s *store.Stream) error { return errorOf(s.Describe(ctx)) },
+	"retain": func(ctx context.Context, s *store.Stream) error {
+		return errorOf(s.Retain(ctx, retention.Policy{BeforeSeq: 6}, false))
+	},
+}
+
+func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
+	old := newOutage(t).store("old")
+	var all sync.WaitGroup
+	for name, call := range bucketCalls {
+		all.Go(func() {
+			ctx, cancel := wait.Limit(bounded(t), asideTime, nil) // the caller leaves once it has to wait
+			defer cancel()
+			wantError(t, name, call(ctx, old), context.Canceled)
+		})
+	}
+	all.Wait()
+}
+
+func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
+	o := newOutage(t)
+	old, scans := o.store("old"), o.server.registry.scans
+	ctx, leave := context.WithCancel(bounded(t))
+	var all sync.WaitGroup
+	const waiting = jobsByPrincipal + 1
+	for range waiting {
+		all.Go(func() { wantError(t, "a waiting query", sumOf(ctx, old), context.Canceled) })
+	}
+	until(t, "the queries step aside", func() bool {
+		scans.mu.Lock()
+		defer scans.mu.Unlock()
+		return scans.aside["ops"] == waiting
+	})
+	check(t, sumOf(bounded(t), o.store("live")))
+	h := acquire(t, o.server.registry, "old")
+	check(t, errorOf(h.Stats())) // as for /metrics
+	h.Release()
+	leave()
+	all.Wait()
+	if scans.busy != 0 || len(scans.by)+len(scans.aside) != 0 {
+		t.Errorf("%d workers are busy, for %v and %v", scans.busy, scans.by, scans.aside)
+	}
+}
+
+// A read of one stream must leave its connection to the others, and a shutdown must end it with a reason.
+func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
+	o := newOutage(t)
+	c := o.raw("ops")
+	old, live := c.open(&wire.Open{Name: "old"}), c.open(&wire.Open{Name: "live"})
+	c.ask(&wire.Read{Handle: old.Handle, To: 3, Lineage: wire.AnyLineage})
+	c.ask(&wire.Span{Handle: old.Handle, To: 3, Until: 2})
+	c.ask(&wire.Call{JSON: []byte(`{"op":"segments","name":"old"}`)})
+	until(t, "a request to the bucket", func() bool { return o.asked.Load() > 0 })
+	var records wire.Records
+	check(t, c.want(c.ask(&wire.Read{Handle: live.Handle, To: 3, Lineage: wire.AnyLineage}), &records))
+	if records.Count != 3 {
+		t.Errorf("%d records, want 3", records.Count)
+	}
+	go func() {
+		defer c.Close()
+		_, _ = io.Copy(io.Discard, c) // until the server has answered everything
+	}()
+	check(t, o.server.Shutdown(bounded(t)))
+}
