@@ -116,12 +116,13 @@ func (e *engine) drop(ctx context.Context, l *listed, d state.Dropped) error {
 }
 
 // expiry describes the deletion of the records below floor from the bucket.
-func (k *keeper) expiry(floor uint64) (stream.Action, error) {
+func (k *keeper) expiry(ctx context.Context, floor uint64) (stream.Action, error) {
 	snap, err := k.Snapshot()
 	if err != nil {
 		return stream.Action{}, err
 	}
 	defer snap.Close()
+	stream.Internal(access.Key{}).SnapshotFor(ctx, snap)
 	from, to := snap.Oldest(), stream.Seq(floor)
 	for _, err := range snap.Parts(from, to) {
 		gone, ok := errors.AsType[*stream.DroppedError](err)

@@ -218,7 +218,7 @@ func (j *tierJob) expire(ctx context.Context, keepDays int) (TierReport, error) 
 	floor, err := j.bucket.Expirable(ctx, j.target(), keepDays)
 	var a audit
 	if err == nil && floor > 0 {
-		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(floor) })
+		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) })
 	}
 	if err == nil && len(a.done) > 0 { // the bucket must have the evidence that explains the gap
 		_, err = j.upload(ctx)

@@ -94,7 +94,7 @@ func tail(ctx context.Context, parts []source, o TailOptions) iter.Seq2[Entry, e
 		m := newMerge(ctx, parts, o.Delay)
 		defer m.cancel()
 		for i, p := range parts {
-			at, err := begin(p, i, o, &m.heads[i])
+			at, err := begin(ctx, p, i, o, &m.heads[i])
 			if err != nil {
 				yield(Entry{ID: ID{Partition: i}}, fmt.Errorf("partition %d: %w", i, err))
 				return
@@ -105,13 +105,27 @@ func tail(ctx context.Context, parts []source, o TailOptions) iter.Seq2[Entry, e
 	}
 }
 
+var snapshotFor = stream.Internal(access.Key{}).SnapshotFor
+
+// consumersFor is p.Consumers, whose lag times may need the bucket, until ctx ends.
+func consumersFor(ctx context.Context, p source) ([]stream.ConsumerInfo, error) {
+	switch p := p.(type) {
+	case *stream.Stream:
+		return stream.Internal(access.Key{}).StreamFor(ctx, p).Consumers()
+	case *stream.Reader:
+		return stream.Internal(access.Key{}).ReaderFor(ctx, p).Consumers()
+	}
+	return p.Consumers()
+}
+
 // begin returns where a tail begins in a partition, and notes whether records are there.
-func begin(p source, i int, o TailOptions, h *head) (at stream.Position, err error) {
+func begin(ctx context.Context, p source, i int, o TailOptions, h *head) (at stream.Position, err error) {
 	snap, err := p.Snapshot()
 	if err != nil {
 		return at, err
 	}
 	defer snap.Close()
+	snapshotFor(ctx, snap)
 	if i < len(o.From) && o.From[i] != (stream.Position{}) {
 		at = o.From[i]
 	} else {
@@ -143,7 +157,7 @@ func consume(ctx context.Context, parts []source, name string, o ConsumeOptions)
 			if o.Shared { // the other loop may take what is there
 				continue
 			}
-			more, err := behind(p, name, own)
+			more, err := behind(ctx, p, name, own)
 			if err != nil {
 				yield(Entry{ID: ID{Partition: i}}, fmt.Errorf("partition %d: %w", i, err))
 				return
@@ -155,7 +169,7 @@ func consume(ctx context.Context, parts []source, name string, o ConsumeOptions)
 }
 
 // behind reports whether there are records that a consumer will get.
-func behind(p source, name string, o stream.ConsumeOptions) (bool, error) {
+func behind(ctx context.Context, p source, name string, o stream.ConsumeOptions) (bool, error) {
 	take := p.Snapshot
 	if s, ok := p.(*stream.Stream); ok {
 		take = func() (*stream.Snapshot, error) { return s.SnapshotWith(stream.ReadOptions{Remote: o.Read.Remote}) }
@@ -165,8 +179,9 @@ func behind(p source, name string, o stream.ConsumeOptions) (bool, error) {
 		return false, err
 	}
 	defer snap.Close()
+	snapshotFor(ctx, snap)
 	if !o.Restart {
-		all, err := p.Consumers()
+		all, err := consumersFor(ctx, p)
 		for _, c := range all {
 			if c.Name == name {
 				return c.Lag > 0, nil
