@@ -143,3 +143,24 @@ func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
 	}()
 	check(t, o.server.Shutdown(bounded(t)))
 }
+
+func TestSlowAnchorLeavesItsSlotToOtherStreams(t *testing.T) {
+	u, slots := &upkeep{ctx: bounded(t)}, make(chan struct{}, 1)
+	var slow, other atomic.Bool
+	began, signed := make(chan struct{}), make(chan struct{})
+	u.startYielding(&slow, slots, func(ctx context.Context) {
+		defer wait.Begin(ctx)()
+		close(began)
+		select {
+		case <-signed:
+		case <-ctx.Done():
+			t.Error("the other stream was not signed")
+		}
+	})
+	<-began
+	u.startYielding(&other, slots, func(context.Context) { close(signed) })
+	u.jobs.Wait()
+	if len(slots) != 0 {
+		t.Error("the slot is still taken")
+	}
+}

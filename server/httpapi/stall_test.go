@@ -1,0 +1,56 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/internal/wait"
+	"example.com/ledger/retention"
+	"example.com/ledger/server"
+	"example.com/ledger/stream"
+)
+
+// A silentTier confirms everything, and then answers no read.
+type silentTier struct{ asked func() }
+
+func (silentTier) View(stream.Seq) (stream.RemoteView, error) {
+	return nil, errors.New("a read without its request's context")
+}
+
+func (s silentTier) ViewContext(ctx context.Context, _ stream.Seq) (stream.RemoteView, error) {
+	defer wait.Begin(ctx)()
+	s.asked()
+	<-ctx.Done()
+	return nil, wait.Interrupted(ctx, "the bucket")
+}
+
+func (silentTier) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
+	return chosen, nil
+}
+func (silentTier) Stats() stream.TierStats { return stream.TierStats{} }
+func (silentTier) Close() error            { return nil }
+
+func TestCloseEndsRequestsThatWaitForABucket(t *testing.T) {
+	var a *api
+	root := newRoot(t, 3*capacity)
+	o := stream.OpenOptions{Tier: func(*stream.Stream) (stream.Tier, error) {
+		return silentTier{asked: func() { a.h.Close() }}, nil
+	}}
+	s, err := stream.Open(filepath.Join(root, "trades"), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, alterErr := s.Alter(stream.Change{Tier: new(`{"url":"file:///absent"}`)})
+	sealErr := s.Seal()
+	dropped, err := s.Retain(retention.Policy{BeforeSeq: capacity}, false)
+	if err = errors.Join(alterErr, sealErr, err, s.Close()); err != nil || len(dropped) != 1 {
+		t.Fatalf("dropped %v: %v", dropped, err)
+	}
+	a = serveRoot(t, root, server.RegistryOptions{Stream: o}, Options{Access: server.TokenAccess(token)})
+	for _, route := range []string{"segments", "query?select=sum(qty)"} {
+		a.refused(http.StatusServiceUnavailable, "closing", http.MethodGet, "/api/v1/streams/trades/"+route, "")
+	}
+}
