@@ -165,7 +165,8 @@ const stallTime = time.Second
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 	ctx, cancel := wait.LimitOnce(wait.ForClient(r.Context()), h.ctx, stallTime, wire.ErrShutdown)
 	defer cancel()
-	c := &call{h: h, w: w, r: r.WithContext(ctx), rc: http.NewResponseController(w), route: rt, name: r.PathValue("stream")}
+	c := &call{h: h, w: w, r: r.WithContext(ctx), rc: http.NewResponseController(w), route: rt,
+		name: r.PathValue("stream")}
 	if !r.ProtoAtLeast(1, 1) {
 		c.held = &spool{until: time.Now().Add(h.spoolTime)}
 		defer func() { h.dropSpool(c.held) }()
