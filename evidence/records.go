@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -115,7 +116,7 @@ func (r *records) acquire(p stream.Part) error {
 func (r *records) boundFailure(seq uint64) {
 	s := &r.span
 	end := uint64(r.snap.End())
-	if corrupt, ok := errors.AsType[*stream.CorruptError](s.err); ok && corrupt.To > seq {
+	if corrupt, ok := disk.PlaceOf(s.err); ok && corrupt.To > seq {
 		end = min(end, corrupt.To)
 	}
 	if dropped, ok := errors.AsType[*stream.DroppedError](s.err); ok {

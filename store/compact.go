@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -91,7 +92,7 @@ func (w *walker) scanBase(from, to stream.Seq) error {
 	snap := w.view.Snapshots[w.index]
 	s := snap.Schema()
 	for rows, err := range snap.BaseRows(from, to) {
-		if corrupt, ok := errors.AsType[*stream.CorruptError](err); ok && stream.Seq(corrupt.To) > from {
+		if corrupt, ok := disk.PlaceOf(err); ok && stream.Seq(corrupt.To) > from {
 			from = min(to, stream.Seq(corrupt.To))
 			if err := w.send(piece{problem: err, reached: from}); err != nil {
 				return err

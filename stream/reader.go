@@ -322,7 +322,7 @@ func (r *Reader) inconsistency(d *dirState, err error) inconsistency {
 }
 
 func inconsistencyOf(kind inconsistencyKind, err error) inconsistency {
-	if c, ok := errors.AsType[*CorruptError](err); ok {
+	if c, ok := disk.PlaceOf(err); ok {
 		return inconsistency{kind: kind, path: c.Path, offset: c.Offset, field: c.Field, from: c.From}
 	}
 	return inconsistency{kind: kind, text: err.Error()}
@@ -347,6 +347,9 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	}
 	if d.dropsErr != nil && len(d.bad) > 0 {
 		n.start = &d.bad[0].first
+	}
+	if disk.FromSystem(d.dropsErr) { // it may say that earlier records are in a bucket
+		n.start = new(uint64)
 	}
 	kept := make(map[*segment.File]bool)
 	for _, f := range d.files {

@@ -49,7 +49,7 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 		}
 		var pause time.Duration
 		pause, window = backoff(window, backoffMax)
-		if spent := time.Since(began) + pause; spent > r.patience || outOfDescriptors(err) && spent > descriptorPatience {
+		if spent := time.Since(began) + pause; spent > r.patience || disk.Exhausted(err) && spent > descriptorPatience {
 			return err
 		}
 		r.warn.retrying(err)

@@ -17,5 +17,8 @@ func HTTP() int { return share(4) }
 // Peers returns how many connections from other nodes the limit allows. Each node needs two, and one per request.
 func Peers() int { return max(share(8), 3*least) }
 
+// Fetches returns how many requests to a bucket the limit allows at once, for one stream.
+func Fetches() int { return max(limit()/16, 1) }
+
 // share reads the limit each time, as an operator can change it while the process runs.
 func share(divisor int) int { return max((limit()-forFiles)/divisor, least) }

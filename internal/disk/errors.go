@@ -89,6 +89,14 @@ func (e unreadableError) Error() string {
 // Unwrap lets errors.Is find ErrFault, after which a scan continues as it does after corruption, and the cause.
 func (e unreadableError) Unwrap() []error { return []error{ErrFault, e.place.Err} }
 
+// PlaceOf returns the place of corruption, or of records that could not be read.
+func PlaceOf(err error) (place *CorruptError, ok bool) {
+	if e, ok := errors.AsType[unreadableError](err); ok {
+		return e.place, true
+	}
+	return errors.AsType[*CorruptError](err)
+}
+
 // Damage returns e, unless its cause is only that a file could not be read. That is ErrFault, with the same place.
 func Damage(e *CorruptError) error {
 	if !FromSystem(e.Err) || errors.Is(e.Err, ErrCorrupt) || errors.Is(e.Err, fs.ErrNotExist) {
