@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/backuplog"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
@@ -39,6 +40,9 @@ type BackupReport struct {
 	// Unconfirmed counts the last entries of a stopped node's log that are in the backup although the
 	// node had not recorded their commit. They may or may not have been acknowledged.
 	Unconfirmed uint64
+	// Vanished is true if an earlier backup of this node went to the same place and is no longer there: see
+	// stream.BackupReport.
+	Vanished bool
 }
 
 // BackupOptions configure BackupWith. Zero values are defaults.
@@ -70,8 +74,14 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 
 // BackupWith is Backup with options. Errors besides: ErrOption.
 func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
+	folder := filepath.Join(root, nodeDir)
+	vanished := backuplog.Vanished(folder, dest)
 	for tries := 1; ; tries++ {
 		r, err := backupOnce(ctx, root, dest, o)
+		r.Vanished = vanished
+		if err == nil {
+			backuplog.Add(folder, dest)
+		}
 		if !errors.Is(err, errOvertaken) || o.Stale || tries == backupTries {
 			return r, err
 		}

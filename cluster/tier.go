@@ -25,8 +25,13 @@ type TierReport = tierapi.Report
 // SetTier sets the bucket of a stream or of a whole set. settings is the String of a tier.Settings, or ""
 // for no bucket. No object is moved. The leader first checks that it can write there; every other node
 // needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
-// stream.ErrNotFound, and those of the bucket.
+// stream.ErrNotFound, tier.ErrUnavailable for an empty bucket that the cluster has used, and those of the bucket.
 func (n *Node) SetTier(ctx context.Context, name, settings string) error {
+	return n.setTier(ctx, name, settings, false)
+}
+
+// setTier is SetTier. With afresh it accepts a bucket that has lost what the cluster stored there.
+func (n *Node) setTier(ctx context.Context, name, settings string, afresh bool) error {
 	e, l, err := n.lookup(ctx, name)
 	if err != nil {
 		return err
@@ -50,12 +55,43 @@ func (n *Node) SetTier(ctx context.Context, name, settings string) error {
 			return fmt.Errorf("%w: tier settings: %w", stream.ErrOption, err)
 		}
 		x.Settings = compact.String()
+		if !afresh {
+			if err := e.recognize(ctx, x.Settings); err != nil {
+				return err
+			}
+		}
 		if err := n.o.Tier.Probe(ctx, x.Settings); err != nil {
 			return err
 		}
-		x.Same = locationOf(x.Settings) == locationOf(l.tier.Settings)
+		x.Same = !afresh && locationOf(x.Settings) == locationOf(l.tier.Settings)
 	}
 	return e.alter(ctx, name, stream.Change{Tier: &x.Settings}, command.Command{Kind: command.SetTier, Stream: l.number}, x)
+}
+
+// recognize refuses an empty bucket that a stream of the cluster has: it is the mount point of a missing share.
+func (e *engine) recognize(ctx context.Context, settings string) error {
+	r, ok := e.n.o.Tier.(tierapi.Recognizer)
+	if !ok || !e.anyTier(settings, func(state.Tier) bool { return true }) {
+		return nil
+	}
+	return r.Recognize(ctx, settings)
+}
+
+// anyTier reports whether f holds for a stream that has the bucket of the settings.
+func (e *engine) anyTier(settings string, f func(state.Tier) bool) bool {
+	at := locationOf(settings)
+	for _, l := range e.catalog.tiered() {
+		if f(l.tier) && locationOf(l.tier.Settings) == at {
+			return true
+		}
+	}
+	return false
+}
+
+// hasUsedBucket reports whether the log shows that a stream's bucket has objects. SetTier leaves one, but the first
+// generation may be that of an adopted stream, which never was probed.
+func hasUsedBucket(t state.Tier) bool {
+	return t.Uploaded > 0 || t.Generation > 1 || t.Previous.Owner != ""
 }
 
 // locationOf returns the part of valid settings that says where the bucket is.
@@ -156,7 +192,8 @@ func (j *tierJob) target() tierapi.Target {
 	if now := j.e.catalog.find(j.l.name); now != nil && now.id == j.l.id && now.tier.Generation == t.Generation {
 		t = now.tier
 	}
-	return tierapi.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded}
+	return tierapi.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded,
+		Generation: t.Generation, Used: hasUsedBucket(t) || j.e.anyTier(t.Settings, hasUsedBucket)}
 }
 
 // check reads the bucket.

@@ -40,6 +40,8 @@ type TierRequest struct {
 	Action   TierAction `json:"action"`
 	Settings string     `json:"settings,omitempty"`  // for SetTier
 	KeepDays int        `json:"keep_days,omitempty"` // for ExpireTier
+	// Afresh makes SetTier accept a bucket that has lost what the cluster stored there, and start a new archive.
+	Afresh bool `json:"afresh,omitempty"`
 }
 
 // A request is a file next to the checkpoint, as for a backup: choosing a bucket decides where a
@@ -70,7 +72,7 @@ type tierResponse struct {
 var tierErrors = map[string]error{"fenced": tierapi.ErrFenced, "forked": tierapi.ErrForked, "level": ErrLevel,
 	"not_leader": ErrNotLeader, "unknown": ErrUnknown, "busy": ErrBusy, "option": stream.ErrOption,
 	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt, "key": evidence.ErrKey,
-	"tampered": evidence.ErrTampered, "anchor": evidence.ErrAnchor}
+	"tampered": evidence.ErrTampered, "anchor": evidence.ErrAnchor, "unavailable": tierapi.ErrUnavailable}
 
 func respond(r TierReport, err error) tierResponse {
 	x := tierResponse{Report: r}
@@ -259,7 +261,7 @@ func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err er
 	}()
 	switch q.Action {
 	case SetTier:
-		err = n.SetTier(ctx, q.Stream, q.Settings)
+		err = n.setTier(ctx, q.Stream, q.Settings, q.Afresh)
 	case UploadTier:
 		r, err = n.UploadTier(ctx, q.Stream)
 	case AdoptTier:

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
@@ -136,6 +137,9 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		return nil // the worker is about to be stopped
 	}
 	if t.published == nil && l.tier.Uploaded == 0 { // nobody may have probed an adopted stream's bucket
+		if err := j.check(ctx); errors.Is(err, tierapi.ErrUnavailable) { // the probe writes
+			return err
+		}
 		if err := j.e.n.o.Tier.Probe(ctx, l.tier.Settings); err != nil {
 			return err
 		}

@@ -68,6 +68,9 @@ func (l *Log) publish(ctx context.Context, c Checkpoint) error {
 	}
 	var errs []error
 	for _, a := range l.o.Anchors {
+		if err := l.watchAnchor(ctx, a); err != nil {
+			return l.named(err)
+		}
 		ctx, cancel := context.WithTimeout(ctx, AnchorTimeout)
 		errs = append(errs, a.Put(ctx, c))
 		cancel()

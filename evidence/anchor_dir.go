@@ -15,13 +15,28 @@ import (
 	"example.com/ledger/internal/streamdir"
 )
 
-// A DirAnchor keeps one file per checkpoint in a directory, which must exist: a missing mount is an error,
-// not an empty anchor. It protects nothing unless someone else collects the files or makes them immutable.
+// A DirAnchor keeps one file per checkpoint in a directory, which must exist. It protects nothing unless
+// someone else collects the files or makes them immutable.
 type DirAnchor string
+
+// anchorMark tells an anchor whose files were collected from the mount point of a missing share. It is an empty
+// hidden folder, so that tools that move or read the files pass over it.
+const anchorMark = ".ledger-anchor"
+
+func (a DirAnchor) marked() bool {
+	_, err := os.Stat(filepath.Join(string(a), anchorMark))
+	return err == nil
+}
+
+func (a DirAnchor) has(c Checkpoint) bool {
+	_, err := os.Stat(filepath.Join(string(a), filepath.FromSlash(AnchorName(c))))
+	return err == nil
+}
 
 // Put implements Anchor. It never replaces a file.
 func (a DirAnchor) Put(_ context.Context, c Checkpoint) error {
 	fsys, path := disk.OS(), filepath.Join(string(a), filepath.FromSlash(AnchorName(c)))
+	_ = fsys.Mkdir(filepath.Join(string(a), anchorMark)) // without it there are only more warnings
 	if old, err := streamdir.Read(fsys, path, InputMax); err == nil {
 		return CheckAnchored(c, old)
 	} else if !errors.Is(err, fs.ErrNotExist) {

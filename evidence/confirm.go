@@ -93,20 +93,31 @@ func localFirst(snap *stream.Snapshot) (first uint64) {
 func (l *Log) compareAnchors(ctx context.Context, r *records) error {
 	for _, a := range l.o.Anchors {
 		c, err := l.latestOf(ctx, a)
-		switch generation := r.t.log.Generation; {
-		case err != nil:
+		if err != nil {
 			return err
-		case c.Generation > generation:
-			return tampered("the anchor has generation %d, the stream only %d; %s", c.Generation, generation, rollbackRemedy)
-		case c.Generation == generation:
-			if err := r.t.extends(r, c); errors.Is(err, ErrTampered) {
-				return fmt.Errorf("%w (from the anchor); %s", err, rollbackRemedy)
-			} else if err != nil {
-				return err
-			}
 		}
+		if err := compareAnchored(r, c); err != nil {
+			return err
+		}
+		l.warnIfBehind(a, c)
 	}
 	return nil
+}
+
+// compareAnchored returns an ErrTampered if the stream contradicts an anchor's newest checkpoint.
+func compareAnchored(r *records, c Checkpoint) error {
+	generation := r.t.log.Generation
+	if c.Generation > generation {
+		return tampered("the anchor has generation %d, the stream only %d; %s", c.Generation, generation, rollbackRemedy)
+	}
+	if c.Generation < generation {
+		return nil
+	}
+	err := r.t.extends(r, c)
+	if errors.Is(err, ErrTampered) {
+		return fmt.Errorf("%w (from the anchor); %s", err, rollbackRemedy)
+	}
+	return err
 }
 
 // extends returns an ErrTampered unless both trees extend those of a checkpoint of their generation.

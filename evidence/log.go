@@ -36,6 +36,9 @@ type Options struct {
 	Principal string
 	// Now is the clock for audit entries; nil means time.Now.
 	Now func() time.Time
+	// OnWarning is told of an anchor that lacks checkpoints that it was given, as when its share is not mounted.
+	// Signing continues. It must not use the Log. With nil, the warning goes to the default logger of package slog.
+	OnWarning func(error)
 }
 
 // Validate checks the keys and the interval.
@@ -78,6 +81,7 @@ type Log struct {
 
 	figures   atomic.Pointer[stream.EvidenceStats]
 	published atomic.Pointer[Checkpoint] // this Log has given it to all anchors
+	warning   atomic.Pointer[string]     // the last one about an anchor
 
 	turn       chan struct{} // holds one value while the fields below are in use
 	t          *tree

@@ -146,6 +146,9 @@ func (s *Service) Stats() (st stream.EvidenceStats) {
 	if figures := s.log.figures.Load(); figures != nil {
 		st = *figures
 	}
+	if warning := s.log.warning.Load(); warning != nil {
+		st.Warning = *warning
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st.Anchors, st.Failures = len(s.log.o.Anchors), s.failures

@@ -87,6 +87,9 @@ func (l *Log) NewGeneration(ctx context.Context, s Start) (Checkpoint, error) {
 			if key := l.o.Keys[0]; slices.Contains(l.t.audit.retired, key.Public) {
 				return fmt.Errorf("%w: the key %q was retired", ErrKey, key.Signer.Name())
 			}
+			for _, a := range l.o.Anchors {
+				l.warnIfBehind(a, s.Previous)
+			}
 			s.Previous = cmp.Or(s.Previous, l.t.last)
 		}
 		if l.host.Generation != nil {

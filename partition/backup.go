@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 
+	"example.com/ledger/internal/backuplog"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -38,6 +41,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	if err := vacant(dest); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
+	vanished := backuplog.Vanished(filepath.Join(Dir(dir, 0), metafile.Consumers), dest)
 	var errs []error
 	reports := make([]stream.BackupReport, set.Partitions)
 	for i := range reports {
@@ -48,8 +52,10 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 		if reports[i], err = stream.BackupWith(ctx, Dir(dir, i), Dir(dest, i), own); err != nil {
 			errs = append(errs, fmt.Errorf("partition %d: %w", i, err))
 		}
+		reports[i].Vanished = reports[i].Vanished || vanished
 	}
 	if len(errs) == 0 {
+		backuplog.Add(filepath.Join(Dir(dir, 0), metafile.Consumers), dest)
 		errs = append(errs, set.write(dest))
 	}
 	return reports, errors.Join(errs...)

@@ -131,6 +131,7 @@ func (x *call) evidence(ctx context.Context, s *store.Stream) (any, error) {
 	}
 	if a.Signer != nil {
 		a.Signer.Error = x.redact(a.Signer.Error)
+		a.Signer.Warning = x.redact(a.Signer.Warning)
 	}
 	return a, err
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.com/ledger/internal/backuplog"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/journal"
 	"example.com/ledger/internal/metafile"
@@ -27,6 +28,9 @@ type BackupReport struct {
 
 	// Tiered counts the records for which the copy depends on the bucket. Some may have expired there.
 	Tiered uint64
+	// Vanished is true if an earlier backup went to the same place and is no longer there. Unless it was removed on
+	// purpose, this copy went to the mount point of a share that is not mounted.
+	Vanished bool
 }
 
 // Backup makes or brings up to date a copy of the stream in dir in the directory
@@ -44,8 +48,8 @@ type BackupReport struct {
 // its own way is refused with ErrExists, as is any other stream in dest, and a
 // dest that is dir or is in it with ErrOption; dest is locked meanwhile.
 // The consumers' positions and the sidecars dictionary.json and imports.json, if they are
-// regular files, are copied with it, other files are not. If the stream has tamper evidence,
-// Backup notes the end of the copy in an empty file in dir, unless that is read-only.
+// regular files, are copied with it, other files are not. Unless dir is read-only, Backup notes
+// dest there, and the end of the copy if the stream has tamper evidence.
 func Backup(ctx context.Context, dir, dest string) (BackupReport, error) {
 	return BackupWith(ctx, dir, dest, BackupOptions{})
 }
@@ -68,7 +72,14 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 	if rel, err := filepath.Rel(resolved(dir), resolved(dest)); err == nil && filepath.IsLocal(rel) {
 		return BackupReport{}, fmt.Errorf("ledger: backup of %s: %w: %s is the stream itself or lies in it", dir, ErrOption, dest)
 	}
-	return backupOn(ctx, disk.OS(), dir, dest, o)
+	folder := filepath.Join(dir, metafile.Consumers)
+	vanished := backuplog.Vanished(folder, dest)
+	report, err := backupOn(ctx, disk.OS(), dir, dest, o)
+	report.Vanished = vanished
+	if err == nil {
+		backuplog.Add(folder, dest)
+	}
+	return report, err
 }
 
 // resolved is the whole path of a directory with all links resolved; of one that isn't
@@ -198,6 +209,9 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {
+		return err
+	}
+	if err := b.bucket(); err != nil {
 		return err
 	}
 	if err := b.consumers(positions, uint64(n.End())); err != nil {

@@ -70,3 +70,23 @@ func (b *backup) producers(end uint64) error {
 	}
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
+
+// bucket copies the note that the stream's bucket has objects. Without it, a copy that takes over while the
+// bucket's share is not mounted would start an archive in the mount point.
+func (b *backup) bucket() error {
+	if b.info.Tier == "" || b.o.SelfContained {
+		return nil
+	}
+	name := filepath.Join(metafile.Tier, metafile.BucketFile)
+	note, err := streamdir.Read(b.fsys, filepath.Join(b.dir, name), streamdir.SmallMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := makeDirs(b.fsys, filepath.Join(b.dest, metafile.Tier)); err != nil {
+		return err
+	}
+	return disk.Replace(b.fsys, filepath.Join(b.dest, name), disk.Content(note))
+}

@@ -64,6 +64,7 @@ type EvidenceStats struct {
 	Failures    uint64    // failed attempts to sign or anchor since the stream was opened
 	Tampered    bool      // the stream contradicts a checkpoint, so nothing is signed
 	Error       string    // why the last attempt failed; "" if it succeeded
+	Warning     string    `json:",omitempty"` // an anchor lacked checkpoints that it was given; "" if none did
 }
 
 // As returns a handle of the same open stream whose administrative actions the audit log attributes to principal.

@@ -3,7 +3,6 @@ package tier
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -203,27 +202,24 @@ func (c *check) object(ctx context.Context, w wanted) error {
 		return nil
 	}
 	o, err := s.locate(ctx, w.key)
+	unknown := o.SHA256 == Sum{} // as after a copy from another bucket
 	switch {
 	case err != nil:
 		return err
-	case o.Size != w.size || o.SHA256 != w.sum:
+	case o.Size != w.size || !unknown && o.SHA256 != w.sum:
 		return s.corrupt(w.key,
 			fmt.Errorf("%d bytes with SHA-256 %x, want %d with %v", o.Size, o.SHA256, w.size, w.sum))
 	case o.Archive != "":
 		return fmt.Errorf("%w, %.40q: it cannot be read until it is restored with aws s3api restore-object",
 			bucket.ErrArchived, o.Archive)
-	case !c.o.Deep:
+	case !c.o.Deep && !unknown:
 		return nil
 	}
-	h := sha256.New()
-	for off := int64(0); off < w.size; off += readPiece {
-		b, err := s.get(ctx, w.key, off, readPiece)
-		if err != nil {
-			return err
-		}
-		h.Write(b)
+	got, err := s.hash(ctx, w.key, w.size)
+	if err != nil {
+		return err
 	}
-	if got := Sum(h.Sum(nil)); got != w.sum {
+	if got != w.sum {
 		return s.corrupt(w.key, fmt.Errorf("its bytes have SHA-256 %v, want %v", got, w.sum))
 	}
 	return nil

@@ -17,6 +17,10 @@ import (
 
 const repairAdvice = "ledgerctl tier heal --bucket repairs it"
 
+// belowMountAdvice is for records that a bucket should have and does not.
+const belowMountAdvice = "if they were uploaded while the bucket's share was not mounted, they lie beneath the " +
+	"mount point: copy the stream's folder segments from there into the bucket, and run ledgerctl tier heal --bucket"
+
 var (
 	errTailGap = disk.Sentinel("a piece of the tail is missing, and later pieces cannot be used", ErrCorrupt)
 	errHole    = disk.Sentinel("they were stored in a bucket and have not expired, but the manifest does not list them",
@@ -56,6 +60,15 @@ func (s stored) tiered() (ranges journal.Ranges) {
 
 // noRoot reports a bucket without any root. It is ErrNone if nothing shows that there was one.
 func (c *check) noRoot(ctx context.Context, t *Tier, local stored) error {
+	if _, err := t.refresh(ctx); errors.Is(err, ErrUnavailable) {
+		for _, r := range local.tiered() {
+			c.problem(Problem{rootPrefix, r.From, r.To, err})
+		}
+		if len(c.report.Problems) > 0 {
+			return nil
+		}
+		return err
+	}
 	if c.lost != nil {
 		c.problem(Problem{Key: rootKey(c.lost.number), Err: c.lost})
 	} else if err := c.store.rootless(ctx); damage(err) {
@@ -97,6 +110,8 @@ func (c *check) records(local stored) {
 			err := errHole
 			if strays.Covers(h.From, h.To) {
 				err = fmt.Errorf("%w; their segments are still in the bucket, and %s", err, repairAdvice)
+			} else if strings.HasPrefix(c.store.b.String(), "file:") {
+				err = fmt.Errorf("%w; %s", err, belowMountAdvice)
 			}
 			c.problem(Problem{key, h.From, h.To, err})
 		}
@@ -104,7 +119,8 @@ func (c *check) records(local stored) {
 	for _, r := range local.tiered() {
 		for _, g := range holes.Gaps(min(r.From, c.start), min(r.To, c.start)) {
 			c.warning(Problem{key, g.From, g.To,
-				errors.New("they were stored in an earlier bucket, and are not in this one")})
+				errors.New("they were stored in an earlier bucket, and are not in this one; unless the bucket " +
+					"was changed, check that its share is mounted")})
 		}
 	}
 	for _, g := range holes.Gaps(c.root.End, max(local.end, c.root.End)) {

@@ -73,5 +73,5 @@ func (t *Tier) confirmOne(ctx context.Context, v *view, d retention.Dropped) (bo
 	if err != nil {
 		return false, err
 	}
-	return o.Size == e.Size && o.SHA256 == e.SHA256, nil
+	return t.store.matches(ctx, e.key(), o, e.Size, e.SHA256)
 }

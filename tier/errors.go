@@ -15,6 +15,9 @@ var (
 	// ErrForked: the bucket has other records under the same numbers. Uploading and dropping
 	// stop, and nothing is overwritten. One of the two histories goes on under another id.
 	ErrForked = tierapi.ErrForked
+	// ErrUnavailable: the bucket lacks what was stored in it before. As a rule it is a directory whose share is
+	// not mounted. Nothing is written there and nothing dropped, and work continues when it is back.
+	ErrUnavailable = tierapi.ErrUnavailable
 	// ErrNone: the bucket doesn't have the stream. It is stream.ErrNotFound, too.
 	ErrNone = disk.Sentinel("tier: the stream is not in the bucket", stream.ErrNotFound)
 	// ErrCorrupt: an object isn't what it was when it was stored.

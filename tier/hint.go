@@ -34,7 +34,7 @@ func (s *store) readHint(ctx context.Context) (uint64, error) {
 func (s *store) writeHint(ctx context.Context, root uint64) error {
 	hint := []byte(strconv.FormatUint(root, 10))
 	err := s.retry.do(ctx, func() error {
-		return s.b.Put(ctx, s.prefix+hintKey, bytes.NewReader(hint),
+		return s.write(ctx, s.prefix+hintKey, bytes.NewReader(hint),
 			bucket.PutOptions{SHA256: sha256.Sum256(hint), Overwrite: true})
 	})
 	if err == nil && s.versions != nil && time.Now().Unix() >= s.pruneAt.Load() {

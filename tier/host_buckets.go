@@ -55,8 +55,8 @@ func (b *sharedBucket) open() (bucket.Bucket, error) {
 	return b.client, nil
 }
 
-// probe returns nil if the bucket is fit for use. Its requests, if any, go through s.
-func (b *sharedBucket) probe(ctx context.Context, s *store) error {
+// probe returns nil if the bucket is fit for use. Its requests, if any, go through t.
+func (b *sharedBucket) probe(ctx context.Context, t *Tier) error {
 	select {
 	case b.probing <- struct{}{}:
 		defer func() { <-b.probing }()
@@ -69,8 +69,12 @@ func (b *sharedBucket) probe(ctx context.Context, s *store) error {
 	if known {
 		return err
 	}
-	if err = s.retry.do(ctx, func() error { return bucket.Probe(ctx, s.b) }); ctx.Err() != nil {
+	err = t.probe(ctx)
+	if ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if errors.Is(err, ErrUnavailable) { // another stream may have started afresh there
+		return err
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -78,6 +82,19 @@ func (b *sharedBucket) probe(ctx context.Context, s *store) error {
 		b.failedAt = time.Now()
 	}
 	return err
+}
+
+// probe is bucket.Probe, which writes, for a bucket that is recognized first.
+func (t *Tier) probe(ctx context.Context) error {
+	s := t.store
+	_, err := t.refresh(ctx)
+	if _, failed := errors.AsType[*bucket.Error](err); failed && !damage(err) || errors.Is(err, ErrUnavailable) {
+		return err
+	}
+	if err == nil {
+		t.warnIfBare()
+	}
+	return s.retry.do(ctx, func() error { return bucket.Probe(ctx, witnessed{s.b, s}) })
 }
 
 // note takes the result of a job.

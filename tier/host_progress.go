@@ -13,9 +13,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// These files in the folder metafile.Tier keep the lag right after a restart during an outage. They feed
-// metrics and messages, and never justify a drop, so errors are ignored: without them the lag is
-// overstated until the bucket answers.
+// These files in the folder metafile.Tier keep the lag right after a restart during an outage. They never
+// justify a drop, so errors are ignored: without them the lag is overstated until the bucket answers, and the
+// bucket is recognized by less.
 const (
 	uploadedFile = "uploaded.json" // the end of the last root that was known to be committed
 	behindFile   = "behind.json"   // the recovery point, while the newest records fail to go up
@@ -40,28 +40,32 @@ func newProgress(info stream.Info) progress {
 
 // readProgress reads a file, unless it is of another stream or bucket.
 func readProgress(info stream.Info, name string) (progress, bool) {
-	if p, ok := readAnyProgress(info, name); ok && p.isOf(info) {
+	if p, ok := readAnyProgress(info.Dir, name); ok && p.isOf(info) {
 		return p, true
 	}
 	return progress{}, false
 }
 
-func readAnyProgress(info stream.Info, name string) (p progress, ok bool) {
-	path := filepath.Join(info.Dir, metafile.Tier, name)
+func readAnyProgress(dir, name string) (p progress, ok bool) {
+	path := filepath.Join(dir, metafile.Tier, name)
 	b, err := streamdir.Read(disk.OS(), path, streamdir.SmallMax)
 	return p, err == nil && metafile.DecodeSidecar(path, b, &p) == nil
 }
 
 // isOf reports whether p is of a stream and the bucket of its settings.
 func (p progress) isOf(info stream.Info) bool {
-	p.End, p.At = 0, time.Time{}
-	return p == newProgress(info)
+	own := newProgress(info)
+	return p.Stream == own.Stream && p.sameBucket(own)
+}
+
+func (p progress) sameBucket(other progress) bool {
+	return p.URL != "" && spelling(p.URL) == spelling(other.URL) && p.Endpoint == other.Endpoint
 }
 
 // uploadedAtMost returns where the last upload to the stream's bucket ended: 0 if that upload went to another
 // bucket, and the largest number if nothing is known.
 func uploadedAtMost(info stream.Info) uint64 {
-	switch p, ok := readAnyProgress(info, uploadedFile); {
+	switch p, ok := readAnyProgress(info.Dir, uploadedFile); {
 	case !ok:
 		return math.MaxUint64
 	case p.isOf(info):
@@ -70,20 +74,12 @@ func uploadedAtMost(info stream.Info) uint64 {
 	return 0
 }
 
-func writeProgress(info stream.Info, name string, end stream.Seq, at time.Time) {
-	p := newProgress(info)
+func (p progress) write(dir, name string, end stream.Seq, at time.Time) {
 	p.End, p.At = end, at
 	if b, err := metafile.EncodeSidecar(p); err == nil {
-		folder := filepath.Join(info.Dir, metafile.Tier)
+		folder := filepath.Join(dir, metafile.Tier)
 		_ = disk.OS().Mkdir(folder)
 		_ = disk.Replace(disk.OS(), filepath.Join(folder, name), disk.Content(b))
-	}
-}
-
-// noteUploaded records that the bucket has the records below end. It must be the bucket of the settings.
-func (t *Tier) noteUploaded(end stream.Seq) {
-	if p, ok := readProgress(t.info, uploadedFile); t.info.Tier != "" && (!ok || p.End != end) {
-		writeProgress(t.info, uploadedFile, end, time.Time{})
 	}
 }
 
@@ -107,7 +103,7 @@ func (w *Worker) setBehind(behind bool) {
 		return
 	}
 	if w.tail.behind = behind; behind {
-		writeProgress(w.info, behindFile, w.stats.SafeSeq, w.stats.SafeAt)
+		newProgress(w.info).write(w.dir, behindFile, w.stats.SafeSeq, w.stats.SafeAt)
 	} else {
 		_ = os.Remove(filepath.Join(w.dir, metafile.Tier, behindFile))
 	}

@@ -151,7 +151,7 @@ func (w *Worker) sync() error {
 func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
 	t, err := w.tier()
 	if err == nil {
-		err = t.failed("check the bucket", w.shared.probe(ctx, t.store))
+		err = t.failed("check the bucket", w.shared.probe(ctx, t))
 	}
 	if err == nil {
 		err = job(t)
@@ -172,6 +172,9 @@ func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
 	}
 	if _, lost := errors.AsType[*lostRoot](err); lost {
 		w.t = nil // a repair may continue with a lower number than the root that it remembers
+	}
+	if errors.Is(err, ErrUnavailable) {
+		w.t = nil // the stream may start afresh
 	}
 	return err
 }

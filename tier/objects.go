@@ -17,11 +17,12 @@ import (
 // and no expiry deletes it. Requests are tried again like those of the Tier.
 type Objects struct {
 	t      *Tier
+	member *Tier  // t, or the partition through which a set's objects are reached
 	folder string // with a slash at its end
 }
 
 // Objects returns the stream's objects, with a folder that isn't one of the Tier's own.
-func (t *Tier) Objects(folder string) *Objects { return &Objects{t, folder + "/"} }
+func (t *Tier) Objects(folder string) *Objects { return &Objects{t, t, folder + "/"} }
 
 // SetObjects is Objects for the set of partitions with that ID. Its objects are in the stream's
 // bucket, below the set's ID instead of the stream's.
@@ -30,7 +31,8 @@ func (t *Tier) SetObjects(set [16]byte, folder string) *Objects {
 	o.requests = nil // the stream's bucket already counts them
 	shared := &Tier{dir: t.dir, fsys: t.fsys, o: o, info: t.info,
 		store: newStore(t.store.visible(), metafile.FormatID(set), o)}
-	return shared.Objects(folder)
+	shared.store.known = t.store.known
+	return &Objects{shared, t, folder + "/"}
 }
 
 // URL returns the place of an object, as other programs find it.
@@ -70,7 +72,7 @@ func (o *Objects) List(ctx context.Context, prefix string) (keys []string, err e
 // Put stores an object under a key that has none. That it is there already, by a try whose
 // answer was lost, is no error; another one is bucket.ErrExists.
 func (o *Objects) Put(ctx context.Context, key string, b []byte) error {
-	if err := o.own(key); err != nil {
+	if err := o.own(ctx, key); err != nil {
 		return err
 	}
 	return o.t.store.putBytes(ctx, key, b)
@@ -78,26 +80,34 @@ func (o *Objects) Put(ctx context.Context, key string, b []byte) error {
 
 // Replace stores an object, whether the key has one or not.
 func (o *Objects) Replace(ctx context.Context, key string, b []byte) error {
-	if err := o.own(key); err != nil {
+	if err := o.own(ctx, key); err != nil {
 		return err
 	}
 	return o.t.store.retry.do(ctx, func() error {
-		return o.t.store.b.Put(ctx, o.t.store.prefix+key, bytes.NewReader(b),
+		return o.t.store.write(ctx, o.t.store.prefix+key, bytes.NewReader(b),
 			bucket.PutOptions{SHA256: sha256.Sum256(b), Overwrite: true})
 	})
 }
 
 // Delete removes an object. None is no error.
 func (o *Objects) Delete(ctx context.Context, key string) error {
-	if err := o.own(key); err != nil {
+	if err := o.own(ctx, key); err != nil {
 		return err
 	}
 	return o.t.deleteOne(ctx, key, new(ExpireReport))
 }
 
-func (o *Objects) own(key string) error {
+// own returns nil if the key may be written, in the bucket that has the stream.
+func (o *Objects) own(ctx context.Context, key string) error {
 	if !strings.HasPrefix(key, o.folder) {
 		return fmt.Errorf("%w: key %.80q isn't in %s", bucket.ErrSettings, key, o.folder)
+	}
+	if o.t.store.witness() == "" {
+		_, err := o.member.refresh(ctx)
+		return err
+	}
+	if err := o.member.stillThere(ctx); !errors.Is(err, errOutrun) {
+		return err
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func (t *Tier) checkOrder(root *Root, s *source) error {
 	switch {
 	case s.cut == nil:
 	case root == nil && s.cut.Uploaded > 0:
-		return lostUploads(t, s.cut.Target)
+		return lostArchive(t, s.cut.Target)
 	case root != nil && root.Index > s.cut.Index:
 		return fmt.Errorf("%w: manifest %d is from log entry %d, and this node is at %d; if this persists, "+
 			"the cluster's disks were rolled back: restore from the bucket",

@@ -122,6 +122,9 @@ func (r *Reader) evict(key string) {
 // may have taken it since.
 func (r *Reader) gone(e Entry, err error) error {
 	root, rerr := r.t.refresh(r.ctx)
+	if errors.Is(rerr, ErrUnavailable) {
+		return rerr
+	}
 	if rerr == nil && root != nil && e.First < root.Floor {
 		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()),
 			Reason: metafile.ReasonExpired}

@@ -52,6 +52,7 @@ type repair struct {
 	*survey
 	t      *Tier
 	dryRun bool
+	afresh bool // the bucket has lost the whole stream
 	open   func(func(*source) error) error
 	report RepairReport
 }
@@ -65,6 +66,9 @@ func (r *repair) run(ctx context.Context) error {
 		return err
 	}
 	rootless := r.root == nil
+	if err := r.recognize(ctx, local); err != nil {
+		return err
+	}
 	if err := r.own(); err != nil {
 		return err
 	}
@@ -100,6 +104,29 @@ func (r *repair) run(ctx context.Context) error {
 	return r.open(func(s *source) error { return r.commit(ctx, base, s) })
 }
 
+// recognize makes sure that the repair writes to the bucket that it surveyed. A bucket that has lost the whole
+// stream is filled again only if this disk has all records.
+func (r *repair) recognize(ctx context.Context, local stored) error {
+	if r.root != nil {
+		r.store.setWitness(r.store.prefix + rootKey(r.root.Number))
+		return nil
+	}
+	if len(r.unlisted) > 0 {
+		r.store.setWitness(r.store.prefix + r.unlisted[0].key)
+		return nil
+	}
+	_, err := r.t.refresh(ctx)
+	if !errors.Is(err, ErrUnavailable) {
+		return nil
+	}
+	if len(local.tiered()) > 0 || r.t.replicated() {
+		return err
+	}
+	r.store.setWitness("")
+	r.afresh = true
+	return nil
+}
+
 // own checks that this copy may write to the bucket, and supplies an empty root if none is left.
 func (r *repair) own() error {
 	if r.t.replicated() && r.root == nil {
@@ -109,6 +136,14 @@ func (r *repair) own() error {
 	}
 	state := r.t.state
 	switch {
+	case r.afresh && state.Owner != "":
+		first, err := r.nextStart(0, state.End)
+		if _, ok := r.t.localCopy(0, ""); ok {
+			first = 0
+		}
+		r.start = first
+		r.root = &Root{Stream: r.t.id(), Floor: first, End: first, Start: new(first)}
+		return err
 	case r.root == nil && (state.Owner == "" || len(r.unlisted) == 0):
 		if r.lost != nil {
 			return r.lost

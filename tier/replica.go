@@ -36,15 +36,19 @@ type archiver struct{ o Options }
 
 // Probe implements tierapi.Archiver.
 func (archiver) Probe(ctx context.Context, settings string) error {
-	s, err := SettingsOf(stream.Info{Tier: settings})
-	if err != nil {
-		return fmt.Errorf("%w: %w", stream.ErrOption, err)
-	}
-	b, err := bucket.Open(s.URL, s.Options)
+	b, err := openBucket(settings)
 	if err != nil {
 		return err
 	}
 	return bucket.Probe(ctx, b)
+}
+
+func openBucket(settings string) (bucket.Bucket, error) {
+	s, err := SettingsOf(stream.Info{Tier: settings})
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	return bucket.Open(s.URL, s.Options)
 }
 
 // Open implements tierapi.Archiver.
@@ -62,17 +66,18 @@ type replica struct {
 	o      Options
 	cancel context.CancelFunc
 
-	opening  sync.Mutex
-	t        *Tier
-	settings string // of t
-	term     uint64
+	opening sync.Mutex
+	t       *Tier
+	target  tierapi.Target // for which t was opened
 }
 
 // open returns the Tier for a target.
 func (r *replica) open(target tierapi.Target) (*Tier, error) {
 	r.opening.Lock()
 	defer r.opening.Unlock()
-	if r.t != nil && r.settings == target.Settings && r.term == target.Term {
+	if old := r.target; r.t != nil && old.Settings == target.Settings && old.Term == target.Term &&
+		old.Generation == target.Generation {
+		r.t.usedByCluster.Store(target.Used)
 		return r.t, nil
 	}
 	t, _, err := openWith(r.dir, stream.Info{Tier: target.Settings}, r.o)
@@ -80,7 +85,8 @@ func (r *replica) open(target tierapi.Target) (*Tier, error) {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, r.dir)
 	}
 	if err == nil {
-		r.t, r.settings, r.term = t, target.Settings, target.Term
+		r.t, r.target = t, target
+		t.usedByCluster.Store(target.Used)
 	}
 	return t, err
 }
@@ -94,6 +100,9 @@ func (r *replica) withCut(c tierapi.Cut, what string, f func(*Tier, *source) err
 	files, err := t.filesAt(c)
 	if err == nil {
 		err = f(t, &source{snap: c.Snapshot, durable: c.End, files: files, cut: &c})
+	}
+	if errors.Is(err, ErrUnavailable) && c.Uploaded > 0 {
+		err = missingUploads{err}
 	}
 	return t.failed(what, err)
 }
@@ -152,14 +161,31 @@ func (r *replica) Check(ctx context.Context, target tierapi.Target) error {
 		return err
 	}
 	root, err := t.refresh(ctx)
+	if err == nil && t.store.witness() != "" {
+		t.noteBucket() // for the time when this node leads
+	}
 	switch {
 	case err != nil:
-	case root == nil && target.Uploaded > 0 || root != nil && root.End < target.Uploaded:
+	case root == nil && target.Uploaded > 0:
+		err = lostArchive(t, target)
+	case root != nil && root.End < target.Uploaded:
 		err = lostUploads(t, target)
 	case root != nil && target.Uploaded > 0:
 		err = t.checkOwner(State{}, root)
 	}
 	return t.failed("check", err)
+}
+
+// missingUploads is an ErrUnavailable for records that the cluster's log says were uploaded. The bucket
+// contradicts the log, so it is ErrCorrupt, too.
+type missingUploads struct{ error }
+
+func (e missingUploads) Unwrap() []error { return []error{e.error, ErrCorrupt} }
+
+// lostArchive is the error for a bucket without a root.
+func lostArchive(t *Tier, target tierapi.Target) error {
+	return t.store.unavailable(fmt.Sprintf("has no manifest on this node, although the cluster uploaded the "+
+		"records below %d there", target.Uploaded))
 }
 
 func lostUploads(t *Tier, target tierapi.Target) error {

@@ -42,7 +42,7 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 	}
 	for {
 		err := f()
-		if !bucket.Temporary(err) || ctx.Err() != nil {
+		if !bucket.Temporary(err) || errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
 			return err
 		}
 		var pause time.Duration
@@ -68,6 +68,8 @@ type store struct {
 
 	versions *recovering   // b, or nil if the bucket cannot have versions
 	pruneAt  *atomic.Int64 // Unix time before which old hints are not deleted
+
+	known *atomic.Pointer[string] // see witness
 }
 
 // newStore returns the objects of the stream of that id.
@@ -80,6 +82,7 @@ func newStore(b bucket.Bucket, id string, o Options) *store {
 		b = timing(b, o.requests)
 	}
 	s := &store{b: b, prefix: id + "/", warn: newWarnings(o.Logger), pruneAt: new(atomic.Int64)}
+	s.known = new(atomic.Pointer[string])
 	s.retry = retrier{max(0, patience), o.retryUnit, s.warn}
 	if v, ok := b.(bucket.Versioned); ok {
 		s.versions = &recovering{Versioned: v, prefix: s.prefix, warn: s.warn}
@@ -102,8 +105,17 @@ func (s *store) within(patience time.Duration) *store {
 	return &hasty
 }
 
+// read sends a request for an object.
+func (s *store) read(ctx context.Context, key string, request func() error) error {
+	err := s.retry.do(ctx, request)
+	if errors.Is(err, bucket.ErrNotFound) {
+		return s.recheck(ctx, key, err, request)
+	}
+	return err
+}
+
 func (s *store) get(ctx context.Context, key string, off, n int64) (b []byte, err error) {
-	err = s.retry.do(ctx, func() error {
+	err = s.read(ctx, key, func() error {
 		b, err = s.b.Get(ctx, s.prefix+key, off, n)
 		return err
 	})
@@ -120,11 +132,42 @@ func (s *store) whole(ctx context.Context, key string, limit int64) ([]byte, err
 }
 
 func (s *store) head(ctx context.Context, key string) (o bucket.Object, err error) {
-	err = s.retry.do(ctx, func() error {
+	err = s.read(ctx, key, func() error {
 		o, err = s.b.Head(ctx, s.prefix+key)
 		return err
 	})
 	return o, err
+}
+
+// hash reads an object of that size, and returns its checksum.
+func (s *store) hash(ctx context.Context, key string, size int64) (Sum, error) {
+	h := sha256.New()
+	for off := int64(0); off < size; off += readPiece {
+		b, err := s.get(ctx, key, off, readPiece)
+		if err != nil {
+			return Sum{}, err
+		}
+		h.Write(b)
+	}
+	return Sum(h.Sum(nil)), nil
+}
+
+// sumOf returns the checksum of the object that o describes. It reads one that has none stored, as after a copy
+// from another bucket.
+func (s *store) sumOf(ctx context.Context, key string, o bucket.Object) (Sum, error) {
+	if o.SHA256 != (Sum{}) {
+		return o.SHA256, nil
+	}
+	return s.hash(ctx, key, o.Size)
+}
+
+// matches reports whether the object that o describes has that size and checksum.
+func (s *store) matches(ctx context.Context, key string, o bucket.Object, size int64, want Sum) (bool, error) {
+	if o.Size != size {
+		return false, nil
+	}
+	sum, err := s.sumOf(ctx, key, o)
+	return err == nil && sum == want, err
 }
 
 // errTaken: the key has an object with another content.
@@ -138,8 +181,8 @@ func (s *store) put(ctx context.Context, key string, body bucket.Content, sum Su
 }
 
 func (s *store) putOnce(ctx context.Context, key string, body bucket.Content, sum Sum) error {
-	err := s.b.Put(ctx, s.prefix+key, body, bucket.PutOptions{SHA256: sum})
-	if err == nil || ctx.Err() != nil {
+	err := s.write(ctx, s.prefix+key, body, bucket.PutOptions{SHA256: sum})
+	if err == nil || errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
 		return err
 	}
 	refused := !bucket.Temporary(err) && !errors.Is(err, bucket.ErrExists)
@@ -156,10 +199,12 @@ func (s *store) putOnce(ctx context.Context, key string, body bucket.Content, su
 		return err
 	case herr != nil:
 		return errors.Join(err, herr)
-	case o.Size != body.Size() || o.SHA256 != sum:
+	}
+	same, err := s.matches(ctx, key, o, body.Size(), sum)
+	if err == nil && !same {
 		return fmt.Errorf("%w: %w", errTaken, bucket.ErrExists)
 	}
-	return nil
+	return err
 }
 
 // putBytes is put of a small content.

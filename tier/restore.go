@@ -119,6 +119,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 	}
 	r.report.OpenBatch = r.openBatch(all[metafile.ProducersFile])
 	r.noteUncommitted()
+	noteRestored(r.dest)
 	return r.fsys.SyncDir(filepath.Dir(filepath.Clean(r.dest)))
 }
 

@@ -83,6 +83,11 @@ func openWith(dir string, info stream.Info, o Options) (*Tier, Settings, error) 
 	if err != nil {
 		return nil, s, fmt.Errorf("ledger: %s: %w", dir, err)
 	}
+	return openSettings(dir, s, o)
+}
+
+// openSettings is OpenStream with the settings s.
+func openSettings(dir string, s Settings, o Options) (*Tier, Settings, error) {
 	b, err := bucket.Open(s.URL, s.Options)
 	if err != nil {
 		return nil, s, fmt.Errorf("ledger: tier of %s: %w", dir, err)
@@ -91,7 +96,11 @@ func openWith(dir string, info stream.Info, o Options) (*Tier, Settings, error) 
 		o.Bandwidth = s.Bandwidth
 	}
 	t, err := Open(dir, b, o)
-	return t, s, err
+	if err != nil {
+		return nil, s, err
+	}
+	t.place.URL, t.place.Endpoint = s.URL, s.Endpoint
+	return t, s, nil
 }
 
 // Cutoff is the time before which records expire, in a stream's unit.

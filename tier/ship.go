@@ -19,6 +19,7 @@ type shipper struct {
 	epoch uint64 // 0: what is in the bucket hasn't been compared yet
 	end   uint64 // records below are in the bucket
 	sent  map[string]Sum
+	last  string // the key of the newest piece that was stored
 	swept uint64 // the root after which old pieces were last deleted
 
 	evidence shippedEvidence
@@ -48,7 +49,19 @@ func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.
 	if err := t.checkOrder(root, src); err != nil {
 		return 0, err
 	}
+	if err := t.checkAge(root, src); err != nil {
+		return 0, err
+	}
 	s := &t.tail
+	if s.last != "" && s.end > root.End {
+		there, err := t.store.exists(ctx, t.store.prefix+s.last)
+		if err != nil {
+			return 0, err
+		}
+		if !there { // the bucket is back at an older state, and a later piece would follow a gap
+			s.epoch, s.last, s.evidence = 0, "", shippedEvidence{}
+		}
+	}
 	if s.epoch != root.Epoch {
 		if s.end, err = t.tailOf(ctx, root, snap); err != nil {
 			return 0, err
@@ -124,7 +137,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 		err = t.store.putBytes(ctx, p.key, packed)
 	}
 	if err == nil {
-		t.tail.sent, t.tail.evidence = sent, evidence
+		t.tail.sent, t.tail.evidence, t.tail.last = sent, evidence, p.key
 	}
 	return err
 }

@@ -27,7 +27,11 @@ func (s *store) fetchStray(ctx context.Context, x stray, h *schema.History, id [
 	if err != nil {
 		return Entry{}, err
 	}
-	e, err := newEntry(storedAt(h, x.first), head, tail, o.Size, o.SHA256)
+	sum, err := s.sumOf(ctx, x.key, o)
+	if err != nil {
+		return Entry{}, err
+	}
+	e, err := newEntry(storedAt(h, x.first), head, tail, o.Size, sum)
 	if err == nil && e.key() != x.key {
 		err = errors.New("not the records that its key names")
 	}

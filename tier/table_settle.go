@@ -98,7 +98,11 @@ func (t *Tier) settleTable(ctx context.Context, b Table) error {
 		return err
 	}
 	b.Size = o.Size
-	if b.First == t.seen().tablesEnd() && o.SHA256 == b.SHA256 {
+	sum, err := t.store.sumOf(ctx, b.Key(), o)
+	if err != nil {
+		return err
+	}
+	if b.First == t.seen().tablesEnd() && sum == b.SHA256 {
 		if err := t.listTable(ctx, b); !errors.Is(err, stream.ErrRange) {
 			return err
 		}

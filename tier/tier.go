@@ -73,6 +73,9 @@ type Tier struct {
 	o     Options
 	store *store
 	info  stream.Info // as it was at Open: see currentInfo
+	place progress    // the bucket, as the stream's directory remembers it: see placeOf
+
+	usedByCluster atomic.Bool // see tierapi.Target.Used
 
 	versions atomic.Pointer[schema.History] // as last read
 
@@ -106,7 +109,7 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 	if info.Durability == stream.Replicated && o.Owner == "" {
 		o.Owner = streamdir.ClusterOf(disk.OS(), dir)
 	}
-	t := &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth),
+	t := &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth), place: placeOf(info, b),
 		store: newStore(b, metafile.FormatID(info.ID), o)}
 	t.versions.Store(info.Versions())
 	return t, nil
@@ -160,7 +163,7 @@ func (t *Tier) failed(what string, err error) error {
 	return fmt.Errorf("ledger: tier of %s: %s: %w", t.dir, what, err)
 }
 
-// refresh reads the newest root. It is nil if the bucket has none.
+// refresh reads the newest root. It is nil if the bucket has none, and the stream's first may go there.
 func (t *Tier) refresh(ctx context.Context) (*Root, error) {
 	known := uint64(0)
 	if base := t.seen(); base != nil {
@@ -168,7 +171,10 @@ func (t *Tier) refresh(ctx context.Context) (*Root, error) {
 	}
 	r, err := t.store.newest(ctx, known)
 	if errors.Is(err, ErrNone) {
-		return nil, nil
+		return nil, t.recognize(ctx, nil)
+	}
+	if lost, ok := errors.AsType[*lostRoot](err); ok && lost.last == nil {
+		return nil, t.recognize(ctx, err)
 	}
 	if err != nil {
 		return nil, err
@@ -189,5 +195,8 @@ func (t *Tier) see(r *Root) {
 	defer t.mu.Unlock()
 	if t.base == nil || t.base.Number < r.Number {
 		t.base = r
+	}
+	if t.base.Number == r.Number {
+		t.store.setWitness(t.store.prefix + rootKey(r.Number))
 	}
 }

@@ -29,15 +29,15 @@ type UploadReport struct {
 
 // Upload stores the sealed segments whose records are durable and that the bucket doesn't have
 // yet. What was stored counts, also after an error: the next call goes on from there. Where a
-// local segment is damaged it ends before it. Errors: ErrFenced, ErrForked, ErrCorrupt, and
-// *bucket.Error.
+// local segment is damaged it ends before it. Errors: ErrFenced, ErrForked, ErrCorrupt,
+// ErrUnavailable and *bucket.Error.
 func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
 	end, err := t.begin(ctx)
 	if err == nil {
 		err = t.withSource(func(s *source) error { return t.upload(ctx, s, &report) })
-		if err == nil || report.End > 0 {
-			t.noteUploaded(report.End)
+		if root := t.seen(); err == nil && root != nil {
+			t.noteUploaded(root.End)
 		}
 		end()
 	}
@@ -70,7 +70,11 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	if err := t.checkOrder(base, s); err != nil {
 		return false, err
 	}
+	if err := t.checkAge(base, s); err != nil {
+		return false, err
+	}
 	if base == nil {
+		t.warnIfBare()
 		base = &Root{Stream: t.id(), Floor: uint64(snap.First()), End: uint64(snap.First())}
 		base.Start = new(base.Floor)
 	}
@@ -85,6 +89,9 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	todo, local := t.waiting(ctx, s, base.End)
 	if len(todo) == 0 && (local != nil || base.Number > 0 && !signed && !files.news(base)) {
 		return false, local
+	}
+	if err := t.stillThere(ctx); err != nil {
+		return false, err
 	}
 	stored, uerr := t.storeSegments(ctx, todo)
 	if len(stored) == 0 && uerr != nil {
@@ -120,8 +127,8 @@ func (t *Tier) waiting(ctx context.Context, s *source, end uint64) (todo []local
 	for p, err := range s.snap.Parts(stream.Seq(end), s.snap.End()) {
 		if d, ok := errors.AsType[*stream.DroppedError](err); ok && errors.Is(err, stream.ErrTiered) {
 			return todo, fmt.Errorf("%w: records [%d, %d) were moved to a bucket, but %s does not list them, and "+
-				"nothing is uploaded after a hole; run ledgerctl tier heal --bucket, or set a bucket that has them",
-				ErrCorrupt, max(uint64(d.From), end), d.To, t.store.b)
+				"nothing is uploaded after a hole; run ledgerctl tier heal --bucket, or set a bucket that has them; %s",
+				ErrCorrupt, max(uint64(d.From), end), d.To, t.store.b, belowMountAdvice)
 		}
 		if errors.Is(err, stream.ErrDropped) {
 			continue
@@ -201,6 +208,9 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 
 // commit stores a root. Before, it is on disk that its records may be in the bucket.
 func (t *Tier) commit(ctx context.Context, next *Root) error {
+	if err := t.stillThere(ctx); err != nil {
+		return err
+	}
 	s := t.state
 	if s.End < next.End {
 		s.End = next.End
@@ -212,6 +222,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 		return err
 	}
 	t.see(next)
+	t.noteUploaded(next.End)
 	return nil
 }
 

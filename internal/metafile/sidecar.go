@@ -24,6 +24,9 @@ const SidecarMax = 1 << 30
 // PartitionsFile makes a directory one of partitions: a stream in it would hide them, or they the stream.
 const PartitionsFile = "partitions.json"
 
+// BucketFile, in the folder Tier, names a bucket that is known to have objects.
+const BucketFile = "bucket.json"
+
 // A cluster node's directory has NodeDir next to its streams, and the node's identity in NodeDir/NodeFile.
 const (
 	NodeDir  = ".cluster"

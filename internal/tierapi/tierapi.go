@@ -16,6 +16,8 @@ import (
 var (
 	ErrFenced = errors.New("tier: another copy of the stream owns it in the bucket; see ledgerctl tier adopt")
 	ErrForked = errors.New("tier: the bucket has different records with the same sequence numbers")
+
+	ErrUnavailable = errors.New("tier: the archive is unavailable")
 )
 
 // ErrBehind means that the cluster has uploaded from a later state than the given one. Retry with a new Cut.
@@ -30,12 +32,21 @@ type Archiver interface {
 	Open(dir, cluster string, pace func(ctx context.Context, bytes int)) Bucket
 }
 
+// A Recognizer is an Archiver that can tell a bucket that was used from an empty one.
+type Recognizer interface {
+	// Recognize returns ErrUnavailable if the bucket of the settings is empty. It writes nothing.
+	Recognize(ctx context.Context, settings string) error
+}
+
 // A Target is a stream's bucket as the replicated state has it.
 type Target struct {
 	Stream   [16]byte
 	Settings string // as in stream.Info
 	Term     uint64 // nothing that was cached in another term is used
 	Uploaded uint64 // the log says that the bucket has the records below
+
+	Generation uint64 // of the settings; nothing that was cached under another is used
+	Used       bool   // the log shows that the bucket has objects, if only of other streams
 }
 
 // StateFile, in the folder metafile.Tier of a stream that is not replicated, has its Owner.

@@ -44,6 +44,8 @@ var (
 	// ErrNoChecksum: the store doesn't return the checksum that went along with an object, so
 	// that nothing there can be confirmed.
 	ErrNoChecksum = errors.New("bucket: the server returns no checksums")
+	// ErrNoWitness: the object that PutOptions.Witness names is not there, and nothing was stored.
+	ErrNoWitness = errors.New("bucket: not the store that was written to before")
 	// ErrSettings: a URL or a setting that can't be used.
 	ErrSettings = errors.New("bucket: bad setting")
 )
@@ -86,6 +88,9 @@ type Throttled interface {
 type PutOptions struct {
 	SHA256    [32]byte // of the body: the server checks it, and Head returns it
 	Overwrite bool     // replace an object that is there: for hints only
+	// Witness, unless it is "", is the key of an object that the store is known to have. A directory without
+	// it stores nothing, because it may be the mount point of a share that is gone. S3 ignores it.
+	Witness string
 }
 
 // An Object is what a store says of one.
@@ -125,7 +130,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // something about it: the network and the server come back, a missing object doesn't.
 func Temporary(err error) bool {
 	for _, final := range []error{ErrExists, ErrNotFound, ErrDenied, ErrFull, ErrUnconditional, ErrNoChecksum, ErrSettings,
-		ErrArchived, ErrRejected, context.Canceled} {
+		ErrArchived, ErrRejected, ErrNoWitness, context.Canceled} {
 		if errors.Is(err, final) {
 			return false
 		}

@@ -77,16 +77,34 @@ func (d *Dir) put(ctx context.Context, key string, body Content, o PutOptions) e
 	if err != nil {
 		return err
 	}
+	witness := filepath.Join(d.root, filepath.FromSlash(o.Witness))
+	if o.Witness != "" && absent(witness) {
+		return ErrNoWitness
+	}
+	err = d.create(ctx, path, witness, body, o)
+	if errors.Is(err, fs.ErrNotExist) && o.Witness != "" && absent(witness) {
+		return ErrNoWitness
+	}
+	return err
+}
+
+func absent(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// create makes the file of an object.
+func (d *Dir) create(ctx context.Context, path, witness string, body Content, o PutOptions) error {
 	if _, err := os.Lstat(path); err == nil && !o.Overwrite {
 		return ErrExists
 	}
 	folder := filepath.Dir(path)
-	if err := d.makeFolders(folder); err != nil {
+	if err := d.makeFolders(folder, witness); err != nil {
 		return err
 	}
 	tmp := filepath.Join(folder, unfinished+rand.Text())
 	defer func() { _ = d.fsys.Remove(tmp) }() // what stays is an unfinished file
-	err = disk.Make(d.fsys, tmp, true, func(f disk.File) error { return write(ctx, f, body, o.SHA256) })
+	err := disk.Make(d.fsys, tmp, true, func(f disk.File) error { return write(ctx, f, body, o.SHA256) })
 	if err != nil {
 		return err
 	}
@@ -101,15 +119,16 @@ func (d *Dir) put(ctx context.Context, key string, body Content, o PutOptions) e
 	return d.fsys.SyncDir(folder)
 }
 
-// makeFolders makes a folder and those above it, each on disk in its own.
-func (d *Dir) makeFolders(folder string) error {
+// makeFolders makes a folder and those above it, each on disk in its own. It makes none that the
+// witness lies in: those are missing only if the mount is gone.
+func (d *Dir) makeFolders(folder, witness string) error {
 	if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if folder == d.root {
-		return fs.ErrNotExist // the mount is gone: nothing is made in its place
+	if folder == filepath.Clean(d.root) || strings.HasPrefix(witness, folder+string(filepath.Separator)) {
+		return fs.ErrNotExist
 	}
-	if err := d.makeFolders(filepath.Dir(folder)); err != nil {
+	if err := d.makeFolders(filepath.Dir(folder), witness); err != nil {
 		return err
 	}
 	if err := d.fsys.Mkdir(folder); err != nil && !errors.Is(err, fs.ErrExist) {

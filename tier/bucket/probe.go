@@ -20,6 +20,7 @@ const probeKey = "probe"
 // and those of requests.
 func Probe(ctx context.Context, b Bucket) error {
 	var body []byte
+	created := false
 	for try := range 2 {
 		body = []byte(rand.Text())
 		_, err := reconnecting(func() (any, error) {
@@ -31,6 +32,7 @@ func Probe(ctx context.Context, b Bucket) error {
 		if err == nil && try > 0 {
 			return fmt.Errorf("probe: %w: %s", ErrUnconditional, b)
 		}
+		created = created || err == nil
 	}
 	got, err := reconnecting(func() ([]byte, error) { return b.Get(ctx, probeKey, 0, int64(len(body))) })
 	if err == nil && bytes.Equal(got, body) {
@@ -40,7 +42,8 @@ func Probe(ctx context.Context, b Bucket) error {
 	if err == nil {
 		o, err = b.Head(ctx, probeKey)
 	}
-	if err == nil && o.SHA256 != sha256.Sum256(got) {
+	copied := !created && o.SHA256 == [32]byte{} // a tool that copies a bucket may drop the checksums
+	if err == nil && !copied && o.SHA256 != sha256.Sum256(got) {
 		err = fmt.Errorf("%w: %s", ErrNoChecksum, b)
 	}
 	if err != nil {

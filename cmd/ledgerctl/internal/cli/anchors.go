@@ -74,3 +74,10 @@ func openBucketAnchor(location string) (evidence.Anchor, error) {
 	}
 	return a, nil
 }
+
+// evidenceOptions returns the server's keys and anchors. Their warnings go to its log.
+func (s *service) evidenceOptions() evidence.Options {
+	o := s.f.signing.options
+	o.OnWarning = func(err error) { s.log.Warn("evidence", "err", err) }
+	return o
+}

@@ -57,6 +57,9 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	remote := tier.NewRemote(ctx, dir, tier.Options{})
 	o.Remote = remote
 	r, holds, err := copyLocation(ctx, dir, dest, o)
+	if r.Vanished {
+		a.warnVanished(dest)
+	}
 	if cerr := remote.Close(); err == nil {
 		err = cerr
 	}
@@ -80,6 +83,11 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	return nil
 }
 
+func (a *app) warnVanished(dest string) {
+	a.warnTier("the earlier backup is missing from %s; unless it was removed on purpose, check that the share is "+
+		"mounted: this backup may lie beneath the mount point", dest)
+}
+
 // copyLocation returns the totals of a backup and a description of its content.
 func copyLocation(ctx context.Context, dir, dest string,
 	o stream.BackupOptions) (sum stream.BackupReport, holds string, err error) {
@@ -93,6 +101,7 @@ func copyLocation(ctx context.Context, dir, dest string,
 		sum.Kept += r.Kept
 		sum.Bytes += r.Bytes
 		sum.Tiered += r.Tiered
+		sum.Vanished = sum.Vanished || r.Vanished
 	}
 	return sum, plural(uint64(len(reports)), "partition"), err
 }

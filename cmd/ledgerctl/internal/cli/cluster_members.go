@@ -188,6 +188,9 @@ DEST, or on a copy of DEST if you want to keep the backup.`,
 			return usagef("--wait must be longer than 0")
 		}
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
+		if r.Vanished {
+			a.warnVanished(args[1])
+		}
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}

@@ -82,6 +82,9 @@ func (a *app) evidenceStatus(ctx context.Context, log audit.Log, l *listFlags) e
 	if s.Signer != nil && s.Signer.Error != "" {
 		a.complain(errors.New("the signer failed: "+s.Signer.Error), "")
 	}
+	if s.Signer != nil && s.Signer.Warning != "" {
+		a.warnTier("%s", printable(s.Signer.Warning))
+	}
 	missing := fmt.Sprintf("%s ends at %d, but records up to %d were signed", a.stream, s.EndSeq, s.SignedSeq-1)
 	switch {
 	case s.EndSeq < s.SignedSeq && s.Copy:

@@ -140,6 +140,8 @@ func (a *app) hint(err error) string {
 		return schemaChangedHint(dir)
 	case errors.Is(err, stream.ErrVersion):
 		return "upgrade ledgerctl"
+	case errors.Is(err, tier.ErrUnavailable): // it has its own remedy
+		return ""
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):
 		return "ledgerctl verify " + dir + " lists all problems"
 	case errors.Is(err, stream.ErrLocked):

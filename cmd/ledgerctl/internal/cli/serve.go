@@ -224,7 +224,7 @@ func (s *service) registryOptions() server.RegistryOptions {
 	o := server.RegistryOptions{ReadOnly: s.f.readOnly, Node: s.node, Logger: s.log, QueryMemory: s.f.memory.v,
 		TotalQueryMemory: s.f.allMemory.v, Stream: stream.OpenOptions{Control: control.Serve}}
 	if s.node == nil {
-		o.Evidence = s.f.signing.options
+		o.Evidence = s.evidenceOptions()
 	}
 	if s.f.check {
 		o.BackgroundInterval = -1

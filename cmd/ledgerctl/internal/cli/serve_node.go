@@ -101,7 +101,7 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 		return nil, err
 	}
 	o.Logger, o.Tier = s.log, tier.ServeCluster(tier.Options{Logger: s.log})
-	o.Evidence = s.f.signing.options
+	o.Evidence = s.evidenceOptions()
 	if f.loaded.problem != nil {
 		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", f.loaded.problem)
 	}

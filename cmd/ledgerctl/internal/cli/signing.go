@@ -71,6 +71,7 @@ func (a *app) signs(cmd *cobra.Command) *cobra.Command {
 func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Context, []string) error) (err error) {
 	f := a.signers[cmd]
 	if a.signing = f; f != nil && !f.deferred {
+		f.options.OnWarning = func(err error) { a.warnTier("%s", printable(oneLine(err))) }
 		err = f.load(cmd.Context(), len(args) > 0 && connect.IsRemote(args[0]))
 		dryRun, _ := cmd.Flags().GetBool("dry-run") // false if there is no such flag
 		if err == nil && f.writes && len(args) > 0 && (f.given || !dryRun) {

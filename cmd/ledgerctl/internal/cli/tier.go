@@ -72,7 +72,10 @@ file:///DIRECTORY. The command checks that the bucket supports conditional
 writes, which Ledger requires.
 
 --off disables tiering and leaves the objects in the bucket. A change that makes
-records unreadable prints a warning, and asks for confirmation on a terminal.`,
+records unreadable prints a warning, and asks for confirmation on a terminal.
+
+A bucket that has lost what was stored in it, such as the mount point of a share
+that is not mounted, is refused. --yes starts a new archive there.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier set data/fills file:///mnt/archive --keep-days 2555`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -97,15 +100,12 @@ records unreadable prints a warning, and asks for confirmation on a terminal.`,
 				return usagef("--tail-every must be a whole number of seconds")
 			}
 			s.TailSeconds = int(tail / time.Second)
-			b, err := bucket.Open(s.URL, s.Options)
+			_, err := bucket.Open(s.URL, s.Options)
 			if err == nil {
 				err = s.Validate()
 			}
 			if errors.Is(err, bucket.ErrSettings) {
 				return &usageError{err}
-			}
-			if err == nil {
-				err = bucket.Probe(ctx, b)
 			}
 			if err != nil {
 				return err

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
@@ -26,6 +28,10 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if set := filepath.Join(location, ".."); isPartitions(set) && !replicated {
 		a.warnTier("%s is one partition, and a set can only be restored from one bucket; run tier set on %s",
 			location, set)
+	}
+	afresh, err := a.prepareBucket(ctx, location, dirs, s, yes)
+	if err != nil {
+		return err
 	}
 	strands := false
 	for _, dir := range dirs {
@@ -48,9 +54,15 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 		text = s.String()
 	}
 	if replicated {
-		_, err = cluster.RequestTier(ctx, location, cluster.TierRequest{Action: cluster.SetTier, Settings: text})
+		_, err = cluster.RequestTier(ctx, location,
+			cluster.TierRequest{Action: cluster.SetTier, Settings: text, Afresh: len(afresh) > 0})
 	} else {
 		err = a.alterTiers(ctx, dirs, text)
+	}
+	for _, dir := range dirs {
+		if err == nil && text != "" {
+			err = tier.Remember(access.Key{}, dir, slices.Contains(afresh, dir))
+		}
 	}
 	switch {
 	case err != nil:
@@ -64,6 +76,35 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 			location)
 	}
 	return nil
+}
+
+// prepareBucket probes the bucket of s. If that has lost what was stored in it, the user must confirm first, and
+// the result has the streams that start afresh.
+func (a *app) prepareBucket(ctx context.Context, location string, dirs []string, s tier.Settings,
+	yes bool) (afresh []string, err error) {
+	if s.URL == "" {
+		return nil, nil
+	}
+	var missing error
+	for _, dir := range dirs {
+		err := tier.Recognize(ctx, access.Key{}, dir, s)
+		if errors.Is(err, tier.ErrUnavailable) {
+			afresh, missing = append(afresh, dir), err
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if missing != nil && !yes {
+		return nil, missing
+	}
+	if missing != nil {
+		a.warnTier("%s starts a new archive in %s; what was stored there before is not part of it", location, s.URL)
+	}
+	b, err := bucket.Open(s.URL, s.Options)
+	if err != nil {
+		return nil, err
+	}
+	return afresh, bucket.Probe(ctx, b)
 }
 
 // alterTiers opens all streams before it changes one, so that a locked partition changes nothing.
@@ -137,7 +178,11 @@ func bucketStatus(ctx context.Context, dir string, s tier.Settings) (tier.Status
 	if err != nil {
 		return tier.Status{}, err
 	}
-	return t.Status(ctx)
+	status, err := t.Status(ctx)
+	if errors.Is(err, tier.ErrUnavailable) {
+		return tier.Status{}, nil
+	}
+	return status, err
 }
 
 // bucketArguments returns the arguments of tier set that locate a bucket.

@@ -30,7 +30,7 @@ that affects no record is a warning.`,
 		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }, Logger: a.retryLog()}
 		return eachTier(args[0], watch, func(t tierTarget) error {
 			st, err := t.Status(ctx)
-			if err != nil && !errors.Is(err, tier.ErrCorrupt) { // Verify describes damage
+			if err != nil && !errors.Is(err, tier.ErrCorrupt) && !errors.Is(err, tier.ErrUnavailable) { // Verify says more
 				return err
 			}
 			bar = a.progress("bytes", st.Bytes, true)

@@ -1,0 +1,62 @@
+// Package backuplog remembers where the backups of a stream or a cluster node went. A destination that has lost
+// its copy may be the mount point of a share that is not mounted, or may have been emptied on purpose, so
+// callers warn and continue.
+package backuplog
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/streamdir"
+)
+
+// File has the absolute paths of the newest destinations, as a JSON array.
+const File = ".backups"
+
+// kept bounds the destinations in File, for those who make a new one each day.
+const kept = 32
+
+func read(folder string) (dests []string) {
+	b, err := streamdir.Read(disk.OS(), filepath.Join(folder, File), streamdir.SmallMax)
+	if err != nil || json.Unmarshal(b, &dests) != nil {
+		return nil // it only feeds a warning
+	}
+	return dests
+}
+
+// Vanished reports whether dest is empty although the File in folder lists it, or whether the directory above is
+// empty although an earlier destination was in it.
+func Vanished(folder, dest string) bool {
+	dest, err := filepath.Abs(dest)
+	if err != nil || !empty(dest) {
+		return false
+	}
+	parent := filepath.Dir(dest)
+	return slices.ContainsFunc(read(folder), func(old string) bool {
+		return old == dest || filepath.Dir(old) == parent && empty(parent)
+	})
+}
+
+func empty(dir string) bool {
+	entries, _ := os.ReadDir(dir) // the backup reports a directory that it cannot read
+	return len(entries) == 0
+}
+
+// Add lists dest in the File in folder. A backup must work on read-only media, so a failure is no error.
+func Add(folder, dest string) {
+	dest, err := filepath.Abs(dest)
+	dests := read(folder)
+	if err != nil || slices.Contains(dests, dest) {
+		return
+	}
+	dests = append(dests, dest)
+	b, err := json.Marshal(dests[max(0, len(dests)-kept):])
+	if err != nil {
+		return
+	}
+	_ = disk.OS().Mkdir(folder)
+	_ = disk.Replace(disk.OS(), filepath.Join(folder, File), disk.Content(b))
+}
