@@ -69,6 +69,9 @@ func (t *Tier) verify(ctx context.Context, c *check) error {
 	if c.root == nil {
 		return c.noRoot(ctx, t, local)
 	}
+	if err := t.checkStart(c.root); err != nil {
+		return err
+	}
 	if err := cmp.Or(c.listedObjects(ctx), c.tail(ctx), c.bookkeeping(ctx)); err != nil {
 		return err
 	}
@@ -87,7 +90,7 @@ func (t *Tier) survey(ctx context.Context) (*survey, error) {
 		known = base.Number
 	}
 	v, err := t.store.survey(ctx, known)
-	if err == nil && v.root != nil && v.lost == nil {
+	if err == nil && v.root != nil && v.lost == nil && t.checkStart(v.root) == nil {
 		t.see(v.root)
 	}
 	return v, err

@@ -29,6 +29,7 @@ type progress struct {
 	Endpoint string     `json:"endpoint,omitempty"`
 	End      stream.Seq `json:"end,string"`
 	At       time.Time  `json:"at,omitzero"`
+	Start    *uint64    `json:"start,string,omitempty"` // as in Root
 }
 
 // newProgress returns the empty progress of a stream in the bucket of its settings.

@@ -40,22 +40,29 @@ func placeOf(info stream.Info, b bucket.Bucket) progress {
 	return p
 }
 
-// uploadedHere returns where the last upload to this bucket ended, and whether it committed a root. For a
-// replica only the cluster's log knows that.
-func (t *Tier) uploadedHere() (end uint64, ok bool) {
+// uploadedHere describes the last root that was committed to this bucket, if there was one. For a replica only
+// the cluster's log knows that.
+func (t *Tier) uploadedHere() (progress, bool) {
 	p, ok := readAnyProgress(t.dir, uploadedFile)
 	if !ok || t.replicated() || !p.sameBucket(t.place) || p.Stream != t.id() {
-		return 0, false
+		return progress{}, false
 	}
-	return uint64(p.End), true
+	return p, true
 }
 
-// noteUploaded records that the bucket has a root, with the records below end.
-func (t *Tier) noteUploaded(end uint64) {
+// noteUploaded records that the bucket has a root.
+func (t *Tier) noteUploaded(root *Root) {
 	t.noteBucket()
-	if old, ok := t.uploadedHere(); t.place.URL != "" && !t.replicated() && (!ok || old != end) {
-		t.place.write(t.dir, uploadedFile, stream.Seq(end), time.Time{})
+	if t.place.URL == "" || t.replicated() {
+		return
 	}
+	old, ok := t.uploadedHere()
+	if ok && uint64(old.End) == root.End && (root.Start == nil || old.Start != nil && *old.Start == *root.Start) {
+		return
+	}
+	p := t.place
+	p.Start = root.Start
+	p.write(t.dir, uploadedFile, stream.Seq(root.End), time.Time{})
 }
 
 // noteBucket records that the bucket is not empty.

@@ -172,10 +172,21 @@ func (t *Tier) stillThere(ctx context.Context) error {
 	return errOutrun
 }
 
+// checkStart refuses the root of another archive of the stream, which lacks its earlier records.
+func (t *Tier) checkStart(root *Root) error {
+	last, _ := t.uploadedHere()
+	if last.Start == nil || root.Start == nil || *root.Start <= *last.Start {
+		return nil
+	}
+	return t.store.unavailable(fmt.Sprintf("begins at record %d, although the stream's archive there began at %d",
+		*root.Start, *last.Start))
+}
+
 // checkAge looks at a root that ends before the last upload did. An older state of the archive is filled again
 // from this disk. An archive that began later than the stream's is another one.
 func (t *Tier) checkAge(root *Root, s *source) error {
-	uploaded, _ := t.uploadedHere()
+	last, _ := t.uploadedHere()
+	uploaded := uint64(last.End)
 	if s.cut != nil {
 		uploaded = s.cut.Uploaded
 	}

@@ -196,7 +196,7 @@ func TestFirstUploadNeedsTheShareOfOthers(t *testing.T) {
 	noError(t, errorOf(stream.Backup(ctx, dir, backup)))
 	info, err := stream.ReadInfo(dir)
 	noError(t, err, errorOf(Restore(ctx, m.open(), metafile.FormatID(info.ID), restored, Options{})))
-	p, err := partition.Create(set, partition.Options{Partitions: 2, Key: "qty", Stream: stream.Options{Schema: fills}})
+	p, err := partition.Create(set, partition.Options{Partitions: 2, Key: "qty", Options: stream.Options{Schema: fills}})
 	noError(t, err, p.Close())
 	m.attach(partition.Dir(set, 1))
 	m.unmount()
@@ -252,6 +252,21 @@ func TestOlderArchiveIsFilledAgain(t *testing.T) {
 	noError(t, a.restore(80))
 }
 
+// The mount point has an archive of the same stream, which lacks the earlier records.
+func TestLaterArchiveIsNotTheStreams(t *testing.T) {
+	m := newShare(t)
+	a := archiveOn(t, m)
+	record := filepath.Join(a.tr.dir, metafile.Tier, uploadedFile)
+	before, err := os.ReadFile(record)
+	noError(t, err)
+	m.unmount()
+	noError(t, bucket.Probe(t.Context(), m.open()), Remember(access.Key{}, a.tr.dir, true), a.upload(a.fresh(), 0))
+	noError(t, os.WriteFile(record, before, 0o600))
+	wantUnavailable(t, "upload", a.upload(a.fresh(), 8))
+	wantUnavailable(t, "drop", errorOf(a.fresh().Confirm(t.Context(), []retention.Dropped{{}})))
+	wantUnavailable(t, "repair", errorOf(a.fresh().Repair(t.Context(), false)))
+}
+
 func TestRepairFillsALostBucketFromTheDisk(t *testing.T) {
 	m, dir := newShare(t), newStream(t, 16)
 	m.attach(dir)
@@ -294,7 +309,8 @@ func TestBucketWithoutStoredChecksums(t *testing.T) {
 	if err != nil || !mentions(r.Problems, "[48, 56)") {
 		t.Errorf("verify: %+v, %v", r, err)
 	}
-	if sure, err := a.fresh().Confirm(t.Context(), []retention.Dropped{{First: 48, End: 56}}); len(sure) > 0 {
+	chosen := []retention.Dropped{{Segment: retention.Segment{First: 48, End: 56}}}
+	if sure, err := a.fresh().Confirm(t.Context(), chosen); len(sure) > 0 {
 		t.Errorf("a damaged object is confirmed: %v", err)
 	}
 }

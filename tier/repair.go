@@ -23,8 +23,9 @@ type RepairReport struct {
 
 // Repair commits a root that replaces lost roots, parts and small files, and that lists the records of
 // holes again. It takes segments from this disk, or from the bucket's unlisted ones after checking them.
-// It removes no delete marker, and leaves what it cannot repair for Verify to report. The stream may be
-// open for writing. With dryRun it changes nothing. Errors: ErrNone, ErrFenced, ErrForked.
+// It fills a bucket that has lost the whole stream only if this disk has all records; otherwise that is
+// ErrUnavailable. It removes no delete marker, and leaves what it cannot repair for Verify to report.
+// The stream may be open for writing. With dryRun it changes nothing. Errors: ErrNone, ErrFenced, ErrForked.
 func (t *Tier) Repair(ctx context.Context, dryRun bool) (RepairReport, error) {
 	if t.replicated() && !dryRun {
 		return RepairReport{}, t.failed("repair", errReplicated)
@@ -109,7 +110,7 @@ func (r *repair) run(ctx context.Context) error {
 func (r *repair) recognize(ctx context.Context, local stored) error {
 	if r.root != nil {
 		r.store.setWitness(r.store.prefix + rootKey(r.root.Number))
-		return nil
+		return r.t.checkStart(r.root)
 	}
 	if len(r.unlisted) > 0 {
 		r.store.setWitness(r.store.prefix + r.unlisted[0].key)

@@ -179,6 +179,9 @@ func (t *Tier) refresh(ctx context.Context) (*Root, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := t.checkStart(r); err != nil {
+		return nil, err
+	}
 	t.see(r)
 	return r, nil
 }

@@ -37,7 +37,7 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	if err == nil {
 		err = t.withSource(func(s *source) error { return t.upload(ctx, s, &report) })
 		if root := t.seen(); err == nil && root != nil {
-			t.noteUploaded(root.End)
+			t.noteUploaded(root)
 		}
 		end()
 	}
@@ -222,7 +222,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 		return err
 	}
 	t.see(next)
-	t.noteUploaded(next.End)
+	t.noteUploaded(next)
 	return nil
 }
 

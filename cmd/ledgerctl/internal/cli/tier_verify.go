@@ -130,9 +130,13 @@ func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 }
 
 func (a *app) healBucket(ctx context.Context, t tierTarget, dry bool) error {
+	_, before := t.Status(ctx)
 	r, err := t.repair(ctx, dry)
 	if err != nil {
 		return err
+	}
+	if errors.Is(before, tier.ErrUnavailable) {
+		a.warnTier("%s%s has lost the stream; the repair starts a new archive there", t.label, t.settings.URL)
 	}
 	a.noteRanges(t, dry, "uploaded", "would upload", r.Uploaded)
 	a.noteRanges(t, dry, "relisted", "would relist", r.Relisted)
