@@ -70,7 +70,7 @@ func (l *Log) watchAnchor(ctx context.Context, a Anchor) error {
 	}
 	latest, err := l.latestOf(ctx, a)
 	if err != nil {
-		return nil // Put tells whether the anchor works
+		return nil // Put reports whether the anchor works
 	}
 	return l.exclusively(ctx, func() error {
 		if err := l.refresh(ctx); err != nil {

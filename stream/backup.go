@@ -211,9 +211,6 @@ func (b *backup) run(dir string) error {
 	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {
 		return err
 	}
-	if err := b.bucket(); err != nil {
-		return err
-	}
 	if err := b.consumers(positions, uint64(n.End())); err != nil {
 		return err
 	}
@@ -444,6 +441,9 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 		return err
 	}
 	if err := b.removeCompacted(n); err != nil {
+		return err
+	}
+	if err := b.bucket(); err != nil {
 		return err
 	}
 	info := b.settings(drops)
