@@ -76,7 +76,9 @@ func (l *Log) watchAnchor(ctx context.Context, a Anchor) error {
 		if err := l.refresh(ctx); err != nil {
 			return err
 		}
-		if l.warning.Load() != nil && !latest.IsZero() { // what was signed meanwhile was not compared with it
+		// A cluster's next leader may be ahead of this one, so there it takes a sign that the share has changed.
+		suspect := l.host.Commit == nil || l.warning.Load() != nil || isDir && given != nil
+		if suspect && !latest.IsZero() && latest != l.t.anchored {
 			if err := l.compareAgain(ctx, latest); err != nil {
 				return err
 			}

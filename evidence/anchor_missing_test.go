@@ -66,6 +66,8 @@ func TestRestoredStreamNoticesItsAnchor(t *testing.T) {
 	if restored.checkpoint(); s.warnings != 1 {
 		t.Errorf("%d warnings, want 1", s.warnings)
 	}
+	restored.log = must(Open(restored.Stream, s.o)) // it finds its own checkpoint in the mount point
+	restored.checkpoint()
 	check(os.RemoveAll(s.anchor))
 	check(os.Rename(s.anchor+".away", s.anchor))
 	restored.add(1)
