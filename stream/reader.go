@@ -279,10 +279,24 @@ func (r *Reader) rescan() error {
 	}
 	r.install(d, damaged)
 	r.state, r.seen = state, serr == nil && !d.hasReadErrors()
-	if d.info.Durability != Commit && len(d.unread) > 0 {
-		r.end = max(r.end, state.published) // so that the records of an unread journal are missed
-	}
+	r.end = max(r.end, d.unreadEnd(state.published))
 	return nil
+}
+
+// unreadEnd returns how far records may reach in files that the system could not read, so that a snapshot misses
+// them and does not simply end before them.
+func (d *dirState) unreadEnd(published uint64) (end uint64) {
+	unread := len(d.unread) > 0
+	for _, b := range d.bad {
+		if disk.FromSystem(b.err) {
+			unread = true
+			end = max(end, b.first+max(b.count, 1))
+		}
+	}
+	if unread && d.info.Durability != Commit { // of a Commit stream, the scan has the durable cursor
+		end = max(end, published)
+	}
+	return end
 }
 
 // endsEarly reports whether a scan ends with a sealed file although the writer had

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"example.com/ledger/schema"
@@ -25,6 +26,9 @@ type SegmentInfo struct {
 func (snap *Snapshot) Segments() ([]SegmentInfo, error) {
 	if snap.closed.Load() {
 		return nil, ErrClosed
+	}
+	if err := snap.firstUnread(); err != nil {
+		return nil, err
 	}
 	var out []SegmentInfo
 	for _, f := range snap.v.files {
@@ -64,4 +68,17 @@ func timeBounds(s *schema.Schema, rows []byte) (lo, hi int64) {
 		lo, hi = min(lo, t), max(hi, t)
 	}
 	return lo, hi
+}
+
+// firstUnread returns the error of the first records whose file the system could not read, if there are any.
+func (snap *Snapshot) firstUnread() error {
+	if len(snap.v.unread)+len(snap.v.bad) == 0 {
+		return nil
+	}
+	for _, err := range snap.Parts(max(snap.First(), snap.Horizon()), snap.End()) {
+		if errors.Is(err, ErrFault) {
+			return err
+		}
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
@@ -84,9 +85,10 @@ func checkSpelling(dir string) error {
 	return nil
 }
 
+// exists is also true if the system cannot tell, so that the caller goes on to the file and meets that error.
 func exists(path ...string) bool {
 	_, err := os.Lstat(filepath.Join(path...))
-	return err == nil
+	return err == nil || errors.Is(err, syscall.EIO) || disk.Exhausted(err)
 }
 
 // Split implements store.Backend.

@@ -1,4 +1,4 @@
-// Package volumetest imitates, for tests, volumes that are rolled back and volumes that ignore case.
+// Package volumetest imitates, for tests, volumes that are rolled back, that ignore case, or that fail to read.
 package volumetest
 
 import (

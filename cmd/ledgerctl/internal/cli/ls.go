@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
 )
 
 func newLs(a *app) *cobra.Command {
@@ -71,6 +72,9 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 		d, err := describe(ctx, part)
 		if err != nil {
 			return err
+		}
+		if errors.Is(d.Stats.FilesErr, stream.ErrFault) { // the figures would lack those records
+			return d.Stats.FilesErr
 		}
 		row.Reset()
 		row.Text(location)

@@ -95,10 +95,17 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	case !f.apply && r.Before.OK:
 		a.note("ledgerctl: %s can be repaired; --apply runs this plan", dir)
 		return errDamage
+	case !f.apply && onlyUnreadable(r.Before):
+		a.note("ledgerctl: files of %s cannot be read; check the disk and the mount first, because --apply gives them up",
+			dir)
+		return errShown
 	case !f.apply:
 		a.note("ledgerctl: %s is corrupt: %s found; --apply runs this plan", dir,
 			plural(uint64(len(r.Before.Problems)), "problem"))
 		return errDamage
+	case r.After != nil && onlyUnreadable(r.After):
+		a.note("ledgerctl: files of %s still cannot be read: ledgerctl verify %s lists them", dir, dir)
+		return errShown
 	case r.After == nil || !r.After.OK:
 		a.note("ledgerctl: %s is still corrupt: ledgerctl verify %s lists the problems", dir, dir)
 		return errDamage

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,7 @@ func newVerify(a *app) *cobra.Command {
 		Long: `Check the metadata, headers, footers, columns, padding, sequence numbers, gaps
 and write-ahead logs of one or more streams. The command changes nothing, and
 the writer can keep running. It prints one row per problem, and exits with 3 if
-there are any.
+there are any, or with 1 if the system only failed to read some files.
 
 Crash leftovers that the next writer recovers from, such as a torn write, are
 not problems.
@@ -74,16 +75,16 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 			return ctx.Err()
 		case v.err != nil && len(list) == 1:
 			return v.err
-		case v.err == nil && !v.OK:
+		case v.err == nil && !v.OK && !onlyUnreadable(v.Report):
 			result = errDamage
-		case (v.err != nil || v.evidenceErr != nil) && result == nil:
+		case (v.err != nil || v.evidenceErr != nil || !v.OK) && result == nil:
 			result = errShown
 		}
 	}
 	switch f := l.format.v.Choose(a.outTerminal); {
 	case f == listing.JSON:
 		err = a.verifyObject(list, result == nil)
-	case f != listing.Table || result == errDamage:
+	case f != listing.Table || slices.ContainsFunc(list, verified.hasProblems):
 		err = a.verifyListing(list, &l.listFlags)
 	}
 	if err != nil {
@@ -102,6 +103,24 @@ type verified struct {
 
 	evidence    *evidence.Report // nil unless the stream's tamper evidence was checked
 	evidenceErr error            // why that check is incomplete
+}
+
+func (v verified) hasProblems() bool { return v.err == nil && !v.OK }
+
+// onlyUnreadable reports whether files that the system could not read explain all problems. Nothing is known to be
+// corrupt then: the records that seem to be missing may be in those files.
+func onlyUnreadable(r *verify.Report) bool {
+	unread := false
+	for _, p := range r.Problems {
+		switch p.Kind {
+		case verify.KindRead:
+			unread = true
+		case verify.KindLost, verify.KindGap:
+		default:
+			return false
+		}
+	}
+	return unread
 }
 
 // verifyAll checks a stream or each partition. Local files are checked without opening the stream,
@@ -229,6 +248,8 @@ func (a *app) verifySummary(v verified) {
 	switch {
 	case v.tampered():
 		what = "tampered"
+	case !v.OK && onlyUnreadable(v.Report):
+		what = "unreadable"
 	case !v.OK:
 		what = "corrupt"
 	case v.evidenceErr != nil:
