@@ -28,6 +28,7 @@ type tiered struct {
 	tierapi.Bucket // nil without Options.Tier
 
 	commands atomic.Uint64 // that have succeeded; each ends the workers' backoff
+	files    tierapi.FileMark
 
 	mu    sync.Mutex
 	stats stream.TierStats

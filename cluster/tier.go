@@ -75,12 +75,16 @@ func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) 
 // It is needed after a restore or RecoverAlone. Errors: those of SetTier, and tier.ErrForked if the
 // bucket has records that the cluster lacks.
 func (n *Node) AdoptTier(ctx context.Context, name string) error {
+	var refusals []error
 	_, err := n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) {
-		return TierReport{}, j.withCut(ctx, func(c tierapi.Cut) error {
-			return j.bucket.inOrder(j.bucket.Adopt(ctx, c))
-		})
+		err := j.withCut(ctx, func(c tierapi.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
+		if errors.Is(err, tierapi.ErrForked) { // the other partitions may be intact
+			refusals = append(refusals, err)
+			return TierReport{}, nil
+		}
+		return TierReport{}, err
 	})
-	return err
+	return errors.Join(append(refusals, err)...)
 }
 
 // ExpireTier removes from the bucket the oldest segments whose records are all older than keepDays.
@@ -173,7 +177,9 @@ func (j *tierJob) propose(ctx context.Context, a audit, kind command.Kind, below
 // upload uploads what a quorum has confirmed, and then logs how far the bucket is.
 func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
 	err = j.withCut(ctx, func(c tierapi.Cut) error {
+		stored := j.bucket.files.Begin(stampOf(c))
 		r, err := j.bucket.Upload(ctx, c)
+		stored(err == nil)
 		sum.Segments, sum.Bytes, sum.End = sum.Segments+r.Segments, sum.Bytes+r.Bytes, r.End
 		return j.bucket.inOrder(err)
 	})

@@ -107,7 +107,7 @@ func decodeResponse(b []byte) (TierReport, error) {
 // of the action, ErrNoCluster, and ErrClosed if the node is not running.
 func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, error) {
 	fsys := disk.OS()
-	dir, err := filepath.EvalSymlinks(dir)
+	dir, err := resolve(dir)
 	if err == nil {
 		dir, err = filepath.Abs(dir)
 	}
@@ -157,6 +157,17 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 			return TierReport{}, fmt.Errorf("%w: the node in %s stopped; run the command again", ErrUnknown, root)
 		}
 	}
+}
+
+// resolve follows the symbolic links in dir, which a node that is catching up may not have created yet.
+func resolve(dir string) (string, error) {
+	target, err := filepath.EvalSymlinks(dir)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return target, err
+	}
+	dir = filepath.Clean(dir)
+	parent, err := filepath.EvalSymlinks(filepath.Dir(dir))
+	return filepath.Join(parent, filepath.Base(dir)), err
 }
 
 // stopped reports whether no node has the lock of a folder.
@@ -212,7 +223,7 @@ func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
 			b := replica.Buffer{Limit: tierResponseMax}
 			if err = n.callLeader(l, question{Op: opTier, Tier: &q}, &b); err == nil {
 				r, err = decodeResponse(b.Bytes())
-			} else if n.level.Load() < state.LevelTiers {
+			} else if errors.Is(err, transport.ErrRefused) && n.level.Load() < state.LevelTiers { // an older release
 				return r, n.requireLevel(n.ctx, state.LevelTiers, "buckets")
 			} else {
 				err = fmt.Errorf("%w: no response from the leader: %w", ErrUnknown, err)

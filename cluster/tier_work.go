@@ -2,7 +2,12 @@ package cluster
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -167,17 +172,41 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 	return err
 }
 
-// shipTail uploads the records that are not sealed yet.
+// shipTail uploads the records that are not sealed yet. Without new ones, a manifest takes the small files that
+// have changed.
 func (j *tierJob) shipTail(ctx context.Context) error {
-	began := time.Now()
-	return j.withCut(ctx, func(c tierapi.Cut) error {
-		end, err := stream.Seq(c.Uploaded), error(nil)
-		if j.bucket.update(func(s *stream.TierStats) { end = max(end, s.SafeSeq) }); uint64(end) < c.End {
+	began, stamp := time.Now(), ""
+	err := j.withCut(ctx, func(c tierapi.Cut) (err error) {
+		var shipped stream.Seq
+		j.bucket.update(func(s *stream.TierStats) { shipped = s.SafeSeq })
+		stamp = stampOf(c)
+		end := max(stream.Seq(c.Uploaded), shipped)
+		if uint64(end) < c.End {
+			stored := j.bucket.files.Begin(stamp)
 			end, err = j.bucket.ShipTail(ctx, c)
+			// In the first turn, the pieces may be those of an earlier leader.
+			stored(err == nil && shipped > 0 && uint64(end) == c.End)
 		}
 		if err == nil && uint64(end) >= c.End {
 			j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = end, began })
 		}
 		return err
 	})
+	if err == nil && j.bucket.files.Due(stamp) {
+		_, err = j.upload(ctx)
+	}
+	return err
+}
+
+// stampOf is the stamp of a cut for a tierapi.FileMark. It covers what can change without a new entry in the
+// catalog, which leaderTurn watches.
+func stampOf(c tierapi.Cut) string {
+	var state []byte
+	for _, x := range c.Consumers {
+		state = append(state, tierapi.ConsumerStamp(x)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Sidecars)) {
+		state = fmt.Appendln(state, name, len(c.Sidecars[name]), crc32.ChecksumIEEE(c.Sidecars[name]))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(state))
 }

@@ -44,7 +44,8 @@ func stampOf(content []byte, paths ...string) fileStamp {
 	return fileStamp{h.Sum64(), valid}
 }
 
-// contentStamp changes with an append, a seal, a drop, a consumer's commit, an adoption, or a larger set.
+// contentStamp changes with an append, a seal, a drop, a consumer's commit, a new string, a checkpoint, an
+// adoption, or a larger set.
 func contentStamp(dir string) fileStamp {
 	read := func(path ...string) []byte {
 		b, _ := streamdir.Read(disk.OS(), filepath.Join(path...), streamdir.SmallMax) // an inspection reports errors
@@ -57,7 +58,13 @@ func contentStamp(dir string) fileStamp {
 			content = append(content, read(dir, metafile.Consumers, c.Name())...)
 		}
 	}
-	return stampOf(content, dir, filepath.Join(dir, metafile.Tier), filepath.Join(dir, "..", metafile.PartitionsFile))
+	paths := []string{dir, filepath.Join(dir, metafile.Tier), filepath.Join(dir, "..", metafile.PartitionsFile),
+		filepath.Join(dir, metafile.DictionaryFile)}
+	signed, _ := os.ReadDir(filepath.Join(dir, metafile.Evidence))
+	for _, e := range signed {
+		paths = append(paths, filepath.Join(dir, metafile.Evidence, e.Name()))
+	}
+	return stampOf(content, paths...)
 }
 
 // An inspection is what was last read of a stream. Its size does not depend on the stream's.

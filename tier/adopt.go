@@ -49,6 +49,7 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		next := base.clone()
 		next.Number, next.Index = base.Number+1, s.index()
 		next.Owner, next.Epoch, next.Name = newOwner(), base.Epoch+1, t.name()
+		next.Shipped = 0 // the new epoch has no pieces
 		if t.o.Owner != "" {
 			next.Owner = t.o.Owner
 		}

@@ -114,15 +114,36 @@ func (f *smallFiles) producers(end uint64) error {
 	return nil
 }
 
-// settings are the files whose change is worth a root without a new segment.
+// consumers returns the names of the consumers' files, sorted. The result is not nil.
+func (f *smallFiles) consumers() []string {
+	names := []string{}
+	for name := range f.content {
+		if isConsumerFile(name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func isConsumerFile(name string) bool { return strings.HasPrefix(name, metafile.Consumers+"/") }
+
+// settings are the files whose change is worth a root without a new segment, as is that of a consumer.
 var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile}
 
-// news reports whether the stream's settings aren't those of a root.
+// news reports whether the stream's settings or consumers aren't those of a root.
 func (f *smallFiles) news(r *Root) bool {
-	for _, name := range settings {
-		i := slices.IndexFunc(r.Files, func(x Ref) bool { return x.Name == name })
+	names, stored := slices.Concat(settings, f.consumers()), make(map[string]Sum)
+	for _, x := range r.Files {
+		stored[x.Name] = x.SHA256
+		if isConsumerFile(x.Name) && f.content[x.Name] == nil {
+			names = append(names, x.Name)
+		}
+	}
+	for _, name := range names {
+		sum, inRoot := stored[name]
 		b, ok := f.content[name]
-		if ok != (i >= 0) || ok && r.Files[i].SHA256 != sha256.Sum256(b) {
+		if ok != inRoot || ok && sum != sha256.Sum256(b) {
 			return true
 		}
 	}

@@ -17,6 +17,7 @@ type observation struct {
 	waiting []sealedSegment // those that the bucket was not known to have, oldest first
 	owner   State           // without its End
 	stamp   string          // changes with the settings of the stream and of its set
+	files   string          // see stampFiles
 }
 
 type sealedSegment struct {
@@ -49,6 +50,7 @@ func (w *Worker) Observe(v snapshotter) error {
 			stamp += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
 		}
 	}
+	w.stampFiles()
 	w.mu.Lock()
 	if owner != w.local.owner && w.stopped() { // it has adopted the bucket
 		w.uploads.next = time.Time{}

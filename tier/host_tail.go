@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
@@ -18,6 +19,9 @@ type tailProgress struct {
 	// that time, even if the stream is always a little ahead.
 	goal   stream.Seq
 	goalAt time.Time
+
+	files     tierapi.FileMark
+	filesNext time.Time // when an upload may run again for the small files alone
 }
 
 func (w *Worker) tailInterval() time.Duration {
@@ -63,7 +67,10 @@ func (w *Worker) Ship(ctx context.Context) {
 	w.mu.Unlock()
 	var end stream.Seq
 	err := w.run(ctx, func(t *Tier) (err error) {
-		if end, err = t.ShipTail(ctx); errors.Is(err, ErrNone) { // the first upload is on its way
+		stored, pieces := w.tail.files.Begin(w.stampFiles()), t.tail.pieces.Load()
+		end, err = t.ShipTail(ctx)
+		stored(t.tail.pieces.Load() > pieces)
+		if errors.Is(err, ErrNone) { // the first upload is on its way
 			return nil
 		}
 		return err

@@ -21,7 +21,6 @@ import (
 const (
 	workEvery    = 10 * time.Second // the least time between two uploads
 	checkEvery   = time.Hour        // the most: an upload also finds a new owner, and stores changed small files
-	signedEvery  = 5 * time.Minute  // the most with a tail and evidence: a checkpoint alone makes no piece
 	expireEvery  = 24 * time.Hour
 	backoffWork  = time.Minute      // the longest extra wait after failures
 	workPatience = 15 * time.Second // for one request; a Worker retries the whole job, and counts the failure
@@ -185,6 +184,9 @@ func (w *Worker) UploadDue() bool {
 		w.t = nil
 	}
 	_, waits := w.local.oldestAbove(w.stats.EndSeq)
+	if w.filesDue(now) {
+		return true
+	}
 	return w.uploads.ready() && (waits || w.changed || w.uploads.failed() || w.stopped() || now.After(w.check))
 }
 
@@ -198,7 +200,9 @@ func (w *Worker) Upload(ctx context.Context) error {
 	w.mu.Unlock()
 	var report UploadReport
 	err := w.run(ctx, func(t *Tier) (err error) {
+		end := w.beginUpload()
 		report, err = t.Upload(ctx)
+		end(err)
 		if err == nil || report.End > 0 {
 			w.uploaded(report, err == nil)
 		}
@@ -211,9 +215,6 @@ func (w *Worker) Upload(ctx context.Context) error {
 	defer w.mu.Unlock()
 	w.uploads.end(err != nil, w.every)
 	w.check, w.used = time.Now().Add(checkEvery), time.Now()
-	if w.tail.shipping && w.t != nil && w.t.seen() != nil && len(w.t.seen().Evidence) > 0 {
-		w.check = time.Now().Add(signedEvery)
-	}
 	if _, waits := w.local.oldestAbove(w.stats.EndSeq); report.Roots == 0 && !waits && !w.tail.shipping {
 		w.t = nil // thousands of quiet streams must not keep their roots in memory
 	}

@@ -179,6 +179,13 @@ func (r *replica) Upload(ctx context.Context, c tierapi.Cut) (tierapi.Report, er
 				return err
 			}
 		}
+		if root := t.seen(); root != nil && root.Index < c.Index && root.End < c.End {
+			shipped, err := t.tailEnd(ctx, root)
+			if err != nil {
+				return err
+			}
+			s.shipped = min(shipped, c.End)
+		}
 		return t.upload(ctx, s, &report)
 	})
 	return tierapi.Report{Segments: report.Segments, Bytes: report.Bytes, End: uint64(report.End)}, err

@@ -78,6 +78,8 @@ type restore struct {
 	newer   map[string][]byte // small files that are newer than the root's
 	extents []extent          // the tail's evidence, in order
 
+	consumers []string // as in the newest tailHead that follows the root
+
 	mu     sync.Mutex // while segments are fetched
 	report RestoreReport
 }
@@ -213,6 +215,7 @@ func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 	}
 	r.dropOutdated(all)
 	maps.Copy(all, r.newer)
+	maps.DeleteFunc(all, func(name string, _ []byte) bool { return r.removed(name) })
 	if all[metafile.StreamFile] == nil {
 		return nil, r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
 	}
@@ -253,7 +256,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 				b = cut
 			}
 			err = disk.Replace(r.fsys, path, disk.Content(b))
-		case strings.HasPrefix(name, metafile.Consumers+"/"):
+		case isConsumerFile(name):
 			err = r.consumer(path, b)
 		default:
 			err = disk.Replace(r.fsys, path, disk.Content(b))

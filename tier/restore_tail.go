@@ -48,6 +48,7 @@ func (r *restore) tailByVersion(h *schema.History, id [16]byte) (runs []tailRows
 // readTail fetches the records that came after the newest root's.
 func (r *restore) readTail(ctx context.Context) error {
 	r.end, r.newer, r.extents = r.sealedEnd(), make(map[string][]byte), nil
+	r.consumers = nil
 	chain, gap, err := r.survey.tailGap(ctx, r.end)
 	if err == nil && gap.From < gap.To {
 		err = r.tolerate(Problem{r.store.name(tailPrefix), gap.From, gap.To, errTailGap})
@@ -55,7 +56,7 @@ func (r *restore) readTail(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	indexes := make(map[string]uint64) // of the files in r.newer
+	indexes := make(map[string]uint64) // of the files in r.newer, and of the folder of consumers
 	for _, p := range chain {
 		h, files, rows, err := r.store.piece(ctx, p, r.root.Owner)
 		if err != nil {
@@ -65,12 +66,28 @@ func (r *restore) readTail(ctx context.Context) error {
 		r.end, r.extents = p.end, append(r.extents, takeExtents(files)...)
 		for name, b := range files {
 			// Two leaders may have written the chain. The producers always belong to the piece's end.
-			if h.Index >= max(r.root.Index, indexes[name]) || name == metafile.ProducersFile {
+			if h.follows(r.root) && h.Index >= indexes[name] || name == metafile.ProducersFile {
 				r.newer[name], indexes[name] = b, h.Index
 			}
 		}
+		if h.follows(r.root) && h.Index >= indexes[metafile.Consumers] {
+			r.consumers, indexes[metafile.Consumers] = h.Consumers, h.Index
+		}
 	}
 	return nil
+}
+
+// follows reports whether a piece's small files take the place of the root's.
+func (h tailHead) follows(root *Root) bool {
+	if h.Index > 0 || root.Index > 0 {
+		return h.Index >= root.Index
+	}
+	return h.End > root.Shipped
+}
+
+// removed reports whether a file is of a consumer that the newest piece no longer has.
+func (r *restore) removed(name string) bool {
+	return r.consumers != nil && isConsumerFile(name) && !slices.Contains(r.consumers, name)
 }
 
 // seal makes segments of the records that weren't sealed, and returns the ranges with theirs.

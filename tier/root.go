@@ -59,6 +59,9 @@ type Root struct {
 	// for one owner.
 	Index uint64 `json:"index,string,omitzero"`
 
+	// Shipped is where this epoch's tail ended before Files were read. The files of those pieces are older.
+	Shipped uint64 `json:"shipped,string,omitzero"`
+
 	Altered     bool   `json:"altered,omitzero"`           // the stream has several schema versions
 	TableSchema int    `json:"table_schema,omitzero"`      // as Table.Schema, for all Tables
 	TablesDue   uint64 `json:"tables_due,string,omitzero"` // see TableState

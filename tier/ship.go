@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -22,6 +23,7 @@ type shipper struct {
 	swept uint64 // the root after which old pieces were last deleted
 
 	evidence shippedEvidence
+	pieces   atomic.Uint64 // how many it has stored
 }
 
 // ShipTail stores the newest durable records that aren't sealed yet, with the producers' windows and
@@ -109,6 +111,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 		return err
 	}
 	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
+	head.Consumers = src.files.consumers()
 	if src.files.altered() {
 		head.Version, head.Tag = tailVersionAltered, storedAt(src.snap.Versions(), from).Tag(t.info.ID)
 	}
@@ -125,6 +128,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	}
 	if err == nil {
 		t.tail.sent, t.tail.evidence = sent, evidence
+		t.tail.pieces.Add(1)
 	}
 	return err
 }

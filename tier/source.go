@@ -14,6 +14,7 @@ type source struct {
 	snap    *stream.Snapshot
 	durable uint64 // only records below may be uploaded
 	files   *smallFiles
+	shipped uint64       // see Root.Shipped; only an upload sets it
 	cut     *tierapi.Cut // nil unless the stream is replicated
 }
 
@@ -48,6 +49,39 @@ func (t *Tier) withSource(f func(*source) error) error {
 		return err
 	}
 	return f(&source{snap: snap, durable: uint64(min(r.Cursors().Durable, snap.End())), files: files})
+}
+
+// withSourceAfterTail is withSource for an upload, whose small files replace those of the pieces stored so far.
+// The caller has the turn.
+func (t *Tier) withSourceAfterTail(ctx context.Context, f func(*source) error) error {
+	if t.state.Epoch == 0 {
+		t.noTail = true
+	}
+	if t.replicated() || t.noTail && !t.mayShip() {
+		return t.withSource(f)
+	}
+	shipped, err := t.tailEnd(ctx, &Root{Epoch: t.state.Epoch, End: t.state.End})
+	if err != nil {
+		return err
+	}
+	t.noTail = shipped <= t.state.End
+	return t.withSource(func(s *source) error {
+		if !t.noTail {
+			s.shipped = shipped
+		}
+		return f(s)
+	})
+}
+
+// mayShip reports whether this Tier or the stream's server may have stored pieces.
+func (t *Tier) mayShip() bool {
+	s, _ := SettingsOf(t.info) // a stream without valid settings has no server that ships
+	return s.TailSeconds > 0 || t.tail.pieces.Load() > 0
+}
+
+// news reports whether a restore of root and its tail may get other small files than those of s.
+func (s *source) news(root *Root) bool {
+	return s.shipped > max(root.End, root.Shipped) || s.files.news(root)
 }
 
 // index is the log index of a replica, and 0 for other streams.

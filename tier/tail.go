@@ -72,6 +72,9 @@ type tailHead struct {
 	Files   []tailFile `json:"files"`
 	Index   uint64     `json:"index,string,omitzero"` // as in Root
 	Tag     uint32     `json:"tag,string,omitzero"`   // of the records' schema, from version 2 on
+
+	// Consumers names the files of all consumers, so that a restore omits a removed one. It is nil if not recorded.
+	Consumers []string `json:"consumers,omitzero"`
 }
 
 type tailFile struct {

@@ -83,6 +83,7 @@ type Tier struct {
 
 	work     sync.Mutex // one upload, expiry or adoption at a time
 	compared bool       // under work: the local segments are those of the bucket
+	noTail   bool       // under work: no piece followed the root when that was last looked up
 	state    State      // under work: as it is on disk
 
 	mu   sync.Mutex

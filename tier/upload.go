@@ -35,7 +35,7 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
 	end, err := t.begin(ctx)
 	if err == nil {
-		err = t.withSource(func(s *source) error { return t.upload(ctx, s, &report) })
+		err = t.withSourceAfterTail(ctx, func(s *source) error { return t.upload(ctx, s, &report) })
 		if err == nil || report.End > 0 {
 			t.noteUploaded(report.End)
 		}
@@ -83,7 +83,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	}
 	report.End = stream.Seq(base.End)
 	todo, local := t.waiting(ctx, s, base.End)
-	if len(todo) == 0 && (local != nil || base.Number > 0 && !signed && !files.news(base)) {
+	if len(todo) == 0 && (local != nil || base.Number > 0 && !signed && !s.news(base)) {
 		return false, local
 	}
 	stored, uerr := t.storeSegments(ctx, todo)
@@ -92,7 +92,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	}
 	next, err := t.next(ctx, base, stored, files)
 	if err == nil {
-		next.Index = s.index()
+		next.Index, next.Shipped = s.index(), max(base.Shipped, s.shipped)
 		err = t.commit(ctx, next)
 	}
 	if err != nil {
@@ -175,6 +175,9 @@ var errSkipped = errors.New("not tried")
 // next makes the root after base, with more segments, and stores what it refers to.
 func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallFiles) (*Root, error) {
 	next := base.clone()
+	if base.Epoch != t.state.Epoch { // a repair replaces a lost adoption
+		next.Shipped = 0
+	}
 	next.Owner, next.Epoch = t.state.Owner, t.state.Epoch
 	next.Number, next.Name = base.Number+1, t.name()
 	next.Set, next.Altered = cmp.Or(files.set, base.Set), base.Altered || files.altered()
