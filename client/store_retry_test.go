@@ -61,7 +61,6 @@ func TestRetriedChangeHasUnknownOutcome(t *testing.T) {
 	f := newFixture(t, 1, false)
 	for i, change := range []func() error{
 		func() error { return f.db.Create(f.ctx, "new", store.Config{Schema: f.Schema(), Capacity: 256}) },
-		func() error { return f.Grow(f.ctx, 2) },
 		func() error { return f.db.Remove(f.ctx, "new") },
 	} {
 		f.loseResponse()
@@ -69,6 +68,17 @@ func TestRetriedChangeHasUnknownOutcome(t *testing.T) {
 		if err := change(); err == nil || errors.Is(err, ErrFateUnknown) {
 			t.Errorf("change %d: got %v, want a definite refusal", i, err)
 		}
+	}
+}
+
+func TestRetriedGrowthSucceeds(t *testing.T) {
+	f := newFixture(t, 1, false)
+	f.loseResponse()
+	wantError(t, f.Grow(f.ctx, 3), nil)
+	wantError(t, f.Grow(f.ctx, 3), nil)
+	wantError(t, f.Grow(f.ctx, 2), stream.ErrOption)
+	if f.Partitions() != 3 {
+		t.Errorf("%d partitions, want 3", f.Partitions())
 	}
 }
 

@@ -139,9 +139,8 @@ func (k *keeper) expiry(floor uint64) (stream.Action, error) {
 
 // grow logs command.GrowSet. In a set with evidence, every partition then signs the new count.
 func (e *engine) grow(ctx context.Context, name string, first *listed, g state.Growth) error {
-	c := command.Command{Kind: command.GrowSet, Stream: first.number}
 	if !first.evidence.Enabled {
-		return e.n.simpleJSON(ctx, e, name, c, g)
+		return e.logGrowth(ctx, name, first, g)
 	}
 	unlock, err := e.evidence.altering.lock(ctx)
 	if err != nil {
@@ -152,7 +151,7 @@ func (e *engine) grow(ctx context.Context, name string, first *listed, g state.G
 	if err := e.signAll(ctx, first.name, start); err != nil {
 		return fmt.Errorf("the leader cannot sign, so the set does not grow: %w", err)
 	}
-	if err := e.n.simpleJSON(ctx, e, name, c, g); err != nil {
+	if err := e.logGrowth(ctx, name, first, g); err != nil {
 		return err
 	}
 	if err := e.signAll(ctx, name, start); err != nil {

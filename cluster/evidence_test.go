@@ -276,6 +276,8 @@ func TestEvidenceOfSets(t *testing.T) {
 	_, err := n.Learn(b.ctx, "set", "n", "AAPL")
 	b.ok(err)
 	b.ok(n.Grow(WithPrincipal(b.ctx, "bob"), "set", 3))
+	b.ok(n.Grow(b.ctx, "set", 3)) // as after an interruption
+	b.is(n.Grow(b.ctx, "set", 2), stream.ErrOption)
 	b.ok(n.AlterSchema(WithPrincipal(b.ctx, "carol"), "set", addNote))
 	b.equal(b.audited("set@2", evidence.KindStart), []string{"start:bob"})
 	for i := range 3 {

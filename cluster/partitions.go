@@ -33,8 +33,9 @@ func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOption
 }
 
 // Grow atomically raises a set's partition count. New partitions inherit the settings, dictionary
-// and consumer holds of the first one; see partition.Grow. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
-// stream.ErrNotFound, and stream.ErrOption if name is not a set or the count does not increase.
+// and consumer holds of the first one; see partition.Grow. Repeating it is safe, and signs what an interrupted
+// call left unsigned. Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrNotFound, and stream.ErrOption if
+// name is not a set or the count does not increase.
 func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 	e, l, err := n.lookup(ctx, name)
 	if err = errors.Join(err, n.room()); err != nil {
@@ -44,6 +45,23 @@ func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 		return fmt.Errorf("%w: %s is not a partition set", stream.ErrOption, name)
 	}
 	return e.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()})
+}
+
+// logGrowth logs command.GrowSet. The state refuses a count that the set has already grown to, as every release
+// must agree on the outcome of an entry, so that refusal becomes a success here.
+func (e *engine) logGrowth(ctx context.Context, name string, first *listed, g state.Growth) error {
+	err := e.n.simpleJSON(ctx, e, name, command.Command{Kind: command.GrowSet, Stream: first.number}, g)
+	if !errors.Is(err, stream.ErrOption) {
+		return err
+	}
+	now, failed := e.n.Layout(ctx, name)
+	if failed != nil {
+		return failed
+	}
+	if now.ID == first.set && now.Partitions == g.Partitions && len(now.Before) > 0 {
+		return nil
+	}
+	return err
 }
 
 // Layout returns a set's layout, as far as this node has applied the log. The error is

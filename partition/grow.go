@@ -16,7 +16,9 @@ import (
 // partition, and have an order with its newer ones only by ts: whoever must see them in
 // one order reads to the end of what was there before appends go on. Holding returns both.
 //
-// Errors: ErrOption for an n that isn't above what there is, and up to Max; ErrLocked;
+// If it is interrupted, call it again: it also succeeds if the set has already grown to n.
+//
+// Errors: ErrOption for any other n that isn't above what there is, and up to Max; ErrLocked;
 // ErrReplicated for a cluster's set; ErrNoSigner for a set with tamper evidence, which needs GrowWith.
 func Grow(dir string, n int) error { return GrowWith(dir, n, GrowOptions{}) }
 
@@ -37,6 +39,9 @@ func grow(dir string, n int, o GrowOptions) error {
 	set, err := readSettings(dir)
 	if err != nil {
 		return err
+	}
+	if n == set.Partitions && len(set.Before) > 0 { // the call is repeated; its last write may not be durable yet
+		return disk.OS().SyncDir(dir)
 	}
 	if n <= set.Partitions || n > Max {
 		return fmt.Errorf("%w: the set has %d partitions; the new count %d must be larger, and at most %d",

@@ -176,7 +176,7 @@ func TestGrow(t *testing.T) {
 			if err := Grow(dir, 2); !errors.Is(err, stream.ErrOption) {
 				t.Fatalf("to fewer: %v", err)
 			}
-			if err := Grow(dir, n); err != nil {
+			if err := errors.Join(Grow(dir, n), Grow(dir, n)); err != nil { // a repeated call succeeds
 				t.Fatal(err)
 			}
 			s = must[*Stream](t)(Open(dir, OpenOptions{KeyFunc: byKey}))

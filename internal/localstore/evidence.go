@@ -130,7 +130,7 @@ func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Opti
 		err = run(i, evidencecall.Init)
 	}
 	if err != nil {
-		return fmt.Errorf("the partitions were added, but not all have signed the new count; run evidence init: %w", err)
+		return fmt.Errorf("the partitions were added, but not all have signed the new count; repeat the change: %w", err)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ Field names cannot be reused. For any other change, use migrate.
 
 --partitions adds partitions to a partition set. Some keys then map to the new
 partitions. Existing records are not moved, so only ts orders the old and the
-new records of such a key.
+new records of such a key. If the command is interrupted, run it again.
 
 ` + controlHelp,
 		Example: `  ledgerctl alter data/fills --add fee:i64:8=0
