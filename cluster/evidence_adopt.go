@@ -22,13 +22,15 @@ func auditAdoption(fsys disk.FS, root string, o evidence.Options) error {
 		}
 		infos = append(infos, p.infos...)
 	}
+	var refusals []error // all at once: after a restore, each needs a new generation
 	for _, info := range infos {
 		if !info.Evidence || info.Durability == stream.Replicated { // an earlier attempt has signed it
 			continue
 		}
-		if err := signAdoption(fsys, info, o); err != nil {
-			return fmt.Errorf("a stream with tamper evidence is adopted only by a node that can sign it: %w", err)
-		}
+		refusals = append(refusals, signAdoption(fsys, info, o))
+	}
+	if err := errors.Join(refusals...); err != nil {
+		return fmt.Errorf("a stream with tamper evidence is adopted only by a node that can sign it: %w", err)
 	}
 	return nil
 }
@@ -38,7 +40,7 @@ func signAdoption(fsys disk.FS, info stream.Info, o evidence.Options) error {
 	if err != nil {
 		return err
 	}
-	log, err := evidenceAPI.Open(r, o, evidence.Host{FS: fsys})
+	log, err := evidenceAPI.Open(r, o, evidence.Host{FS: fsys, Adopting: true})
 	if err == nil {
 		info.Durability, info.SyncEvery, info.Backlog = stream.Replicated, 0, stream.Backlog{}
 		_, err = log.Begin(context.Background(),

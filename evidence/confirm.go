@@ -28,7 +28,7 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 	if l.confirmed {
 		return nil
 	}
-	if err := l.confirmGeneration(); err != nil {
+	if err := l.confirmOrigin(ctx); err != nil {
 		return err
 	}
 	from := max(0, t.size()-recheckRecords)

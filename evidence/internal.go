@@ -17,6 +17,8 @@ type Host struct {
 	// Writer means that no other process has an action under way, so the Log resolves the intents that
 	// it finds without an outcome.
 	Writer bool
+	// Adopting means that a new cluster takes the stream over, perhaps from another node of a lost one.
+	Adopting bool
 	// Dictionary returns the durable dictionary, or nil. It is called after the snapshot that it must cover.
 	Dictionary func() (*dictfile.Table, error)
 	// Partition returns the stream's place in a set, or nil.
