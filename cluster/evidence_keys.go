@@ -52,7 +52,8 @@ func (n *Node) CheckEvidence(ctx context.Context) error {
 		switch {
 		case n.hasKey(node):
 		case err != nil:
-			errs = append(errs, fmt.Errorf("%w: node %d has not reported one: %w", evidence.ErrKey, node, err))
+			errs = append(errs, fmt.Errorf("%w: node %d cannot be reached, and has not reported one: %w",
+				evidence.ErrKey, node, err))
 		default:
 			errs = append(errs, fmt.Errorf("%w: node %d at %s has none; restart it with --evidence-key",
 				evidence.ErrKey, node, n.addressOf(node)))

@@ -122,6 +122,8 @@ type JoinOptions struct {
 	// Replaces, if it isn't 0, is the node that leaves for good when this one has caught up and
 	// votes, in one step: see SetVoters.
 	Replaces uint64
+	// OnWait, unless it is nil, is told why an attempt at an address has failed, before Join tries again.
+	OnWait func(address string, reason error)
 }
 
 // Join adds a node with an empty directory to a cluster, and opens it. It begins as a learner,
@@ -141,8 +143,8 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	if j.Learner && j.Replaces != 0 {
 		return nil, fmt.Errorf("%w: a learner does not vote, so it cannot replace node %d", ErrOption, j.Replaces)
 	}
-	if len(j.Members) == 0 {
-		return nil, fmt.Errorf("%w: no member to join", ErrOption)
+	if err := j.checkMembers(o.address()); err != nil {
+		return nil, err
 	}
 	if err := checkServing(o.TLS, o.address()); err != nil { // no member could reach the node
 		return nil, fmt.Errorf("cluster: join: %w", err)
@@ -189,6 +191,21 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	return openOn(fsys, root, o)
 }
 
+// checkMembers refuses a list in which no address could ever answer.
+func (j JoinOptions) checkMembers(own string) error {
+	err := errors.New("no member to join")
+	for _, address := range j.Members {
+		_, _, err = net.SplitHostPort(address)
+		if address == own {
+			err = fmt.Errorf("%s is the address of the new node, not of a member", address)
+		}
+		if err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("%w: %w", ErrOption, err)
+}
+
 // checkEmpty refuses a directory with streams: one of the cluster's may get a name that is taken.
 func checkEmpty(fsys disk.FS, root string) error {
 	names, err := streamsIn(fsys, root)
@@ -225,8 +242,15 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 				len(addresses) > len(j.Members) && try == 0 { // the leader
 				return joined{}, last
 			}
+		case ctx.Err() != nil: // the attempt was cut short, and the one before says more
+			last = cmp.Or(last, fmt.Errorf("%s does not answer", address))
 		case err != nil:
-			last = err
+			last = fmt.Errorf("member %s: %w", address, err)
+		default:
+			last = fmt.Errorf("member %s knows no leader that can add a node, as without a quorum", address)
+		}
+		if j.OnWait != nil && try >= 0 {
+			j.OnWait(address, last)
 		}
 		select {
 		case <-ctx.Done():

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -30,7 +31,7 @@ func fromCluster(err error) error {
 	case errors.Is(err, cluster.ErrLevel):
 		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	case errors.Is(err, cluster.ErrBusy):
-		return fmt.Errorf("%w: %w", stream.ErrBusy, err)
+		return disk.Sentinel(err.Error(), errors.Join(stream.ErrBusy, err)) // the text of ErrBusy blames sealing
 	case errors.Is(err, cluster.ErrClosed):
 		return fmt.Errorf("%w: %w", wire.ErrShutdown, err)
 	}

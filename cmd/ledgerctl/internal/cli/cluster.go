@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/wire"
@@ -57,7 +58,10 @@ ledgerctl serve ROOT. Other nodes can then join and replicate its data.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
 dictionaries, buckets and import history. From then on only the cluster writes
-them; ledgerctl backup creates an unreplicated copy.`,
+them; ledgerctl backup creates an unreplicated copy.
+
+Streams with tamper evidence need --evidence-key, and the anchors that they had:
+these show whether a restored stream has lost anything that was signed.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
 		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
@@ -70,9 +74,12 @@ them; ledgerctl backup creates an unreplicated copy.`,
 		}
 		o.OnIgnored = func(setting string) { a.note("ledgerctl: %s", setting) }
 		o.Evidence = a.evidenceOptions()
+		if len(o.Evidence.Keys) > 0 && len(o.Evidence.Anchors) == 0 {
+			a.note("ledgerctl: without --anchor, nothing shows whether a restored stream has lost signed records")
+		}
 		n, err := cluster.Create(args[0], o)
 		if err != nil {
-			return err
+			return explainAdoption(err, o.Evidence)
 		}
 		a.note("node 1 of a new cluster is in %s: start it with ledgerctl serve %s", args[0], args[0])
 		return n.Close()
@@ -82,14 +89,26 @@ them; ledgerctl backup creates an unreplicated copy.`,
 	return cmd
 }
 
+// explainAdoption adds the way out for a restored stream that this node cannot sign.
+func explainAdoption(err error, o evidence.Options) error {
+	if len(o.Keys) == 0 || !errors.Is(err, evidence.ErrKey) && !errors.Is(err, evidence.ErrTampered) {
+		return err
+	}
+	return &hintedError{err, "if a restore has lost signed records or the old keys, run ledgerctl evidence " +
+		"new-generation on each of these streams with this key and the anchors, and then this command again"}
+}
+
 func newClusterJoin(a *app) *cobra.Command {
-	f, j := &nodeFlags{}, cluster.JoinOptions{}
+	f, j, wait := &nodeFlags{}, cluster.JoinOptions{}, durationFlag()
 	cmd := a.verb(&cobra.Command{
 		Use:   "join ROOT --node ADDRESS --member ADDRESS... [flags]",
 		Short: "Add a node to a running cluster",
 		Long: `Add a node in the empty directory ROOT to a running cluster. Start the node with
 ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
---replace removes another node in the same membership change.`,
+--replace removes another node in the same membership change.
+
+While no member responds or leads, the command says so and retries for the time
+of --wait. It is safe to run it again.`,
 		Example: `  ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
   ledgerctl cluster join data4 --node 127.0.0.1:7512 --member 127.0.0.1:7482 \
     --replace 2`,
@@ -105,7 +124,10 @@ ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
 		if len(j.Members) == 0 {
 			return usagef("--member is required: give the node address of a current member")
 		}
-		n, err := cluster.Join(ctx, args[0], j, o)
+		if wait.set() && wait.v <= 0 {
+			return usagef("--wait must be longer than 0")
+		}
+		n, err := a.join(ctx, args[0], j, o, cmp.Or(wait.v, quorumWait))
 		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
 			!strings.Contains(err.Error(), own.Error()) {
 			return &hintedError{err, own.Error()}
@@ -120,7 +142,30 @@ ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
 	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "advertised node `addresses` of current members")
 	cmd.Flags().BoolVar(&j.Learner, "learner", false, "stay a non-voting learner until cluster members set promotes it")
 	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "ID of the `node` to replace after catching up")
+	cmd.Flags().Var(wait, "wait", "how long to wait for a member that leads (10s)")
 	return cmd
+}
+
+// join is cluster.Join that says what it waits for, and gives up.
+func (a *app) join(ctx context.Context, root string, j cluster.JoinOptions, o cluster.Options,
+	wait time.Duration) (*cluster.Node, error) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	var last error
+	said := make(map[string]bool)
+	j.OnWait = func(member string, reason error) {
+		last = reason
+		if !said[member] {
+			said[member] = true
+			a.note("ledgerctl: waiting up to %v for the cluster: %s", wait, oneLine(reason))
+		}
+	}
+	n, err := cluster.Join(ctx, root, j, o)
+	if err == nil || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return n, err
+	}
+	return nil, &hintedError{fmt.Errorf("could not join within %v: %w", wait, cmp.Or(last, err)),
+		"--member takes the --node address of a member whose ledgerctl serve is running, and a quorum must be up"}
 }
 
 const serversHelp = `SERVERS lists the cluster's nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT.`

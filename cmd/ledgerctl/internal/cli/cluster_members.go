@@ -29,6 +29,7 @@ chooses a follower. Appends pause briefly during the transfer.
 		if err != nil {
 			return err
 		}
+		defer a.waiting("the new leader to catch up and be elected")()
 		now, err := a.manage(ctx, args[0], wire.Change{Lead: &to})
 		if err != nil {
 			return err
@@ -54,6 +55,7 @@ maintenance. If the command fails, the node is not safe to stop.
 		if err != nil {
 			return err
 		}
+		defer a.waiting("the other voters to be up and to catch up")()
 		if _, err := a.manage(ctx, args[0], wire.Change{Drain: node}); err != nil {
 			return err
 		}
@@ -129,6 +131,7 @@ func (a *app) setVoters(ctx context.Context, args []string) error {
 		}
 		do.Voters = append(do.Voters, node)
 	}
+	defer a.waiting("the new voters to be up and to catch up")()
 	now, err := a.manage(ctx, args[0], do)
 	if err != nil {
 		return err
@@ -187,7 +190,9 @@ DEST, or on a copy of DEST if you want to keep the backup.`,
 		if o.Wait = wait.v; wait.set() && o.Wait <= 0 {
 			return usagef("--wait must be longer than 0")
 		}
+		stop := a.waiting("the node to confirm with a quorum that it is up to date, and for the copy")
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
+		stop()
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -104,9 +105,14 @@ func (a *app) complain(err error, hint string) {
 // note tells something on standard error that is no error.
 func (a *app) note(format string, args ...any) {
 	if !a.quiet {
+		noting.Lock()
+		defer noting.Unlock()
 		fmt.Fprintln(a.errs, terminal.OneLine(fmt.Sprintf(format, args...)))
 	}
 }
+
+// noting orders the notes of a command and of the goroutines that say what it waits for.
+var noting sync.Mutex
 
 // oneLine is the text of an error without line ends, and without the prefix that
 // the packages put before theirs.
@@ -146,6 +152,8 @@ func (a *app) hint(err error) string {
 		return lockedHint(err)
 	case errors.Is(err, tier.ErrNone):
 		return "check the bucket's URL; ledgerctl tier upload stores a stream there"
+	case errors.Is(err, stream.ErrNotFound) && awaitedAtNode(dir):
+		return "if the cluster has this stream, the node is still catching up: see ledgerctl cluster status"
 	case errors.Is(err, stream.ErrNotFound):
 		return "list streams with ledgerctl ls, or create one with ledgerctl create"
 	case errors.Is(err, stream.ErrExists):
@@ -173,6 +181,8 @@ func serverHint(err error) string {
 		return "set LEDGER_CA to the PEM file of the server's CA"
 	case errors.Is(err, wire.ErrUnauthorized):
 		return "set LEDGER_TOKEN_FILE, or LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY"
+	case leaderless(err):
+		return "the cluster has no quorum, or is electing a leader: see ledgerctl cluster status"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "is ledgerctl serve running there?"
 	}

@@ -70,7 +70,7 @@ var flagClasses = map[string]string{
 	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes" + signingFlagNames, "tier heal": "dry-run bucket", "tier adopt": "yes",
 	"tier tables":    "records remainder newest-schema",
-	"cluster create": nodeFlagNames + signingFlagNames, "cluster join": "member learner replace" + nodeFlagNames,
+	"cluster create": nodeFlagNames + signingFlagNames, "cluster join": "member learner replace wait" + nodeFlagNames,
 	"cluster status": "format no-escape", "cluster recover": "yes",
 	"bench": "duration format no-escape", "man": "dir/",
 

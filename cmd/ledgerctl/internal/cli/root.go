@@ -123,6 +123,7 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 		if err := a.checkLocations(cmd, args); err != nil {
 			return err
 		}
+		run := a.withQuorum(cmd, run)
 		if a.shared {
 			return a.runSigning(cmd, args, run)
 		}

@@ -300,13 +300,7 @@ can no longer upload or drop segments.`,
 		if !yes && !a.ask("fence every other copy of %s?", args[0]) {
 			return errDeclined
 		}
-		return eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			if err := t.adopt(ctx); err != nil {
-				return err
-			}
-			a.note("%s owns its bucket now", t.dir)
-			return nil
-		})
+		return a.adoptBucket(ctx, args[0])
 	})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd

@@ -3,9 +3,13 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -16,20 +20,52 @@ func isReplica(dir string) bool {
 	return err == nil && info.Durability == stream.Replicated
 }
 
+// awaitedAtNode reports whether dir is a place in a node's directory that has no stream or set so far.
+func awaitedAtNode(dir string) bool {
+	if _, ok := streamdir.NodeRoot(disk.OS(), dir); !ok || connect.IsRemote(dir) || isPartitions(dir) {
+		return false
+	}
+	_, err := stream.ReadInfo(dir)
+	return errors.Is(err, stream.ErrNotFound)
+}
+
+// adoptBucket adopts the bucket of a stream or set. For a cluster the leader does that, so a node that is catching
+// up need not have the stream, all its partitions or its settings yet.
+func (a *app) adoptBucket(ctx context.Context, location string) error {
+	dirs, err := tierDirs(location)
+	if err != nil {
+		return err
+	}
+	if !awaitedAtNode(dirs[0]) && !isReplica(dirs[0]) {
+		return eachTier(location, tier.Options{}, func(t tierTarget) error {
+			if err := t.Adopt(ctx); err != nil {
+				return err
+			}
+			a.note("%s owns its bucket now", t.dir)
+			return nil
+		})
+	}
+	stop := a.waiting("the leader to adopt the bucket, and for this node to catch up")
+	_, err = cluster.RequestTier(ctx, location, cluster.TierRequest{Action: cluster.AdoptTier})
+	stop()
+	if errors.Is(err, stream.ErrNotFound) {
+		return &hintedError{err, "the cluster has no such stream; list them with ledgerctl ls"}
+	}
+	if err != nil {
+		return err
+	}
+	for _, dir := range dirs {
+		a.note("%s owns its bucket now", dir)
+	}
+	return nil
+}
+
 func (t tierTarget) upload(ctx context.Context) (tier.UploadReport, error) {
 	if !isReplica(t.dir) {
 		return t.Upload(ctx)
 	}
 	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.UploadTier})
 	return tier.UploadReport{Segments: r.Segments, Bytes: r.Bytes, End: stream.Seq(r.End)}, err
-}
-
-func (t tierTarget) adopt(ctx context.Context) error {
-	if !isReplica(t.dir) {
-		return t.Adopt(ctx)
-	}
-	_, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.AdoptTier})
-	return err
 }
 
 func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, error) {
