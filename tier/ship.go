@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -23,6 +24,7 @@ type shipper struct {
 	swept uint64 // the root after which old pieces were last deleted
 
 	evidence shippedEvidence
+	pieces   atomic.Uint64 // how many it has stored
 }
 
 // ShipTail stores the newest durable records that aren't sealed yet, with the producers' windows and
@@ -122,6 +124,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 		return err
 	}
 	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
+	head.Consumers = src.files.consumers()
 	if src.files.altered() {
 		head.Version, head.Tag = tailVersionAltered, storedAt(src.snap.Versions(), from).Tag(t.info.ID)
 	}
@@ -138,6 +141,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	}
 	if err == nil {
 		t.tail.sent, t.tail.evidence, t.tail.last = sent, evidence, p.key
+		t.tail.pieces.Add(1)
 	}
 	return err
 }
