@@ -1,11 +1,15 @@
 package tier
 
 import (
+	"errors"
 	"log/slog"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"example.com/ledger/internal/disk"
 )
 
 var defaultLogger atomic.Pointer[slog.Logger]
@@ -29,7 +33,13 @@ func newWarnings(log *slog.Logger) *warnings {
 
 func (w *warnings) retrying(err error) { w.retries.Do(func() { w.warn("retrying", err) }) }
 
-func (w *warnings) damaged(err error) { w.damage.Do(func() { w.warn("damaged archive", err) }) }
+func (w *warnings) damaged(err error) {
+	what := "damaged archive"
+	if errors.Is(err, syscall.EIO) || disk.Exhausted(err) {
+		what = "a request failed"
+	}
+	w.damage.Do(func() { w.warn(what, err) })
+}
 
 func (w *warnings) warn(message string, err error) {
 	log := w.log

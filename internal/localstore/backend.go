@@ -85,10 +85,17 @@ func checkSpelling(dir string) error {
 	return nil
 }
 
-// exists is also true if the system cannot tell, so that the caller goes on to the file and meets that error.
 func exists(path ...string) bool {
 	_, err := os.Lstat(filepath.Join(path...))
-	return err == nil || errors.Is(err, syscall.EIO) || disk.Exhausted(err)
+	return err == nil
+}
+
+// mayBeSet reports whether dir holds partitions. It is also true if the system cannot tell and there is no stream,
+// so that the caller meets the system's error and does not report a missing stream.
+func mayBeSet(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, partition.SettingsFile))
+	unknown := errors.Is(err, syscall.EIO) || disk.Exhausted(err)
+	return err == nil || unknown && !exists(dir, metafile.StreamFile)
 }
 
 // Split implements store.Backend.

@@ -69,7 +69,7 @@ func (d *driver) Refresh(context.Context) (err error) {
 		return context.Cause(d.life)
 	}
 	next := &state{logs: slices.Clip(old.logs)}
-	if len(old.logs) > 0 || exists(d.dir, partition.SettingsFile) {
+	if len(old.logs) > 0 || mayBeSet(d.dir) {
 		if next.layout, err = partition.ReadLayout(d.dir); err != nil {
 			return err
 		}

@@ -107,8 +107,8 @@ func newClusterJoin(a *app) *cobra.Command {
 ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
 --replace removes another node in the same membership change.
 
-While no member responds or leads, the command says so and retries for the time
-of --wait. It is safe to run it again.`,
+While no member responds or leads, the command says so and keeps trying, for
+the time of --wait if that is given. It is safe to run it again.`,
 		Example: `  ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
   ledgerctl cluster join data4 --node 127.0.0.1:7512 --member 127.0.0.1:7482 \
     --replace 2`,
@@ -127,7 +127,7 @@ of --wait. It is safe to run it again.`,
 		if wait.set() && wait.v <= 0 {
 			return usagef("--wait must be longer than 0")
 		}
-		n, err := a.join(ctx, args[0], j, o, cmp.Or(wait.v, quorumWait))
+		n, err := a.join(ctx, args[0], j, o, wait.v)
 		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
 			!strings.Contains(err.Error(), own.Error()) {
 			return &hintedError{err, own.Error()}
@@ -142,22 +142,27 @@ of --wait. It is safe to run it again.`,
 	cmd.Flags().StringSliceVar(&j.Members, "member", nil, "advertised node `addresses` of current members")
 	cmd.Flags().BoolVar(&j.Learner, "learner", false, "stay a non-voting learner until cluster members set promotes it")
 	cmd.Flags().Uint64Var(&j.Replaces, "replace", 0, "ID of the `node` to replace after catching up")
-	cmd.Flags().Var(wait, "wait", "how long to wait for a member that leads (10s)")
+	cmd.Flags().Var(wait, "wait", "give up if no member leads within this time")
 	return cmd
 }
 
-// join is cluster.Join that says what it waits for, and gives up.
+// join is cluster.Join that says what it waits for, and gives up after wait unless that is 0.
 func (a *app) join(ctx context.Context, root string, j cluster.JoinOptions, o cluster.Options,
 	wait time.Duration) (*cluster.Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
+	waiting := "waiting"
+	if wait > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, wait)
+		defer cancel()
+		waiting = fmt.Sprint("waiting up to ", wait)
+	}
 	var last error
 	said := make(map[string]bool)
 	j.OnWait = func(member string, reason error) {
 		last = reason
 		if !said[member] {
 			said[member] = true
-			a.note("ledgerctl: waiting up to %v for the cluster: %s", wait, oneLine(reason))
+			a.note("ledgerctl: %s for the cluster: %s", waiting, oneLine(reason))
 		}
 	}
 	n, err := cluster.Join(ctx, root, j, o)

@@ -19,11 +19,11 @@ import (
 
 const (
 	noticeAfter = 2 * time.Second  // a command that has waited so long says what for
-	quorumWait  = 10 * time.Second // how long a command waits for nodes that are down
+	quorumWait  = 10 * time.Second // how long signing waits for nodes that are down
 )
 
-// needLeader lists the commands that a client would retry for ever while a cluster has no leader. Appends are not
-// among them: they are meant to outlast an outage.
+// needLeader lists the commands that say so while a cluster has no leader. They keep waiting, because scripts run
+// them while the nodes start. Only the evidence commands give up.
 var needLeader = []string{"create", "alter", "seal", "retain", "compact", "rm",
 	"evidence init", "evidence checkpoint", "evidence new-generation",
 	"cluster lead", "cluster drain", "cluster remove", "cluster members set", "cluster upgrade"}
@@ -60,7 +60,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// withQuorum returns run such that it ends, with the reason, if the command needs a cluster that has no quorum.
+// withQuorum returns run such that it gives the reason if the command needs a cluster that has no quorum.
 func (a *app) withQuorum(cmd *cobra.Command,
 	run func(context.Context, []string) error) func(context.Context, []string) error {
 	return func(ctx context.Context, args []string) error {
@@ -75,7 +75,7 @@ func (a *app) withQuorum(cmd *cobra.Command,
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
 		stop := background(ctx, func(ctx context.Context) {
-			if err := a.watchQuorum(ctx, at); err != nil {
+			if err := a.watchQuorum(ctx, at, strings.HasPrefix(name, "evidence ")); err != nil {
 				cancel(err)
 			}
 		})
@@ -100,9 +100,9 @@ func serversOf(command, location string) (address.Servers, error) {
 	return address.Parse(servers)
 }
 
-// watchQuorum says so while a cluster has no leader, and returns an error once too few voters have been up for
-// quorumWait. An election among enough voters may take as long as their settings say.
-func (a *app) watchQuorum(ctx context.Context, at address.Servers) error {
+// watchQuorum says so while a cluster has no leader. With giveUp, it returns an error once too few voters have been
+// up for quorumWait. An election among enough voters may take as long as their settings say.
+func (a *app) watchQuorum(ctx context.Context, at address.Servers, giveUp bool) error {
 	said, lastQuorum := false, time.Now()
 	for sleep(ctx, noticeAfter) {
 		asking, cancel := context.WithTimeout(ctx, noticeAfter)
@@ -119,7 +119,7 @@ func (a *app) watchQuorum(ctx context.Context, at address.Servers) error {
 		if now.Leader != 0 || 2*up > voters {
 			lastQuorum = time.Now()
 		}
-		if time.Since(lastQuorum) >= quorumWait {
+		if giveUp && time.Since(lastQuorum) >= quorumWait {
 			return &hintedError{fmt.Errorf("the cluster has no quorum: node %d reaches %d of %d voters; a change that "+
 				"was already sent may still take effect", now.Node, up, voters), quorumHint}
 		}
