@@ -49,6 +49,8 @@ type group struct {
 	token    string
 	tls      *tls.Config
 	machines []*machine
+	env      []string                  // added to the environment of every command
+	flags    func(m *machine) []string // added to a machine's serve; may be nil
 }
 
 // A machine runs a node of the cluster, and starts it again when it ends by itself.
@@ -65,6 +67,7 @@ type machine struct {
 	log   *os.File
 	watch *client.Client // asks it what it knows of the cluster; nil if there is none
 	ends  int            // how often it ended by itself
+	files int            // the limit on descriptors that it is started with; 0 is the test's own
 }
 
 // volumeSize is room for the logs of a node, in bytes.
@@ -76,15 +79,22 @@ const watcher = 100
 // newGroup starts a cluster of so many nodes.
 func newGroup(t *testing.T, kind string, nodes int, binary string) *group {
 	t.Helper()
+	g := emptyGroup(t, kind)
+	for range nodes {
+		g.add(binary)
+	}
+	g.well()
+	return g
+}
+
+// emptyGroup returns a group without a machine.
+func emptyGroup(t *testing.T, kind string) *group {
+	t.Helper()
 	g := &group{t: t, net: newNetwork(t), kind: kind, files: t.TempDir(), token: strings.Repeat("5a", 32)}
 	g.t.Cleanup(g.end)
 	g.certify()
 	check(t, os.WriteFile(filepath.Join(g.files, "token"), []byte(g.token), 0o600))
 	g.net.space(t, watcher)
-	for range nodes {
-		g.add(binary)
-	}
-	g.well()
 	return g
 }
 
@@ -191,6 +201,7 @@ func (m *machine) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(m.binary, append(args, "--node", m.space.host()+":7482", "--node-ca", file("cert"),
 		"--node-cert", file("cert"), "--node-key", file("key"))...)
 	cmd.Env = append(os.Environ(), "NO_COLOR=1", "GOMAXPROCS=2")
+	cmd.Env = append(cmd.Env, m.g.env...)
 	return cmd
 }
 
@@ -224,6 +235,14 @@ func (m *machine) serve() error {
 	file := func(name string) string { return filepath.Join(m.g.files, name) }
 	cmd := m.command("serve", m.dir(), "--http", "none", "--wire", m.service(), "--cert", file("cert"), "--key", file("key"),
 		"--token-file", file("token"))
+	if m.g.flags != nil {
+		cmd.Args = append(cmd.Args, m.g.flags(m)...)
+	}
+	if m.files > 0 { // a Go program raises its soft limit, so the hard one has to be low before it starts
+		limited := exec.Command("prlimit", append([]string{fmt.Sprint("--nofile=", m.files)}, cmd.Args...)...)
+		limited.Env = cmd.Env
+		cmd = limited
+	}
 	cmd.Stderr = m.log
 	if err := m.space.start(cmd); err != nil {
 		return err

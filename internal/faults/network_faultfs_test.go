@@ -226,9 +226,14 @@ func apart(sides ...[]byte) map[[2]byte]bool {
 // start starts a process inside, which ends with the space.
 func (s *space) start(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &unix.SysProcAttr{Pdeathsig: unix.SIGKILL}
-	started := make(chan error)
-	s.work <- func() { started <- cmd.Start() }
-	return <-started
+	return s.do(cmd.Start)
+}
+
+// do calls f inside.
+func (s *space) do(f func() error) error {
+	done := make(chan error)
+	s.work <- func() { done <- f() }
+	return <-done
 }
 
 // dial connects from inside.

@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -148,9 +149,20 @@ func frozen(g *group, m *machine, _ []byte) func() {
 
 // filled takes all the room that a machine's disk has.
 func filled(g *group, m *machine, _ []byte) func() {
-	f, err := os.Create(filepath.Join(m.volume.dir, "other"))
-	check(g.t, err)
-	size := int64(0)
+	if m.fill() == 0 {
+		g.t.Errorf("there was no room on machine %d", m.space.id)
+	}
+	return func() { check(g.t, os.Remove(m.filler())) }
+}
+
+func (m *machine) filler() string { return filepath.Join(m.volume.dir, "other") }
+
+// fill lets the filler grow into all free space, and returns its size.
+func (m *machine) fill() int64 {
+	f, err := os.OpenFile(m.filler(), os.O_WRONLY|os.O_CREATE, 0o600)
+	check(m.g.t, err)
+	size, err := f.Seek(0, io.SeekEnd)
+	check(m.g.t, err)
 	for piece := int64(64 << 20); piece >= 4096; {
 		if err := unix.Fallocate(int(f.Fd()), 0, size, piece); err != nil {
 			piece /= 2
@@ -158,13 +170,8 @@ func filled(g *group, m *machine, _ []byte) func() {
 		}
 		size += piece
 	}
-	if size == 0 {
-		g.t.Errorf("there was no room on machine %d", m.space.id)
-	}
-	return func() {
-		check(g.t, f.Close())
-		check(g.t, os.Remove(f.Name()))
-	}
+	check(m.g.t, f.Close())
+	return size
 }
 
 // failed lets all calls of a machine's disk fail, until somebody has seen to it.
