@@ -158,6 +158,9 @@ func (r *Reader) gone(ctx context.Context, e Entry, err error) error {
 	if rerr != nil && ctx.Err() != nil {
 		return r.t.store.interrupted(ctx)
 	}
+	if errors.Is(rerr, ErrUnavailable) {
+		return rerr
+	}
 	if rerr == nil && root != nil && e.First < root.Floor {
 		return &stream.DroppedError{From: stream.Seq(e.First), To: stream.Seq(e.end()),
 			Reason: metafile.ReasonExpired}

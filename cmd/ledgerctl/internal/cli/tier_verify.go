@@ -30,7 +30,7 @@ that affects no record is a warning.`,
 		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }, Logger: a.retryLog()}
 		return eachTier(args[0], watch, func(t tierTarget) error {
 			st, err := t.Status(ctx)
-			if err != nil && !errors.Is(err, tier.ErrCorrupt) { // Verify describes damage
+			if err != nil && !errors.Is(err, tier.ErrCorrupt) && !errors.Is(err, tier.ErrUnavailable) { // Verify says more
 				return err
 			}
 			bar = a.progress("bytes", st.Bytes, true)
@@ -130,9 +130,13 @@ func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 }
 
 func (a *app) healBucket(ctx context.Context, t tierTarget, dry bool) error {
+	_, before := t.Status(ctx)
 	r, err := t.repair(ctx, dry)
 	if err != nil {
 		return err
+	}
+	if errors.Is(before, tier.ErrUnavailable) {
+		a.warnTier("%s%s has lost the stream; the repair starts a new archive there", t.label, t.settings.URL)
 	}
 	a.noteRanges(t, dry, "uploaded", "would upload", r.Uploaded)
 	a.noteRanges(t, dry, "relisted", "would relist", r.Relisted)
