@@ -198,6 +198,10 @@ func TestOneBadFile(t *testing.T) {
 			if !errors.Is(err, e) {
 				t.Errorf("%s: open fails with %v: got %v", name, e, err)
 			}
+			_, err = verify.StreamOn(context.Background(), &brokenFS{memory: m, name: name, readErr: e}, "s", nil)
+			if !errors.Is(err, e) {
+				t.Errorf("%s: read fails with %v: got %v", name, e, err)
+			}
 		}
 		for _, fsys := range []*brokenFS{{memory: m, name: name, openErr: syscall.EACCES},
 			{memory: m, name: name, readErr: syscall.EIO}} {

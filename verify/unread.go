@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"example.com/ledger/internal/disk"
@@ -37,6 +38,24 @@ func aboutFile(fsys disk.FS, path string, err error) bool {
 	}
 	e, serr := fsys.Stat(path)
 	return serr == nil && !e.Regular
+}
+
+// shortage returns an error of the scan that was about this process. A repair must give up no file for it.
+func (d *dirState) shortage() error {
+	var errs []error
+	for _, f := range d.segments {
+		errs = append(errs, f.err)
+	}
+	for _, j := range d.journals {
+		errs = append(errs, j.err)
+	}
+	if d.base != nil {
+		errs = append(errs, d.base.errs...)
+	}
+	if i := slices.IndexFunc(errs, disk.Exhausted); i >= 0 {
+		return errs[i]
+	}
+	return nil
 }
 
 // auditUnread reports the files that can't be read.

@@ -133,6 +133,9 @@ func examine(ctx context.Context, fsys disk.FS, dir string, progress func(done, 
 	if err != nil {
 		return nil, err
 	}
+	if err := second.shortage(); err != nil {
+		return nil, err
+	}
 	again := auditDir(second)
 	again.report.Problems = slices.DeleteFunc(again.report.Problems, func(p Problem) bool {
 		return !slices.ContainsFunc(d.report.Problems, func(q Problem) bool { return same(p, q) })

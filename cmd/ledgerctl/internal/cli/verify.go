@@ -75,7 +75,7 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 			return ctx.Err()
 		case v.err != nil && len(list) == 1:
 			return v.err
-		case v.err == nil && !v.OK && !onlyUnreadable(v.Report):
+		case v.hasProblems() && (v.tampered() || !onlyUnreadable(v.Report)):
 			result = errDamage
 		case (v.err != nil || v.evidenceErr != nil || !v.OK) && result == nil:
 			result = errShown
