@@ -231,7 +231,11 @@ func checkSets(fsys disk.FS, dest string, s *state.State) error {
 		found, err := copies.ReadSet(name)
 		conflict := err == nil
 		if x := st.Set(); x != nil {
-			conflict = copies.Occupied(x) || err == nil && found.Partitions > x.Partitions
+			occupied, unread := copies.Occupied(x)
+			if unread != nil {
+				return unread
+			}
+			conflict = occupied || err == nil && found.Partitions > x.Partitions
 		}
 		if conflict {
 			return fmt.Errorf("%w: %s holds different or newer data: back up to another directory",

@@ -247,7 +247,11 @@ func (n *Node) renewed(s *state.State) bool {
 	return slices.ContainsFunc(s.Streams(), func(st *state.Stream) bool {
 		name, _, _ := partition.SplitName(st.Name)
 		sameFile := func(other string) bool { return other == name || n.o.foldsCase && strings.EqualFold(other, name) }
-		return st.Removed && slices.ContainsFunc(live, sameFile) && store.Holds(st)
+		if !st.Removed || !slices.ContainsFunc(live, sameFile) {
+			return false
+		}
+		held, err := store.Holds(st)
+		return held || err != nil // if that is unknown, the order that fetches nothing yet is the safe one
 	})
 }
 

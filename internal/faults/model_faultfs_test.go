@@ -105,7 +105,7 @@ func (f *feed) compare(dump string) (int, error) {
 	}
 	seen := make(map[uint64]bool)
 	newest := make(map[uint64]uint64) // ID, by account
-	last := make(map[uint64]uint64)   // ID, by partition
+	last := make(map[uint64]uint64)   // batch, by partition
 	for _, row := range rows[1:] {
 		d := make(dumped)
 		for i, column := range rows[0] {
@@ -115,11 +115,15 @@ func (f *feed) compare(dump string) (int, error) {
 			return 0, fmt.Errorf("record %v: %w", d, err)
 		}
 		id, partition := d.number("id"), d.number("partition")
-		if seen[id] || id < last[partition] {
-			return 0, fmt.Errorf("record %v is there twice, or out of order", d)
+		if seen[id] {
+			return 0, fmt.Errorf("record %v is there twice", d)
+		}
+		// A batch that meets a growth is routed again in pieces, which keeps only the order of each key.
+		if id/dealsEach < last[partition] || id < newest[id%accounts] {
+			return 0, fmt.Errorf("record %v is out of order", d)
 		}
 		seen[id] = true
-		last[partition] = id
+		last[partition] = id / dealsEach
 		newest[id%accounts] = id
 	}
 	for id := range uint64(len(f.batches) * dealsEach) {

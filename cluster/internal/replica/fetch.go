@@ -78,6 +78,8 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	}
 	if b, err := streamdir.Read(fsys, filepath.Join(dir, metafile.DropsFile), streamdir.SmallMax); err == nil {
 		m.Drops = b
+	} else if undecided(err) != nil {
+		return Manifest{}, err
 	}
 	if err := m.addBase(snap); err != nil {
 		return Manifest{}, err

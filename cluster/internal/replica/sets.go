@@ -1,10 +1,10 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"example.com/ledger/cluster/internal/state"
@@ -48,24 +48,43 @@ func (s *Store) layoutPath(name string) string {
 }
 
 // owns reports whether the directory with the set's name holds this set.
-func (s *Store) owns(x *state.Set) bool {
+func (s *Store) owns(x *state.Set) (bool, error) {
 	found, err := s.ReadSet(x.Name)
-	return err == nil && found.ID == x.ID || slices.ContainsFunc(x.Members(), s.Holds)
+	if err == nil && found.ID == x.ID {
+		return true, nil
+	}
+	unread := undecided(err)
+	for _, member := range x.Members() {
+		held, err := s.Holds(member)
+		if held {
+			return true, nil
+		}
+		unread = cmp.Or(unread, err)
+	}
+	return false, unread
 }
 
 // Occupied reports whether a stream or another set is in the set's directory.
-func (s *Store) Occupied(x *state.Set) bool {
+func (s *Store) Occupied(x *state.Set) (bool, error) {
 	_, streamErr := s.fsys.Stat(filepath.Join(s.Dir(x.Name), metafile.StreamFile))
 	_, setErr := s.fsys.Stat(s.layoutPath(x.Name))
-	return streamErr == nil || setErr == nil && !s.owns(x)
+	if streamErr == nil || setErr != nil {
+		return streamErr == nil, cmp.Or(undecided(streamErr), undecided(setErr))
+	}
+	owned, err := s.owns(x)
+	return !owned && err == nil, err
 }
 
 // claim renames whatever occupies the directory of a stream's set.
 func (s *Store) claim(member *state.Stream) error {
-	if x := member.Set(); x != nil && s.Occupied(x) {
-		return s.makeWay(x.Name)
+	x := member.Set()
+	if x == nil {
+		return nil
 	}
-	return nil
+	if occupied, err := s.Occupied(x); err != nil || !occupied {
+		return err
+	}
+	return s.makeWay(x.Name)
 }
 
 // WriteLayout writes the partitions.json of a set whose members exist. It never lowers the
@@ -96,8 +115,8 @@ func (s *Store) WriteLayouts(of *state.State) error {
 
 // removeLayout deletes the partitions.json of a removed set, unless the file is another set's.
 func (s *Store) removeLayout(x *state.Set) error {
-	if !s.owns(x) {
-		return nil
+	if owned, err := s.owns(x); !owned {
+		return err
 	}
 	if err := s.fsys.Remove(s.layoutPath(x.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

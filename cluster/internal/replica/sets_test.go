@@ -40,7 +40,9 @@ func TestSetPowerCuts(t *testing.T) {
 	present := func(d *sim.Disk) [3]bool {
 		store := New(d.FS(), "/", stream.OpenOptions{})
 		_, err := store.ReadSet("fills")
-		return [3]bool{err == nil, store.Holds(members[0]), store.Holds(members[1])}
+		first, _ := store.Holds(members[0])
+		second, _ := store.Holds(members[1])
+		return [3]bool{err == nil, first, second}
 	}
 	d := sim.New()
 	for _, create := range []bool{true, false} {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
@@ -244,7 +245,11 @@ func (s *Store) Create(want *state.Stream) error {
 		if err = s.Open(want.Empty()); !errors.Is(err, ErrBehind) {
 			return err
 		}
-		if !s.Holds(want) {
+		held, err := s.Holds(want)
+		if err != nil {
+			return err
+		}
+		if !held {
 			if err := s.makeWay(want.Name); err != nil {
 				return err
 			}
@@ -380,7 +385,11 @@ func (s *Store) remove(gone *state.Stream) error {
 	if st == nil { // or another one with its name is there
 		var err error
 		if st, err = openStream(s.fsys, s.Dir(gone.Name), s.o); err != nil {
-			if errors.Is(err, stream.ErrNotFound) || s.Holds(gone) { // damaged: nobody needs it
+			held, unread := s.Holds(gone)
+			if unread != nil {
+				return unread
+			}
+			if errors.Is(err, stream.ErrNotFound) || held { // damaged: nobody needs it
 				_ = removeStream(s.fsys, s.Dir(gone.Name)) // what an interrupted removal left
 			}
 			return nil
@@ -431,9 +440,17 @@ func (s *Store) isOpenInAnyCase(name string) bool {
 }
 
 // Holds reports whether a stream that the log has removed is still here, damaged or not.
-func (s *Store) Holds(gone *state.Stream) bool {
+func (s *Store) Holds(gone *state.Stream) (bool, error) {
 	id, err := s.idOf(gone.Name)
-	return err == nil && id == gone.ID
+	return err == nil && id == gone.ID, undecided(err)
+}
+
+// undecided returns err if it leaves open whose a file is. Taking that for another's would move a live stream aside.
+func undecided(err error) error {
+	if errors.Is(err, syscall.EIO) || disk.Exhausted(err) {
+		return err
+	}
+	return nil
 }
 
 // idOf returns the id of the stream in a directory.
