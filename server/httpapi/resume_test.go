@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,5 +63,22 @@ func TestLatestReportsEachGapOnce(t *testing.T) {
 	want := fmt.Sprintf(`{"from":"0","to":"%d","reason":"skipped"}`, 2*capacity)
 	if gap, records := next(), next(); gap.data != want || records.name != "records" {
 		t.Errorf("got %+v, then %+v", gap, records)
+	}
+}
+
+// The skipped records are of a later writer than the tail's cursor, which must not pass for a rollback.
+func TestLatestSkipsIntoNewSession(t *testing.T) {
+	a := newAPI(t, 100)
+	next := a.events(tradesPath + "/tail?latest=3")
+	next()
+	body := "ts,px,qty,id,sym\n" + strings.Repeat("1,1,1,1,1\n", 10)
+	if res := a.do(http.MethodPost, tradesPath+"/records", body, "Content-Type", typeCSV); res.StatusCode >= 300 {
+		t.Fatal(res.Status)
+	}
+	if gap := next(); gap.data != `{"from":"100","to":"107","reason":"skipped"}` {
+		t.Fatalf("first comes %+v", gap)
+	}
+	if e := next(); e.name != "records" || !slices.Equal(e.seqs(t), []int{107, 108, 109}) {
+		t.Errorf("after the gap comes %+v", e)
 	}
 }

@@ -146,6 +146,7 @@ func (t *tail) skip(now store.Cursor) (moved bool) {
 			}
 			to := now[i].End - stream.Seq(t.latest)
 			t.gap(stream.DroppedError{From: *next, To: to, Reason: reasonSkipped})
+			t.request.Resume[i].Next.Session = now[i].Next.Session // a later writer may have appended the gap
 			*next, t.request.Limit, moved = to, min(t.latest*uint64(len(now)), tailRecords-1), true
 		}
 	}
