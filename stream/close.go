@@ -140,6 +140,8 @@ func (s *Stream) usePage(page disk.Mapping) error {
 	}
 	s.changes = (*uint64)(unsafe.Pointer(&page.Bytes()[metafile.ChangesAt]))
 	return disk.Guard(func() error {
+		// First, because a reader that sees the new generation does not read the list again.
+		copy(page.Bytes()[metafile.SessionsAt:], s.sessions.Encode())
 		s.sessionMark().Put(page.Bytes())
 		binary.LittleEndian.PutUint64(page.Bytes()[metafile.PublishedAt:], s.published.Load())
 		return s.showDurable()

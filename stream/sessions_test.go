@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/metafile"
 )
@@ -140,5 +141,32 @@ func TestBackupAfterRollback(t *testing.T) {
 	want := append(append(stamped(0, 4), stamped(4, 2)...), stamped(6, 8)...)
 	if string(got) != string(want) {
 		t.Errorf("the backup has\n%x, want\n%x", got, want)
+	}
+}
+
+// A reader that scans while a writer opens the stream must learn of its session before it reads its records.
+func TestReaderBesideOpeningWriter(t *testing.T) {
+	d, s := onSim(t, Commit, 64)
+	put(t, s, 10)
+	closeWriter(t, s)
+	r := must[*Reader](t)(openReaderOn(d.FS(), "/s"))
+	defer func() { _ = r.Close() }()
+	scanned := false
+	d.SetHook(func(op sim.Op) error {
+		if op.Kind == sim.OpWrite && filepath.Base(op.Path) == metafile.CursorFile && op.Off == metafile.SessionsAt {
+			scanned = true
+			_ = must[*Snapshot](t)(r.Snapshot()).Close()
+		}
+		return nil
+	})
+	s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	defer func() { _ = s.Close() }()
+	d.SetHook(nil)
+	put(t, s, 5)
+
+	snap := must[*Snapshot](t)(r.Snapshot())
+	defer func() { _ = snap.Close() }()
+	if got, want := snap.Position(15), positionIn(t, s, 15); !scanned || got != want {
+		t.Errorf("the reader's position is %+v, want %+v; scanned meanwhile: %v", got, want, scanned)
 	}
 }
