@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
@@ -191,18 +190,6 @@ func (d *dirState) readFiles(fsys disk.FS, known openFiles) error {
 		return err
 	}
 	return d.readFrames(fsys)
-}
-
-// isFatal reports whether a scan cannot go on without a file. A reader can, unless the error is not about that file.
-func (d *dirState) isFatal(err error) bool {
-	return d.alone || errors.Is(err, ErrVersion) || disk.Exhausted(err)
-}
-
-// hasReadErrors reports whether the system failed to read a file, which it may not do the next time.
-func (d *dirState) hasReadErrors() bool {
-	failed := func(err error) bool { return errors.Is(err, syscall.EIO) || errors.Is(err, ErrFault) }
-	badFailed := func(b badFile) bool { return failed(b.err) }
-	return failed(d.dropsErr) || slices.ContainsFunc(d.unread, failed) || slices.ContainsFunc(d.bad, badFailed)
 }
 
 // ends reports whether the error of a file other than stream.json ends the scan. Others are kept.
