@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -132,5 +133,33 @@ func TestSpreadRefused(t *testing.T) {
 	}
 	if _, err := Spread(t.Context(), from, to, by, o); !errors.Is(err, ErrOther) {
 		t.Errorf("one that was opened: %v, want ErrOther", err)
+	}
+}
+
+// The copy has records that a rollback of the source's volume took, and others have their numbers now.
+func TestSpreadAfterVolumeRollback(t *testing.T) {
+	root := t.TempDir()
+	from := []string{filepath.Join(root, "a")}
+	to := []string{filepath.Join(root, "0"), filepath.Join(root, "1"), filepath.Join(root, "2")}
+	sc := fields(t, schema.Nanosecond, "px:i64:2", "qty:i32", "sym:u16")
+	s, err := stream.Create(from[0], stream.Options{Schema: sc, Capacity: 64})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	next := 0
+	appendTurn(t, disk.OS(), &next, from[0], 5)
+	rollBack := volumetest.Snapshot(t, from[0])
+	appendTurn(t, disk.OS(), &next, from[0], 5)
+	o, by := spreadRule(t)
+	if _, err := Spread(t.Context(), from, to, by, o); err != nil {
+		t.Fatal(err)
+	}
+	rollBack()
+	appendTurn(t, disk.OS(), &next, from[0], 10)
+	if _, err := Spread(t.Context(), from, to, by, o); !errors.Is(err, ErrOther) || !errors.Is(err, stream.ErrRewound) {
+		t.Errorf("got %v, want ErrOther and ErrRewound", err)
 	}
 }

@@ -57,7 +57,8 @@ func (t *target) end() uint64 { return t.first + uint64(len(t.rows)/t.meta.Schem
 func (t *target) resume(x *spreading) error {
 	for i, n := range x.from {
 		p := t.parts[i]
-		err := n.Check(stream.Position{Stream: x.readers[i].Info().ID, Lineage: p.Lineage, Seq: stream.Seq(p.Seq)})
+		id := x.readers[i].Info().ID
+		err := n.Check(stream.Position{Stream: id, Lineage: p.Lineage, Seq: stream.Seq(p.Seq), Session: p.Session})
 		if err != nil && p.Seq > 0 {
 			return fmt.Errorf("%w: it has records that %s has no more: %w", ErrOther, x.readers[i].Info().Dir, err)
 		}
@@ -146,7 +147,8 @@ func (t *target) flush(x *spreading) error {
 		t.new = 0
 	}
 	for i, n := range x.from {
-		t.parts[i] = metafile.OriginPart{Seq: max(t.parts[i].Seq, uint64(x.next[i])), Lineage: n.Position(0).Lineage}
+		at := n.Position(max(stream.Seq(t.parts[i].Seq), x.next[i]))
+		t.parts[i] = metafile.OriginPart{Seq: uint64(at.Seq), Lineage: at.Lineage, Session: at.Session}
 	}
 	origin := *t.meta.Origin
 	origin.Parts, origin.End = t.parts, t.end()

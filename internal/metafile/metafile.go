@@ -109,6 +109,7 @@ type Origin struct {
 type OriginPart struct {
 	Seq     uint64 `json:"seq"`
 	Lineage uint64 `json:"lineage,omitempty"`
+	Session uint64 `json:"session,string,omitempty"`
 }
 
 // The checksum stands last, and is over all bytes but its own eight digits.
