@@ -20,6 +20,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -219,6 +220,14 @@ func (r *Registry) Acquire(ctx context.Context, name string) (*Handle, error) {
 	return h, err
 }
 
+// elsewhere sends the client of a node that lacks descriptors or memory to another node, as a stale one does.
+func (r *Registry) elsewhere(err error) error {
+	if r.o.Node == nil || !disk.Exhausted(err) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", wire.ErrStale, err)
+}
+
 // acquire is Acquire for what the root has now.
 func (r *Registry) acquire(ctx context.Context, name string) (*Handle, error) {
 	for {
@@ -242,7 +251,7 @@ func (r *Registry) acquire(ctx context.Context, name string) (*Handle, error) {
 		}
 		if e.err != nil {
 			r.release(e)
-			return nil, e.err
+			return nil, r.elsewhere(e.err)
 		}
 		if r.outdated(e) {
 			r.release(e)

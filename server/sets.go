@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"syscall"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/localstore"
@@ -94,7 +95,8 @@ func (r *Registry) openReader(e *entry) (View, error) {
 // memberNames returns the names of a set's partitions, or nil if name is not a set.
 func (r *Registry) memberNames(name string) (names []string) {
 	layout, err := partition.ReadLayout(r.dir(name))
-	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrVersion) {
+	unread := errors.Is(err, syscall.EIO) || disk.Exhausted(err)
+	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrVersion) || unread {
 		layout.Partitions = 1 // the set stays listed, and opening it reports the error
 	}
 	for i := range layout.Partitions {

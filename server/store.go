@@ -158,6 +158,7 @@ func (d *driver) Refresh(ctx context.Context) error {
 		return nil
 	}
 	layout, err := partition.ReadLayout(d.r.dir(d.name))
+	err = d.r.elsewhere(err)
 	if err == nil && len(d.logs) > 0 && layout.ID != d.layout.ID {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, d.name)
 	}
