@@ -30,7 +30,7 @@ type Options struct {
 
 // Limits bound what connections take. 0 means the default.
 type Limits struct {
-	Connections          int           // 10,000, or a third of the limit of open files if that is less
+	Connections          int           // 10,000, or about half the limit of open files if that is less
 	ConnectionsPrincipal int           // of one principal: 256
 	ConnectionsNew       int           // that have not shown a credential yet: 1,024
 	Pending              int           // unanswered requests of a connection: 1,024

@@ -9,13 +9,13 @@ const forFiles = 64
 const least = 8
 
 // Wire returns how many connections of the wire protocol the limit allows.
-func Wire() int { return share(3) }
+func Wire() int { return share(2) }
 
 // HTTP returns how many HTTP connections the limit allows.
-func HTTP() int { return share(4) }
+func HTTP() int { return share(8) }
 
 // Peers returns how many connections from other nodes the limit allows. Each node needs two, and one per request.
-func Peers() int { return max(share(8), 3*least) }
+func Peers() int { return max(share(16), 3*least) }
 
 // Fetches returns how many requests to a bucket the limit allows at once, for one stream.
 func Fetches() int { return max(limit()/16, 1) }

@@ -16,7 +16,7 @@ func TestSharesLeaveRoomForFiles(t *testing.T) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 128, Max: old.Max}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := [...]int{Wire(), HTTP(), Peers(), Fetches()}, [...]int{21, 16, 24, 8}; got != want {
+	if got, want := [...]int{Wire(), HTTP(), Peers(), Fetches()}, [...]int{32, 8, 24, 8}; got != want {
 		t.Errorf("with 128 descriptors, the shares are %v, want %v", got, want)
 	}
 }

@@ -9,7 +9,7 @@ from harness import PATIENCE, ServerTest
 
 
 class RollbackTest(ServerTest):
-    def test_resuming_readers_are_told(self):
+    def test_resuming_readers_are_told(self) -> None:
         server = self.servers[0]
         stream = self.create("id:u64", "--capacity=1024")
         stream.append((i, i) for i in range(10))
