@@ -68,7 +68,7 @@ func (b *Backend) dir(name string) (string, error) {
 	case b.open == nil:
 		return "", stream.ErrClosed
 	case b.root == "" && name != "":
-		return name, checkSpelling(name)
+		return name, nil // a path means what the system says, in any case; Create checks the spelling
 	}
 	if err := metafile.CheckName(name); err != nil {
 		return "", fmt.Errorf("%w: %w", stream.ErrName, err)
