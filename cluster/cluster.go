@@ -141,7 +141,7 @@ type Options struct {
 
 	keepEntries uint64                                                      // of the log behind a checkpoint; for tests
 	staysJoint  bool                                                        // a change of the voters isn't finished; for tests
-	foldsCase   bool                                                        // the file system of the node's directory ignores case
+	foldsCase   bool                                                        // its file system ignores case
 	level       uint32                                                      // the newest format level that it knows; for tests
 	scrubRest   time.Duration                                               // between two rounds; for tests
 	trust       time.Duration                                               // for which a check of a column holds; for tests

@@ -41,7 +41,7 @@ func TestFollowerWithoutDescriptors(t *testing.T) {
 	b.equal(follower.healed.replaced.Load(), uint64(0))
 }
 
-// A follower that cannot read whose its set is must not take it for somebody else's and move it aside.
+// A follower that cannot read whose its set is must not take it for another's and move it aside.
 func TestSetGrowsWithoutDescriptors(t *testing.T) {
 	t.Parallel()
 	b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})

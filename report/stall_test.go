@@ -42,7 +42,7 @@ func TestStalledQueryGivesUpScarceMemory(t *testing.T) {
 	}
 }
 
-// Quotes give up their slot to write, and go on with the same view.
+// Quotes give up their slot to write, and continue with the same view.
 func TestViewOutlivesItsSlot(t *testing.T) {
 	x := &execution{request: t.Context(), o: Options{Admit: admitBriefly}}
 	defer x.release()

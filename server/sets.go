@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"syscall"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/localstore"
@@ -95,7 +94,7 @@ func (r *Registry) openReader(e *entry) (View, error) {
 // memberNames returns the names of a set's partitions, or nil if name is not a set.
 func (r *Registry) memberNames(name string) (names []string) {
 	layout, err := partition.ReadLayout(r.dir(name))
-	unread := errors.Is(err, syscall.EIO) || disk.Exhausted(err)
+	unread := disk.Unanswered(err)
 	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrVersion) || unread {
 		layout.Partitions = 1 // the set stays listed, and opening it reports the error
 	}

@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/internal/disk"
 )
 
-// isFatal reports whether a scan cannot go on without a file. A reader can, unless the error is not about that file.
+// isFatal reports whether a scan cannot continue without a file. A reader can, if the error is about that file.
 func (d *dirState) isFatal(err error) bool {
 	return d.alone || errors.Is(err, ErrVersion) || disk.Exhausted(err)
 }

@@ -33,7 +33,7 @@ type cachedFile struct {
 	fetches []*fetch // on their way
 }
 
-// linger is how long a fetch goes on when the last read that wanted it has ended. The next page of a scan
+// linger is how long a fetch continues when the last read that wanted it has ended. The next page of a scan
 // wants what the last one asked for ahead.
 const linger = time.Second
 
@@ -81,7 +81,7 @@ func (m *cachedFile) FetchAhead(ctx context.Context, off, n int) { m.begin(ctx, 
 // WillNeed begins to fetch the bytes.
 func (m *cachedFile) WillNeed(off, n int) { m.FetchAhead(context.Background(), off, n) }
 
-// begin requests what is missing of a range, and returns all fetches that the range needs. They go on
+// begin requests what is missing of a range, and returns all fetches that the range needs. They continue
 // at least until ctx ends.
 func (m *cachedFile) begin(ctx context.Context, x span) (need []*fetch) {
 	m.c.touch(m)

@@ -1,10 +1,8 @@
 package tier
 
 import (
-	"errors"
 	"log/slog"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -35,7 +33,7 @@ func (w *warnings) retrying(err error) { w.retries.Do(func() { w.warn("retrying"
 
 func (w *warnings) damaged(err error) {
 	what := "damaged archive"
-	if errors.Is(err, syscall.EIO) || disk.Exhausted(err) {
+	if disk.Unanswered(err) {
 		what = "a request failed"
 	}
 	w.damage.Do(func() { w.warn(what, err) })

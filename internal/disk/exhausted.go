@@ -13,6 +13,9 @@ func Exhausted(err error) bool {
 	return slices.ContainsFunc(exhaustedErrnos, func(errno syscall.Errno) bool { return errors.Is(err, errno) })
 }
 
+// Unanswered reports whether the system could not say what a file holds, or whether it exists.
+func Unanswered(err error) bool { return errors.Is(err, syscall.EIO) || Exhausted(err) }
+
 // FromSystem reports whether a system call failed, as opposed to a check of what it returned. Bytes that could not
 // be read are not known to be corrupt.
 func FromSystem(err error) bool {

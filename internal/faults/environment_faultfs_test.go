@@ -113,7 +113,7 @@ func (v *venue) appends(n int) {
 		before = append(before, f.acknowledged())
 	}
 	for i, f := range v.feeds() {
-		v.eventually("appends to "+f.name+" go on", func() error {
+		v.eventually("appends to "+f.name+" continue", func() error {
 			if v.t.Failed() {
 				v.t.FailNow()
 			}
@@ -140,7 +140,7 @@ func (v *venue) recovers() {
 	}
 	v.well()
 	for dir, was := range before {
-		v.eventually("retention goes on in "+dir, func() error {
+		v.eventually("retention continues in "+dir, func() error {
 			oldest, err := oldestSegment(dir)
 			if err == nil && oldest <= was {
 				return fmt.Errorf("%s is still there", oldest)

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
@@ -94,7 +93,7 @@ func exists(path ...string) bool {
 // so that the caller meets the system's error and does not report a missing stream.
 func mayBeSet(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, partition.SettingsFile))
-	unknown := errors.Is(err, syscall.EIO) || disk.Exhausted(err)
+	unknown := disk.Unanswered(err)
 	return err == nil || unknown && !exists(dir, metafile.StreamFile)
 }
 

@@ -96,7 +96,7 @@ func Limit(ctx context.Context, after time.Duration, cause error) (context.Conte
 	}), func() { cancel(nil) }
 }
 
-// LimitOnce is Limit from the moment that stop has ended. Work that waits for nothing goes on.
+// LimitOnce is Limit from the moment that stop has ended. Work that waits for nothing continues.
 func LimitOnce(ctx, stop context.Context, after time.Duration, cause error) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	return OnStall(ctx, after, func() func() {

@@ -99,7 +99,7 @@ func New(registry *server.Registry, o Options) *Handler {
 }
 
 // Close ends the live tails, which would keep a server from shutting down, and
-// refuses new ones. Other requests go on, unless they wait for a bucket or an anchor.
+// refuses new ones. Other requests continue, unless they wait for a bucket or an anchor.
 func (h *Handler) Close() { h.close() }
 
 // ServeHTTP serves a request.

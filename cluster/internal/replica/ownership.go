@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
-	"syscall"
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
@@ -60,7 +59,7 @@ func (s *Store) Holds(gone *state.Stream) (bool, error) {
 
 // undecided returns err if it leaves open whose a file is. Taking that for another's would move a live stream aside.
 func undecided(err error) error {
-	if errors.Is(err, syscall.EIO) || disk.Exhausted(err) {
+	if disk.Unanswered(err) {
 		return err
 	}
 	return nil
