@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"syscall"
-	"time"
 )
 
 // Exhausted reports whether the process or the system has run out of descriptors or memory. Such an error says
@@ -20,20 +19,4 @@ func Unanswered(err error) bool { return errors.Is(err, syscall.EIO) || Exhauste
 // be read are not known to be corrupt.
 func FromSystem(err error) bool {
 	return errors.As(err, new(syscall.Errno)) || errors.Is(err, ErrFault)
-}
-
-const (
-	descriptorTries = 100
-	descriptorPause = 20 * time.Millisecond
-)
-
-// awaitDescriptor repeats open for a while if no descriptor is free. It is for syncing a directory: a failure of
-// that is final for a writer, although nothing is wrong with the disk.
-func awaitDescriptor(open func() error) error {
-	err := open()
-	for try := 1; try < descriptorTries && Exhausted(err); try++ {
-		time.Sleep(descriptorPause)
-		err = open()
-	}
-	return err
 }

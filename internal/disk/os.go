@@ -178,8 +178,6 @@ func entryOf(info fs.FileInfo) Entry {
 	return e
 }
 
-func (osFS) SyncDir(path string) error { return Classify(syncDir(path)) }
-
 func (o osFS) Lock(dir string) (io.Closer, error) {
 	lock := lockAfterBrief
 	if o.brief {

@@ -35,21 +35,13 @@ func openDir(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|openNoWait, 0)
 }
 
-func syncDir(path string) error {
-	var d *os.File
-	err := awaitDescriptor(func() (err error) {
-		d, err = openDir(path)
-		return err
-	})
+func (osFS) prepareSync(dir string) (dirSync, error) {
+	d, err := openDir(dir)
 	if err != nil {
-		return err
+		return dirSync{}, Classify(err)
 	}
-	err = syncOpenDir(d)
-	_ = d.Close() // nothing was written through it
-	return err
+	return syncThrough(d), nil
 }
-
-func syncOpenDir(d *os.File) error { return d.Sync() }
 
 func freeBytes(path string) (n int64, err error) {
 	err = uninterrupted(func() (err error) {
@@ -116,6 +108,9 @@ func lockOpenDir(d *os.File, dir string) (*dirLock, error) {
 
 // directory describes the directory that is locked.
 func (l *dirLock) directory() (fs.FileInfo, error) { return l.d.Stat() }
+
+// sync syncs the locked directory.
+func (l *dirLock) sync() error { return l.d.Sync() }
 
 // Close frees the lock itself, and not only its descriptor: a process that is
 // being forked has a copy of that until it executes another program.

@@ -24,11 +24,13 @@ var exhaustedErrnos = []syscall.Errno{
 	windows.ERROR_NO_SYSTEM_RESOURCES, windows.ERROR_COMMITMENT_LIMIT, syscall.EMFILE, syscall.ENOMEM,
 }
 
-// syncDir has nothing to do: Windows can't sync a directory. It writes the
+// prepareSync has nothing to do: Windows can't sync a directory. It writes the
 // name of a new file with the file, and rename writes through.
-func syncDir(string) error { return nil }
+func (osFS) prepareSync(string) (dirSync, error) {
+	return dirSync{do: func() error { return nil }, release: func() {}}, nil
+}
 
-func syncOpenDir(*os.File) error { return nil }
+func (*dirLock) sync() error { return nil }
 
 func freeBytes(path string) (int64, error) {
 	name, err := windows.UTF16PtrFromString(path)

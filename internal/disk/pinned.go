@@ -283,27 +283,6 @@ func entriesIn(root *os.Root, dir string, names []string) ([]Entry, error) {
 	return entries, nil
 }
 
-func (p *pinnedFS) SyncDir(path string) error {
-	ok, err := p.within(path, func(root *os.Root, name string) error {
-		var d *os.File
-		err := awaitDescriptor(func() (err error) {
-			d, err = root.Open(name)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		p.dirSyncs.Add(1)
-		err = syncOpenDir(d)
-		_ = d.Close() // nothing was written through it
-		return err
-	})
-	if !ok {
-		return p.osFS.SyncDir(path)
-	}
-	return err
-}
-
 func (p *pinnedFS) Lock(dir string) (l io.Closer, err error) {
 	ok, err := p.within(dir, func(root *os.Root, name string) (err error) {
 		l, err = lockIn(root, name, dir)

@@ -40,11 +40,20 @@ func Replace(fsys FS, path string, fill func(File) error) error {
 	if err := Make(fsys, tmp, true, fill); err != nil {
 		return err
 	}
-	if err := fsys.Rename(tmp, path); err != nil {
+	dir := filepath.Dir(path)
+	names, err := prepareSync(fsys, dir)
+	if err == nil {
+		defer names.release()
+		err = fsys.Rename(tmp, path)
+	}
+	if err != nil {
 		_ = fsys.Remove(tmp)
 		return err
 	}
-	return SyncNames(fsys, filepath.Dir(path))
+	if err := names.do(); err != nil {
+		return &SyncDirError{Dir: dir, Err: Classify(err)}
+	}
+	return nil
 }
 
 // SyncNames is fsys.SyncDir for names that are in use already. Its error is a
