@@ -149,7 +149,8 @@ func (a *applier) commands(entry []byte, requests []*request) error {
 		}
 		o := a.state.Do(c)
 		if o.Err == nil && !o.Again {
-			if err := a.files(c, o); err != nil {
+			err := a.patiently(o.Stream, func() error { return a.follow(c, o) })
+			if err != nil {
 				return err
 			}
 		}
@@ -161,15 +162,15 @@ func (a *applier) commands(entry []byte, requests []*request) error {
 	return nil
 }
 
-// files lets the streams follow. It waits for space and descriptors: the log has the records.
-func (a *applier) files(c command.Command, o state.Outcome) error {
+// patiently repeats a change of a stream's files until there are space and descriptors: the log has the records.
+func (a *applier) patiently(st *state.Stream, change func() error) error {
 	for {
-		err := a.follow(c, o)
+		err := change()
 		a.noSpace.Store(errors.Is(err, stream.ErrNoSpace))
 		if !isShortage(err) {
 			return err
 		}
-		a.e.n.o.Logger.Warn(shortage(err)+": applying waits", "stream", o.Stream.Name, "err", err)
+		a.e.n.o.Logger.Warn(shortage(err)+": applying waits", "stream", st.Name, "err", err)
 		select {
 		case <-a.e.ctx.Done():
 			return a.e.ctx.Err()
@@ -308,13 +309,13 @@ func (a *applier) reshape() error {
 		a.e.unwatchSet(st)
 		_ = a.e.n.buckets.close(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
 		if err == nil {
-			err = a.e.store.Remove(st)
+			err = a.patiently(st, func() error { return a.e.store.Remove(st) })
 		}
 		a.e.evidence.forget(st)
 	}
 	for _, st := range a.altered {
 		if err == nil {
-			err = a.e.store.Alter(st)
+			err = a.patiently(st, func() error { return a.e.store.Alter(st) })
 		}
 	}
 	a.removed, a.altered = nil, nil

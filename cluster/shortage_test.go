@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"errors"
+	"fmt"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -9,6 +12,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/streamdir"
 )
 
 // A follower cannot open its evidence while the leader signs. It waits, and neither raises an alarm nor replaces
@@ -64,4 +69,74 @@ func TestSetGrowsWithoutDescriptors(t *testing.T) {
 	names, err := streamsIn(b.fs(i), b.dirs[i])
 	b.ok(err)
 	b.equal(names, []string{"trades"})
+}
+
+// A follower runs out of descriptors at each file that it opens for a change of a stream, in turn. It waits, and
+// then has the change.
+func TestChangesWaitForDescriptors(t *testing.T) {
+	t.Parallel()
+	changes := map[string]func(b *bench, name string) error{
+		"capacity": func(b *bench, name string) error { return b.leader().Alter(b.ctx, name, 96) },
+		"schema":   func(b *bench, name string) error { return b.leader().AlterSchema(b.ctx, name, addNote) },
+		"removal":  func(b *bench, name string) error { return b.leader().Remove(b.ctx, name) },
+	}
+	for kind, change := range changes {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
+			const opensMax = 100
+			for allowed := range int64(opensMax) {
+				if !changeStarved(b, allowed, change) {
+					return
+				}
+			}
+			t.Fatalf("the change opens more than %d files", opensMax)
+		})
+	}
+}
+
+// changeStarved changes a new stream, of whose files a follower can open only so many for a while. It reports
+// whether the follower needed more.
+func changeStarved(b *bench, allowed int64, change func(b *bench, name string) error) (starved bool) {
+	name := fmt.Sprintf("starved%03d", allowed)
+	b.ok(b.leader().Create(b.ctx, name, smallOrders))
+	_, _, err := b.leader().Append(b.ctx, name, make([]byte, 3*smallOrders.Schema.Width()))
+	b.ok(err)
+	i := slices.IndexFunc(b.nodes, func(n *Node) bool { return !n.Leader().Here })
+	b.ok(b.nodes[i].Barrier(b.ctx))
+
+	const refusals = 2
+	var opens atomic.Int64
+	b.disks[i].SetHook(func(op sim.Op) error {
+		if op.Kind != sim.OpOpen && op.Kind != sim.OpCreate || !strings.Contains(op.Path, name) {
+			return nil
+		}
+		if n := opens.Add(1); n <= allowed || n > allowed+refusals {
+			return nil
+		}
+		return &fs.PathError{Op: "open", Path: op.Path, Err: syscall.EMFILE}
+	})
+	defer b.disks[i].SetHook(nil)
+	b.await("the change is made", func() bool { return change(b, name) == nil })
+	b.ok(b.nodes[i].Barrier(b.ctx))
+	b.ok(b.nodes[i].Err())
+	_, err = b.fs(i).Stat(filepath.Join(b.dirs[i], name, metafile.Quarantine))
+	b.is(err, fs.ErrNotExist)
+	b.equal(settingsOn(b, i, name), settingsOn(b, slices.Index(b.nodes, b.leader()), name))
+	return opens.Load() > allowed
+}
+
+// settingsOn returns the capacity and schema of a stream on a node's disk, or "" if it is not there.
+func settingsOn(b *bench, node int, name string) string {
+	b.ok(b.nodes[node].Barrier(b.ctx))
+	b.disks[node].SetHook(nil)
+	path := filepath.Join(b.dirs[node], name, metafile.StreamFile)
+	content, err := streamdir.Read(b.fs(node), path, streamdir.SmallMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ""
+	}
+	b.ok(err)
+	settings, err := metafile.DecodeStream(path, content)
+	b.ok(err)
+	return fmt.Sprint(settings.Capacity, settings.Versions().Newest().Schema)
 }

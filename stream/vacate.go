@@ -14,8 +14,8 @@ import (
 const EventQuarantined EventKind = "quarantined"
 
 // vacate is streamdir.Vacate with an event.
-func (s *Stream) vacate(name string, replaceable func(disk.Entry) bool) error {
-	to, err := streamdir.Vacate(s.fsys, s.dir, name, replaceable)
+func (s *Stream) vacate(name string, rule streamdir.Rule) error {
+	to, err := streamdir.Vacate(s.fsys, s.dir, name, rule)
 	if to != "" {
 		s.emit(Event{Kind: EventQuarantined,
 			Err: fmt.Errorf("%s was not written by this stream; it is in quarantine as %s", name, to)})
@@ -26,16 +26,16 @@ func (s *Stream) vacate(name string, replaceable func(disk.Entry) bool) error {
 // nameSegment renames the sealed file tmp to path. It replaces only a file with the same
 // records, which a failed attempt can leave there.
 func (s *Stream) nameSegment(tmp, path string) error {
-	err := s.vacate(filepath.Base(path), func(e disk.Entry) bool {
+	err := s.vacate(filepath.Base(path), func(e disk.Entry) (bool, error) {
 		if !e.Regular {
-			return false
+			return false, nil
 		}
 		old, err := openSegment(s.fsys, path, s.schema, s.tag)
 		if err != nil {
-			return false
+			return false, err
 		}
 		f, err := openSegment(s.fsys, tmp, s.schema, s.tag)
-		return err == nil && f.Header().Count == old.Header().Count && f.Header().CRC == old.Header().CRC
+		return err == nil && f.Header().Count == old.Header().Count && f.Header().CRC == old.Header().CRC, err
 	})
 	if err != nil {
 		return err
@@ -49,12 +49,12 @@ func (s *Stream) createJournal(n int) error {
 	if err := s.vacate(name+disk.TempSuffix, streamdir.Regular); err != nil {
 		return err
 	}
-	err := s.vacate(name, func(e disk.Entry) bool {
+	err := s.vacate(name, func(e disk.Entry) (bool, error) {
 		if !e.Regular {
-			return false
+			return false, nil
 		}
 		head, size, err := streamdir.ReadHead(s.fsys, filepath.Join(s.dir, name), journal.FramesAt)
-		return err == nil && !s.foreignJournal(newJournalFile(head), size)
+		return err == nil && !s.foreignJournal(newJournalFile(head), size), err
 	})
 	if err != nil {
 		return err
@@ -84,7 +84,8 @@ func (s *Stream) vacateJournals(v *dirState) error {
 		if !s.foreignJournal(f, v.sizes[n]) {
 			continue
 		}
-		to, err := streamdir.Vacate(s.fsys, s.dir, journal.Name(n), func(disk.Entry) bool { return false })
+		never := func(disk.Entry) (bool, error) { return false, nil }
+		to, err := streamdir.Vacate(s.fsys, s.dir, journal.Name(n), never)
 		if err != nil {
 			return err
 		}
