@@ -4,7 +4,7 @@ import (
 	"crypto/rand"
 	"slices"
 
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 )
 
 // How often a Stream renews its producer for one batch. A cluster below format level 5 ignores that a

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/internal/wireconsumer"
 	"example.com/ledger/partition"

@@ -15,8 +15,8 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // addressesFile exists only for a node that has joined, or that listens on an address other than

@@ -11,8 +11,8 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/packed"
-	"example.com/ledger/internal/producer"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

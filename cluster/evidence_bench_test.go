@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

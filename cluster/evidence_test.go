@@ -18,7 +18,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/storetest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/schema"

@@ -18,7 +18,7 @@ import (
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )

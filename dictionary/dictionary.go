@@ -23,10 +23,10 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/internal/codes"
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/codes"
-	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/jsonfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

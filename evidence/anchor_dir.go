@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A DirAnchor keeps one file per checkpoint in a directory, which must exist. It protects nothing unless

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 )
 
 // anchorText names an anchor in a message, without the arguments of a command.

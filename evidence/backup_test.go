@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A Hash is a SHA-256 hash in a Merkle tree.

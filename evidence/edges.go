@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

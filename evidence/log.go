@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

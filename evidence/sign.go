@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

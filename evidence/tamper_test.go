@@ -10,10 +10,10 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

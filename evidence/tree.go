@@ -8,7 +8,7 @@ import (
 	"sort"
 	"time"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

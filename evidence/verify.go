@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/stream"
 )
 

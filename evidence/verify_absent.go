@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/stream"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -3,7 +3,7 @@ package migrate
 import (
 	"fmt"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

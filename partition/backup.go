@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"example.com/ledger/internal/backuplog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

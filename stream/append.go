@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/schema"
 )
 

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 )
 
 // announceEnd tells the stream's signer that the copy will end inside a segment. If retention deletes that segment

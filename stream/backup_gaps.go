@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 )
 

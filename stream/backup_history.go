@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sort"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"sync"
 
-	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

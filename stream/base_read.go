@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"iter"
 
-	"example.com/ledger/internal/basefile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

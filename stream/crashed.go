@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 )
 
 // clearMax bounds how much of a journal is zeroed for going on in it, bytes. Where there is more,

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 )
 
 // TestResumeCrashed: after a kill the journal goes on being used. What it has is on disk when Open returns, and

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 )
 

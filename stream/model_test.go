@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

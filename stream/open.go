@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 

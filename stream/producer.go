@@ -8,10 +8,10 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/producer"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A ProducerID names who sends numbered batches: a gateway's UUID, say.

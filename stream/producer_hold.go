@@ -3,7 +3,7 @@ package stream
 import (
 	"sync"
 
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 )
 
 // ProducersHeldMax is how many producers a stream remembers while more than ProducersMax are held.

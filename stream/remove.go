@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // Remove deletes a stream: its files and sidecars, what is in quarantine, and the directory,

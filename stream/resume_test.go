@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A power cut right after recovery in place loses neither unsynced sealed files nor full

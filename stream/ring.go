@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/producer"
 )
 
 // A ring is the stream's journals. Each is backing a segment in memory, or

@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/producer"
 )
 
 // Most file systems write over a journal's blocks in place: once it is made, an append needs

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // blockSeals makes a disk on which no segment can be sealed until the returned

@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

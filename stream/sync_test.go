@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 )
 

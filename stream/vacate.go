@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // EventQuarantined reports that a foreign file had the name of a segment or journal that the

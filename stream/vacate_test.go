@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

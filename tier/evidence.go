@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // An EvidenceLog is one generation of a stream's tamper evidence. Its files are among Root.Files.

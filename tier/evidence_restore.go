@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // restoreEvidence writes the tamper evidence of a stream with those settings, and marks it as a copy.

@@ -1,8 +1,8 @@
 package tier
 
 import (
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/producer"
 )
 
 // openBatch returns how many records follow the last complete batch in a file of producers. An upload

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/tier/bucket"
 )
 

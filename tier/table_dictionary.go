@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // DictionaryFile returns the dictionary.json of the newest root, or nil if it has none. It has the codes of

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // KindEvidence is the kind of a problem with the frames of the tamper evidence. Only their checksums are

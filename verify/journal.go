@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 var journalFields = []fieldAt{

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 

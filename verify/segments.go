@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )

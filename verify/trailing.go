@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 )
 
 // trailing describes what follows the last frame of the replay.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // errUnread: the file is there and can't be read. It is in dirState.unread.

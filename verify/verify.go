@@ -18,7 +18,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // Kinds of problems.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/jsonfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/jsonfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

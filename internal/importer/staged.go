@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/jsonfile"
+	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/stream"
 )
 

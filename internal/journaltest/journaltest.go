@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/journal"
+	"example.com/ledger/internal/format/journal"
 )
 
 // RemoveBelow removes the journals that start below a sequence number, whose records must be sealed. Whether

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/basefile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

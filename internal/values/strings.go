@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/codetext"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

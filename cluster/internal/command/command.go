@@ -11,7 +11,7 @@ import (
 	"fmt"
 	"iter"
 
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 )
 
 // An entry, little-endian:

@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/evidencelog"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // EvidenceLog returns the files of one generation of a stream's tamper evidence.

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/evidencelog"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/stream"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 )
 
 // ErrOwnerChanged means that the producer's owner is no longer the one that a Claim expected.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

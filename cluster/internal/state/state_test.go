@@ -12,7 +12,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/producer"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/schema"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // This file is for the replicas of a cluster, whose frames come from a replicated log or from another node.

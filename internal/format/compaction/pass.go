@@ -3,7 +3,7 @@ package compaction
 import (
 	"math/bits"
 
-	"example.com/ledger/internal/basefile"
+	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/schema"
 )
 

@@ -10,10 +10,10 @@ import (
 	"io/fs"
 	"strings"
 
-	"example.com/ledger/internal/basefile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // CopyMarker, in Folder, marks a backup or a restored stream, and holds the end of its records. The log of

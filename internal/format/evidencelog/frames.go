@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/crc32"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A frame is a header (length and checksum), a payload and a trailer. The trailer is written after the

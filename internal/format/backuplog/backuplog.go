@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/streamdir"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // File has the absolute paths of the newest destinations, as a JSON array.
