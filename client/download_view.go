@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/streamcopy"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

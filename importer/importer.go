@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	engine "example.com/ledger/internal/importer"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/codetext"
+	"example.com/ledger/internal/text/codetext"
 )
 
 // paddedMax is the length up to which a number is looked up with leading zeros.

@@ -7,7 +7,7 @@ import (
 	"math"
 	"strings"
 
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )

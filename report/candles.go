@@ -5,8 +5,8 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 )
 

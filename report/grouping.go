@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

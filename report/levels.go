@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/printing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 )

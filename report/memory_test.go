@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

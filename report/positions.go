@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 )
 

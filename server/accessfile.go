@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 // parseAccess returns each credential's principal, and each principal's rules.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/codetext"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/columnar"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/columnar"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

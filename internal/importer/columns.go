@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 // column returns the number of a column, −1 for none.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

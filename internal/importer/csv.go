@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )
 

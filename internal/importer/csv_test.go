@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )
 

@@ -3,7 +3,7 @@ package importer
 import (
 	"strconv"
 
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

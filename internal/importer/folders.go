@@ -11,7 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/columnar"
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )
 

@@ -27,8 +27,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/localstore"
-	textinput "example.com/ledger/internal/records"
-	"example.com/ledger/internal/walltime"
+	textinput "example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

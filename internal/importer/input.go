@@ -16,7 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
-	"example.com/ledger/internal/ctxio"
+	"example.com/ledger/internal/text/ctxio"
 )
 
 // windowMax limits the window of zstd and the dictionary of xz, in bytes. Earlier releases read

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/codetext"
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

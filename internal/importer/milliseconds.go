@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/codetext"
+	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/schema"
 )
 

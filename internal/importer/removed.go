@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	textinput "example.com/ledger/internal/records"
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	textinput "example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

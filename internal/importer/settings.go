@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/textio"
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/textio"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

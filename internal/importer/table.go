@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 // A table reads the rows of an input as texts. After a wrong row it can go on

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 func TestParseMapping(t *testing.T) {

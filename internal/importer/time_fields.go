@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/codetext"
 	"example.com/ledger/internal/columnar"
-	"example.com/ledger/internal/textio"
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/textio"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
 

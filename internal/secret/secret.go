@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 // secretMax is the size of the largest file.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/records"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"

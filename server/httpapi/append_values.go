@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/records"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/values"
 )
 
 // dialectParams apply to any CSV, also of stored values.

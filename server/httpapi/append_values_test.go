@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/records"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/stream"
 )
 

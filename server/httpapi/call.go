@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -1,8 +1,8 @@
 package httpapi
 
 import (
-	"example.com/ledger/internal/records"
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/textio"
 )
 
 var paramDelimiter = param{"delimiter", "string", `between the cells of CSV, \t for a tab; without it, detected`}

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/localstore"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

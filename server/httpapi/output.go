@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/store"

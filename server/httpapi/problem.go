@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/text/records"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"

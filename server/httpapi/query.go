@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/follow"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )

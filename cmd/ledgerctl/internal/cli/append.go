@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/ctxio"
-	"example.com/ledger/internal/records"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/ctxio"
+	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/records"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/records"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 )
 
 // errDeclined: the person at the terminal said no.

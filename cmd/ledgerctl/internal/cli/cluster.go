@@ -17,7 +17,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/address"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/wire"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/textio"
+	"example.com/ledger/internal/text/textio"
 )
 
 // addDelimiter adds --delimiter to a command that reads CSV or, with --raw, record bytes.

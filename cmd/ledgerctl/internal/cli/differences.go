@@ -3,7 +3,7 @@ package cli
 import (
 	"errors"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // errDiffer means that reconcile has printed differences.

@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/dictfile"
-	"example.com/ledger/internal/printing"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"

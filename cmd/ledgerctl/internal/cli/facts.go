@@ -4,8 +4,8 @@ import (
 	"math"
 	"time"
 
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/formula"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/formula"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 )
 
 // A flagValue is a flag whose text is read by a function of package units.

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/legacy"
 	"example.com/ledger/internal/importer"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store/connect"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
 

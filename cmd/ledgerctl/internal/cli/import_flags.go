@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/internal/importer"
-	"example.com/ledger/internal/values"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/importer"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 )
 

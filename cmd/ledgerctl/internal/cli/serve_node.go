@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/address"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/tier"
 )
 

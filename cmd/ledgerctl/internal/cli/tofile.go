@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // toFile calls print with a file in place of standard output, in the format that its

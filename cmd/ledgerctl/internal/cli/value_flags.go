@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"example.com/ledger/internal/values"
-	"example.com/ledger/internal/walltime"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
 )
 
 // addValueFlags adds the flags that say how text spells values, and returns their names.

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/units"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

@@ -1,0 +1,155 @@
+package printing
+
+import (
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// FieldColumns returns a column for each list of a name and the fields that it is
+// made of, added or multiplied: its texts and decimals are those of the fields.
+func FieldColumns(s *schema.Schema, columns [][]string) ([]ResultColumn, error) {
+	var out []ResultColumn
+	for _, names := range columns {
+		c := ResultColumn{Column: query.Column{Name: names[0]}}
+		var err error
+		if c.Fields, err = Columns(s, names[1:], false); err != nil {
+			return nil, err
+		}
+		for _, f := range c.Fields {
+			c.Scale += f.Field.Scale
+		}
+		if len(c.Fields) == 1 {
+			c.Kind, c.Time = c.Fields[0].Field.Kind, c.Fields[0].Number == ColumnTime
+		}
+		out = append(out, c)
+	}
+	return out, nil
+}
+
+// Whole returns a whole number as a value.
+func Whole(n uint64) query.Value { return query.WholeValue(n) }
+
+// Candle begins a row with the cells of CandleColumns.
+func (r *Results) Candle(c *query.Candle) {
+	r.Begin(func(key int) query.Value { return c.Keys[key] })
+	r.Time(c.Start)
+	r.Cells(c.Keys...)
+	r.Cells(c.Open, c.High, c.Low, c.Close)
+	if !r.columns[r.Row.Len()].Count { // there is a quantity
+		r.Cells(c.Volume, c.VWAP)
+	}
+	r.Row.Int(c.Count)
+}
+
+// symbolColumn returns the column of the symbol, if records have one.
+func symbolColumn(s *schema.Schema) [][]string {
+	if _, ok := s.Index("sym"); ok {
+		return [][]string{{"sym", "sym"}}
+	}
+	return nil
+}
+
+// BookColumns returns the columns of order books, and the key that is the symbol, if
+// there is one.
+func BookColumns(s *schema.Schema) (columns []ResultColumn, keys []Column, err error) {
+	if columns, err = FieldColumns(s, symbolColumn(s)); err != nil {
+		return nil, nil, err
+	}
+	if len(columns) > 0 {
+		keys = columns[0].Fields
+	}
+	sides, err := FieldColumns(s,
+		[][]string{{"bid_qty", "qty"}, {"bid_px", "px"}, {"ask_px", "px"}, {"ask_qty", "qty"}})
+	if err != nil {
+		return nil, nil, err
+	}
+	count := func(name string) ResultColumn {
+		return ResultColumn{Column: query.Column{Name: name},
+			Count: true}
+	}
+	columns = append(columns, count("level"), count("bid_orders"))
+	columns = append(columns, sides...)
+	return append(columns, count("ask_orders")), keys, nil
+}
+
+// Books calls write with a row for each level of each book. symbols says that the
+// columns begin with the symbol.
+func (r *Results) Books(books []query.Book, symbols bool, write func(*listing.Row) error) error {
+	for _, b := range books {
+		sym := Whole(b.Instrument)
+		for i := range max(len(b.Bids), len(b.Asks)) {
+			r.Begin(func(int) query.Value { return sym })
+			if symbols {
+				r.Cell(sym)
+			}
+			r.Row.Int(int64(i + 1))
+			bid, ask := levelAt(b.Bids, i), levelAt(b.Asks, i)
+			r.orders(bid)
+			r.Cell(bid.Quantity)
+			r.Cell(bid.Price)
+			r.Cell(ask.Price)
+			r.Cell(ask.Quantity)
+			r.orders(ask)
+			if err := r.End(write); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// levelAt returns a level of a side, an empty one beyond its last.
+func levelAt(side []query.BookLevel, i int) query.BookLevel {
+	if i < len(side) {
+		return side[i]
+	}
+	return query.BookLevel{}
+}
+
+// orders adds the number of orders of a level; nothing if there is no such level.
+func (r *Results) orders(l query.BookLevel) {
+	if l.Orders == 0 {
+		r.Row.Empty()
+		return
+	}
+	r.Row.Int(int64(l.Orders))
+}
+
+// EventColumns returns the columns of what happened to an order.
+func EventColumns(orders *schema.Schema) ([]ResultColumn, error) {
+	columns, err := FieldColumns(orders,
+		[][]string{{"ts", "ts"}, {"px", "px"}, {"qty", "qty"}, {"filled", "qty"}})
+	if err != nil {
+		return nil, err
+	}
+	event := ResultColumn{Column: query.Column{Name: "event"}, Text: true}
+	seq := ResultColumn{Column: query.Column{Name: "seq", Kind: schema.U64}}
+	return append([]ResultColumn{columns[0], event, seq}, columns[1:]...), nil
+}
+
+// Events calls write with a row for each event in the life of an order, whose journal
+// has the schema orders.
+func (r *Results) Events(orders *schema.Schema, events []query.Event, write func(*listing.Row) error) error {
+	kind, hasKind := orders.Index("kind")
+	for _, e := range events {
+		r.Time(e.Time)
+		switch {
+		case e.Fill:
+			r.Row.Text("fill")
+		case hasKind:
+			r.Row.Text(shapes.Kind(orders.Uint(e.Record, kind)).String())
+		default:
+			r.Row.Text("order")
+		}
+		r.Row.Uint(uint64(e.Seq))
+		for _, v := range []query.Value{e.Price, e.Quantity, e.Filled} {
+			r.Cell(v)
+		}
+		if err := r.End(write); err != nil {
+			return err
+		}
+	}
+	return nil
+}

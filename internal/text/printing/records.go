@@ -1,0 +1,216 @@
+// Package printing turns records and results of queries into the rows of a
+// listing, as the command line and the HTTP API show them: times as RFC 3339,
+// decimals with those of their symbol, numbers that stand for texts as the texts.
+//
+// Its printers belong to one goroutine each.
+package printing
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// Numbers of the columns that every record has, next to those of its fields.
+const (
+	columnPartition = -3
+	ColumnSeq       = columns.Seq
+	ColumnTime      = segment.TimeField
+)
+
+// A Column is a column of records.
+type Column struct {
+	Number int          // a field's, ColumnTime or ColumnSeq
+	Field  schema.Field // of ColumnTime and ColumnSeq only the name
+}
+
+// Columns returns the columns of those names, in that order; seq, ts and all
+// fields if there are none. With raw, decimals are the integers that are stored. The
+// error names the columns that there are.
+func Columns(s *schema.Schema, names []string, raw bool) ([]Column, error) {
+	all := []Column{{ColumnSeq, schema.Field{Name: "seq"}}, {ColumnTime, schema.Field{Name: "ts"}}}
+	for i, f := range s.Fields() {
+		if raw {
+			f.Scale = 0
+		}
+		all = append(all, Column{i, f})
+	}
+	if len(names) == 0 {
+		return all, nil
+	}
+	var chosen []Column
+next:
+	for _, name := range names {
+		for _, c := range all {
+			if c.Field.Name == strings.TrimSpace(name) {
+				chosen = append(chosen, c)
+				continue next
+			}
+		}
+		var have []string
+		for _, c := range all {
+			have = append(have, c.Field.Name)
+		}
+		return nil, fmt.Errorf("no column %q in this stream; it has %s", name, strings.Join(have, ", "))
+	}
+	return chosen, nil
+}
+
+func (c Column) head(raw bool) listing.Column {
+	h := listing.Column{Name: c.Field.Name, Kind: listing.Number}
+	switch {
+	case (c.Number == ColumnTime || c.Field.IsTime()) && !raw:
+		h.Kind = listing.Time
+	case c.Number == columnPartition:
+	case c.Number < 0, c.Field.Scale > 0, c.Field.Kind.Size() == 8:
+		h.Kind = listing.Exact
+	}
+	return h
+}
+
+// batchRecords is the number of records that are decoded at a time: one packed block.
+const batchRecords = packed.Block
+
+// Records prints records of one schema.
+type Records struct {
+	sheet
+	heads  []listing.Column
+	symbol int // the symbol's field; −1 if there is none
+	reader columns.Reader
+	texts  *dictionary.Dictionary // may read its entries on demand
+}
+
+// RecordOptions select what is printed of records.
+type RecordOptions struct {
+	Columns     []string // nil for all
+	Nulls       []string // for ParseNulls; such cells are empty
+	Raw         bool     // print values as they are stored
+	Partitioned bool     // the column "partition" exists, and comes first
+}
+
+// NewRecords returns a printer. Unless it is raw, call SetDictionary before anything else.
+func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
+	var chosen []Column
+	names := slices.DeleteFunc(slices.Clone(o.Columns),
+		func(name string) bool { return o.Partitioned && name == "partition" })
+	if len(names) > 0 || len(o.Columns) == 0 {
+		if chosen, err = Columns(s, names, o.Raw); err != nil {
+			return nil, err
+		}
+	}
+	if o.Partitioned && (len(o.Columns) == 0 || len(names) < len(o.Columns)) {
+		chosen = slices.Insert(chosen, 0, Column{columnPartition, schema.Field{Name: "partition"}})
+	}
+	nulls, err := ParseNulls(s, o.Nulls)
+	if err != nil {
+		return nil, fmt.Errorf("--null: %w", err)
+	}
+	r := &Records{symbol: -1}
+	if field, ok := s.Index(dictionary.SymbolField); ok {
+		r.symbol = field
+	}
+	for _, column := range chosen {
+		c := cell{Column: column, unsigned: column.Number == ColumnSeq || column.Field.Kind == schema.U64}
+		head := c.head(o.Raw)
+		if null, ok := nulls[c.Field.Name]; ok && c.Number >= 0 {
+			c.null, head.Null = &null, true
+		}
+		if head.Kind == listing.Time {
+			c.clock = units.NewClock(s.Unit())
+		}
+		r.cells, r.heads = append(r.cells, c), append(r.heads, head)
+	}
+	return r, nil
+}
+
+// Head returns the columns of the listing.
+func (r *Records) Head() []listing.Column { return r.heads }
+
+// Fields returns the names of the fields that Print reads, which is never nil.
+func (r *Records) Fields() []string {
+	fields := []string{}
+	for i := range r.cells {
+		if c := &r.cells[i]; c.Number >= 0 {
+			fields = append(fields, c.Field.Name)
+		}
+	}
+	if r.symbols != nil {
+		fields = append(fields, dictionary.SymbolField)
+	}
+	return fields
+}
+
+// SetDictionary sets the dictionary for the next records. If a field has gained its first strings,
+// the kind of its column changes in the slice that Head returned.
+func (r *Records) SetDictionary(d *dictionary.Dictionary) {
+	texts := NewTexts(d)
+	r.texts = d
+	for i := range r.cells {
+		c := &r.cells[i]
+		if c.names = nil; texts.has(c.Column) {
+			r.heads[i].Kind, c.names = listing.Text, texts.names(c.Field.Name)
+			c.spelling = texts.spelling(c.Field.Name, codetext.IsListing(r.heads[0].Name))
+		}
+		trimmed := c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
+			r.symbol >= 0 && texts.Has(dictionary.SymbolField)
+		if c.factors = nil; trimmed {
+			r.symbols, c.factors = texts.names(dictionary.SymbolField), []Column{c.Column}
+		}
+	}
+}
+
+// A RowWriter receives rows, which are valid during the call.
+type RowWriter interface {
+	Write(*listing.Row) error
+}
+
+// Print writes a row for each record of g at the given positions. The columns are
+// checked when they are first touched; a caller that isn't sure of the file guards it.
+func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowWriter) (err error) {
+	for from := 0; from < len(at) && err == nil; from += batchRecords {
+		batch := at[from:min(from+batchRecords, len(at))]
+		err = r.load(g, batch, partitions[min(from, len(partitions)):])
+		for first := 0; first < len(batch) && err == nil; first += sheetLines {
+			n := min(sheetLines, len(batch)-first)
+			quoted := r.format(first, first+n)
+			if r.texts != nil && r.texts.Err() != nil {
+				return fmt.Errorf("cannot read the dictionary: %w", r.texts.Err())
+			}
+			if csv, ok := w.(listing.CSVWriter); ok && !quoted {
+				err = csv.WriteLines(r.join(n))
+			} else {
+				err = r.writeRows(n, w.Write)
+			}
+		}
+	}
+	return err
+}
+
+// load decodes a batch.
+func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
+	r.reader.Select(g, at)
+	for i := range r.cells {
+		c := &r.cells[i]
+		if c.values = slices.Grow(c.values[:0], len(at))[:len(at)]; c.Number == columnPartition {
+			for k := range at {
+				c.values[k] = int64(partitions[k])
+			}
+		} else if err := r.reader.Read(c.values, c.Number); err != nil {
+			return err
+		}
+	}
+	if r.symbols == nil {
+		return nil
+	}
+	r.codes = slices.Grow(r.codes[:0], len(at))[:len(at)]
+	return r.reader.Read(r.codes, r.symbol)
+}

@@ -1,0 +1,226 @@
+package printing
+
+import (
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/digits"
+	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/units"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// A ResultColumn is a column of results: what query knows of it, and more.
+type ResultColumn struct {
+	query.Column
+	// Fields are those whose values, sums or products it holds: one for each
+	// factor. A count and an average have none.
+	Fields []Column
+	Count  bool // of records
+	Text   bool // that the caller writes itself
+}
+
+// CandleColumns returns the columns of candles; those of keys, the columns that
+// they are grouped by, follow the first. price is one column, or two whose mean it is;
+// without a quantity there is neither volume nor VWAP.
+func CandleColumns(keys, price, quantity []Column) []ResultColumn {
+	columns := []ResultColumn{{Column: query.Column{Name: "ts", Kind: schema.I64, Time: true}}}
+	of := func(name string, c Column) {
+		q := query.Column{Name: name, Kind: c.Field.Kind, Scale: c.Field.Scale, Time: c.Number == ColumnTime}
+		columns = append(columns, ResultColumn{Column: q, Fields: []Column{c}})
+	}
+	for _, k := range keys {
+		of(k.Field.Name, k)
+	}
+	for _, name := range []string{"open", "high", "low", "close"} {
+		if len(price) == 1 {
+			of(name, price[0])
+		} else { // a mean has a decimal more
+			columns = append(columns, ResultColumn{Column: query.Column{Name: name,
+				Scale: price[0].Field.Scale + 1}})
+		}
+	}
+	if len(quantity) > 0 {
+		columns = append(
+			columns,
+			ResultColumn{
+				Column: query.Column{Name: "volume", Scale: quantity[0].Field.Scale},
+				Fields: quantity,
+			},
+			ResultColumn{Column: query.Column{Name: "vwap"}},
+		)
+	}
+	return append(columns, ResultColumn{Column: query.Column{Name: "count"}, Count: true})
+}
+
+// Results prints results of queries: a row is begun with Begin, filled, and ended
+// with End.
+type Results struct {
+	Row listing.Row // the row at hand
+
+	columns []ResultColumn
+	clock   *units.Clock // nil with raw values
+	texts   *Texts       // nil with raw values
+	names   []names      // by column; nil unless it is named
+	symbols names
+
+	// Where all records of a row have one symbol, prices and quantities are shown
+	// with its decimals.
+	symbolKey int    // which of the keys is the symbol; −1 if none is
+	symbol    uint64 // of the row at hand
+	oneSymbol bool   // there is one
+}
+
+// NewResults returns a printer of results with these columns. texts nil prints
+// values as they are stored.
+func NewResults(u schema.Unit, columns []ResultColumn, texts *Texts) *Results {
+	p := &Results{columns: columns, texts: texts, symbolKey: -1}
+	if texts != nil {
+		p.clock = units.NewClock(u)
+	}
+	p.names, p.symbols = make([]names, len(columns)), texts.names(dictionary.SymbolField)
+	for i, c := range columns {
+		if p.named(c) {
+			p.names[i] = texts.names(c.Fields[0].Field.Name)
+		}
+	}
+	return p
+}
+
+// Symbols makes known what identifies the symbol of a row: the keys that it is
+// grouped by, or else the condition that holds for all records.
+func (r *Results) Symbols(keys []Column, holds query.Pred) {
+	r.symbolKey = slices.IndexFunc(keys, func(k Column) bool { return k.Field.Name == dictionary.SymbolField })
+	if r.symbolKey < 0 {
+		r.symbol, r.oneSymbol = onlySymbol(holds)
+	}
+}
+
+// Head returns the columns of the listing.
+func (r *Results) Head() []listing.Column {
+	heads := make([]listing.Column, len(r.columns))
+	for i, c := range r.columns {
+		heads[i] = listing.Column{Name: c.Name, Kind: r.kind(c), Null: true}
+	}
+	return heads
+}
+
+func (r *Results) kind(c ResultColumn) listing.Kind {
+	raw := r.texts == nil
+	switch {
+	case c.Time && !raw:
+		return listing.Time
+	case r.named(c), c.Text:
+		return listing.Text
+	case c.Count, c.Kind != 0 && c.Kind.Size() < 8 && (raw || c.Scale == 0):
+		return listing.Number
+	}
+	return listing.Exact
+}
+
+// named reports whether a column's numbers stand for texts.
+func (r *Results) named(c ResultColumn) bool {
+	return c.Kind != 0 && len(c.Fields) == 1 && r.texts.has(c.Fields[0])
+}
+
+// Candles calls write with a row for each candle, which is valid during the call.
+func (r *Results) Candles(list []query.Candle, write func(*listing.Row) error) error {
+	for _, c := range list {
+		r.Begin(func(key int) query.Value { return c.Keys[key] })
+		r.Time(c.Start)
+		for _, k := range c.Keys {
+			r.Cell(k)
+		}
+		values := []query.Value{c.Open, c.High, c.Low, c.Close, c.Volume, c.VWAP}
+		for _, v := range values[:len(r.columns)-len(c.Keys)-2] { // without a quantity there are four
+			r.Cell(v)
+		}
+		r.Row.Int(c.Count)
+		if err := r.End(write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Begin begins a row of the group whose keys key returns.
+func (r *Results) Begin(key func(int) query.Value) {
+	if r.symbolKey >= 0 {
+		r.symbol, r.oneSymbol = key(r.symbolKey).Uint64()
+	}
+}
+
+// End calls write with the row, and begins another.
+func (r *Results) End(write func(*listing.Row) error) error {
+	err := write(&r.Row)
+	r.Row.Reset()
+	return err
+}
+
+// Time adds a time as the next cell of the row.
+func (r *Results) Time(ts int64) {
+	r.Row.Buf = r.AppendTime(r.Row.Buf, ts)
+	r.Row.End()
+}
+
+// Cell adds a value as the next cell of the row.
+func (r *Results) Cell(v query.Value) {
+	r.Row.Buf = r.appendValue(r.Row.Buf, r.Row.Len(), &v)
+	r.Row.End()
+}
+
+// Cells adds values as the next cells of the row.
+func (r *Results) Cells(values ...query.Value) {
+	for _, v := range values {
+		r.Cell(v)
+	}
+}
+
+// AppendValue appends a value of the row at hand in a column.
+func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
+	return r.appendValue(b, column, &v)
+}
+
+func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
+	n, small := v.Int64()
+	scale := v.Scale()
+	switch {
+	case !small || scale > schema.ScaleMax || scale != v.Digits():
+		if r.texts == nil || v.IsNull() {
+			return v.AppendRaw(b)
+		}
+		return trim(v.Append(b), v.Digits(), r.Decimals(column, v.Digits()))
+	case r.texts == nil:
+		return digits.AppendInt(b, n, 0)
+	case r.columns[column].Time:
+		return r.clock.Append(b, n)
+	case r.names[column] != nil:
+		if e := r.names[column].entry(uint64(n)); e != nil {
+			return append(b, e.Text...)
+		}
+		return append(b, r.texts.spelling(r.columns[column].Fields[0].Field.Name, false).code(v.String())...)
+	}
+	if b = digits.AppendInt(b, n, scale); scale > 0 && r.oneSymbol {
+		b = trim(b, scale, r.Decimals(column, scale))
+	}
+	return b
+}
+
+// AppendTime appends a time in the stream's unit.
+func (r *Results) AppendTime(b []byte, ts int64) []byte {
+	if r.clock == nil {
+		return digits.AppendInt(b, ts, 0)
+	}
+	return r.clock.Append(b, ts)
+}
+
+// Decimals returns how many a column's values have in the row at hand, at most
+// those that they are given with.
+func (r *Results) Decimals(column int, given uint8) uint8 {
+	c := &r.columns[column]
+	if !r.oneSymbol || len(c.Fields) == 0 || r.texts == nil {
+		return given
+	}
+	return decimals(c.Fields, r.symbols.entry(r.symbol))
+}

@@ -1,0 +1,163 @@
+package records
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// A column is a field's number, or one of these.
+const (
+	columnTime = -1
+	columnSeq  = -2 // read over: the engine numbers records
+)
+
+// A binder puts texts into records.
+type binder struct {
+	s       *schema.Schema
+	o       Options
+	fields  []schema.Field
+	convert *converter
+	invalid error  // of the options
+	all     uint32 // a bit for each field and, above them, for the time
+
+	blank    []byte // a record with the default of each field
+	optional uint32 // a bit for each field that input may omit
+
+	// Of the record at hand.
+	seen   uint32
+	origin values.Origin
+}
+
+func newBinder(s *schema.Schema, o Options) *binder {
+	b := &binder{s: s, o: o, fields: s.Fields(), all: 2<<s.NumFields() - 1}
+	if o.RawValues {
+		for i := range b.fields {
+			b.fields[i].Scale = 0
+		}
+		b.o.Texts = nil
+	}
+	b.blank, b.optional = DefaultRecord(s, o.Versions)
+	b.convert, b.invalid = newConverter(s, b.o)
+	return b
+}
+
+func (b *binder) timeBit() uint32 { return 1 << len(b.fields) }
+
+func (b *binder) column(name string) (int, error) {
+	if b.invalid != nil {
+		return 0, b.invalid
+	}
+	switch name {
+	case "ts":
+		return columnTime, nil
+	case "seq":
+		return columnSeq, nil
+	}
+	if i, ok := b.o.index(b.s, name); ok {
+		return i, nil
+	}
+	if name == "partition" { // as dump prints it; the key decides it again
+		return columnSeq, nil
+	}
+	return 0, fmt.Errorf("no column %.40q in this stream; it has %s", name, b.names(b.all))
+}
+
+// names lists the columns whose bits are set.
+func (b *binder) names(set uint32) string {
+	var names []string
+	if set&b.timeBit() != 0 {
+		names = append(names, "ts")
+	}
+	for i, f := range b.fields {
+		if set&(1<<i) != 0 {
+			names = append(names, f.Name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// begin starts a record.
+func (b *binder) begin(rec []byte) {
+	copy(rec, b.blank)
+	b.seen, b.origin = 0, 0
+	b.convert.sideNamed, b.convert.sign = false, shapes.NoSide
+}
+
+// set puts text into a column; an empty one counts as missing.
+func (b *binder) set(rec []byte, column int, text string) error {
+	return b.setFrom(rec, column, text, 0)
+}
+
+func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin) error {
+	switch {
+	case text == "":
+		return nil
+	case column == columnSeq:
+		if b.seen == 0 {
+			b.origin = values.Listing
+		}
+		return nil
+	case column == columnTime:
+		ts, err := b.convert.time(column, text)
+		if err != nil {
+			return fmt.Errorf("ts: %w", err)
+		}
+		schema.PutTime(rec, ts)
+		return b.mark(b.timeBit(), "ts")
+	}
+	f := &b.fields[column]
+	v, err := b.convert.value(column, f, text, b.origin|from)
+	if err != nil {
+		return err
+	}
+	if err := b.s.PutBits(rec, column, v); err != nil {
+		return err
+	}
+	return b.mark(1<<column, f.Name)
+}
+
+func (b *binder) mark(bit uint32, name string) error {
+	if b.seen&bit != 0 {
+		return fmt.Errorf("%s appears twice", name)
+	}
+	b.seen |= bit
+	return nil
+}
+
+// done checks a record after its last value.
+func (b *binder) done(rec []byte) error {
+	err := b.end()
+	if side := b.convert.side; err == nil && side >= 0 {
+		err = b.convert.applySign(b.s, rec, b.seen&(1<<side) != 0)
+	}
+	if err != nil || b.o.Texts == nil {
+		return err
+	}
+	return b.o.Texts.Check(rec)
+}
+
+// A MissingError names the fields that have no value: Options.Defaults allows that.
+type MissingError struct{ Fields string }
+
+// Error names the fields.
+func (e *MissingError) Error() string { return "no value for " + e.Fields }
+
+// end checks that nothing is missing.
+func (b *binder) end() error {
+	missing := b.all &^ b.seen &^ b.optional
+	if b.convert.signed {
+		missing &^= 1 << b.convert.side
+	}
+	switch {
+	case missing&b.timeBit() != 0:
+		return errors.New("no ts: each record needs its time")
+	case missing != 0 && !b.o.Defaults:
+		return &MissingError{b.names(missing)}
+	}
+	return nil
+}

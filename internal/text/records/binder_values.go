@@ -1,0 +1,111 @@
+package records
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// A converter turns the texts of a record's columns into stored values.
+type converter struct {
+	raw     bool
+	parsers []*values.Parser // by field; nil for a time
+	clocks  []*values.Clock  // by field plus 1, so that ts is first
+
+	// side and qty are fields, or -1 unless a quantity's sign can stand for the side.
+	side, qty int
+	signed    bool // the sign gives the side if the record has none
+
+	// Of the current record.
+	sideNamed bool
+	sign      shapes.Side // of the quantity
+}
+
+func newConverter(s *schema.Schema, o Options) (*converter, error) {
+	c := &converter{raw: o.RawValues, side: -1, qty: -1}
+	for i, f := range append([]schema.Field{{Name: "ts"}}, s.Fields()...) {
+		var clock *values.Clock
+		var parser *values.Parser
+		var target values.Target
+		if o.Texts != nil {
+			target = o.Texts.Target(f.Name)
+		}
+		if i == 0 || f.IsTime() {
+			var err error
+			if clock, err = values.NewLiveClock(f.Name, s.Unit(), o.Rules); err != nil {
+				return c, err
+			}
+		} else {
+			parser = values.NewParser(values.SpelledAs(f, o.Versions), o.Rules, target)
+		}
+		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
+	}
+	c.parsers = c.parsers[1:]
+	side, hasSide := o.index(s, values.SideField)
+	qty, hasQty := o.index(s, values.QuantityField)
+	if hasSide && hasQty && !c.raw && !c.parsers[side].HasStrings() && !c.parsers[qty].HasStrings() {
+		c.side, c.qty, c.signed = side, qty, o.SignedQty
+	} else if o.SignedQty {
+		return c, errors.New("--signed-qty needs the fields side and qty, without strings")
+	}
+	return c, nil
+}
+
+// time converts the value of ts or of another field that holds a time.
+func (c *converter) time(column int, text string) (int64, error) {
+	if !c.raw {
+		return c.clocks[column+1].Parse(text, "")
+	}
+	ts, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%.40q is not an integer, which --raw-values asks for", text)
+	}
+	return ts, nil
+}
+
+// value converts the value of a field. A quantity loses its sign until applySign.
+func (c *converter) value(column int, f *schema.Field, text string, from values.Origin) (int64, error) {
+	p := c.parsers[column]
+	switch {
+	case p == nil:
+		ts, err := c.time(column, text)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", f.Name, err)
+		}
+		return ts, err
+	case c.raw:
+		return f.ParseValue(text)
+	case column == c.side:
+		c.sideNamed = text[0] > '9'
+	case column == c.qty:
+		v, negative, err := p.Magnitude(text, from)
+		if err != nil { // the lowest value of a kind has no positive counterpart
+			return p.Parse(text, from)
+		}
+		if negative {
+			c.sign = shapes.Sell
+		} else if v != 0 {
+			c.sign = shapes.Buy
+		}
+		return v, nil
+	}
+	return p.Parse(text, from)
+}
+
+// applySign reconciles a record's side with the sign of its quantity. Next to a side that is given as
+// a number, a negative quantity is stored as it is, so that a dump can be copied.
+func (c *converter) applySign(s *schema.Schema, rec []byte, hasSide bool) error {
+	switch {
+	case c.signed && !hasSide:
+		return s.PutBits(rec, c.side, int64(c.sign))
+	case c.sign != shapes.Sell:
+		return nil
+	case c.signed || c.sideNamed:
+		return values.CheckNegative(s.Int(rec, c.side))
+	}
+	return s.PutInt(rec, c.qty, -s.Int(rec, c.qty))
+}

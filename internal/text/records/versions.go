@@ -1,0 +1,32 @@
+package records
+
+import (
+	"slices"
+
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/schema"
+)
+
+// index is s.Index for any name that the field has had.
+func (o Options) index(s *schema.Schema, name string) (int, bool) {
+	return values.Index(o.Versions, s, name)
+}
+
+// DefaultRecord returns a record of s with the defaults of h, which may be nil, and a bit for each optional field.
+func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional uint32) {
+	record = make([]byte, s.Width())
+	for i := 0; h != nil && i < s.NumFields(); i++ {
+		if value, ok := h.Default(s.Field(i).Name); ok && s.PutBits(record, i, value) == nil {
+			optional |= 1 << i
+		}
+	}
+	return record, optional
+}
+
+// index is Schema.Index for any name that the field has had.
+func (e *Encoder) index(name string) (int, bool) {
+	i := slices.IndexFunc(e.schema.Fields(), func(f schema.Field) bool {
+		return e.draft.OriginalName(f.Name) == e.draft.OriginalName(name)
+	})
+	return i, i >= 0
+}

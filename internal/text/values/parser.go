@@ -1,0 +1,141 @@
+package values
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// Fields whose names have a meaning.
+const (
+	SideField     = "side"
+	QuantityField = dictionary.QuantityField
+)
+
+// An Origin is what is known about a text apart from its characters.
+type Origin uint8
+
+// The bits of an Origin.
+const (
+	// Listing marks a value of Ledger's own output: see package codetext.
+	Listing Origin = 1 << iota
+	// Typed marks a number that its format stores as a number, such as an unquoted one in JSON.
+	Typed
+)
+
+// A Parser converts the values of one field, other than a time.
+type Parser struct {
+	field   schema.Field
+	rules   Rules
+	quick   quick
+	plain   bool         // the quick parser's result is final
+	amount  bool         // the field holds prices or quantities, and not ids
+	named   bool         // its numbers have names in package shapes
+	words   bool         // a side must not be a number
+	strings *stringCodes // nil if the field holds numbers
+	hint    string       // how to store strings in the field
+}
+
+// A Target describes where the strings of a field are stored.
+type Target struct {
+	Dictionary Dictionary // nil if the field cannot have strings
+	Learn      bool       // add unknown strings
+	Hint       string     // names the flag that sets Learn
+}
+
+// NewParser returns the parser of a field. The field has strings if the target has some or learns them.
+// The exception is side, which gets no first string because queries need its standard codes.
+func NewParser(f schema.Field, r Rules, t Target) *Parser {
+	p := &Parser{field: f, rules: r, quick: newQuick(f, r), hint: t.Hint,
+		amount: f.Scale > 0 || f.Name == QuantityField || f.Name == dictionary.PriceField,
+		named:  f.Scale == 0 && shapes.NamesOf(f.Name) != nil}
+	switch {
+	case t.Dictionary != nil && (t.Dictionary.Len(f.Name) > 0 || t.Learn && f.Name != SideField):
+		p.strings = &stringCodes{field: f, Target: t}
+	case t.Learn:
+		p.words = true
+	default:
+		p.plain = f.Name != dictionary.SymbolField || f.Scale > 0
+	}
+	return p
+}
+
+// HasStrings reports whether the field's values are dictionary codes.
+func (p *Parser) HasStrings() bool { return p.strings != nil }
+
+// Parse returns the integer that the field stores for a text, which must not be empty.
+func (p *Parser) Parse(text string, from Origin) (int64, error) {
+	if p.plain {
+		if v, ok := p.quick.parse(text); ok {
+			return v, nil
+		}
+	} else if p.strings != nil {
+		return p.strings.code(text, from)
+	}
+	if p.named {
+		if code, ok := shapes.ParseCode(p.field.Name, text); ok {
+			return int64(code), nil
+		}
+	}
+	switch first, _ := utf8.DecodeRuneInString(text); {
+	case unicode.IsLetter(first) && p.field.Scale == 0:
+		return p.word(text)
+	case p.words && from&Listing == 0:
+		return 0, p.unknownName(text)
+	case !p.plain && !p.words:
+		return p.numericSymbol(text)
+	}
+	return p.number(text, from)
+}
+
+// word converts a boolean, and explains why any other word is refused.
+func (p *Parser) word(text string) (int64, error) {
+	switch {
+	case p.named:
+		return 0, p.unknownName(text)
+	case p.amount:
+		return 0, p.rules.Numbers.notNumber(text, p.field)
+	case !p.plain:
+	case strings.EqualFold(text, "true"):
+		return 1, nil
+	case strings.EqualFold(text, "false"):
+		return 0, nil
+	}
+	return 0, p.notString(text)
+}
+
+// numericSymbol converts a symbol in a stream without strings. 0700 must not become 700.
+func (p *Parser) numericSymbol(text string) (int64, error) {
+	if digits, ok := codetext.CutCode(text); ok {
+		text = digits
+	}
+	if digits := strings.TrimPrefix(text, "-"); !codetext.IsDigits(digits) || digits[0] == '0' && text != "0" {
+		return 0, p.notString(text)
+	}
+	if v, ok := p.quick.parse(text); ok {
+		return v, nil
+	}
+	return p.field.ParseValue(text)
+}
+
+func (p *Parser) notString(text string) error {
+	if p.hint == "" {
+		return p.rules.Numbers.notNumber(text, p.field)
+	}
+	return fmt.Errorf("%s: %.40q is a string, but the field is numeric; %s", p.field.Name, text, p.hint)
+}
+
+func (p *Parser) unknownName(text string) error {
+	names := slices.DeleteFunc(slices.Clone(shapes.NamesOf(p.field.Name)), func(s string) bool { return s == "" })
+	if p.words {
+		return fmt.Errorf("%.40q is not a side: write one of %s", text, strings.Join(names, ", "))
+	}
+	return fmt.Errorf("%s: no %.40q: it is a number, or one of %s", p.field.Name, text, strings.Join(names, ", "))
+}

@@ -1,0 +1,81 @@
+package values
+
+import (
+	"strings"
+
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/units"
+	"example.com/ledger/internal/text/walltime"
+	"example.com/ledger/schema"
+)
+
+// A Clock converts the times of one field, row after row.
+type Clock struct {
+	*walltime.Reader
+	rules    Rules
+	unit     schema.Unit
+	detect   bool // the format is auto
+	optional bool // 0 means no time
+	live     bool
+	counting bool // a bare number was in the stream's unit, so the later ones are too
+}
+
+// NewClock returns the clock of a file that is checked as a whole. Call End after its last row.
+func NewClock(field string, unit schema.Unit, r Rules) (*Clock, error) {
+	reader, err := walltime.NewReader(r.Format,
+		walltime.Options{Unit: unit, Zone: r.Zone, Date: r.Date, Fold: r.Fold, Round: r.Round})
+	return &Clock{Reader: reader, rules: r, unit: unit, detect: r.Format.String() == "auto",
+		optional: field != "ts"}, err
+}
+
+// NewLiveClock returns the clock of records that are appended as they arrive, so that later rows cannot
+// settle a repeated hour. It also accepts all that conditions do: a date alone, a bare number in the
+// stream's unit, and times outside 1970 to 2200.
+func NewLiveClock(field string, unit schema.Unit, r Rules) (*Clock, error) {
+	if r.Fold == walltime.FoldByOrder {
+		r.Fold = walltime.FoldRefuse
+	}
+	c, err := NewClock(field, unit, r)
+	c.live = true
+	return c, err
+}
+
+// Parse returns a time in the stream's unit. date is the text of a separate date column, or "".
+func (c *Clock) Parse(text, date string) (int64, error) {
+	if text == "0" && c.optional && c.detect {
+		return 0, nil
+	}
+	if c.counting && codetext.IsDigits(text) {
+		return units.ParseTime(text, c.unit)
+	}
+	ts, err := c.Read(text, date)
+	if err != nil && c.detect {
+		return c.fallBack(text, err)
+	}
+	if err == nil && c.Rounded() {
+		c.rules.countRounded()
+	}
+	return ts, err
+}
+
+// fallBack tries the forms of conditions on a text that detection has refused with cause.
+func (c *Clock) fallBack(text string, cause error) (int64, error) {
+	number := strings.TrimRight(text, "nuµms")
+	numeric := number != "" && strings.Trim(strings.TrimPrefix(number, "-"), "0123456789.") == ""
+	switch {
+	case numeric && number != text:
+		return units.ParseTime(text, c.unit)
+	case !c.live:
+		return 0, cause
+	case numeric && !strings.Contains(text, "."):
+		c.counting = text != "0"
+		return units.ParseTime(text, c.unit)
+	}
+	if ts, err := c.ReadDate(text); err == nil {
+		return ts, nil
+	}
+	if ts, err := units.ParseTime(text, c.unit); err == nil {
+		return ts, nil
+	}
+	return 0, cause
+}
