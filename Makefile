@@ -54,8 +54,8 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
-	./internal/budget ./internal/digits ./internal/disk ./internal/framing ./internal/format/journal ./internal/kernel \
-	./internal/keytable ./internal/format/metafile ./internal/packed ./internal/format/producer ./internal/text/units ./internal/wirecall \
+	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal ./internal/kernel \
+	./internal/keytable ./internal/format/metafile ./internal/packed ./internal/format/producer ./internal/text/units ./internal/remote/wirecall \
 	./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 # A pattern for -skip that matches exactly the given tests.

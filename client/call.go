@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/follow"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

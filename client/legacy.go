@@ -11,7 +11,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"

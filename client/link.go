@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/framing"
+	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/wire"
 )
 

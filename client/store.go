@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

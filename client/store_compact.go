@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/evidencecall"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wirecall"
-	"example.com/ledger/internal/wireconsumer"
+	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"

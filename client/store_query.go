@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"

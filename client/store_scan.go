@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

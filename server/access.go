@@ -14,7 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/secret"
+	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/partition"
 	"example.com/ledger/wire"
 )

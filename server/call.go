@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/evidencecall"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

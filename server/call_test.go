@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/wirecall"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/framing"
+	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/wire"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/internal/localstore"
-	"example.com/ledger/internal/wireconsumer"
+	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/framing"
+	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/schema"
 	"example.com/ledger/wire"
 )

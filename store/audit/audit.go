@@ -11,7 +11,7 @@ import (
 	"iter"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 )
 
 // Verify hashes the signed records again where they are stored. With findings, the error is evidence.ErrTampered.

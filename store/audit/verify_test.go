@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"

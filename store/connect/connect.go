@@ -18,8 +18,8 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -3,7 +3,7 @@ package connect
 import (
 	"context"
 
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 )
 

@@ -5,8 +5,8 @@ import (
 	"io"
 	"testing"
 
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/text/values"
-	"example.com/ledger/internal/wirecall"
 	"example.com/ledger/schema"
 )
 

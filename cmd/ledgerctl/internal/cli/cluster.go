@@ -16,7 +16,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/wire"
 )

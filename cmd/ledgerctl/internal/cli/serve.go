@@ -17,7 +17,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/tier"
 )

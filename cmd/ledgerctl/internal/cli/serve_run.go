@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/ledger/internal/address"
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"os"
 
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/server"
 )
 

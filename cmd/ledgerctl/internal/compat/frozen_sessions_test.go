@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/framing"
+	"example.com/ledger/internal/remote/framing"
 	serving "example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/address"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/evidencecall"
+	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"

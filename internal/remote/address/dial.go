@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/secret"
+	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/wire"
 )
 
