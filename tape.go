@@ -5,7 +5,7 @@ import (
 	"errors"
 	"iter"
 
-	"example.com/ledger/internal/tape"
+	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/stream"
 )
 

@@ -3,7 +3,7 @@ package arrow
 import (
 	apache "github.com/apache/arrow-go/v18/arrow"
 
-	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/schema"
 )
 

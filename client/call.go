@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

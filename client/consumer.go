@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -7,8 +7,8 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codes"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/partition"
 )
 

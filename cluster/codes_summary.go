@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/codes"
+	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/retention"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/tape"
+	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

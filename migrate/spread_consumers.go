@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/tape"
+	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -8,7 +8,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
-	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/schema"
 )

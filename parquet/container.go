@@ -10,7 +10,7 @@ import (
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
-	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/schema"
 )
 

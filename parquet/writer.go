@@ -8,8 +8,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go"
 
-	"example.com/ledger/internal/columns"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/columns"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"

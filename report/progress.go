@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 )
 
 const progressPeriod = 100 * time.Millisecond

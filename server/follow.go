@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/follow"
 	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )

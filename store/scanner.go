@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/follow"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/columns"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

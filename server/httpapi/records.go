@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

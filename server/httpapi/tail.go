@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/follow"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/columns"
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
