@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/streamcopy"
+	"example.com/ledger/client/internal/streamcopy"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
