@@ -39,7 +39,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
-	internal/faults internal/kernel internal/mutants internal/packed internal/format/producer internal/tidy migrate parquet \
+	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer internal/testkit/tidy migrate parquet \
 	python schema internal/columnar internal/format/dictfile internal/text/textio internal/text/values internal/text/walltime
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
@@ -138,7 +138,7 @@ docs: ## regenerate docs/cli.md from the help of ledgerctl
 
 vet: ## vet and gofmt
 	$(GO) vet ./...
-	$(GO) vet -tags faultfs ./internal/faults/...
+	$(GO) vet -tags faultfs ./internal/testkit/faults/...
 	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
 
@@ -158,32 +158,32 @@ cross: ## vet, tests included, for other systems and machines
 	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
 
 cross-quick: ## only type-check for them, which compiles nothing
-	$(GO) test ./internal/tidy -count 1 -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
+	$(GO) test ./internal/testkit/tidy -count 1 -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
 	$(GO) test ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
 
 faults: ## the fault campaign on real disks: needs root, loop devices and strace, and says what it skips
-	$(GO) test -tags faultfs ./internal/faults/... -skip '^TestCluster' -timeout 0 -v -faults.full
+	$(GO) test -tags faultfs ./internal/testkit/faults/... -skip '^TestCluster' -timeout 0 -v -faults.full
 
 faults-sample: ## the campaign's quickest runs, a minute or so; lists what it skips
 	$(GOTEST) -tags faultfs -timeout 20m -skip '^TestCluster' -run "$$(sed -n 's/^func \(Test[A-Za-z]*\).*/^\1$$/p' \
-		internal/faults/*_faultfs_test.go | paste -sd '|' -)" ./internal/faults
+		internal/testkit/faults/*_faultfs_test.go | paste -sd '|' -)" ./internal/testkit/faults
 
 cluster-faults: ## real clusters with their own networks and disks under faults: a sample, or all of it with FULL=1; needs root
-	$(GOTEST) -tags faultfs ./internal/faults -run '^TestCluster' -timeout 0 -v $(if $(FULL),-faults.full) $(ARGS)
+	$(GOTEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v $(if $(FULL),-faults.full) $(ARGS)
 
 cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
 	$(GO) test ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
-	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
+	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
 
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
-	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
+	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
 mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 10 of changed files; needs git
-	$(GO) test ./internal/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) -plant.changed "$(MUTANTS_BASE)"
+	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) -plant.changed "$(MUTANTS_BASE)"
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk

@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Example_embed is the README's example: internal/tidy compares the two.
+// Example_embed is the README's example: internal/testkit/tidy compares the two.
 func Example_embed() {
 	dir, err := os.MkdirTemp("", "ledger")
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"example.com/ledger/internal/wiretest"
+	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

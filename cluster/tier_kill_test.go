@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

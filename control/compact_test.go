@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/stream"
 )
 

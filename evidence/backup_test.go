@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

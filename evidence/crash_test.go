@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/dictfile"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

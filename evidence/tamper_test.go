@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

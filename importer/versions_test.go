@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

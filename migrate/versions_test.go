@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/migrate"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

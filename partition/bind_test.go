@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

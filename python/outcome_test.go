@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/wiretest"
+	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/examples/exchange/book"
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

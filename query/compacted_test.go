@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

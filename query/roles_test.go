@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

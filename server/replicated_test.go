@@ -17,7 +17,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/faults"
+	"example.com/ledger/internal/testkit/faults"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

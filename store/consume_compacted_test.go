@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

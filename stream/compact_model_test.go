@@ -18,7 +18,7 @@ import (
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

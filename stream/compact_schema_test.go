@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/compacttest"
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestCrashEveryImage: a short life, in which every image that a power cut may

@@ -15,8 +15,8 @@ import (
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/longtest"
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

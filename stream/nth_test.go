@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 )
 

@@ -20,7 +20,7 @@ import (
 )
 
 // Promises that a fault could break in silence: each test here fails with its fault
-// planted (internal/mutants).
+// planted (internal/testkit/mutants).
 
 // TestSyncEvery: with SyncEvery records get on disk without anybody asking for it.
 func TestSyncEvery(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/longtest"
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

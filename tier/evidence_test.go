@@ -16,7 +16,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

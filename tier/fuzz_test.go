@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 )
 
 // FuzzRoot: whatever a bucket returns for a root is an error or a root that can be used, and

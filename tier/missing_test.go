@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"
 )
 

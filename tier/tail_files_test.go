@@ -3,7 +3,7 @@ package tier
 import (
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

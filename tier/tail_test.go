@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )

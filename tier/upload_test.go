@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/schematest"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/schematest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

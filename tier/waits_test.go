@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/compacttest"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/journaltest"
+	"example.com/ledger/internal/testkit/compacttest"
+	"example.com/ledger/internal/testkit/journaltest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

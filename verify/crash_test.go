@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"testing"
 
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/stream"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 )
 
 // A site runs the commands of docs/cluster.md. Its machines are directories, with ports on loopback.

@@ -18,7 +18,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 )
 
 // TestLobsterDay: a real hour, killed twice on the way, with the numbers that a

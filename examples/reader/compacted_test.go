@@ -3,7 +3,7 @@ package reader
 import (
 	"testing"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -3,7 +3,7 @@ package reader
 import (
 	"testing"
 
-	"example.com/ledger/internal/schematest/evolved"
+	"example.com/ledger/internal/testkit/schematest/evolved"
 )
 
 func TestSchemaVersions(t *testing.T) {

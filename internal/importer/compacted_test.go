@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/stream"
 )
 

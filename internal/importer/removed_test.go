@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/stream"
 )
 

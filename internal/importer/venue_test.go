@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

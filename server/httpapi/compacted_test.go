@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/compacttest"
+	"example.com/ledger/internal/testkit/compacttest"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

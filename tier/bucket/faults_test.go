@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

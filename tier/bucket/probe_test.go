@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/tier/bucket"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

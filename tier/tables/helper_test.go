@@ -12,7 +12,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

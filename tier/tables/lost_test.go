@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/tier/bucket"

@@ -3,7 +3,7 @@ package venue
 import (
 	"testing"
 
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 )
 
 // TestFiles: ledgerctl and SQL say the same of every real file.

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 )
 

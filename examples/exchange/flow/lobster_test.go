@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/examples/exchange/book"
 	"example.com/ledger/examples/exchange/flow"
-	"example.com/ledger/internal/marketdata"
+	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/shapes"
 )
 

@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/storetest"
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

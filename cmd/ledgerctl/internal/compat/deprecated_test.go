@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/journaltest"
+	"example.com/ledger/internal/testkit/journaltest"
 	"example.com/ledger/query"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/longtest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
 

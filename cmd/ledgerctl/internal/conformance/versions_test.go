@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

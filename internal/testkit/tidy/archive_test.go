@@ -45,7 +45,7 @@ func archiveFiles(t *testing.T, root fs.FS) map[string]bool {
 
 // TestArchiveLinks checks that the pages in a release archive link only to files in the archive.
 func TestArchiveLinks(t *testing.T) {
-	root := os.DirFS("../..")
+	root := os.DirFS("../../..")
 	files := archiveFiles(t, root)
 	if !files["README.md"] || !files["docs/internals/performance.md"] {
 		t.Fatalf("the archive lacks the manual: %v", files)

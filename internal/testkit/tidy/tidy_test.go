@@ -23,7 +23,7 @@ const (
 // sources calls f for each Go file of the module that people wrote.
 func sources(t *testing.T, f func(path string, content []byte)) {
 	t.Helper()
-	root := filepath.Join("..", "..")
+	root := filepath.Join("..", "..", "..")
 	files := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

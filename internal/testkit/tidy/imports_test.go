@@ -18,7 +18,7 @@ func TestDependencies(t *testing.T) {
 		args := []string{"list", "-deps", "-f", "{{.ImportPath}} {{with .Module}}{{.Path}}{{end}}"}
 		cmd := exec.CommandContext(t.Context(), "go", append(args, strings.Fields(packages)...)...)
 		var stderr strings.Builder
-		cmd.Dir, cmd.Stderr = "../..", &stderr
+		cmd.Dir, cmd.Stderr = "../../..", &stderr
 		out, err := cmd.Output()
 		if err != nil || !strings.Contains(string(out), module+"/stream "+module) {
 			t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)

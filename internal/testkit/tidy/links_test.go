@@ -16,7 +16,7 @@ var (
 
 // TestLinks: what a page links to within the repository is there.
 func TestLinks(t *testing.T) {
-	root := filepath.Join("..", "..")
+	root := filepath.Join("..", "..", "..")
 	links := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -56,7 +56,7 @@ func TestLinks(t *testing.T) {
 
 // TestNamedFiles: the way through the source names files that are there.
 func TestNamedFiles(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "internals", "reading-the-source.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "internals", "reading-the-source.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func TestNamedFiles(t *testing.T) {
 
 // TestNamedTests: each guarantee names tests that are there.
 func TestNamedTests(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "guarantees.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "guarantees.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"example.com/ledger/internal/faults"
+	"example.com/ledger/internal/testkit/faults"
 )
 
 func main() {

@@ -21,7 +21,7 @@ import (
 var plant = flag.String("plant", "",
 	"plant the faults whose file or test this regular expression matches, and run their tests")
 
-const root = "../.."
+const root = "../../.."
 
 // A mutant is a fault: texts of a file, each of which is there once, and what is to stand
 // there instead; and the test that has to fail then.

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"example.com/ledger/internal/schematest"
+	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -25,7 +25,7 @@ func TestPlatforms(t *testing.T) {
 	for platform := range strings.FieldsSeq(*platforms) {
 		t.Run(platform, func(t *testing.T) {
 			t.Parallel()
-			for _, err := range typeErrors(t, "../..", platform) {
+			for _, err := range typeErrors(t, "../../..", platform) {
 				t.Error(err)
 			}
 		})

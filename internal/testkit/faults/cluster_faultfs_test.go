@@ -130,7 +130,7 @@ func program(t *testing.T) string {
 		return *ledgerctl
 	}
 	path := filepath.Join(t.TempDir(), "ledgerctl")
-	if out, err := exec.Command("go", "build", "-o", path, "../../cmd/ledgerctl").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", path, "../../../cmd/ledgerctl").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	return path

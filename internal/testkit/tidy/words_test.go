@@ -18,7 +18,7 @@ func TestWords(t *testing.T) {
 	for word, usual := range instead {
 		unusual := regexp.MustCompile(`\b` + word + `\b`)
 		sources(t, func(path string, content []byte) {
-			if path == "internal/tidy/words_test.go" {
+			if path == "internal/testkit/tidy/words_test.go" {
 				return
 			}
 			for _, at := range unusual.FindAllIndex(content, -1) {

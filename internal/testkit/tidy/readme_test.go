@@ -10,7 +10,7 @@ import (
 
 // TestReadme: the example that the README shows is one that runs, line by line.
 func TestReadme(t *testing.T) {
-	root := filepath.Join("..", "..")
+	root := filepath.Join("..", "..", "..")
 	page, err := os.ReadFile(filepath.Join(root, "README.md"))
 	if err != nil {
 		t.Fatal(err)
