@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -19,7 +19,7 @@ import (
 // A family is what the partitions of a set share. A plain stream has one for itself.
 type family struct {
 	changing sync.Mutex // held to change the dictionary or the layout
-	codes    localstore.Dictionaries
+	codes    host.Dictionaries
 
 	mu      sync.Mutex
 	writers int       // partitions that are open for writing
@@ -145,5 +145,5 @@ func (r *Registry) exclusively(name string, f func() error) error {
 
 // checkRouting refuses records that belong to another partition of the handle's set.
 func (h *Handle) checkRouting(w *stream.Stream, rows []byte, o stream.AppendOptions) error {
-	return localstore.CheckRouting(h.entry.layout, h.entry.index, w, rows, o)
+	return host.CheckRouting(h.entry.layout, h.entry.index, w, rows, o)
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
@@ -17,7 +17,7 @@ const stallTime = time.Second
 // during returns a handle for one request, whose waits for a bucket end with ctx. It shares h's hold on the
 // stream, so it must not be released.
 func (h *Handle) during(ctx context.Context) *Handle {
-	return &Handle{View: localstore.For(ctx, h.View), registry: h.registry, entry: h.entry, assumed: h.assumed}
+	return &Handle{View: host.For(ctx, h.View), registry: h.registry, entry: h.entry, assumed: h.assumed}
 }
 
 // endingOnStall returns the context of a client's request. A shutdown lets the request finish unless it is stalled.

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -82,7 +82,7 @@ func (b *backend) Create(ctx context.Context, name string, c store.Config) error
 	}
 	b.r.creating.Lock()
 	defer b.r.creating.Unlock()
-	return localstore.Create(b.r.dir(name), c)
+	return host.Create(b.r.dir(name), c)
 }
 
 // Remove implements store.Backend.
@@ -96,7 +96,7 @@ func (b *backend) Remove(ctx context.Context, name string) error {
 	if info, err := os.Lstat(b.r.dir(name)); err != nil || !info.IsDir() { // links are not served
 		return fmt.Errorf("%w: no stream %s", stream.ErrNotFound, name)
 	}
-	return b.r.exclusively(name, func() error { return localstore.Remove(b.r.dir(name)) })
+	return b.r.exclusively(name, func() error { return host.Remove(b.r.dir(name)) })
 }
 
 // Open implements store.Backend.
@@ -246,7 +246,7 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 	if node := d.r.o.Node; node != nil {
 		return fromCluster(node.Grow(d.attributed(ctx), d.name, partitions))
 	}
-	return localstore.GrowSigned(ctx, d, d.r.dir(d.name), d.r.o.Evidence, func(o partition.GrowOptions) error {
+	return host.GrowSigned(ctx, d, d.r.dir(d.name), d.r.o.Evidence, func(o partition.GrowOptions) error {
 		return d.r.exclusively(d.name, func() error { return partition.GrowWith(d.r.dir(d.name), partitions, o) })
 	})
 }

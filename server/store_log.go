@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -62,7 +62,7 @@ func (l *log) BatchMax() int { return 2 * l.info.Capacity }
 // Describe implements store.Log.
 func (l *log) Describe(ctx context.Context) (store.Description, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) (store.Description, error) {
-		d, err := localstore.Describe(ctx, h.during(ctx))
+		d, err := host.Describe(ctx, h.during(ctx))
 		first := d.Config.FirstSeq
 		d.Config = store.ConfigOf(h.Settings())
 		d.Config.FirstSeq = first
@@ -74,7 +74,7 @@ func (l *log) Describe(ctx context.Context) (store.Description, error) {
 // Segments implements store.Log.
 func (l *log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
 	return fetch(ctx, l, RoleRead, func(h *Handle) ([]stream.SegmentInfo, error) {
-		return localstore.Segments(h.during(ctx))
+		return host.Segments(h.during(ctx))
 	})
 }
 
@@ -85,7 +85,7 @@ func (l *log) Imports(ctx context.Context) ([]byte, error) {
 	if l.d.write {
 		role |= RoleAppend
 	}
-	return fetch(ctx, l, role, func(h *Handle) ([]byte, error) { return localstore.Imports(h.Dir()) })
+	return fetch(ctx, l, role, func(h *Handle) ([]byte, error) { return host.Imports(h.Dir()) })
 }
 
 // Append implements store.Log.
@@ -118,7 +118,7 @@ func (l *log) Producer(ctx context.Context, id stream.ProducerID) (uint64, error
 		if err != nil {
 			return 0, err
 		}
-		return localstore.NewestBatch(ctx, w, id)
+		return host.NewestBatch(ctx, w, id)
 	})
 }
 
@@ -154,7 +154,7 @@ func (l *log) maintain(ctx context.Context, f func(maintainer) error) error {
 	}
 	return l.with(ctx, RoleAdmin, func(h *Handle) error {
 		if w, err := h.Writer(); err == nil {
-			return f(control.Local(localstore.For(ctx, w.As(l.d.who.Name()))))
+			return f(control.Local(host.For(ctx, w.As(l.d.who.Name()))))
 		}
 		ctx, cancel := context.WithTimeout(l.d.attributed(ctx), replicateTimeout)
 		defer cancel()
@@ -175,7 +175,7 @@ func (l *log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 func (l *log) Retain(ctx context.Context, p retention.Policy, dryRun bool) (dropped []retention.Dropped, err error) {
 	if dryRun && l.d.mayManage(l.d.name) != nil {
 		return fetch(ctx, l, RoleRead, func(h *Handle) ([]retention.Dropped, error) {
-			return localstore.DryRun(ctx, h.during(ctx), p)
+			return host.DryRun(ctx, h.during(ctx), p)
 		})
 	}
 	err = l.maintain(ctx, func(m maintainer) (err error) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -56,15 +56,15 @@ func (s source) View(ctx context.Context) (*report.View, error) {
 
 // Dictionary implements report.Source. A principal that may only append needs it to encode strings.
 func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
-	return s.dictionary(ctx, (*localstore.Dictionaries).Load)
+	return s.dictionary(ctx, (*host.Dictionaries).Load)
 }
 
 // DictionaryOnDemand implements store.OnDemandSource.
 func (s source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
-	return s.dictionary(ctx, (*localstore.Dictionaries).OnDemand)
+	return s.dictionary(ctx, (*host.Dictionaries).OnDemand)
 }
 
-type dictionaryLoader func(*localstore.Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
+type dictionaryLoader func(*host.Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
 
 func (s source) dictionary(ctx context.Context, load dictionaryLoader) (codes *dictionary.Dictionary, err error) {
 	if err := s.d.who.Check(RoleRead|RoleAppend, s.d.name); err != nil {

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -142,7 +142,7 @@ func (u *upkeep) inspect(k *upkept, writer *stream.Stream) Figures {
 	found := &k.found
 	f := Figures{info: found.info}
 	w := u.setTier(k, found.info)
-	var v localstore.View = writer
+	var v host.View = writer
 	if writer == nil || writer.Info().ID != found.info.ID {
 		r, err := stream.OpenReader(found.info.Dir)
 		if f.err = err; err != nil {
@@ -166,7 +166,7 @@ func (u *upkeep) inspect(k *upkept, writer *stream.Stream) Figures {
 
 // A localView takes the consumers from statistics. A writer would ask the bucket for their lag times.
 type localView struct {
-	localstore.View
+	host.View
 	stats stream.Stats
 }
 
@@ -175,7 +175,7 @@ func (v localView) Consumers() ([]stream.ConsumerInfo, error) {
 }
 
 // readSegments finds what retention would drop now, and what it will drop next as time passes.
-func (i *inspection) readSegments(v localstore.View) error {
+func (i *inspection) readSegments(v host.View) error {
 	snap, err := v.Snapshot()
 	if err != nil {
 		return err
@@ -207,7 +207,7 @@ func (i *inspection) readSegments(v localstore.View) error {
 	if policy.IsZero() {
 		return nil
 	}
-	plan, err := localstore.PlanRetention(v, policy, time.Now())
+	plan, err := host.PlanRetention(v, policy, time.Now())
 	if len(plan) > 0 {
 		i.dropEnd = stream.Seq(plan[0].End)
 	}

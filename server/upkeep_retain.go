@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -79,7 +79,7 @@ func planUnlessLocked(dir string) ([]retention.Dropped, error) {
 		return nil, err
 	}
 	defer r.Close()
-	return localstore.PlanRetention(r, r.Info().Retention, time.Now())
+	return host.PlanRetention(r, r.Info().Retention, time.Now())
 }
 
 // confirmed is a stream.Tier that confirms segments that were found in the bucket just before.

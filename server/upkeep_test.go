@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
@@ -66,7 +66,7 @@ func (u *unattended) create(name string, partitions int) {
 	if partitions > 0 {
 		c.Partitions, c.Key = partitions, "qty"
 	}
-	u.check(localstore.Create(u.dir(name), c))
+	u.check(host.Create(u.dir(name), c))
 }
 
 // write appends records and changes settings, as another process would.
@@ -151,7 +151,7 @@ func TestUpkeepUploadsAndDrops(t *testing.T) {
 				u.t.Errorf("%s: %+v", name, got)
 			}
 		}
-		u.check(localstore.Remove(u.dir("set")))
+		u.check(host.Remove(u.dir("set")))
 		u.pass(2 * time.Second)
 		if open, closed := u.r.Monitored(u.t.Context()); len(open) != 0 || len(closed) != 1 {
 			u.t.Errorf("open: %v, closed: %v", open, closed)

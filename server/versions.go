@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -23,12 +23,12 @@ func (h *Handle) UseSchema(version *schema.Schema) error {
 	if !h.assumed && h.Schema().Equal(version) {
 		return nil
 	}
-	view, err := localstore.InVersion(h.entry.view, version)
+	view, err := host.InVersion(h.entry.view, version)
 	if errors.Is(err, stream.ErrSchemaMismatch) && h.registry.o.Node != nil { // a follower may lack it yet
 		if err := h.registry.confirmName(h.Name()); err != nil {
 			return err
 		}
-		view, err = localstore.InVersion(h.entry.view, version)
+		view, err = host.InVersion(h.entry.view, version)
 	}
 	if err == nil {
 		h.View, h.assumed = view.(View), false
@@ -164,7 +164,7 @@ func (d *driver) alterSchema(ctx context.Context, c stream.Change) error {
 	if err := d.Refresh(ctx); err != nil {
 		return err
 	}
-	return localstore.AlterSet(d.r.dir(d.name), c, func(index int, c stream.Change) error {
+	return host.AlterSet(d.r.dir(d.name), c, func(index int, c stream.Change) error {
 		if err := d.Refresh(ctx); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -21,7 +21,7 @@ const plainSymbol = "AAA"
 
 // Import imports into the directory o.Dir.
 func Import(ctx context.Context, o Options) (Report, error) {
-	db := store.New(localstore.New("", localstore.Options{}))
+	db := store.New(host.New("", host.Options{}))
 	defer db.Close()
 	return Into(ctx, db, o.Dir, o)
 }

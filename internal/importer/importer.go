@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	textinput "example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -147,7 +147,7 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 		im.o.Note = func(string, ...any) {}
 	}
 	im.spool = &spool{max: math.MaxInt64}
-	if im.o.Dir, im.direct = localstore.Locate(db, name); im.o.Dir != "" {
+	if im.o.Dir, im.direct = host.Locate(db, name); im.o.Dir != "" {
 		im.spool.dir = filepath.Dir(filepath.Clean(im.o.Dir))
 	}
 	if im.direct {
@@ -220,7 +220,7 @@ func (im *importer) store(ctx context.Context, inputs []input) error {
 		return im.sendStaged(ctx, inputs)
 	}
 	unused := false
-	err = localstore.Exclusively(im.dest, func(s *stream.Stream) error {
+	err = host.Exclusively(im.dest, func(s *stream.Stream) error {
 		s, err := s.WithSchema(im.schema)
 		if err != nil {
 			return err

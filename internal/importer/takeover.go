@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -28,7 +28,7 @@ func (t writerTarget) AppendWith(_ context.Context, rows []byte, o stream.Append
 
 // Producer implements target.
 func (t writerTarget) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	return localstore.NewestBatch(ctx, t.s, id)
+	return host.NewestBatch(ctx, t.s, id)
 }
 
 // Get implements target.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -86,7 +86,7 @@ type writerFacts struct {
 }
 
 func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
-	d, err := localstore.Describe(ctx, v)
+	d, err := host.Describe(ctx, v)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (c *call) facts() error {
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
 		sum := sumFacts(c.name, layout, all)
 		// The set's directory has files of its own.
-		sum.DirectoryBytes = localstore.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
+		sum.DirectoryBytes = host.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
 		return c.json(sum)
 	}
 	return c.json(all[0])
@@ -264,12 +264,12 @@ func (c *call) segments() error {
 		{Name: "bytes", Kind: listing.Number}, {Name: "layout"}, {Name: "state"}, {Name: "drop", Null: true},
 	}
 	return c.table(head, gone, func(h *server.Handle, write func(*listing.Row) error) error {
-		list, err := localstore.Segments(h)
+		list, err := host.Segments(h)
 		if err != nil {
 			return err
 		}
 		info, drops := h.Settings(), map[uint64]string{}
-		plan, _ := localstore.PlanRetention(h, info.Retention, c.h.o.Now()) // if it fails, so does retention
+		plan, _ := host.PlanRetention(h, info.Retention, c.h.o.Now()) // if it fails, so does retention
 		for _, d := range plan {
 			drops[d.First] = d.Reason
 		}

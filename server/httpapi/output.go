@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/server"
@@ -185,7 +185,7 @@ func (c *call) eachHandle(f func(index int, h *server.Handle) error) error {
 		if err != nil {
 			return err
 		}
-		h.View = localstore.For(c.r.Context(), h.View)
+		h.View = host.For(c.r.Context(), h.View)
 		err = f(i, h)
 		if h.Release(); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
@@ -26,7 +26,7 @@ func serveSet(t *testing.T) *api {
 	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.U32})
 	if err == nil {
 		c := store.Config{Schema: s, Capacity: 64, Partitions: 3, Key: "n"}
-		err = localstore.Create(filepath.Join(root, "set"), c)
+		err = host.Create(filepath.Join(root, "set"), c)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func TestSetRoutes(t *testing.T) {
 func TestDirectoryBytesOfSet(t *testing.T) {
 	root := t.TempDir()
 	c := store.Config{Schema: tradeSchema(t), Capacity: 64, Partitions: 2, Key: "sym"}
-	if err := localstore.Create(filepath.Join(root, "set"), c); err != nil {
+	if err := host.Create(filepath.Join(root, "set"), c); err != nil {
 		t.Fatal(err)
 	}
 	a := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.TokenAccess(token)})

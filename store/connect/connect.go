@@ -18,7 +18,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/localstore"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -63,8 +63,8 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 	if err := o.Evidence.Validate(); err != nil {
 		return nil, err
 	}
-	local := localstore.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
-	return store.New(localstore.New(location, local)), nil
+	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
+	return store.New(host.New(location, local)), nil
 }
 
 // Split divides the location of a stream into arguments for Open and Store.Open.

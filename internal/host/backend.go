@@ -1,6 +1,6 @@
-// Package localstore implements store.Backend for a directory. Its exported functions are the
+// Package host implements store.Backend for a directory. Its exported functions are the
 // operations on local files that a server shares with it.
-package localstore
+package host
 
 import (
 	"cmp"
