@@ -63,30 +63,45 @@ type AppendOptions struct {
 
 // AppendWith is Append with conditions, in any combination.
 func (s *Stream) AppendWith(recs []byte, o AppendOptions) (first, end Seq, err error) {
+	first, end, _, err = s.appendWith(recs, &o)
+	return first, end, err
+}
+
+// A numberedBatch is a producer's number on its way through an append.
+type numberedBatch struct {
+	entry    producer.Entry
+	repeated bool // the batch was there already; set under mu
+}
+
+// appendWith is AppendWith that also reports whether the producer had appended the batch before.
+func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
 	want := uint64(anySeq)
 	if o.At != nil {
 		if want = uint64(*o.At); want == anySeq {
-			return 0, 0, fmt.Errorf("%w: %d", ErrSeqMismatch, want)
+			return 0, 0, false, fmt.Errorf("%w: %d", ErrSeqMismatch, want)
 		}
 	}
-	var e *producer.Entry
+	var b *numberedBatch
 	if o.Number != 0 {
-		if e, err = s.entryOf(o, recs); err != nil {
-			return 0, 0, err
+		b = new(numberedBatch)
+		if b.entry, err = s.entryOf(*o, recs); err != nil {
+			return 0, 0, false, err
 		}
 		if o.NewProducer && o.Number == 1 {
 			s.BeginProducer(o.Producer)
 		}
 	}
 	if o.Async {
-		return s.appendAsync(want, recs, e)
+		first, end, err = s.appendAsync(want, recs, b)
+	} else {
+		first, end, err = s.appendWait(want, recs, b)
 	}
-	return s.appendWait(want, recs, e)
+	return first, end, b != nil && b.repeated, err
 }
 
-func (s *Stream) appendAsync(want uint64, recs []byte, e *producer.Entry) (first, end Seq, err error) {
+func (s *Stream) appendAsync(want uint64, recs []byte, b *numberedBatch) (first, end Seq, err error) {
 	s.mu.Lock()
-	from, to, err := s.appendLocked(want, recs, e)
+	from, to, err := s.appendLocked(want, recs, b)
 	if err == nil && to > s.durable && s.commit {
 		if err = s.flush(); err == nil {
 			s.group.ask()
@@ -106,10 +121,10 @@ func (s *Stream) flush() error {
 	return nil
 }
 
-func (s *Stream) appendWait(want uint64, recs []byte, e *producer.Entry) (Seq, Seq, error) {
+func (s *Stream) appendWait(want uint64, recs []byte, b *numberedBatch) (Seq, Seq, error) {
 	g := s.engine
 	g.mu.Lock()
-	first, end, err := s.appendLocked(want, recs, e)
+	first, end, err := s.appendLocked(want, recs, b)
 	if err != nil || end == first || !g.commit {
 		g.mu.Unlock()
 		return Seq(first), Seq(end), err
@@ -117,11 +132,11 @@ func (s *Stream) appendWait(want uint64, recs []byte, e *producer.Entry) (Seq, S
 	return Seq(first), Seq(end), s.awaitAndUnlock(end)
 }
 
-// appendLocked puts a batch into memory and the journal; e, where it is not nil, is
+// appendLocked puts a batch into memory and the journal; b, where it is not nil, is
 // the producer's number that goes with it. A batch that was appended before
 // under its number is answered as it was then. Under mu, which it releases while
 // it waits for room.
-func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (first, end uint64, err error) {
+func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first, end uint64, err error) {
 	g, n := s.engine, 1 // the compiler would load s.engine again after every store
 	if w := s.view.width; len(recs) != w {
 		if n = len(recs) / w; n*w != len(recs) && !s.view.assumed {
@@ -135,8 +150,16 @@ func (s *Stream) appendLocked(want uint64, recs []byte, e *producer.Entry) (firs
 		return 0, 0, err
 	}
 	m := g.active
-	if m == nil || n > m.limit-m.n || e != nil {
-		if old, again, err := s.roomOrAnswerLocked(n, e); again || err != nil {
+	var e *producer.Entry
+	if m == nil || n > m.limit-m.n || b != nil {
+		if b != nil {
+			e = &b.entry
+		}
+		old, again, err := s.roomOrAnswerLocked(n, e)
+		if again {
+			b.repeated = true
+		}
+		if again || err != nil {
 			return old.First, old.End(), err
 		}
 		m = g.active

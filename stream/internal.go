@@ -104,3 +104,7 @@ func (internalAPI) ReplaceFile(s *Stream, tmp string) error {
 func (internalAPI) RestoreMeta(s *Stream) (restored bool, err error) {
 	return s.restoreMeta()
 }
+
+func (internalAPI) AppendWith(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
+	return s.appendWith(recs, o)
+}

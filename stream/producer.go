@@ -121,15 +121,15 @@ func (s *Stream) AppendOnce(id ProducerID, number uint64, recs []byte) (first, e
 func capacityForNumbers(width int) int { return 1 + extensionCost(producer.EntrySize, width) }
 
 // entryOf makes the entry of a numbered batch, whose First is not known yet.
-func (s *Stream) entryOf(o AppendOptions, recs []byte) (*producer.Entry, error) {
+func (s *Stream) entryOf(o AppendOptions, recs []byte) (producer.Entry, error) {
 	if len(recs) == 0 {
-		return nil, fmt.Errorf("%w: an idempotent append needs at least one record", ErrBatchSize)
+		return producer.Entry{}, fmt.Errorf("%w: an idempotent append needs at least one record", ErrBatchSize)
 	}
 	width := s.view.width // the checksum covers the records as they were sent
 	if len(recs)%width == 0 {
 		s.view.schema.ClearPadding(recs)
 	}
-	return &producer.Entry{ID: producer.ID(o.Producer), Batch: producer.Batch{Number: o.Number,
+	return producer.Entry{ID: producer.ID(o.Producer), Batch: producer.Batch{Number: o.Number,
 		Count: uint64(len(recs) / width), Sum: producer.Sum(recs, width, s.summedFrom())}}, nil
 }
 
