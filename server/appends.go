@@ -1,10 +1,10 @@
 package server
 
 import (
-	"context"
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/host"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -124,39 +124,38 @@ type chain struct {
 	broken bool
 }
 
-// appendGroup appends the batches in order and sets an answer for each. On a Commit
-// stream it returns when they are on disk: one sync covers them all.
+// appendGroup appends the batches in order and sets an answer for each. It returns when they are as durable as
+// the stream promises: one sync covers them all.
 func (o *opened) appendGroup(group []*request, answers []wire.Message) {
-	if o.conn.server.registry.o.Node != nil {
-		o.appendReplicated(group, answers)
-		return
-	}
+	o.turn.Add(1)
+	defer o.turn.Add(1)
 	var end stream.Seq
-	var used *stream.Stream
-	for i, r := range group {
-		w, first, repeated, err := o.appendOne(r, i == len(group)-1)
-		o.letGo(r)
-		if err != nil {
-			o.broken = chain{r.m.Chain, true}
-			answers[i] = wire.NewError(err)
-			continue
+	var used host.Writer
+	for done := 0; done < len(group); {
+		w := o.appendChain(group[done:])
+		for _, b := range o.batches {
+			r := group[done]
+			o.letGo(r)
+			if b.Err != nil {
+				o.broken = chain{r.m.Chain, true}
+				answers[done] = wire.NewError(b.Err)
+			} else {
+				used, end = w, max(end, b.Appended.End)
+				answers[done] = &wire.Appended{First: uint64(b.Appended.First), Count: r.m.Count,
+					Repeated: b.Appended.Repeated}
+			}
+			done++
 		}
-		used, end = w, max(end, first+stream.Seq(r.m.Count))
-		answers[i] = &wire.Appended{First: uint64(first), Count: r.m.Count, Repeated: repeated}
+		clear(o.batches)
 	}
 	if used == nil {
 		return
 	}
-	var failed error
-	if used.Info().Durability == stream.Commit {
-		// The engine ends this wait: its sync returns, or the stream is poisoned.
-		failed = used.WaitDurable(context.Background(), end)
-	}
-	durable := uint64(used.Cursors().Durable)
+	durable, failed := used.Acknowledge(end)
 	for i := range group {
 		if a, ok := answers[i].(*wire.Appended); ok {
-			a.Durable = durable
-			if failed != nil && a.First+uint64(a.Count) > durable {
+			a.Durable = uint64(durable)
+			if failed != nil && a.First+uint64(a.Count) > a.Durable {
 				answers[i] = wire.NewError(fmt.Errorf("%w: %w", wire.ErrFateUnknown, failed))
 				o.broken = chain{group[i].m.Chain, true}
 			}
@@ -164,27 +163,66 @@ func (o *opened) appendGroup(group []*request, answers []wire.Message) {
 	}
 }
 
-// appendOne hands a batch to the engine. With wait it may return later than it must,
-// when the batch is as durable as the stream promises: who waits himself is woken
-// soonest.
-func (o *opened) appendOne(r *request, wait bool) (w *stream.Stream, first stream.Seq,
-	repeated bool, err error) {
-	if err := o.refusal(r); err != nil {
-		return nil, 0, false, err
+// appendChain hands the first requests to the writer, which it returns. It leaves the outcomes of at least one
+// in o.batches.
+func (o *opened) appendChain(rest []*request) (w host.Writer) {
+	err := o.refusal(rest[0])
+	if err == nil {
+		o.broken.broken = false
+		err = o.with(o.conn.ctx, func(h *Handle) error {
+			w = h.writer
+			return o.submit(h, rest)
+		})
 	}
-	o.broken.broken = false
-	err = o.with(o.conn.ctx, func(h *Handle) (err error) {
-		if w, err = h.Writer(); err != nil {
+	if err != nil {
+		o.batches = append(o.batches[:0], host.Batch{Err: err})
+	}
+	return w
+}
+
+// submit is appendChain with the stream. An error is the outcome of the first request, and no other was taken.
+func (o *opened) submit(h *Handle, rest []*request) error {
+	if err := h.Writable(); err != nil {
+		return err
+	}
+	var session host.Session
+	// A cluster fences a connection's appends without a number, too.
+	if o.seat != nil && (rest[0].m.Number > 0 || h.replicated()) {
+		if err := o.seat.begin(o); err != nil {
 			return err
 		}
-		if width := w.Schema().Width(); len(r.m.Rows) != int(r.m.Count)*width {
-			return fmt.Errorf("%w: %d records in %d bytes, and a record has %d",
-				stream.ErrBatchSize, r.m.Count, len(r.m.Rows), width)
+		defer o.seat.appending.Unlock()
+		session = o.seat.session
+	}
+	o.batches = o.batches[:0]
+	for i, r := range rest[:o.chainLength(rest, h.writer.ChainMax())] {
+		// The last of the group waits for the disk itself, because it is then woken soonest.
+		with := stream.AppendOptions{Number: r.m.Number, Async: i < len(rest)-1}
+		if r.m.Number > 0 {
+			with.Producer = o.seat.key.id
 		}
-		first, repeated, err = o.submit(h, w, r, wait)
-		return err
-	})
-	return w, first, repeated, err
+		if r.m.Want != wire.AnySeq {
+			with.At = (*stream.Seq)(&r.m.Want)
+		}
+		o.batches = append(o.batches, host.Batch{Rows: r.m.Rows, Count: r.m.Count, Options: with})
+	}
+	h.writer.AppendChain(o.conn.ctx, session, o.batches)
+	if len(o.batches) == 1 {
+		return o.batches[0].Err // so that a stream that was closed is opened again
+	}
+	return nil
+}
+
+// chainLength returns how many of the first requests can be appended at once. An append without a number
+// goes alone, since it would be carried out though one before it failed.
+func (o *opened) chainLength(rest []*request, most int) int {
+	first, n := rest[0], 1
+	for ; first.m.Number > 0 && n < min(most, len(rest)); n++ {
+		if r := rest[n]; r.m.Number == 0 || r.m.Chain != first.m.Chain || o.refusal(r) != nil {
+			break
+		}
+	}
+	return n
 }
 
 // refusal returns why an append isn't even tried, or nil.
@@ -209,31 +247,4 @@ func (o *opened) letGo(r *request) {
 	r.body.release()
 	o.conn.restore(size)
 	r.body, r.m.Rows = nil, nil
-}
-
-// submit appends the request's batch under its conditions. The engine answers a number
-// that it knows before it compares anything else.
-func (o *opened) submit(h *Handle, w *stream.Stream, r *request,
-	wait bool) (first stream.Seq, repeated bool, err error) {
-	with := stream.AppendOptions{Async: !wait}
-	if r.m.Want != wire.AnySeq {
-		with.At = (*stream.Seq)(&r.m.Want)
-	}
-	var before stream.Seq
-	if r.m.Number > 0 {
-		if err := o.seat.begin(o); err != nil {
-			return 0, false, err
-		}
-		defer o.seat.appending.Unlock()
-		with.Producer, with.Number = o.seat.key.id, r.m.Number
-		if err := o.seat.local.prepare(w, &with); err != nil {
-			return 0, false, err
-		}
-		before = w.Cursors().Appended
-	}
-	if err := h.checkRouting(w, r.m.Rows, with); err != nil {
-		return 0, false, err
-	}
-	first, _, err = w.AppendWith(r.m.Rows, with)
-	return first, first < before, err
 }

@@ -49,18 +49,19 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		w.mu.Unlock()
 		close(news) // one of the others is the first now, if it has to wait again
 	}()
-	if h.registry.o.Node == nil {
-		return awaitTail(ctx, h.Tail(ctx, published))
-	}
-	err := awaitTail(ctx, h.pinned().Tail(ctx, published)) // is woken by the append
+	return h.registry.mode.await(ctx, h, published)
+}
+
+func (n clustered) await(ctx context.Context, h *Handle, from stream.Seq) error {
+	err := awaitTail(ctx, n.pinned(h).Tail(ctx, from)) // is woken by the append
 	if !errors.Is(err, stream.ErrNotFound) && !errors.Is(err, stream.ErrStreamChanged) {
 		return err
 	}
 	// A node that fetches streams from another has their files before its state lists them.
-	if err := h.registry.confirmName(h.Name()); err != nil {
+	if err := n.recheck(h.Name(), err); err != nil {
 		return err
 	}
-	return awaitTail(ctx, h.pinned().Tail(ctx, published))
+	return awaitTail(ctx, n.pinned(h).Tail(ctx, from))
 }
 
 // awaitTail waits for the first result of a tail.

@@ -46,7 +46,7 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	}
 	value, err := x.onStore(x.ctx)
 	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen || x.readsDictionary() {
-		err = c.server.registry.readFailure(err)
+		err = c.server.registry.mode.readFailure(err)
 	}
 	return x.finish(value, err)
 }

@@ -1,8 +1,8 @@
 package server
 
 import (
+	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"example.com/ledger/cluster"
@@ -23,16 +23,15 @@ func (e unconfirmedError) Error() string {
 func (unconfirmedError) Unwrap() error { return wire.ErrStale }
 
 // confirm waits until the node has everything that was acknowledged before the call.
-func (r *Registry) confirm(format string, args ...any) error {
-	if r.catchUp() {
-		return nil
+func (n clustered) confirm(what string) error {
+	if n.throughLeader(context.Background(), n.node.Barrier) != nil {
+		return unconfirmedError{what}
 	}
-	return unconfirmedError{fmt.Sprintf(format, args...)}
+	return nil
 }
 
-// confirmName is confirm for a stream that seems not to exist, or to be a different one.
-func (r *Registry) confirmName(name string) error {
-	return r.confirm("whether the stream %s exists", name)
+func (n clustered) recheck(name string, _ error) error {
+	return n.confirm("whether the stream " + name + " exists")
 }
 
 // absent reports whether err says that the root has no stream and no set of that name.
@@ -52,20 +51,22 @@ func (r *Registry) besideNode() bool {
 // catching up, and in place of an empty list that no quorum confirms. A node without a leader lists
 // the streams that it has, just as it serves their records.
 func (r *Registry) List(who *Principal) ([]string, error) {
-	names, err := r.readable(who)
-	if err != nil || r.o.Node == nil {
-		return names, err
-	}
-	if _, known := r.Staleness(); known && len(names) > 0 && !r.o.Node.CatchingUp() {
-		return names, nil
-	}
-	if err := r.confirm("which streams exist"); err != nil && (len(names) == 0 || r.o.Node.CatchingUp()) {
-		return nil, err
-	}
-	return r.readable(who)
+	return r.mode.list(func() ([]string, error) {
+		names, err := r.Names()
+		return slices.DeleteFunc(names, func(name string) bool { return !who.May(RoleRead, name) }), err
+	})
 }
 
-func (r *Registry) readable(who *Principal) ([]string, error) {
-	names, err := r.Names()
-	return slices.DeleteFunc(names, func(name string) bool { return !who.May(RoleRead, name) }), err
+func (n clustered) list(readable func() ([]string, error)) ([]string, error) {
+	names, err := readable()
+	if err != nil {
+		return names, err
+	}
+	if _, known := n.staleness(); known && len(names) > 0 && !n.node.CatchingUp() {
+		return names, nil
+	}
+	if err := n.confirm("which streams exist"); err != nil && (len(names) == 0 || n.node.CatchingUp()) {
+		return nil, err
+	}
+	return readable()
 }

@@ -32,14 +32,9 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (
 	if m.HasMoves && m.Action != wire.ActionPosition { // which is as it is now
 		heard = m.Moves
 	}
-	var p stream.Position
-	if h.registry.o.Node != nil {
-		p, now.Moves, err = h.consumerOfNode(ctx, m, heard)
-	} else {
-		p, now.Moves, err = h.consumerOfDir(m, heard)
-	}
+	p, moves, err := h.registry.mode.consumer(ctx, h, m, heard)
 	at := h.Cursors()
-	now.Next, now.Lineage, now.HasMoves = uint64(p.Seq), p.Lineage, m.HasMoves
+	now.Next, now.Lineage, now.Moves, now.HasMoves = uint64(p.Seq), p.Lineage, moves, m.HasMoves
 	if m.HasHorizon {
 		now.HasHorizon, now.Horizon = true, uint64(p.Horizon)
 	}
@@ -47,8 +42,8 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (
 	return now, err
 }
 
-// consumerOfDir is Consumer for a stream in a directory.
-func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position, moves uint64, err error) {
+func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
+	heard uint64) (p stream.Position, moves uint64, err error) {
 	if err := h.registry.checkIdentity(h.entry); err != nil {
 		return p, 0, err
 	}
@@ -72,12 +67,11 @@ func (h *Handle) consumerOfDir(m *wire.Commit, heard uint64) (p stream.Position,
 	return c.Position(), consumerMoves(c), err
 }
 
-// consumerOfNode is Consumer for a stream of a cluster.
-func (h *Handle) consumerOfNode(ctx context.Context, m *wire.Commit,
+func (n clustered) consumer(ctx context.Context, h *Handle, m *wire.Commit,
 	heard uint64) (p stream.Position, moves uint64, err error) {
-	c := h.pinned().Consumer(m.Name, heard)
+	c := n.pinned(h).Consumer(m.Name, heard)
 	if m.Action == wire.ActionPosition {
-		err = h.registry.throughLeader(ctx, func(ctx context.Context) (err error) {
+		err = n.throughLeader(ctx, func(ctx context.Context) (err error) {
 			p, err = c.Position(ctx)
 			return err
 		})

@@ -12,12 +12,12 @@ import (
 func TestDiskFailureSendsReadersElsewhere(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		cause := &fs.PathError{Op: "open", Path: "stream.json", Err: syscall.EIO}
-		got := wire.NewError(s.server.registry.readFailure(cause))
+		got := wire.NewError(s.server.registry.mode.readFailure(cause))
 		if elsewhere := got.Code == wire.CodeOf(wire.ErrDiverged) && got.Retry; elsewhere != (s.node != nil) {
 			t.Errorf("the client gets %+v", *got)
 		}
 		cause.Err = syscall.ENOENT
-		if err := s.server.registry.readFailure(cause); err != error(cause) {
+		if err := s.server.registry.mode.readFailure(cause); err != error(cause) {
 			t.Errorf("another error became %v", err)
 		}
 	})

@@ -30,90 +30,79 @@ func (o *RegistryOptions) setEvidence() error {
 	return o.Evidence.Validate()
 }
 
-// evidenceRole returns the role that a request needs.
-func (l *log) evidenceRole(r evidencecall.Request) (Role, error) {
-	switch r.Do {
-	case evidencecall.Init, evidencecall.NewGeneration:
-		return RoleAdmin, l.d.mayManage(l.d.name)
-	case evidencecall.Checkpoint:
-		return RoleAppend | RoleAdmin, l.d.mayChange(RoleAppend|RoleAdmin, l.d.name)
-	case evidencecall.Verify:
-		return RoleAdmin, nil
-	}
-	return RoleRead, nil
-}
-
 // Evidence implements evidencecall.Runner.
-func (l *log) Evidence(ctx context.Context, r evidencecall.Request) (evidencecall.Response, error) {
-	role, err := l.evidenceRole(r)
-	if err != nil {
-		return evidencecall.Response{}, err
+func (p *servedPart) Evidence(ctx context.Context, r evidencecall.Request) (evidencecall.Response, error) {
+	if r.Do == evidencecall.Verify {
+		var done func()
+		ctx, done = wait.Releasing(ctx, stallTime, p.endVerifying)
+		defer done()
 	}
-	return fetch(ctx, l, role, func(h *Handle) (a evidencecall.Response, err error) {
-		if r.Do == evidencecall.Verify {
-			if !l.d.r.verifying.TryLock() {
-				return a, ErrVerifying
-			}
-			var done func()
-			ctx, done = wait.Releasing(ctx, stallTime, l.d.r.verifying.Unlock)
-			defer done()
-		}
-		if a, err = l.runEvidence(ctx, h, r); err == nil && r.Do == evidencecall.Status {
-			stats, _ := h.Stats() // the status is valid without the signer's figures
-			a.Signer = stats.Evidence
-		}
-		return a, fromCluster(err)
-	})
+	a, err := p.runEvidence(ctx, r)
+	if err == nil && r.Do == evidencecall.Status {
+		stats, _ := p.h.Stats() // the status is valid without the signer's figures
+		a.Signer = stats.Evidence
+	}
+	return a, fromCluster(err)
 }
 
-func (l *log) runEvidence(ctx context.Context, h *Handle, r evidencecall.Request) (a evidencecall.Response, err error) {
-	node, who := l.d.r.o.Node, l.d.who.Name()
+func (p *servedPart) runEvidence(ctx context.Context, r evidencecall.Request) (a evidencecall.Response, err error) {
+	at := p.s.r.mode
 	if !r.Signs() { // a follower that lacks the caller's checkpoint would report a rollback
-		if err := l.d.r.fresh(ctx, 0); err != nil && r.HasCheckpoint() {
+		if err := at.fresh(ctx, 0); err != nil && r.HasCheckpoint() {
 			return a, err
 		}
 	}
 	if r.Verify.SkipTiered {
-		return evidencecall.VerifyLocal(ctx, h.Dir(), r)
+		return evidencecall.VerifyLocal(ctx, p.h.Dir(), r)
 	}
-	if node != nil && r.Do == evidencecall.Init {
-		name := l.name
-		if r.WholeSet {
-			name = l.d.name
-		}
-		if err := node.EnableEvidence(l.d.attributed(ctx), name, evidence.Start{}); err != nil {
-			return a, err
-		}
-		r.Do = evidencecall.Checkpoint
+	if r.Do == evidencecall.Init {
+		return at.enableEvidence(ctx, p, r.WholeSet)
 	}
-	log, err := h.evidenceLog(ctx)
+	log, err := at.evidenceLog(ctx, p.h)
 	if err != nil {
 		return a, err
 	}
-	if r.Do != evidencecall.Init {
-		return evidencecall.Run(ctx, log, r, who)
-	}
-	w, err := h.Writer()
+	return evidencecall.Run(ctx, log, r, p.s.who.Name())
+}
+
+func (a standalone) enableEvidence(ctx context.Context, p *servedPart, _ bool) (evidencecall.Response, error) {
+	log, err := a.evidenceLog(ctx, p.h)
 	if err != nil {
-		return a, err
+		return evidencecall.Response{}, err
 	}
+	w, err := p.h.Writer()
+	if err != nil {
+		return evidencecall.Response{}, err
+	}
+	who := p.s.who.Name()
 	return evidencecall.Enable(ctx, log, evidence.Start{Principal: who}, w.As(who).Alter)
 }
 
-// evidenceLog returns the Log that signs the stream, or else one that the stream's users share.
-func (h *Handle) evidenceLog(ctx context.Context) (*evidence.Log, error) {
-	if h.registry.o.Node != nil {
-		return h.pinned().Evidence(ctx)
+func (n clustered) enableEvidence(ctx context.Context, p *servedPart, wholeSet bool) (evidencecall.Response, error) {
+	name := p.h.Name()
+	if wholeSet {
+		name = p.s.name
 	}
+	if err := n.node.EnableEvidence(p.s.attributed(ctx), name, evidence.Start{}); err != nil {
+		return evidencecall.Response{}, err
+	}
+	return p.runEvidence(ctx, evidencecall.Request{Do: evidencecall.Checkpoint})
+}
+
+func (a standalone) evidenceLog(_ context.Context, h *Handle) (*evidence.Log, error) {
 	if w, err := h.Writer(); err == nil && evidence.Of(w) != nil {
 		return evidence.Of(w), nil
 	}
 	if log := h.entry.evidence.Load(); log != nil {
 		return log, nil
 	}
-	log, err := evidence.Open(h.entry.view, h.registry.o.Evidence)
+	log, err := evidence.Open(h.entry.view, a.r.o.Evidence)
 	h.entry.evidence.Store(log)
 	return log, err
+}
+
+func (n clustered) evidenceLog(ctx context.Context, h *Handle) (*evidence.Log, error) {
+	return n.pinned(h).Evidence(ctx)
 }
 
 // attributed returns a context whose actions a cluster's audit log attributes to the principal.

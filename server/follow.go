@@ -17,17 +17,14 @@ const (
 	electionRounds = 5
 )
 
-// whileFresh calls f, which follows a stream, and cancels it with wire.ErrStale when the node cannot
-// keep the staleness bound. A nil bound is none.
-func (r *Registry) whileFresh(ctx context.Context, bound *time.Duration, f func(context.Context) error) error {
-	node := r.o.Node
-	if node == nil || bound == nil {
+func (n clustered) whileFresh(ctx context.Context, bound *time.Duration, f func(context.Context) error) error {
+	if bound == nil {
 		return f(ctx)
 	}
 	check := func(ctx context.Context) error {
-		limited, cancel := context.WithTimeout(ctx, max(leaderTimeout, electionRounds*node.ElectionTimeout()))
+		limited, cancel := context.WithTimeout(ctx, max(leaderTimeout, electionRounds*n.node.ElectionTimeout()))
 		defer cancel()
-		err := node.Fresh(limited, max(*bound, followCheck))
+		err := n.node.Fresh(limited, max(*bound, followCheck))
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

@@ -2,16 +2,14 @@ package server
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"iter"
-	"os"
-	"sync/atomic"
 	"time"
 
-	"example.com/ledger/evidence"
-	"example.com/ledger/partition"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // A View is what can be read of a stream, whether this process owns it or
@@ -33,6 +31,7 @@ type Handle struct {
 	View
 	registry *Registry
 	entry    *entry
+	writer   host.Writer // nil if the server only reads
 	released bool
 	assumed  bool // the stream had several schema versions when it was opened, and UseSchema was not called
 }
@@ -46,11 +45,10 @@ func (h *Handle) Dir() string { return h.registry.dir(h.entry.name) }
 // Writable returns nil if Append can append: by the stream, or by a cluster's node. The error
 // is ErrReadOnly.
 func (h *Handle) Writable() error {
-	if h.registry.o.Node != nil {
-		return nil
+	if h.writer == nil {
+		return ErrReadOnly
 	}
-	_, err := h.Writer()
-	return err
+	return nil
 }
 
 // Writer returns the stream to append to, if the Registry owns it. The error is ErrReadOnly.
@@ -62,18 +60,9 @@ func (h *Handle) Writer() (*stream.Stream, error) {
 	return nil, ErrReadOnly
 }
 
-// serves returns nil unless the registry's node has other records of the stream than its cluster:
-// wire.ErrDiverged.
-func (h *Handle) serves() error {
-	if h.registry.o.Node == nil {
-		return nil
-	}
-	return fromCluster(h.registry.o.Node.Serves(h.Name()))
-}
-
 // Snapshot takes a snapshot of what is there now. The error may also be wire.ErrDiverged.
 func (h *Handle) Snapshot() (*stream.Snapshot, error) {
-	if err := h.serves(); err != nil {
+	if err := h.registry.mode.serves(h.Name()); err != nil {
 		return nil, err
 	}
 	return h.View.Snapshot()
@@ -85,7 +74,7 @@ func (h *Handle) Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Bat
 	return func(yield func(stream.Batch, error) bool) {
 		for b, err := range h.View.Tail(ctx, from) {
 			if err == nil {
-				err = h.serves()
+				err = h.registry.mode.serves(h.Name())
 			}
 			if !yield(b, err) || err != nil {
 				return
@@ -115,210 +104,68 @@ func (h *Handle) Release() {
 	}
 }
 
-// An entry is a stream that is being opened, is open, or is being closed. The
-// registry's mu guards what changes after ready is closed.
-type entry struct {
-	name  string
-	ready chan struct{} // closed when the open has ended: view and err are set
-	view  View
-	err   error
-	watch watch
-	syncs syncTimes
-
-	evidence atomic.Pointer[evidence.Log] // for requests while no writer signs the stream
-
-	id        [16]byte    // of the stream
-	versioned bool        // its schema had several versions when it was opened
-	directory os.FileInfo // that it was opened in; nil if unknown
-
-	layout     partition.Layout // of the set, for a partition that is open for writing
-	index      int
-	afterClose func() error // releases the bucket or the set's lock; may be nil
-
-	users   int
-	idle    *time.Timer   // runs while there are no users
-	closing bool          // nobody gets it any more
-	gone    chan struct{} // closed when the entry has left the registry
+// Fresh returns nil when the handle's server has all that was acknowledged longer ago than most, which
+// it waits for some time. Only a cluster's node may lack any: the error is wire.ErrStale.
+func (h *Handle) Fresh(ctx context.Context, most time.Duration) error {
+	if h.ageUnknown() {
+		return errAgeUnknown
+	}
+	return h.registry.mode.fresh(ctx, most)
 }
 
-func (e *entry) close() (err error) {
-	if c, ok := e.view.(interface{ Close() error }); ok {
-		err = c.Close()
-	}
-	if e.afterClose != nil {
-		err = errors.Join(err, e.afterClose())
-	}
-	return err
+var errAgeUnknown = fmt.Errorf("%w: this server does not run the cluster node", wire.ErrStale)
+
+// ageUnknown reports whether the server reads a cluster's stream without being its node.
+func (h *Handle) ageUnknown() bool { return h.writer == nil && h.replicated() }
+
+// Staleness returns how old at most what is read here is, if the server is a cluster's node and knows.
+func (h *Handle) Staleness() (age time.Duration, ok bool) { return h.registry.Staleness() }
+
+// replicated reports whether the stream is a cluster's. Of one that is appended to here it needs no lock.
+func (h *Handle) replicated() bool {
+	r, reads := h.View.(*stream.Reader)
+	return reads && r.Info().Durability == stream.Replicated
 }
 
-func (r *Registry) dir(name string) string { return partition.Path(r.root, name) }
-
-// open opens an entry's stream. A failure is everybody's answer for a moment, so
-// that a damaged stream isn't recovered again for each request.
-func (r *Registry) open(e *entry) {
-	r.slots <- struct{}{}
-	view, err := r.openView(e)
-	<-r.slots
-	if err == nil {
-		e.id, e.versioned = view.Info().ID, view.Info().History != nil
-		e.directory, _ = os.Stat(r.dir(e.name))
+// Cursors returns how far the stream is. All that a cluster's node shows is on the disks of a majority,
+// whatever is on its own.
+func (h *Handle) Cursors() stream.Cursors {
+	now := h.View.Cursors()
+	if h.replicated() {
+		now.Durable = now.Published
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e.view, e.err = view, err
-	close(e.ready)
-	switch {
-	case err == nil:
-		r.log.Info("stream opened", "stream", e.name)
-	case errors.Is(err, stream.ErrNotFound):
-		r.forget(e)
-	default:
-		r.log.Error("stream not opened", "stream", e.name, "err", err)
-		time.AfterFunc(failureKept, func() {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.forget(e)
-		})
-	}
+	return now
 }
 
-// forget takes an entry that isn't open out of the registry. mu must be held.
-func (r *Registry) forget(e *entry) {
-	if r.entries[e.name] == e {
-		delete(r.entries, e.name)
+// Stats returns the stream's figures, with what Cursors says of a cluster's, and its consumers as they are now.
+func (h *Handle) Stats() (stream.Stats, error) {
+	h.registry.mode.showConsumers()
+	s, err := h.View.Stats()
+	if h.replicated() {
+		s.DurableSeq, s.DurableLag = s.NextSeq, 0
+		h.registry.mode.completeStats(h, &s)
 	}
-	delete(r.renewed, e)
-	close(e.gone)
+	return s, err
 }
 
-// outdated reports whether an open stream was removed or replaced: by a cluster, by another program,
-// or by moving directories. If so, no new user gets it. A writer is closed, so that it acknowledges
-// no more records that no client can read.
-func (r *Registry) outdated(e *entry) bool {
-	if r.checkIdentity(e) == nil {
-		return false
-	}
-	if _, writes := e.view.(*stream.Stream); writes {
-		r.retire(e, true)
-		return true
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.entries[e.name] == e {
-		delete(r.entries, e.name)
-		r.renewed[e] = true
-	}
-	return true
+// Consumers returns where the stream's consumers are now.
+func (h *Handle) Consumers() ([]stream.ConsumerInfo, error) {
+	h.registry.mode.showConsumers()
+	return h.View.Consumers()
 }
 
-func (r *Registry) openView(e *entry) (View, error) {
-	there, err := r.listed(e.name)
-	if err != nil {
-		return nil, err
-	}
-	if !there {
-		return nil, r.notListed(e.name)
-	}
-	if r.o.ReadOnly || r.o.Node != nil {
-		return r.openReader(e)
-	}
-	o := r.o.Stream
-	o.Tier = r.tierOf(e.name)
-	o.OnEvent = func(ev stream.Event) {
-		if ev.Kind == stream.EventPoisoned {
-			r.reopen(e)
-		}
-		if ev.Kind == stream.EventEvidence && o.Logger == nil {
-			r.log.Error("checkpoint not signed or not anchored", "stream", e.name, "err", ev.Err)
-		}
-		if r.o.Stream.OnEvent != nil {
-			r.o.Stream.OnEvent(ev)
+// Settings is Info with the settings in force. A cluster keeps the retention policy in its own state.
+// Schema is the newest version.
+func (h *Handle) Settings() stream.Info {
+	info := h.Info()
+	if _, writes := h.View.(*stream.Stream); !writes { // a reader has the settings of its last snapshot
+		if now, err := stream.ReadInfo(h.Dir()); err == nil && now.ID == info.ID {
+			info = now
 		}
 	}
-	o.OnSync = func(took time.Duration) {
-		e.syncs.observe(took)
-		if r.o.Stream.OnSync != nil {
-			r.o.Stream.OnSync(took)
-		}
+	if info.History != nil {
+		info.Schema = info.History.Newest().Schema
 	}
-	for {
-		s, err := r.openWriter(e, o)
-		if err == nil {
-			return s, nil
-		}
-		if !errors.Is(err, stream.ErrLocked) || time.Since(r.began) > r.o.LockTimeout || r.isClosed() {
-			return nil, err
-		}
-		time.Sleep(lockPoll) // another process's lock wakes nobody
-	}
-}
-
-func (r *Registry) isClosed() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.closed
-}
-
-// release gives back a use of an entry. The last one starts its idle time.
-func (r *Registry) release(e *entry) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e.users--
-	if e.users == 0 && e.view != nil && !e.closing && !r.closed {
-		idle := r.o.IdleTimeout
-		if r.renewed[e] {
-			idle = 0
-		}
-		e.idle = time.AfterFunc(idle, func() { r.retireIdle(e) })
-	}
-}
-
-// retireIdle closes a stream that has had no user for a while, unless that would interrupt its uploads.
-func (r *Registry) retireIdle(e *entry) {
-	if !r.uploadsWhileOpen(e) {
-		r.retire(e, false)
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if e.users == 0 && !e.closing && !r.closed {
-		e.idle.Reset(r.o.IdleTimeout)
-	}
-}
-
-// reopen closes a poisoned stream so that the next user opens it again: soon, but
-// not each second where the disk goes on failing. Until then it can be read.
-func (r *Registry) reopen(e *entry) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delay := max(reopenDelay, time.Until(r.reopened[e.name].Add(reopenPeriod)))
-	r.log.Error("stream poisoned; it will be opened again", "stream", e.name, "after", delay)
-	time.AfterFunc(delay, func() { r.retire(e, true) })
-}
-
-// retire closes an entry's stream, if it has no users or in spite of them, and
-// takes it out of the registry.
-func (r *Registry) retire(e *entry, used bool) {
-	<-e.ready
-	r.mu.Lock()
-	if r.closed || e.closing || e.view == nil || e.users > 0 && !used {
-		r.mu.Unlock()
-		return
-	}
-	e.closing = true
-	if used {
-		r.reopened[e.name] = time.Now()
-	}
-	r.closing.Add(1)
-	r.mu.Unlock()
-	defer r.closing.Done()
-	if err := e.close(); err != nil && !used {
-		r.log.Error("stream closed", "stream", e.name, "err", err)
-	} else {
-		r.log.Info("stream closed", "stream", e.name)
-	}
-	r.family(e.name).codes.Forget()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.forget(e)
+	h.registry.mode.completeSettings(h.Name(), &info)
+	return info
 }

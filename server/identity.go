@@ -20,11 +20,12 @@ func (r *Registry) AcquireID(ctx context.Context, name string, id [16]byte) (*Ha
 			return h, err
 		}
 		h.Release()
-		// A follower may still have the predecessor of the caller's stream.
-		if caughtUp || r.o.Node == nil {
-			return nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, h.entry.id, id)
+		changed := fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, h.entry.id, id)
+		if caughtUp {
+			return nil, changed
 		}
-		if err := r.confirmName(name); err != nil {
+		// A follower may still have the predecessor of the caller's stream.
+		if err := r.mode.recheck(name, changed); err != nil {
 			return nil, err
 		}
 	}
@@ -66,9 +67,6 @@ func (o *opened) moved() bool {
 	o.checked = time.Now()
 	return o.use.registry.outdated(o.use.entry)
 }
-
-// pinned returns the handle's stream in the registry's cluster.
-func (h *Handle) pinned() cluster.Pinned { return h.registry.o.Node.Pin(h.Name(), h.entry.id) }
 
 // identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves
 // that cluster's records, so it reports that cluster's ID. The staleness and the leader tell a

@@ -18,13 +18,13 @@ const (
 //
 // A follower gives up after leaderTimeout, so that the client tries another node. A leader that is merely
 // busy has no better node to offer, and one without a quorum steps down, so it waits as long as an append.
-func (r *Registry) throughLeader(ctx context.Context, f func(context.Context) error) error {
+func (n clustered) throughLeader(ctx context.Context, f func(context.Context) error) error {
 	ctx, stop := context.WithTimeout(ctx, replicateTimeout)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watch := time.AfterFunc(r.leaderTimeout, func() {
-		for ctx.Err() == nil && r.o.Node.Leader().Here {
+	watch := time.AfterFunc(n.r.leaderTimeout, func() {
+		for ctx.Err() == nil && n.node.Leader().Here {
 			time.Sleep(leaderCheck)
 		}
 		cancel(context.DeadlineExceeded)

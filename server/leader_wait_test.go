@@ -20,8 +20,8 @@ func TestBusyLeaderKeepsRequests(t *testing.T) {
 			check(t, pipeline(c, ops, []probe{p}))
 		}
 	}
-	check(t, r.fresh(ctx, 0))
-	check(t, r.confirm("anything"))
+	check(t, r.mode.fresh(ctx, 0))
+	check(t, r.mode.recheck("anything", nil))
 }
 
 func needsLeader(m wire.Message) bool {

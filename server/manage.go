@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/cluster"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -16,11 +15,10 @@ import (
 )
 
 // Cluster returns what the registry's node knows of its cluster, nil if it is none.
-func (r *Registry) Cluster() *wire.Cluster {
-	if r.o.Node == nil {
-		return nil
-	}
-	s := r.o.Node.Status()
+func (r *Registry) Cluster() *wire.Cluster { return r.mode.status() }
+
+func (n clustered) status() *wire.Cluster {
+	s := n.node.Status()
 	c := &wire.Cluster{ID: s.Cluster, Node: s.Node, Leader: s.Leadership.Node, Term: s.Term, Healthy: s.Healthy,
 		TakingOver: s.TakingOver, Applied: s.Applied, Last: s.Last,
 		LastTerm: s.LastTerm, Committed: s.Commit, Free: s.Free, Full: s.Full, Members: []wire.Member{},
@@ -58,7 +56,7 @@ func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error)
 	if err := json.Unmarshal(m.JSON, &do); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
-	if err := change(ctx, c.server.registry.Store(c.who), c.server.registry.o.Node, do); err != nil {
+	if err := change(ctx, c.server.registry.Store(c.who), c.server.registry.mode, do); err != nil {
 		return nil, fromCluster(err)
 	}
 	return c.stats(ctx, &wire.Stats{})
@@ -79,7 +77,7 @@ func changeStream(ctx context.Context, db *store.Store, name string, alter *wire
 	return err
 }
 
-func change(ctx context.Context, db *store.Store, node *cluster.Node, do wire.Change) error {
+func change(ctx context.Context, db *store.Store, at mode, do wire.Change) error {
 	switch n := do.Create; {
 	case n != nil:
 		layout, err := segment.ParseLayout(cmp.Or(n.Layout, segment.Columns.String()))
@@ -94,8 +92,12 @@ func change(ctx context.Context, db *store.Store, node *cluster.Node, do wire.Ch
 		return db.Remove(ctx, do.Drop)
 	case do.Alter != nil:
 		return changeStream(ctx, db, do.Alter.Name, do.Alter)
-	case node == nil:
-		return fmt.Errorf("%w: this server is not a cluster node", stream.ErrOption)
+	}
+	return at.manage(ctx, do)
+}
+
+func (n clustered) manage(ctx context.Context, do wire.Change) error {
+	switch node := n.node; {
 	case do.Lead != nil:
 		return node.Transfer(ctx, *do.Lead)
 	case do.Raise:

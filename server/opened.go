@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/host"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -45,11 +46,12 @@ type opened struct {
 	queue   chan *request
 	begun   sync.Once      // the queue's goroutine
 	running sync.WaitGroup // the same
-	turn    atomic.Uint64  // grows when a cluster gets appends, and when it has answered them
+	turn    atomic.Uint64  // grows when the writer gets appends, and when it has answered them
 
 	// Of the one goroutine that appends at the time.
-	broken chain
-	one    [1]*request
+	broken  chain
+	batches []host.Batch
+	one     [1]*request
 }
 
 // handle returns the stream. After a failure of the disk the registry closes it, and
@@ -159,33 +161,29 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 // Clients name a producer even if they only read. Without the append role they get no seat, and
 // nothing about the producer changes.
 func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest uint64, err error) {
-	if !o.mayAppend() {
+	switch {
+	case !o.mayAppend():
 		o.unseated = fmt.Errorf("%w: %s was opened without the append role: open it again", ErrAccess, o.name)
-	} else if o.seat, err = o.conn.server.registry.producers.take(ctx, o, h, m); err != nil {
-		return 0, err
-	}
-	if h.registry.o.Node != nil {
-		// Below format level 5, a displaced instance's last batch may have been logged after the session opened.
-		if o.seat != nil && !o.seat.displaced {
-			return o.seat.replicated.Newest(), nil
-		}
-		if m.Fresh {
+		if m.Fresh || h.writer == nil {
 			return 0, nil
 		}
-		return h.newestInCluster(ctx, m.Producer)
-	}
-	w, err := h.Writer()
-	if err != nil {
-		return 0, nil // nobody appends
-	}
-	p, err := w.Producer(m.Producer)
-	switch {
-	case errors.Is(err, stream.ErrProducerUnknown):
+		return h.writer.NewestBatch(ctx, m.Producer)
+	case h.writer == nil:
+		o.unseated = ErrReadOnly
 		return 0, nil
-	case err == nil && w.Info().Durability == stream.Commit:
-		err = w.WaitDurable(ctx, p.End)
 	}
-	return p.Newest, err
+	if o.seat, err = o.conn.server.registry.producers.take(ctx, o, h, m); err != nil {
+		return 0, err
+	}
+	return o.seat.session.Newest(ctx)
+}
+
+// fresh waits until the node has what the reads of a handle may not lack.
+func (o *opened) fresh(ctx context.Context) error {
+	if !o.bounded {
+		return nil
+	}
+	return o.with(ctx, func(h *Handle) error { return h.Fresh(ctx, o.stale) })
 }
 
 // describe returns what a client learns of a stream.

@@ -11,7 +11,7 @@ import (
 // the principal may read them.
 type otherStreams struct {
 	report.Writer
-	d     *driver
+	d     *served
 	names []string
 	rows  int
 }

@@ -1,12 +1,12 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"sync"
 
-	"example.com/ledger/cluster"
+	"example.com/ledger/internal/host"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -18,7 +18,6 @@ type producers struct {
 	guests map[producerKey]*guests
 
 	opening map[producerKey]chan struct{} // a handle is taking the seat; closed when it is done
-	owners  sync.Map                      // by *entry: see ownersOf
 }
 
 // guests are appends under a producer's id that no connection has.
@@ -38,19 +37,14 @@ type producerKey struct {
 type seat struct {
 	producers *producers
 	key       producerKey
-	active    func() bool // the owner's principal still has the append role
-
-	displaced bool // it took the place of another instance's seat
-
-	replicated *cluster.Session // in a cluster
-	local      localSession     // otherwise
+	options   host.SessionOptions
+	session   host.Session
 
 	appending sync.Mutex // held by the owner while it appends
 
 	// Under producers.mu.
-	owner    *opened
-	instance [16]byte
-	final    bool // the last owner gave way to another instance
+	owner *opened
+	final bool // the last owner gave way to another instance
 }
 
 // take gives the seat to a handle. A live one of the same instance is an older
@@ -63,14 +57,18 @@ func (p *producers) take(ctx context.Context, o *opened, h *Handle, m *wire.Open
 		return nil, err
 	}
 	defer done()
-	next := &seat{producers: p, key: key, active: o.mayAppend, owner: o, instance: m.Instance}
-	if err := next.openSession(ctx, h, m, old); err != nil {
+	options := host.SessionOptions{Producer: m.Producer, Instance: m.Instance, Takeover: m.Takeover, New: m.Fresh,
+		Active: o.mayAppend}
+	next := &seat{producers: p, key: key, options: options, owner: o}
+	if old != nil && old.options.Instance != m.Instance {
+		options.Rival = new(old.options)
+	}
+	if next.session, err = h.writer.OpenSession(ctx, options); err != nil {
 		return nil, err
 	}
 	p.mu.Lock()
 	if old != nil {
-		next.displaced = old.instance != m.Instance
-		old.owner, old.final = nil, next.displaced
+		old.owner, old.final = nil, options.Rival != nil
 	}
 	p.by[key] = next
 	p.mu.Unlock()
@@ -151,27 +149,32 @@ func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions
 	if err := h.Writable(); err != nil {
 		return 0, 0, err
 	}
+	a, err := requestWriter{h.writer, h}.Append(ctx, recs, o)
+	return a.First, a.End, err
+}
+
+// A requestWriter is the writer for a request without a connection. It keeps out of the way of producers that
+// have one.
+type requestWriter struct {
+	host.Writer
+	h *Handle
+}
+
+func (w requestWriter) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	r := w.h.registry
 	if o.Number > 0 {
-		leave, err := h.registry.producers.visit(producerKey{h.Name(), h.entry.id, o.Producer})
+		leave, err := r.producers.visit(producerKey{w.h.Name(), w.h.entry.id, o.Producer})
 		if err != nil {
-			return 0, 0, err
+			return store.Appended{}, err
 		}
 		defer leave()
 	}
-	if h.registry.o.Node != nil {
-		return h.appendByNode(ctx, recs, o)
+	if r.owns { // an open stream would follow its directory to where no client can read it
+		if err := r.checkIdentity(w.h.entry); err != nil {
+			return store.Appended{}, err
+		}
 	}
-	w, err := h.Writer()
-	if err == nil {
-		err = cmp.Or(h.registry.checkIdentity(h.entry), h.checkRouting(w, recs, o))
-	}
-	if err == nil && o.Number == 1 { // it may evict a producer that was connected before a restart
-		_, err = h.registry.producers.ownersOf(h, w)
-	}
-	if err != nil {
-		return 0, 0, err
-	}
-	return w.AppendWith(recs, o)
+	return w.Writer.Append(ctx, rows, o)
 }
 
 // begin lets the owner append until it calls appending.Unlock. The error is
@@ -193,7 +196,7 @@ func (s *seat) begin(o *opened) error {
 
 // leave gives the seat up.
 func (s *seat) leave(o *opened) {
-	s.closeSession()
+	s.session.Close()
 	s.producers.mu.Lock()
 	defer s.producers.mu.Unlock()
 	if s.owner == o {

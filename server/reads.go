@@ -104,7 +104,7 @@ func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Rea
 	if !m.Follow || !o.bounded {
 		return c.sendFrames(ctx, o, id, r, m)
 	}
-	return nil, c.server.registry.whileFresh(ctx, &o.stale, func(ctx context.Context) error {
+	return nil, c.server.registry.mode.whileFresh(ctx, &o.stale, func(ctx context.Context) error {
 		_, err := c.sendFrames(ctx, o, id, r, m) // a tail ends only with an error
 		return err
 	})
@@ -224,4 +224,13 @@ func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost i
 		m.Count += uint32(b.Len())
 	}
 	return frame, m, nil
+}
+
+// compactedFrom returns the rest of the compacted range if next is in it. A Records frame holds consecutive
+// records, so it cannot carry those of a base file.
+func compactedFrom(snap *stream.Snapshot, next stream.Seq) error {
+	if r, ok := snap.Compacted(); ok && r.From <= next && next < r.To {
+		return &r
+	}
+	return nil
 }

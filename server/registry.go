@@ -20,7 +20,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -84,6 +83,8 @@ const (
 type Registry struct {
 	root  string
 	o     RegistryOptions
+	mode  mode
+	owns  bool // it opens streams for writing
 	log   *slog.Logger
 	began time.Time
 	slots chan struct{} // taken while a stream is being opened
@@ -147,7 +148,11 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}
-	if !o.ReadOnly && o.Node == nil && o.BackgroundInterval >= 0 {
+	r.mode, r.owns = standalone{r}, !o.ReadOnly
+	if o.Node != nil {
+		r.mode, r.owns = clustered{r, o.Node}, false
+	}
+	if r.owns && o.BackgroundInterval >= 0 {
 		r.upkeep = newUpkeep(r)
 		r.upkeep.jobs.Go(r.upkeep.run)
 	}
@@ -156,6 +161,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 
 // ReadOnly reports whether streams can't be appended to.
 func (r *Registry) ReadOnly() bool { return r.o.ReadOnly }
+
+// Staleness is Handle.Staleness, which is the same for all streams.
+func (r *Registry) Staleness() (age time.Duration, ok bool) { return r.mode.staleness() }
 
 // Root returns the root directory.
 func (r *Registry) Root() string { return r.root }
@@ -208,24 +216,16 @@ func (r *Registry) Acquire(ctx context.Context, name string) (*Handle, error) {
 		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
 	h, err := r.acquire(ctx, name)
-	if r.o.Node == nil || !absent(err) {
+	if !absent(err) {
 		return h, err
 	}
-	if err := r.confirmName(name); err != nil {
+	if err := r.mode.recheck(name, err); err != nil {
 		return nil, err
 	}
 	if h, err = r.acquire(ctx, name); absent(err) { // it may have joined an open from before the confirmation
 		return r.acquire(ctx, name)
 	}
 	return h, err
-}
-
-// elsewhere sends the client of a node that lacks descriptors or memory to another node, as a stale one does.
-func (r *Registry) elsewhere(err error) error {
-	if r.o.Node == nil || !disk.Exhausted(err) {
-		return err
-	}
-	return fmt.Errorf("%w: %w", wire.ErrStale, err)
 }
 
 // acquire is Acquire for what the root has now.
@@ -251,13 +251,15 @@ func (r *Registry) acquire(ctx context.Context, name string) (*Handle, error) {
 		}
 		if e.err != nil {
 			r.release(e)
-			return nil, r.elsewhere(e.err)
+			return nil, r.mode.elsewhere(e.err)
 		}
 		if r.outdated(e) {
 			r.release(e)
 			continue
 		}
-		return &Handle{View: e.view, registry: r, entry: e, assumed: e.versioned}, nil
+		h := &Handle{View: e.view, registry: r, entry: e, assumed: e.versioned}
+		h.writer = r.mode.writer(h)
+		return h, nil
 	}
 }
 

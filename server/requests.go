@@ -125,10 +125,10 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Messa
 		return c.call(ctx, id, r, m, release)
 	case *wire.Open:
 		answer, err := c.open(ctx, m)
-		return answer, c.server.registry.readFailure(err)
+		return answer, c.server.registry.mode.readFailure(err)
 	case *wire.Read:
 		answer, err := c.sendRange(ctx, id, r, m)
-		return answer, c.server.registry.readFailure(err)
+		return answer, c.server.registry.mode.readFailure(err)
 	case *wire.Wait:
 		return c.await(ctx, m)
 	case *wire.Commit:
@@ -168,12 +168,8 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 		if err != nil {
 			return err
 		}
-		if h.registry.o.Node != nil {
-			err = h.awaitCommitted(ctx, stream.Seq(m.End))
-		} else if w, werr := h.Writer(); werr != nil {
-			err = werr
-		} else {
-			err = w.WaitDurable(ctx, stream.Seq(m.End))
+		if err = h.Writable(); err == nil {
+			err = h.writer.WaitDurable(ctx, stream.Seq(m.End))
 		}
 		at := h.Cursors()
 		now.Published, now.Durable = uint64(at.Published), uint64(at.Durable)

@@ -142,8 +142,3 @@ func (r *Registry) exclusively(name string, f func() error) error {
 	}
 	return f()
 }
-
-// checkRouting refuses records that belong to another partition of the handle's set.
-func (h *Handle) checkRouting(w *stream.Stream, rows []byte, o stream.AppendOptions) error {
-	return host.CheckRouting(h.entry.layout, h.entry.index, w, rows, o)
-}

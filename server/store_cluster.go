@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -35,7 +37,8 @@ func refuseInCluster(c store.Config) error {
 	return fmt.Errorf("%w: a cluster does not support %s", stream.ErrOption, reason)
 }
 
-func createReplicated(ctx context.Context, node *cluster.Node, name string, c store.Config) error {
+func (n clustered) create(ctx context.Context, name string, c store.Config) error {
+	node := n.node
 	err := refuseInCluster(c)
 	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq,
 		Compaction: c.Compaction}
@@ -54,17 +57,53 @@ func createReplicated(ctx context.Context, node *cluster.Node, name string, c st
 		}
 		err = node.SetRetention(ctx, member, c.Retention)
 	}
-	return err
+	return fromCluster(err)
 }
 
-// A replicatedStream is the maintainer of a cluster's stream, for one request.
+func (n clustered) remove(ctx context.Context, name string) error {
+	return fromCluster(n.node.Remove(ctx, name))
+}
+
+func (n clustered) intern(ctx context.Context, s *served, field string, entries []dictionary.Entry) ([]uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	defer cancel()
+	first := s.known()[0]
+	codes, err := n.node.Pin(first.name, first.info.ID).Intern(ctx, field, entries)
+	return codes, fromCluster(err)
+}
+
+func (n clustered) grow(ctx context.Context, s *served, _ *host.Driver, partitions int) error {
+	return fromCluster(n.node.Grow(s.attributed(ctx), s.name, partitions))
+}
+
+func (n clustered) alterSchema(ctx context.Context, s *served, d *host.Driver, c stream.Change) error {
+	history := d.Versions()
+	if h, err := history.With(*c.Schema, history.Newest().From); err == nil { // other refusals are the leader's
+		if err := partition.CheckChange(s.Layout(), h); err != nil {
+			return err
+		}
+	}
+	if err := checkReplicatedChange(s.Settings(0), c); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(s.attributed(ctx), replicateTimeout)
+	defer cancel()
+	return fromCluster(alterReplicatedSchema(ctx, n.node.Pin(s.name, s.Layout().ID), c))
+}
+
+// alterReplicatedSchema changes the schema and the settings with one log entry.
+func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change) error {
+	return p.AlterSchemaWith(ctx, *c.Schema, cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention})
+}
+
+// A replicatedStream is the host.Maintainer of a cluster's stream, for one request.
 type replicatedStream struct {
 	ctx  context.Context
 	node *cluster.Node
 	h    *Handle
 }
 
-// Seal implements maintainer. Records that are appended during the call may be sealed, too.
+// Seal implements host.Maintainer. Records that are appended during the call may be sealed, too.
 func (s replicatedStream) Seal() (from, to stream.Seq, err error) {
 	snap, err := s.node.Snapshot(s.ctx, s.h.Name())
 	if err != nil {
@@ -81,9 +120,14 @@ func (s replicatedStream) Seal() (from, to stream.Seq, err error) {
 	return from, to, s.node.Seal(s.ctx, s.h.Name())
 }
 
-// Retain implements maintainer.
+// Retain implements host.Maintainer.
 func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
 	return s.node.Retain(s.ctx, s.h.Name(), p, dryRun)
+}
+
+// Compact implements host.Maintainer. A pass may take longer than other changes, so only ctx limits it.
+func (s replicatedStream) Compact(ctx context.Context) (stream.CompactReport, error) {
+	return single(s.node.Compact(ctx, s.h.Name()))
 }
 
 func valueOr[T any](p *T, otherwise T) T {
@@ -111,13 +155,13 @@ func checkReplicatedChange(info stream.Info, c stream.Change) error {
 	}), info.Compaction.CheckSettings(policy, ""))
 }
 
-// Alter implements maintainer. It checks all settings first, so that a refusal changes nothing.
+// Alter implements host.Maintainer. It checks all settings first, so that a refusal changes nothing.
 func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	info := s.h.Settings()
 	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
 	err := checkReplicatedChange(info, c)
 	if err == nil && c.Schema != nil {
-		err = alterReplicatedSchema(s.ctx, s.h.pinned(), c)
+		err = alterReplicatedSchema(s.ctx, s.node.Pin(s.h.Name(), s.h.entry.id), c)
 		now := s.h.Settings()
 		info.Schema, info.History = now.Schema, now.History
 		return info, err
@@ -129,24 +173,4 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention)
 	}
 	return info, err
-}
-
-// Settings is Info with the settings in force. A cluster keeps the retention policy in its own state.
-// Schema is the newest version.
-func (h *Handle) Settings() stream.Info {
-	info := h.Info()
-	if _, writes := h.View.(*stream.Stream); !writes { // a reader has the settings of its last snapshot
-		if now, err := stream.ReadInfo(h.Dir()); err == nil && now.ID == info.ID {
-			info = now
-		}
-	}
-	if info.History != nil {
-		info.Schema = info.History.Newest().Schema
-	}
-	if node := h.registry.o.Node; node != nil {
-		if p, err := node.Retention(h.Name()); err == nil {
-			info.Retention = p
-		}
-	}
-	return info
 }

@@ -7,7 +7,6 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
@@ -15,71 +14,17 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A source reads a driver's stream, or only one of its partitions, within the server's limits.
+// A source puts the server's limits around the scans and queries of a host.Source.
 type source struct {
-	d    *driver
-	only *log
+	host.Source
+	d *served
 }
 
-func (s source) logs() []*log {
-	if s.only != nil {
-		return []*log{s.only}
-	}
-	return s.d.members()
-}
-
-// View implements report.Source.
-func (s source) View(ctx context.Context) (*report.View, error) {
-	if err := s.d.Refresh(ctx); err != nil {
-		return nil, err
-	}
-	v := &report.View{ID: s.d.Layout().ID, Partitioned: s.d.Layout().Partitions > 0}
-	if s.only != nil {
-		v.ID, v.Partitioned = s.only.info.ID, false
-	}
-	for _, l := range s.logs() {
-		err := l.with(ctx, RoleRead, func(h *Handle) error {
-			snap, err := h.during(ctx).Snapshot()
-			if err != nil {
-				return err
-			}
-			v.Snapshots = append(v.Snapshots, snap)
-			return s.d.who.Check(RoleRead, l.name) // the snapshot may be newer than the role's end
-		})
-		if err != nil {
-			v.Close()
-			return nil, err
-		}
-	}
-	return v, nil
-}
-
-// Dictionary implements report.Source. A principal that may only append needs it to encode strings.
-func (s source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
-	return s.dictionary(ctx, (*host.Dictionaries).Load)
-}
-
-// DictionaryOnDemand implements store.OnDemandSource.
-func (s source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
-	return s.dictionary(ctx, (*host.Dictionaries).OnDemand)
-}
-
-type dictionaryLoader func(*host.Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
-
-func (s source) dictionary(ctx context.Context, load dictionaryLoader) (codes *dictionary.Dictionary, err error) {
-	if err := s.d.who.Check(RoleRead|RoleAppend, s.d.name); err != nil {
-		return nil, err
-	}
-	err = s.d.withFiles(ctx, func(infos []stream.Info) (err error) {
-		codes, err = load(&s.d.r.family(s.d.name).codes, infos)
-		return err
-	})
-	return codes, err
-}
+func (s *served) Limit(unlimited host.Source) report.Source { return source{unlimited, s} }
 
 // Wait implements report.Source.
 func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
-	err := s.logs()[index].with(ctx, RoleRead, func(h *Handle) error { return h.Await(ctx, next) })
+	err := s.Source.Wait(ctx, index, next)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, stream.ErrClosed) { // it will be opened again
 		return follow.Sleep(ctx, lockPoll)
 	}
@@ -95,7 +40,7 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			yield(store.Records{}, err)
 			return
 		}
-		err := s.d.r.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
+		err := s.d.r.mode.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
 			for records, err := range store.Scan(ctx, s, r, s.d.r.scans.admission(s.d.who.Name(), r.Follow)) {
 				if records.Cursor == nil && err != nil {
 					return err
@@ -137,7 +82,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	o := report.Options{Open: others.open, MaxGroups: groupsMax, Books: &s.d.r.books,
 		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),
 		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory}
-	err = s.d.r.whileFresh(ctx, s.bound(r.Follows()), func(ctx context.Context) error {
+	err = s.d.r.mode.whileFresh(ctx, s.bound(r.Follows()), func(ctx context.Context) error {
 		return report.Run(ctx, s, r, others, o)
 	})
 	return s.d.r.memoryFailure(r.Args, err)

@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"maps"
 
-	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -23,17 +21,14 @@ func (h *Handle) UseSchema(version *schema.Schema) error {
 	if !h.assumed && h.Schema().Equal(version) {
 		return nil
 	}
-	view, err := host.InVersion(h.entry.view, version)
-	if errors.Is(err, stream.ErrSchemaMismatch) && h.registry.o.Node != nil { // a follower may lack it yet
-		if err := h.registry.confirmName(h.Name()); err != nil {
-			return err
+	return h.registry.confirmVersion(h.Name(), func() error {
+		view, err := host.InVersion(h.entry.view, version)
+		if err == nil {
+			h.View, h.assumed = view.(View), false
+			h.writer = h.registry.mode.writer(h)
 		}
-		view, err = host.InVersion(h.entry.view, version)
-	}
-	if err == nil {
-		h.View, h.assumed = view.(View), false
-	}
-	return err
+		return err
+	})
 }
 
 // acquireIn is AcquireID in a version of the schema.
@@ -67,10 +62,11 @@ func taggedVersion(name string, h *schema.History, id [16]byte, tag *uint32) (*s
 // confirmVersion calls find, which selects a version of a stream's schema. If there is none, a cluster's
 // node catches up and calls it again.
 func (r *Registry) confirmVersion(name string, find func() error) error {
-	if err := find(); r.o.Node == nil || !errors.Is(err, stream.ErrSchemaMismatch) {
+	err := find()
+	if !errors.Is(err, stream.ErrSchemaMismatch) {
 		return err
 	}
-	if err := r.confirmName(name); err != nil {
+	if err := r.mode.recheck(name, err); err != nil {
 		return err
 	}
 	return find()
@@ -101,81 +97,6 @@ func (x *call) open(ctx context.Context, o store.OpenOptions) (s *store.Stream, 
 		return err
 	})
 	return s, err
-}
-
-// Schema implements store.Driver.
-func (d *driver) Schema() *schema.Schema { return d.schema }
-
-// Versions implements store.Driver.
-func (d *driver) Versions() *schema.History { return d.history }
-
-// WithSchema implements store.Driver.
-func (d *driver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
-	view := &driver{backend: d.backend, name: d.name, stale: d.stale, write: d.write, history: h, schema: s}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	view.layout = d.layout
-	for _, l := range d.logs {
-		view.logs = append(view.logs, &log{d: view, name: l.name, info: l.info})
-	}
-	return view
-}
-
-// useNewest sets the version of a new driver.
-func (d *driver) useNewest() {
-	var histories []*schema.History
-	for _, l := range d.logs {
-		histories = append(histories, l.info.Versions())
-	}
-	d.history = store.CommonVersions(histories...)
-	d.schema = d.history.Newest().Schema
-}
-
-// AlterSchema implements store.Driver.
-func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (store.Config, error) {
-	if err := d.mayManage(d.name); err != nil {
-		return store.Config{}, err
-	}
-	if err := d.alterSchema(ctx, c); err != nil {
-		return store.Config{}, err
-	}
-	return fetch(ctx, d.members()[0], RoleAdmin, func(h *Handle) (store.Config, error) {
-		return store.ConfigOf(h.Settings()), nil
-	})
-}
-
-func (d *driver) alterSchema(ctx context.Context, c stream.Change) error {
-	if node := d.r.o.Node; node != nil {
-		if h, err := d.history.With(*c.Schema, d.history.Newest().From); err == nil { // other refusals are the leader's
-			if err := partition.CheckChange(d.Layout(), h); err != nil {
-				return err
-			}
-		}
-		if err := checkReplicatedChange(d.members()[0].info, c); err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(d.attributed(ctx), replicateTimeout)
-		defer cancel()
-		return fromCluster(alterReplicatedSchema(ctx, node.Pin(d.name, d.Layout().ID), c))
-	}
-	family := d.r.family(d.name)
-	family.changing.Lock() // no partition is added meanwhile
-	defer family.changing.Unlock()
-	if err := d.Refresh(ctx); err != nil {
-		return err
-	}
-	return host.AlterSet(d.r.dir(d.name), c, func(index int, c stream.Change) error {
-		if err := d.Refresh(ctx); err != nil {
-			return err
-		}
-		_, err := d.members()[index].Alter(ctx, c)
-		return err
-	})
-}
-
-// alterReplicatedSchema changes the schema and the settings with one log entry.
-func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change) error {
-	return p.AlterSchemaWith(ctx, *c.Schema, cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention})
 }
 
 // inVersion returns the texts of the fields that the handle's version has, under their names in it.

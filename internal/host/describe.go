@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
 	"math"
 	"os"
 	"path/filepath"
@@ -20,17 +19,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
-
-// A View is a *stream.Stream or a *stream.Reader, with its bucket attached.
-type View interface {
-	Info() stream.Info
-	Stats() (stream.Stats, error)
-	Consumers() ([]stream.ConsumerInfo, error)
-	Snapshot() (*stream.Snapshot, error)
-	Tail(ctx context.Context, from stream.Seq) iter.Seq2[stream.Batch, error]
-}
 
 // bucketTimeout bounds how long statistics wait for a bucket: they are needed most when it is down.
 const bucketTimeout = 3 * time.Second
@@ -186,21 +175,8 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held }), nil
 }
 
-// DryRun is PlanRetention restricted to what the bucket confirms, as the writer's dry run is.
-func DryRun(ctx context.Context, v View, p retention.Policy) ([]retention.Dropped, error) {
-	plan, err := PlanRetention(v, p, time.Now())
-	if err != nil || len(plan) == 0 || v.Info().Tier == "" {
-		return plan, err
-	}
-	t, _, err := tier.OpenStream(v.Info().Dir, tier.Options{})
-	if err != nil {
-		return nil, err
-	}
-	return t.Confirm(ctx, plan)
-}
-
-// Imports returns the content of a stream's imports.json, or nil if it has none.
-func Imports(dir string) ([]byte, error) {
+// readImports returns the content of a stream's imports.json, or nil if it has none.
+func readImports(dir string) ([]byte, error) {
 	content, err := os.ReadFile(filepath.Join(dir, metafile.ImportsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -22,6 +22,9 @@ type Dictionaries struct {
 	shared, draft cachedDictionary // for readers, and for Intern
 }
 
+// A Loader is Dictionaries.Load or Dictionaries.OnDemand.
+type Loader func(*Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
+
 var dictionaries = dictionary.Internal(access.Key{})
 
 type cachedDictionary struct {

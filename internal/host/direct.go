@@ -12,7 +12,7 @@ import (
 // Locate returns the directory that holds a name of db, or would hold it, and whether that is neither
 // a set nor one of its partitions. It returns "" if db is not a directory or the name is invalid.
 func Locate(db *store.Store, name string) (dir string, plain bool) {
-	b, ok := db.Backend().(*Backend)
+	b, ok := db.Backend().(*Directory)
 	if !ok {
 		return "", false
 	}
@@ -29,22 +29,25 @@ func Locate(db *store.Store, name string) (dir string, plain bool) {
 // Exclusively calls f with the writer of a plain stream in a directory, in the version of s. Every other
 // change through the store waits until f returns, so f must not make one.
 func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
-	src, ok := s.Source().(source)
-	if !ok || src.d.Layout().Partitions > 0 {
+	var d *held
+	if src, ok := s.Source().(Source); ok {
+		d, _ = src.d.Holder.(*held)
+	}
+	if d == nil || d.Layout().Partitions > 0 {
 		return fmt.Errorf("%w: %s is not a plain stream in a directory", stream.ErrOption, s.Name())
 	}
-	if err := src.d.openWriter(); err != nil {
+	if err := d.openWriter(); err != nil {
 		return err
 	}
-	src.d.writing.Lock()
-	defer src.d.writing.Unlock()
-	if err := context.Cause(src.d.life); err != nil {
+	d.writing.Lock()
+	defer d.writing.Unlock()
+	if err := context.Cause(d.life); err != nil {
 		return err
 	}
-	if src.d.writer == nil {
+	if d.writer == nil {
 		return fmt.Errorf("%w: %s", stream.ErrClosed, s.Name())
 	}
-	w, err := src.d.logs()[0].writer.Load().WithSchema(src.of.schema)
+	w, err := d.members()[0].writer.Load().WithSchema(s.Schema())
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,3 @@
-// Package host implements store.Backend for a directory. Its exported functions are the
-// operations on local files that a server shares with it.
 package host
 
 import (
@@ -20,12 +18,12 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
-// Options configure a Backend.
+// Options configure a Directory.
 type Options struct {
-	// Stream configures writers. Control defaults to control.Serve, and Tier to tier.Serve.
+	Tiering Tiering // required
+	// Stream configures writers. Control defaults to control.Serve, and Tier to Tiering.Serve.
 	Stream stream.OpenOptions
 	// Evidence has the keys and anchors for streams with tamper evidence. With a key, Stream.Evidence
 	// defaults to evidence.Serve.
@@ -34,23 +32,23 @@ type Options struct {
 	OnRecovery func(stream.OpenReport)
 }
 
-// A Backend has the streams in one directory. All users of a name share one writer.
-type Backend struct {
+// A Directory is the store.Backend of an embedded program. All users of a name share one writer.
+type Directory struct {
 	store.Extension
 	root string
 	o    Options
 
 	mu   sync.Mutex
-	open map[string]*driver // nil after Close
+	open map[string]*held // nil after Close
 }
 
-// New returns the backend of a directory, which need not exist yet.
-func New(root string, o Options) *Backend {
+// New returns the streams below root, which need not exist yet.
+func New(root string, o Options) *Directory {
 	if o.Stream.Control == nil {
 		o.Stream.Control = control.Serve
 	}
 	if o.Stream.Tier == nil {
-		o.Stream.Tier = tier.Serve(tier.Options{Logger: o.Stream.Logger})
+		o.Stream.Tier = o.Tiering.Serve(o.Stream.Logger)
 	}
 	if o.Stream.Evidence == nil && len(o.Evidence.Keys) > 0 {
 		o.Stream.Evidence = evidence.Serve(o.Evidence)
@@ -58,11 +56,11 @@ func New(root string, o Options) *Backend {
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}
 	}
-	return &Backend{root: root, o: o, open: map[string]*driver{}}
+	return &Directory{root: root, o: o, open: map[string]*held{}}
 }
 
 // dir returns a stream's directory. With an empty root, a name is any path.
-func (b *Backend) dir(name string) (string, error) {
+func (b *Directory) dir(name string) (string, error) {
 	switch {
 	case b.open == nil:
 		return "", stream.ErrClosed
@@ -98,7 +96,7 @@ func mayBeSet(dir string) bool {
 }
 
 // Split implements store.Backend.
-func (b *Backend) Split(name string) (string, int, bool) {
+func (b *Directory) Split(name string) (string, int, bool) {
 	if exists(b.root, name) {
 		return name, 0, false
 	}
@@ -106,7 +104,7 @@ func (b *Backend) Split(name string) (string, int, bool) {
 }
 
 // List implements store.Backend.
-func (b *Backend) List(context.Context) ([]string, error) {
+func (b *Directory) List(context.Context) ([]string, error) {
 	entries, err := os.ReadDir(cmp.Or(b.root, "."))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("ledger: %w", err)
@@ -122,7 +120,7 @@ func (b *Backend) List(context.Context) ([]string, error) {
 }
 
 // Create implements store.Backend.
-func (b *Backend) Create(_ context.Context, name string, c store.Config) error {
+func (b *Directory) Create(_ context.Context, name string, c store.Config) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	dir, err := b.dir(name)
@@ -156,7 +154,7 @@ func Create(dir string, c store.Config) (err error) {
 }
 
 // Open implements store.Backend.
-func (b *Backend) Open(ctx context.Context, name string, o store.OpenOptions) (store.Driver, error) {
+func (b *Directory) Open(ctx context.Context, name string, o store.OpenOptions) (store.Driver, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	dir, err := b.dir(name)
@@ -165,18 +163,18 @@ func (b *Backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	}
 	d := b.open[dir]
 	if d == nil {
-		d = newDriver(b, dir)
+		d = newHeld(b, dir)
 		b.open[dir] = d
 	}
 	d.users++
 	if err := d.open(ctx, o); err != nil {
 		return nil, cmp.Or(err, b.release(d))
 	}
-	return newHandle(d), nil
+	return NewDriver(d, b.o.Tiering), nil
 }
 
-// release ends one use of a driver. The caller holds mu.
-func (b *Backend) release(d *driver) error {
+// release ends one use of a stream. The caller holds mu.
+func (b *Directory) release(d *held) error {
 	if d.users--; d.users > 0 || b.open[d.dir] != d {
 		return nil
 	}
@@ -185,7 +183,7 @@ func (b *Backend) release(d *driver) error {
 }
 
 // Remove implements store.Backend. Handles that are still open fail with stream.ErrNotFound.
-func (b *Backend) Remove(_ context.Context, name string) error {
+func (b *Directory) Remove(_ context.Context, name string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	dir, err := b.dir(name)
@@ -221,7 +219,7 @@ func Remove(dir string) error {
 }
 
 // Close implements store.Backend.
-func (b *Backend) Close() error {
+func (b *Directory) Close() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var errs []error

@@ -10,18 +10,18 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
-// A driver is an open stream or set. It reads without a lock, and becomes the writer on demand.
-type driver struct {
-	store.Extension
-	backend *Backend
+// A held is a Directory's Holder. It reads without a lock, and becomes the writer on demand.
+type held struct {
+	backend *Directory
 	dir     string
 	users   int // guarded by backend.mu
 	life    context.Context
@@ -37,47 +37,51 @@ type driver struct {
 
 // A state is immutable. Adding partitions replaces it.
 type state struct {
-	layout partition.Layout
-	logs   []*log
+	layout  partition.Layout
+	members []*member
 }
 
-func newDriver(b *Backend, dir string) *driver {
-	d := &driver{backend: b, dir: dir}
+func newHeld(b *Directory, dir string) *held {
+	d := &held{backend: b, dir: dir}
 	d.life, d.end = context.WithCancelCause(context.Background())
 	d.state.Store(&state{})
 	return d
 }
 
-func (d *driver) open(ctx context.Context, o store.OpenOptions) error {
+func (d *held) open(ctx context.Context, o store.OpenOptions) error {
 	if err := d.Refresh(ctx); err != nil || !o.Write {
 		return err
 	}
-	return d.withWriter(func() error { return nil })
+	if err := d.keepWriter(); err != nil {
+		return err
+	}
+	d.writing.RUnlock()
+	return nil
 }
 
-func (d *driver) logs() []*log { return d.state.Load().logs }
+func (d *held) members() []*member { return d.state.Load().members }
 
-// Layout implements store.Driver.
-func (d *driver) Layout() partition.Layout { return d.state.Load().layout }
+// Layout implements Holder.
+func (d *held) Layout() partition.Layout { return d.state.Load().layout }
 
-// Refresh implements store.Driver.
-func (d *driver) Refresh(context.Context) (err error) {
+// Refresh implements Holder.
+func (d *held) Refresh(context.Context) (err error) {
 	d.growing.Lock()
 	defer d.growing.Unlock()
 	old := d.state.Load()
-	if d.life.Err() != nil || len(old.logs) > 0 && old.layout.Partitions == 0 {
+	if d.life.Err() != nil || len(old.members) > 0 && old.layout.Partitions == 0 {
 		return context.Cause(d.life)
 	}
-	next := &state{logs: slices.Clip(old.logs)}
-	if len(old.logs) > 0 || mayBeSet(d.dir) {
+	next := &state{members: slices.Clip(old.members)}
+	if len(old.members) > 0 || mayBeSet(d.dir) {
 		if next.layout, err = partition.ReadLayout(d.dir); err != nil {
 			return err
 		}
 	}
-	if len(old.logs) > 0 && (next.layout.ID != old.layout.ID || next.layout.Partitions < len(old.logs)) {
+	if len(old.members) > 0 && (next.layout.ID != old.layout.ID || next.layout.Partitions < len(old.members)) {
 		return fmt.Errorf("%w: %s", stream.ErrStreamChanged, d.dir)
 	}
-	for i := len(old.logs); i < max(1, next.layout.Partitions); i++ {
+	for i := len(old.members); i < max(1, next.layout.Partitions); i++ {
 		dir := d.dir
 		if next.layout.Partitions > 0 {
 			dir = partition.Dir(dir, i)
@@ -86,31 +90,60 @@ func (d *driver) Refresh(context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		bucket := tier.NewRemote(d.life, dir, tier.Options{})
-		next.logs = append(next.logs, &log{d: d, index: i, info: info, bucket: bucket})
+		bucket := d.backend.o.Tiering.Remote(d.life, dir)
+		next.members = append(next.members, &member{d: d, index: i, info: info, bucket: bucket})
 	}
 	if next.layout.Partitions == 0 {
-		next.layout.ID = next.logs[0].info.ID
+		next.layout.ID = next.members[0].info.ID
 	}
 	d.state.Store(next)
 	return nil
 }
 
-// withWriter calls f while every partition is open for writing.
-func (d *driver) withWriter(f func() error) error {
-	d.writing.RLock()
-	if d.writer != nil {
-		defer d.writing.RUnlock()
-		return f()
+// ID implements Holder.
+func (d *held) ID(index int) [16]byte { return d.members()[index].info.ID }
+
+// Settings implements Holder.
+func (d *held) Settings(index int) stream.Info { return d.members()[index].latest() }
+
+// Maintains implements Holder.
+func (d *held) Maintains() bool { return d.members()[0].writer.Load() != nil }
+
+// Limit implements Holder. An embedded program has no limits.
+func (*held) Limit(s Source) report.Source { return s }
+
+// Acquire implements Holder.
+func (d *held) Acquire(_ context.Context, index int, version *schema.Schema, need Need) (Part, error) {
+	m := d.members()[index]
+	if need != NeedAppend {
+		return &heldPart{member: m, version: version}, nil
 	}
-	d.writing.RUnlock()
-	if err := d.openWriter(); err != nil {
-		return err
+	if err := d.keepWriter(); err != nil {
+		return nil, err
 	}
-	return d.withWriter(f)
+	p, err := m.writing(version)
+	if err != nil {
+		d.writing.RUnlock()
+		return nil, err
+	}
+	return p, nil
 }
 
-func (d *driver) openWriter() error {
+// keepWriter keeps every partition open for writing until the caller calls writing.RUnlock.
+func (d *held) keepWriter() error {
+	for {
+		d.writing.RLock()
+		if d.writer != nil {
+			return nil
+		}
+		d.writing.RUnlock()
+		if err := d.openWriter(); err != nil {
+			return err
+		}
+	}
+}
+
+func (d *held) openWriter() error {
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	if d.life.Err() != nil || d.writer != nil {
@@ -121,21 +154,21 @@ func (d *driver) openWriter() error {
 		return err
 	}
 	err = d.Refresh(d.life) // under the lock, the layout cannot change
-	if err == nil && writerOf(0).Info().ID != d.logs()[0].info.ID {
+	if err == nil && writerOf(0).Info().ID != d.members()[0].info.ID {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, d.dir)
 	}
 	if err != nil {
 		return errors.Join(err, closer.Close())
 	}
 	d.writer = closer
-	for i, l := range d.logs() {
+	for i, l := range d.members() {
 		l.writer.Store(writerOf(i))
 		d.backend.o.OnRecovery(writerOf(i).Report())
 	}
 	return nil
 }
 
-func (d *driver) lock() (io.Closer, func(int) *stream.Stream, error) {
+func (d *held) lock() (io.Closer, func(int) *stream.Stream, error) {
 	if d.Layout().Partitions == 0 {
 		s, err := stream.Open(d.dir, d.backend.o.Stream)
 		return s, func(int) *stream.Stream { return s }, err
@@ -149,21 +182,21 @@ func (d *driver) lock() (io.Closer, func(int) *stream.Stream, error) {
 }
 
 // closeWriter gives up the lock. The caller holds writing.
-func (d *driver) closeWriter() error {
+func (d *held) closeWriter() error {
 	if d.writer == nil {
 		return nil
 	}
 	err := d.writer.Close()
 	d.writer = nil
-	for _, l := range d.logs() {
+	for _, l := range d.members() {
 		l.writer.Store(nil)
 	}
 	return err
 }
 
 // infos returns the settings of each partition at Open, with the schema versions h.
-func (d *driver) infos(h *schema.History) (infos []stream.Info) {
-	for _, l := range d.logs() {
+func (d *held) infos(h *schema.History) (infos []stream.Info) {
+	for _, l := range d.members() {
 		info := l.info
 		info.History = h
 		infos = append(infos, info)
@@ -171,39 +204,67 @@ func (d *driver) infos(h *schema.History) (infos []stream.Info) {
 	return infos
 }
 
-// Intern implements store.Driver.
-func (d *driver) Intern(_ context.Context, field string, entries []dictionary.Entry) (codes []uint64, err error) {
-	err = d.withWriter(func() (err error) {
-		codes, err = d.codes.Intern(d.infos(d.logs()[0].latest().History), field, entries)
-		return err
-	})
-	return codes, err
-}
-
-// grow adds partitions. The next append opens the writer again.
-func (d *driver) grow(ctx context.Context, partitions int, o partition.GrowOptions) error {
-	d.writing.Lock()
-	defer d.writing.Unlock()
-	if err := cmp.Or(d.Refresh(ctx), d.closeWriter()); err != nil {
-		return err
+// Dictionary implements Holder.
+func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionary, error) {
+	info, err := d.members()[0].current()
+	if err != nil {
+		return nil, err
 	}
-	return partition.GrowWith(d.dir, partitions, o)
+	return load(&d.codes, d.infos(info.History))
 }
 
-// Close implements store.Driver.
-func (d *driver) Close() error {
+// Intern implements Holder.
+func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if err := d.keepWriter(); err != nil {
+		return nil, err
+	}
+	defer d.writing.RUnlock()
+	return d.codes.Intern(d.infos(d.Settings(0).History), field, entries)
+}
+
+// AlterSchema implements Holder.
+func (d *held) AlterSchema(ctx context.Context, driver *Driver, c stream.Change) (store.Config, error) {
+	if err := d.Refresh(ctx); err != nil {
+		return store.Config{}, err
+	}
+	for i, m := range d.members() { // no partition may get a change that the writer of another cannot make
+		if err := m.maintain(ctx, (*control.Stream).CheckSchemaChanges); err != nil {
+			return store.Config{}, fmt.Errorf("partition %d: %w", i, err)
+		}
+	}
+	if err := driver.AlterSet(ctx, d.dir, c); err != nil {
+		return store.Config{}, err
+	}
+	info, err := d.members()[0].current()
+	return store.ConfigOf(info), err
+}
+
+// Grow implements Holder. The next append opens the writer again.
+func (d *held) Grow(ctx context.Context, driver *Driver, partitions int) error {
+	return driver.GrowSet(ctx, d.dir, d.backend.o.Evidence, func(o partition.GrowOptions) error {
+		d.writing.Lock()
+		defer d.writing.Unlock()
+		if err := cmp.Or(d.Refresh(ctx), d.closeWriter()); err != nil {
+			return err
+		}
+		return partition.GrowWith(d.dir, partitions, o)
+	})
+}
+
+// Close implements Holder.
+func (d *held) Close() error {
 	d.backend.mu.Lock()
 	defer d.backend.mu.Unlock()
 	return d.backend.release(d)
 }
 
 // shut releases everything. Later calls fail with cause.
-func (d *driver) shut(cause error) error {
+func (d *held) shut(cause error) error {
 	d.end(cause)
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	errs := []error{d.closeWriter()}
-	for _, l := range d.logs() {
+	for _, l := range d.members() {
 		errs = append(errs, l.close())
 	}
 	return errors.Join(errs...)

@@ -4,21 +4,24 @@ import (
 	"context"
 	"sync"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 type consumer struct {
 	store.Extension
-	log  *log
+	log  *member
 	name string
 
 	mu   sync.Mutex
 	open *stream.Consumer // nil until needed
 }
 
-// Consumer implements store.Log.
-func (l *log) Consumer(name string) store.Consumer { return &consumer{log: l, name: name} }
+// Consumer implements Holder.
+func (d *held) Consumer(index int, _ *schema.Schema, name string) store.Consumer {
+	return &consumer{log: d.members()[index], name: name}
+}
 
 func (c *consumer) with(reload bool, f func(*stream.Consumer) error) error {
 	c.mu.Lock()

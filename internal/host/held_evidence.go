@@ -9,13 +9,11 @@ import (
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/remote/evidencecall"
-	"example.com/ledger/partition"
-	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 // Evidence implements evidencecall.Runner. Only Init needs the writer.
-func (l *log) Evidence(ctx context.Context, r evidencecall.Request) (a evidencecall.Response, err error) {
+func (l *member) Evidence(ctx context.Context, r evidencecall.Request) (a evidencecall.Response, err error) {
 	info, err := l.current()
 	switch {
 	case err != nil:
@@ -42,7 +40,7 @@ func (l *log) Evidence(ctx context.Context, r evidencecall.Request) (a evidencec
 }
 
 // evidenceLog returns the evidence over w or, if that is nil, over the current view.
-func (l *log) evidenceLog(w *stream.Stream) (*evidence.Log, error) {
+func (l *member) evidenceLog(w *stream.Stream) (*evidence.Log, error) {
 	if w = cmp.Or(w, l.writer.Load()); w != nil {
 		if running := evidence.Of(w); running != nil {
 			return running, nil
@@ -56,7 +54,7 @@ func (l *log) evidenceLog(w *stream.Stream) (*evidence.Log, error) {
 	return evidence.Open(v.(evidence.Source), l.d.backend.o.Evidence)
 }
 
-func (l *log) enableEvidence(ctx context.Context) (a evidencecall.Response, err error) {
+func (l *member) enableEvidence(ctx context.Context) (a evidencecall.Response, err error) {
 	err = l.maintain(ctx, func(s *control.Stream) error {
 		if err := s.Sync(); err != nil { // also refuses a writer that would ignore the change
 			return err
@@ -71,7 +69,7 @@ func (l *log) enableEvidence(ctx context.Context) (a evidencecall.Response, err 
 }
 
 // syncForSigning makes all records durable, unless they are already or their writer cannot be asked.
-func (l *log) syncForSigning(ctx context.Context) error {
+func (l *member) syncForSigning(ctx context.Context) error {
 	v, err := l.view()
 	if err != nil {
 		return err
@@ -90,7 +88,7 @@ func (l *log) syncForSigning(ctx context.Context) error {
 }
 
 // signer returns the figures of the writer that signs the stream, or nil.
-func (l *log) signer(ctx context.Context) *stream.EvidenceStats {
+func (l *member) signer(ctx context.Context) *stream.EvidenceStats {
 	var stats stream.Stats // stays empty if the writer cannot be asked
 	if w := l.writer.Load(); w != nil {
 		stats, _ = w.Stats()
@@ -98,46 +96,4 @@ func (l *log) signer(ctx context.Context) *stream.EvidenceStats {
 		stats, _, _ = control.Writer(ctx, l.info.Dir)
 	}
 	return stats.Evidence
-}
-
-// GrowSigned runs grow for the set d in dir. If the set has tamper evidence, that needs an authorized key:
-// the new partitions get evidence too, and the old ones sign the new count.
-func GrowSigned(ctx context.Context, d store.Driver, dir string, o evidence.Options,
-	grow func(partition.GrowOptions) error) error {
-	run := func(index int, do string) error {
-		_, err := d.Log(index).(evidencecall.Runner).Evidence(ctx, evidencecall.Request{Do: do})
-		return err
-	}
-	info, err := stream.ReadInfo(partition.Dir(dir, 0))
-	switch {
-	case err != nil || !info.Evidence: // grow reports the error
-		return grow(partition.GrowOptions{})
-	case len(o.Keys) == 0:
-		return fmt.Errorf("%s: %w", dir, stream.ErrNoSigner)
-	}
-	if err := run(0, evidencecall.Checkpoint); err != nil {
-		return err
-	}
-	enable := func(s *stream.Stream) error {
-		_, err := evidence.Enable(ctx, s, o)
-		return err
-	}
-	if err := grow(partition.GrowOptions{EnableEvidence: enable}); err != nil {
-		return err
-	}
-	err = d.Refresh(ctx)
-	for i := 0; err == nil && i < d.Layout().Partitions; i++ {
-		err = run(i, evidencecall.Init)
-	}
-	if err != nil {
-		return fmt.Errorf("the partitions were added, but not all have signed the new count; repeat the change: %w", err)
-	}
-	return nil
-}
-
-// Grow implements store.Driver.
-func (h *handle) Grow(ctx context.Context, partitions int) error {
-	return GrowSigned(ctx, h, h.dir, h.backend.o.Evidence, func(o partition.GrowOptions) error {
-		return h.grow(ctx, partitions, o)
-	})
 }

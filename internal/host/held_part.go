@@ -5,36 +5,67 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/partition"
-	"example.com/ledger/report"
+	"example.com/ledger/control"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
-// A log is one partition or a plain stream.
-type log struct {
-	store.Extension
-	d      *driver
+// A member is one partition or the plain stream of a held.
+type member struct {
+	d      *held
 	index  int
 	info   stream.Info // when it was opened
-	bucket *tier.Remote
+	bucket Remote
 	writer atomic.Pointer[stream.Stream]
 
-	appending, reading versionCache
-
-	numbering sync.Mutex // makes Appended.Repeated exact
+	// The last of each, so that the next operation in the same version allocates nothing.
+	appending atomic.Pointer[heldPart]
+	reading   atomic.Pointer[versionedView]
 
 	mu     sync.Mutex
 	reader *stream.Reader // nil until needed
 }
 
+// A heldPart is the Part of a member.
+type heldPart struct {
+	*member
+	version *schema.Schema
+
+	base *stream.Stream // the open stream that dir writes; nil unless the part keeps it open
+	dir  *DirWriter
+}
+
+type versionedView struct {
+	base, view View
+	version    *schema.Schema
+}
+
+func sameVersion(a, b *schema.Schema) bool { return a == b || a.Equal(b) }
+
+// writing returns the part that appends in a version. The caller keeps the writer open.
+func (l *member) writing(version *schema.Schema) (*heldPart, error) {
+	base := l.writer.Load()
+	if last := l.appending.Load(); last != nil && last.base == base && sameVersion(last.version, version) {
+		return last, nil
+	}
+	s, err := base.WithSchema(version)
+	if err != nil {
+		return nil, err
+	}
+	w := &DirWriter{Stream: s, Layout: l.d.Layout(), Index: l.index}
+	p := &heldPart{member: l, version: version, base: base, dir: w}
+	l.appending.Store(p)
+	return p, nil
+}
+
 // view returns the writer if it is open, and otherwise a reader.
-func (l *log) view() (View, error) {
+func (l *member) view() (View, error) {
 	if w := l.writer.Load(); w != nil {
 		return w, nil
 	}
@@ -54,19 +85,8 @@ func (l *log) view() (View, error) {
 	return r, nil
 }
 
-func (l *log) snapshot(ctx context.Context, version *schema.Schema) (*stream.Snapshot, error) {
-	v, err := l.view()
-	if err == nil {
-		v, err = l.reading.get(v, version)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return For(ctx, v).Snapshot()
-}
-
 // current returns the stored settings, and fails if the directory now holds another stream.
-func (l *log) current() (stream.Info, error) {
+func (l *member) current() (stream.Info, error) {
 	info, err := stream.ReadInfo(l.info.Dir)
 	if err == nil && info.ID != l.info.ID {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, l.info.Dir)
@@ -75,7 +95,7 @@ func (l *log) current() (stream.Info, error) {
 }
 
 // latest is current with a fallback to the settings at Open. The next operation reports the error.
-func (l *log) latest() stream.Info {
+func (l *member) latest() stream.Info {
 	if w := l.writer.Load(); w != nil {
 		return w.Info()
 	}
@@ -85,7 +105,7 @@ func (l *log) latest() stream.Info {
 	return l.info
 }
 
-func (l *log) close() (err error) {
+func (l *member) close() (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.reader != nil {
@@ -94,100 +114,97 @@ func (l *log) close() (err error) {
 	return errors.Join(err, l.bucket.Close())
 }
 
-// ID implements store.Log.
-func (l *log) ID() [16]byte { return l.info.ID }
-
-// Source implements store.Log.
-func (l versionedLog) Source() report.Source { return source{l.d, l.log, l.of} }
-
-// Append implements store.Log.
-func (l versionedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
-	err = l.d.withWriter(func() error {
-		view, err := l.appending.get(l.writer.Load(), l.of.schema)
-		if err != nil {
-			return err
-		}
-		w := view.(*stream.Stream)
-		if err := CheckRouting(l.d.Layout(), l.index, w, rows, o); err != nil {
-			return err
-		}
-		if o.Number == 0 {
-			a.First, a.End, err = w.AppendWith(rows, o)
-			return err
-		}
-		wait := !o.Async && w.Info().Durability == stream.Commit
-		o.Async = true
-		l.numbering.Lock()
-		before := w.Cursors().Appended
-		a.First, a.End, err = w.AppendWith(rows, o)
-		l.numbering.Unlock()
-		if a.Repeated = a.First < before; err == nil && wait {
-			err = w.WaitDurable(context.WithoutCancel(ctx), a.End)
-		}
-		return err
-	})
-	return a, err
-}
-
-// CheckRouting returns partition.ErrKey if a record belongs to another partition than w. A batch
-// that its producer has sent before is not checked, so that a retry survives added partitions.
-func CheckRouting(layout partition.Layout, index int, w *stream.Stream, rows []byte, o stream.AppendOptions) error {
-	if layout.Key == "" {
-		return nil
-	}
-	var lookup error // hides whether the batch is stored, so the caller must not route it again
-	if o.Number > 0 {
-		switch p, err := w.Producer(o.Producer); {
-		case err == nil && o.Number <= p.Newest:
-			return nil
-		case o.Number > 1:
-			lookup = err
-		}
-	}
-	if _, ok := w.Schema().Index(layout.Key); !ok { // it was renamed
-		layout.Key = store.KeyIn(layout, w.Info().History, w.Schema())
-	}
-	route, err := layout.Router(w.Schema(), nil)
-	for width := w.Schema().Width(); err == nil && len(rows) >= width; rows = rows[width:] {
-		if want := route(rows); want != index {
-			err = cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
-				partition.ErrKey, layout.Key, want, index))
-		}
-	}
-	return err
-}
-
-// BatchMax implements store.Log.
-func (l *log) BatchMax() int {
+// maintain calls f with this process's writer, another process's, or one that it opens for the call.
+func (l *member) maintain(ctx context.Context, f func(*control.Stream) error) error {
+	l.d.writing.RLock()
 	if w := l.writer.Load(); w != nil {
-		return 2 * w.Info().Capacity
+		defer l.d.writing.RUnlock()
+		return f(control.Local(For(ctx, w)))
 	}
-	info, _ := l.current() // Append reports the error
-	return 2 * cmp.Or(info.Capacity, l.info.Capacity)
-}
-
-// Sync implements store.Log.
-func (l *log) Sync(context.Context) error {
-	return l.d.withWriter(func() error { return l.writer.Load().Sync() })
-}
-
-// Producer implements store.Log.
-func (l *log) Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
-	err = l.d.withWriter(func() (err error) {
-		newest, err = NewestBatch(ctx, l.writer.Load(), id)
+	l.d.writing.RUnlock()
+	l.d.writing.Lock()
+	defer l.d.writing.Unlock()
+	if w := l.writer.Load(); w != nil {
+		return f(control.Local(For(ctx, w)))
+	}
+	if _, err := l.current(); err != nil {
 		return err
-	})
-	return newest, err
+	}
+	o := stream.OpenOptions{Tier: l.d.backend.o.Tiering.Attend()}
+	if own := l.d.backend.o.Stream; own.Evidence != nil {
+		o.Evidence, o.OnEvent = own.Evidence, own.OnEvent
+	}
+	s, err := control.Open(ctx, l.info.Dir, o)
+	if err != nil {
+		return err
+	}
+	if w := s.Here(); w != nil {
+		l.d.backend.o.OnRecovery(w.Report())
+	}
+	return cmp.Or(f(s), s.Close())
 }
 
-// NewestBatch is store.Stream.Producer for a writer.
-func NewestBatch(ctx context.Context, w *stream.Stream, id stream.ProducerID) (uint64, error) {
-	p, err := w.Producer(id)
-	if errors.Is(err, stream.ErrProducerUnknown) {
-		return 0, nil
+func (p *heldPart) Maintain(ctx context.Context, f func(Maintainer) error) error {
+	return p.maintain(ctx, func(s *control.Stream) error { return f(s) })
+}
+
+func (p *heldPart) Dir() (string, error) {
+	_, err := p.current()
+	if errors.Is(err, stream.ErrCorrupt) { // the operation reports that, if it matters
+		err = nil
 	}
-	if err == nil && w.Info().Durability == stream.Commit {
-		err = w.WaitDurable(ctx, p.End)
+	return p.info.Dir, err
+}
+
+func (p *heldPart) Name() string { return p.info.Dir }
+
+func (p *heldPart) View(ctx context.Context) (View, error) {
+	base, err := p.view()
+	if err != nil {
+		return nil, err
 	}
-	return p.Newest, err
+	last := p.reading.Load()
+	if last == nil || last.base != base || !sameVersion(last.version, p.version) {
+		view, err := InVersion(base, p.version)
+		if err != nil {
+			return nil, err
+		}
+		last = &versionedView{base, view, p.version}
+		p.reading.Store(last)
+	}
+	return For(ctx, last.view), nil
+}
+
+func (p *heldPart) Await(ctx context.Context, next stream.Seq) error {
+	v, err := p.view()
+	if err != nil {
+		return err
+	}
+	for _, err := range v.Tail(ctx, next) {
+		if errors.Is(err, stream.ErrPoisoned) {
+			return err
+		}
+		break // the next view shows any other problem
+	}
+	return nil
+}
+
+// Complete names the process that writes the stream, and adds its counters.
+func (p *heldPart) Complete(ctx context.Context, d *store.Description) {
+	if p.writer.Load() != nil {
+		d.Counters, d.Writer = true, os.Getpid()
+	} else if stats, pid, err := control.Writer(ctx, p.info.Dir); err == nil {
+		d.Counters, d.Writer, d.Stats.SinceOpen = true, pid, stats.SinceOpen
+	} else {
+		d.Writer, _ = disk.Holder(p.info.Dir)
+	}
+}
+
+func (p *heldPart) Writer() Writer { return p.dir }
+
+func (p *heldPart) Release() error {
+	if p.base != nil {
+		p.d.writing.RUnlock()
+	}
+	return nil
 }

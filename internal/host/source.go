@@ -2,76 +2,76 @@ package host
 
 import (
 	"context"
-	"errors"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/report"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// A source reads a driver's stream, or only one of its partitions.
-type source struct {
-	d    *driver
-	only *log
-	of   *handle
+// A Source reads a driver's stream, or only one of its partitions.
+type Source struct {
+	d    *Driver
+	only int // a partition, or wholeSet
 }
 
-func (s source) logs() []*log {
-	if s.only != nil {
-		return []*log{s.only}
+const wholeSet = -1
+
+var (
+	_ report.KeyedSource   = Source{}
+	_ store.OnDemandSource = Source{}
+)
+
+// log returns the partition at an index of the source's views.
+func (s Source) log(index int) log {
+	if s.only != wholeSet {
+		index = s.only
 	}
-	return s.d.logs()
+	return log{d: s.d, index: index}
 }
 
 // View implements report.Source.
-func (s source) View(ctx context.Context) (*report.View, error) {
+func (s Source) View(ctx context.Context) (*report.View, error) {
 	if err := s.d.Refresh(ctx); err != nil {
 		return nil, err
 	}
-	v := &report.View{ID: s.d.Layout().ID, Partitioned: s.d.Layout().Partitions > 0}
-	if s.only != nil {
-		v.ID, v.Partitioned = s.only.info.ID, false
+	layout := s.d.Layout()
+	v := &report.View{ID: layout.ID, Partitioned: layout.Partitions > 0}
+	parts := max(1, layout.Partitions)
+	if s.only != wholeSet {
+		v.ID, v.Partitioned, parts = s.d.ID(s.only), false, 1
 	}
-	for _, l := range s.logs() {
-		snap, err := l.snapshot(ctx, s.of.schema)
+	for i := range parts {
+		_, err := read(ctx, s.log(i), func(part View) (any, error) {
+			snap, err := part.Snapshot()
+			if err == nil {
+				v.Snapshots = append(v.Snapshots, snap)
+			}
+			return nil, err
+		})
 		if err != nil {
 			v.Close()
 			return nil, err
 		}
-		v.Snapshots = append(v.Snapshots, snap)
 	}
 	return v, nil
 }
 
 // Dictionary implements report.Source.
-func (s source) Dictionary(context.Context) (*dictionary.Dictionary, error) {
-	info, err := s.logs()[0].current()
-	if err != nil {
-		return nil, err
-	}
-	return s.d.codes.Load(s.d.infos(info.History))
+func (s Source) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.d.Dictionary(ctx, (*Dictionaries).Load)
 }
 
 // DictionaryOnDemand implements store.OnDemandSource.
-func (s source) DictionaryOnDemand(context.Context) (*dictionary.Dictionary, error) {
-	info, err := s.logs()[0].current()
-	if err != nil {
-		return nil, err
-	}
-	return s.d.codes.OnDemand(s.d.infos(info.History))
+func (s Source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
+	return s.d.Dictionary(ctx, (*Dictionaries).OnDemand)
 }
 
 // Wait implements report.Source.
-func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
-	v, err := s.logs()[index].view()
-	if err != nil {
-		return err
-	}
-	for _, err := range v.Tail(ctx, next) {
-		if errors.Is(err, stream.ErrPoisoned) {
-			return err
-		}
-		break // the next view shows any other problem
-	}
-	return nil
+func (s Source) Wait(ctx context.Context, index int, next stream.Seq) error {
+	_, err := with(ctx, s.log(index), NeedRead, func(p Part) (any, error) { return nil, p.Await(ctx, next) })
+	return err
 }
+
+// PartitionKey implements report.KeyedSource.
+func (s Source) PartitionKey() string { return store.KeyIn(s.d.Layout(), s.d.history, s.d.schema) }

@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -63,7 +64,7 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 	if err := o.Evidence.Validate(); err != nil {
 		return nil, err
 	}
-	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
+	local := host.Options{Tiering: tiering.Buckets{}, Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
 	return store.New(host.New(location, local)), nil
 }
 

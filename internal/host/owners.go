@@ -1,9 +1,11 @@
-package server
+package host
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"path/filepath"
 	"sync"
 
@@ -14,9 +16,13 @@ import (
 	"example.com/ledger/stream"
 )
 
-// owners records a standalone stream's producer instances in owners.json, so that a takeover is
-// final across restarts. A cluster keeps the same table in its replicated state.
-type owners struct {
+// Owners records a standalone stream's producer instances in owners.json, so that a takeover is
+// final across restarts. A cluster keeps the same table in its replicated state. The file is read
+// on first use, once for each time that the stream is opened.
+type Owners struct {
+	Name string // of the stream
+	Log  *slog.Logger
+
 	dir string
 	id  string // of the stream
 
@@ -24,7 +30,7 @@ type owners struct {
 	saved  uint64     // the value of changes that the file reflects; guarded by saving
 
 	mu      sync.Mutex
-	table   *producer.Owners
+	table   *producer.Owners // nil until it is loaded
 	changes uint64
 	tokens  uint64
 }
@@ -35,48 +41,31 @@ type ownersFile struct {
 	Owners  producer.SavedOwners `json:"owners"`
 }
 
-// ownersOf returns the owners of an open stream. They are loaded once for each time it is opened.
-func (p *producers) ownersOf(h *Handle, w *stream.Stream) (*owners, error) {
-	load, loaded := p.owners.Load(h.entry)
-	if !loaded {
-		load, loaded = p.owners.LoadOrStore(h.entry, sync.OnceValues(func() (*owners, error) {
-			return loadOwners(h, w)
-		}))
+func (o *Owners) load(w *stream.Stream) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.table != nil {
+		return nil
 	}
-	if e := h.entry; !loaded {
-		go func() {
-			<-e.gone
-			p.owners.Delete(e)
-		}()
-	}
-	o, err := load.(func() (*owners, error))()
-	if err != nil {
-		p.owners.Delete(h.entry) // the next caller tries again
-	}
-	return o, err
-}
-
-func loadOwners(h *Handle, w *stream.Stream) (*owners, error) {
 	info := w.Info()
-	o := &owners{dir: info.Dir, id: metafile.FormatID(info.ID), table: new(producer.Owners)}
+	o.dir, o.id = info.Dir, metafile.FormatID(info.ID)
 	table, err := o.read()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, metafile.ErrForeign):
-		h.registry.log.Error("earlier producer takeovers are forgotten", "stream", h.Name(), "err", err)
+		o.Log.Error("earlier producer takeovers are forgotten", "stream", o.Name, "err", err)
 		_, _ = streamdir.SetAside(disk.OS(), o.dir, metafile.OwnersFile) // otherwise the next save replaces it
 	case err != nil:
-		return nil, err
-	default:
-		o.table = table
+		return err // the next caller tries again
 	}
+	o.table = cmp.Or(table, new(producer.Owners))
 	for _, id := range o.table.ReleaseAll(func(producer.Session) bool { return true }) {
 		w.HoldProducer(stream.ProducerID(id))() // it was connected, so it is forgotten last
 	}
-	return o, nil
+	return nil
 }
 
-func (o *owners) read() (*producer.Owners, error) {
+func (o *Owners) read() (*producer.Owners, error) {
 	path := filepath.Join(o.dir, metafile.OwnersFile)
 	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
 	if err != nil {
@@ -96,7 +85,7 @@ func (o *owners) read() (*producer.Owners, error) {
 	return table, nil
 }
 
-func (o *owners) write(table producer.SavedOwners) error {
+func (o *Owners) write(table producer.SavedOwners) error {
 	b, err := metafile.EncodeSidecar(ownersFile{Version: 1, Stream: o.id, Owners: table})
 	if err == nil {
 		err = streamdir.Replace(disk.OS(), o.dir, metafile.OwnersFile, disk.Content(b))
@@ -108,7 +97,7 @@ func (o *owners) write(table producer.SavedOwners) error {
 }
 
 // newSession returns a session for an instance, or wire.ErrFenced.
-func (o *owners) newSession(id producer.ID, instance producer.Instance) (producer.Session, error) {
+func (o *Owners) newSession(id producer.ID, instance producer.Instance) (producer.Session, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.table.Fenced(id, instance) {
@@ -119,7 +108,7 @@ func (o *owners) newSession(id producer.ID, instance producer.Instance) (produce
 }
 
 // takeOver fences the producer's other instances. Nothing changes unless that is on disk.
-func (o *owners) takeOver(id producer.ID, s producer.Session, others ...producer.Instance) error {
+func (o *Owners) takeOver(id producer.ID, s producer.Session, others ...producer.Instance) error {
 	o.saving.Lock()
 	defer o.saving.Unlock()
 	o.mu.Lock()
@@ -138,15 +127,26 @@ func (o *owners) takeOver(id producer.ID, s producer.Session, others ...producer
 }
 
 // claim records an instance in memory, so that a later takeover fences it.
-func (o *owners) claim(id producer.ID, s producer.Session) error {
+func (o *Owners) claim(id producer.ID, s producer.Session) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.changes++
 	return o.table.Claim(id, s, false)
 }
 
+// claimDurably is claim and save. A full disk must not keep a reader out, so a failure to save is only logged.
+func (o *Owners) claimDurably(id producer.ID, s producer.Session) error {
+	if err := o.claim(id, s); err != nil {
+		return err
+	}
+	if err := o.save(); err != nil {
+		o.Log.Warn("after a restart, a takeover would not fence this instance", "stream", o.Name, "err", err)
+	}
+	return nil
+}
+
 // save writes the claims so far. Concurrent callers share a write.
-func (o *owners) save() error {
+func (o *Owners) save() error {
 	o.mu.Lock()
 	wanted := o.changes
 	o.mu.Unlock()
@@ -165,7 +165,7 @@ func (o *owners) save() error {
 	return err
 }
 
-func (o *owners) release(id producer.ID, s producer.Session) {
+func (o *Owners) release(id producer.ID, s producer.Session) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.table.Release(id, 0, s.Token)

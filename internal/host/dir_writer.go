@@ -1,0 +1,122 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/control"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A DirWriter is the Writer of a stream that this process has open for writing.
+type DirWriter struct {
+	Stream *stream.Stream
+	Layout partition.Layout // of its set, if it is a partition
+	Index  int
+	Owners *Owners // needed for sessions; all writers of an open stream share it
+}
+
+// Append implements Writer.
+func (w *DirWriter) Append(_ context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+	if w.Layout.Key != "" {
+		if err := w.checkRouting(rows, o); err != nil {
+			return a, err
+		}
+	}
+	if o.Number == 1 && w.Owners != nil { // it may evict a producer that was connected before a restart
+		if err := w.Owners.load(w.Stream); err != nil {
+			return a, err
+		}
+	}
+	a.First, a.End, a.Repeated, err = streams.AppendWith(w.Stream, rows, &o)
+	return a, err
+}
+
+// checkRouting returns partition.ErrKey if a record belongs to another partition. A batch
+// that its producer has sent before is not checked, so that a retry survives added partitions.
+func (w *DirWriter) checkRouting(rows []byte, o stream.AppendOptions) error {
+	var lookup error // hides whether the batch is stored, so the caller must not route it again
+	if o.Number > 0 {
+		switch p, err := w.Stream.Producer(o.Producer); {
+		case err == nil && o.Number <= p.Newest:
+			return nil
+		case o.Number > 1:
+			lookup = err
+		}
+	}
+	layout, s := w.Layout, w.Stream.Schema()
+	if _, ok := s.Index(layout.Key); !ok { // it was renamed
+		layout.Key = store.KeyIn(layout, w.Stream.Info().History, s)
+	}
+	route, err := layout.Router(s, nil)
+	for width := s.Width(); err == nil && len(rows) >= width; rows = rows[width:] {
+		if want := route(rows); want != w.Index {
+			err = cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
+				partition.ErrKey, layout.Key, want, w.Index))
+		}
+	}
+	return err
+}
+
+// ChainMax implements Writer. An append only reaches the page cache, so a longer chain would save nothing.
+func (*DirWriter) ChainMax() int { return 1 }
+
+// AppendChain implements Writer.
+func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
+	b := &chain[0]
+	if width := w.Stream.Schema().Width(); len(b.Rows) != int(b.Count)*width {
+		b.Err = fmt.Errorf("%w: %d records in %d bytes, and a record has %d",
+			stream.ErrBatchSize, b.Count, len(b.Rows), width)
+		return
+	}
+	if b.Options.Number > 0 {
+		b.Err = s.(*dirSession).prepare(w.Stream, &b.Options)
+		if b.Err != nil {
+			return
+		}
+	}
+	b.Appended, b.Err = w.Append(ctx, b.Rows, b.Options)
+}
+
+// Acknowledge implements Writer.
+func (w *DirWriter) Acknowledge(end stream.Seq) (durable stream.Seq, err error) {
+	if w.Stream.Info().Durability == stream.Commit {
+		// The engine ends this wait: its sync returns, or the stream is poisoned.
+		err = w.Stream.WaitDurable(context.Background(), end)
+	}
+	return w.Stream.Cursors().Durable, err
+}
+
+// WaitDurable implements Writer.
+func (w *DirWriter) WaitDurable(ctx context.Context, end stream.Seq) error {
+	return w.Stream.WaitDurable(ctx, end)
+}
+
+// Sync implements Writer.
+func (w *DirWriter) Sync() error { return w.Stream.Sync() }
+
+// NewestBatch implements Writer.
+func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error) {
+	return NewestBatch(ctx, w.Stream, id)
+}
+
+// NewestBatch is store.Stream.Producer for an open stream.
+func NewestBatch(ctx context.Context, s *stream.Stream, id stream.ProducerID) (uint64, error) {
+	p, err := s.Producer(id)
+	if errors.Is(err, stream.ErrProducerUnknown) {
+		return 0, nil
+	}
+	if err == nil && s.Info().Durability == stream.Commit {
+		err = s.WaitDurable(ctx, p.End)
+	}
+	return p.Newest, err
+}
+
+// Maintain implements Writer.
+func (w *DirWriter) Maintain(ctx context.Context, principal string, f func(Maintainer) error) error {
+	return f(control.Local(For(ctx, w.Stream.As(principal))))
+}

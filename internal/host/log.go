@@ -1,0 +1,180 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+// A log is one partition or plain stream of a Driver. It implements store.Log.
+type log struct {
+	store.Extension
+	d     *Driver
+	index int
+}
+
+// with calls f while the partition is lent, and a second time if its holder had just closed it.
+func with[T any](ctx context.Context, l log, need Need, f func(Part) (T, error)) (T, error) {
+	result, err := lend(ctx, l, need, f)
+	if err != nil && errors.Is(err, stream.ErrClosed) {
+		return lend(ctx, l, need, f)
+	}
+	return result, err
+}
+
+func lend[T any](ctx context.Context, l log, need Need, f func(Part) (T, error)) (result T, err error) {
+	p, err := l.d.Acquire(ctx, l.index, l.d.schema, need)
+	if err != nil {
+		return result, err
+	}
+	defer func() {
+		if refused := p.Release(); refused != nil {
+			result, err = *new(T), refused
+		}
+	}()
+	return f(p)
+}
+
+// read is with for a function that needs only the view.
+func read[T any](ctx context.Context, l log, f func(View) (T, error)) (T, error) {
+	return with(ctx, l, NeedRead, func(p Part) (none T, _ error) {
+		v, err := p.View(ctx)
+		if err != nil {
+			return none, err
+		}
+		return f(v)
+	})
+}
+
+// maintain is with for a function that changes segments or settings.
+func maintain[T any](ctx context.Context, l log, f func(Maintainer) (T, error)) (T, error) {
+	return with(ctx, l, NeedManage, func(p Part) (result T, _ error) {
+		err := p.Maintain(ctx, func(m Maintainer) (err error) {
+			result, err = f(m)
+			return err
+		})
+		return result, err
+	})
+}
+
+func (l log) ID() [16]byte { return l.d.ID(l.index) }
+
+func (l log) Source() report.Source { return l.d.Limit(Source{d: l.d, only: l.index}) }
+
+func (l log) BatchMax() int { return 2 * l.d.Settings(l.index).Capacity }
+
+func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
+
+func (l log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	return with(ctx, l, NeedAppend, func(p Part) (store.Appended, error) { return p.Writer().Append(ctx, rows, o) })
+}
+
+func (l log) Sync(ctx context.Context) error {
+	_, err := with(ctx, l, NeedAppend, func(p Part) (any, error) { return nil, p.Writer().Sync() })
+	return err
+}
+
+func (l log) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
+	return with(ctx, l, NeedAppend, func(p Part) (uint64, error) { return p.Writer().NewestBatch(ctx, id) })
+}
+
+func (l log) Describe(ctx context.Context) (store.Description, error) {
+	return with(ctx, l, NeedRead, func(p Part) (store.Description, error) {
+		v, err := p.View(ctx)
+		if err != nil {
+			return store.Description{}, err
+		}
+		d, err := Describe(ctx, v)
+		p.Complete(ctx, &d)
+		return d, err
+	})
+}
+
+func (l log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
+	return read(ctx, l, Segments)
+}
+
+func (l log) Imports(ctx context.Context) ([]byte, error) {
+	return with(ctx, l, NeedImports, func(p Part) ([]byte, error) {
+		dir, err := p.Dir()
+		if err != nil {
+			return nil, err
+		}
+		return readImports(dir)
+	})
+}
+
+func (l log) Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error) {
+	return with(ctx, l, NeedVerify, func(p Part) (*verify.Report, error) {
+		dir, err := p.Dir()
+		if err != nil {
+			return nil, err
+		}
+		r, err := verify.StreamProgress(ctx, dir, progress)
+		if err == nil {
+			r.Dir = p.Name()
+		}
+		return r, err
+	})
+}
+
+func (l log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
+	_, err = maintain(ctx, l, func(m Maintainer) (_ any, err error) {
+		from, to, err = m.Seal()
+		return nil, err
+	})
+	return from, to, err
+}
+
+// Retain makes a dry run without the writer if that would take a lock or a role.
+func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+	if !dryRun || l.d.Maintains() {
+		return maintain(ctx, l, func(m Maintainer) ([]retention.Dropped, error) { return m.Retain(p, dryRun) })
+	}
+	return read(ctx, l, func(v View) ([]retention.Dropped, error) {
+		plan, err := PlanRetention(v, p, time.Now())
+		if err != nil || len(plan) == 0 || v.Info().Tier == "" {
+			return plan, err
+		}
+		return l.d.tiering.Confirm(ctx, v.Info().Dir, plan) // as the writer's dry run does
+	})
+}
+
+func (l log) Compact(ctx context.Context) (stream.CompactReport, error) {
+	return maintain(ctx, l, func(m Maintainer) (stream.CompactReport, error) { return m.Compact(ctx) })
+}
+
+func (l log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
+	if c.Schema != nil {
+		if err := refusePartition(l.d.Settings(l.index).Dir); err != nil {
+			return store.Config{}, err
+		}
+	}
+	return l.alter(ctx, c)
+}
+
+func (l log) alter(ctx context.Context, c stream.Change) (store.Config, error) {
+	info, err := maintain(ctx, l, func(m Maintainer) (stream.Info, error) { return m.Alter(c) })
+	return store.ConfigOf(info), err
+}
+
+// Evidence implements evidencecall.Runner.
+func (l log) Evidence(ctx context.Context, r evidencecall.Request) (evidencecall.Response, error) {
+	need := NeedRead
+	switch r.Do {
+	case evidencecall.Init, evidencecall.NewGeneration:
+		need = NeedManage
+	case evidencecall.Checkpoint:
+		need = NeedSign
+	case evidencecall.Verify:
+		need = NeedVerify
+	}
+	return with(ctx, l, need, func(p Part) (evidencecall.Response, error) { return p.Evidence(ctx, r) })
+}

@@ -1,0 +1,71 @@
+package host
+
+import (
+	"context"
+
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A Writer changes one partition or plain stream, in one version of the schema. Every append from a front end ends
+// in one of its two implementations: DirWriter, or the server's writer for a cluster's node.
+type Writer interface {
+	// Append is store.Log.Append.
+	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error)
+	// AppendChain appends the batches of a connection in order, and sets the outcome of each. None counts as
+	// appended after one that failed. A chain has one batch, or up to ChainMax numbered ones. Numbered batches
+	// belong to s, which this kind of writer has opened.
+	AppendChain(ctx context.Context, s Session, chain []Batch)
+	ChainMax() int
+	// Acknowledge returns when asynchronous appends up to end are as durable as the stream promises. It also
+	// returns how far the records are on disk.
+	Acknowledge(end stream.Seq) (durable stream.Seq, err error)
+	// WaitDurable returns when the records up to end are on disk, whatever the stream promises.
+	WaitDurable(ctx context.Context, end stream.Seq) error
+	// Sync puts all acknowledged records on disk.
+	Sync() error
+	// NewestBatch is store.Log.Producer.
+	NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error)
+	// OpenSession decides whether an instance may use a producer, and records that durably.
+	OpenSession(ctx context.Context, o SessionOptions) (Session, error)
+	// Maintain calls f with a Maintainer whose changes the audit log attributes to principal.
+	Maintain(ctx context.Context, principal string, f func(Maintainer) error) error
+}
+
+// A Batch is one append of a chain, and its outcome.
+type Batch struct {
+	Rows    []byte
+	Count   uint32 // of the records, as the sender counts them
+	Options stream.AppendOptions
+
+	Appended store.Appended
+	Err      error
+}
+
+// SessionOptions describe an instance of a producer, which is one run of its program.
+type SessionOptions struct {
+	Producer stream.ProducerID
+	Instance [16]byte
+	Takeover bool        // fence the other instances
+	New      bool        // the producer has never sent a batch
+	Active   func() bool // the instance may still append
+
+	// Rival is another instance that is connected to this server, or nil.
+	Rival *SessionOptions
+}
+
+// A Session is an instance's right to number a producer's batches. One goroutine at a time may append with it.
+type Session interface {
+	// Newest returns the number after which the instance continues, once the rival's appends have ended.
+	Newest(ctx context.Context) (uint64, error)
+	Close()
+}
+
+// A Maintainer changes segments and settings: a *control.Stream, or a cluster.
+type Maintainer interface {
+	Seal() (from, to stream.Seq, err error)
+	Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error)
+	Compact(ctx context.Context) (stream.CompactReport, error)
+	Alter(c stream.Change) (stream.Info, error)
+}

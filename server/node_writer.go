@@ -1,0 +1,151 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/host"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// replicateTimeout is how long an append waits for a majority until its fate is called unknown.
+const replicateTimeout = 10 * time.Second
+
+// A nodeWriter is the host.Writer of a cluster's stream. An append returns when a majority has the records on
+// disk and this node's readers see them, so nothing is left to sync or acknowledge.
+type nodeWriter struct {
+	clustered
+	h *Handle
+}
+
+func (n clustered) writer(h *Handle) host.Writer { return nodeWriter{n, h} }
+
+func (nodeWriter) Acknowledge(end stream.Seq) (stream.Seq, error) { return end, nil }
+
+func (nodeWriter) Sync() error { return nil }
+
+func (nodeWriter) ChainMax() int { return groupRequests }
+
+func (w nodeWriter) batch(rows []byte, o stream.AppendOptions) cluster.Batch {
+	return cluster.Batch{Records: rows, AppendOptions: cluster.AppendOptions{Producer: o.Producer, Number: o.Number,
+		At: o.At, NewProducer: o.NewProducer, Stream: w.h.entry.id, Schema: w.h.Schema()}}
+}
+
+func appendedOf(x cluster.Result) (a store.Appended) {
+	if x.Err == nil {
+		a.First, a.End, a.Repeated = x.First, x.End, x.Again
+	}
+	return a
+}
+
+func (w nodeWriter) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	if w.h.assumed {
+		return store.Appended{}, fmt.Errorf(
+			"%w: %s has several versions, so raw records must name theirs: call UseSchema",
+			stream.ErrSchemaChanged, w.h.Name())
+	}
+	x := w.node.AppendAll(ctx, w.h.Name(), []cluster.Batch{w.batch(rows, o)})[0]
+	return appendedOf(x), fromCluster(x.Err)
+}
+
+func (w nodeWriter) AppendChain(ctx context.Context, s host.Session, chain []host.Batch) {
+	batches := make([]cluster.Batch, len(chain))
+	for i, b := range chain {
+		batches[i] = w.batch(b.Rows, b.Options)
+		batches[i].Count = b.Count
+		if b.Options.Number > 0 {
+			batches[i].Session = s.(*nodeSession).Session
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	defer cancel()
+	broken := false
+	for i, x := range w.node.AppendAll(ctx, w.h.Name(), batches) {
+		chain[i].Appended, chain[i].Err = appendedOf(x), appendError(x.Err, broken)
+		broken = chain[i].Err != nil
+	}
+}
+
+// appendError is the answer to a batch for which the cluster has err. In a chain that is broken none
+// is called appended; one that may be there must not be called untouched either: the client would
+// take it back, and give its number to another one.
+func appendError(err error, broken bool) error {
+	unknown := errors.Is(err, cluster.ErrUnknown)
+	switch {
+	case broken && (err == nil || unknown):
+		return fmt.Errorf("%w: an earlier batch failed", wire.ErrFateUnknown)
+	case broken:
+		return wire.ErrAborted
+	case !unknown && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)):
+		return &wire.LeaderError{} // the node takes over a checkpoint: another one leads
+	}
+	return fromCluster(err)
+}
+
+func (w nodeWriter) WaitDurable(ctx context.Context, end stream.Seq) error {
+	for w.h.Cursors().Published < end {
+		if err := w.h.Await(ctx, end-1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// askLeader is throughLeader for a producer's request, which another node may be able to answer.
+func (w nodeWriter) askLeader(ctx context.Context, f func(context.Context) error) error {
+	err := w.throughLeader(ctx, f)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return &wire.LeaderError{}
+	}
+	return fromCluster(err)
+}
+
+func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
+	err = w.askLeader(ctx, func(ctx context.Context) (err error) {
+		newest, err = w.node.Producer(ctx, w.h.Name(), id)
+		return err
+	})
+	return newest, err
+}
+
+func (w nodeWriter) OpenSession(ctx context.Context, o host.SessionOptions) (host.Session, error) {
+	s := &nodeSession{w: w, o: o}
+	err := w.askLeader(ctx, func(ctx context.Context) (err error) {
+		s.Session, err = w.pinned(w.h).OpenSession(ctx, cluster.SessionOptions{
+			Producer: o.Producer, Instance: o.Instance, Takeover: o.Takeover, New: o.New, Active: o.Active})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// A nodeSession is the host.Session of a nodeWriter.
+type nodeSession struct {
+	*cluster.Session
+	w nodeWriter
+	o host.SessionOptions
+}
+
+func (s *nodeSession) Newest(ctx context.Context) (uint64, error) {
+	switch {
+	case s.o.Rival == nil:
+		return s.Session.Newest(), nil
+	case s.o.New:
+		return 0, nil
+	}
+	// Below format level 5, the rival's last batch may have been logged after the session opened.
+	return s.w.NewestBatch(ctx, s.o.Producer)
+}
+
+func (w nodeWriter) Maintain(ctx context.Context, principal string, f func(host.Maintainer) error) error {
+	ctx, cancel := context.WithTimeout(cluster.WithPrincipal(ctx, principal), replicateTimeout)
+	defer cancel()
+	return fromCluster(f(replicatedStream{ctx, w.node, w.h}))
+}

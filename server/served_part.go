@@ -1,0 +1,61 @@
+package server
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/internal/host"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A servedPart is the host.Part of a served.
+type servedPart struct {
+	s            *served
+	h            *Handle
+	need         host.Need
+	endVerifying func()
+}
+
+func (p *servedPart) Dir() (string, error) { return p.h.Dir(), nil }
+
+func (p *servedPart) Name() string { return p.h.Name() }
+
+func (p *servedPart) View(ctx context.Context) (host.View, error) { return p.h.during(ctx), nil }
+
+func (p *servedPart) Await(ctx context.Context, next stream.Seq) error { return p.h.Await(ctx, next) }
+
+func (p *servedPart) Writer() host.Writer { return requestWriter{p.h.writer, p.h} }
+
+func (p *servedPart) Complete(_ context.Context, d *store.Description) {
+	first := d.Config.FirstSeq
+	d.Config = store.ConfigOf(p.h.Settings())
+	d.Config.FirstSeq = first
+	_, d.Counters = p.h.View.(*stream.Stream)
+}
+
+func (p *servedPart) Maintain(ctx context.Context, f func(host.Maintainer) error) error {
+	return p.h.writer.Maintain(ctx, p.s.who.Name(), func(m host.Maintainer) error { return f(clientMaintainer{m}) })
+}
+
+// Release checks a reader's role again, because what it has read may be newer than the role's end.
+func (p *servedPart) Release() error {
+	p.endVerifying()
+	p.h.Release()
+	if p.need != host.NeedRead {
+		return nil
+	}
+	return p.s.allow(p.need, p.h.Name())
+}
+
+// A clientMaintainer refuses a tier, which names paths and hosts that the server would use with its own credentials.
+type clientMaintainer struct{ host.Maintainer }
+
+var errClientTier = fmt.Errorf("%w: a client cannot set a tier: run ledgerctl tier set on the server", stream.ErrOption)
+
+func (m clientMaintainer) Alter(c stream.Change) (stream.Info, error) {
+	if c.Tier != nil {
+		return stream.Info{}, errClientTier
+	}
+	return m.Maintainer.Alter(c)
+}
