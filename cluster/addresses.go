@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -151,13 +150,5 @@ func (e *engine) move() {
 
 // moved logs where a member is.
 func (n *Node) moved(ctx context.Context, m state.Member) error {
-	e, err := n.leading(ctx)
-	if err != nil {
-		return err
-	}
-	b, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return n.simple(ctx, e, "members", command.Command{Kind: command.Member, Body: b})
+	return n.logJSON(ctx, "members", command.Command{Kind: command.Member}, m)
 }

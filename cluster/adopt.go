@@ -102,7 +102,7 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 	case !info.Versions().Extends(p.infos[0].Versions()):
 		return fmt.Errorf("%w: it differs from partition 0", stream.ErrSchemaMismatch)
 	}
-	if err := checkPolicy(info.Retention); err != nil {
+	if err := CheckRetention(info.Retention); err != nil {
 		return err
 	}
 	return p.mergeDictionary(fsys, info)

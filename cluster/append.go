@@ -239,7 +239,7 @@ func (n *Node) Create(ctx context.Context, name string, o StreamOptions) error {
 		return err
 	}
 	return n.withName(ctx, streamNames, name, func() error {
-		return n.simpleJSON(ctx, e, name, command.Command{Kind: command.Create}, d)
+		return e.simpleJSON(ctx, name, command.Command{Kind: command.Create}, d)
 	})
 }
 
@@ -271,29 +271,29 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 // ErrBusy, ErrUnknown, stream.ErrNotFound.
 func (n *Node) Seal(ctx context.Context, name string) error {
 	return n.each(ctx, name, func(e *engine, l *listed) error {
-		return n.simple(ctx, e, l.name, command.Command{Kind: command.Seal, Stream: l.number})
+		return e.simple(ctx, l.name, command.Command{Kind: command.Seal, Stream: l.number})
 	})
 }
 
-func (n *Node) simple(ctx context.Context, e *engine, name string, c command.Command) error {
-	_, err := n.execute(ctx, e, name, c)
+func (e *engine) simple(ctx context.Context, name string, c command.Command) error {
+	_, err := e.execute(ctx, name, c)
 	return err
 }
 
 // execute gets a command into the log, and returns what it came to.
-func (n *Node) execute(ctx context.Context, e *engine, name string, c command.Command) (state.Outcome, error) {
-	return n.executeIn(ctx, e, 0, name, c)
+func (e *engine) execute(ctx context.Context, name string, c command.Command) (state.Outcome, error) {
+	return e.executeIn(ctx, 0, name, c)
 }
 
 // executeIn is execute in one term only, unless that is 0.
-func (n *Node) executeIn(ctx context.Context, e *engine, term uint64, name string,
+func (e *engine) executeIn(ctx context.Context, term uint64, name string,
 	c command.Command) (o state.Outcome, err error) {
 	if c.Size() > BatchBytesMax { // no node would take the entry
 		return o, fmt.Errorf("%w: %d bytes", stream.ErrOption, c.Size())
 	}
 	x := e.do(ctx, newRequest(c, term))
 	if x.err != nil {
-		return o, n.explain(x.err)
+		return o, e.n.explain(x.err)
 	}
 	if err := outcomeError(x.outcome, AppendOptions{}); err != nil {
 		return o, fmt.Errorf("%s: %w", name, err)
@@ -302,11 +302,27 @@ func (n *Node) executeIn(ctx context.Context, e *engine, term uint64, name strin
 }
 
 // simpleJSON is simple with a body in JSON.
-func (n *Node) simpleJSON(ctx context.Context, e *engine, name string, c command.Command, body any) (err error) {
+func (e *engine) simpleJSON(ctx context.Context, name string, c command.Command, body any) error {
+	_, err := e.executeJSON(ctx, name, c, body)
+	return err
+}
+
+// executeJSON is execute with a body in JSON.
+func (e *engine) executeJSON(ctx context.Context, name string, c command.Command,
+	body any) (o state.Outcome, err error) {
 	if c.Body, err = json.Marshal(body); err != nil {
+		return o, err
+	}
+	return e.execute(ctx, name, c)
+}
+
+// logJSON is simpleJSON if this node leads.
+func (n *Node) logJSON(ctx context.Context, name string, c command.Command, body any) error {
+	e, err := n.leading(ctx)
+	if err != nil {
 		return err
 	}
-	return n.simple(ctx, e, name, c)
+	return e.simpleJSON(ctx, name, c, body)
 }
 
 // leading returns the engine if this node leads.

@@ -409,7 +409,7 @@ func (e *engine) persist(checkpoint []byte) error {
 		if !isShortage(err) || e.ctx.Err() != nil {
 			return err
 		}
-		e.n.pauseIn(e.ctx, spaceRetry)
+		pause(e.ctx, spaceRetry)
 	}
 }
 

@@ -58,7 +58,7 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 // serveRequests answers the requests of backups and tier commands until the node stops.
 func (n *Node) serveRequests() {
 	dir := filepath.Join(n.root, nodeDir)
-	for n.pause(requestsEvery); n.ctx.Err() == nil; n.pause(requestsEvery) {
+	for pause(n.ctx, requestsEvery); n.ctx.Err() == nil; pause(n.ctx, requestsEvery) {
 		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
 		var requests []string
 		for _, e := range entries {
@@ -86,7 +86,7 @@ func (n *Node) checkpointNow() error {
 		return err
 	}
 	want := e.seen.index()
-	for begun := false; e.ctx.Err() == nil; n.pauseIn(e.ctx, requestsEvery/50) {
+	for begun := false; e.ctx.Err() == nil; pause(e.ctx, requestsEvery/50) {
 		e.mu.Lock()
 		saved := e.core.Checkpoint().Index
 		e.mu.Unlock()
@@ -96,16 +96,11 @@ func (n *Node) checkpointNow() error {
 		if begun {
 			continue
 		}
-		l := look{done: make(chan error, 1), f: func(*state.State) error {
+		_ = e.look(e.ctx, func(*state.State) error { // it fails only when the engine ends, and with it the loop
 			begun = !e.applier.changing
 			e.applier.checkpoint(true)
 			return nil
-		}}
-		select {
-		case e.looks <- l:
-			<-l.done
-		case <-e.ctx.Done():
-		}
+		})
 	}
 	return e.ctx.Err()
 }

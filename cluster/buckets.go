@@ -91,9 +91,7 @@ func (t *tiered) inOrder(err error) error {
 // TierStats returns the figures of a stream's bucket without contacting it, or nil if the stream has none.
 // EndSeq and Waiting follow the log, so that every node reports a lag. The others count this node's work.
 func (n *Node) TierStats(name string) *stream.TierStats {
-	n.mu.Lock()
-	e := n.last
-	n.mu.Unlock()
+	e := n.newest()
 	if e == nil {
 		return nil
 	}

@@ -52,41 +52,40 @@ func (c *catalog) remove(st *state.Stream) {
 	delete(c.byName, st.Name)
 }
 
-// numbers returns the numbers of all streams, ascending.
-func (c *catalog) numbers() []uint32 {
+// all returns the streams in no particular order.
+func (c *catalog) all() []*listed {
+	return c.where(func(*listed) bool { return true })
+}
+
+// where returns the streams for which f holds, in no particular order. f runs under mu.
+func (c *catalog) where(f func(*listed) bool) (found []*listed) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	all := make([]uint32, 0, len(c.byName))
 	for _, l := range c.byName {
+		if f(l) {
+			found = append(found, l)
+		}
+	}
+	return found
+}
+
+// numbers returns the numbers of all streams, ascending.
+func (c *catalog) numbers() (all []uint32) {
+	for _, l := range c.all() {
 		all = append(all, l.number)
 	}
 	slices.Sort(all)
 	return all
 }
 
-// tiered returns the streams that have a bucket, by number.
-func (c *catalog) tiered() map[uint32]*listed {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	all := make(map[uint32]*listed)
-	for _, l := range c.byName {
-		if l.tier.Settings != "" {
-			all[l.number] = l
-		}
-	}
-	return all
+// tiered returns the streams that have a bucket.
+func (c *catalog) tiered() []*listed {
+	return c.where(func(l *listed) bool { return l.tier.Settings != "" })
 }
 
 // withEvidence returns the streams that have tamper evidence.
-func (c *catalog) withEvidence() (all []*listed) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, l := range c.byName {
-		if l.evidence.Enabled {
-			all = append(all, l)
-		}
-	}
-	return all
+func (c *catalog) withEvidence() []*listed {
+	return c.where(func(l *listed) bool { return l.evidence.Enabled })
 }
 
 // names returns the names of streams, sorted.

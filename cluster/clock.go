@@ -78,9 +78,7 @@ func (n *Node) tick() {
 	t := time.NewTimer(every)
 	defer t.Stop()
 	for {
-		n.mu.Lock()
-		e := n.engine
-		n.mu.Unlock()
+		e := n.running()
 		rest := every
 		if e != nil {
 			rest = e.rest()

@@ -37,14 +37,9 @@ func (e *engine) completeSummaries(failed map[[16]byte]time.Time) {
 	if e.n.o.Tier == nil {
 		return
 	}
-	var tiered []*listed
-	e.catalog.mu.RLock()
-	for _, l := range e.catalog.byName {
-		if l.tier.Settings != "" && l.tier.Uploaded > 0 && time.Since(failed[l.id]) > time.Minute {
-			tiered = append(tiered, l)
-		}
-	}
-	e.catalog.mu.RUnlock()
+	tiered := e.catalog.where(func(l *listed) bool {
+		return l.tier.Settings != "" && l.tier.Uploaded > 0 && time.Since(failed[l.id]) > time.Minute
+	})
 	for _, l := range tiered {
 		st := e.store.Stream(l.number)
 		if st == nil {

@@ -90,7 +90,7 @@ func (e *engine) compactNow(ctx context.Context, l *listed) (report stream.Compa
 		var started bool
 		if started, report.HeldBy, err = e.startPass(ctx, l, v, false); errors.Is(err, state.ErrPassOutdated) {
 			err = nil
-			e.n.pauseIn(ctx, passPoll)
+			pause(ctx, passPoll)
 		} else if !started {
 			break
 		}
@@ -129,7 +129,7 @@ func (e *engine) awaitPass(ctx context.Context, number uint32) (passView, error)
 		if !e.n.Leader().Here {
 			return v, e.n.leaderError()
 		}
-		e.n.pauseIn(ctx, passPoll)
+		pause(ctx, passPoll)
 	}
 }
 
@@ -152,7 +152,7 @@ func (e *engine) startPass(ctx context.Context, l *listed, v passView,
 	if !ok {
 		return false, heldBy, err
 	}
-	err = e.n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Compact, Stream: l.number},
+	err = e.simpleJSON(ctx, l.name, command.Command{Kind: command.Compact, Stream: l.number},
 		state.Pass{Plan: plan, Leader: e.n.id.Node})
 	return err == nil, heldBy, err
 }
@@ -219,11 +219,7 @@ func (n *Node) logBuilt(ctx context.Context, from uint64, number uint32, b *stat
 	if b == nil || b.Node != from {
 		return errors.New("no report of that node")
 	}
-	e, err := n.leading(ctx)
-	if err != nil {
-		return err
-	}
-	return n.simpleJSON(ctx, e, fmt.Sprint("stream ", number), command.Command{Kind: command.Compacted, Stream: number}, b)
+	return n.logJSON(ctx, fmt.Sprint("stream ", number), command.Command{Kind: command.Compacted, Stream: number}, b)
 }
 
 // checkBase reads a stream's base file and returns its size. If it is corrupt, the stream is fetched again.
@@ -254,15 +250,8 @@ func (e *engine) scrubBases() time.Duration {
 }
 
 // compacted returns the streams that are compacted by key.
-func (c *catalog) compacted() (all []*listed) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, l := range c.byName {
-		if !l.compaction.IsZero() {
-			all = append(all, l)
-		}
-	}
-	return all
+func (c *catalog) compacted() []*listed {
+	return c.where(func(l *listed) bool { return !l.compaction.IsZero() })
 }
 
 // passesIn returns the state of compaction of a stream that is being adopted.

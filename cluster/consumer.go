@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -139,13 +138,9 @@ func (c *Consumer) change(ctx context.Context, x state.ConsumerChange) error {
 	if st := e.store.Stream(l.number); st != nil {
 		x.Lineage = st.Lineage()
 	}
-	body, err := json.Marshal(x)
-	if err != nil {
-		return err
-	}
 	var o state.Outcome
 	err = c.n.withName(ctx, consumerNames(c.stream), c.name, func() (err error) {
-		o, err = c.n.execute(ctx, e, c.stream, command.Command{Kind: command.Consumer, Stream: l.number, Body: body})
+		o, err = e.executeJSON(ctx, c.stream, command.Command{Kind: command.Consumer, Stream: l.number}, x)
 		return err
 	})
 	for is, as := range map[error]error{state.ErrBelow: stream.ErrRange, state.ErrGone: stream.ErrConsumerRemoved,
@@ -223,23 +218,8 @@ func (e *engine) showConsumers() {
 // WriteConsumers brings the files of consumers in the node's directory up to what it knows. By itself it does so
 // each second.
 func (n *Node) WriteConsumers() {
-	n.mu.Lock()
-	e := n.engine
-	n.mu.Unlock()
+	e := n.running()
 	if e != nil {
 		e.showConsumers()
-	}
-}
-
-func (e *engine) showLoop() {
-	t := time.NewTicker(showEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-e.ctx.Done():
-			return
-		case <-t.C:
-			e.showConsumers()
-		}
 	}
 }

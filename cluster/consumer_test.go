@@ -130,7 +130,7 @@ func TestHeldWithoutFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = n.simpleJSON(b.ctx, e, "orders", command.Command{Kind: command.Drop, Stream: l.number},
+	err = e.simpleJSON(b.ctx, "orders", command.Command{Kind: command.Drop, Stream: l.number},
 		state.Dropped{From: chosen[0].First, To: chosen[0].End})
 	if !errors.Is(err, state.ErrHeld) {
 		t.Errorf("a segment that was chosen before it was held is dropped: %v", err)

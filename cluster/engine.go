@@ -100,7 +100,7 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(e.heal)
 	e.done.Go(func() { e.every(n.o.trust, e.distrust) })
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
-	e.done.Go(e.showLoop)
+	e.done.Go(func() { e.every(showEvery, e.showConsumers) })
 	e.done.Go(e.superviseTiers)
 	e.done.Go(e.compactLoop)
 	e.done.Go(e.superviseEvidence)
@@ -229,27 +229,22 @@ func (e *engine) every(d time.Duration, f func()) {
 
 // tend looks after the members while this node leads.
 func (e *engine) tend() {
-	t := time.NewTicker(e.n.o.ElectionTimeout / 2)
-	defer t.Stop()
 	var told appliedAt
-	for beat := 0; ; {
-		select {
-		case <-e.ctx.Done():
-			return
-		case <-t.C:
-			e.finishChange()
-			e.promote()
-			e.move()
-			e.tendKeys()
-			if beat%spaceEvery == 0 {
-				e.watchSpace()
-			}
-			e.tellApplied(&told)
-			if beat++; beat%retainEvery == 0 {
-				e.retain(false)
-			}
+	beat := 0
+	e.every(e.n.o.ElectionTimeout/2, func() {
+		e.finishChange()
+		e.promote()
+		e.move()
+		e.tendKeys()
+		if beat%spaceEvery == 0 {
+			e.watchSpace()
 		}
-	}
+		e.tellApplied(&told)
+		beat++
+		if beat%retainEvery == 0 {
+			e.retain(false)
+		}
+	})
 }
 
 // stepLocked steps the core and hands out what comes out of it. Under mu. After an error
@@ -341,7 +336,7 @@ func (e *engine) carryOut(batch []core.Write, from int) {
 		if isShortage(err) {
 			e.n.o.Logger.Warn(shortage(err)+": the log waits", "err", err)
 			e.writers.Go(func() {
-				if e.n.pause(spaceRetry); e.ctx.Err() == nil {
+				if pause(e.n.ctx, spaceRetry); e.ctx.Err() == nil {
 					e.carryOut(batch, i)
 				}
 			})
@@ -376,9 +371,7 @@ func (e *engine) writeLoop() {
 
 // receive takes messages of other nodes.
 func (n *Node) receive(messages []*pb.Message, urgent bool) {
-	n.mu.Lock()
-	e := n.engine
-	n.mu.Unlock()
+	e := n.running()
 	if e != nil {
 		e.step(core.Input{Messages: messages}, urgent)
 	}

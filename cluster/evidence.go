@@ -122,9 +122,7 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 // EvidenceStats returns the figures of a stream's tamper evidence without waiting, or nil if it has none.
 // What is signed and anchored follows the log on every node. The other figures describe this node's work.
 func (n *Node) EvidenceStats(name string) *stream.EvidenceStats {
-	n.mu.Lock()
-	e := n.last
-	n.mu.Unlock()
+	e := n.newest()
 	if e == nil {
 		return nil
 	}

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
 )
@@ -77,12 +76,8 @@ func isQuorum(c state.Conf, nodes []uint64) bool {
 }
 
 func (k *keeper) askRoot(ctx context.Context, node uint64, c evidence.Checkpoint) error {
-	b := replica.Buffer{Limit: answerMax}
-	err := k.e.n.call(ctx, node, question{Op: opRoot, Stream: k.name, Root: &rootQuestion{k.id, c.Size}}, &b)
 	var root evidence.Hash
-	if err == nil {
-		err = json.Unmarshal(b.Bytes(), &root)
-	}
+	err := k.e.n.callJSON(ctx, node, question{Op: opRoot, Stream: k.name, Root: &rootQuestion{k.id, c.Size}}, &root)
 	if err == nil && root != c.Root {
 		return errOtherRoot
 	}

@@ -54,7 +54,7 @@ func (a *audit) begin(ctx context.Context, e *engine, l *listed,
 // so that the next leader can tell its outcome.
 func (a *audit) propose(ctx context.Context, e *engine, name string, c command.Command, body any) (err error) {
 	if a.signer == nil {
-		return e.n.simpleJSON(ctx, e, name, c, body)
+		return e.simpleJSON(ctx, name, c, body)
 	}
 	if c.Body, err = json.Marshal(body); err != nil {
 		return err

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"sync"
-
-	"example.com/ledger/cluster/internal/replica"
 )
 
 // A backup leaves a note of its end in the directory that it copies, and that may be a follower's. The leader needs
@@ -22,17 +20,10 @@ func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
 	defer cancel()
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	for _, m := range n.members().All {
-		if m.ID == n.id.Node {
-			continue
-		}
+	for _, m := range n.peers() {
 		asking.Go(func() {
-			b := replica.Buffer{Limit: answerMax}
 			var ends []uint64
-			if err := n.call(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &b); err != nil {
-				return
-			}
-			if err := json.Unmarshal(b.Bytes(), &ends); err != nil {
+			if err := n.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends); err != nil {
 				return
 			}
 			mu.Lock()

@@ -127,10 +127,7 @@ func (k *keeper) checkLog(ctx context.Context, log state.EvidenceLog) error {
 	}
 	n := k.e.n
 	err := errors.New("there is no other node")
-	for _, m := range n.members().All {
-		if m.ID == n.id.Node {
-			continue
-		}
+	for _, m := range n.peers() {
 		if err = k.fetchLog(ctx, m.ID, log.Generation); err == nil {
 			k.retire()
 			n.healed.replaced.Add(1)

@@ -111,15 +111,12 @@ func (n *Node) logKeys(ctx context.Context, node uint64, keys state.Keys) error 
 	if err := n.requireLevel(ctx, state.LevelEvidence, "evidence keys"); err != nil {
 		return err
 	}
-	return n.simpleJSON(ctx, e, "members", command.Command{Kind: command.Keys}, state.NodeKeys{Node: node, Keys: keys})
+	return e.simpleJSON(ctx, "members", command.Command{Kind: command.Keys}, state.NodeKeys{Node: node, Keys: keys})
 }
 
 // memberKeys is evidence.Host.Keys. The Log adds this node's own keys.
 func (n *Node) memberKeys(context.Context) (add, retire evidence.PublicKeys) {
-	for _, m := range n.members().All {
-		if m.ID == n.id.Node {
-			continue
-		}
+	for _, m := range n.peers() {
 		signing, _ := evidence.ParsePublicKeys([]byte(m.Keys.Signing)) // nothing for a node without a valid key
 		previous, _ := evidence.ParsePublicKeys([]byte(m.Keys.Previous))
 		add, retire = append(add, signing...), append(retire, previous...)

@@ -74,11 +74,7 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	if s.log, err = evidenceAPI.Open(k, k.e.n.o.Evidence, host); err != nil {
 		return nil, err
 	}
-	s.ctx, s.stop = context.WithCancel(k.ctx)
-	go func() {
-		k.e.n.awaitTermEnd(s.ctx, term)
-		s.stop()
-	}()
+	s.ctx, s.stop = k.e.n.roles.whileLeading(k.ctx, term)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.signing = s
@@ -132,7 +128,7 @@ func (s *signer) agree(ctx context.Context, c evidence.Checkpoint) error {
 // propose logs a command in this term. It waits for the outcome even if the caller has given up, because the
 // audit log must not guess it. A leader that has lost its quorum ends its term within an election timeout or two.
 func (s *signer) propose(c command.Command) error {
-	_, err := s.k.e.n.executeIn(s.ctx, s.k.e, s.term, s.k.name, c)
+	_, err := s.k.e.executeIn(s.ctx, s.term, s.k.name, c)
 	return err
 }
 
@@ -203,9 +199,7 @@ const closeWait = 4
 
 // signBeforeClose signs and anchors what is new, if this node leads. What it misses, the next leader signs.
 func (n *Node) signBeforeClose() {
-	n.mu.Lock()
-	e := n.engine
-	n.mu.Unlock()
+	e := n.running()
 	now := n.Leader()
 	if e == nil || !now.Here {
 		return

@@ -108,7 +108,7 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	b.ok(err)
 	for _, kind := range []command.Kind{command.Alter, command.AlterSchema, command.Policy, command.SetTier,
 		command.Drop, command.Expire} {
-		b.is(n.simple(b.ctx, e, "orders", command.Command{Kind: kind, Stream: l.number}), state.ErrNotAudited)
+		b.is(e.simple(b.ctx, "orders", command.Command{Kind: kind, Stream: l.number}), state.ErrNotAudited)
 	}
 
 	late := b.add(b.newKey())

@@ -73,7 +73,7 @@ func (e *StaleError) Unwrap() error { return ErrStale }
 // keepAge finds out again and again how old the node's streams are.
 func (n *Node) keepAge() {
 	for n.Barrier(n.ctx) == nil {
-		n.pause(ageEvery)
+		pause(n.ctx, ageEvery)
 	}
 }
 

@@ -104,7 +104,7 @@ func (n *Node) settle(ctx context.Context) error {
 		if n.ctx.Err() != nil {
 			return errors.Join(ErrClosed, n.Err())
 		}
-		n.pauseIn(ctx, n.o.ElectionTimeout/ticksPerElection)
+		pause(ctx, n.o.ElectionTimeout/ticksPerElection)
 	}
 }
 
@@ -114,7 +114,7 @@ func (n *Node) mark(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.simple(ctx, e, "mark", command.Command{Kind: command.Mark})
+	return e.simple(ctx, "mark", command.Command{Kind: command.Mark})
 }
 
 // A look is a function that gets the state, called by the goroutine that has it.

@@ -86,7 +86,7 @@ func (e *engine) heal() {
 			if e.healAll() {
 				continue
 			}
-			e.n.pauseIn(e.ctx, healRetry)
+			pause(e.ctx, healRetry)
 			signal(e.health.wake)
 		case <-t.C:
 			t.Reset(e.scrub())
@@ -169,10 +169,7 @@ func (e *engine) agreed(f damagedFile) (sum uint64, err error) {
 // replace gets a file from any other node.
 func (e *engine) replace(f damagedFile, h segment.Header, sum uint64) error {
 	err := errors.New("no other node has it")
-	for _, m := range e.n.members().All {
-		if m.ID == e.n.id.Node {
-			continue
-		}
+	for _, m := range e.n.peers() {
 		from := pacedSource{source{e.n, m.ID}, e.ctx, e.n.o.ScrubRate * fetchFaster}
 		err = e.store.Replace(e.ctx, from, f.stream, h, sum)
 		var bad *replica.BadError
@@ -246,7 +243,7 @@ type pacedWriter struct {
 func (p pacedWriter) Write(b []byte) (int, error) {
 	n, err := p.w.Write(b)
 	if err == nil {
-		p.s.n.pauseIn(p.s.ctx, time.Duration(float64(n)/float64(p.s.rate)*float64(time.Second)))
+		pause(p.s.ctx, time.Duration(float64(n)/float64(p.s.rate)*float64(time.Second)))
 		err = p.s.ctx.Err()
 	}
 	return n, err
@@ -285,9 +282,5 @@ func (e *engine) report(number uint32, r state.Report) error {
 
 // reported logs what a node has.
 func (n *Node) reported(ctx context.Context, number uint32, r state.Report) error {
-	e, err := n.leading(ctx)
-	if err != nil {
-		return err
-	}
-	return n.simpleJSON(ctx, e, fmt.Sprint("stream ", number), command.Command{Kind: command.Sums, Stream: number}, r)
+	return n.logJSON(ctx, fmt.Sprint("stream ", number), command.Command{Kind: command.Sums, Stream: number}, r)
 }

@@ -130,9 +130,7 @@ func (h *health) diverged(number uint32) error {
 // other records than a majority. Whoever reads the stream's directory by himself asks before he
 // passes records on.
 func (n *Node) Serves(name string) error {
-	n.mu.Lock()
-	e := n.last // what it knew holds while the node takes over files
-	n.mu.Unlock()
+	e := n.newest() // what it knew holds while the node takes over files
 	if e == nil {
 		return nil
 	}

@@ -62,6 +62,27 @@ func (r *roles) get() (role, chan struct{}) {
 	return r.now, r.changed
 }
 
+// while returns a context that also ends when holds is false for the role. A goroutine watches until it ends.
+func (r *roles) while(ctx context.Context, holds func(role) bool) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		for now, changed := r.get(); holds(now); now, changed = r.get() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
+}
+
+// whileLeading returns a context that also ends when this node does not lead in that term.
+func (r *roles) whileLeading(ctx context.Context, term uint64) (context.Context, context.CancelFunc) {
+	return r.while(ctx, func(now role) bool { return now.Here && now.Term == term })
+}
+
 // Leader returns who leads, as far as this node knows. It may be out of date.
 func (n *Node) Leader() Leadership {
 	now, _ := n.roles.get()
@@ -101,7 +122,7 @@ func (n *Node) leaderError() error {
 type Lead struct {
 	n    *Node
 	term uint64
-	done chan struct{}
+	done <-chan struct{}
 }
 
 // Lead waits until this node leads, and all that earlier leaders' terms have is applied here:
@@ -110,9 +131,8 @@ func (n *Node) Lead(ctx context.Context) (*Lead, error) {
 	for {
 		now, changed := n.roles.get()
 		if now.Here && now.ready {
-			l := &Lead{n: n, term: now.Term, done: make(chan struct{})}
-			go l.watch()
-			return l, nil
+			term, _ := n.roles.whileLeading(n.ctx, now.Term) // it is released when the term ends
+			return &Lead{n: n, term: now.Term, done: term.Done()}, nil
 		}
 		select {
 		case <-changed:
@@ -121,27 +141,6 @@ func (n *Node) Lead(ctx context.Context) (*Lead, error) {
 		case <-n.ctx.Done():
 			_, err := n.current(ctx)
 			return nil, err
-		}
-	}
-}
-
-// watch closes done when the term has ended here.
-func (l *Lead) watch() {
-	defer close(l.done)
-	l.n.awaitTermEnd(l.n.ctx, l.term)
-}
-
-// awaitTermEnd returns when this node does not lead in that term, or ctx ends.
-func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
-	for {
-		now, changed := n.roles.get()
-		if !now.Here || now.Term != term {
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return
 		}
 	}
 }

@@ -30,9 +30,7 @@ func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 		Failed:    n.connectionFailed,
 		Seeds:     seeds,
 		Lost: func(node uint64, refused bool) {
-			n.mu.Lock()
-			e := n.engine
-			n.mu.Unlock()
+			e := n.running()
 			if e == nil {
 				return
 			}
@@ -65,7 +63,7 @@ func (e *engine) died(node uint64) {
 	if !led {
 		return
 	}
-	e.n.pause(rand.N(campaignWithin)) // the others do the same: one of them is to be first
+	pause(e.n.ctx, rand.N(campaignWithin)) // the others do the same: one of them is to be first
 	e.mu.Lock()
 	if e.lead.Leader == 0 {
 		_ = e.stepLocked(core.Input{Campaign: true})
@@ -103,6 +101,11 @@ func (n *Node) members() state.Members {
 		return *m
 	}
 	return state.Members{}
+}
+
+// peers returns the members other than this node.
+func (n *Node) peers() []state.Member {
+	return slices.DeleteFunc(slices.Clone(n.members().All), func(m state.Member) bool { return m.ID == n.id.Node })
 }
 
 func (n *Node) addressOf(node uint64) string {
@@ -253,10 +256,7 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 		if j.OnWait != nil && try >= 0 {
 			j.OnWait(address, last)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(o.withDefaults().ElectionTimeout / 4):
-		}
+		pause(ctx, o.withDefaults().ElectionTimeout/4)
 	}
 	return joined{}, errors.Join(ctx.Err(), last)
 }
@@ -327,7 +327,7 @@ func (e *engine) succeed(ctx context.Context, m *state.Member) (refused string, 
 		return "", nil
 	}
 	// Until then one that has just died counts as up, and one that is up as down where another node led.
-	e.n.pauseIn(ctx, 3*e.n.o.ElectionTimeout/2)
+	pause(ctx, 3*e.n.o.ElectionTimeout/2)
 	members := e.n.members()
 	for _, old := range members.All {
 		switch {

@@ -209,6 +209,20 @@ func (n *Node) install(e *engine) {
 	n.next = make(chan struct{})
 }
 
+// running returns the engine without waiting, or nil while there is none.
+func (n *Node) running() *engine {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.engine
+}
+
+// newest returns the last engine that there was, which may have ended, or nil before the first one.
+func (n *Node) newest() *engine {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.last
+}
+
 // current returns the engine, or why there is none. It waits for one that is about to be.
 func (n *Node) current(ctx context.Context) (*engine, error) {
 	var late <-chan time.Time
@@ -276,9 +290,7 @@ func (n *Node) Close() error {
 	n.stop()
 	err := n.net.Close()
 	n.done.Wait()
-	n.mu.Lock()
-	e := n.engine // a take-over may have ended with another one meanwhile
-	n.mu.Unlock()
+	e := n.running() // a take-over may have ended with another one meanwhile
 	if e != nil {
 		err = errors.Join(err, e.close(true))
 	}

@@ -30,7 +30,7 @@ func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOption
 	}
 	set := state.NewSet{Definition: d, Partitions: partitions, Key: key}
 	return n.withName(ctx, streamNames, name, func() error {
-		return n.simpleJSON(ctx, e, name, command.Command{Kind: command.CreateSet}, set)
+		return e.simpleJSON(ctx, name, command.Command{Kind: command.CreateSet}, set)
 	})
 }
 
@@ -52,7 +52,7 @@ func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 // logGrowth logs command.GrowSet. The state refuses a count that the set has already grown to, as every release
 // must agree on the outcome of an entry, so that refusal becomes a success here.
 func (e *engine) logGrowth(ctx context.Context, name string, first *listed, g state.Growth) error {
-	err := e.n.simpleJSON(ctx, e, name, command.Command{Kind: command.GrowSet, Stream: first.number}, g)
+	err := e.simpleJSON(ctx, name, command.Command{Kind: command.GrowSet, Stream: first.number}, g)
 	if !errors.Is(err, stream.ErrOption) {
 		return err
 	}

@@ -18,11 +18,9 @@ func (n *Node) Streams(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.catalog.mu.RLock()
-	defer e.catalog.mu.RUnlock()
-	names := make([]string, 0, len(e.catalog.byName))
-	for name := range e.catalog.byName {
-		names = append(names, name)
+	names := []string{}
+	for _, l := range e.catalog.all() {
+		names = append(names, l.name)
 	}
 	slices.Sort(names)
 	return names, nil

@@ -15,8 +15,9 @@ import (
 // retainEvery is how often the leader applies standing policies, in beats of tend.
 const retainEvery = 32
 
-// checkPolicy refuses rules that nodes would not agree about.
-func checkPolicy(p retention.Policy) error {
+// CheckRetention returns stream.ErrOption for a policy that SetRetention would refuse: one with rules that nodes
+// would not agree about.
+func CheckRetention(p retention.Policy) error {
 	if err := p.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
@@ -26,14 +27,11 @@ func checkPolicy(p retention.Policy) error {
 	return nil
 }
 
-// CheckRetention returns stream.ErrOption for a policy that SetRetention would refuse.
-func CheckRetention(p retention.Policy) error { return checkPolicy(p) }
-
 // SetRetention sets a stream's standing policy on all nodes. The leader applies it now and then.
 // MaxWriteAge is refused. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
 // stream.ErrOption, stream.ErrNotFound.
 func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy) error {
-	if err := checkPolicy(p); err != nil {
+	if err := CheckRetention(p); err != nil {
 		return err
 	}
 	return n.each(ctx, name, func(e *engine, l *listed) error {
@@ -45,9 +43,7 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 // that of the first partition. It does not wait. Errors: stream.ErrNotFound, and ErrBusy while
 // a starting node fetches its streams.
 func (n *Node) Retention(name string) (retention.Policy, error) {
-	n.mu.Lock()
-	e := n.last
-	n.mu.Unlock()
+	e := n.newest()
 	if e == nil {
 		return retention.Policy{}, fmt.Errorf("%w: the node is fetching its streams", ErrBusy)
 	}
@@ -67,7 +63,7 @@ func (n *Node) Retention(name string) (retention.Policy, error) {
 // has. Errors: those of SetRetention; some
 // segments may be dropped then.
 func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
-	if err := checkPolicy(p); err != nil {
+	if err := CheckRetention(p); err != nil {
 		return nil, err
 	}
 	var all []retention.Dropped
@@ -148,17 +144,13 @@ func (e *engine) retain(evidence bool) {
 	if !e.n.Leader().Here {
 		return
 	}
-	e.catalog.mu.RLock()
-	policies := make(map[string]retention.Policy)
-	for name, l := range e.catalog.byName {
-		if !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence {
-			policies[name] = l.policy
-		}
-	}
-	e.catalog.mu.RUnlock()
-	for name, p := range policies {
-		if _, err := e.n.Retain(e.ctx, name, p, false); err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
-			e.n.o.Logger.Warn("retention failed and will be retried", "stream", name, "err", err)
+	due := e.catalog.where(func(l *listed) bool {
+		return !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence
+	})
+	for _, l := range due {
+		_, err := e.n.Retain(e.ctx, l.name, l.policy, false)
+		if err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
+			e.n.o.Logger.Warn("retention failed and will be retried", "stream", l.name, "err", err)
 		}
 	}
 }
@@ -175,5 +167,5 @@ func (n *Node) Remove(ctx context.Context, name string) error {
 	if st.name != name {
 		kind = command.RemoveSet
 	}
-	return n.simple(ctx, e, name, command.Command{Kind: kind, Stream: st.number})
+	return e.simple(ctx, name, command.Command{Kind: kind, Stream: st.number})
 }

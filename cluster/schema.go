@@ -37,7 +37,7 @@ type AlterOptions struct {
 // AlterSchemaWith is AlterSchema with settings in the same log entry, so that all of it happens or nothing.
 func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOptions) error {
 	if o.Retention != nil {
-		if err := checkPolicy(*o.Retention); err != nil {
+		if err := CheckRetention(*o.Retention); err != nil {
 			return err
 		}
 	}

@@ -142,13 +142,11 @@ const othersMax = 16
 // connectedRivals returns the producer's other instances on all nodes that respond. The log does not know
 // those that connected below format level 5 or with New, until they append.
 func (s *Session) connectedRivals(ctx context.Context) []producer.Instance {
-	members := s.n.members().All
+	members := s.n.peers()
 	found := make([][]producer.Instance, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
-		if m.ID != s.id.Node {
-			asking.Go(func() { found[i] = s.n.presenceAt(ctx, m.ID, s.key, s.id.Instance).Others })
-		}
+		asking.Go(func() { found[i] = s.n.presenceAt(ctx, m.ID, s.key, s.id.Instance).Others })
 	}
 	asking.Wait()
 	all := append(s.n.presence(s.key, s.id.Instance).Others, slices.Concat(found...)...)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
@@ -62,7 +61,7 @@ func (n *Node) submitSession(ctx context.Context, number uint32, q sessionQuesti
 		case ctx.Err() != nil:
 			return 0, ctx.Err()
 		}
-		n.pauseIn(ctx, n.o.ElectionTimeout/ticksPerElection)
+		pause(ctx, n.o.ElectionTimeout/ticksPerElection)
 	}
 }
 
@@ -87,10 +86,7 @@ func (n *Node) askSession(ctx context.Context, node uint64, number uint32,
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	b := replica.Buffer{Limit: answerMax}
-	if err = n.call(ctx, node, question{Op: opSession, Number: number, Session: &q}, &b); err == nil {
-		err = json.Unmarshal(b.Bytes(), &a)
-	}
+	err = n.callJSON(ctx, node, question{Op: opSession, Number: number, Session: &q}, &a)
 	if err == nil && (a.Refusal < 0 || a.Refusal >= len(sessionRefusals)) {
 		err = fmt.Errorf("node %d: unknown refusal %d", node, a.Refusal)
 	}
@@ -127,10 +123,7 @@ func (n *Node) logSession(ctx context.Context, number uint32, q sessionQuestion)
 	if q.Claim != nil {
 		c.Kind, body = command.Claim, q.Claim
 	}
-	if c.Body, err = json.Marshal(body); err != nil {
-		return a, err
-	}
-	o, err := n.execute(ctx, e, opSession, c)
+	o, err := e.executeJSON(ctx, opSession, c, body)
 	a.Newest = o.Newest
 	if a.Refusal = slices.IndexFunc(sessionRefusals, func(x error) bool { return errors.Is(err, x) }); a.Refusal < 0 {
 		return a, err

@@ -91,7 +91,7 @@ func (n *Node) endSession(s *Session) {
 // releases the rest.
 func (n *Node) releaseSessions() {
 	t := &n.sessions
-	for n.pauseIn(n.ctx, releaseDelay); n.ctx.Err() == nil; n.pauseIn(n.ctx, releaseDelay) {
+	for pause(n.ctx, releaseDelay); n.ctx.Err() == nil; pause(n.ctx, releaseDelay) {
 		t.mu.Lock()
 		ended, run := t.ended, t.run
 		t.ended, t.releasing = nil, len(ended) > 0

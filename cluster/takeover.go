@@ -41,9 +41,7 @@ func (n *Node) takeOvers() {
 		case <-n.ctx.Done():
 			return
 		case x := <-n.offers:
-			n.mu.Lock()
-			current := n.engine == x.engine
-			n.mu.Unlock()
+			current := n.running() == x.engine
 			switch {
 			case current && x.bad != nil:
 				n.cutStream(x.engine, x.bad)
@@ -136,13 +134,12 @@ func (n *Node) restart() {
 			n.fail(err)
 			return
 		}
-		n.pause(spaceRetry)
+		pause(n.ctx, spaceRetry)
 	}
 }
 
-func (n *Node) pause(d time.Duration) { n.pauseIn(n.ctx, d) }
-
-func (n *Node) pauseIn(ctx context.Context, d time.Duration) {
+// pause returns after d, or when ctx ends.
+func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
@@ -186,7 +183,7 @@ func (n *Node) repair(why error) {
 			}
 			n.o.Logger.Warn("a stream can't be fetched yet", "from", m.ID, "err", err)
 		}
-		n.pause(n.o.ElectionTimeout)
+		pause(n.ctx, n.o.ElectionTimeout)
 	}
 }
 
@@ -265,6 +262,15 @@ func (n *Node) call(ctx context.Context, to uint64, r question, w io.Writer) err
 		return fmt.Errorf("no address of node %d", to)
 	}
 	return n.net.Call(ctx, address, to, b, w)
+}
+
+// callJSON is call for an answer in JSON of at most answerMax bytes.
+func (n *Node) callJSON(ctx context.Context, to uint64, r question, answer any) error {
+	b := replica.Buffer{Limit: answerMax}
+	if err := n.call(ctx, to, r, &b); err != nil {
+		return err
+	}
+	return json.Unmarshal(b.Bytes(), answer)
 }
 
 // A source is another node's streams.

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -177,10 +176,7 @@ func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name stri
 	if len(x.Details) > 0 {
 		c.Kind = command.Intern
 	}
-	if c.Body, err = json.Marshal(x); err != nil {
-		return nil, err
-	}
-	o, err := n.execute(ctx, e, name, c)
+	o, err := e.executeJSON(ctx, name, c, x)
 	if errors.Is(err, state.ErrTexts) {
 		err = fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}

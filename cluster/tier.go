@@ -250,7 +250,7 @@ func (j *tierJob) uploadSealed(ctx context.Context) (sum TierReport, err error) 
 			err = fmt.Errorf("%w: no quorum has confirmed the checksums of %s from %d on; see ledgerctl cluster status",
 				ErrBusy, j.l.name, r.End)
 		}
-		j.e.n.pauseIn(ctx, j.e.n.o.ElectionTimeout/4)
+		pause(ctx, j.e.n.o.ElectionTimeout/4)
 	}
 	return sum, err
 }

@@ -218,7 +218,7 @@ func (n *Node) startTierRequest(folder, name string) {
 // tierAtLeader sends a question to the leader. Every action is idempotent, so it retries when the
 // leader changes.
 func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
-	for deadline := (time.Time{}); ; n.pause(n.o.ElectionTimeout / 2) {
+	for deadline := (time.Time{}); ; pause(n.ctx, n.o.ElectionTimeout/2) {
 		if l := n.Leader(); l.Here || l.Node == 0 {
 			r, err = n.doTier(n.ctx, q)
 		} else {
@@ -243,18 +243,8 @@ func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
 
 // callLeader is call, but ends with the leader's term: a leader that is frozen keeps its connections open.
 func (n *Node) callLeader(l Leadership, q question, w io.Writer) error {
-	ctx, cancel := context.WithCancel(n.ctx)
+	ctx, cancel := n.roles.while(n.ctx, func(now role) bool { return now.Term == l.Term })
 	defer cancel()
-	go func() {
-		defer cancel()
-		for now, changed := n.roles.get(); now.Term == l.Term; now, changed = n.roles.get() {
-			select {
-			case <-changed:
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
 	return n.call(ctx, l.Node, q, w)
 }
 
@@ -264,12 +254,8 @@ func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err er
 	if !now.Here {
 		return r, n.leaderError()
 	}
-	ctx, cancel := context.WithCancel(WithPrincipal(ctx, q.Principal))
+	ctx, cancel := n.roles.whileLeading(WithPrincipal(ctx, q.Principal), now.Term)
 	defer cancel()
-	go func() {
-		n.awaitTermEnd(ctx, now.Term)
-		cancel()
-	}()
 	switch q.Action {
 	case SetTier:
 		err = n.setTier(ctx, q.Stream, q.Settings, q.Afresh)
@@ -304,7 +290,7 @@ func (n *Node) serveTier(ctx context.Context, q *tierQuestion, w io.Writer) erro
 	ctx, cancel := context.WithCancel(ctx)
 	var padding sync.WaitGroup
 	padding.Go(func() {
-		for n.pauseIn(ctx, tierPadEvery); ctx.Err() == nil; n.pauseIn(ctx, tierPadEvery) {
+		for pause(ctx, tierPadEvery); ctx.Err() == nil; pause(ctx, tierPadEvery) {
 			if _, err := w.Write([]byte(" ")); err != nil || transport.Flush(w) != nil {
 				cancel()
 			}

@@ -428,7 +428,7 @@ func TestTierRefusals(t *testing.T) {
 		{To: 64}: state.ErrTierChanged, {To: 64, Tier: 2}: state.ErrTierChanged,
 		{To: 100, Tier: 1}: state.ErrNotUploaded,
 	} {
-		b.is(j.e.n.simpleJSON(b.ctx, j.e, "orders", command.Command{Kind: command.Drop, Stream: j.l.number}, d), want)
+		b.is(j.e.simpleJSON(b.ctx, "orders", command.Command{Kind: command.Drop, Stream: j.l.number}, d), want)
 	}
 
 	b.stop(0)

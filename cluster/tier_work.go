@@ -44,7 +44,9 @@ func (e *engine) superviseTiers() {
 		}
 		wanted := make(map[uint32]*listed)
 		if e.ctx.Err() == nil {
-			wanted = e.catalog.tiered()
+			for _, l := range e.catalog.tiered() {
+				wanted[l.number] = l
+			}
 		}
 		for number, w := range workers {
 			if l := wanted[number]; l == nil || l.tier.Generation != w.generation || term != w.term {
@@ -81,7 +83,7 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 		running.Go(func() { j.repeat(ctx, checkTurns*every, func() error { return unusable }) })
 	case term == 0:
 		running.Go(func() {
-			e.n.pauseIn(ctx, every) // a node that is about to lead sends no request
+			pause(ctx, every) // a node that is about to lead sends no request
 			j.repeat(ctx, checkTurns*every, func() error { return j.check(ctx) })
 		})
 	default:
@@ -117,7 +119,7 @@ func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() erro
 			wait = min(2*wait, max(every, checkTurns*j.e.n.o.tierEvery))
 		}
 		for left := wait; left > 0 && ctx.Err() == nil; left -= every {
-			if j.e.n.pauseIn(ctx, min(left, every)); j.bucket.commands.Load() != commands {
+			if pause(ctx, min(left, every)); j.bucket.commands.Load() != commands {
 				break
 			}
 		}

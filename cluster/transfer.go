@@ -60,7 +60,7 @@ func (e *engine) hold(ticks int) bool {
 func (n *Node) Drain(ctx context.Context, node uint64) error {
 	for began := time.Now(); ; {
 		committed := n.Status().Commit
-		n.pause(3 * n.o.ElectionTimeout / 2) // a node that has just died counts as up until then
+		pause(n.ctx, 3*n.o.ElectionTimeout/2) // a node that has just died counts as up until then
 		if err := ctx.Err(); err != nil {
 			return err
 		}

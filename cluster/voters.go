@@ -65,7 +65,7 @@ func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 				return n.explain(err)
 			}
 		}
-		n.pause(n.o.ElectionTimeout / ticksPerElection)
+		pause(n.ctx, n.o.ElectionTimeout/ticksPerElection)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
