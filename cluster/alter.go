@@ -16,7 +16,7 @@ import (
 // stream.ErrNotFound.
 func (n *Node) Alter(ctx context.Context, name string, capacity int) error {
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		return e.alter(ctx, l.name, stream.Change{Capacity: &capacity},
+		return e.keepers.alter(ctx, l.name, stream.Change{Capacity: &capacity},
 			command.Command{Kind: command.Alter, Stream: l.number}, state.Alteration{Capacity: capacity})
 	})
 	if errors.Is(err, command.ErrMalformed) {

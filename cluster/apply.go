@@ -192,7 +192,7 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.n.setMembers(a.state.Members)
 	case command.Keys:
 		a.e.n.setMembers(a.state.Members)
-		a.e.evidence.with((*keeper).signSoon, a.state.Streams()...)
+		a.e.keepers.with((*keeper).signSoon, a.state.Streams()...)
 	case command.Evidence:
 		err = a.putFrame(o.Stream, c.Body)
 	case command.Policy:
@@ -232,7 +232,7 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.health.learn(o.Stream, a.e.n.id.Node)
 	case command.Sums: // a node has sealed a segment
 		a.e.health.learn(o.Stream, a.e.n.id.Node)
-		a.e.evidence.with((*keeper).signSoon, o.Stream)
+		a.e.keepers.with((*keeper).signSoon, o.Stream)
 	case command.Remove, command.RemoveSet:
 		a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
 	}
@@ -259,7 +259,7 @@ func (a *applier) create(streams []*state.Stream) error {
 	}
 	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
 	if streams[0].Evidence.Enabled {
-		signal(a.e.evidence.enabled)
+		signal(a.e.keepers.enabled)
 	}
 	if x := streams[0].Set(); x != nil {
 		return a.e.store.WriteLayout(x)
@@ -268,7 +268,7 @@ func (a *applier) create(streams []*state.Stream) error {
 }
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
-	a.e.n.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
+	a.e.n.tiers.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
 	return a.e.store.Apply(o.Stream, c, o.First)
 }
 
@@ -307,11 +307,11 @@ func (a *applier) reshape() error {
 		a.e.catalog.remove(st)
 		a.e.health.forget(st)
 		a.e.unwatchSet(st)
-		_ = a.e.n.buckets.close(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
+		_ = a.e.n.tiers.closeBuckets(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
 		if err == nil {
 			err = a.patiently(st, func() error { return a.e.store.Remove(st) })
 		}
-		a.e.evidence.forget(st)
+		a.e.keepers.forget(st)
 	}
 	for _, st := range a.altered {
 		if err == nil {

@@ -55,32 +55,42 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 		"it has no quorum, is still catching up, or runs an older release", ErrStale, root, wait)
 }
 
-// serveRequests answers the requests of backups and tier commands until the node stops.
-func (n *Node) serveRequests() {
-	dir := filepath.Join(n.root, nodeDir)
-	for pause(n.ctx, requestsEvery); n.ctx.Err() == nil; pause(n.ctx, requestsEvery) {
-		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
-		var requests []string
-		for _, e := range entries {
-			if strings.HasPrefix(e.Name, requestPrefix) {
-				requests = append(requests, filepath.Join(dir, e.Name))
-			}
-			n.startTierRequest(dir, e.Name)
+// backups is a running node's part in a backup: it writes a current checkpoint on request. Backup does the copying,
+// usually in another process, so the only state is the request files.
+//
+// The goroutine of serveRequests runs it. It has no lock, and takes engine.mu to read the checkpoint's index.
+type backups struct {
+	node backupNode
+	fsys disk.FS
+}
+
+// A backupNode is the part of a Node that backups uses.
+type backupNode interface {
+	current(ctx context.Context) (*engine, error)
+	Barrier(ctx context.Context) error
+}
+
+// answer answers the requests among the entries of dir with one checkpoint.
+func (b *backups) answer(ctx context.Context, dir string, entries []disk.Entry) {
+	var requests []string
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name, requestPrefix) {
+			requests = append(requests, filepath.Join(dir, e.Name))
 		}
-		if len(requests) == 0 || n.checkpointNow() != nil {
-			continue
-		}
-		for _, path := range requests {
-			_ = n.fsys.Remove(path) // the backup may have given up
-		}
+	}
+	if len(requests) == 0 || b.checkpointNow(ctx) != nil {
+		return
+	}
+	for _, path := range requests {
+		_ = b.fsys.Remove(path) // the backup may have given up
 	}
 }
 
 // checkpointNow returns when a checkpoint on disk has everything that was acknowledged before.
-func (n *Node) checkpointNow() error {
-	e, err := n.current(n.ctx)
+func (b *backups) checkpointNow(ctx context.Context) error {
+	e, err := b.node.current(ctx)
 	if err == nil {
-		err = n.Barrier(wait.ForClient(e.ctx)) // tier commands are next in line
+		err = b.node.Barrier(wait.ForClient(e.ctx)) // tier commands are next in line
 	}
 	if err != nil {
 		return err

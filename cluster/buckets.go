@@ -17,12 +17,6 @@ import (
 
 var errNoArchiver = fmt.Errorf("%w: this node cannot reach buckets: set Options.Tier", stream.ErrOption)
 
-// buckets holds what a node has open of its streams' buckets. It outlives engines, as snapshots do.
-type buckets struct {
-	mu   sync.Mutex
-	byID map[[16]byte]*tiered
-}
-
 // A tiered is one stream's bucket, and this node's figures of it.
 type tiered struct {
 	tierapi.Bucket // nil without Options.Tier
@@ -35,41 +29,40 @@ type tiered struct {
 }
 
 // bucketOf returns the bucket of a stream, whether or not one is set. It sends no request.
-func (n *Node) bucketOf(id [16]byte, dir string) *tiered {
-	b := &n.buckets
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.byID == nil {
-		b.byID = make(map[[16]byte]*tiered)
+func (t *tiering) bucketOf(id [16]byte, dir string) *tiered {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.buckets == nil {
+		t.buckets = make(map[[16]byte]*tiered)
 	}
-	if b.byID[id] == nil {
-		b.byID[id] = new(tiered)
-		if n.o.Tier != nil {
-			b.byID[id].Bucket = n.o.Tier.Open(dir, n.id.Cluster, n.paceUpload)
+	if t.buckets[id] == nil {
+		t.buckets[id] = new(tiered)
+		if t.o.Tier != nil {
+			t.buckets[id].Bucket = t.o.Tier.Open(dir, t.cluster, t.paceUpload)
 		}
 	}
-	return b.byID[id]
+	return t.buckets[id]
 }
 
-// close closes the buckets of the streams for which gone is true.
-func (b *buckets) close(gone func(id [16]byte) bool) (err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for id, t := range b.byID {
+// closeBuckets closes the buckets of the streams for which gone is true.
+func (t *tiering) closeBuckets(gone func(id [16]byte) bool) (err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, b := range t.buckets {
 		if !gone(id) {
 			continue
 		}
-		if delete(b.byID, id); t.Bucket != nil {
-			err = errors.Join(err, t.Close())
+		if delete(t.buckets, id); b.Bucket != nil {
+			err = errors.Join(err, b.Close())
 		}
 	}
 	return err
 }
 
 // readOptions lets a reader of a stream see the records that are only in its bucket.
-func (n *Node) readOptions(st *stream.Stream) (o stream.ReadOptions) {
-	if info := st.Info(); n.o.Tier != nil {
-		o.Remote = n.bucketOf(info.ID, info.Dir).Bucket
+func (t *tiering) readOptions(st *stream.Stream) (o stream.ReadOptions) {
+	if info := st.Info(); t.o.Tier != nil {
+		o.Remote = t.bucketOf(info.ID, info.Dir).Bucket
 	}
 	return o
 }
@@ -90,8 +83,10 @@ func (t *tiered) inOrder(err error) error {
 
 // TierStats returns the figures of a stream's bucket without contacting it, or nil if the stream has none.
 // EndSeq and Waiting follow the log, so that every node reports a lag. The others count this node's work.
-func (n *Node) TierStats(name string) *stream.TierStats {
-	e := n.newest()
+func (n *Node) TierStats(name string) *stream.TierStats { return n.tiers.stats(name) }
+
+func (t *tiering) stats(name string) *stream.TierStats {
+	e := t.node.newest()
 	if e == nil {
 		return nil
 	}
@@ -99,13 +94,13 @@ func (n *Node) TierStats(name string) *stream.TierStats {
 	if l == nil || l.tier.Settings == "" {
 		return nil
 	}
-	t, s := n.bucketOf(l.id, e.store.Dir(name)), new(stream.TierStats)
-	t.update(func(now *stream.TierStats) { *s = *now })
+	b, s := t.bucketOf(l.id, e.store.Dir(name)), new(stream.TierStats)
+	b.update(func(now *stream.TierStats) { *s = *now })
 	s.EndSeq = stream.Seq(l.tier.Uploaded)
 	s.SafeSeq = max(s.SafeSeq, s.EndSeq)
-	if t.Bucket != nil {
-		s.Requests = t.Requests()
-		s.CacheBytes, s.Misses = t.Cached()
+	if b.Bucket != nil {
+		s.Requests = b.Requests()
+		s.CacheBytes, s.Misses = b.Cached()
 	}
 	if h, ok := e.store.Next(l.number, l.tier.Uploaded); ok {
 		s.Waiting = time.Now()
@@ -116,15 +111,15 @@ func (n *Node) TierStats(name string) *stream.TierStats {
 	return s
 }
 
-// noteTier records that background work on a bucket failed.
-func (n *Node) noteTier(ctx context.Context, t *tiered, name string, err error) {
+// noteFailure records that background work on a bucket failed.
+func (t *tiering) noteFailure(ctx context.Context, b *tiered, name string, err error) {
 	if ctx.Err() != nil || errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown) {
 		return // the next leader continues
 	}
-	t.update(func(s *stream.TierStats) {
+	b.update(func(s *stream.TierStats) {
 		s.Fenced = s.Fenced || errors.Is(err, tierapi.ErrFenced)
 		s.Forked = s.Forked || errors.Is(err, tierapi.ErrForked)
 		s.Failures++
 	})
-	n.o.Logger.Error("tier", "stream", name, "err", err)
+	t.o.Logger.Error("tier", "stream", name, "err", err)
 }

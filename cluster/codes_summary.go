@@ -46,7 +46,7 @@ func (e *engine) completeSummaries(failed map[[16]byte]time.Time) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(e.ctx, summaryPatience)
-		err := codes.Complete(ctx, st, e.n.readOptions(st).Remote)
+		err := codes.Complete(ctx, st, e.n.tiers.readOptions(st).Remote)
 		cancel()
 		if err != nil && e.ctx.Err() == nil {
 			failed[l.id] = time.Now()

@@ -245,7 +245,7 @@ func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
 	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
 	c.append(3)
 	c.ok(c.nodes[0].Barrier(c.ctx))
-	c.ok(c.nodes[0].checkpointNow())
+	c.ok(c.nodes[0].backups.checkpointNow(c.ctx))
 	old, err := readCheckpoint(disk.OS(), c.dirs[0])
 	c.ok(err)
 	c.append(9)

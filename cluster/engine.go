@@ -57,7 +57,7 @@ type engine struct {
 	health   health
 	shown    shown
 	catalog  catalog
-	evidence keepers
+	keepers  keepers
 	watched  map[string]func() // by set: ends the watch for corrupt files; only the applier uses it
 	toldCase uint64            // the last leader that move has told whether this node ignores case
 }
@@ -83,9 +83,9 @@ func (n *Node) newEngine() (*engine, error) {
 	}
 	e := &engine{n: n, log: log, toWrite: make(chan struct{}, 1), toApply: make(chan struct{}, 1), looks: make(chan look),
 		toCompact: make(chan struct{}, 1),
-		evidence:  keepers{altering: make(turnLock, 1), enabled: make(chan struct{}, 1)},
 		store:     replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent})}
 	e.ctx, e.stop = context.WithCancel(n.ctx)
+	e.keepers = keepers{e: e, owner: &n.evidence, altering: make(turnLock, 1), enabled: make(chan struct{}, 1)}
 	if err := e.open(s); err != nil {
 		e.stop()
 		return nil, errors.Join(err, e.store.Close(), log.Close())
@@ -101,9 +101,9 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(func() { e.every(n.o.trust, e.distrust) })
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
 	e.done.Go(func() { e.every(showEvery, e.showConsumers) })
-	e.done.Go(e.superviseTiers)
+	e.done.Go(func() { n.tiers.supervise(e) })
 	e.done.Go(e.compactLoop)
-	e.done.Go(e.superviseEvidence)
+	e.done.Go(e.keepers.supervise)
 	return e, nil
 }
 
@@ -235,7 +235,7 @@ func (e *engine) tend() {
 		e.finishChange()
 		e.promote()
 		e.move()
-		e.tendKeys()
+		e.n.evidence.tendKeys(e.ctx)
 		if beat%spaceEvery == 0 {
 			e.watchSpace()
 		}

@@ -5,11 +5,40 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
+
+// tamperEvidence is a node's work on tamper evidence: it enables it, announces the node's keys and answers other
+// nodes. What it knows of each stream must end with the engine, so that is in the engine's keepers.
+//
+// It does not change after Open and has no lock or goroutine of its own. Callers, the transport and the engine's
+// tend run it. It takes the locks of keepers and keeper.
+type tamperEvidence struct {
+	node        evidenceNode
+	o           *Options
+	fsys        disk.FS
+	roles       *roles
+	level       *atomic.Uint32 // of the format
+	replaced    *atomic.Uint64 // counts files for Status.Replaced
+	readOptions func(*stream.Stream) stream.ReadOptions
+}
+
+// An evidenceNode is the part of a Node that tamperEvidence uses.
+type evidenceNode interface {
+	nodeView
+	running() *engine
+	open(ctx context.Context, name string) (*engine, *stream.Stream, error)
+	caughtUp(ctx context.Context) error
+	members() state.Members
+	peers() []state.Member
+	addressOf(node uint64) string
+	callJSON(ctx context.Context, to uint64, r question, answer any) error
+}
 
 type principalKey struct{}
 
@@ -30,7 +59,11 @@ func principalOf(ctx context.Context) string {
 // Errors: those of CheckEvidence, ErrUnknown, stream.ErrNotFound, stream.ErrOption for a compacted stream or a
 // single partition, and those of evidence.Log.Checkpoint.
 func (n *Node) EnableEvidence(ctx context.Context, name string, s evidence.Start) error {
-	e, l, err := n.lookup(ctx, name)
+	return n.evidence.enable(ctx, name, s)
+}
+
+func (t *tamperEvidence) enable(ctx context.Context, name string, s evidence.Start) error {
+	e, l, err := t.node.lookup(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -39,24 +72,24 @@ func (n *Node) EnableEvidence(ctx context.Context, name string, s evidence.Start
 			stream.ErrOption, name)
 	}
 	if !l.evidence.Enabled {
-		if err := n.CheckEvidence(ctx); err != nil {
+		if err := t.check(ctx); err != nil {
 			return err
 		}
 	}
-	unlock, err := e.evidence.altering.lock(ctx)
+	unlock, err := e.keepers.altering.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	s.Principal = cmp.Or(s.Principal, principalOf(ctx))
-	return e.signAll(ctx, name, s)
+	return e.keepers.signAll(ctx, name, s)
 }
 
 // signAll signs a stream or each partition of a set, and first starts the evidence of those that lack it.
-func (e *engine) signAll(ctx context.Context, name string, s evidence.Start) error {
+func (ks *keepers) signAll(ctx context.Context, name string, s evidence.Start) error {
 	var logs []*evidence.Log
-	for l := range e.catalog.group(name) {
-		signer, err := e.startedSigner(ctx, l, s)
+	for l := range ks.e.catalog.group(name) {
+		signer, err := ks.startedSigner(ctx, l, s)
 		if err != nil {
 			return err
 		}
@@ -82,20 +115,23 @@ func (n *Node) Evidence(ctx context.Context, name string) (*evidence.Log, error)
 
 // Evidence is Node.Evidence for this stream only.
 func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
-	n := p.n
-	e, _, err := n.open(ctx, p.name)
+	return p.n.evidence.logOf(ctx, p.name, p.id)
+}
+
+func (t *tamperEvidence) logOf(ctx context.Context, name string, id [16]byte) (*evidence.Log, error) {
+	e, _, err := t.node.open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	l := e.catalog.find(p.name)
+	l := e.catalog.find(name)
 	if l == nil {
-		return nil, missing(p.name, false)
+		return nil, missing(name, false)
 	}
-	k, err := e.keeperOf(l)
-	if err = cmp.Or(p.check(l.id), err); err != nil {
+	k, err := e.keepers.keeperOf(l)
+	if err = cmp.Or(checkID(name, id, l.id), err); err != nil {
 		return nil, err
 	}
-	if l.evidence.Enabled && n.led(ctx).Here {
+	if l.evidence.Enabled && t.node.led(ctx).Here {
 		if s, err := k.signer(ctx); err == nil {
 			return s.log, nil
 		} else if !errors.Is(err, ErrNotLeader) {
@@ -109,7 +145,7 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 		return err
 	})
 	if err == nil && len(extra) > 0 {
-		if err = n.caughtUp(ctx); err == nil {
+		if err = t.node.caughtUp(ctx); err == nil {
 			err = k.look(ctx, k.trimFiles)
 		}
 	}
@@ -121,8 +157,10 @@ func (p Pinned) Evidence(ctx context.Context) (*evidence.Log, error) {
 
 // EvidenceStats returns the figures of a stream's tamper evidence without waiting, or nil if it has none.
 // What is signed and anchored follows the log on every node. The other figures describe this node's work.
-func (n *Node) EvidenceStats(name string) *stream.EvidenceStats {
-	e := n.newest()
+func (n *Node) EvidenceStats(name string) *stream.EvidenceStats { return n.evidence.stats(name) }
+
+func (t *tamperEvidence) stats(name string) *stream.EvidenceStats {
+	e := t.node.newest()
 	if e == nil {
 		return nil
 	}
@@ -130,10 +168,10 @@ func (n *Node) EvidenceStats(name string) *stream.EvidenceStats {
 	if l == nil || !l.evidence.Enabled {
 		return nil
 	}
-	if k, err := e.keeperOf(l); err == nil {
+	if k, err := e.keepers.keeperOf(l); err == nil {
 		return new(k.stats())
 	}
-	return &stream.EvidenceStats{Anchors: len(n.o.Evidence.Anchors), Error: errEngineEnded.Error()}
+	return &stream.EvidenceStats{Anchors: len(t.o.Evidence.Anchors), Error: errEngineEnded.Error()}
 }
 
 // HasEvidenceKey reports whether this node has a key with which to sign while it leads.

@@ -29,9 +29,9 @@ var errOtherRoot = errors.New("its records have a different root")
 
 // agree returns nil if a quorum of the voters, this node included, computes the checkpoint's root.
 func (k *keeper) agree(ctx context.Context, c evidence.Checkpoint) error {
-	n := k.e.n
-	conf := n.members().Conf
-	others := slices.DeleteFunc(allVoters(conf), func(node uint64) bool { return node == n.id.Node })
+	t := k.owner
+	conf := t.node.members().Conf
+	others := slices.DeleteFunc(allVoters(conf), func(node uint64) bool { return node == t.node.ID() })
 	type vote struct {
 		node uint64
 		err  error
@@ -45,7 +45,7 @@ func (k *keeper) agree(ctx context.Context, c evidence.Checkpoint) error {
 		asking.Go(func() { votes <- vote{node, k.askRoot(ctx, node, c)} })
 	}
 	var failures error
-	for same, left := []uint64{n.id.Node}, len(others); !isQuorum(conf, same); left-- {
+	for same, left := []uint64{t.node.ID()}, len(others); !isQuorum(conf, same); left-- {
 		switch {
 		case left > 0:
 		case errors.Is(failures, errOtherRoot):
@@ -61,7 +61,7 @@ func (k *keeper) agree(ctx context.Context, c evidence.Checkpoint) error {
 		}
 	}
 	if errors.Is(failures, errOtherRoot) {
-		n.o.Logger.Error("a node's records differ from those that a quorum signs", "stream", k.name, "err", failures)
+		t.o.Logger.Error("a node's records differ from those that a quorum signs", "stream", k.name, "err", failures)
 	}
 	return nil
 }
@@ -77,7 +77,8 @@ func isQuorum(c state.Conf, nodes []uint64) bool {
 
 func (k *keeper) askRoot(ctx context.Context, node uint64, c evidence.Checkpoint) error {
 	var root evidence.Hash
-	err := k.e.n.callJSON(ctx, node, question{Op: opRoot, Stream: k.name, Root: &rootQuestion{k.id, c.Size}}, &root)
+	q := question{Op: opRoot, Stream: k.name, Root: &rootQuestion{k.id, c.Size}}
+	err := k.owner.node.callJSON(ctx, node, q, &root)
 	if err == nil && root != c.Root {
 		return errOtherRoot
 	}
@@ -85,16 +86,16 @@ func (k *keeper) askRoot(ctx context.Context, node uint64, c evidence.Checkpoint
 }
 
 // serveRoot answers opRoot.
-func (n *Node) serveRoot(ctx context.Context, name string, q *rootQuestion, w io.Writer) error {
+func (t *tamperEvidence) serveRoot(ctx context.Context, name string, q *rootQuestion, w io.Writer) error {
 	if q == nil || q.Size < 0 {
 		return errors.New("no tree size was given")
 	}
 	ctx, cancel := context.WithTimeout(ctx, rootWait)
 	defer cancel()
-	if err := n.Barrier(ctx); err != nil {
+	if err := t.node.Barrier(ctx); err != nil {
 		return err
 	}
-	log, err := n.Pin(name, q.ID).Evidence(ctx)
+	log, err := t.logOf(ctx, name, q.ID)
 	if err != nil {
 		return err
 	}

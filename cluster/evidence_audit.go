@@ -30,7 +30,7 @@ func (a *audit) begin(ctx context.Context, e *engine, l *listed,
 	if now := e.catalog.find(l.name); now == nil || now.id != l.id || !now.evidence.Enabled {
 		return nil
 	}
-	s, err := e.startedSigner(ctx, l, evidence.Start{})
+	s, err := e.keepers.startedSigner(ctx, l, evidence.Start{})
 	if err != nil {
 		return err
 	}
@@ -76,16 +76,16 @@ func (a *audit) end(result error) error {
 }
 
 // alter logs a command that changes the settings of the stream or set name in the way that change describes.
-func (e *engine) alter(ctx context.Context, name string, change stream.Change, c command.Command, body any) error {
+func (ks *keepers) alter(ctx context.Context, name string, change stream.Change, c command.Command, body any) error {
 	var a audit
-	if l := e.catalog.lookup(name); l != nil && l.evidence.Enabled {
-		unlock, err := e.evidence.altering.lock(ctx)
+	if l := ks.e.catalog.lookup(name); l != nil && l.evidence.Enabled {
+		unlock, err := ks.altering.lock(ctx)
 		if err != nil {
 			return err
 		}
 		defer unlock()
-		for l := range e.catalog.group(name) {
-			err := a.begin(ctx, e, l, func(k *keeper) (stream.Action, error) {
+		for l := range ks.e.catalog.group(name) {
+			err := a.begin(ctx, ks.e, l, func(k *keeper) (stream.Action, error) {
 				old := k.Info()
 				after, err := infoWith(old, change)
 				if err != nil || reflect.DeepEqual(old, after) {
@@ -98,21 +98,21 @@ func (e *engine) alter(ctx context.Context, name string, change stream.Change, c
 			}
 		}
 	}
-	return a.end(a.propose(ctx, e, name, c, body))
+	return a.end(a.propose(ctx, ks.e, name, c, body))
 }
 
 // drop logs command.Drop.
-func (e *engine) drop(ctx context.Context, l *listed, d state.Dropped) error {
+func (ks *keepers) drop(ctx context.Context, l *listed, d state.Dropped) error {
 	action := stream.Action{Kind: stream.ActionDelete, Reason: d.Reason,
 		Ranges: []stream.Range{{From: stream.Seq(d.From), To: stream.Seq(d.To)}}}
 	if d.Tier != 0 {
 		action.Kind = stream.ActionTier
 	}
 	var a audit
-	if err := a.begin(ctx, e, l, func(*keeper) (stream.Action, error) { return action, nil }); err != nil {
+	if err := a.begin(ctx, ks.e, l, func(*keeper) (stream.Action, error) { return action, nil }); err != nil {
 		return err
 	}
-	return a.end(a.propose(ctx, e, l.name, command.Command{Kind: command.Drop, Stream: l.number}, d))
+	return a.end(a.propose(ctx, ks.e, l.name, command.Command{Kind: command.Drop, Stream: l.number}, d))
 }
 
 // expiry describes the deletion of the records below floor from the bucket.
@@ -139,23 +139,23 @@ func (k *keeper) expiry(ctx context.Context, floor uint64) (stream.Action, error
 }
 
 // grow logs command.GrowSet. In a set with evidence, every partition then signs the new count.
-func (e *engine) grow(ctx context.Context, name string, first *listed, g state.Growth) error {
+func (ks *keepers) grow(ctx context.Context, name string, first *listed, g state.Growth) error {
 	if !first.evidence.Enabled {
-		return e.logGrowth(ctx, name, first, g)
+		return ks.e.logGrowth(ctx, name, first, g)
 	}
-	unlock, err := e.evidence.altering.lock(ctx)
+	unlock, err := ks.altering.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	start := evidence.Start{Principal: principalOf(ctx)}
-	if err := e.signAll(ctx, first.name, start); err != nil {
+	if err := ks.signAll(ctx, first.name, start); err != nil {
 		return fmt.Errorf("the leader cannot sign, so the set does not grow: %w", err)
 	}
-	if err := e.logGrowth(ctx, name, first, g); err != nil {
+	if err := ks.e.logGrowth(ctx, name, first, g); err != nil {
 		return err
 	}
-	if err := e.signAll(ctx, name, start); err != nil {
+	if err := ks.signAll(ctx, name, start); err != nil {
 		return fmt.Errorf("%s has grown, but not all partitions are signed yet: %w", name, err)
 	}
 	return nil

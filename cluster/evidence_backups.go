@@ -15,15 +15,15 @@ const opBackupEnds = "evidence-backup-ends"
 
 // otherBackupEnds asks the other nodes. Retention must not wait for one that is down, so any failure is no answer.
 func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
-	n := k.e.n
-	ctx, cancel := context.WithTimeout(ctx, n.o.ElectionTimeout)
+	t := k.owner
+	ctx, cancel := context.WithTimeout(ctx, t.o.ElectionTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	for _, m := range n.peers() {
+	for _, m := range t.node.peers() {
 		asking.Go(func() {
 			var ends []uint64
-			if err := n.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends); err != nil {
+			if err := t.node.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends); err != nil {
 				return
 			}
 			mu.Lock()
@@ -36,8 +36,8 @@ func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
 }
 
 // serveBackupEnds answers opBackupEnds.
-func (n *Node) serveBackupEnds(ctx context.Context, name string, w io.Writer) error {
-	log, err := n.Evidence(ctx, name)
+func (t *tamperEvidence) serveBackupEnds(ctx context.Context, name string, w io.Writer) error {
+	log, err := t.logOf(ctx, name, [16]byte{})
 	if err != nil {
 		return err
 	}

@@ -36,9 +36,9 @@ func (a *applier) putFrame(st *state.Stream, body []byte) error {
 		e.catalog.add(st)
 	} else {
 		e.catalog.add(st.Group()...)
-		signal(e.evidence.enabled)
+		signal(e.keepers.enabled)
 	}
-	e.evidence.with(func(k *keeper) {
+	e.keepers.with(func(k *keeper) {
 		if err != nil || f.Offset == 0 {
 			k.setDamage(err)
 			k.checkIn(0)
@@ -88,7 +88,7 @@ const evidenceScrubShare = 16
 // checkFiles compares the files with the state if that is due, and fetches the generations that differ.
 // A failure of that is kept for damaged; the error is ctx's. The caller holds turn.
 func (k *keeper) checkFiles(ctx context.Context) error {
-	logs, o := k.committed().Logs, k.e.n.o
+	logs, o := k.committed().Logs, k.owner.o
 	var length int64
 	for _, log := range logs {
 		length += log.Length
@@ -125,13 +125,13 @@ func (k *keeper) checkLog(ctx context.Context, log state.EvidenceLog) error {
 	if why == nil || disk.Exhausted(why) {
 		return why
 	}
-	n := k.e.n
+	t := k.owner
 	err := errors.New("there is no other node")
-	for _, m := range n.peers() {
+	for _, m := range t.node.peers() {
 		if err = k.fetchLog(ctx, m.ID, log.Generation); err == nil {
 			k.retire()
-			n.healed.replaced.Add(1)
-			n.o.Logger.Warn("the evidence was replaced with another node's", "stream", k.name, "from", m.ID, "err", why)
+			t.replaced.Add(1)
+			t.o.Logger.Warn("the evidence was replaced with another node's", "stream", k.name, "from", m.ID, "err", why)
 			return nil
 		}
 	}
@@ -154,7 +154,7 @@ func (k *keeper) fetchLog(ctx context.Context, from uint64, generation int) erro
 	if err != nil {
 		return err
 	}
-	content, err := e.store.DownloadEvidence(ctx, source{e.n, from}, k.name, want)
+	content, err := e.store.DownloadEvidence(ctx, source{k.owner.node, from}, k.name, want)
 	return e.look(e.ctx, func(s *state.State) error {
 		st, held := s.Streams()[k.number-1], a.held[k.number]
 		if delete(a.held, k.number); err != nil || st.Removed {
@@ -175,7 +175,7 @@ func (k *keeper) fetchLog(ctx context.Context, from uint64, generation int) erro
 func (k *keeper) trimFiles(st *state.Stream) error {
 	extra, err := k.e.store.ExtraEvidence(st)
 	for _, log := range extra {
-		k.e.n.o.Logger.Error("evidence that the cluster has not committed is removed", "stream", k.name,
+		k.owner.o.Logger.Error("evidence that the cluster has not committed is removed", "stream", k.name,
 			"generation", log.Generation, "from", log.Length)
 		if err := k.e.store.EvidenceLog(k.name, log.Generation).Truncate(log.Length); err != nil {
 			return err
@@ -186,11 +186,11 @@ func (k *keeper) trimFiles(st *state.Stream) error {
 }
 
 // requireEvidenceFiles returns nil if the leader's files of a stream hold exactly the committed evidence, if any.
-func (e *engine) requireEvidenceFiles(ctx context.Context, l *listed) error {
-	if now := e.catalog.find(l.name); now == nil || !now.evidence.Enabled {
+func (ks *keepers) requireEvidenceFiles(ctx context.Context, l *listed) error {
+	if now := ks.e.catalog.find(l.name); now == nil || !now.evidence.Enabled {
 		return nil
 	}
-	k, err := e.keeperOf(l)
+	k, err := ks.keeperOf(l)
 	if err == nil {
 		_, err = k.signer(ctx)
 	}

@@ -31,8 +31,14 @@ func (t turnLock) lock(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// keepers are an engine's keepers, by stream number.
+// keepers are an engine's keepers, by stream number. They also sign the intents of administrative actions.
+//
+// The engine runs supervise, which starts one goroutine for each keeper. Locks are taken in the order altering,
+// keeper.turn, mu, keeper.mu. The applier takes only the last two, so neither may be held while waiting for it.
 type keepers struct {
+	e     *engine
+	owner *tamperEvidence
+
 	altering turnLock      // held while streams with evidence are altered, or get it
 	enabled  chan struct{} // holds one: a stream may have got evidence
 
@@ -44,6 +50,7 @@ type keepers struct {
 // while the node leads.
 type keeper struct {
 	e      *engine
+	owner  *tamperEvidence
 	name   string
 	number uint32
 	id     [16]byte
@@ -64,19 +71,18 @@ type keeper struct {
 }
 
 // keeperOf returns a stream's keeper, whether or not it has evidence.
-func (e *engine) keeperOf(l *listed) (*keeper, error) {
-	ks := &e.evidence
+func (ks *keepers) keeperOf(l *listed) (*keeper, error) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
 	if k := ks.all[l.number]; k != nil {
 		return k, nil
 	}
-	k := &keeper{e: e, name: l.name, number: l.number, id: l.id, st: e.store.Stream(l.number),
-		wake: make(chan struct{}, 1), turn: make(turnLock, 1)}
+	k := &keeper{e: ks.e, owner: ks.owner, name: l.name, number: l.number, id: l.id,
+		st: ks.e.store.Stream(l.number), wake: make(chan struct{}, 1), turn: make(turnLock, 1)}
 	if k.st == nil {
 		return nil, k.gone()
 	}
-	k.ctx, k.stop = context.WithCancel(e.ctx)
+	k.ctx, k.stop = context.WithCancel(ks.e.ctx)
 	if ks.all == nil {
 		ks.all = make(map[uint32]*keeper)
 	}
@@ -111,24 +117,24 @@ func (ks *keepers) forget(st *state.Stream) {
 	}, st)
 }
 
-// superviseEvidence runs the keeper of each stream that has evidence.
-func (e *engine) superviseEvidence() {
+// supervise runs the keeper of each stream that has evidence.
+func (ks *keepers) supervise() {
 	running := make(map[uint32]bool)
 	retaining := sync.OnceFunc(func() { // apart from tend, which must not wait for signatures
-		e.done.Go(func() { e.every(e.n.o.ElectionTimeout/2*retainEvery, func() { e.retain(true) }) })
+		ks.e.done.Go(func() { ks.e.every(ks.owner.o.ElectionTimeout/2*retainEvery, func() { ks.e.retain(true) }) })
 	})
 	for {
-		for _, l := range e.catalog.withEvidence() {
-			if k, err := e.keeperOf(l); err == nil && !running[l.number] {
+		for _, l := range ks.e.catalog.withEvidence() {
+			if k, err := ks.keeperOf(l); err == nil && !running[l.number] {
 				running[l.number] = true
-				e.done.Go(k.run)
+				ks.e.done.Go(k.run)
 				retaining()
 			}
 		}
 		select {
-		case <-e.ctx.Done():
+		case <-ks.e.ctx.Done():
 			return
-		case <-e.evidence.enabled:
+		case <-ks.enabled:
 		}
 	}
 }
@@ -137,7 +143,7 @@ func (k *keeper) run() {
 	var w watch
 	defer w.close()
 	for k.ctx.Err() == nil {
-		now, changed := k.e.n.roles.get()
+		now, changed := k.owner.roles.get()
 		log, err := k.reader(k.ctx)
 		if now.Here && now.ready && err == nil {
 			err = k.keepSigning(&w)
@@ -211,7 +217,7 @@ func (k *keeper) stats() stream.EvidenceStats {
 		s.SignedSeq, s.SignedAt = stream.Seq(at.SignedSeq), at.SignedAt
 		s.AnchoredSeq, s.AnchoredAt = stream.Seq(at.AnchoredSeq), at.AnchoredAt
 	}
-	s.Anchors, s.Failures = len(k.e.n.o.Evidence.Anchors), s.Failures+k.failures
+	s.Anchors, s.Failures = len(k.owner.o.Evidence.Anchors), s.Failures+k.failures
 	if err := cmp.Or(k.damage, k.failure); err != nil {
 		s.Error, s.Tampered = err.Error(), errors.Is(err, evidence.ErrTampered)
 	}
@@ -254,9 +260,9 @@ func (k *keeper) reader(ctx context.Context) (*evidence.Log, error) {
 			if !k.committed().Enabled {
 				return evidence.ErrDisabled
 			}
-			return k.e.n.leaderError()
+			return k.owner.node.leaderError()
 		}
-		k.log, err = evidenceAPI.Open(k, k.e.n.o.Evidence, host)
+		k.log, err = evidenceAPI.Open(k, k.owner.o.Evidence, host)
 	}
 	return k.log, err
 }

@@ -33,30 +33,32 @@ func validateEvidence(o evidence.Options) error {
 
 // CheckEvidence returns nil if the cluster is ready for EnableEvidence. Errors: ErrNotLeader, ErrLevel until the
 // cluster is upgraded, and evidence.ErrKey, which names the voters that have no key.
-func (n *Node) CheckEvidence(ctx context.Context) error {
-	if _, err := n.leading(ctx); err != nil {
+func (n *Node) CheckEvidence(ctx context.Context) error { return n.evidence.check(ctx) }
+
+func (t *tamperEvidence) check(ctx context.Context) error {
+	if _, err := t.node.leading(ctx); err != nil {
 		return err
 	}
-	if err := n.requireLevel(ctx, state.LevelEvidence, "streams with tamper evidence"); err != nil {
+	if err := t.node.requireLevel(ctx, state.LevelEvidence, "streams with tamper evidence"); err != nil {
 		return err
 	}
-	if err := n.announceKeys(ctx); err != nil {
+	if err := t.announceKeys(ctx); err != nil {
 		return err
 	}
 	var errs []error
-	for _, node := range allVoters(n.members().Conf) {
+	for _, node := range allVoters(t.node.members().Conf) {
 		var err error
-		if !n.hasKey(node) && node != n.id.Node { // it may have just started
-			err = n.call(ctx, node, question{Op: opAskKeys}, io.Discard)
+		if !t.hasKey(node) && node != t.node.ID() { // it may have just started
+			err = t.node.call(ctx, node, question{Op: opAskKeys}, io.Discard)
 		}
 		switch {
-		case n.hasKey(node):
+		case t.hasKey(node):
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%w: node %d cannot be reached, and has not reported one: %w",
 				evidence.ErrKey, node, err))
 		default:
 			errs = append(errs, fmt.Errorf("%w: node %d at %s has none; restart it with --evidence-key",
-				evidence.ErrKey, node, n.addressOf(node)))
+				evidence.ErrKey, node, t.node.addressOf(node)))
 		}
 	}
 	return errors.Join(errs...)
@@ -66,14 +68,14 @@ func allVoters(c state.Conf) []uint64 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Voters, c.VotersOutgoing))))
 }
 
-func (n *Node) hasKey(node uint64) bool {
-	m, _ := n.members().Find(node)
+func (t *tamperEvidence) hasKey(node uint64) bool {
+	m, _ := t.node.members().Find(node)
 	return m.Keys.Signing != ""
 }
 
-func (n *Node) ownKeys() state.Keys {
+func (t *tamperEvidence) ownKeys() state.Keys {
 	var public []string
-	for _, k := range n.o.Evidence.Keys {
+	for _, k := range t.o.Evidence.Keys {
 		public = append(public, k.Public)
 	}
 	if len(public) == 0 {
@@ -83,40 +85,40 @@ func (n *Node) ownKeys() state.Keys {
 }
 
 // tendKeys gets this node's public keys into the log if they have changed.
-func (e *engine) tendKeys() {
-	n := e.n
-	if m, ok := n.members().Find(n.id.Node); !ok || m.Keys == n.ownKeys() || n.level.Load() < state.LevelEvidence {
+func (t *tamperEvidence) tendKeys(ctx context.Context) {
+	m, ok := t.node.members().Find(t.node.ID())
+	if !ok || m.Keys == t.ownKeys() || t.level.Load() < state.LevelEvidence {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, 10*n.o.ElectionTimeout)
+	limited, cancel := context.WithTimeout(ctx, 10*t.o.ElectionTimeout)
 	defer cancel()
-	if err := n.announceKeys(ctx); err != nil && e.ctx.Err() == nil {
-		n.o.Logger.Debug("the leader does not have this node's evidence key yet", "err", err)
+	if err := t.announceKeys(limited); err != nil && ctx.Err() == nil {
+		t.o.Logger.Debug("the leader does not have this node's evidence key yet", "err", err)
 	}
 }
 
-func (n *Node) announceKeys(ctx context.Context) error {
-	keys := n.ownKeys()
-	if l := n.Leader(); !l.Here && l.Node != 0 {
-		return n.call(ctx, l.Node, question{Op: opKeys, Member: state.Member{Keys: keys}}, io.Discard)
+func (t *tamperEvidence) announceKeys(ctx context.Context) error {
+	keys := t.ownKeys()
+	if l := t.node.Leader(); !l.Here && l.Node != 0 {
+		return t.node.call(ctx, l.Node, question{Op: opKeys, Member: state.Member{Keys: keys}}, io.Discard)
 	}
-	return n.logKeys(ctx, n.id.Node, keys)
+	return t.logKeys(ctx, t.node.ID(), keys)
 }
 
-func (n *Node) logKeys(ctx context.Context, node uint64, keys state.Keys) error {
-	e, err := n.leading(ctx)
-	if m, _ := n.members().Find(node); err != nil || m.Keys == keys {
+func (t *tamperEvidence) logKeys(ctx context.Context, node uint64, keys state.Keys) error {
+	e, err := t.node.leading(ctx)
+	if m, _ := t.node.members().Find(node); err != nil || m.Keys == keys {
 		return err
 	}
-	if err := n.requireLevel(ctx, state.LevelEvidence, "evidence keys"); err != nil {
+	if err := t.node.requireLevel(ctx, state.LevelEvidence, "evidence keys"); err != nil {
 		return err
 	}
 	return e.simpleJSON(ctx, "members", command.Command{Kind: command.Keys}, state.NodeKeys{Node: node, Keys: keys})
 }
 
 // memberKeys is evidence.Host.Keys. The Log adds this node's own keys.
-func (n *Node) memberKeys(context.Context) (add, retire evidence.PublicKeys) {
-	for _, m := range n.peers() {
+func (t *tamperEvidence) memberKeys(context.Context) (add, retire evidence.PublicKeys) {
+	for _, m := range t.node.peers() {
 		signing, _ := evidence.ParsePublicKeys([]byte(m.Keys.Signing)) // nothing for a node without a valid key
 		previous, _ := evidence.ParsePublicKeys([]byte(m.Keys.Previous))
 		add, retire = append(add, signing...), append(retire, previous...)

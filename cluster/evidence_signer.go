@@ -24,12 +24,12 @@ type signer struct {
 }
 
 // readyTerm returns the term in which this node leads, once it has applied the entries of all earlier terms.
-func (e *engine) readyTerm(ctx context.Context) (uint64, error) {
+func (k *keeper) readyTerm(ctx context.Context) (uint64, error) {
 	for {
-		_, changed := e.n.roles.get()
-		switch now := e.n.led(ctx); {
+		_, changed := k.owner.roles.get()
+		switch now := k.owner.node.led(ctx); {
 		case !now.Here:
-			return 0, e.n.leaderError()
+			return 0, k.owner.node.leaderError()
 		case now.ready:
 			return now.Term, nil
 		}
@@ -37,7 +37,7 @@ func (e *engine) readyTerm(ctx context.Context) (uint64, error) {
 		case <-changed:
 		case <-ctx.Done():
 			return 0, ctx.Err()
-		case <-e.ctx.Done():
+		case <-k.e.ctx.Done():
 			return 0, errEngineEnded
 		}
 	}
@@ -45,7 +45,7 @@ func (e *engine) readyTerm(ctx context.Context) (uint64, error) {
 
 // signer returns the signer of the current term.
 func (k *keeper) signer(ctx context.Context) (*signer, error) {
-	term, err := k.e.readyTerm(ctx)
+	term, err := k.readyTerm(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,13 +68,13 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	}
 	s := &signer{k: k, term: term}
 	host := k.host()
-	host.Writer, host.Keys, host.Commit, host.MaySign = true, k.e.n.memberKeys, s.commit, s.maySign
+	host.Writer, host.Keys, host.Commit, host.MaySign = true, k.owner.memberKeys, s.commit, s.maySign
 	host.Agree, host.Generation = s.agree, func() int { return k.committed().Newest().Generation }
 	host.Expired, host.BackupEnds = k.expired, k.otherBackupEnds
-	if s.log, err = evidenceAPI.Open(k, k.e.n.o.Evidence, host); err != nil {
+	if s.log, err = evidenceAPI.Open(k, k.owner.o.Evidence, host); err != nil {
 		return nil, err
 	}
-	s.ctx, s.stop = k.e.n.roles.whileLeading(k.ctx, term)
+	s.ctx, s.stop = k.owner.roles.whileLeading(k.ctx, term)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.signing = s
@@ -91,8 +91,8 @@ func (k *keeper) currentSigner(term uint64) *signer {
 }
 
 // startedSigner returns a stream's signer, after starting its evidence if it has none.
-func (e *engine) startedSigner(ctx context.Context, l *listed, start evidence.Start) (*signer, error) {
-	k, err := e.keeperOf(l)
+func (ks *keepers) startedSigner(ctx context.Context, l *listed, start evidence.Start) (*signer, error) {
+	k, err := ks.keeperOf(l)
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +104,13 @@ func (e *engine) startedSigner(ctx context.Context, l *listed, start evidence.St
 }
 
 func (s *signer) maySign() error {
-	n := s.k.e.n
-	switch now := n.Leader(); {
+	t := s.k.owner
+	switch now := t.node.Leader(); {
 	case s.ctx.Err() != nil || !now.Here || now.Term != s.term:
-		return n.leaderError()
-	case len(n.o.Evidence.Keys) == 0:
-		return fmt.Errorf("%w: the leader, node %d, has none; restart it with --evidence-key", evidence.ErrKey, n.id.Node)
+		return t.node.leaderError()
+	case len(t.o.Evidence.Keys) == 0:
+		return fmt.Errorf("%w: the leader, node %d, has none; restart it with --evidence-key",
+			evidence.ErrKey, t.node.ID())
 	}
 	return nil
 }
@@ -156,7 +157,7 @@ func (k *keeper) keepSigning(w *watch) error {
 	s, err := k.signer(k.ctx)
 	if err == nil && len(k.committed().Logs) == 0 { // a new partition, or an interrupted EnableEvidence
 		var unlock func()
-		if unlock, err = k.e.evidence.altering.lock(s.ctx); err == nil {
+		if unlock, err = k.e.keepers.altering.lock(s.ctx); err == nil {
 			err = s.log.Start(s.ctx, evidence.Start{})
 			unlock()
 		}
@@ -198,18 +199,18 @@ func (w *watch) close() {
 const closeWait = 4
 
 // signBeforeClose signs and anchors what is new, if this node leads. What it misses, the next leader signs.
-func (n *Node) signBeforeClose() {
-	e := n.running()
-	now := n.Leader()
+func (t *tamperEvidence) signBeforeClose() {
+	e := t.node.running()
+	now := t.node.Leader()
 	if e == nil || !now.Here {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, closeWait*n.o.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(e.ctx, closeWait*t.o.ElectionTimeout)
 	defer cancel()
 	var signing sync.WaitGroup
 	defer signing.Wait()
 	for _, l := range e.catalog.withEvidence() {
-		k, err := e.keeperOf(l)
+		k, err := e.keepers.keeperOf(l)
 		if err != nil {
 			continue
 		}
@@ -217,7 +218,8 @@ func (n *Node) signBeforeClose() {
 			context.AfterFunc(ctx, s.stop)
 			signing.Go(func() {
 				if _, err := s.log.Checkpoint(ctx); err != nil {
-					n.o.Logger.Warn("the newest records are left to the next leader to sign", "stream", k.name, "err", err)
+					t.o.Logger.Warn("the newest records are left to the next leader to sign",
+						"stream", k.name, "err", err)
 				}
 			})
 		}

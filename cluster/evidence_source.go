@@ -17,7 +17,7 @@ import (
 var dictionaryList = dictionary.Internal(access.Key{}).List
 
 func (k *keeper) host() evidence.Host {
-	return evidence.Host{FS: k.e.n.fsys, Dictionary: k.dictionary, Partition: k.partition}
+	return evidence.Host{FS: k.owner.fsys, Dictionary: k.dictionary, Partition: k.partition}
 }
 
 // Info implements evidence.Source. On a full disk, stream.json may lag behind the state.
@@ -49,7 +49,7 @@ func (k *keeper) Snapshot() (*stream.Snapshot, error) {
 	if st == nil {
 		return nil, k.gone()
 	}
-	return st.SnapshotWith(k.e.n.readOptions(st))
+	return st.SnapshotWith(k.owner.readOptions(st))
 }
 
 func (k *keeper) dictionary() (*dictfile.Table, error) {

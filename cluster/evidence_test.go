@@ -227,7 +227,7 @@ func TestEvidenceKeys(t *testing.T) {
 
 	b.add(shared)
 	b.signedOrders()
-	b.await("the leader has the key", func() bool { return b.leader().hasKey(3) })
+	b.await("the leader has the key", func() bool { return b.leader().evidence.hasKey(3) })
 	old := b.sign("orders")
 	b.restart(0, first, shared) // the other node still uses the previous key
 	b.awaitKeys(shared, first)

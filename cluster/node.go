@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"path/filepath"
@@ -56,8 +57,24 @@ type Node struct {
 	err    error         // why the node stopped
 	closed bool
 
-	buckets buckets
-	pacer   pacer
+	evidence tamperEvidence
+	tiers    tiering
+	backups  backups
+}
+
+// A nodeView is the part of a Node that tamperEvidence and tiering both use. The engines that it returns are
+// theirs to use too, but not engine.n.
+type nodeView interface {
+	ID() uint64
+	Leader() Leadership
+	Barrier(ctx context.Context) error
+	call(ctx context.Context, to uint64, r question, w io.Writer) error
+	led(ctx context.Context) role
+	leaderError() error
+	leading(ctx context.Context) (*engine, error)
+	lookup(ctx context.Context, name string) (*engine, *listed, error)
+	newest() *engine
+	requireLevel(ctx context.Context, level uint32, feature string) error
 }
 
 // Create begins a cluster: this node is its only member. Others come with Join. The directory
@@ -145,6 +162,11 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	n := &Node{fsys: fsys, root: root, o: o, lock: lock, id: id, next: make(chan struct{}), roused: make(chan struct{}, 1),
 		offers: make(chan offered, 1), naming: make(chan struct{}, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
+	n.evidence = tamperEvidence{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level,
+		replaced: &n.healed.replaced, readOptions: n.tiers.readOptions}
+	n.tiers = tiering{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level, cluster: id.Cluster,
+		ctx: n.ctx, done: &n.done}
+	n.backups = backups{node: n, fsys: fsys}
 	if err := n.start(previous); err != nil {
 		n.stop()
 		_ = lock.Close()
@@ -279,7 +301,7 @@ func (n *Node) Err() error {
 // end with ErrUnknown. If the node leads, hand over first (Transfer), and nobody waits for an
 // election.
 func (n *Node) Close() error {
-	n.signBeforeClose()
+	n.evidence.signBeforeClose()
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
@@ -294,5 +316,5 @@ func (n *Node) Close() error {
 	if e != nil {
 		err = errors.Join(err, e.close(true))
 	}
-	return errors.Join(err, n.buckets.close(func([16]byte) bool { return true }), n.lock.Close())
+	return errors.Join(err, n.tiers.closeBuckets(func([16]byte) bool { return true }), n.lock.Close())
 }

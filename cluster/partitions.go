@@ -46,7 +46,7 @@ func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 	if l.name == name {
 		return fmt.Errorf("%w: %s is not a partition set", stream.ErrOption, name)
 	}
-	return e.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()})
+	return e.keepers.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()})
 }
 
 // logGrowth logs command.GrowSet. The state refuses a count that the set has already grown to, as every release

@@ -29,9 +29,12 @@ func (p Pinned) Consumer(name string, moves uint64) *Consumer {
 }
 
 // check compares the ID of the stream that has the name now.
-func (p Pinned) check(id [16]byte) error {
-	if p.id != [16]byte{} && p.id != id {
-		return fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, p.name, id, p.id)
+func (p Pinned) check(id [16]byte) error { return checkID(p.name, p.id, id) }
+
+// checkID returns stream.ErrStreamChanged if a stream has another ID than want, unless that is zero.
+func checkID(name string, want, id [16]byte) error {
+	if want != [16]byte{} && want != id {
+		return fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, id, want)
 	}
 	return nil
 }

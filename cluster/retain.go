@@ -35,7 +35,8 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 		return err
 	}
 	return n.each(ctx, name, func(e *engine, l *listed) error {
-		return e.alter(ctx, l.name, stream.Change{Retention: &p}, command.Command{Kind: command.Policy, Stream: l.number}, p)
+		return e.keepers.alter(ctx, l.name, stream.Change{Retention: &p},
+			command.Command{Kind: command.Policy, Stream: l.number}, p)
 	})
 }
 
@@ -68,14 +69,14 @@ func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryR
 	}
 	var all []retention.Dropped
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		dropped, err := n.retainOne(ctx, e, l, p, dryRun)
+		dropped, err := e.retainOne(ctx, l, p, dryRun)
 		all = append(all, dropped...)
 		return err
 	})
 	return all, err
 }
 
-func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.Policy,
+func (e *engine) retainOne(ctx context.Context, l *listed, p retention.Policy,
 	dryRun bool) ([]retention.Dropped, error) {
 	name := l.name
 	st := e.store.Stream(l.number)
@@ -85,7 +86,7 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 	e.showConsumers()
 	chosen, err := st.Retain(p, true)
 	if err == nil {
-		err = n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
+		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
 			if x := s.Stream(name); x != nil {
 				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
 					return d.End > x.Kept(d.Reason == retention.ReasonConsumed)
@@ -95,7 +96,7 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 		})
 	}
 	if err == nil && len(chosen) > 0 && l.tier.Settings != "" {
-		chosen, err = e.inBucket(ctx, l, chosen)
+		chosen, err = e.n.tiers.inBucket(ctx, e, l, chosen)
 	}
 	if err != nil {
 		return nil, err
@@ -108,32 +109,12 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {
 			k++
 		}
-		err := e.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason,
-			Tier: l.tier.Active()})
+		err := e.keepers.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End,
+			Reason: chosen[i].Reason, Tier: l.tier.Active()})
 		if err != nil {
 			return chosen[:i], err
 		}
 		i = k
-	}
-	return chosen, nil
-}
-
-// inBucket returns the chosen segments that both the log and the bucket confirm as uploaded.
-func (e *engine) inBucket(ctx context.Context, l *listed, chosen []retention.Dropped) ([]retention.Dropped, error) {
-	j, err := e.tierJob(l)
-	if err != nil {
-		return nil, err
-	}
-	target := j.target()
-	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > target.Uploaded })
-	if len(chosen) == 0 {
-		return nil, nil
-	}
-	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err == nil && len(chosen) > 0 {
-		err = j.quorumReaches(ctx, chosen[len(chosen)-1].End)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("nothing is dropped that the bucket has not confirmed: %w", err)
 	}
 	return chosen, nil
 }

@@ -55,7 +55,7 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 			return err
 		}
 	}
-	err = e.alter(ctx, p.name, stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention},
+	err = e.keepers.alter(ctx, p.name, stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention},
 		command.Command{Kind: command.AlterSchema, Stream: l.number},
 		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention})
 	if err != nil {
@@ -97,7 +97,7 @@ func (p Pinned) WithSchema(s *schema.Schema) Pinned {
 
 // readOptions returns the options for reading st in p's version.
 func (p Pinned) readOptions(st *stream.Stream) stream.ReadOptions {
-	o := p.n.readOptions(st)
+	o := p.n.tiers.readOptions(st)
 	o.Schema = p.schema
 	return o
 }

@@ -124,19 +124,19 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 	case opSession:
 		return n.serveSession(ctx, from.Node, r.Number, r.Session, w)
 	case opTier:
-		return n.serveTier(ctx, r.Tier, w)
+		return n.tiers.serve(ctx, r.Tier, w)
 	case opReach:
-		return json.NewEncoder(w).Encode(respond(TierReport{}, n.reaches(ctx, r.Reach)))
+		return json.NewEncoder(w).Encode(respond(TierReport{}, n.tiers.reaches(ctx, r.Reach)))
 	case opBuilt:
 		return n.logBuilt(ctx, from.Node, r.Number, r.Built)
 	case opKeys:
-		return n.logKeys(ctx, from.Node, r.Member.Keys)
+		return n.evidence.logKeys(ctx, from.Node, r.Member.Keys)
 	case opAskKeys:
-		return n.announceKeys(ctx)
+		return n.evidence.announceKeys(ctx)
 	case opRoot:
-		return n.serveRoot(ctx, r.Stream, r.Root, w)
+		return n.evidence.serveRoot(ctx, r.Stream, r.Root, w)
 	case opBackupEnds:
-		return n.serveBackupEnds(ctx, r.Stream, w)
+		return n.evidence.serveBackupEnds(ctx, r.Stream, w)
 	case opMark:
 		return n.mark(ctx)
 	case opSums:
@@ -185,4 +185,16 @@ func (n *Node) sendCheckpoint(w io.Writer) error {
 		_, err = w.Write(b)
 	}
 	return err
+}
+
+// serveRequests answers the request files of tier commands and backups until the node stops.
+func (n *Node) serveRequests() {
+	dir := filepath.Join(n.root, nodeDir)
+	for pause(n.ctx, requestsEvery); n.ctx.Err() == nil; pause(n.ctx, requestsEvery) {
+		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
+		for _, e := range entries {
+			n.tiers.startRequest(dir, e.Name)
+		}
+		n.backups.answer(n.ctx, dir, entries)
+	}
 }

@@ -275,7 +275,7 @@ func (n *Node) callJSON(ctx context.Context, to uint64, r question, answer any) 
 
 // A source is another node's streams.
 type source struct {
-	n    *Node
+	n    nodeView
 	from uint64
 }
 

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -22,17 +24,45 @@ type Archiver = tierapi.Archiver
 // A TierReport is what an operation on a bucket did.
 type TierReport = tierapi.Report
 
+// tiering is a node's work on buckets. It owns the open buckets, which outlive engines as snapshots do, and the
+// pace of uploads.
+//
+// Each engine runs supervise, which starts a worker for each tiered stream, and each request file gets a goroutine.
+// Callers and the transport run the rest. It takes mu, tiered.mu and pacer.mu, never two of them together, and
+// holds none while it waits for the log or a bucket's response.
+type tiering struct {
+	node    tierNode
+	o       *Options
+	fsys    disk.FS
+	roles   *roles
+	level   *atomic.Uint32  // of the format
+	cluster string          // its ID, which owns the buckets
+	ctx     context.Context // the node's
+	done    *sync.WaitGroup // the goroutines that Close waits for
+	pacer   pacer
+
+	mu      sync.Mutex
+	buckets map[[16]byte]*tiered // by stream ID
+}
+
+// A tierNode is the part of a Node that tiering uses.
+type tierNode interface {
+	nodeView
+	current(ctx context.Context) (*engine, error)
+	each(ctx context.Context, name string, f func(*engine, *listed) error) error
+}
+
 // SetTier sets the bucket of a stream or of a whole set. settings is the String of a tier.Settings, or ""
 // for no bucket. No object is moved. The leader first checks that it can write there; every other node
 // needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
 // stream.ErrNotFound, tier.ErrUnavailable for an empty bucket that the cluster has used, and those of the bucket.
 func (n *Node) SetTier(ctx context.Context, name, settings string) error {
-	return n.setTier(ctx, name, settings, false)
+	return n.tiers.set(ctx, name, settings, false)
 }
 
-// setTier is SetTier. With afresh it accepts a bucket that has lost what the cluster stored there.
-func (n *Node) setTier(ctx context.Context, name, settings string, afresh bool) error {
-	e, l, err := n.lookup(ctx, name)
+// set is SetTier. With afresh it accepts a bucket that has lost what the cluster stored there.
+func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) error {
+	e, l, err := t.node.lookup(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -42,12 +72,12 @@ func (n *Node) setTier(ctx context.Context, name, settings string, afresh bool) 
 	if err := l.compaction.CheckSettings(retention.Policy{}, settings); err != nil {
 		return err
 	}
-	if err := n.requireLevel(ctx, state.LevelTiers, "buckets"); err != nil {
+	if err := t.node.requireLevel(ctx, state.LevelTiers, "buckets"); err != nil {
 		return err
 	}
 	x := state.NewTier{From: l.tier.Generation}
 	if settings != "" {
-		if n.o.Tier == nil {
+		if t.o.Tier == nil {
 			return errNoArchiver
 		}
 		var compact bytes.Buffer
@@ -56,31 +86,32 @@ func (n *Node) setTier(ctx context.Context, name, settings string, afresh bool) 
 		}
 		x.Settings = compact.String()
 		if !afresh {
-			if err := e.recognize(ctx, x.Settings); err != nil {
+			if err := t.recognize(ctx, e, x.Settings); err != nil {
 				return err
 			}
 		}
-		if err := n.o.Tier.Probe(ctx, x.Settings); err != nil {
+		if err := t.o.Tier.Probe(ctx, x.Settings); err != nil {
 			return err
 		}
 		x.Same = !afresh && locationOf(x.Settings) == locationOf(l.tier.Settings)
 	}
-	return e.alter(ctx, name, stream.Change{Tier: &x.Settings}, command.Command{Kind: command.SetTier, Stream: l.number}, x)
+	return e.keepers.alter(ctx, name, stream.Change{Tier: &x.Settings},
+		command.Command{Kind: command.SetTier, Stream: l.number}, x)
 }
 
 // recognize refuses an empty bucket that a stream of the cluster has: it is the mount point of a missing share.
-func (e *engine) recognize(ctx context.Context, settings string) error {
-	r, ok := e.n.o.Tier.(tierapi.Recognizer)
-	if !ok || !e.anyTier(settings, func(state.Tier) bool { return true }) {
+func (t *tiering) recognize(ctx context.Context, e *engine, settings string) error {
+	r, ok := t.o.Tier.(tierapi.Recognizer)
+	if !ok || !e.catalog.anyTier(settings, func(state.Tier) bool { return true }) {
 		return nil
 	}
 	return r.Recognize(ctx, settings)
 }
 
 // anyTier reports whether f holds for a stream that has the bucket of the settings.
-func (e *engine) anyTier(settings string, f func(state.Tier) bool) bool {
+func (c *catalog) anyTier(settings string, f func(state.Tier) bool) bool {
 	at := locationOf(settings)
-	for _, l := range e.catalog.tiered() {
+	for _, l := range c.tiered() {
 		if f(l.tier) && locationOf(l.tier.Settings) == at {
 			return true
 		}
@@ -104,15 +135,21 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 // UploadTier uploads the sealed segments of a stream or set now. The leader also does that every few
 // seconds. Errors: those of SetTier, tier.ErrFenced, tier.ErrForked.
 func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) {
-	return n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) { return j.uploadSealed(ctx) })
+	return n.tiers.upload(ctx, name)
+}
+
+func (t *tiering) upload(ctx context.Context, name string) (TierReport, error) {
+	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.uploadSealed(ctx) })
 }
 
 // AdoptTier makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
 // It is needed after a restore or RecoverAlone. Errors: those of SetTier, and tier.ErrForked if the
 // bucket has records that the cluster lacks.
-func (n *Node) AdoptTier(ctx context.Context, name string) error {
+func (n *Node) AdoptTier(ctx context.Context, name string) error { return n.tiers.adopt(ctx, name) }
+
+func (t *tiering) adopt(ctx context.Context, name string) error {
 	var refusals []error
-	_, err := n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) {
+	_, err := t.each(ctx, name, func(j *tierJob) (TierReport, error) {
 		err := j.withCut(ctx, func(c tierapi.Cut) error { return j.bucket.inOrder(j.bucket.Adopt(ctx, c)) })
 		if errors.Is(err, tierapi.ErrForked) { // the other partitions may be intact
 			refusals = append(refusals, err)
@@ -126,15 +163,23 @@ func (n *Node) AdoptTier(ctx context.Context, name string) error {
 // ExpireTier removes from the bucket the oldest segments whose records are all older than keepDays.
 // Errors: those of UploadTier.
 func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierReport, error) {
+	return n.tiers.expire(ctx, name, keepDays)
+}
+
+func (t *tiering) expire(ctx context.Context, name string, keepDays int) (TierReport, error) {
 	if keepDays <= 0 {
 		return TierReport{}, fmt.Errorf("%w: %d days to keep", stream.ErrOption, keepDays)
 	}
-	return n.eachTier(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, keepDays) })
+	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, keepDays) })
 }
 
 // RepairTier is Repair of package tier, from the leader's disk. Errors: those of UploadTier.
 func (n *Node) RepairTier(ctx context.Context, name string) (TierReport, error) {
-	return n.eachTier(ctx, name, func(j *tierJob) (r TierReport, err error) {
+	return n.tiers.repair(ctx, name)
+}
+
+func (t *tiering) repair(ctx context.Context, name string) (TierReport, error) {
+	return t.each(ctx, name, func(j *tierJob) (r TierReport, err error) {
 		err = j.withCut(ctx, func(c tierapi.Cut) (err error) {
 			r, err = j.bucket.Repair(ctx, c)
 			return err
@@ -143,18 +188,18 @@ func (n *Node) RepairTier(ctx context.Context, name string) (TierReport, error) 
 	})
 }
 
-// eachTier calls f for a stream, or for each partition. It adds up the counts; sequence numbers
+// each calls f for a stream, or for each partition. It adds up the counts; sequence numbers
 // are those of the last partition.
-func (n *Node) eachTier(ctx context.Context, name string,
+func (t *tiering) each(ctx context.Context, name string,
 	f func(*tierJob) (TierReport, error)) (sum TierReport, err error) {
-	if _, err := n.leading(ctx); err != nil {
+	if _, err := t.node.leading(ctx); err != nil {
 		return sum, err
 	}
-	if err := n.Barrier(ctx); err != nil {
+	if err := t.node.Barrier(ctx); err != nil {
 		return sum, err
 	}
-	err = n.each(ctx, name, func(e *engine, l *listed) error {
-		j, err := e.tierJob(l)
+	err = t.node.each(ctx, name, func(e *engine, l *listed) error {
+		j, err := t.job(e, l)
 		if err != nil {
 			return err
 		}
@@ -173,14 +218,15 @@ func (n *Node) eachTier(ctx context.Context, name string,
 // A tierJob is work on one stream's bucket under one generation of its settings. The log refuses
 // its commands once they have changed.
 type tierJob struct {
+	owner  *tiering
 	e      *engine
 	l      *listed
 	bucket *tiered
 	term   uint64
 }
 
-func (e *engine) tierJob(l *listed) (*tierJob, error) {
-	j := &tierJob{e: e, l: l, bucket: e.n.bucketOf(l.id, e.store.Dir(l.name)), term: e.n.Leader().Term}
+func (t *tiering) job(e *engine, l *listed) (*tierJob, error) {
+	j := &tierJob{owner: t, e: e, l: l, bucket: t.bucketOf(l.id, e.store.Dir(l.name)), term: t.node.Leader().Term}
 	switch {
 	case l.tier.Settings == "":
 		return j, fmt.Errorf("%w: %s has no bucket; see ledgerctl tier set", stream.ErrOption, l.name)
@@ -197,7 +243,7 @@ func (j *tierJob) target() tierapi.Target {
 		t = now.tier
 	}
 	return tierapi.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded,
-		Generation: t.Generation, Used: hasUsedBucket(t) || j.e.anyTier(t.Settings, hasUsedBucket)}
+		Generation: t.Generation, Used: hasUsedBucket(t) || j.e.catalog.anyTier(t.Settings, hasUsedBucket)}
 }
 
 // check reads the bucket.
@@ -250,7 +296,7 @@ func (j *tierJob) uploadSealed(ctx context.Context) (sum TierReport, err error) 
 			err = fmt.Errorf("%w: no quorum has confirmed the checksums of %s from %d on; see ledgerctl cluster status",
 				ErrBusy, j.l.name, r.End)
 		}
-		pause(ctx, j.e.n.o.ElectionTimeout/4)
+		pause(ctx, j.owner.o.ElectionTimeout/4)
 	}
 	return sum, err
 }

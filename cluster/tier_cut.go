@@ -29,7 +29,7 @@ func (j *tierJob) withCut(ctx context.Context, f func(tierapi.Cut) error) error 
 		if try == behindTries || !errors.Is(err, tierapi.ErrBehind) {
 			return err
 		}
-		if err := j.e.n.Barrier(ctx); err != nil {
+		if err := j.owner.node.Barrier(ctx); err != nil {
 			return err
 		}
 		if _, err := j.e.store.SealedEnd(j.l.number); err != nil {
@@ -54,7 +54,7 @@ func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Strea
 }
 
 func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
-	if err := j.e.requireEvidenceFiles(ctx, j.l); err != nil { // the bucket gets them from the directory
+	if err := j.e.keepers.requireEvidenceFiles(ctx, j.l); err != nil { // the bucket gets them from the directory
 		return c, err
 	}
 	var sidecars func() ([]state.Sidecar, error)
@@ -126,8 +126,8 @@ func (p *poll) agreed(ctx context.Context, h segment.Header) bool {
 }
 
 func (p *poll) has(ctx context.Context, node uint64, h segment.Header) bool {
-	n := p.j.e.n
-	if node == n.id.Node {
+	n := p.j.owner.node
+	if node == n.ID() {
 		return true
 	}
 	m, asked := p.manifests[node]

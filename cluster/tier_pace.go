@@ -51,8 +51,8 @@ func (p *pacer) delay(now time.Time, n int) time.Duration {
 }
 
 // paceUpload waits until n more bytes may be uploaded.
-func (n *Node) paceUpload(ctx context.Context, bytes int) {
-	if d := n.pacer.delay(time.Now(), bytes); d > 0 {
+func (t *tiering) paceUpload(ctx context.Context, bytes int) {
+	if d := t.pacer.delay(time.Now(), bytes); d > 0 {
 		pause(ctx, d)
 	}
 }

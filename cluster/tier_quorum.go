@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
 
@@ -19,7 +20,7 @@ const opReach = "tier-reach"
 // or an endpoint may lead to a different place on each machine. A drop would then leave the only
 // copy of the records on the leader's. The caller has checked this node.
 func (j *tierJob) quorumReaches(ctx context.Context, end uint64) error {
-	n, voters := j.e.n, []uint64(nil)
+	var voters []uint64
 	err := j.inState(ctx, func(s *state.State, _ *state.Stream) { voters = slices.Clone(s.Members.Conf.Voters) })
 	if err != nil {
 		return err
@@ -31,7 +32,7 @@ func (j *tierJob) quorumReaches(ctx context.Context, end uint64) error {
 	defer cancel()
 	results := make(chan error, len(voters))
 	for _, node := range voters {
-		asking.Go(func() { results <- n.askReach(ctx, node, q) })
+		asking.Go(func() { results <- j.owner.askReach(ctx, node, q) })
 	}
 	missing := len(voters)/2 + 1
 	for range voters {
@@ -51,12 +52,12 @@ type reachQuestion struct {
 	Below      uint64   `json:"below"`
 }
 
-func (n *Node) askReach(ctx context.Context, node uint64, q question) error {
-	if node == n.id.Node {
+func (t *tiering) askReach(ctx context.Context, node uint64, q question) error {
+	if node == t.node.ID() {
 		return nil
 	}
 	b := replica.Buffer{Limit: tierResponseMax}
-	err := n.call(ctx, node, q, &b)
+	err := t.node.call(ctx, node, q, &b)
 	if err == nil {
 		_, err = decodeResponse(b.Bytes())
 	}
@@ -67,14 +68,14 @@ func (n *Node) askReach(ctx context.Context, node uint64, q question) error {
 }
 
 // reaches answers opReach.
-func (n *Node) reaches(ctx context.Context, q *reachQuestion) error {
+func (t *tiering) reaches(ctx context.Context, q *reachQuestion) error {
 	if q == nil {
 		return errors.New("no stream is named")
 	}
-	if err := n.Barrier(ctx); err != nil {
+	if err := t.node.Barrier(ctx); err != nil {
 		return err
 	}
-	e, err := n.current(ctx)
+	e, err := t.node.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -85,11 +86,32 @@ func (n *Node) reaches(ctx context.Context, q *reachQuestion) error {
 	case l.tier.Generation != q.Generation:
 		return state.ErrTierChanged
 	}
-	j, err := e.tierJob(l)
+	j, err := t.job(e, l)
 	if err != nil {
 		return err
 	}
 	target := j.target()
 	target.Uploaded = q.Below
 	return j.bucket.Check(ctx, target)
+}
+
+// inBucket returns the chosen segments that both the log and the bucket confirm as uploaded.
+func (t *tiering) inBucket(ctx context.Context, e *engine, l *listed,
+	chosen []retention.Dropped) ([]retention.Dropped, error) {
+	j, err := t.job(e, l)
+	if err != nil {
+		return nil, err
+	}
+	target := j.target()
+	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > target.Uploaded })
+	if len(chosen) == 0 {
+		return nil, nil
+	}
+	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err == nil && len(chosen) > 0 {
+		err = j.quorumReaches(ctx, chosen[len(chosen)-1].End)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("nothing is dropped that the bucket has not confirmed: %w", err)
+	}
+	return chosen, nil
 }

@@ -178,55 +178,55 @@ func stopped(fsys disk.FS, folder string) bool {
 	return err == nil && lock.Close() == nil
 }
 
-// startTierRequest starts the work if name is a request in folder.
-func (n *Node) startTierRequest(folder, name string) {
+// startRequest starts the work if name is a request in folder.
+func (t *tiering) startRequest(folder, name string) {
 	id, ok := strings.CutPrefix(name, tierRequestPrefix)
 	running := filepath.Join(folder, tierRunningPrefix+id)
-	if !ok || strings.HasSuffix(id, disk.TempSuffix) || n.fsys.Rename(filepath.Join(folder, name), running) != nil {
+	if !ok || strings.HasSuffix(id, disk.TempSuffix) || t.fsys.Rename(filepath.Join(folder, name), running) != nil {
 		return
 	}
-	n.done.Go(func() {
+	t.done.Go(func() {
 		var (
 			q tierQuestion
 			r TierReport
 		)
-		b, err := streamdir.Read(n.fsys, running, answerMax)
+		b, err := streamdir.Read(t.fsys, running, answerMax)
 		if err == nil {
 			err = json.Unmarshal(b, &q)
 		}
 		if err == nil {
-			r, err = n.tierAtLeader(q)
+			r, err = t.atLeader(q)
 		}
 		if err == nil { // so that the next command finds the result in this node's directory
-			ctx, cancel := context.WithTimeout(n.ctx, tierPickup)
-			_ = n.Barrier(ctx) // the action has succeeded either way
+			ctx, cancel := context.WithTimeout(t.ctx, tierPickup)
+			_ = t.node.Barrier(ctx) // the action has succeeded either way
 			cancel()
 		}
-		if _, gone := n.fsys.Stat(running); gone != nil {
+		if _, gone := t.fsys.Stat(running); gone != nil {
 			return // nobody waits any more
 		}
 		if b, err = json.Marshal(respond(r, err)); err == nil {
-			err = disk.Replace(n.fsys, filepath.Join(folder, tierReplyPrefix+id), disk.Content(b))
+			err = disk.Replace(t.fsys, filepath.Join(folder, tierReplyPrefix+id), disk.Content(b))
 		}
 		if err != nil {
-			n.o.Logger.Error("cannot respond to a tier command", "err", err)
+			t.o.Logger.Error("cannot respond to a tier command", "err", err)
 		}
-		_ = n.fsys.Remove(running)
+		_ = t.fsys.Remove(running)
 	})
 }
 
-// tierAtLeader sends a question to the leader. Every action is idempotent, so it retries when the
+// atLeader sends a question to the leader. Every action is idempotent, so it retries when the
 // leader changes.
-func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
-	for deadline := (time.Time{}); ; pause(n.ctx, n.o.ElectionTimeout/2) {
-		if l := n.Leader(); l.Here || l.Node == 0 {
-			r, err = n.doTier(n.ctx, q)
+func (t *tiering) atLeader(q tierQuestion) (r TierReport, err error) {
+	for deadline := (time.Time{}); ; pause(t.ctx, t.o.ElectionTimeout/2) {
+		if l := t.node.Leader(); l.Here || l.Node == 0 {
+			r, err = t.do(t.ctx, q)
 		} else {
 			b := replica.Buffer{Limit: tierResponseMax}
-			if err = n.callLeader(l, question{Op: opTier, Tier: &q}, &b); err == nil {
+			if err = t.callLeader(l, question{Op: opTier, Tier: &q}, &b); err == nil {
 				r, err = decodeResponse(b.Bytes())
-			} else if errors.Is(err, transport.ErrRefused) && n.level.Load() < state.LevelTiers { // an older release
-				return r, n.requireLevel(n.ctx, state.LevelTiers, "buckets")
+			} else if errors.Is(err, transport.ErrRefused) && t.level.Load() < state.LevelTiers { // an older release
+				return r, t.node.requireLevel(t.ctx, state.LevelTiers, "buckets")
 			} else {
 				err = fmt.Errorf("%w: no response from the leader: %w", ErrUnknown, err)
 			}
@@ -235,38 +235,38 @@ func (n *Node) tierAtLeader(q tierQuestion) (r TierReport, err error) {
 			deadline = time.Now().Add(tierPickup)
 		}
 		retry := errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown)
-		if !retry || n.ctx.Err() != nil || time.Now().After(deadline) {
+		if !retry || t.ctx.Err() != nil || time.Now().After(deadline) {
 			return r, err
 		}
 	}
 }
 
 // callLeader is call, but ends with the leader's term: a leader that is frozen keeps its connections open.
-func (n *Node) callLeader(l Leadership, q question, w io.Writer) error {
-	ctx, cancel := n.roles.while(n.ctx, func(now role) bool { return now.Term == l.Term })
+func (t *tiering) callLeader(l Leadership, q question, w io.Writer) error {
+	ctx, cancel := t.roles.while(t.ctx, func(now role) bool { return now.Term == l.Term })
 	defer cancel()
-	return n.call(ctx, l.Node, q, w)
+	return t.node.call(ctx, l.Node, q, w)
 }
 
-// doTier answers a question at the leader. It ends when this node stops leading.
-func (n *Node) doTier(ctx context.Context, q tierQuestion) (r TierReport, err error) {
-	now := n.led(ctx)
+// do answers a question at the leader. It ends when this node stops leading.
+func (t *tiering) do(ctx context.Context, q tierQuestion) (r TierReport, err error) {
+	now := t.node.led(ctx)
 	if !now.Here {
-		return r, n.leaderError()
+		return r, t.node.leaderError()
 	}
-	ctx, cancel := n.roles.whileLeading(WithPrincipal(ctx, q.Principal), now.Term)
+	ctx, cancel := t.roles.whileLeading(WithPrincipal(ctx, q.Principal), now.Term)
 	defer cancel()
 	switch q.Action {
 	case SetTier:
-		err = n.setTier(ctx, q.Stream, q.Settings, q.Afresh)
+		err = t.set(ctx, q.Stream, q.Settings, q.Afresh)
 	case UploadTier:
-		r, err = n.UploadTier(ctx, q.Stream)
+		r, err = t.upload(ctx, q.Stream)
 	case AdoptTier:
-		err = n.AdoptTier(ctx, q.Stream)
+		err = t.adopt(ctx, q.Stream)
 	case ExpireTier:
-		r, err = n.ExpireTier(ctx, q.Stream, q.KeepDays)
+		r, err = t.expire(ctx, q.Stream, q.KeepDays)
 	case RepairTier:
-		r, err = n.RepairTier(ctx, q.Stream)
+		r, err = t.repair(ctx, q.Stream)
 	default:
 		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
 	}
@@ -282,8 +282,8 @@ const (
 	tierResponseMax = 1 << 20
 )
 
-// serveTier answers a follower's question.
-func (n *Node) serveTier(ctx context.Context, q *tierQuestion, w io.Writer) error {
+// serve answers a follower's question.
+func (t *tiering) serve(ctx context.Context, q *tierQuestion, w io.Writer) error {
 	if q == nil {
 		return errors.New("no tier request")
 	}
@@ -296,7 +296,7 @@ func (n *Node) serveTier(ctx context.Context, q *tierQuestion, w io.Writer) erro
 			}
 		}
 	})
-	x := respond(n.doTier(ctx, *q))
+	x := respond(t.do(ctx, *q))
 	cancel()
 	padding.Wait()
 	return json.NewEncoder(w).Encode(x)

@@ -300,7 +300,7 @@ func (b *bench) job(n *Node) *tierJob {
 	b.t.Helper()
 	e, err := n.current(b.ctx)
 	b.ok(err)
-	j, err := e.tierJob(e.catalog.find("orders"))
+	j, err := n.tiers.job(e, e.catalog.find("orders"))
 	b.ok(err)
 	return j
 }
@@ -333,7 +333,7 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	_, err = n.UploadTier(b.ctx, "orders")
 	b.ok(err)
 
-	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster, n.paceUpload)
+	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster, n.tiers.paceUpload)
 	defer func() { b.ok(stale.Close()) }()
 	_, err = stale.Upload(b.ctx, cut)
 	b.is(err, tierapi.ErrBehind)

@@ -30,14 +30,14 @@ type tierWorker struct {
 	stop       func() // waits for the end
 }
 
-// superviseTiers runs one worker for each stream that has a bucket. No other goroutine of the
+// supervise runs one worker for each stream that has a bucket. No other goroutine of the
 // engine waits for a bucket.
-func (e *engine) superviseTiers() {
+func (t *tiering) supervise(e *engine) {
 	workers := make(map[uint32]tierWorker)
-	t := time.NewTicker(e.n.o.tierEvery / 4)
-	defer t.Stop()
+	tick := time.NewTicker(t.o.tierEvery / 4)
+	defer tick.Stop()
 	for {
-		now, changed := e.n.roles.get()
+		now, changed := t.roles.get()
 		term := uint64(0)
 		if now.Here && now.ready {
 			term = now.Term
@@ -59,25 +59,25 @@ func (e *engine) superviseTiers() {
 		}
 		for number, l := range wanted {
 			if _, ok := workers[number]; !ok {
-				workers[number] = e.startTierWorker(l, term)
+				workers[number] = t.startWorker(e, l, term)
 			}
 		}
 		select {
 		case <-e.ctx.Done():
 		case <-changed:
-		case <-t.C:
+		case <-tick.C:
 		}
 	}
 }
 
-func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
+func (t *tiering) startWorker(e *engine, l *listed, term uint64) tierWorker {
 	ctx, cancel := context.WithCancel(e.ctx)
-	j, unusable := e.tierJob(l)
+	j, unusable := t.job(e, l)
 	var schedule tierapi.Schedule
 	_ = json.Unmarshal([]byte(l.tier.Settings), &schedule) // the bucket reports invalid settings
 	j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = 0, time.Time{} })
 	var running sync.WaitGroup
-	every := e.n.o.tierEvery
+	every := t.o.tierEvery
 	switch {
 	case unusable != nil:
 		running.Go(func() { j.repeat(ctx, checkTurns*every, func() error { return unusable }) })
@@ -96,7 +96,7 @@ func (e *engine) startTierWorker(l *listed, term uint64) tierWorker {
 				case <-ctx.Done():
 				case <-turn.begun:
 				}
-				interval := time.Duration(schedule.TailSeconds) * e.n.o.tailUnit
+				interval := time.Duration(schedule.TailSeconds) * t.o.tailUnit
 				j.repeat(ctx, interval, func() error { return j.shipTail(ctx) })
 			})
 		}
@@ -115,8 +115,8 @@ func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() erro
 		if err := f(); err == nil {
 			wait = every
 		} else {
-			j.e.n.noteTier(ctx, j.bucket, j.l.name, err)
-			wait = min(2*wait, max(every, checkTurns*j.e.n.o.tierEvery))
+			j.owner.noteFailure(ctx, j.bucket, j.l.name, err)
+			wait = min(2*wait, max(every, checkTurns*j.owner.o.tierEvery))
 		}
 		for left := wait; left > 0 && ctx.Err() == nil; left -= every {
 			if pause(ctx, min(left, every)); j.bucket.commands.Load() != commands {
@@ -147,7 +147,7 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		if err := j.check(ctx); errors.Is(err, tierapi.ErrUnavailable) { // the probe writes
 			return err
 		}
-		if err := j.e.n.o.Tier.Probe(ctx, l.tier.Settings); err != nil {
+		if err := j.owner.o.Tier.Probe(ctx, l.tier.Settings); err != nil {
 			return err
 		}
 	}
@@ -167,7 +167,7 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		t.idle = 0
 	}
 	if !l.policy.IsZero() {
-		_, err = j.e.n.retainOne(ctx, j.e, l, l.policy, false)
+		_, err = j.e.retainOne(ctx, l, l.policy, false)
 	}
 	if t.keepDays > 0 && time.Since(t.expired) > expireEvery {
 		if _, err := j.expire(ctx, t.keepDays); err != nil {
