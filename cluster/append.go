@@ -276,17 +276,12 @@ func (n *Node) Seal(ctx context.Context, name string) error {
 }
 
 func (e *engine) simple(ctx context.Context, name string, c command.Command) error {
-	_, err := e.execute(ctx, name, c)
+	_, err := e.execute(ctx, 0, name, c)
 	return err
 }
 
-// execute gets a command into the log, and returns what it came to.
-func (e *engine) execute(ctx context.Context, name string, c command.Command) (state.Outcome, error) {
-	return e.executeIn(ctx, 0, name, c)
-}
-
-// executeIn is execute in one term only, unless that is 0.
-func (e *engine) executeIn(ctx context.Context, term uint64, name string,
+// execute gets a command into the log, and returns what it came to. It does so in one term only, unless that is 0.
+func (e *engine) execute(ctx context.Context, term uint64, name string,
 	c command.Command) (o state.Outcome, err error) {
 	if c.Size() > BatchBytesMax { // no node would take the entry
 		return o, fmt.Errorf("%w: %d bytes", stream.ErrOption, c.Size())
@@ -313,7 +308,7 @@ func (e *engine) executeJSON(ctx context.Context, name string, c command.Command
 	if c.Body, err = json.Marshal(body); err != nil {
 		return o, err
 	}
-	return e.execute(ctx, name, c)
+	return e.execute(ctx, 0, name, c)
 }
 
 // logJSON is simpleJSON if this node leads.

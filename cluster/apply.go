@@ -41,8 +41,7 @@ type applier struct {
 	held map[uint32][]state.Frame // by stream, while its evidence is being fetched
 
 	saving  sync.WaitGroup // a checkpoint is being written
-	mu      sync.Mutex
-	pending bool // so it is
+	pending atomic.Bool    // so it is
 }
 
 func (a *applier) init(e *engine, s *state.State) { a.e, a.state, a.saved = e, s, s.Index }
@@ -86,10 +85,7 @@ func (e *engine) applyFailed(err error) {
 		e.fail(err)
 		return
 	}
-	select {
-	case e.n.offers <- offered{engine: e, bad: bad}:
-	case <-e.ctx.Done():
-	}
+	e.askRepair(bad)
 }
 
 // idleCheckpoint is how often a node that has little to do makes a checkpoint, if anything has
@@ -359,18 +355,13 @@ func (a *applier) checkpoint(must bool) {
 	if a.changing || a.state.Index == a.saved && !must {
 		return
 	}
-	a.mu.Lock()
-	busy := a.pending
-	a.pending = true
-	a.mu.Unlock()
+	busy := a.pending.Swap(true)
 	if busy && !must {
 		return
 	}
 	if busy {
 		a.saving.Wait()
-		a.mu.Lock()
-		a.pending = true
-		a.mu.Unlock()
+		a.pending.Store(true)
 	}
 	b, at, err := a.encode()
 	if err != nil {
@@ -379,9 +370,7 @@ func (a *applier) checkpoint(must bool) {
 	}
 	a.saving.Go(func() {
 		err := a.e.persist(b)
-		a.mu.Lock()
-		a.pending = false
-		a.mu.Unlock()
+		a.pending.Store(false)
 		if isShortage(err) {
 			return // the engine has ended: the next one begins with the last checkpoint
 		}
@@ -412,8 +401,6 @@ func (e *engine) persist(checkpoint []byte) error {
 		pause(e.ctx, spaceRetry)
 	}
 }
-
-func (a *applier) wait() { a.saving.Wait() }
 
 // save is a checkpoint of an engine that has stopped.
 func (a *applier) save() error {

@@ -141,7 +141,8 @@ func TestBackupDiverged(t *testing.T) {
 		return reported
 	})
 	rot(t, filepath.Join(b.dirs[0], "orders", "00000000000000000000.seg")) // and no other node has a good one
-	if err := n.reported(b.ctx, 1, state.Report{Node: 1, Files: []state.FileSum{{First: 0, Sum: 1}}}); err != nil {
+	report := state.Report{Node: 1, Files: []state.FileSum{{First: 0, Sum: 1}}}
+	if err := n.logReport(b.ctx, 1, question{Op: opSums, Number: 1, Report: &report}); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.look(b.ctx, func(*state.State) error { e, err := n.current(b.ctx); e.applier.checkpoint(true); return err }); err != nil {

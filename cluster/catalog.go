@@ -90,12 +90,8 @@ func (c *catalog) withEvidence() []*listed {
 
 // names returns the names of streams, sorted.
 func (c *catalog) names(numbers []uint32) (names []string) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for name, l := range c.byName {
-		if slices.Contains(numbers, l.number) {
-			names = append(names, name)
-		}
+	for _, l := range c.where(func(l *listed) bool { return slices.Contains(numbers, l.number) }) {
+		names = append(names, l.name)
 	}
 	slices.Sort(names)
 	return names

@@ -39,7 +39,7 @@ func TestCheckpointAroundChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.checkpoint(true)
-	a.wait()
+	a.saving.Wait()
 	if err := a.save(); err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestCheckpointAroundChange(t *testing.T) {
 	if err := a.apply(core.Apply{Conf: &pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}}); err != nil {
 		t.Fatal(err)
 	}
-	a.wait()
+	a.saving.Wait()
 	s, err := readCheckpoint(n.fsys, n.root)
 	if err != nil || s.Index != at || !slices.Equal(s.Members.Conf.Learners, []uint64{2}) || len(s.Members.All) != 2 {
 		t.Errorf("the checkpoint is at %d with %+v, %v", s.Index, s.Members, err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -56,11 +55,7 @@ type passView struct {
 }
 
 func (e *engine) viewPasses(ctx context.Context, number uint32) (v passView, _ error) {
-	err := e.look(ctx, func(s *state.State) error {
-		st := s.Streams()[number-1]
-		if st.Removed {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, st.Name)
-		}
+	err := e.lookAt(ctx, number, func(_ *state.State, st *state.Stream) error {
 		v = passView{Passes: st.Passes, kept: st.Kept(false)}
 		for _, c := range st.Consumers {
 			if c.Hold > 0 && max(c.Position, st.Next-min(st.Next, c.Hold)) == v.kept {
@@ -204,22 +199,7 @@ func (e *engine) advancePass(l *listed) error {
 		return err
 	}
 	built := state.Built{Node: e.n.id.Node, Pass: v.Started, Base: id}
-	switch leader := e.n.Leader(); {
-	case leader.Here:
-		return e.n.logBuilt(e.ctx, e.n.id.Node, l.number, &built)
-	case leader.Node == 0:
-		return ErrNotLeader
-	default:
-		return e.n.call(e.ctx, leader.Node, question{Op: opBuilt, Number: l.number, Built: &built}, io.Discard)
-	}
-}
-
-// logBuilt logs the base file that the node from has built.
-func (n *Node) logBuilt(ctx context.Context, from uint64, number uint32, b *state.Built) error {
-	if b == nil || b.Node != from {
-		return errors.New("no report of that node")
-	}
-	return n.logJSON(ctx, fmt.Sprint("stream ", number), command.Command{Kind: command.Compacted, Stream: number}, b)
+	return e.tellLeader(question{Op: opBuilt, Number: l.number, Built: &built})
 }
 
 // checkBase reads a stream's base file and returns its size. If it is corrupt, the stream is fetched again.
@@ -232,10 +212,7 @@ func (e *engine) checkBase(number uint32) (size int64) {
 		e.n.o.Logger.Error("a base file is corrupt, and no other node has it", "err", bad)
 		return 0
 	}
-	select {
-	case e.n.offers <- offered{engine: e, bad: bad}: // which ends the engine
-	case <-e.ctx.Done():
-	}
+	e.askRepair(bad)
 	return 0
 }
 

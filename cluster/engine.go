@@ -189,7 +189,7 @@ func (e *engine) close(checkpoint bool) error {
 	e.shown.writing.Lock() // whoever writes consumers' files is done
 	e.shown.writing.Unlock()
 	e.flight.failAll(ErrUnknown)
-	e.applier.wait()
+	e.applier.saving.Wait()
 	var err error
 	if checkpoint && e.n.Err() == nil {
 		err = e.applier.save() // a start has less to apply then

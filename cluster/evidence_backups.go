@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"sync"
 )
 
@@ -14,25 +15,21 @@ import (
 const opBackupEnds = "evidence-backup-ends"
 
 // otherBackupEnds asks the other nodes. Retention must not wait for one that is down, so any failure is no answer.
-func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
-	t := k.owner
-	ctx, cancel := context.WithTimeout(ctx, t.o.ElectionTimeout)
+func (k *keeper) otherBackupEnds(ctx context.Context) []uint64 {
+	ctx, cancel := context.WithTimeout(ctx, k.owner.o.ElectionTimeout)
 	defer cancel()
-	var mu sync.Mutex
+	peers := k.owner.node.peers()
+	ends := make([][]uint64, len(peers))
 	var asking sync.WaitGroup
-	for _, m := range t.node.peers() {
+	for i, m := range peers {
 		asking.Go(func() {
-			var ends []uint64
-			if err := t.node.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends); err != nil {
-				return
+			if k.owner.node.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends[i]) != nil {
+				ends[i] = nil
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			all = append(all, ends...)
 		})
 	}
 	asking.Wait()
-	return all
+	return slices.Concat(ends...)
 }
 
 // serveBackupEnds answers opBackupEnds.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -226,12 +225,7 @@ func (k *keeper) stats() stream.EvidenceStats {
 
 // look calls f with the stream's state, in the applier.
 func (k *keeper) look(ctx context.Context, f func(*state.Stream) error) error {
-	return k.e.look(ctx, func(s *state.State) error {
-		if st := s.Streams()[k.number-1]; !st.Removed {
-			return f(st)
-		}
-		return fmt.Errorf("%w: %s", stream.ErrNotFound, k.name)
-	})
+	return k.e.lookAt(ctx, k.number, func(_ *state.State, st *state.Stream) error { return f(st) })
 }
 
 // committed returns the evidence as far as this node has applied the log.

@@ -129,7 +129,7 @@ func (s *signer) agree(ctx context.Context, c evidence.Checkpoint) error {
 // propose logs a command in this term. It waits for the outcome even if the caller has given up, because the
 // audit log must not guess it. A leader that has lost its quorum ends its term within an election timeout or two.
 func (s *signer) propose(c command.Command) error {
-	_, err := s.k.e.executeIn(s.ctx, s.term, s.k.name, c)
+	_, err := s.k.e.execute(s.ctx, s.term, s.k.name, c)
 	return err
 }
 

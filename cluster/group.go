@@ -73,11 +73,7 @@ func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) 
 	if err := n.settle(ctx); err != nil {
 		return 0, err
 	}
-	err = n.look(ctx, func(s *state.State) error {
-		st := s.Stream(name)
-		if st == nil {
-			return missing(name, s.Lookup(name) != nil)
-		}
+	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
 		newest, _, _ = st.Producer(id)
 		return nil
 	})
@@ -158,4 +154,15 @@ func (e *engine) look(ctx context.Context, f func(*state.State) error) error {
 		return err
 	}
 	return <-l.done
+}
+
+// lookAt is look for the stream with that number. The error is stream.ErrNotFound if it was removed.
+func (e *engine) lookAt(ctx context.Context, number uint32, f func(*state.State, *state.Stream) error) error {
+	return e.look(ctx, func(s *state.State) error {
+		st := s.Streams()[number-1]
+		if st.Removed {
+			return missing(st.Name, false)
+		}
+		return f(s, st)
+	})
 }

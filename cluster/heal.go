@@ -174,10 +174,7 @@ func (e *engine) replace(f damagedFile, h segment.Header, sum uint64) error {
 		err = e.store.Replace(e.ctx, from, f.stream, h, sum)
 		var bad *replica.BadError
 		if errors.As(err, &bad) {
-			select {
-			case e.n.offers <- offered{engine: e, bad: bad}: // which ends the engine
-			case <-e.ctx.Done():
-			}
+			e.askRepair(bad)
 		}
 		if err == nil || bad != nil {
 			return err
@@ -270,17 +267,29 @@ func (e *engine) reportFiles() {
 
 // report gets a report into the log, by the node that leads.
 func (e *engine) report(number uint32, r state.Report) error {
+	return e.tellLeader(question{Op: opSums, Number: number, Report: &r})
+}
+
+// tellLeader has the leader log an opSums or opBuilt of this node.
+func (e *engine) tellLeader(q question) error {
 	l := e.n.Leader()
 	if l.Here {
-		return e.n.reported(e.ctx, number, r)
+		return e.n.logReport(e.ctx, e.n.id.Node, q)
 	}
 	if l.Node == 0 {
 		return ErrNotLeader
 	}
-	return e.n.call(e.ctx, l.Node, question{Op: opSums, Number: number, Report: &r}, io.Discard)
+	return e.n.call(e.ctx, l.Node, q, io.Discard)
 }
 
-// reported logs what a node has.
-func (n *Node) reported(ctx context.Context, number uint32, r state.Report) error {
-	return n.logJSON(ctx, fmt.Sprint("stream ", number), command.Command{Kind: command.Sums, Stream: number}, r)
+// logReport logs the files that the node from has, or the base file that it has built.
+func (n *Node) logReport(ctx context.Context, from uint64, q question) error {
+	name := fmt.Sprint("stream ", q.Number)
+	switch {
+	case q.Op == opSums && q.Report != nil && q.Report.Node == from:
+		return n.logJSON(ctx, name, command.Command{Kind: command.Sums, Stream: q.Number}, q.Report)
+	case q.Op == opBuilt && q.Built != nil && q.Built.Node == from:
+		return n.logJSON(ctx, name, command.Command{Kind: command.Compacted, Stream: q.Number}, q.Built)
+	}
+	return errors.New("no report of that node")
 }

@@ -264,7 +264,7 @@ func TestDiverged(t *testing.T) {
 		return ok
 	})
 	wrong := state.Report{Node: n.id.Node, Files: []state.FileSum{{First: 0, Sum: 1}}} // as it would have at its seal
-	if err := b.leader().reported(b.ctx, 1, wrong); err != nil {
+	if err := b.leader().logReport(b.ctx, wrong.Node, question{Op: opSums, Number: 1, Report: &wrong}); err != nil {
 		t.Fatal(err)
 	}
 	b.await("the node stops serving the stream", func() bool { _, err := n.Snapshot(b.ctx, "orders"); return errors.Is(err, ErrDiverged) })

@@ -37,7 +37,7 @@ type Node struct {
 
 	sessions sessions
 
-	naming chan struct{} // holds one while a new name is checked and logged; see withName
+	naming turnLock // held while a new name is checked and logged; see withName
 
 	level      atomic.Uint32 // of the format
 	reserving  sync.Mutex    // see learnUnused
@@ -160,7 +160,7 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	previous := id.Address
 	id.Address = o.address()
 	n := &Node{fsys: fsys, root: root, o: o, lock: lock, id: id, next: make(chan struct{}), roused: make(chan struct{}, 1),
-		offers: make(chan offered, 1), naming: make(chan struct{}, 1)}
+		offers: make(chan offered, 1), naming: make(turnLock, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	n.evidence = tamperEvidence{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level,
 		replaced: &n.healed.replaced, readOptions: n.tiers.readOptions}

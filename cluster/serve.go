@@ -127,8 +127,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.tiers.serve(ctx, r.Tier, w)
 	case opReach:
 		return json.NewEncoder(w).Encode(respond(TierReport{}, n.tiers.reaches(ctx, r.Reach)))
-	case opBuilt:
-		return n.logBuilt(ctx, from.Node, r.Number, r.Built)
+	case opSums, opBuilt:
+		return n.logReport(ctx, from.Node, r)
 	case opKeys:
 		return n.evidence.logKeys(ctx, from.Node, r.Member.Keys)
 	case opAskKeys:
@@ -139,11 +139,6 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.evidence.serveBackupEnds(ctx, r.Stream, w)
 	case opMark:
 		return n.mark(ctx)
-	case opSums:
-		if r.Report == nil || r.Report.Node != from.Node {
-			return errors.New("no report of that node")
-		}
-		return n.reported(ctx, r.Number, *r.Report)
 	case opInstalled:
 		e, err := n.current(ctx)
 		if err == nil {

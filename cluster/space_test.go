@@ -128,7 +128,7 @@ func TestFullWhileTakingOver(t *testing.T) {
 	done := make(chan struct{})
 	go func() { defer close(done); n.takeOver(e, core.Offer{From: 9}) }()
 	<-e.ctx.Done()
-	e.applier.wait()
+	e.applier.saving.Wait()
 	d.SetCapacity(size)
 	<-done
 	if err := n.Err(); err != nil {

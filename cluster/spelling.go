@@ -68,12 +68,11 @@ func (n *Node) withName(ctx context.Context, in namespace, name string, propose 
 		return propose()
 	}
 
-	select {
-	case n.naming <- struct{}{}:
-		defer func() { <-n.naming }()
-	case <-ctx.Done():
-		return ctx.Err()
+	unlock, err := n.naming.lock(ctx)
+	if err != nil {
+		return err
 	}
+	defer unlock()
 	// An earlier proposal may still be under way, if its caller gave up or another node led. An entry that
 	// changes nothing is applied after all of them.
 	self, _ := n.members().Find(n.id.Node)

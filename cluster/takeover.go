@@ -34,6 +34,14 @@ func (n *Node) offered(e *engine, o core.Offer) {
 	}
 }
 
+// askRepair has takeOvers set a stream's bad records aside, which ends the engine.
+func (e *engine) askRepair(bad *replica.BadError) {
+	select {
+	case e.n.offers <- offered{engine: e, bad: bad}:
+	case <-e.ctx.Done():
+	}
+}
+
 // takeOvers takes offered checkpoints, one at a time.
 func (n *Node) takeOvers() {
 	for {

@@ -19,12 +19,8 @@ var decodeTexts = dictionary.Internal(access.Key{}).Decode
 
 // Dictionary returns what numbers in a stream's records stand for, by what this node has applied of
 // the log: a copy, which doesn't grow with the stream's. Errors: stream.ErrNotFound, ctx's.
-func (n *Node) Dictionary(ctx context.Context, name string) (*dictionary.Dictionary, error) {
-	return n.Pin(name, [16]byte{}).dictionary(ctx)
-}
-
-func (p Pinned) dictionary(ctx context.Context) (own *dictionary.Dictionary, err error) {
-	err = p.withDictionary(ctx, func(d *dictionary.Dictionary, id [16]byte) {
+func (n *Node) Dictionary(ctx context.Context, name string) (own *dictionary.Dictionary, err error) {
+	err = n.Pin(name, [16]byte{}).withDictionary(ctx, func(d *dictionary.Dictionary, id [16]byte) {
 		own = d.Clone()
 		own.SetStream(id)
 	})

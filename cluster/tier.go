@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -111,12 +112,9 @@ func (t *tiering) recognize(ctx context.Context, e *engine, settings string) err
 // anyTier reports whether f holds for a stream that has the bucket of the settings.
 func (c *catalog) anyTier(settings string, f func(state.Tier) bool) bool {
 	at := locationOf(settings)
-	for _, l := range c.tiered() {
-		if f(l.tier) && locationOf(l.tier.Settings) == at {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.tiered(), func(l *listed) bool {
+		return f(l.tier) && locationOf(l.tier.Settings) == at
+	})
 }
 
 // hasUsedBucket reports whether the log shows that a stream's bucket has objects. SetTier leaves one, but the first

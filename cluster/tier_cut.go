@@ -40,12 +40,8 @@ func (j *tierJob) withCut(ctx context.Context, f func(tierapi.Cut) error) error 
 
 // inState calls f with the job's stream in the applier.
 func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Stream)) error {
-	return j.e.look(ctx, func(s *state.State) error {
-		st := s.Streams()[j.l.number-1]
-		switch {
-		case st.Removed:
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, j.l.name)
-		case st.Tier.Generation != j.l.tier.Generation:
+	return j.e.lookAt(ctx, j.l.number, func(s *state.State, st *state.Stream) error {
+		if st.Tier.Generation != j.l.tier.Generation {
 			return state.ErrTierChanged
 		}
 		f(s, st)
