@@ -41,8 +41,7 @@ type applier struct {
 	held map[uint32][]state.Frame // by stream, while its evidence is being fetched
 
 	saving  sync.WaitGroup // a checkpoint is being written
-	mu      sync.Mutex
-	pending bool // so it is
+	pending atomic.Bool    // so it is
 }
 
 func (a *applier) init(e *engine, s *state.State) { a.e, a.state, a.saved = e, s, s.Index }
@@ -86,10 +85,7 @@ func (e *engine) applyFailed(err error) {
 		e.fail(err)
 		return
 	}
-	select {
-	case e.n.offers <- offered{engine: e, bad: bad}:
-	case <-e.ctx.Done():
-	}
+	e.askRepair(bad)
 }
 
 // idleCheckpoint is how often a node that has little to do makes a checkpoint, if anything has
@@ -192,7 +188,7 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.n.setMembers(a.state.Members)
 	case command.Keys:
 		a.e.n.setMembers(a.state.Members)
-		a.e.evidence.with((*keeper).signSoon, a.state.Streams()...)
+		a.e.keepers.with((*keeper).signSoon, a.state.Streams()...)
 	case command.Evidence:
 		err = a.putFrame(o.Stream, c.Body)
 	case command.Policy:
@@ -232,7 +228,7 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.health.learn(o.Stream, a.e.n.id.Node)
 	case command.Sums: // a node has sealed a segment
 		a.e.health.learn(o.Stream, a.e.n.id.Node)
-		a.e.evidence.with((*keeper).signSoon, o.Stream)
+		a.e.keepers.with((*keeper).signSoon, o.Stream)
 	case command.Remove, command.RemoveSet:
 		a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
 	}
@@ -259,7 +255,7 @@ func (a *applier) create(streams []*state.Stream) error {
 	}
 	a.e.catalog.add(streams[0].Group()...) // older members upload the new layout
 	if streams[0].Evidence.Enabled {
-		signal(a.e.evidence.enabled)
+		signal(a.e.keepers.enabled)
 	}
 	if x := streams[0].Set(); x != nil {
 		return a.e.store.WriteLayout(x)
@@ -268,7 +264,7 @@ func (a *applier) create(streams []*state.Stream) error {
 }
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
-	a.e.n.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
+	a.e.n.tiers.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
 	return a.e.store.Apply(o.Stream, c, o.First)
 }
 
@@ -307,11 +303,11 @@ func (a *applier) reshape() error {
 		a.e.catalog.remove(st)
 		a.e.health.forget(st)
 		a.e.unwatchSet(st)
-		_ = a.e.n.buckets.close(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
+		_ = a.e.n.tiers.closeBuckets(func(id [16]byte) bool { return id == st.StreamID() }) // it only removes a cache
 		if err == nil {
 			err = a.patiently(st, func() error { return a.e.store.Remove(st) })
 		}
-		a.e.evidence.forget(st)
+		a.e.keepers.forget(st)
 	}
 	for _, st := range a.altered {
 		if err == nil {
@@ -359,18 +355,13 @@ func (a *applier) checkpoint(must bool) {
 	if a.changing || a.state.Index == a.saved && !must {
 		return
 	}
-	a.mu.Lock()
-	busy := a.pending
-	a.pending = true
-	a.mu.Unlock()
+	busy := a.pending.Swap(true)
 	if busy && !must {
 		return
 	}
 	if busy {
 		a.saving.Wait()
-		a.mu.Lock()
-		a.pending = true
-		a.mu.Unlock()
+		a.pending.Store(true)
 	}
 	b, at, err := a.encode()
 	if err != nil {
@@ -379,9 +370,7 @@ func (a *applier) checkpoint(must bool) {
 	}
 	a.saving.Go(func() {
 		err := a.e.persist(b)
-		a.mu.Lock()
-		a.pending = false
-		a.mu.Unlock()
+		a.pending.Store(false)
 		if isShortage(err) {
 			return // the engine has ended: the next one begins with the last checkpoint
 		}
@@ -409,11 +398,9 @@ func (e *engine) persist(checkpoint []byte) error {
 		if !isShortage(err) || e.ctx.Err() != nil {
 			return err
 		}
-		e.n.pauseIn(e.ctx, spaceRetry)
+		pause(e.ctx, spaceRetry)
 	}
 }
-
-func (a *applier) wait() { a.saving.Wait() }
 
 // save is a checkpoint of an engine that has stopped.
 func (a *applier) save() error {

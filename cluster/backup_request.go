@@ -55,38 +55,48 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 		"it has no quorum, is still catching up, or runs an older release", ErrStale, root, wait)
 }
 
-// serveRequests answers the requests of backups and tier commands until the node stops.
-func (n *Node) serveRequests() {
-	dir := filepath.Join(n.root, nodeDir)
-	for n.pause(requestsEvery); n.ctx.Err() == nil; n.pause(requestsEvery) {
-		entries, _ := n.fsys.ReadDir(dir) // a backup that gets no answer says so
-		var requests []string
-		for _, e := range entries {
-			if strings.HasPrefix(e.Name, requestPrefix) {
-				requests = append(requests, filepath.Join(dir, e.Name))
-			}
-			n.startTierRequest(dir, e.Name)
+// backups is a running node's part in a backup: it writes a current checkpoint on request. Backup does the copying,
+// usually in another process, so the only state is the request files.
+//
+// The goroutine of serveRequests runs it. It has no lock, and takes engine.mu to read the checkpoint's index.
+type backups struct {
+	node backupNode
+	fsys disk.FS
+}
+
+// A backupNode is the part of a Node that backups uses.
+type backupNode interface {
+	current(ctx context.Context) (*engine, error)
+	Barrier(ctx context.Context) error
+}
+
+// answer answers the requests among the entries of dir with one checkpoint.
+func (b *backups) answer(ctx context.Context, dir string, entries []disk.Entry) {
+	var requests []string
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name, requestPrefix) {
+			requests = append(requests, filepath.Join(dir, e.Name))
 		}
-		if len(requests) == 0 || n.checkpointNow() != nil {
-			continue
-		}
-		for _, path := range requests {
-			_ = n.fsys.Remove(path) // the backup may have given up
-		}
+	}
+	if len(requests) == 0 || b.checkpointNow(ctx) != nil {
+		return
+	}
+	for _, path := range requests {
+		_ = b.fsys.Remove(path) // the backup may have given up
 	}
 }
 
 // checkpointNow returns when a checkpoint on disk has everything that was acknowledged before.
-func (n *Node) checkpointNow() error {
-	e, err := n.current(n.ctx)
+func (b *backups) checkpointNow(ctx context.Context) error {
+	e, err := b.node.current(ctx)
 	if err == nil {
-		err = n.Barrier(wait.ForClient(e.ctx)) // tier commands are next in line
+		err = b.node.Barrier(wait.ForClient(e.ctx)) // tier commands are next in line
 	}
 	if err != nil {
 		return err
 	}
 	want := e.seen.index()
-	for begun := false; e.ctx.Err() == nil; n.pauseIn(e.ctx, requestsEvery/50) {
+	for begun := false; e.ctx.Err() == nil; pause(e.ctx, requestsEvery/50) {
 		e.mu.Lock()
 		saved := e.core.Checkpoint().Index
 		e.mu.Unlock()
@@ -96,16 +106,11 @@ func (n *Node) checkpointNow() error {
 		if begun {
 			continue
 		}
-		l := look{done: make(chan error, 1), f: func(*state.State) error {
+		_ = e.look(e.ctx, func(*state.State) error { // it fails only when the engine ends, and with it the loop
 			begun = !e.applier.changing
 			e.applier.checkpoint(true)
 			return nil
-		}}
-		select {
-		case e.looks <- l:
-			<-l.done
-		case <-e.ctx.Done():
-		}
+		})
 	}
 	return e.ctx.Err()
 }

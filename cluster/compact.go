@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -56,11 +55,7 @@ type passView struct {
 }
 
 func (e *engine) viewPasses(ctx context.Context, number uint32) (v passView, _ error) {
-	err := e.look(ctx, func(s *state.State) error {
-		st := s.Streams()[number-1]
-		if st.Removed {
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, st.Name)
-		}
+	err := e.lookAt(ctx, number, func(_ *state.State, st *state.Stream) error {
 		v = passView{Passes: st.Passes, kept: st.Kept(false)}
 		for _, c := range st.Consumers {
 			if c.Hold > 0 && max(c.Position, st.Next-min(st.Next, c.Hold)) == v.kept {
@@ -90,7 +85,7 @@ func (e *engine) compactNow(ctx context.Context, l *listed) (report stream.Compa
 		var started bool
 		if started, report.HeldBy, err = e.startPass(ctx, l, v, false); errors.Is(err, state.ErrPassOutdated) {
 			err = nil
-			e.n.pauseIn(ctx, passPoll)
+			pause(ctx, passPoll)
 		} else if !started {
 			break
 		}
@@ -129,7 +124,7 @@ func (e *engine) awaitPass(ctx context.Context, number uint32) (passView, error)
 		if !e.n.Leader().Here {
 			return v, e.n.leaderError()
 		}
-		e.n.pauseIn(ctx, passPoll)
+		pause(ctx, passPoll)
 	}
 }
 
@@ -152,7 +147,7 @@ func (e *engine) startPass(ctx context.Context, l *listed, v passView,
 	if !ok {
 		return false, heldBy, err
 	}
-	err = e.n.simpleJSON(ctx, e, l.name, command.Command{Kind: command.Compact, Stream: l.number},
+	err = e.simpleJSON(ctx, l.name, command.Command{Kind: command.Compact, Stream: l.number},
 		state.Pass{Plan: plan, Leader: e.n.id.Node})
 	return err == nil, heldBy, err
 }
@@ -204,26 +199,7 @@ func (e *engine) advancePass(l *listed) error {
 		return err
 	}
 	built := state.Built{Node: e.n.id.Node, Pass: v.Started, Base: id}
-	switch leader := e.n.Leader(); {
-	case leader.Here:
-		return e.n.logBuilt(e.ctx, e.n.id.Node, l.number, &built)
-	case leader.Node == 0:
-		return ErrNotLeader
-	default:
-		return e.n.call(e.ctx, leader.Node, question{Op: opBuilt, Number: l.number, Built: &built}, io.Discard)
-	}
-}
-
-// logBuilt logs the base file that the node from has built.
-func (n *Node) logBuilt(ctx context.Context, from uint64, number uint32, b *state.Built) error {
-	if b == nil || b.Node != from {
-		return errors.New("no report of that node")
-	}
-	e, err := n.leading(ctx)
-	if err != nil {
-		return err
-	}
-	return n.simpleJSON(ctx, e, fmt.Sprint("stream ", number), command.Command{Kind: command.Compacted, Stream: number}, b)
+	return e.tellLeader(question{Op: opBuilt, Number: l.number, Built: &built})
 }
 
 // checkBase reads a stream's base file and returns its size. If it is corrupt, the stream is fetched again.
@@ -236,10 +212,7 @@ func (e *engine) checkBase(number uint32) (size int64) {
 		e.n.o.Logger.Error("a base file is corrupt, and no other node has it", "err", bad)
 		return 0
 	}
-	select {
-	case e.n.offers <- offered{engine: e, bad: bad}: // which ends the engine
-	case <-e.ctx.Done():
-	}
+	e.askRepair(bad)
 	return 0
 }
 
@@ -254,15 +227,8 @@ func (e *engine) scrubBases() time.Duration {
 }
 
 // compacted returns the streams that are compacted by key.
-func (c *catalog) compacted() (all []*listed) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, l := range c.byName {
-		if !l.compaction.IsZero() {
-			all = append(all, l)
-		}
-	}
-	return all
+func (c *catalog) compacted() []*listed {
+	return c.where(func(l *listed) bool { return !l.compaction.IsZero() })
 }
 
 // passesIn returns the state of compaction of a stream that is being adopted.

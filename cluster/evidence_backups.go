@@ -4,9 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"sync"
-
-	"example.com/ledger/cluster/internal/replica"
 )
 
 // A backup leaves a note of its end in the directory that it copies, and that may be a follower's. The leader needs
@@ -16,37 +15,26 @@ import (
 const opBackupEnds = "evidence-backup-ends"
 
 // otherBackupEnds asks the other nodes. Retention must not wait for one that is down, so any failure is no answer.
-func (k *keeper) otherBackupEnds(ctx context.Context) (all []uint64) {
-	n := k.e.n
-	ctx, cancel := context.WithTimeout(ctx, n.o.ElectionTimeout)
+func (k *keeper) otherBackupEnds(ctx context.Context) []uint64 {
+	ctx, cancel := context.WithTimeout(ctx, k.owner.o.ElectionTimeout)
 	defer cancel()
-	var mu sync.Mutex
+	peers := k.owner.node.peers()
+	ends := make([][]uint64, len(peers))
 	var asking sync.WaitGroup
-	for _, m := range n.members().All {
-		if m.ID == n.id.Node {
-			continue
-		}
+	for i, m := range peers {
 		asking.Go(func() {
-			b := replica.Buffer{Limit: answerMax}
-			var ends []uint64
-			if err := n.call(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &b); err != nil {
-				return
+			if k.owner.node.callJSON(ctx, m.ID, question{Op: opBackupEnds, Stream: k.name}, &ends[i]) != nil {
+				ends[i] = nil
 			}
-			if err := json.Unmarshal(b.Bytes(), &ends); err != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all = append(all, ends...)
 		})
 	}
 	asking.Wait()
-	return all
+	return slices.Concat(ends...)
 }
 
 // serveBackupEnds answers opBackupEnds.
-func (n *Node) serveBackupEnds(ctx context.Context, name string, w io.Writer) error {
-	log, err := n.Evidence(ctx, name)
+func (t *tamperEvidence) serveBackupEnds(ctx context.Context, name string, w io.Writer) error {
+	log, err := t.logOf(ctx, name, [16]byte{})
 	if err != nil {
 		return err
 	}

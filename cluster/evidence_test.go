@@ -108,7 +108,7 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	b.ok(err)
 	for _, kind := range []command.Kind{command.Alter, command.AlterSchema, command.Policy, command.SetTier,
 		command.Drop, command.Expire} {
-		b.is(n.simple(b.ctx, e, "orders", command.Command{Kind: kind, Stream: l.number}), state.ErrNotAudited)
+		b.is(e.simple(b.ctx, "orders", command.Command{Kind: kind, Stream: l.number}), state.ErrNotAudited)
 	}
 
 	late := b.add(b.newKey())
@@ -227,7 +227,7 @@ func TestEvidenceKeys(t *testing.T) {
 
 	b.add(shared)
 	b.signedOrders()
-	b.await("the leader has the key", func() bool { return b.leader().hasKey(3) })
+	b.await("the leader has the key", func() bool { return b.leader().evidence.hasKey(3) })
 	old := b.sign("orders")
 	b.restart(0, first, shared) // the other node still uses the previous key
 	b.awaitKeys(shared, first)

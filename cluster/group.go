@@ -73,11 +73,7 @@ func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) 
 	if err := n.settle(ctx); err != nil {
 		return 0, err
 	}
-	err = n.look(ctx, func(s *state.State) error {
-		st := s.Stream(name)
-		if st == nil {
-			return missing(name, s.Lookup(name) != nil)
-		}
+	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
 		newest, _, _ = st.Producer(id)
 		return nil
 	})
@@ -104,7 +100,7 @@ func (n *Node) settle(ctx context.Context) error {
 		if n.ctx.Err() != nil {
 			return errors.Join(ErrClosed, n.Err())
 		}
-		n.pauseIn(ctx, n.o.ElectionTimeout/ticksPerElection)
+		pause(ctx, n.o.ElectionTimeout/ticksPerElection)
 	}
 }
 
@@ -114,7 +110,7 @@ func (n *Node) mark(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.simple(ctx, e, "mark", command.Command{Kind: command.Mark})
+	return e.simple(ctx, "mark", command.Command{Kind: command.Mark})
 }
 
 // A look is a function that gets the state, called by the goroutine that has it.
@@ -158,4 +154,15 @@ func (e *engine) look(ctx context.Context, f func(*state.State) error) error {
 		return err
 	}
 	return <-l.done
+}
+
+// lookAt is look for the stream with that number. The error is stream.ErrNotFound if it was removed.
+func (e *engine) lookAt(ctx context.Context, number uint32, f func(*state.State, *state.Stream) error) error {
+	return e.look(ctx, func(s *state.State) error {
+		st := s.Streams()[number-1]
+		if st.Removed {
+			return missing(st.Name, false)
+		}
+		return f(s, st)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"path/filepath"
@@ -36,7 +37,7 @@ type Node struct {
 
 	sessions sessions
 
-	naming chan struct{} // holds one while a new name is checked and logged; see withName
+	naming turnLock // held while a new name is checked and logged; see withName
 
 	level      atomic.Uint32 // of the format
 	reserving  sync.Mutex    // see learnUnused
@@ -56,8 +57,24 @@ type Node struct {
 	err    error         // why the node stopped
 	closed bool
 
-	buckets buckets
-	pacer   pacer
+	evidence tamperEvidence
+	tiers    tiering
+	backups  backups
+}
+
+// A nodeView is the part of a Node that tamperEvidence and tiering both use. The engines that it returns are
+// theirs to use too, but not engine.n.
+type nodeView interface {
+	ID() uint64
+	Leader() Leadership
+	Barrier(ctx context.Context) error
+	call(ctx context.Context, to uint64, r question, w io.Writer) error
+	led(ctx context.Context) role
+	leaderError() error
+	leading(ctx context.Context) (*engine, error)
+	lookup(ctx context.Context, name string) (*engine, *listed, error)
+	newest() *engine
+	requireLevel(ctx context.Context, level uint32, feature string) error
 }
 
 // Create begins a cluster: this node is its only member. Others come with Join. The directory
@@ -143,8 +160,13 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	previous := id.Address
 	id.Address = o.address()
 	n := &Node{fsys: fsys, root: root, o: o, lock: lock, id: id, next: make(chan struct{}), roused: make(chan struct{}, 1),
-		offers: make(chan offered, 1), naming: make(chan struct{}, 1)}
+		offers: make(chan offered, 1), naming: make(turnLock, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
+	n.evidence = tamperEvidence{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level,
+		replaced: &n.healed.replaced, readOptions: n.tiers.readOptions}
+	n.tiers = tiering{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level, cluster: id.Cluster,
+		ctx: n.ctx, done: &n.done}
+	n.backups = backups{node: n, fsys: fsys}
 	if err := n.start(previous); err != nil {
 		n.stop()
 		_ = lock.Close()
@@ -209,6 +231,20 @@ func (n *Node) install(e *engine) {
 	n.next = make(chan struct{})
 }
 
+// running returns the engine without waiting, or nil while there is none.
+func (n *Node) running() *engine {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.engine
+}
+
+// newest returns the last engine that there was, which may have ended, or nil before the first one.
+func (n *Node) newest() *engine {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.last
+}
+
 // current returns the engine, or why there is none. It waits for one that is about to be.
 func (n *Node) current(ctx context.Context) (*engine, error) {
 	var late <-chan time.Time
@@ -265,7 +301,7 @@ func (n *Node) Err() error {
 // end with ErrUnknown. If the node leads, hand over first (Transfer), and nobody waits for an
 // election.
 func (n *Node) Close() error {
-	n.signBeforeClose()
+	n.evidence.signBeforeClose()
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
@@ -276,11 +312,9 @@ func (n *Node) Close() error {
 	n.stop()
 	err := n.net.Close()
 	n.done.Wait()
-	n.mu.Lock()
-	e := n.engine // a take-over may have ended with another one meanwhile
-	n.mu.Unlock()
+	e := n.running() // a take-over may have ended with another one meanwhile
 	if e != nil {
 		err = errors.Join(err, e.close(true))
 	}
-	return errors.Join(err, n.buckets.close(func([16]byte) bool { return true }), n.lock.Close())
+	return errors.Join(err, n.tiers.closeBuckets(func([16]byte) bool { return true }), n.lock.Close())
 }

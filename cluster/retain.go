@@ -15,8 +15,9 @@ import (
 // retainEvery is how often the leader applies standing policies, in beats of tend.
 const retainEvery = 32
 
-// checkPolicy refuses rules that nodes would not agree about.
-func checkPolicy(p retention.Policy) error {
+// CheckRetention returns stream.ErrOption for a policy that SetRetention would refuse: one with rules that nodes
+// would not agree about.
+func CheckRetention(p retention.Policy) error {
 	if err := p.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
@@ -26,18 +27,16 @@ func checkPolicy(p retention.Policy) error {
 	return nil
 }
 
-// CheckRetention returns stream.ErrOption for a policy that SetRetention would refuse.
-func CheckRetention(p retention.Policy) error { return checkPolicy(p) }
-
 // SetRetention sets a stream's standing policy on all nodes. The leader applies it now and then.
 // MaxWriteAge is refused. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
 // stream.ErrOption, stream.ErrNotFound.
 func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy) error {
-	if err := checkPolicy(p); err != nil {
+	if err := CheckRetention(p); err != nil {
 		return err
 	}
 	return n.each(ctx, name, func(e *engine, l *listed) error {
-		return e.alter(ctx, l.name, stream.Change{Retention: &p}, command.Command{Kind: command.Policy, Stream: l.number}, p)
+		return e.keepers.alter(ctx, l.name, stream.Change{Retention: &p},
+			command.Command{Kind: command.Policy, Stream: l.number}, p)
 	})
 }
 
@@ -45,9 +44,7 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 // that of the first partition. It does not wait. Errors: stream.ErrNotFound, and ErrBusy while
 // a starting node fetches its streams.
 func (n *Node) Retention(name string) (retention.Policy, error) {
-	n.mu.Lock()
-	e := n.last
-	n.mu.Unlock()
+	e := n.newest()
 	if e == nil {
 		return retention.Policy{}, fmt.Errorf("%w: the node is fetching its streams", ErrBusy)
 	}
@@ -67,19 +64,19 @@ func (n *Node) Retention(name string) (retention.Policy, error) {
 // has. Errors: those of SetRetention; some
 // segments may be dropped then.
 func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
-	if err := checkPolicy(p); err != nil {
+	if err := CheckRetention(p); err != nil {
 		return nil, err
 	}
 	var all []retention.Dropped
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		dropped, err := n.retainOne(ctx, e, l, p, dryRun)
+		dropped, err := e.retainOne(ctx, l, p, dryRun)
 		all = append(all, dropped...)
 		return err
 	})
 	return all, err
 }
 
-func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.Policy,
+func (e *engine) retainOne(ctx context.Context, l *listed, p retention.Policy,
 	dryRun bool) ([]retention.Dropped, error) {
 	name := l.name
 	st := e.store.Stream(l.number)
@@ -89,7 +86,7 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 	e.showConsumers()
 	chosen, err := st.Retain(p, true)
 	if err == nil {
-		err = n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
+		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
 			if x := s.Stream(name); x != nil {
 				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
 					return d.End > x.Kept(d.Reason == retention.ReasonConsumed)
@@ -99,7 +96,7 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 		})
 	}
 	if err == nil && len(chosen) > 0 && l.tier.Settings != "" {
-		chosen, err = e.inBucket(ctx, l, chosen)
+		chosen, err = e.n.tiers.inBucket(ctx, e, l, chosen)
 	}
 	if err != nil {
 		return nil, err
@@ -112,32 +109,12 @@ func (n *Node) retainOne(ctx context.Context, e *engine, l *listed, p retention.
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {
 			k++
 		}
-		err := e.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End, Reason: chosen[i].Reason,
-			Tier: l.tier.Active()})
+		err := e.keepers.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End,
+			Reason: chosen[i].Reason, Tier: l.tier.Active()})
 		if err != nil {
 			return chosen[:i], err
 		}
 		i = k
-	}
-	return chosen, nil
-}
-
-// inBucket returns the chosen segments that both the log and the bucket confirm as uploaded.
-func (e *engine) inBucket(ctx context.Context, l *listed, chosen []retention.Dropped) ([]retention.Dropped, error) {
-	j, err := e.tierJob(l)
-	if err != nil {
-		return nil, err
-	}
-	target := j.target()
-	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > target.Uploaded })
-	if len(chosen) == 0 {
-		return nil, nil
-	}
-	if chosen, err = j.bucket.Confirm(ctx, target, chosen); err == nil && len(chosen) > 0 {
-		err = j.quorumReaches(ctx, chosen[len(chosen)-1].End)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("nothing is dropped that the bucket has not confirmed: %w", err)
 	}
 	return chosen, nil
 }
@@ -148,17 +125,13 @@ func (e *engine) retain(evidence bool) {
 	if !e.n.Leader().Here {
 		return
 	}
-	e.catalog.mu.RLock()
-	policies := make(map[string]retention.Policy)
-	for name, l := range e.catalog.byName {
-		if !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence {
-			policies[name] = l.policy
-		}
-	}
-	e.catalog.mu.RUnlock()
-	for name, p := range policies {
-		if _, err := e.n.Retain(e.ctx, name, p, false); err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
-			e.n.o.Logger.Warn("retention failed and will be retried", "stream", name, "err", err)
+	due := e.catalog.where(func(l *listed) bool {
+		return !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence
+	})
+	for _, l := range due {
+		_, err := e.n.Retain(e.ctx, l.name, l.policy, false)
+		if err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
+			e.n.o.Logger.Warn("retention failed and will be retried", "stream", l.name, "err", err)
 		}
 	}
 }
@@ -175,5 +148,5 @@ func (n *Node) Remove(ctx context.Context, name string) error {
 	if st.name != name {
 		kind = command.RemoveSet
 	}
-	return n.simple(ctx, e, name, command.Command{Kind: kind, Stream: st.number})
+	return e.simple(ctx, name, command.Command{Kind: kind, Stream: st.number})
 }

@@ -34,6 +34,14 @@ func (n *Node) offered(e *engine, o core.Offer) {
 	}
 }
 
+// askRepair has takeOvers set a stream's bad records aside, which ends the engine.
+func (e *engine) askRepair(bad *replica.BadError) {
+	select {
+	case e.n.offers <- offered{engine: e, bad: bad}:
+	case <-e.ctx.Done():
+	}
+}
+
 // takeOvers takes offered checkpoints, one at a time.
 func (n *Node) takeOvers() {
 	for {
@@ -41,9 +49,7 @@ func (n *Node) takeOvers() {
 		case <-n.ctx.Done():
 			return
 		case x := <-n.offers:
-			n.mu.Lock()
-			current := n.engine == x.engine
-			n.mu.Unlock()
+			current := n.running() == x.engine
 			switch {
 			case current && x.bad != nil:
 				n.cutStream(x.engine, x.bad)
@@ -136,13 +142,12 @@ func (n *Node) restart() {
 			n.fail(err)
 			return
 		}
-		n.pause(spaceRetry)
+		pause(n.ctx, spaceRetry)
 	}
 }
 
-func (n *Node) pause(d time.Duration) { n.pauseIn(n.ctx, d) }
-
-func (n *Node) pauseIn(ctx context.Context, d time.Duration) {
+// pause returns after d, or when ctx ends.
+func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
@@ -186,7 +191,7 @@ func (n *Node) repair(why error) {
 			}
 			n.o.Logger.Warn("a stream can't be fetched yet", "from", m.ID, "err", err)
 		}
-		n.pause(n.o.ElectionTimeout)
+		pause(n.ctx, n.o.ElectionTimeout)
 	}
 }
 
@@ -267,9 +272,18 @@ func (n *Node) call(ctx context.Context, to uint64, r question, w io.Writer) err
 	return n.net.Call(ctx, address, to, b, w)
 }
 
+// callJSON is call for an answer in JSON of at most answerMax bytes.
+func (n *Node) callJSON(ctx context.Context, to uint64, r question, answer any) error {
+	b := replica.Buffer{Limit: answerMax}
+	if err := n.call(ctx, to, r, &b); err != nil {
+		return err
+	}
+	return json.Unmarshal(b.Bytes(), answer)
+}
+
 // A source is another node's streams.
 type source struct {
-	n    *Node
+	n    nodeView
 	from uint64
 }
 

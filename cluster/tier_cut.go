@@ -29,7 +29,7 @@ func (j *tierJob) withCut(ctx context.Context, f func(tierapi.Cut) error) error 
 		if try == behindTries || !errors.Is(err, tierapi.ErrBehind) {
 			return err
 		}
-		if err := j.e.n.Barrier(ctx); err != nil {
+		if err := j.owner.node.Barrier(ctx); err != nil {
 			return err
 		}
 		if _, err := j.e.store.SealedEnd(j.l.number); err != nil {
@@ -40,12 +40,8 @@ func (j *tierJob) withCut(ctx context.Context, f func(tierapi.Cut) error) error 
 
 // inState calls f with the job's stream in the applier.
 func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Stream)) error {
-	return j.e.look(ctx, func(s *state.State) error {
-		st := s.Streams()[j.l.number-1]
-		switch {
-		case st.Removed:
-			return fmt.Errorf("%w: %s", stream.ErrNotFound, j.l.name)
-		case st.Tier.Generation != j.l.tier.Generation:
+	return j.e.lookAt(ctx, j.l.number, func(s *state.State, st *state.Stream) error {
+		if st.Tier.Generation != j.l.tier.Generation {
 			return state.ErrTierChanged
 		}
 		f(s, st)
@@ -54,7 +50,7 @@ func (j *tierJob) inState(ctx context.Context, f func(*state.State, *state.Strea
 }
 
 func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
-	if err := j.e.requireEvidenceFiles(ctx, j.l); err != nil { // the bucket gets them from the directory
+	if err := j.e.keepers.requireEvidenceFiles(ctx, j.l); err != nil { // the bucket gets them from the directory
 		return c, err
 	}
 	var sidecars func() ([]state.Sidecar, error)
@@ -126,8 +122,8 @@ func (p *poll) agreed(ctx context.Context, h segment.Header) bool {
 }
 
 func (p *poll) has(ctx context.Context, node uint64, h segment.Header) bool {
-	n := p.j.e.n
-	if node == n.id.Node {
+	n := p.j.owner.node
+	if node == n.ID() {
 		return true
 	}
 	m, asked := p.manifests[node]
