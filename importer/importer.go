@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	engine "example.com/ledger/internal/importer"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -77,29 +78,30 @@ func Presets() (names []string) {
 //
 // While Import writes to a plain stream in a directory, other changes to that stream through db wait.
 func Import(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
-	resolved, err := o.resolve()
-	if err != nil {
-		return Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
-	}
-	r, err := engine.Into(ctx, db, name, resolved)
+	r, err := o.run(ctx, db, name, importing.Flags{})
 	if err == nil && o.Note != nil && len(r.Unused) > 0 {
 		o.Note("columns that are not kept: " + strings.Join(r.Unused, ", "))
 	}
 	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected, r.Rounded}, err
 }
 
-func (o Options) resolve() (engine.Options, error) {
+func (o Options) run(ctx context.Context, db *store.Store, name string, f importing.Flags) (importing.Report, error) {
+	resolved, err := o.resolve(f)
+	if err != nil {
+		return importing.Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
+	}
+	return engine.Into(ctx, db, name, resolved)
+}
+
+func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	s := engine.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
-		NoEscape: o.NoEscape,
+		NoEscape: o.NoEscape, Flags: f,
 	}
-	err := s.SetValues(values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,
+	s.Values = values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,
 		Numbers: values.Numbers{Decimal: o.Decimal, Thousands: o.Thousands, Currency: o.Currency},
-		Round:   o.Round, SignedQty: o.SignedQty})
-	if err != nil {
-		return engine.Options{}, err
-	}
+		Round:   o.Round, SignedQty: o.SignedQty}
 	if o.Delimiter != "" {
 		s.Delimiter = &o.Delimiter
 	}

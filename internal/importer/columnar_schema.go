@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/columnar"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
 
@@ -21,13 +22,8 @@ func (o overrides) scale(field string) *uint8 {
 	return map[string]*uint8{"px": o.px, "qty": o.qty}[field]
 }
 
-func (o overrides) apply(s *schema.Schema) (_ *schema.Schema, err error) {
-	if o.unit != nil {
-		if s, err = s.WithUnit(*o.unit); err != nil {
-			return nil, err
-		}
-	}
-	return (&Settings{PxScale: o.px, QtyScale: o.qty}).Scaled(s)
+func (o overrides) apply(s *schema.Schema) (*schema.Schema, error) {
+	return importing.Flags{Unit: o.unit, PxScale: o.px, QtyScale: o.qty}.Adjust(s)
 }
 
 // check refuses flags that contradict the schema of an existing stream.

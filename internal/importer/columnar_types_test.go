@@ -19,6 +19,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
+	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -29,6 +31,11 @@ func orFail[T any](v T, err error) T {
 	}
 	return v
 }
+
+type (
+	flags    = importing.Flags
+	spelling = values.Options
+)
 
 // importContent imports one file into dir, or into a new directory for "".
 func importContent(t *testing.T, dir string, s Settings, content []byte) (string, Report, error) {
@@ -137,7 +144,7 @@ func typeCases() []typeCase {
 		{values: rawArray(ints.Uint64, -1), want: "18446744073709551615"},
 		{values: rawArray(ints.Uint64, -1), flags: mapped("v=v"), want: "error: --map"},
 		{values: arrayOf(ints.Int32, `[1,null]`), want: "error: row 2, column v"},
-		{values: arrayOf(ints.Int32, `[null,1]`), flags: Settings{Empty: []string{"v=7"}}, want: "7 1"},
+		{values: arrayOf(ints.Int32, `[null,1]`), flags: Settings{Flags: flags{Empty: []string{"v=7"}}}, want: "7 1"},
 
 		{values: rawArray(&arrow.Decimal32Type{Precision: 9, Scale: 2}, -5), want: "-0.05", arrowOnly: true},
 		{values: rawArray(&arrow.Decimal64Type{Precision: 18, Scale: -2}, -5), want: "-500", arrowOnly: true},
@@ -149,13 +156,14 @@ func typeCases() []typeCase {
 		{values: arrayOf(&arrow.Decimal256Type{Precision: 70, Scale: 30}, `["-12.5"]`), flags: mapped("v=v:1"),
 			want: "-12.5"},
 		{name: "px", values: decimal(38, 18, `["100.25"]`), want: "error: row 1"},
-		{name: "px", values: decimal(38, 18, `["100.25"]`), flags: Settings{PxScale: new(uint8(2))}, want: "100.25"},
+		{name: "px", values: decimal(38, 18, `["100.25"]`), flags: Settings{Flags: flags{PxScale: new(uint8(2))}},
+			want: "100.25"},
 		{values: decimal(38, 18, `["1.125"]`), want: "1.125",
-			flags: Settings{Maps: []string{"v=v:3"}, Numbers: Numbers{Decimal: ",", Thousands: "."}}},
+			flags: Settings{Maps: []string{"v=v:3"}, Values: spelling{Numbers: Numbers{Decimal: ",", Thousands: "."}}}},
 
 		{values: double(0.1), want: "error: --map"},
 		{name: "qty", values: double(0.1), want: "error: --qty-scale"},
-		{name: "qty", values: double(-0.1), flags: Settings{QtyScale: new(uint8(1))}, want: "-0.1"},
+		{name: "qty", values: double(-0.1), flags: Settings{Flags: flags{QtyScale: new(uint8(1))}}, want: "-0.1"},
 		{values: double(0.30000000000000004), flags: mapped("v=v:8"), want: "error: row 1"},
 		{values: double(1234567890123456789), flags: mapped("v=v"), want: "error: lost its last digits"},
 		{values: double(math.NaN()), flags: mapped("v=v"), want: "error: NaN"},
@@ -167,9 +175,10 @@ func typeCases() []typeCase {
 
 		{values: stamp(arrow.Second, "Asia/Tokyo", 1), want: "1000000000"},
 		{values: stamp(arrow.Millisecond, "", 1700000000001), want: "1700000000001000000"},
-		{values: stamp(arrow.Microsecond, "", 1e15), flags: Settings{Zone: "Asia/Tokyo"}, want: "999967600000000000"},
+		{values: stamp(arrow.Microsecond, "", 1e15), flags: Settings{Values: spelling{Zone: "Asia/Tokyo"}},
+			want: "999967600000000000"},
 		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: mapped("v=v"), want: "1000000000000000001"},
-		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: Settings{Unit: new(schema.Microsecond)},
+		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: Settings{Flags: flags{Unit: new(schema.Microsecond)}},
 			want: "error: finer"},
 		{values: stamp(arrow.Millisecond, "UTC", math.MaxInt64), want: "error: outside"},
 		{values: rawArray(fixed.Date32, 2), want: "172800000000000"},
@@ -177,14 +186,16 @@ func typeCases() []typeCase {
 		{values: rawArray(fixed.Date32, math.MaxInt32), want: "error: outside"},
 		{values: rawArray(fixed.Time32s, 3), want: "3000000000"},
 		{values: rawArray(fixed.Time32ms, 3), want: "3000000"},
-		{values: rawArray(fixed.Time64us, 3000), flags: Settings{Unit: new(schema.Millisecond)}, want: "3"},
+		{values: rawArray(fixed.Time64us, 3000), flags: Settings{Flags: flags{Unit: new(schema.Millisecond)}},
+			want: "3"},
 		{values: rawArray(fixed.Time64ns, 86400e9), want: "error: not a time of day"},
 		{values: rawArray(fixed.Duration_ms, -3), want: "-3", arrowOnly: true},
 
 		{values: arrayOf(text, `["0700","0","1"]`), want: "0700 0 1"},
 		{name: "side", values: arrayOf(text, `["SELL","Buy"]`), want: "1 0"},
 		{name: "px", values: arrayOf(text, `["1.5"]`), want: "error: --px-scale"},
-		{name: "px", values: arrayOf(text, `["1.5"]`), flags: Settings{PxScale: new(uint8(2))}, want: "1.50"},
+		{name: "px", values: arrayOf(text, `["1.5"]`), flags: Settings{Flags: flags{PxScale: new(uint8(2))}},
+			want: "1.50"},
 		{values: arrayOf(arrow.BinaryTypes.LargeString, `["a","b"]`), want: "a b"},
 		{values: arrayOf(arrow.BinaryTypes.Binary, `["QUFQTA=="]`), want: "AAPL"},
 		{values: arrayOf(arrow.BinaryTypes.Binary, `["/w=="]`), want: "error: UTF-8"},
@@ -198,13 +209,14 @@ func typeCases() []typeCase {
 		{values: array.NewExtensionArrayWithStorage(extensions.NewBool8Type(), arrayOf(ints.Int8, `[0,5]`)),
 			want: "0 1", arrowOnly: true},
 		{values: arrayOf(&arrow.DictionaryType{IndexType: ints.Uint8, ValueType: text}, `["b",null,"a","b"]`),
-			flags: Settings{Empty: []string{"v=c"}}, want: "b c a b"},
+			flags: Settings{Flags: flags{Empty: []string{"v=c"}}}, want: "b c a b"},
 		{values: array.NewRunEndEncodedArray(arrayOf(ints.Int16, `[2,3,4]`), arrayOf(ints.Int64, `[5,null,6]`), 4, 0),
-			flags: Settings{Empty: []string{"v=1"}}, want: "5 5 1 6", arrowOnly: true},
+			flags: Settings{Flags: flags{Empty: []string{"v=1"}}}, want: "5 5 1 6", arrowOnly: true},
 
 		{values: array.NewNull(1), want: "not kept"},
 		{values: nested, want: "not kept"},
-		{name: "s", values: nested, flags: Settings{Maps: []string{"s=s.a"}, Empty: []string{"s=9"}}, want: "1 9 9"},
+		{name: "s", values: nested, flags: Settings{Maps: []string{"s=s.a"}, Flags: flags{Empty: []string{"s=9"}}},
+			want: "1 9 9"},
 		{values: arrayOf(arrow.ListOf(text), `[["a"]]`), want: "not kept"},
 		{values: arrayOf(arrow.ListOf(text), `[["a"]]`), flags: mapped("v=v"), want: "error: the type list"},
 		{values: arrayOf(arrow.FixedSizeListOf(1, ints.Int8), `[[1]]`), want: "not kept"},
@@ -261,11 +273,12 @@ func TestColumnsIntoExistingStream(t *testing.T) {
 		t.Errorf("integers mapped to a field of strings: %s", got)
 	}
 	prices := file("px", arrow.PrimitiveTypes.Float64, `[1.5]`)
-	dir, _, err = importContent(t, "", Settings{PxScale: new(uint8(2))}, prices)
+	dir, _, err = importContent(t, "", Settings{Flags: flags{PxScale: new(uint8(2))}}, prices)
 	if got := outcome(t, dir, Settings{}, "px", file("px", arrow.BinaryTypes.String, `["2.5"]`)); got != "1.50 2.50" {
 		t.Errorf("a price stored as a string: %s, %v", got, err)
 	}
-	if got := outcome(t, dir, Settings{PxScale: new(uint8(3))}, "px", prices); !strings.Contains(got, "already exists") {
+	got = outcome(t, dir, Settings{Flags: flags{PxScale: new(uint8(3))}}, "px", prices)
+	if !strings.Contains(got, "already exists") {
 		t.Errorf("another scale: %s", got)
 	}
 }

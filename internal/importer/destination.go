@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -79,9 +80,6 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	return err
 }
 
-// DurabilityNote formats the requested durability, the stream's name and its actual durability.
-const DurabilityNote = "--durability %s applies only to a new stream: %s exists and keeps %s"
-
 // noteDurability reports a requested durability that an existing stream does not have.
 func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 	if !o.DurabilityGiven {
@@ -89,11 +87,11 @@ func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 	}
 	all, err := s.Describe(ctx)
 	if errors.Is(err, wire.ErrAccess) { // the append role does not show settings
-		o.Note(DurabilityNote, o.Stream.Durability, s.Name(), "its own")
+		o.Note(importing.DurabilityNote, o.Stream.Durability, s.Name(), "its own")
 		return nil
 	}
 	if err == nil && all[0].Config.Durability != o.Stream.Durability {
-		o.Note(DurabilityNote, o.Stream.Durability, s.Name(), all[0].Config.Durability)
+		o.Note(importing.DurabilityNote, o.Stream.Durability, s.Name(), all[0].Config.Durability)
 	}
 	return err
 }

@@ -27,6 +27,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/text/importing"
 	textinput "example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -69,29 +70,7 @@ type Options struct {
 }
 
 // A Report says what an import did, or would do.
-type Report struct {
-	Inputs   int    // files, members of archives counted each
-	Once     bool   // one of them at least can't be read twice, so that no later run knows it again
-	Records  uint64 // good rows
-	Rejected uint64 // bad rows, set aside
-	Skipped  uint64 // rows of kinds that the preset passes over
-
-	MinTime, MaxTime int64  // in the stream's unit; of no meaning without records
-	Backward         uint64 // records whose ts is less than the one before
-	VenueBackward    uint64 // the same of venue_ts
-	Duplicates       uint64 // rows that are the same as one before, in a file or in the stream, by Preset.Key
-	ZeroQty          uint64 // records with quantity 0
-	Rounded          uint64 // times with more than nine decimals, rounded to ns
-
-	Appended uint64     // by this run
-	There    uint64     // by runs before
-	First    stream.Seq // of the first record appended, if any
-	Spread   bool       // over partitions: First means nothing
-	Unit     schema.Unit
-	Unused   []string // columns that are not kept
-	Unfilled []string // fields that nothing fills: 0, but not those that have another default
-	Composed bool     // a text was in decomposed Unicode, and is kept in the composed form
-}
+type Report = importing.Report
 
 // errChanged: a file is another one than when it was checked.
 var errChanged = errors.New("the file has changed since it was checked")

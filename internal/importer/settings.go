@@ -8,58 +8,34 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
 )
 
-// Settings describe an import in the terms of the flags of "ledgerctl import". A nil pointer means
-// that the flag was not given.
+// Settings describe an import in the terms of the flags of "ledgerctl import".
 type Settings struct {
 	Preset                string
 	DryRun, Again, Dedupe bool
 	Key, Ticks            []string
-
-	Maps, Sets, Empty      []string
-	Only, Skip             []string
-	TimeColumn, DateColumn string
-	TimeFormat             *string
-	Date, Zone             string
-	Fold                   walltime.Fold
-	Symbol, FileName       string
-	Columns                []string
-	Delimiter              *string
-	NoEscape               bool
-	SkipLines              *int
-	Numbers                Numbers
-	Round, SignedQty       bool
-
-	// For a new stream.
-	Shape             string
-	Unit              *schema.Unit
-	PxScale, QtyScale *uint8
-	Durability        *stream.Durability
-}
-
-// SetValues copies the options that all entrances share.
-func (f *Settings) SetValues(o values.Options) (err error) {
-	f.Zone, f.Date, f.Numbers, f.Round, f.SignedQty = o.Zone, o.Date, o.Numbers, o.Round, o.SignedQty
-	if o.TimeFormat != "" {
-		f.TimeFormat = &o.TimeFormat
-	}
-	if f.Fold, err = walltime.ParseFold(cmp.Or(o.Fold, "order")); err != nil {
-		return fmt.Errorf("--fold: %w", err)
-	}
-	return nil
+	Maps, Sets            []string
+	TimeColumn, Symbol    string
+	NoEscape              bool
+	Values                values.Options
+	importing.Flags
 }
 
 // Options validates the settings and resolves them for the given inputs.
 func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
-	o := Options{Paths: paths, Stdin: stdin, Symbol: f.Symbol, Date: f.Date, Fold: f.Fold, DryRun: f.DryRun,
-		Again: f.Again, Dedupe: f.Dedupe, SameSchema: f.Shape != "" || f.schemaFlag() != ""}
+	fold, err := importing.ParseFold(f.Values.Fold)
+	if err != nil {
+		return Options{}, err
+	}
+	o := Options{Paths: paths, Stdin: stdin, Symbol: f.Symbol, Date: f.Values.Date, Fold: fold, DryRun: f.DryRun,
+		Again: f.Again, Dedupe: f.Dedupe, SameSchema: f.Shape != "" || f.schemaFlag() != "", Progress: f.Progress}
 	p, ok := ByName(f.Preset)
 	switch {
 	case !ok:
@@ -72,8 +48,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if f.Durability != nil {
 		o.Stream.Durability, o.DurabilityGiven = *f.Durability, true
 	}
-	var err error
-	if o.Zone, err = values.LoadZone(f.Zone); err != nil {
+	if o.Zone, err = values.LoadZone(f.Values.Zone); err != nil {
 		return o, err
 	}
 	for _, t := range f.Ticks {
@@ -132,10 +107,10 @@ func (f *Settings) format(p Preset) (Preset, error) {
 		p.Format.Skip = *f.SkipLines
 	}
 	var err error
-	if p.Numbers, err = f.Numbers.Validated(); err != nil {
+	if p.Numbers, err = f.Values.Validated(); err != nil {
 		return p, err
 	}
-	p.Round, p.SignedQty, p.separators = f.Round, f.SignedQty, f.Numbers.Named()
+	p.Round, p.SignedQty, p.separators = f.Values.Round, f.Values.SignedQty, f.Values.Named()
 	if f.FileName != "" {
 		if p.FileName, err = FilePattern(f.FileName); err != nil {
 			return p, fmt.Errorf("--file-name: %w", err)
@@ -178,8 +153,8 @@ func (f *Settings) rules(p Preset) (Preset, []schema.Field, error) {
 			all.Rules, all.Fields = append(all.Rules, m.Rules...), append(all.Fields, m.Fields...)
 		}
 	}
-	if f.TimeColumn != "" || f.TimeFormat != nil || f.DateColumn != "" {
-		format, err := walltime.ParseFormat(*cmp.Or(f.TimeFormat, new("auto")))
+	if f.TimeColumn != "" || f.Values.TimeFormat != "" || f.DateColumn != "" {
+		format, err := walltime.ParseFormat(cmp.Or(f.Values.TimeFormat, "auto"))
 		if err != nil {
 			return p, nil, fmt.Errorf("--time-format: %w", err)
 		}
@@ -190,7 +165,7 @@ func (f *Settings) rules(p Preset) (Preset, []schema.Field, error) {
 			As: TimeOn(f.DateColumn, format)})
 	}
 	p = p.WithRules(all.Rules)
-	if f.SignedQty && all.Fields != nil &&
+	if f.Values.SignedQty && all.Fields != nil &&
 		!slices.ContainsFunc(all.Fields, func(f schema.Field) bool { return f.Name == values.SideField }) {
 		all.Fields = append(all.Fields, schema.Field{Name: values.SideField, Kind: schema.U8})
 	}
@@ -234,24 +209,10 @@ func (f *Settings) schema(p Preset, fields []schema.Field) (*schema.Schema, erro
 	default:
 		s, err = p.Schema()
 	}
-	if err == nil && f.Unit != nil {
-		s, err = s.WithUnit(*f.Unit)
-	}
 	if err != nil {
 		return nil, err
 	}
-	return f.Scaled(s)
-}
-
-// Scaled applies PxScale and QtyScale to a schema.
-func (f *Settings) Scaled(s *schema.Schema) (_ *schema.Schema, err error) {
-	if f.PxScale != nil {
-		s, err = s.WithScale("px", *f.PxScale)
-	}
-	if err == nil && f.QtyScale != nil {
-		s, err = s.WithScale("qty", *f.QtyScale)
-	}
-	return s, err
+	return f.Adjust(s)
 }
 
 // schemaFlag returns the first given flag that adjusts a schema, or "".

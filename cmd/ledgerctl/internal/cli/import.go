@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/legacy"
-	"example.com/ledger/internal/importer"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -127,7 +127,7 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 			return nil, fmt.Errorf("--%s does not apply to --preset %s", flag, presetOriginal)
 		}
 	}
-	name := f.Shape
+	name := f.more.Shape
 	if name == "" {
 		name = "fill"
 	}
@@ -135,15 +135,11 @@ func (f *importFlags) originalSchema() (*schema.Schema, error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown shape %q: use one of %s", name, strings.Join(shapes.Names(), ", "))
 	}
-	unit := schema.Microsecond
-	if f.unit.set() {
-		unit = f.unit.v
-	}
-	s, err := s.WithUnit(unit)
+	s, err := s.WithUnit(schema.Microsecond)
 	if err != nil {
 		return nil, err
 	}
-	return f.Scaled(s)
+	return f.more.Adjust(s)
 }
 
 // importOriginal imports segments of the original engine.
@@ -152,8 +148,9 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 	if err != nil {
 		return &usageError{err}
 	}
-	if info, err := stream.ReadInfo(args[0]); err == nil && f.Durability != nil && info.Durability != *f.Durability {
-		a.note(importer.DurabilityNote, *f.Durability, args[0], info.Durability)
+	wanted := f.more.Durability
+	if info, err := stream.ReadInfo(args[0]); err == nil && wanted != nil && info.Durability != *wanted {
+		a.note(importing.DurabilityNote, *wanted, args[0], info.Durability)
 	}
 	unit := sch.Unit()
 	own := a.writerOptions()

@@ -4,7 +4,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"example.com/ledger/internal/importer"
+	"example.com/ledger/importer"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -13,7 +14,8 @@ import (
 
 type importFlags struct {
 	listFlags
-	importer.Settings
+	importer.Options
+	more       importing.Flags
 	list       bool
 	rejects    string
 	values     values.Options
@@ -37,11 +39,11 @@ func (f *importFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.Dedupe, "dedupe", false, "skip rows that duplicate an earlier row or record")
 	flags.StringSliceVar(&f.Key, "key", nil,
 		"`fields` of the unique key, the ID field first (the preset's)")
-	flags.StringVar(&f.Shape, "shape", "",
+	flags.StringVar(&f.more.Shape, "shape", "",
 		"`name` of the predefined schema for a new stream (the preset's; oxls: fill)")
 	flags.Var(&f.unit, "unit", "unit of ts in a new stream: ns, us or ms (ns; oxls: us)")
-	f.PxScale = flags.Uint8("px-scale", 0, "`decimals` of prices in a new stream (the preset's)")
-	f.QtyScale = flags.Uint8("qty-scale", 0, "`decimals` of quantities in a new stream (the preset's)")
+	f.more.PxScale = flags.Uint8("px-scale", 0, "`decimals` of prices in a new stream (the preset's)")
+	f.more.QtyScale = flags.Uint8("qty-scale", 0, "`decimals` of quantities in a new stream (the preset's)")
 	flags.Var(&f.durability, "durability", "durability of a new stream: commit, sealed or os (commit)")
 	f.addCells(flags)
 	addValueFlags(cmd, &f.values)
@@ -55,20 +57,20 @@ func (f *importFlags) add(cmd *cobra.Command) {
 
 // addCells adds the flags that say how rows are to be read.
 func (f *importFlags) addCells(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.Maps, "map", nil, "map `FIELD=COLUMN`, as in px=price:2; repeatable")
-	flags.StringArrayVar(&f.Sets, "set", nil, "set `FIELD=VALUE` in all rows, as in venue=3 or side=none")
-	flags.StringArrayVar(&f.Empty, "empty", nil,
+	flags.StringArrayVar(&f.Map, "map", nil, "map `FIELD=COLUMN`, as in px=price:2; repeatable")
+	flags.StringArrayVar(&f.Set, "set", nil, "set `FIELD=VALUE` in all rows, as in venue=3 or side=none")
+	flags.StringArrayVar(&f.more.Empty, "empty", nil,
 		"use `FIELD=VALUE` for empty cells, as in fee=0; FIELD= is 0")
-	flags.StringArrayVar(&f.Only, "only", nil, "import only rows with `COLUMN=VALUE`, as in type=trade,match")
-	flags.StringArrayVar(&f.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
+	flags.StringArrayVar(&f.more.Only, "only", nil, "import only rows with `COLUMN=VALUE`, as in type=trade,match")
+	flags.StringArrayVar(&f.more.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
 	flags.StringVar(&f.TimeColumn, "time-column", "", "`column` with the timestamp")
-	flags.StringVar(&f.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
+	flags.StringVar(&f.more.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
 	flags.StringVar(&f.Symbol, "symbol", "", "the `symbol` of all rows (from the file's name)")
-	flags.StringVar(&f.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
-	flags.StringSliceVar(&f.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
-	f.Delimiter = flags.String("delimiter", ",",
+	flags.StringVar(&f.more.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
+	flags.StringSliceVar(&f.more.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
+	f.more.Delimiter = flags.String("delimiter", ",",
 		"csv: the delimiter, unless another is detected; \\t is a tab")
-	f.SkipLines = flags.Int("skip-lines", 0, "csv: skip `n` lines before the header")
+	f.more.SkipLines = flags.Int("skip-lines", 0, "csv: skip `n` lines before the header")
 	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "time-unit" { // what a format was called when it was a unit only
 			name = "time-format"
@@ -80,10 +82,16 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 // settle completes the settings after the flags have been parsed.
 func (f *importFlags) settle() error {
 	f.NoEscape = f.noEscape
-	f.Unit, f.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
-	f.PxScale, f.QtyScale = ifGiven(f, "px-scale", f.PxScale), ifGiven(f, "qty-scale", f.QtyScale)
-	f.Delimiter, f.SkipLines = ifGiven(f, "delimiter", f.Delimiter), ifGiven(f, "skip-lines", f.SkipLines)
-	return f.SetValues(f.values)
+	m := &f.more
+	m.Unit, m.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
+	m.PxScale, m.QtyScale = ifGiven(f, "px-scale", m.PxScale), ifGiven(f, "qty-scale", m.QtyScale)
+	m.Delimiter, m.SkipLines = ifGiven(f, "delimiter", m.Delimiter), ifGiven(f, "skip-lines", m.SkipLines)
+	v := f.values
+	f.Zone, f.TimeFormat, f.Date, f.Fold = v.Zone, v.TimeFormat, v.Date, v.Fold
+	f.Decimal, f.Thousands, f.Currency = v.Decimal, v.Thousands, v.Currency
+	f.Round, f.SignedQty = v.Round, v.SignedQty
+	_, err := importing.ParseFold(f.Fold) // also for --list-presets and oxls, which do not reach the importer
+	return err
 }
 
 func ifGiven[T any](f *importFlags, flag string, value *T) *T {

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/importer"
+	"example.com/ledger/importer"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
@@ -21,12 +23,16 @@ const (
 	aboutOriginal  = "segment files or directories of the original engine; keeps sequence numbers"
 )
 
-func presetNames() []string {
-	names := []string{presetOriginal}
-	for _, p := range importer.Presets() {
-		names = append(names, p.Name)
+var imports = importer.Internal(access.Key{})
+
+func presetNames() []string { return append([]string{presetOriginal}, importer.Presets()...) }
+
+// preset returns the summary of a preset and the lines of its description.
+func preset(name string) (about string, lines []string, ok bool) {
+	if name == presetOriginal {
+		return aboutOriginal, nil, true
 	}
-	return names
+	return imports.Preset(name)
 }
 
 // listPresets prints the presets, or what one of them does.
@@ -36,17 +42,12 @@ func (a *app) listPresets(f *importFlags) error {
 	}
 	w := a.listing(&f.listFlags, []listing.Column{{Name: "preset"}, {Name: "about"}})
 	var row listing.Row
-	add := func(name, about string) error {
+	for _, name := range presetNames() {
+		about, _, _ := preset(name)
 		row.Reset()
 		row.Text(name)
 		row.Text(about)
-		return w.Write(&row)
-	}
-	if err := add(presetOriginal, aboutOriginal); err != nil {
-		return err
-	}
-	for _, p := range importer.Presets() {
-		if err := add(p.Name, p.About); err != nil {
+		if err := w.Write(&row); err != nil {
 			return err
 		}
 	}
@@ -55,22 +56,12 @@ func (a *app) listPresets(f *importFlags) error {
 
 // describePreset shows which column a preset puts into which field.
 func (a *app) describePreset(name string) error {
-	if name == presetOriginal {
-		fmt.Fprintf(a.out, "%s\t%s\n", presetOriginal, aboutOriginal)
-		return a.out.Flush()
-	}
-	p, ok := importer.ByName(name)
+	about, lines, ok := preset(name)
 	if !ok {
 		return usagef("unknown preset %q; --list-presets lists them", name)
 	}
-	fmt.Fprintf(a.out, "%s\t%s\n", p.Name, p.About)
-	if p.Doc != "" {
-		fmt.Fprintln(a.out, p.Doc)
-	}
-	if s, err := p.Schema(); err == nil {
-		fmt.Fprintf(a.out, "a new stream has %s\n", s)
-	}
-	for _, line := range p.Describe() {
+	fmt.Fprintf(a.out, "%s\t%s\n", name, about)
+	for _, line := range lines {
 		fmt.Fprintln(a.out, line)
 	}
 	return a.out.Flush()
@@ -78,19 +69,20 @@ func (a *app) describePreset(name string) error {
 
 // importVenue appends rows of files.
 func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (err error) {
-	o, err := f.Options(args[1:], a.in)
-	if err != nil {
+	f.Files, f.Stdin = args[1:], a.in
+	if err := imports.Check(f.Options, f.more); err != nil {
 		return &usageError{err}
 	}
 	db, name, err := a.locate(ctx, args[0])
 	if err != nil {
-		return a.importFailed(err, importer.Report{})
+		return a.importFailed(err, importing.Report{})
 	}
-	bar := a.importBar(o.Paths)
+	bar := a.importBar(f.Files)
 	defer bar.end()
-	o.Progress, o.Note = bar.add, a.note
+	f.more.Progress = bar.add
+	f.Note = func(text string) { a.note("%s", text) }
 	if f.rejects != "" {
-		file, rerr := newRejects(f.rejects, o.Paths)
+		file, rerr := newRejects(f.rejects, f.Files)
 		if rerr != nil {
 			return rerr
 		}
@@ -99,9 +91,9 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 				err = cerr
 			}
 		}()
-		o.Rejects = file
+		f.Rejects = file
 	}
-	r, err := importer.Into(ctx, db, name, o)
+	r, err := imports.Import(ctx, db, name, f.Options, f.more)
 	bar.end()
 	if err != nil {
 		return a.importFailed(err, r)
@@ -149,7 +141,7 @@ func named(columns []string) []string {
 }
 
 // importFailed adds to an error how far the import came.
-func (a *app) importFailed(err error, r importer.Report) error {
+func (a *app) importFailed(err error, r importing.Report) error {
 	text := "nothing was appended"
 	if r.Appended > 0 {
 		text = "appended before the error: " + plural(r.Appended, "record")
@@ -167,7 +159,7 @@ func (a *app) importFailed(err error, r importer.Report) error {
 	if errors.As(err, &outside) && (outside.Field == "px" || outside.Field == "qty") {
 		text += fmt.Sprintf("; --%s-scale sets the decimals of a new stream", outside.Field)
 	}
-	if errors.As(err, new(*importer.RowError)) {
+	if imports.IsBadRow(err) {
 		text += "; correct the row, or skip bad rows with --rejects FILE"
 	}
 	if hint := a.hint(err); hint != "" && !errors.Is(err, errInterrupted) {
@@ -177,7 +169,7 @@ func (a *app) importFailed(err error, r importer.Report) error {
 }
 
 // importReport prints what was done.
-func (a *app) importReport(f *importFlags, r importer.Report) error {
+func (a *app) importReport(f *importFlags, r importing.Report) error {
 	kinds := []listing.Column{
 		{Name: "inputs", Kind: listing.Number}, {Name: "records", Kind: listing.Exact},
 		{Name: "appended", Kind: listing.Exact},

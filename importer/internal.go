@@ -1,0 +1,46 @@
+package importer
+
+import (
+	"context"
+	"errors"
+
+	"example.com/ledger/internal/access"
+	engine "example.com/ledger/internal/importer"
+	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/store"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+type internalAPI struct{}
+
+// Check reports invalid options, which needs no store.
+func (internalAPI) Check(o Options, f importing.Flags) error {
+	_, err := o.resolve(f)
+	return err
+}
+
+// Import is the function Import with all options and all counts.
+func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o Options,
+	f importing.Flags) (importing.Report, error) {
+	return o.run(ctx, db, name, f)
+}
+
+// IsBadRow reports whether an import failed at a row that Options.Rejects would have taken.
+func (internalAPI) IsBadRow(err error) bool { return errors.As(err, new(*engine.RowError)) }
+
+// Preset returns the summary of a preset and the lines of its description.
+func (internalAPI) Preset(name string) (about string, lines []string, ok bool) {
+	p, ok := engine.ByName(name)
+	if !ok {
+		return "", nil, false
+	}
+	if p.Doc != "" {
+		lines = append(lines, p.Doc)
+	}
+	if s, err := p.Schema(); err == nil {
+		lines = append(lines, "a new stream has "+s.String())
+	}
+	return p.About, append(lines, p.Describe()...), true
+}
