@@ -1,6 +1,6 @@
 package importer
 
-import engine "example.com/ledger/internal/importer"
+import engine "example.com/ledger/importer/internal/importer"
 
 var (
 	// ErrOverlap means that a file has rows that the stream or an earlier file has too. Set Dedupe to leave

@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	engine "example.com/ledger/internal/importer"
+	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"

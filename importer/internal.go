@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/internal/access"
-	engine "example.com/ledger/internal/importer"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 )

@@ -98,7 +98,7 @@ func TestParquetTypes(t *testing.T) {
 // FuzzParquet: damaged files are errors, or other rows, never a panic.
 func FuzzParquet(f *testing.F) {
 	for _, name := range []string{"duckdb.parquet", "polars.parquet"} {
-		b, err := os.ReadFile(filepath.Join("../../cmd/ledgerctl/internal/cli", "testdata", name))
+		b, err := os.ReadFile(filepath.Join("../../../cmd/ledgerctl/internal/cli", "testdata", name))
 		if err != nil {
 			f.Fatal(err)
 		}
