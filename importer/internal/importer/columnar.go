@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/schema"
 )
 

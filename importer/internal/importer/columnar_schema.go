@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )

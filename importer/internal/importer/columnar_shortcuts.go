@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 )
 
 // cellsOf reads a columnar file to its end: the names, and the rows with | between cells.

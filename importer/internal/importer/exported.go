@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )

@@ -3,7 +3,7 @@ package importer
 import (
 	"slices"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
