@@ -2,9 +2,11 @@ package importer_test
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"example.com/ledger/importer"
@@ -134,5 +136,40 @@ func TestOmittedStringGetsTheDefault(t *testing.T) {
 		row(1, `,"desk":"A"`)+row(2, "")+row(3, `,"desk":"B"`), row(4, `,"desk":"B"`)+row(5, ""))
 	if want := "1 0 1 | 1 0 2 | 1 0 3 | 1 0 3 | 1 0 2 | "; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+type writerFunc func()
+
+func (f writerFunc) Write(b []byte) (int, error) {
+	f()
+	return len(b), nil
+}
+
+// One import starts before a change, and sends after another import of the file, which used the new version.
+func TestSlowImportAcrossAChange(t *testing.T) {
+	root := t.TempDir()
+	db, err := connect.Open(t.Context(), root, connect.Options{})
+	evolved.Must(t, err)
+	defer func() { evolved.Must(t, db.Close()) }()
+	c := store.Config{Schema: evolved.Schema(t, "id:u32"), Partitions: 1, Key: "id"}
+	evolved.Must(t, db.Create(t.Context(), "s", c))
+	path := filepath.Join(root, "input")
+	evolved.Must(t, os.WriteFile(path, []byte("ts,id\n2026-01-01T00:00:01Z,1\n2026-01-01T00:00:02Z,bad\n"), 0o600))
+	fast := importer.Options{Files: []string{path}, Preset: "csv", TimeColumn: "ts", Rejects: io.Discard}
+	slow := fast
+	slow.Rejects = writerFunc(sync.OnceFunc(func() {
+		s, err := db.Open(t.Context(), "s", store.OpenOptions{})
+		evolved.Must(t, err)
+		fee := schema.NewField{Field: schema.Field{Name: "fee", Kind: schema.I16}, Default: 7}
+		_, err = s.Alter(t.Context(), stream.Change{Schema: &schema.Change{Add: []schema.NewField{fee}}})
+		evolved.Must(t, err)
+		evolved.Must(t, s.Close())
+		if r, err := importer.Import(t.Context(), db, "s", fast); err != nil || r.Appended != 1 {
+			t.Errorf("the fast import: %+v, %v", r, err)
+		}
+	}))
+	if r, err := importer.Import(t.Context(), db, "s", slow); err != nil || r.Appended != 0 || r.Existing != 1 {
+		t.Errorf("the slow import: %+v, %v", r, err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/retry"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
@@ -134,7 +135,7 @@ func (c *call) appendRows(rows []byte, body records.Options) (_ []store.Appended
 		}
 	}
 	if !body.Raw {
-		return c.appendText(rows, o)
+		return retry.Append(c.r.Context(), c.h.registry.Store(c.who.Principal), c.stream, rows, o)
 	}
 	return c.stream.AppendWith(c.r.Context(), rows, o)
 }

@@ -1,14 +1,11 @@
 package httpapi
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"mime"
 	"strings"
 
 	"example.com/ledger/schema"
-	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -44,56 +41,6 @@ func (c *call) namedVersion() (*schema.Schema, error) {
 	}
 	return nil, fmt.Errorf("%w: %s has schema %q, expected %q", stream.ErrSchemaMismatch, c.name,
 		c.stream.Schema(), shorten(want))
-}
-
-// appendText appends rows that were parsed from text. A producer's batch is known by its bytes, and those of
-// the same text change with the schema. If its number is in use, it is therefore also offered in each other
-// version that holds the same values, so that a retry across a change gets its original response.
-func (c *call) appendText(rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
-	ctx, parsed := c.r.Context(), c.stream.Schema()
-	done, err := c.stream.AppendWith(ctx, rows, o)
-	if !numberInUse(err) {
-		return done, err
-	}
-	// The first attempt may have had a version that this node did not know when the request began.
-	now, failed := c.h.registry.OpenID(ctx, c.who.Principal, c.name, c.stream.ID(), store.OpenOptions{})
-	if failed != nil {
-		return nil, failed
-	}
-	h := now.Versions()
-	for n := h.Len(); n >= 1 && numberInUse(err); n-- {
-		version := h.Version(n).Stored
-		converted, same := convertExactly(h, parsed, version, rows)
-		if !same || version.Equal(parsed) {
-			continue
-		}
-		s, mismatch := now.WithSchema(version)
-		if mismatch != nil {
-			return nil, mismatch
-		}
-		done, err = s.AppendWith(ctx, converted, o)
-	}
-	return done, err
-}
-
-func numberInUse(err error) bool {
-	e, ok := errors.AsType[*stream.ProducerError](err)
-	return ok && e.Number <= e.Newest && errors.Is(err, stream.ErrProducer)
-}
-
-// convertExactly converts records to another version, and reports whether that loses nothing.
-func convertExactly(h *schema.History, from, to *schema.Schema, rows []byte) ([]byte, bool) {
-	there, err := h.Mapping(from, to)
-	if there == nil {
-		return rows, err == nil
-	}
-	converted, err := there.Append(nil, rows)
-	back, unknown := h.Mapping(to, from)
-	if err != nil || unknown != nil {
-		return nil, false
-	}
-	again, err := back.Append(nil, converted)
-	return converted, err == nil && bytes.Equal(again, rows)
 }
 
 // A versionFacts is one version of a stream's schema.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/text/retry"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -163,6 +164,14 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 		}
 	}
 	return false, nil
+}
+
+// repeat sends a batch whose number target i already has, perhaps from another version of the schema.
+func (s *sender) repeat(ctx context.Context, i int, rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
+	if part, ok := s.targets[i].(*store.Stream); ok {
+		return retry.Append(ctx, s.im.db, part, rows, o)
+	}
+	return s.targets[i].AppendWith(ctx, rows, o)
 }
 
 // partlyStored reports whether target i has the start of a batch at seq without knowing its number.
