@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -97,7 +98,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
 		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
 		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes,
-		LagTime: units.FormatDuration(toDuration(s.LagTime(), i.Schema.Unit())),
+		LagTime: status.SpanText(s.LagTime(), i.Schema.Unit()),
 	}
 	if s.Records > 0 {
 		f.MinTS, f.MaxTS = timeText(s.MinTime, i.Schema.Unit()), timeText(s.MaxTime, i.Schema.Unit())
@@ -120,12 +121,6 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 func timeText(ts int64, u schema.Unit) *string {
 	text := string(units.AppendTime(nil, ts, u))
 	return &text
-}
-
-// toDuration is n units, or the longest duration if it is longer.
-func toDuration(n int64, u schema.Unit) time.Duration {
-	each := int64(time.Second) / u.PerSecond()
-	return time.Duration(min(n, int64(1<<63-1)/each) * each)
 }
 
 // quarantined returns how many files of a stream were moved aside.
@@ -255,14 +250,8 @@ func (c *call) segments() error {
 	if err != nil {
 		return err
 	}
-	head := []listing.Column{
-		{Name: "file"}, {Name: "first_seq", Kind: listing.Exact}, {Name: "count", Kind: listing.Number},
-		{
-			Name: "min_ts",
-			Kind: listing.Time,
-		}, {Name: "max_ts", Kind: listing.Time}, {Name: "sealed_at", Kind: listing.Time},
-		{Name: "bytes", Kind: listing.Number}, {Name: "layout"}, {Name: "state"}, {Name: "drop", Null: true},
-	}
+	var row status.Row
+	head := append(row.SegmentColumns(), listing.Column{Name: "drop", Null: true})
 	return c.table(head, gone, func(h *server.Handle, write func(*listing.Row) error) error {
 		list, err := host.Segments(h)
 		if err != nil {
@@ -273,19 +262,11 @@ func (c *call) segments() error {
 		for _, d := range plan {
 			drops[d.First] = d.Reason
 		}
-		var row listing.Row
 		for _, s := range list {
 			row.Reset()
-			row.Text(s.File)
-			row.Uint(uint64(s.First))
-			row.Uint(s.Count)
-			times(&row, s.Count > 0, info.Schema.Unit(), s.MinTime, s.MaxTime)
-			times(&row, s.SealedAt != 0, schema.Millisecond, s.SealedAt)
-			row.Int(s.Bytes)
-			row.Text(s.Layout.String())
-			row.Text(s.State)
+			row.Segment(s, info.Schema.Unit())
 			row.Text(drops[uint64(s.First)])
-			if err := write(&row); err != nil {
+			if err := write(&row.Row); err != nil {
 				return err
 			}
 		}
@@ -293,48 +274,18 @@ func (c *call) segments() error {
 	})
 }
 
-// times adds times to a row, or as many empty cells.
-func times(row *listing.Row, known bool, u schema.Unit, list ...int64) {
-	for _, ts := range list {
-		if known {
-			row.Buf = units.AppendTime(row.Buf, ts, u)
-		}
-		row.End()
-	}
-}
-
 // consumers answers with where the stream's consumers are.
 func (c *call) consumers() error {
-	u := c.stream.Schema().Unit()
-	head := []listing.Column{
-		{
-			Name: "consumer",
-		}, {Name: "position", Kind: listing.Exact}, {Name: "lag", Kind: listing.Number}, {Name: "lag_time"},
-		{
-			Name: "hold",
-			Kind: listing.Exact,
-		}, {Name: "held_from", Kind: listing.Exact}, {Name: "committed_at", Kind: listing.Time},
-	}
-	return c.table(head, nil, func(h *server.Handle, write func(*listing.Row) error) error {
+	var row status.Row
+	return c.table(row.ConsumerColumns(), nil, func(h *server.Handle, write func(*listing.Row) error) error {
 		list, err := h.Consumers()
 		if err != nil {
 			return err
 		}
-		var row listing.Row
 		for _, k := range list {
 			row.Reset()
-			row.Text(k.Name)
-			row.Uint(uint64(k.Position.Seq))
-			row.Uint(k.Lag)
-			row.Text(units.FormatDuration(toDuration(k.LagTime, u)))
-			row.Uint(k.Hold)
-			if k.Hold > 0 {
-				row.Uint(uint64(k.HeldFrom()))
-			} else {
-				row.Empty()
-			}
-			times(&row, !k.At.IsZero(), schema.Millisecond, k.At.UnixMilli())
-			if err := write(&row); err != nil {
+			row.Consumer(k, c.stream.Schema().Unit())
+			if err := write(&row.Row); err != nil {
 				return err
 			}
 		}

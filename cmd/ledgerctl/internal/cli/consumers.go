@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -113,17 +113,8 @@ func (f *consumerFlags) check(dirs int, named bool) error {
 // consumers lists. A stream whose consumers can't be read doesn't keep the others
 // from being listed.
 func (a *app) consumers(ctx context.Context, dirs []string, l *listFlags) error {
-	w := a.listing(l, []listing.Column{
-		{Name: "stream"},
-		{Name: "consumer"},
-		{Name: "position", Kind: listing.Exact},
-		{Name: "lag", Kind: listing.Number},
-		{Name: "lag_time", Kind: l.durationKind()},
-		{Name: "hold", Kind: listing.Exact},
-		{Name: "held_from", Kind: listing.Exact},
-		{Name: "committed_at", Kind: l.timeKind()},
-	})
-	row := factRow{raw: l.rawValues}
+	row := status.Row{Raw: l.rawValues}
+	w := a.listing(l, append([]listing.Column{{Name: "stream"}}, row.ConsumerColumns()...))
 	var errs []error
 	for _, dir := range dirs {
 		if err := ctx.Err(); err != nil {
@@ -137,7 +128,7 @@ func (a *app) consumers(ctx context.Context, dirs []string, l *listFlags) error 
 			for _, c := range d.Stats.Consumers {
 				row.Reset()
 				row.Text(location)
-				row.consumer(c, part.Schema().Unit())
+				row.Consumer(c, part.Schema().Unit())
 				err = cmp.Or(err, w.Write(&row.Row))
 			}
 			return err
@@ -145,25 +136,6 @@ func (a *app) consumers(ctx context.Context, dirs []string, l *listFlags) error 
 		errs = append(errs, err)
 	}
 	return errors.Join(append(errs, w.Close())...)
-}
-
-// consumer adds the cells of a consumer of a stream with the unit u.
-func (r *factRow) consumer(c stream.ConsumerInfo, u schema.Unit) {
-	r.Text(c.Name)
-	r.Uint(uint64(c.Position.Seq))
-	r.Uint(c.Lag)
-	r.span(c.LagTime, u)
-	r.Uint(c.Hold)
-	if c.Hold == 0 {
-		r.Empty()
-	} else {
-		r.Uint(uint64(c.HeldFrom()))
-	}
-	if c.At.IsZero() {
-		r.Empty()
-	} else {
-		r.time(c.At.UnixMilli(), schema.Millisecond)
-	}
 }
 
 // changeConsumer applies the flags to a consumer of one partition, and creates it if necessary.

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
 )
@@ -63,13 +63,13 @@ func (a *app) evidenceStatus(ctx context.Context, log audit.Log, l *listFlags) e
 		{Name: "signer"},
 		{Name: "keys"},
 	})
-	var row factRow
+	var row status.Row
 	row.Int(int64(s.Checkpoint.Generation))
 	row.Int(s.Checkpoint.Size)
 	row.Uint(s.Unsigned())
 	row.Uint(s.Unanchored())
-	row.moment(s.SignedAt)
-	row.moment(s.AnchoredAt)
+	row.Moment(s.SignedAt)
+	row.Moment(s.AnchoredAt)
 	row.Text(yesNo(s.Signer != nil))
 	row.Text(keyNames(s.Keys))
 	if err := cmp.Or(w.Write(&row.Row), w.Close()); err != nil {
@@ -97,15 +97,6 @@ func (a *app) evidenceStatus(ctx context.Context, log audit.Log, l *listFlags) e
 		return errDamage
 	}
 	return nil
-}
-
-// moment adds a time in milliseconds, or nothing for the zero time.
-func (r *factRow) moment(t time.Time) {
-	if t.IsZero() {
-		r.Empty()
-	} else {
-		r.sealedAt(t.UnixMilli())
-	}
 }
 
 // keyNames lists keys as NAME+HASH, the start of their public key files.
@@ -136,7 +127,7 @@ func (a *app) evidenceLog(ctx context.Context, log audit.Log, l *listFlags) erro
 	}
 	w := a.listing(l, []listing.Column{{Name: "index", Kind: listing.Number}, {Name: "at", Kind: listing.Time},
 		{Name: "kind"}, {Name: "principal"}, {Name: "reason"}, {Name: "detail"}})
-	var row factRow
+	var row status.Row
 	var index int64
 	for e, err := range log.Entries(ctx, 0) {
 		if err != nil {
@@ -145,7 +136,7 @@ func (a *app) evidenceLog(ctx context.Context, log audit.Log, l *listFlags) erro
 		detail, err := entryDetail(e)
 		row.Reset()
 		row.Int(index)
-		row.moment(e.At)
+		row.Moment(e.At)
 		row.Text(string(e.Kind))
 		row.Text(e.Principal)
 		row.Text(e.Reason)

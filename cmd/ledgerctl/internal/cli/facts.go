@@ -1,103 +1,20 @@
 package cli
 
 import (
-	"math"
-	"time"
-
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// A factRow writes facts about streams and segments: times as people read them,
-// or as integers.
-type factRow struct {
-	listing.Row
-	raw bool
-}
-
-// time adds a time in the unit u.
-func (r *factRow) time(ts int64, u schema.Unit) {
-	if r.raw {
-		r.Int(ts)
-		return
-	}
-	r.Buf = units.AppendTime(r.Buf, ts, u)
-	r.End()
-}
-
-// times adds the smallest and the largest time of n records: nothing if n is 0.
-func (r *factRow) times(lo, hi int64, u schema.Unit, n uint64) {
-	if n == 0 {
-		r.Empty()
-		r.Empty()
-		return
-	}
-	r.time(lo, u)
-	r.time(hi, u)
-}
-
-// sealedAt adds Unix milliseconds, or nothing for 0.
-func (r *factRow) sealedAt(ms int64) {
-	if ms == 0 {
-		r.Empty()
-		return
-	}
-	r.time(ms, schema.Millisecond)
-}
-
-// size adds a number of bytes, or nothing if it is unknown.
-func (r *factRow) size(bytes *int64) {
+// addSize adds a number of bytes, or nothing if it is unknown.
+func addSize(r *status.Row, bytes *int64) {
 	if bytes == nil {
 		r.Empty()
 		return
 	}
 	r.Int(*bytes)
-}
-
-// duration adds a duration, or nothing for 0.
-func (r *factRow) duration(d time.Duration) {
-	if d != 0 {
-		r.Buf = append(r.Buf, units.FormatDuration(d)...)
-	}
-	r.End()
-}
-
-// span adds how much later one time of the unit u is than another.
-func (r *factRow) span(n int64, u schema.Unit) {
-	if r.raw {
-		r.Int(n)
-		return
-	}
-	r.Buf = append(r.Buf, units.FormatDuration(toDuration(n, u))...)
-	r.End()
-}
-
-// toDuration is n units, or the longest duration if it is longer.
-func toDuration(n int64, u schema.Unit) time.Duration {
-	each := int64(time.Second) / u.PerSecond()
-	if n > math.MaxInt64/each {
-		return math.MaxInt64
-	}
-	return time.Duration(n * each)
-}
-
-// durationKind is the kind of columns of times between two times.
-func (l *listFlags) durationKind() listing.Kind {
-	if l.rawValues {
-		return listing.Exact
-	}
-	return listing.Text
-}
-
-// timeKind is the kind of columns of times.
-func (l *listFlags) timeKind() listing.Kind {
-	if l.rawValues {
-		return listing.Exact
-	}
-	return listing.Time
 }
 
 func yesNo(b bool) string {
@@ -108,7 +25,7 @@ func yesNo(b bool) string {
 }
 
 // statColumns are those of stat.
-func statColumns(l *listFlags) []listing.Column {
+func statColumns(r *status.Row) []listing.Column {
 	return []listing.Column{
 		{Name: "records", Kind: listing.Number},
 		{Name: "segments", Kind: listing.Number},
@@ -116,8 +33,8 @@ func statColumns(l *listFlags) []listing.Column {
 		{Name: "first_seq", Kind: listing.Exact},
 		{Name: "next_seq", Kind: listing.Exact},
 		{Name: "durable_seq", Kind: listing.Exact},
-		{Name: "min_ts", Kind: l.timeKind()},
-		{Name: "max_ts", Kind: l.timeKind()},
+		{Name: "min_ts", Kind: r.TimeKind()},
+		{Name: "max_ts", Kind: r.TimeKind()},
 		{Name: "appended", Kind: listing.Number},
 		{Name: "dropped", Kind: listing.Number},
 		{Name: "syncs", Kind: listing.Number},
@@ -131,7 +48,7 @@ func statColumns(l *listFlags) []listing.Column {
 		{Name: "schema"},
 		{Name: "consumers", Kind: listing.Number},
 		{Name: "lag", Kind: listing.Number},
-		{Name: "lag_time", Kind: l.durationKind()},
+		{Name: "lag_time", Kind: r.SpanKind()},
 		{Name: "writer", Kind: listing.Exact},
 		{Name: "tiered_records", Kind: listing.Number},
 		{Name: "tiered_bytes", Kind: listing.Number},
@@ -141,16 +58,16 @@ func statColumns(l *listFlags) []listing.Column {
 	}
 }
 
-// stat adds the cells of statColumns before writer. known is true where the writer's own
+// addStat adds the cells of statColumns before writer. known is true where the writer's own
 // counts are.
-func (r *factRow) stat(s stream.Stats, i store.Config, known bool) {
+func addStat(r *status.Row, s stream.Stats, i store.Config, known bool) {
 	r.Uint(s.Records)
 	r.Int(int64(s.Segments))
 	r.Int(s.Bytes)
 	r.Uint(uint64(s.FirstSeq))
 	r.Uint(uint64(s.NextSeq))
 	r.Uint(uint64(s.DurableSeq))
-	r.times(s.MinTime, s.MaxTime, i.Schema.Unit(), s.Records)
+	r.Times(s.MinTime, s.MaxTime, i.Schema.Unit(), s.Records)
 	r.Uint(uint64(s.NextSeq - s.StartSeq)) // numbers are dense
 	r.Uint(s.Dropped)
 	if known {
@@ -162,7 +79,11 @@ func (r *factRow) stat(s stream.Stats, i store.Config, known bool) {
 	r.Text(i.Layout.String())
 	r.Int(int64(i.Capacity))
 	r.Int(int64(i.Schema.Width()))
-	r.duration(i.SyncEvery)
+	if i.SyncEvery == 0 {
+		r.Empty()
+	} else {
+		r.Text(units.FormatDuration(i.SyncEvery))
+	}
 	r.Text(yesNo(i.AppendTime))
 	r.Text(policyText(i.Retention, i.Schema.Unit()))
 	r.Text(i.Schema.String())
@@ -174,5 +95,5 @@ func (r *factRow) stat(s stream.Stats, i store.Config, known bool) {
 	}
 	r.Int(int64(len(s.Consumers)))
 	r.Uint(s.Lag())
-	r.span(s.LagTime(), i.Schema.Unit())
+	r.Span(s.LagTime(), i.Schema.Unit())
 }

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/listing"
-	"example.com/ledger/internal/text/units"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/schema"
 )
 
@@ -170,22 +170,19 @@ func (a *app) importFailed(err error, r importing.Report) error {
 
 // importReport prints what was done.
 func (a *app) importReport(f *importFlags, r importing.Report) error {
+	row := status.Row{Raw: f.rawValues}
 	kinds := []listing.Column{
 		{Name: "inputs", Kind: listing.Number}, {Name: "records", Kind: listing.Exact},
 		{Name: "appended", Kind: listing.Exact},
 		{Name: "there", Kind: listing.Exact}, {Name: "first_seq", Kind: listing.Exact},
 		{Name: "rejected", Kind: listing.Exact},
-		{Name: "skipped", Kind: listing.Exact}, {Name: "min_ts", Kind: listing.Time},
-		{Name: "max_ts", Kind: listing.Time},
+		{Name: "skipped", Kind: listing.Exact}, {Name: "min_ts", Kind: row.TimeKind()},
+		{Name: "max_ts", Kind: row.TimeKind()},
 		{Name: "backward", Kind: listing.Exact}, {Name: "venue_backward", Kind: listing.Exact},
 		{Name: "duplicates", Kind: listing.Exact},
 		{Name: "zero_qty", Kind: listing.Exact}, {Name: "rounded", Kind: listing.Exact},
 	}
-	if f.rawValues {
-		kinds[7].Kind, kinds[8].Kind = listing.Exact, listing.Exact
-	}
 	w := a.listing(&f.listFlags, kinds)
-	var row listing.Row
 	row.Int(int64(r.Inputs))
 	row.Uint(r.Records)
 	row.Uint(r.Appended)
@@ -197,21 +194,11 @@ func (a *app) importReport(f *importFlags, r importing.Report) error {
 	}
 	row.Uint(r.Rejected)
 	row.Uint(r.Skipped)
-	for _, ts := range []int64{r.MinTime, r.MaxTime} {
-		switch {
-		case r.Records == 0:
-			row.End()
-		case f.rawValues:
-			row.Int(ts)
-		default:
-			row.Buf = units.AppendTime(row.Buf, ts, r.Unit)
-			row.End()
-		}
-	}
+	row.Times(r.MinTime, r.MaxTime, r.Unit, r.Records)
 	for _, n := range []uint64{r.Backward, r.VenueBackward, r.Duplicates, r.ZeroQty, r.Rounded} {
 		row.Uint(n)
 	}
-	if err := w.Write(&row); err != nil {
+	if err := w.Write(&row.Row); err != nil {
 		return err
 	}
 	return w.Close()

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -53,20 +54,20 @@ https://HOST:PORT. Only streams that your credential can read are listed.`,
 }
 
 func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
+	row := status.Row{Raw: l.rawValues}
 	columns := []listing.Column{
 		{Name: "stream"},
 		{Name: "records", Kind: listing.Number},
 		{Name: "segments", Kind: listing.Number},
 		{Name: "bytes", Kind: listing.Number},
 		{Name: "next_seq", Kind: listing.Exact},
-		{Name: "min_ts", Kind: l.timeKind()},
-		{Name: "max_ts", Kind: l.timeKind()},
+		{Name: "min_ts", Kind: row.TimeKind()},
+		{Name: "max_ts", Kind: row.TimeKind()},
 		{Name: "durability"},
 		{Name: "error"},
 		{Name: "directory_bytes", Kind: listing.Number},
 	}
 	w := a.listing(l, columns)
-	row := factRow{raw: l.rawValues}
 	var errs []error
 	add := func(part *store.Stream, location string) error {
 		d, err := describe(ctx, part)
@@ -82,10 +83,10 @@ func (a *app) ls(ctx context.Context, root string, l *listFlags) error {
 		row.Int(int64(d.Stats.Segments))
 		row.Int(d.Stats.Bytes)
 		row.Uint(uint64(d.Stats.NextSeq))
-		row.times(d.Stats.MinTime, d.Stats.MaxTime, part.Schema().Unit(), d.Stats.Records)
+		row.Times(d.Stats.MinTime, d.Stats.MaxTime, part.Schema().Unit(), d.Stats.Records)
 		row.Text(d.Config.Durability.String())
 		row.Text(d.TierError)
-		row.size(d.DirectoryBytes)
+		addSize(&row, d.DirectoryBytes)
 		return w.Write(&row.Row)
 	}
 	err := a.eachStream(ctx, root, func(location string) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -98,24 +99,24 @@ func (a *app) noteHold(ctx context.Context, part *store.Stream) error {
 }
 
 func (a *app) listDropped(list []retention.Dropped, u schema.Unit, f *retainFlags) error {
+	row := status.Row{Raw: f.rawValues}
 	w := a.listing(&f.listFlags, []listing.Column{
 		{Name: "file"},
 		{Name: "first_seq", Kind: listing.Exact},
 		{Name: "count", Kind: listing.Number},
-		{Name: "min_ts", Kind: f.timeKind()},
-		{Name: "max_ts", Kind: f.timeKind()},
-		{Name: "sealed_at", Kind: f.timeKind()},
+		{Name: "min_ts", Kind: row.TimeKind()},
+		{Name: "max_ts", Kind: row.TimeKind()},
+		{Name: "sealed_at", Kind: row.TimeKind()},
 		{Name: "bytes", Kind: listing.Number},
 		{Name: "reason"},
 	})
-	row := factRow{raw: f.rawValues}
 	for _, d := range list {
 		row.Reset()
 		row.Text(segment.Name(d.First))
 		row.Uint(d.First)
 		row.Uint(d.Records())
-		row.times(d.MinTime, d.MaxTime, u, d.Records())
-		row.sealedAt(d.SealedAt)
+		row.Times(d.MinTime, d.MaxTime, u, d.Records())
+		row.Millis(d.SealedAt)
 		row.Int(d.Bytes)
 		row.Text(d.Reason)
 		if err := w.Write(&row.Row); err != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/text/status"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -63,9 +63,9 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	if err != nil {
 		return err
 	}
-	w, s := a.listing(l, statColumns(l)), d.Stats
-	row := factRow{raw: l.rawValues}
-	row.stat(s, d.Config, d.Counters)
+	row := status.Row{Raw: l.rawValues}
+	w, s := a.listing(l, statColumns(&row)), d.Stats
+	addStat(&row, s, d.Config, d.Counters)
 	if d.Writer == 0 {
 		row.Empty()
 	} else {
@@ -75,7 +75,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	row.Int(d.TieredBytes)
 	row.Text(d.Config.TierURL())
 	row.Text(yesNo(d.Evidence))
-	row.size(d.DirectoryBytes)
+	addSize(&row, d.DirectoryBytes)
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}
@@ -123,28 +123,11 @@ func (a *app) segments(ctx context.Context, part *store.Stream, l *listFlags) er
 	if err != nil {
 		return err
 	}
-	w := a.listing(l, []listing.Column{
-		{Name: "file"},
-		{Name: "first_seq", Kind: listing.Exact},
-		{Name: "count", Kind: listing.Number},
-		{Name: "min_ts", Kind: l.timeKind()},
-		{Name: "max_ts", Kind: l.timeKind()},
-		{Name: "sealed_at", Kind: l.timeKind()},
-		{Name: "bytes", Kind: listing.Number},
-		{Name: "layout"},
-		{Name: "state"},
-	})
-	row := factRow{raw: l.rawValues}
+	row := status.Row{Raw: l.rawValues}
+	w := a.listing(l, row.SegmentColumns())
 	for _, s := range list[0] {
 		row.Reset()
-		row.Text(s.File)
-		row.Uint(uint64(s.First))
-		row.Uint(s.Count)
-		row.times(s.MinTime, s.MaxTime, part.Schema().Unit(), s.Count)
-		row.sealedAt(s.SealedAt)
-		row.Int(s.Bytes)
-		row.Text(s.Layout.String())
-		row.Text(s.State)
+		row.Segment(s, part.Schema().Unit())
 		if err := w.Write(&row.Row); err != nil {
 			return err
 		}

@@ -160,7 +160,7 @@ Missing and hidden objects are reported as by tier verify, with exit code 3.`,
 			if st.Fenced {
 				owner = "another copy"
 			}
-			row := factRow{}
+			var row listing.Row
 			if t.label != "" {
 				row.Int(int64(t.index))
 			}
@@ -172,7 +172,7 @@ Missing and hidden objects are reported as by tier verify, with exit code 3.`,
 			row.Uint(st.Root)
 			row.Text(owner)
 			row.Uint(uint64(st.Dying))
-			return errors.Join(w.Write(&row.Row), a.auditTier(ctx, t))
+			return errors.Join(w.Write(&row), a.auditTier(ctx, t))
 		})
 		if w != nil {
 			err = errors.Join(err, w.Close())
