@@ -12,23 +12,16 @@ import (
 )
 
 // overrides are the flags that adjust a schema which the files determine. nil means not given.
-type overrides struct {
-	unit    *schema.Unit
-	px, qty *uint8
-}
+type overrides struct{ importing.Flags }
 
 // scale returns the scale that was given for a field, or nil.
 func (o overrides) scale(field string) *uint8 {
-	return map[string]*uint8{"px": o.px, "qty": o.qty}[field]
-}
-
-func (o overrides) apply(s *schema.Schema) (*schema.Schema, error) {
-	return importing.Flags{Unit: o.unit, PxScale: o.px, QtyScale: o.qty}.Adjust(s)
+	return map[string]*uint8{"px": o.PxScale, "qty": o.QtyScale}[field]
 }
 
 // check refuses flags that contradict the schema of an existing stream.
 func (o overrides) check(s *schema.Schema) error {
-	wanted, err := o.apply(s)
+	wanted, err := o.Adjust(s)
 	if err == nil && !wanted.Equal(s) {
 		return fmt.Errorf("the stream already exists with %s, not %s", s, wanted)
 	}
@@ -45,7 +38,7 @@ func (t *columnarTable) record(o overrides, inputs []input) (*schema.Schema, err
 		if err != nil {
 			return nil, err
 		}
-		return o.apply(s)
+		return o.Adjust(s)
 	}
 	negative, huge, err := t.scanSigns(inputs[0].storedBytes())
 	if err != nil {
@@ -70,7 +63,7 @@ func (t *columnarTable) record(o overrides, inputs []input) (*schema.Schema, err
 	if err != nil {
 		return nil, fmt.Errorf("%w; %s", err, mapAdvice)
 	}
-	return o.apply(s)
+	return o.Adjust(s)
 }
 
 func (c *fileColumn) becomesField() bool {

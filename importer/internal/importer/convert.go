@@ -324,9 +324,6 @@ func Text() Conv {
 	}}
 }
 
-// TextOrNone is Text, which recognizes listings itself.
-func TextOrNone() Conv { return Text() }
-
 // composing is a dictionary that notes when a text is in decomposed Unicode.
 type composing struct {
 	*dictionary.Dictionary

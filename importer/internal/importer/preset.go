@@ -56,7 +56,6 @@ type Preset struct {
 	Shape       string         // of a stream that is made, by package shapes' name
 	Px, Qty     uint8          // decimals of its prices and quantities
 	Fields      []schema.Field // instead of a shape
-	Unit        schema.Unit    // of a stream that is made; 0 is ns
 	Rules       []Rule
 	Same        bool     // columns without a rule go into the fields of their names
 	Drop        []string // fields that Same leaves alone
@@ -79,15 +78,11 @@ type Preset struct {
 func (p Preset) Schema() (*schema.Schema, error) {
 	switch {
 	case p.Fields != nil:
-		return schema.New(p.Unit, p.Fields...)
+		return schema.New(schema.Nanosecond, p.Fields...)
 	case p.Shape == "":
 		return nil, errors.New("no schema given: define the fields with --map or --shape")
 	}
-	s, err := shapes.Scaled(p.Shape, p.Px, p.Qty)
-	if err != nil || p.Unit == 0 {
-		return s, err
-	}
-	return s.WithUnit(p.Unit)
+	return shapes.Scaled(p.Shape, p.Px, p.Qty)
 }
 
 // WithRules returns the preset with rules of the caller's own, each instead of

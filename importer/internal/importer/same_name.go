@@ -21,7 +21,7 @@ func (b *binder) sameConv(column string, f schema.Field) Conv {
 		return t.folderConv(r.folderOf(column), f, r.env.dict.Has(f.Name))
 	}
 	if r.env.dict.Has(f.Name) {
-		return TextOrNone()
+		return Text()
 	}
 	return Decimal()
 }
@@ -52,7 +52,7 @@ func (t *columnarTable) sameConv(c *fileColumn, f schema.Field, strings bool) Co
 	case text && !strings && (f.Scale > 0 || isAmount(f.Name) && !own):
 		return Decimal()
 	case text && own: // an export writes "0" for no string
-		return TextOrNone()
+		return Text()
 	case text, strings && !own && shapes.NamesOf(f.Name) == nil: // another program's numbers are not our codes
 		return Text()
 	}

@@ -71,7 +71,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if len(f.Key) > 0 {
 		p.Key = f.Key
 	}
-	o.Preset, o.overrides = p, overrides{f.Unit, f.PxScale, f.QtyScale}
+	o.Preset, o.overrides = p, overrides{f.Flags}
 	o.Schema, err = f.schema(p, fields)
 	return o, err
 }

@@ -124,26 +124,6 @@ func (r *Results) named(c ResultColumn) bool {
 	return c.Kind != 0 && len(c.Fields) == 1 && r.texts.has(c.Fields[0])
 }
 
-// Candles calls write with a row for each candle, which is valid during the call.
-func (r *Results) Candles(list []query.Candle, write func(*listing.Row) error) error {
-	for _, c := range list {
-		r.Begin(func(key int) query.Value { return c.Keys[key] })
-		r.Time(c.Start)
-		for _, k := range c.Keys {
-			r.Cell(k)
-		}
-		values := []query.Value{c.Open, c.High, c.Low, c.Close, c.Volume, c.VWAP}
-		for _, v := range values[:len(r.columns)-len(c.Keys)-2] { // without a quantity there are four
-			r.Cell(v)
-		}
-		r.Row.Int(c.Count)
-		if err := r.End(write); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Begin begins a row of the group whose keys key returns.
 func (r *Results) Begin(key func(int) query.Value) {
 	if r.symbolKey >= 0 {

@@ -63,10 +63,8 @@ type Rules struct {
 	DoubtPoint bool // the point of 1.000 may separate thousands: see Doubts
 }
 
-// Rules validates the options for records of schema s that are appended as they arrive.
-func (o Options) Rules(s *schema.Schema) (Rules, error) { return o.RulesIn(nil, s) }
-
-// RulesIn is Rules for the version s of the history h, which may be nil.
+// RulesIn validates the options for records that are appended as they arrive. They have the version s of the
+// history h, which may be nil.
 func (o Options) RulesIn(h *schema.History, s *schema.Schema) (r Rules, err error) {
 	r = Rules{Round: o.Round, SignedQty: o.SignedQty, Date: o.Date, Rounded: new(atomic.Uint64),
 		Separators: o.Named()}

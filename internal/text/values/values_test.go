@@ -20,7 +20,7 @@ func rules(t testing.TB, o values.Options) values.Rules {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := o.Rules(s)
+	r, err := o.RulesIn(nil, s)
 	if err != nil {
 		t.Fatal(err)
 	}

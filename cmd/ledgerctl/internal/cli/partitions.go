@@ -5,9 +5,6 @@ import (
 	"os"
 	"slices"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/partition"
 )
@@ -24,15 +21,6 @@ func partitionDir(path string) string {
 		return partition.Dir(set, index)
 	}
 	return path
-}
-
-// onlyFlag reports whether that flag is set, and no other one of the verb's own.
-func onlyFlag(cmd *cobra.Command, name string) bool {
-	only := cmd.Flags().Changed(name)
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		only = only && (f.Name == name || cmd.InheritedFlags().Lookup(f.Name) != nil)
-	})
-	return only
 }
 
 // eachPartition calls f for one partition after the other, and joins the listings that it starts.
