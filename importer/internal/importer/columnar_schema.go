@@ -6,33 +6,22 @@ import (
 	"io"
 	"strings"
 
-	"example.com/ledger/internal/columnar"
+	"example.com/ledger/importer/internal/columnar"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
 
 // overrides are the flags that adjust a schema which the files determine. nil means not given.
-type overrides struct {
-	unit    *schema.Unit
-	px, qty *uint8
-}
+type overrides struct{ importing.Flags }
 
 // scale returns the scale that was given for a field, or nil.
 func (o overrides) scale(field string) *uint8 {
-	return map[string]*uint8{"px": o.px, "qty": o.qty}[field]
-}
-
-func (o overrides) apply(s *schema.Schema) (_ *schema.Schema, err error) {
-	if o.unit != nil {
-		if s, err = s.WithUnit(*o.unit); err != nil {
-			return nil, err
-		}
-	}
-	return (&Settings{PxScale: o.px, QtyScale: o.qty}).Scaled(s)
+	return map[string]*uint8{"px": o.PxScale, "qty": o.QtyScale}[field]
 }
 
 // check refuses flags that contradict the schema of an existing stream.
 func (o overrides) check(s *schema.Schema) error {
-	wanted, err := o.apply(s)
+	wanted, err := o.Adjust(s)
 	if err == nil && !wanted.Equal(s) {
 		return fmt.Errorf("the stream already exists with %s, not %s", s, wanted)
 	}
@@ -49,7 +38,7 @@ func (t *columnarTable) record(o overrides, inputs []input) (*schema.Schema, err
 		if err != nil {
 			return nil, err
 		}
-		return o.apply(s)
+		return o.Adjust(s)
 	}
 	negative, huge, err := t.scanSigns(inputs[0].storedBytes())
 	if err != nil {
@@ -74,7 +63,7 @@ func (t *columnarTable) record(o overrides, inputs []input) (*schema.Schema, err
 	if err != nil {
 		return nil, fmt.Errorf("%w; %s", err, mapAdvice)
 	}
-	return o.apply(s)
+	return o.Adjust(s)
 }
 
 func (c *fileColumn) becomesField() bool {
