@@ -40,17 +40,12 @@ func (b *backend) note(format string, args ...any) {
 	}
 }
 
-// do runs an operation that may be repeated, and decodes its value.
-func (b *backend) do(ctx context.Context, r wirecall.Request, value any) error {
-	return b.attempt(ctx, func(l *link) error { return l.invoke(ctx, r, into(value)) })
-}
-
 var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt may have made the change", ErrFateUnknown)
 
-// change is do for administration, where a retry can fail because the first attempt succeeded.
-func (b *backend) change(ctx context.Context, r wirecall.Request, value any) error {
+// do runs an operation that may be repeated, and decodes its value.
+func (b *backend) do(ctx context.Context, r wirecall.Request, t wirecall.Traits, value any) error {
 	unknown, err := b.mutate(ctx, r, value)
-	if err != nil && unknown && !r.DryRun {
+	if err != nil && unknown && t&wirecall.Changes != 0 && !r.DryRun {
 		return fmt.Errorf("%w: %w", errChangeUnknown, err)
 	}
 	return err
@@ -83,7 +78,7 @@ func (b *backend) Close() error { return b.client.Close() }
 
 // List implements store.Backend.
 func (b *backend) List(ctx context.Context) (names []string, err error) {
-	if err = b.do(ctx, wirecall.Request{Op: wirecall.OpList}, &names); errors.Is(err, errLegacy) {
+	if err = b.do(ctx, wirecall.Request{Op: wirecall.OpList}, 0, &names); errors.Is(err, errLegacy) {
 		return b.client.Streams(ctx)
 	}
 	return names, err
@@ -91,7 +86,7 @@ func (b *backend) List(ctx context.Context) (names []string, err error) {
 
 // Create implements store.Backend.
 func (b *backend) Create(ctx context.Context, name string, c store.Config) error {
-	err := b.change(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, nil)
+	err := b.do(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, wirecall.Changes, nil)
 	if errors.Is(err, errLegacy) {
 		return b.legacyCreate(ctx, name, c)
 	}
@@ -100,7 +95,7 @@ func (b *backend) Create(ctx context.Context, name string, c store.Config) error
 
 // Remove implements store.Backend.
 func (b *backend) Remove(ctx context.Context, name string) error {
-	err := b.change(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, nil)
+	err := b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, wirecall.Changes, nil)
 	if errors.Is(err, errLegacy) {
 		return b.legacyManage(ctx, wire.Change{Drop: name})
 	}
@@ -113,10 +108,11 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
 	d := &driver{backend: b, name: name}
+	d.To = d
 	if o.MaxStaleness != nil {
 		d.stale = new(*o.MaxStaleness)
 	}
-	r := wirecall.Request{Op: wirecall.OpOpen, Name: name, Write: o.Write, MaxStaleness: d.stale}
+	r := wirecall.Request{Op: wirecall.OpOpen.Name, Name: name, Write: o.Write, MaxStaleness: d.stale}
 	var opened wirecall.Opened
 	err := b.attempt(ctx, func(l *link) error {
 		d.codes.link = l

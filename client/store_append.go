@@ -79,7 +79,7 @@ func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (
 // appendNumbered sends a batch of the caller's producer. Its number makes a retry safe.
 func (p *part) appendNumbered(ctx context.Context, rows []byte,
 	o stream.AppendOptions) (done store.Appended, err error) {
-	r := p.request(wirecall.OpAppend)
+	r := p.address(wirecall.Request{Op: wirecall.OpAppend.Name}, 0)
 	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows
 	unknown, err := p.d.mutate(ctx, r, &done)
 	if errors.Is(err, errLegacy) {
@@ -101,7 +101,7 @@ func refusedAfterLookup(err error) bool {
 
 // Sync implements store.Log.
 func (p *part) Sync(ctx context.Context) error {
-	err := p.d.do(ctx, p.request(wirecall.OpSync), nil)
+	_, err := wirecall.OpSync.Send(ctx, p, wirecall.Request{})
 	if errors.Is(err, errLegacy) {
 		s, err := p.handle(ctx)
 		if err != nil || s.Durability() == stream.Commit || s.Durability() == stream.Replicated {
@@ -112,10 +112,9 @@ func (p *part) Sync(ctx context.Context) error {
 }
 
 // Producer implements store.Log.
-func (p *part) Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
-	r := p.request(wirecall.OpProducer)
-	r.Producer = id
-	if err = p.d.do(ctx, r, &newest); errors.Is(err, errLegacy) {
+func (p *part) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
+	newest, err := wirecall.OpProducer.Send(ctx, p, wirecall.Request{Producer: id})
+	if errors.Is(err, errLegacy) {
 		return p.legacyNewest(ctx, id)
 	}
 	return newest, err

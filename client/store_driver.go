@@ -22,6 +22,7 @@ import (
 // A driver is an open stream or set. Calls name it by name and ID, so they need no handle.
 type driver struct {
 	*backend
+	wirecall.Driver
 	name    string
 	schema  *schema.Schema
 	history *schema.History
@@ -56,6 +57,7 @@ func (d *driver) addParts(o wirecall.Opened) {
 		if o.Layout.Partitions > 0 {
 			p.name = partition.Name(d.name, i)
 		}
+		p.To = p
 		p.setBatchMax(o.BatchMax[i])
 		d.layout, d.parts, d.opened = o.Layout, append(d.parts, p), o
 	}
@@ -99,8 +101,8 @@ func (d *driver) Refresh(ctx context.Context) error {
 	if !d.whole().set {
 		return nil
 	}
-	var opened wirecall.Opened
-	if err := d.do(ctx, d.whole().read(wirecall.OpOpen), &opened); err != nil {
+	opened, err := wirecall.OpOpen.Send(ctx, d, wirecall.Request{})
+	if err != nil {
 		return err
 	}
 	return d.update(opened)
@@ -112,11 +114,9 @@ func (d *driver) Log(index int) store.Log { return d.members()[index] }
 // Source implements store.Driver.
 func (d *driver) Source() report.Source { return d.whole() }
 
-// Grow implements store.Driver.
-func (d *driver) Grow(ctx context.Context, partitions int) error {
-	r := d.whole().request(wirecall.OpGrow)
-	r.Partitions = partitions
-	return d.change(ctx, r, nil)
+// Send implements wirecall.Sender.
+func (d *driver) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits, value any) error {
+	return d.whole().Send(ctx, r, t, value)
 }
 
 // Close implements store.Driver.
@@ -141,15 +141,28 @@ type source struct {
 	set  bool
 }
 
-func (s source) request(op string) wirecall.Request {
-	return wirecall.Request{Op: op, Name: s.name, ID: s.id, SchemaTag: s.d.schemaTag(s.id)}
+var _ report.KeyedSource = source{}
+
+// PartitionKey implements report.KeyedSource.
+func (s source) PartitionKey() string { return store.KeyIn(s.d.Layout(), s.d.history, s.d.schema) }
+
+// address names the source in a request.
+func (s source) address(r wirecall.Request, t wirecall.Traits) wirecall.Request {
+	r.Name, r.ID, r.SchemaTag = s.name, s.id, s.d.schemaTag(s.id)
+	if t&wirecall.Reads != 0 {
+		r.MaxStaleness = s.d.stale
+	}
+	return r
 }
 
-// read is request with the staleness bound.
+// read returns a request with the staleness bound.
 func (s source) read(op string) wirecall.Request {
-	r := s.request(op)
-	r.MaxStaleness = s.d.stale
-	return r
+	return s.address(wirecall.Request{Op: op}, wirecall.Reads)
+}
+
+// Send implements wirecall.Sender.
+func (s source) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits, value any) error {
+	return s.d.do(ctx, s.address(r, t), t, value)
 }
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.

@@ -24,7 +24,7 @@ func (p *part) Evidence(ctx context.Context, e evidencecall.Request) (a evidence
 			return err
 		})
 	} else {
-		err = p.d.do(ctx, r, &a)
+		err = p.d.do(ctx, r, 0, &a)
 	}
 	if errors.Is(err, stream.ErrOption) && strings.Contains(err.Error(), `unknown field "evidence"`) {
 		err = fmt.Errorf("tamper evidence of %s: %w", p.name, errLegacy) // released servers have no code for this

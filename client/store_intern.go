@@ -80,10 +80,9 @@ func (d *driver) checkEntries(ctx context.Context, field string, entries []dicti
 	return nil
 }
 
-func (d *driver) intern(ctx context.Context, field string, entries []dictionary.Entry) (codes []uint64, err error) {
-	r := d.whole().request(wirecall.OpIntern)
-	r.Field, r.Entries = field, entries
-	if err = d.do(ctx, r, &codes); errors.Is(err, errLegacy) {
+func (d *driver) intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	codes, err := wirecall.OpIntern.Send(ctx, d, wirecall.Request{Field: field, Entries: entries})
+	if errors.Is(err, errLegacy) {
 		return d.members()[0].legacyIntern(ctx, field, entries)
 	}
 	if err == nil && len(codes) != len(entries) {

@@ -12,9 +12,7 @@ import (
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/remote/wireconsumer"
-	"example.com/ledger/partition"
 	"example.com/ledger/report"
-	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -24,6 +22,7 @@ import (
 // A part is one partition or plain stream of a driver. It implements store.Log.
 type part struct {
 	store.Extension
+	wirecall.Log
 	source
 	batchMax atomic.Int64
 
@@ -79,8 +78,7 @@ func (p *part) Source() report.Source { return p.source }
 
 // Describe implements store.Log.
 func (p *part) Describe(ctx context.Context) (store.Description, error) {
-	var d wirecall.Description
-	err := p.d.do(ctx, p.read(wirecall.OpDescribe), &d)
+	d, err := wirecall.OpDescribe.Send(ctx, p, wirecall.Request{})
 	if errors.Is(err, errLegacy) {
 		return p.legacyDescribe(ctx)
 	}
@@ -89,18 +87,11 @@ func (p *part) Describe(ctx context.Context) (store.Description, error) {
 	return d.Description, err
 }
 
-// Segments implements store.Log.
-func (p *part) Segments(ctx context.Context) (list []stream.SegmentInfo, err error) {
-	err = p.d.do(ctx, p.read(wirecall.OpSegments), &list)
-	return list, err
-}
-
 // Imports implements store.Log. A legacy server recognizes imports only by their producer IDs.
-func (p *part) Imports(ctx context.Context) (file []byte, err error) {
-	r := p.read(wirecall.OpImports)
-	if err = p.d.do(ctx, r, &file); errors.Is(err, wire.ErrAccess) {
-		r.Write = true // the append role is enough for a writer
-		err = p.d.do(ctx, r, &file)
+func (p *part) Imports(ctx context.Context) ([]byte, error) {
+	file, err := wirecall.OpImports.Send(ctx, p, wirecall.Request{})
+	if errors.Is(err, wire.ErrAccess) { // the append role is enough for a writer
+		file, err = wirecall.OpImports.Send(ctx, p, wirecall.Request{Write: true})
 	}
 	if errors.Is(err, errLegacy) {
 		return nil, nil
@@ -131,8 +122,8 @@ func (p *part) Consumer(name string) store.Consumer {
 
 // Seal implements store.Log.
 func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
-	var sealed partition.Range
-	if err = p.d.change(ctx, p.request(wirecall.OpSeal), &sealed); errors.Is(err, errLegacy) {
+	sealed, err := wirecall.OpSeal.Send(ctx, p, wirecall.Request{})
+	if errors.Is(err, errLegacy) {
 		if _, err = p.legacyChange(ctx, wire.Change{Seal: p.name}); err == nil {
 			p.d.note("sealed %s; the server's release does not report which records", p.name)
 		}
@@ -140,19 +131,10 @@ func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 	return sealed.First, sealed.End, err
 }
 
-// Retain implements store.Log.
-func (p *part) Retain(ctx context.Context, policy retention.Policy, dryRun bool) (list []retention.Dropped, err error) {
-	r := p.request(wirecall.OpRetain)
-	r.Policy, r.DryRun = policy, dryRun
-	err = p.d.change(ctx, r, &list)
-	return list, err
-}
-
 // Alter implements store.Log.
-func (p *part) Alter(ctx context.Context, c stream.Change) (config store.Config, err error) {
-	r := p.request(wirecall.OpAlter)
-	r.Change = c
-	if err = p.d.change(ctx, r, &config); errors.Is(err, errLegacy) {
+func (p *part) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
+	config, err := wirecall.OpAlter.Send(ctx, p, wirecall.Request{Change: c})
+	if errors.Is(err, errLegacy) {
 		config, err = p.legacyAlter(ctx, c)
 	}
 	if err == nil {
@@ -165,7 +147,7 @@ func (p *part) Alter(ctx context.Context, c stream.Change) (config store.Config,
 func (p *part) Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error) {
 	result := new(verify.Report)
 	err := p.d.attempt(ctx, func(l *link) error {
-		return l.invoke(ctx, p.read(wirecall.OpVerify), func(item wirecall.Item) (err error) {
+		return l.invoke(ctx, p.read(wirecall.OpVerify.Name), func(item wirecall.Item) (err error) {
 			if item.Kind != wirecall.KindProgress {
 				return into(result)(item)
 			}

@@ -46,7 +46,7 @@ func (s source) currentVersions(ctx context.Context) (*schema.History, error) {
 		if d = (wirecall.Description{}); !l.welcome.Versions {
 			return nil
 		}
-		return l.invoke(ctx, s.read(wirecall.OpDescribe), into(&d))
+		return l.invoke(ctx, s.read(wirecall.OpDescribe.Name), into(&d))
 	})
 	if err != nil && !errors.Is(err, errLegacy) {
 		return nil, err
@@ -67,6 +67,7 @@ func (d *driver) inVersion(h *schema.History, s *schema.Schema) *driver {
 	if view == nil {
 		view = &driver{backend: d.backend, name: d.name, schema: s, history: h, stale: d.stale, root: root,
 			ctx: d.ctx, cancel: d.cancel}
+		view.To = view
 		view.codes.link = d.codes.lastLink()
 		root.views[s.String()] = view
 	}
@@ -79,10 +80,9 @@ func (d *driver) inVersion(h *schema.History, s *schema.Schema) *driver {
 }
 
 // AlterSchema implements store.Driver.
-func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (config store.Config, err error) {
-	r := d.whole().request(wirecall.OpAlter)
-	r.Change = c
-	if err = d.change(ctx, r, &config); err == nil && c.Capacity != nil {
+func (d *driver) AlterSchema(ctx context.Context, c stream.Change) (store.Config, error) {
+	config, err := wirecall.OpAlter.Send(ctx, d, wirecall.Request{Change: c})
+	if err == nil && c.Capacity != nil {
 		for _, p := range d.members() {
 			p.setBatchMax(2 * config.Capacity)
 		}

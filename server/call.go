@@ -32,12 +32,12 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	if err := decoder.Decode(&x.Request); err != nil {
 		return nil, fmt.Errorf("%w: the request is malformed or needs a newer server: %w", stream.ErrOption, err)
 	}
-	if x.Op == wirecall.OpAppend {
+	if x.Op == wirecall.OpAppend.Name {
 		x.Rows = m.Rows
 	} else {
 		release()
 	}
-	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpVerify ||
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpVerify.Name ||
 		x.Evidence != nil && x.Evidence.Do == evidencecall.Verify {
 		c.cancelOnDrain(r)
 		var stop func()
@@ -45,7 +45,7 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 		defer stop()
 	}
 	value, err := x.onStore(x.ctx)
-	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen || x.readsDictionary() {
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery || x.Op == wirecall.OpOpen.Name || x.readsDictionary() {
 		err = c.server.registry.readFailure(err)
 	}
 	return x.finish(value, err)
@@ -74,17 +74,6 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 
 func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	switch x.Op {
-	case wirecall.OpOpen:
-		parts, err := s.Parts(ctx)
-		o := wirecall.Opened{Schema: s.Schema(), Layout: s.Layout()}
-		if h := s.Versions(); h.Len() > 1 {
-			o.History = h
-		}
-		for _, part := range parts {
-			id := part.ID()
-			o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
-		}
-		return o, err
 	case wirecall.OpScan:
 		return nil, x.scan(s, x.Scan)
 	case wirecall.OpQuery:
@@ -93,56 +82,18 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 		return x.conn.tags.respond(ctx, s, x.Tag, x.Brief)
 	case wirecall.OpEntry:
 		return x.entry(ctx, s)
-	case wirecall.OpIntern:
-		return s.InternEntries(ctx, x.Field, x.Entries)
-	case wirecall.OpGrow:
-		return nil, s.Grow(ctx, x.Partitions)
 	}
-	if s.Partitions() > 0 && (x.Op != wirecall.OpAlter || x.Change.Schema == nil) {
+	handler, known := wirecall.Handlers[x.Op]
+	onSets := handler.Traits&wirecall.OnSets != 0 || x.Op == wirecall.OpAlter.Name && x.Change.Schema != nil
+	switch {
+	case s.Partitions() > 0 && !onSets:
 		return nil, fmt.Errorf("%w: %.40q is not an operation on a whole set", stream.ErrOption, x.Op)
-	}
-	return x.onPart(ctx, s)
-}
-
-func (x *call) onPart(ctx context.Context, s *store.Stream) (any, error) {
-	switch x.Op {
-	case wirecall.OpDescribe:
-		d, err := single(s.Describe(ctx))
-		files, consumers := x.failure(d.Stats.FilesErr), x.failure(d.Stats.ConsumersErr)
-		d.Stats.ConsumersErr, d.TierError = nil, x.redact(d.TierError)
-		if d.Stats.Evidence != nil {
-			d.Stats.Evidence.Error = x.redact(d.Stats.Evidence.Error)
-		}
-		return wirecall.Description{Description: d, FilesErr: files, ConsumersErr: consumers}, err
-	case wirecall.OpSegments:
-		return single(s.Segments(ctx))
-	case wirecall.OpImports:
-		return single(s.Imports(ctx))
-	case wirecall.OpAppend:
-		o := stream.AppendOptions{Producer: x.Producer, Number: x.Number, NewProducer: x.New, At: x.At}
-		return single(s.AppendWith(ctx, x.Rows, o))
-	case wirecall.OpSync:
-		return nil, s.Sync(ctx)
-	case wirecall.OpProducer:
-		return s.Producer(ctx, x.Producer)
-	case wirecall.OpSeal:
-		return single(s.Seal(ctx))
-	case wirecall.OpRetain:
-		return single(s.Retain(ctx, x.Policy, x.DryRun))
-	case wirecall.OpCompact:
-		return single(s.Compact(ctx))
-	case wirecall.OpAlter:
-		return s.Alter(ctx, x.Change)
-	case wirecall.OpEvidence:
+	case x.Op == wirecall.OpEvidence:
 		return x.evidence(ctx, s)
-	case wirecall.OpVerify:
-		r, err := single(s.Verify(ctx, x.progress()))
-		for i := 0; err == nil && i < len(r.Problems); i++ {
-			r.Problems[i].Detail = x.redact(r.Problems[i].Detail)
-		}
-		return r, err
+	case !known:
+		return nil, fmt.Errorf("%w: %.40q: upgrade the server", errors.ErrUnsupported, x.Op)
 	}
-	return nil, fmt.Errorf("%w: %.40q: upgrade the server", errors.ErrUnsupported, x.Op)
+	return handler.Serve(ctx, s, wirecall.Call{Request: x.Request, Redact: x.redact, Progress: x.progress()})
 }
 
 // single returns the result for the only partition.

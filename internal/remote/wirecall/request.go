@@ -15,33 +15,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The operations. Those from OpDescribe on need a plain stream or one partition, except OpAlter
-// with a change of the schema.
-const (
-	OpList       = "list"
-	OpCreate     = "create"
-	OpRemove     = "remove"
-	OpOpen       = "open"
-	OpScan       = "scan"
-	OpQuery      = "query"
-	OpDictionary = "dictionary"
-	OpEntry      = "entry"
-	OpIntern     = "intern"
-	OpGrow       = "grow"
-	OpDescribe   = "describe"
-	OpSegments   = "segments"
-	OpImports    = "imports"
-	OpAppend     = "append"
-	OpSync       = "sync"
-	OpProducer   = "producer"
-	OpSeal       = "seal"
-	OpRetain     = "retain"
-	OpCompact    = "compact"
-	OpAlter      = "alter"
-	OpVerify     = "verify"
-	OpEvidence   = "evidence"
-)
-
 // A Request is an operation, its stream and its arguments.
 type Request struct {
 	Op           string         `json:"op"`

@@ -1,0 +1,134 @@
+package wirecall
+
+import (
+	"context"
+
+	"example.com/ledger/partition"
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+// The operations that package server runs itself, because they have no stream or need the connection.
+const (
+	OpList       = "list"
+	OpCreate     = "create"
+	OpRemove     = "remove"
+	OpScan       = "scan"
+	OpQuery      = "query"
+	OpDictionary = "dictionary"
+	OpEntry      = "entry"
+	OpEvidence   = "evidence"
+)
+
+var opSegments = define("segments", Reads,
+	func(ctx context.Context, s *store.Stream, _ Call) ([]stream.SegmentInfo, error) {
+		return single(s.Segments(ctx))
+	})
+
+// Segments implements store.Log.
+func (l Log) Segments(ctx context.Context) ([]stream.SegmentInfo, error) {
+	return opSegments.Send(ctx, l.To, Request{})
+}
+
+var opRetain = define("retain", Changes,
+	func(ctx context.Context, s *store.Stream, c Call) ([]retention.Dropped, error) {
+		return single(s.Retain(ctx, c.Policy, c.DryRun))
+	})
+
+// Retain implements store.Log.
+func (l Log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+	return opRetain.Send(ctx, l.To, Request{Policy: p, DryRun: dryRun})
+}
+
+var opCompact = define("compact", Changes,
+	func(ctx context.Context, s *store.Stream, _ Call) (stream.CompactReport, error) {
+		return single(s.Compact(ctx))
+	})
+
+// Compact implements store.Log.
+func (l Log) Compact(ctx context.Context) (stream.CompactReport, error) {
+	return opCompact.Send(ctx, l.To, Request{})
+}
+
+var opGrow = define("grow", Changes|OnSets, func(ctx context.Context, s *store.Stream, c Call) (any, error) {
+	return nil, s.Grow(ctx, c.Partitions)
+})
+
+// Grow implements store.Driver.
+func (d Driver) Grow(ctx context.Context, partitions int) error {
+	_, err := opGrow.Send(ctx, d.To, Request{Partitions: partitions})
+	return err
+}
+
+// Package client has the methods for these operations, because it keeps state for them, or falls back to other
+// messages if a server has no wire.Call.
+var (
+	OpOpen     = define("open", Reads|OnSets, open)
+	OpDescribe = define("describe", Reads, describe)
+	OpVerify   = define("verify", Reads, verifyFiles)
+
+	OpIntern = define("intern", OnSets, func(ctx context.Context, s *store.Stream, c Call) ([]uint64, error) {
+		return s.InternEntries(ctx, c.Field, c.Entries)
+	})
+	OpImports = define("imports", Reads, func(ctx context.Context, s *store.Stream, _ Call) ([]byte, error) {
+		return single(s.Imports(ctx))
+	})
+	OpAppend = define("append", 0, func(ctx context.Context, s *store.Stream, c Call) (store.Appended, error) {
+		o := stream.AppendOptions{Producer: c.Producer, Number: c.Number, NewProducer: c.New, At: c.At}
+		return single(s.AppendWith(ctx, c.Rows, o))
+	})
+	OpSync = define("sync", 0, func(ctx context.Context, s *store.Stream, _ Call) (any, error) {
+		return nil, s.Sync(ctx)
+	})
+	OpProducer = define("producer", 0, func(ctx context.Context, s *store.Stream, c Call) (uint64, error) {
+		return s.Producer(ctx, c.Producer)
+	})
+	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
+		return single(s.Seal(ctx))
+	})
+	// OpAlter also runs on a whole set if it changes the schema.
+	OpAlter = define("alter", Changes, func(ctx context.Context, s *store.Stream, c Call) (store.Config, error) {
+		return s.Alter(ctx, c.Change)
+	})
+)
+
+func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
+	parts, err := s.Parts(ctx)
+	o := Opened{Schema: s.Schema(), Layout: s.Layout()}
+	if h := s.Versions(); h.Len() > 1 {
+		o.History = h
+	}
+	for _, part := range parts {
+		id := part.ID()
+		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
+	}
+	return o, err
+}
+
+func describe(ctx context.Context, s *store.Stream, c Call) (Description, error) {
+	d, err := single(s.Describe(ctx))
+	files, consumers := NewFailure(d.Stats.FilesErr, c.Redact), NewFailure(d.Stats.ConsumersErr, c.Redact)
+	d.Stats.ConsumersErr, d.TierError = nil, c.Redact(d.TierError)
+	if d.Stats.Evidence != nil {
+		d.Stats.Evidence.Error = c.Redact(d.Stats.Evidence.Error)
+	}
+	return Description{Description: d, FilesErr: files, ConsumersErr: consumers}, err
+}
+
+func verifyFiles(ctx context.Context, s *store.Stream, c Call) (*verify.Report, error) {
+	r, err := single(s.Verify(ctx, c.Progress))
+	for i := 0; err == nil && i < len(r.Problems); i++ {
+		r.Problems[i].Detail = c.Redact(r.Problems[i].Detail)
+	}
+	return r, err
+}
+
+// single returns the result for the only partition.
+func single[T any](results []T, err error) (result T, _ error) {
+	if len(results) > 0 {
+		result = results[0]
+	}
+	return result, err
+}
