@@ -142,7 +142,7 @@ vet: ## vet and gofmt
 	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
 
-lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git
+lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
 	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
 
 $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
