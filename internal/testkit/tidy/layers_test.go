@@ -21,19 +21,16 @@ var layers = []struct{ name, packages string }{
 	{"formats", `schema shapes segment retention verify internal/format/...`},
 	{"engine", `. stream partition query migrate dictionary internal/reading/... internal/text/codetext`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control`},
-	{"store", `store store/audit internal/remote/...`},
+	{"store", `store store/audit internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect internal/remote/address`},
-	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python
-		internal/importer internal/columnar`},
+	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
 	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
 		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance`},
 }
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
-var singleUser = map[string]string{
-	"internal/columnar": "it moves with the importer",
-}
+var singleUser = map[string]string{}
 
 // within reports whether a package is dir or below it.
 func within(pkg, dir string) bool { return pkg == dir || strings.HasPrefix(pkg, dir+"/") }
