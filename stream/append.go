@@ -73,6 +73,13 @@ type numberedBatch struct {
 	repeated bool // the batch was there already; set under mu
 }
 
+func (b *numberedBatch) entryOrNil() *producer.Entry {
+	if b == nil {
+		return nil
+	}
+	return &b.entry
+}
+
 // appendWith is AppendWith that also reports whether the producer had appended the batch before.
 func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
 	want := uint64(anySeq)
@@ -152,17 +159,10 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 	m := g.active
 	var e *producer.Entry
 	if m == nil || n > m.limit-m.n || b != nil {
-		if b != nil {
-			e = &b.entry
-		}
-		old, again, err := s.roomOrAnswerLocked(n, e)
-		if again {
-			b.repeated = true
-		}
-		if again || err != nil {
+		if old, again, err := s.roomOrAnswerLocked(n, b); again || err != nil {
 			return old.First, old.End(), err
 		}
-		m = g.active
+		m, e = g.active, b.entryOrNil()
 	}
 	first = g.appended
 	if want != anySeq && want != first {
@@ -212,19 +212,19 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 }
 
 // roomOrAnswerLocked sees to it that n records can be appended, or finds that they
-// were, under the number of e. Under mu, which it releases while it waits for room:
+// were, under the number of b. Under mu, which it releases while it waits for room:
 // the number may have been used meanwhile.
-func (s *Stream) roomOrAnswerLocked(n int, e *producer.Entry) (old producer.Batch, again bool, err error) {
-	if e != nil {
-		if old, again, err = s.repeated(e); again || err != nil {
+func (s *Stream) roomOrAnswerLocked(n int, b *numberedBatch) (old producer.Batch, again bool, err error) {
+	if b != nil {
+		if old, again, err = s.repeated(b); again || err != nil {
 			return old, again, err
 		}
 	}
-	waited, err := s.makeRoomLocked(n, e)
-	if err != nil || e == nil || !waited {
+	waited, err := s.makeRoomLocked(n, b.entryOrNil())
+	if err != nil || b == nil || !waited {
 		return producer.Batch{}, false, err
 	}
-	return s.repeated(e)
+	return s.repeated(b)
 }
 
 // stamp numbers the records and zeroes their padding.

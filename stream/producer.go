@@ -135,8 +135,10 @@ func (s *Stream) entryOf(o AppendOptions, recs []byte) (producer.Entry, error) {
 
 // repeated returns the answer to a batch that was appended before. With neither that
 // nor an error it is its producer's next one. Under mu.
-func (s *Stream) repeated(e *producer.Entry) (old producer.Batch, again bool, err error) {
+func (s *Stream) repeated(b *numberedBatch) (old producer.Batch, again bool, err error) {
+	e := &b.entry
 	old, again, newest, err := s.producers.Check(*e)
+	b.repeated = again
 	if err != nil {
 		err = &ProducerError{Producer: ProducerID(e.ID), Number: e.Number, Newest: newest,
 			First: Seq(old.First), End: Seq(old.End()), Err: err}
