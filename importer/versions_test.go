@@ -173,3 +173,15 @@ func TestSlowImportAcrossAChange(t *testing.T) {
 		t.Errorf("the slow import: %+v, %v", r, err)
 	}
 }
+
+func TestFileIsRecognizedByEitherRouteAfterAChange(t *testing.T) {
+	everywhere(t, 64, func(s site) {
+		file := s.file(0, 300)
+		s.imports(s.first, file, 300, 0)
+		s.stream(func(st *store.Stream) {
+			fee := schema.NewField{Field: schema.Field{Name: "fee", Kind: schema.I16}}
+			must(st.Alter(s.Context(), stream.Change{Schema: &schema.Change{Add: []schema.NewField{fee}}}))
+		})
+		s.imports(s.second, file, 0, 300)
+	})
+}

@@ -17,7 +17,7 @@ type dirSession struct {
 	fresh    bool // the producer had never sent a batch
 	claimed  bool // owners has it
 
-	writer  *stream.Stream // that holds the producer
+	writer  *DirWriter // that holds the producer
 	release func()
 }
 
@@ -57,12 +57,12 @@ func (w *DirWriter) openSession(o SessionOptions) (Session, error) {
 		return nil, err
 	}
 	s := &dirSession{owners: w.Owners, producer: o.Producer, id: session, fresh: o.New, claimed: o.Takeover || !o.New}
-	s.hold(w.Stream)
+	s.hold(w)
 	return s, nil
 }
 
 // prepare is called before each numbered append to w, which is a new stream after a disk failure.
-func (s *dirSession) prepare(w *stream.Stream, o *stream.AppendOptions) error {
+func (s *dirSession) prepare(w *DirWriter, o *stream.AppendOptions) error {
 	if !s.claimed {
 		if err := s.owners.claim(producer.ID(s.producer), s.id); err != nil {
 			return err
@@ -74,14 +74,14 @@ func (s *dirSession) prepare(w *stream.Stream, o *stream.AppendOptions) error {
 	return nil
 }
 
-func (s *dirSession) hold(w *stream.Stream) {
+func (s *dirSession) hold(w *DirWriter) {
 	if s.writer != w {
-		s.writer, s.release = w, w.HoldProducer(s.producer)
+		s.writer, s.release = w, w.Stream.HoldProducer(s.producer)
 	}
 }
 
 func (s *dirSession) Newest(ctx context.Context) (uint64, error) {
-	return NewestBatch(ctx, s.writer, s.producer)
+	return s.writer.NewestBatch(ctx, s.producer)
 }
 
 func (s *dirSession) Close() {

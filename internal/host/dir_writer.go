@@ -74,7 +74,7 @@ func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
 		return
 	}
 	if b.Options.Number > 0 {
-		b.Err = s.(*dirSession).prepare(w.Stream, &b.Options)
+		b.Err = s.(*dirSession).prepare(w, &b.Options)
 		if b.Err != nil {
 			return
 		}
@@ -101,17 +101,12 @@ func (w *DirWriter) Sync() error { return w.Stream.Sync() }
 
 // NewestBatch implements Writer.
 func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	return NewestBatch(ctx, w.Stream, id)
-}
-
-// NewestBatch is store.Stream.Producer for an open stream.
-func NewestBatch(ctx context.Context, s *stream.Stream, id stream.ProducerID) (uint64, error) {
-	p, err := s.Producer(id)
+	p, err := w.Stream.Producer(id)
 	if errors.Is(err, stream.ErrProducerUnknown) {
 		return 0, nil
 	}
-	if err == nil && s.Info().Durability == stream.Commit {
-		err = s.WaitDurable(ctx, p.End)
+	if err == nil && w.Stream.Info().Durability == stream.Commit {
+		err = w.WaitDurable(ctx, p.End)
 	}
 	return p.Newest, err
 }

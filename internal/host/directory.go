@@ -22,7 +22,6 @@ import (
 
 // Options configure a Directory.
 type Options struct {
-	Tiering Tiering // required
 	// Stream configures writers. Control defaults to control.Serve, and Tier to Tiering.Serve.
 	Stream stream.OpenOptions
 	// Evidence has the keys and anchors for streams with tamper evidence. With a key, Stream.Evidence
@@ -35,20 +34,21 @@ type Options struct {
 // A Directory is the store.Backend of an embedded program. All users of a name share one writer.
 type Directory struct {
 	store.Extension
-	root string
-	o    Options
+	root    string
+	tiering Tiering
+	o       Options
 
 	mu   sync.Mutex
 	open map[string]*held // nil after Close
 }
 
 // New returns the streams below root, which need not exist yet.
-func New(root string, o Options) *Directory {
+func New(root string, t Tiering, o Options) *Directory {
 	if o.Stream.Control == nil {
 		o.Stream.Control = control.Serve
 	}
 	if o.Stream.Tier == nil {
-		o.Stream.Tier = o.Tiering.Serve(o.Stream.Logger)
+		o.Stream.Tier = t.Serve(o.Stream.Logger)
 	}
 	if o.Stream.Evidence == nil && len(o.Evidence.Keys) > 0 {
 		o.Stream.Evidence = evidence.Serve(o.Evidence)
@@ -56,7 +56,7 @@ func New(root string, o Options) *Directory {
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}
 	}
-	return &Directory{root: root, o: o, open: map[string]*held{}}
+	return &Directory{root: root, tiering: t, o: o, open: map[string]*held{}}
 }
 
 // dir returns a stream's directory. With an empty root, a name is any path.
@@ -170,7 +170,7 @@ func (b *Directory) Open(ctx context.Context, name string, o store.OpenOptions) 
 	if err := d.open(ctx, o); err != nil {
 		return nil, cmp.Or(err, b.release(d))
 	}
-	return NewDriver(d, b.o.Tiering), nil
+	return NewDriver(d, b.tiering), nil
 }
 
 // release ends one use of a stream. The caller holds mu.

@@ -90,7 +90,7 @@ func (d *held) Refresh(context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		bucket := d.backend.o.Tiering.Remote(d.life, dir)
+		bucket := d.backend.tiering.Remote(d.life, dir)
 		next.members = append(next.members, &member{d: d, index: i, info: info, bucket: bucket})
 	}
 	if next.layout.Partitions == 0 {

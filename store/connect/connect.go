@@ -64,8 +64,8 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 	if err := o.Evidence.Validate(); err != nil {
 		return nil, err
 	}
-	local := host.Options{Tiering: tiering.Buckets{}, Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
-	return store.New(host.New(location, local)), nil
+	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
+	return store.New(host.New(location, tiering.Buckets{}, local)), nil
 }
 
 // Split divides the location of a stream into arguments for Open and Store.Open.

@@ -7,5 +7,5 @@ func (s *sender) compacts() bool {
 		return false
 	}
 	t, ok := s.targets[0].(writerTarget)
-	return ok && !t.s.Info().Compaction.IsZero()
+	return ok && !t.Stream.Info().Compaction.IsZero()
 }

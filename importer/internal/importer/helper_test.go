@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -21,7 +22,7 @@ const plainSymbol = "AAA"
 
 // Import imports into the directory o.Dir.
 func Import(ctx context.Context, o Options) (Report, error) {
-	db := store.New(host.New("", host.Options{}))
+	db := store.New(host.New("", tiering.Buckets{}, host.Options{}))
 	defer db.Close()
 	return Into(ctx, db, o.Dir, o)
 }

@@ -32,23 +32,30 @@ func Append(ctx context.Context, db *store.Store, s *store.Stream, rows []byte,
 	if now.ID() != s.ID() {
 		return nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, s.Name(), now.ID(), s.ID())
 	}
-	h := now.Versions()
+	return InOtherVersions(now.Versions(), s.Schema(), rows, refusal,
+		func(version *schema.Schema, rows []byte) ([]store.Appended, error) {
+			view, err := now.WithSchema(version)
+			if err != nil {
+				return nil, err
+			}
+			return view.AppendWith(ctx, rows, o)
+		})
+}
+
+// InOtherVersions is the search of Append, for rows that were refused in the version tried.
+func InOtherVersions(h *schema.History, tried *schema.Schema, rows []byte, refusal error,
+	send func(version *schema.Schema, rows []byte) ([]store.Appended, error)) ([]store.Appended, error) {
 	for n := h.Len(); n >= 1; n-- {
 		version := h.Version(n).Stored
-		converted, exact := convertExactly(h, s.Schema(), version, rows)
-		if !exact || version.Equal(s.Schema()) {
+		converted, exact := convertExactly(h, tried, version, rows)
+		if !exact || version.Equal(tried) {
 			continue
 		}
-		view, err := now.WithSchema(version)
-		if err != nil {
-			return nil, err
-		}
-		done, err := view.AppendWith(ctx, converted, o)
-		if !errors.Is(err, stream.ErrProducer) {
+		if done, err := send(version, converted); !errors.Is(err, stream.ErrProducer) {
 			return done, err
 		}
 	}
-	return done, refusal
+	return nil, refusal
 }
 
 // convertExactly converts records to another version, and reports whether that loses nothing.
