@@ -54,20 +54,19 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestNamedFiles: the way through the source names files that are there.
+// TestNamedFiles: each path on the architecture page, which may have wildcards, is there.
 func TestNamedFiles(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "internals", "reading-the-source.md"))
+	root := filepath.Join("..", "..", "..")
+	page, err := os.ReadFile(filepath.Join(root, "docs", "internals", "architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	have := make(map[string]bool)
-	sources(t, func(path string, _ []byte) { have[filepath.Base(path)] = true })
-	names := regexp.MustCompile("`[\\w/*]*?(\\w+\\.go)`").FindAllStringSubmatch(string(page), -1)
-	if len(names) < 20 {
-		t.Fatalf("only %d files are named", len(names))
+	paths := regexp.MustCompile("`([\\w*]+/[\\w/*.]+)`").FindAllStringSubmatch(string(page), -1)
+	if len(paths) < 100 {
+		t.Fatalf("only %d files are named", len(paths))
 	}
-	for _, m := range names {
-		if !have[m[1]] {
+	for _, m := range paths {
+		if found, _ := filepath.Glob(filepath.Join(root, m[1])); len(found) == 0 {
 			t.Errorf("there is no %s", m[1])
 		}
 	}
