@@ -17,6 +17,7 @@ type Driver struct {
 	tiering Tiering
 	history *schema.History
 	schema  *schema.Schema
+	first   store.Log // kept, so that an append to a plain stream does not allocate it
 }
 
 // NewDriver returns a driver in the newest version that all partitions have.
@@ -26,7 +27,13 @@ func NewDriver(h Holder, t Tiering) *Driver {
 		histories = append(histories, h.Settings(i).Versions())
 	}
 	history := store.CommonVersions(histories...)
-	return &Driver{Holder: h, tiering: t, history: history, schema: history.Newest().Schema}
+	return newDriver(h, t, history, history.Newest().Schema)
+}
+
+func newDriver(h Holder, t Tiering, history *schema.History, version *schema.Schema) *Driver {
+	d := &Driver{Holder: h, tiering: t, history: history, schema: version}
+	d.first = log{d: d}
+	return d
 }
 
 // Schema implements store.Driver.
@@ -37,11 +44,16 @@ func (d *Driver) Versions() *schema.History { return d.history }
 
 // WithSchema implements store.Driver.
 func (d *Driver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
-	return &Driver{Holder: d.Holder, tiering: d.tiering, history: h, schema: s}
+	return newDriver(d.Holder, d.tiering, h, s)
 }
 
 // Log implements store.Driver.
-func (d *Driver) Log(index int) store.Log { return log{d: d, index: index} }
+func (d *Driver) Log(index int) store.Log {
+	if index == 0 {
+		return d.first
+	}
+	return log{d: d, index: index}
+}
 
 // Source implements store.Driver.
 func (d *Driver) Source() report.Source { return d.Limit(Source{d: d, only: wholeSet}) }
