@@ -95,6 +95,16 @@ func (s *served) Settings(index int) stream.Info { return s.known()[index].info 
 
 func (s *served) Maintains() bool { return s.mayManage(s.name) == nil }
 
+// A tier names paths and hosts that the server would use with its own credentials.
+var errClientTier = fmt.Errorf("%w: a client cannot set a tier: run ledgerctl tier set on the server", stream.ErrOption)
+
+func (s *served) CheckChange(_ int, c stream.Change) error {
+	if err := s.mayManage(s.name); err != nil || c.Tier == nil {
+		return err
+	}
+	return errClientTier
+}
+
 // allow checks the roles for a need. The rules for a set apply to its partitions.
 func (s *served) allow(need host.Need, member string) error {
 	switch need {
@@ -156,7 +166,7 @@ func (s *served) Consumer(index int, version *schema.Schema, name string) store.
 			return wire.End{}, err
 		}
 		defer h.Release()
-		return h.Consumer(ctx, s.who, m)
+		return h.Consumer(ctx, s.who, m) // it works by path, so a closing of the stream does not disturb it
 	})
 }
 
@@ -207,7 +217,7 @@ func (s *served) Grow(ctx context.Context, d *host.Driver, partitions int) error
 }
 
 func (s *served) AlterSchema(ctx context.Context, d *host.Driver, c stream.Change) (store.Config, error) {
-	if err := s.mayManage(s.name); err != nil {
+	if err := s.CheckChange(0, c); err != nil {
 		return store.Config{}, err
 	}
 	if err := s.r.mode.alterSchema(ctx, s, d, c); err != nil {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"fmt"
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
@@ -35,7 +34,7 @@ func (p *servedPart) Complete(_ context.Context, d *store.Description) {
 }
 
 func (p *servedPart) Maintain(ctx context.Context, f func(host.Maintainer) error) error {
-	return p.h.writer.Maintain(ctx, p.s.who.Name(), func(m host.Maintainer) error { return f(clientMaintainer{m}) })
+	return p.h.writer.Maintain(ctx, p.s.who.Name(), f)
 }
 
 // Release checks a reader's role again, because what it has read may be newer than the role's end.
@@ -46,16 +45,4 @@ func (p *servedPart) Release() error {
 		return nil
 	}
 	return p.s.allow(p.need, p.h.Name())
-}
-
-// A clientMaintainer refuses a tier, which names paths and hosts that the server would use with its own credentials.
-type clientMaintainer struct{ host.Maintainer }
-
-var errClientTier = fmt.Errorf("%w: a client cannot set a tier: run ledgerctl tier set on the server", stream.ErrOption)
-
-func (m clientMaintainer) Alter(c stream.Change) (stream.Info, error) {
-	if c.Tier != nil {
-		return stream.Info{}, errClientTier
-	}
-	return m.Maintainer.Alter(c)
 }

@@ -17,9 +17,8 @@ const stallTime = time.Second
 // during returns a handle for one request, whose waits for a bucket end with ctx. It shares h's hold on the
 // stream, so it must not be released.
 func (h *Handle) during(ctx context.Context) *Handle {
-	request := *h
-	request.View = host.For(ctx, h.View)
-	return &request
+	return &Handle{View: host.For(ctx, h.View), registry: h.registry, entry: h.entry, writer: h.writer,
+		assumed: h.assumed}
 }
 
 // endingOnStall returns the context of a client's request. A shutdown lets the request finish unless it is stalled.

@@ -139,9 +139,6 @@ func valueOr[T any](p *T, otherwise T) T {
 
 // checkReplicatedChange returns why a cluster's stream cannot get the settings in c.
 func checkReplicatedChange(info stream.Info, c stream.Change) error {
-	if c.Tier != nil {
-		return errClientTier
-	}
 	if c.Evidence && !info.Evidence {
 		return fmt.Errorf("%w: tamper evidence is enabled with audit.Enable or ledgerctl evidence init", stream.ErrOption)
 	}

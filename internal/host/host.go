@@ -49,6 +49,8 @@ type Holder interface {
 	Acquire(ctx context.Context, index int, version *schema.Schema, need Need) (Part, error)
 	// Maintains reports whether Part.Maintain is allowed and takes no lock on the directory.
 	Maintains() bool
+	// CheckChange refuses a change of one partition that the holder's user may not make.
+	CheckChange(index int, c stream.Change) error
 	Consumer(index int, version *schema.Schema, name string) store.Consumer
 	// Limit returns s within the holder's limits on scans and queries.
 	Limit(s Source) report.Source

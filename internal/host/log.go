@@ -152,10 +152,8 @@ func (l log) Compact(ctx context.Context) (stream.CompactReport, error) {
 }
 
 func (l log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
-	if c.Schema != nil {
-		if err := refusePartition(l.d.Settings(l.index).Dir); err != nil {
-			return store.Config{}, err
-		}
+	if err := l.d.CheckChange(l.index, c); err != nil {
+		return store.Config{}, err
 	}
 	return l.alter(ctx, c)
 }

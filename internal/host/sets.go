@@ -78,8 +78,12 @@ func (d *Driver) AlterSet(ctx context.Context, dir string, c stream.Change) erro
 	return err
 }
 
-// refusePartition returns an error if dir is the directory of one partition of a set.
-func refusePartition(dir string) error {
+// CheckChange implements Holder. A program may have opened one partition of a set by its path.
+func (d *held) CheckChange(index int, c stream.Change) error {
+	if c.Schema == nil {
+		return nil
+	}
+	dir := d.members()[index].info.Dir
 	path, err := filepath.EvalSymlinks(dir)
 	if err == nil {
 		path, err = filepath.Abs(path)
