@@ -84,9 +84,9 @@ func TestChangesWaitForDescriptors(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
-			const opensMax = 100
+			const opensMax = 60
 			for allowed := range int64(opensMax) {
-				if !changeStarved(b, allowed, change) {
+				if opens := changeStarved(b, 0b11<<allowed, change); opens <= allowed {
 					return
 				}
 			}
@@ -95,23 +95,31 @@ func TestChangesWaitForDescriptors(t *testing.T) {
 	}
 }
 
-// changeStarved changes a new stream, of whose files a follower can open only so many for a while. It reports
-// whether the follower needed more.
-func changeStarved(b *bench, allowed int64, change func(b *bench, name string) error) (starved bool) {
-	name := fmt.Sprintf("starved%03d", allowed)
+// A repeated removal finds the stream closed, and is refused descriptors again.
+func TestInterruptedRemovalWaitsForDescriptors(t *testing.T) {
+	t.Parallel()
+	b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
+	for _, refused := range []uint64{0b10101, 0b101001} {
+		changeStarved(b, refused, func(b *bench, name string) error { return b.leader().Remove(b.ctx, name) })
+	}
+}
+
+// changeStarved changes a new stream. A follower's nth open of its files fails if bit n of refused is set. It
+// returns the number of those opens.
+func changeStarved(b *bench, refused uint64, change func(b *bench, name string) error) int64 {
+	name := fmt.Sprintf("starved%016x", refused)
 	b.ok(b.leader().Create(b.ctx, name, smallOrders))
 	_, _, err := b.leader().Append(b.ctx, name, make([]byte, 3*smallOrders.Schema.Width()))
 	b.ok(err)
 	i := slices.IndexFunc(b.nodes, func(n *Node) bool { return !n.Leader().Here })
 	b.ok(b.nodes[i].Barrier(b.ctx))
 
-	const refusals = 2
 	var opens atomic.Int64
 	b.disks[i].SetHook(func(op sim.Op) error {
 		if op.Kind != sim.OpOpen && op.Kind != sim.OpCreate || !strings.Contains(op.Path, name) {
 			return nil
 		}
-		if n := opens.Add(1); n <= allowed || n > allowed+refusals {
+		if n := opens.Add(1) - 1; refused>>n&1 == 0 {
 			return nil
 		}
 		return &fs.PathError{Op: "open", Path: op.Path, Err: syscall.EMFILE}
@@ -123,7 +131,7 @@ func changeStarved(b *bench, allowed int64, change func(b *bench, name string) e
 	_, err = b.fs(i).Stat(filepath.Join(b.dirs[i], name, metafile.Quarantine))
 	b.is(err, fs.ErrNotExist)
 	b.equal(settingsOn(b, i, name), settingsOn(b, slices.Index(b.nodes, b.leader()), name))
-	return opens.Load() > allowed
+	return opens.Load()
 }
 
 // settingsOn returns the capacity and schema of a stream on a node's disk, or "" if it is not there.

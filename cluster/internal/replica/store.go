@@ -388,7 +388,10 @@ func (s *Store) remove(gone *state.Stream) error {
 				return unread
 			}
 			if errors.Is(err, stream.ErrNotFound) || held { // damaged: nobody needs it
-				_ = removeStream(s.fsys, s.Dir(gone.Name)) // what an interrupted removal left
+				err = removeStream(s.fsys, s.Dir(gone.Name)) // what an interrupted removal left
+				if disk.Exhausted(err) {
+					return err
+				}
 			}
 			return nil
 		}
