@@ -30,7 +30,7 @@ type alterFlags struct {
 
 func newAlter(a *app) *cobra.Command {
 	f := &alterFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "alter DIR [flags]",
 		Short: "Change a stream's schema or settings",
 		Long: `Change a stream's schema, settings or retention policy. A change of schema,
@@ -55,8 +55,6 @@ new records of such a key. If the command is interrupted, run it again.
   ledgerctl alter data/fills --durability sealed --sync-every 100ms
   ledgerctl alter data/fills --max-age 30d --max-bytes 10GiB
   ledgerctl alter data/fills --keep-all`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.alter(ctx, args[0], f) })
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	f.syncEvery = durationFlag()

@@ -63,10 +63,8 @@ when it is acknowledged.`,
   ledgerctl dump data/trades | ledgerctl append data/more --learn sym
   feed | ledgerctl append data/fills --linger 10ms --acks
   ledgerctl append data/fills --at 131072 < rest.csv`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}
-	a.verb(cmd, func(ctx context.Context, args []string) error {
+	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
 		f.given = cmd.Flags().Changed("batch")
 		return a.append(ctx, args[0], f)
 	})

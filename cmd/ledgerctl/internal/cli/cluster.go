@@ -50,7 +50,7 @@ leader.`,
 
 func newClusterCreate(a *app) *cobra.Command {
 	f := &nodeFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "create ROOT --node ADDRESS [flags]",
 		Short: "Create a cluster with one node",
 		Long: `Create a cluster whose only node is in the directory ROOT. Start the node with
@@ -63,7 +63,6 @@ them; ledgerctl backup creates an unreplicated copy.
 Streams with tamper evidence need --evidence-key, and the anchors that they had:
 these show whether a restored stream has lost anything that was signed.`,
 		Example: "  ledgerctl cluster create data --node 127.0.0.1:7482",
-		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
 		o, err := f.options()
 		if err != nil {
@@ -100,7 +99,7 @@ func explainAdoption(err error, o evidence.Options) error {
 
 func newClusterJoin(a *app) *cobra.Command {
 	f, j, wait := &nodeFlags{}, cluster.JoinOptions{}, durationFlag()
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "join ROOT --node ADDRESS --member ADDRESS... [flags]",
 		Short: "Add a node to a running cluster",
 		Long: `Add a node in the empty directory ROOT to a running cluster. Start the node with
@@ -112,7 +111,6 @@ the time of --wait if that is given. It is safe to run it again.`,
 		Example: `  ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
   ledgerctl cluster join data4 --node 127.0.0.1:7512 --member 127.0.0.1:7482 \
     --replace 2`,
-		Args: a.oneStream, ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		o, err := f.options()
 		if err == nil {
@@ -379,7 +377,7 @@ func manageAt(ctx context.Context, at address.Servers, do wire.Change) (*wire.Cl
 
 func newClusterRecover(a *app) *cobra.Command {
 	var yes bool
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "recover ROOT [flags]",
 		Short: "Recover from one node after permanent loss of the quorum",
 		Long: `Turn the stopped node in ROOT into the only node of a new cluster. This is the
@@ -389,7 +387,6 @@ the lost nodes had are lost, even if they were acknowledged.
 Choose the most up-to-date node. Do not restart the other surviving nodes with
 their data: empty their directories and join them to the new cluster.`,
 		Example: "  ledgerctl cluster recover data",
-		Args:    a.oneStream, ValidArgsFunction: directories(true),
 	}, func(_ context.Context, args []string) error {
 		if !yes && (!a.inTerminal || !a.ask("discard records that only other nodes have, and continue with %s alone?",
 			args[0])) {

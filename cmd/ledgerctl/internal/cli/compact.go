@@ -53,7 +53,7 @@ func compactionText(c stream.Compaction) string {
 }
 
 func newCompact(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.streamVerb(&cobra.Command{
 		Use:   "compact DIR",
 		Short: "Keep only the newest record of each key",
 		Long: `Compact a stream that was created with --compact-by. The newest record of each
@@ -68,8 +68,6 @@ holds are left as they are. Appends and reads continue meanwhile.
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example: `  ledgerctl create data/open --shape order --compact-by order --tombstone qty==0
   ledgerctl compact data/open`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		return a.eachPart(ctx, args[0], func(part *store.Stream, location string) error {
 			reports, err := part.Compact(ctx)

@@ -41,7 +41,7 @@ type createFlags struct {
 
 func newCreate(a *app) *cobra.Command {
 	f := &createFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "create DIR {--shape NAME | --field FIELD... | --like OLD} [flags]",
 		Short: "Create a stream",
 		Long: `Create a stream in the directory DIR, and the directory if necessary.
@@ -73,8 +73,6 @@ lists the settings that a cluster rejects.`,
     --sync-every 100ms --max-age 30d
   ledgerctl create data/fills --shape fill --partitions 4 --key sym
   ledgerctl create data/copy --like data/fills`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		return a.create(ctx, args[0], f)
 	})

@@ -21,7 +21,7 @@ type dumpFlags struct {
 
 func newDump(a *app) *cobra.Command {
 	f := &dumpFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "dump DIR [flags]",
 		Short: "Print records",
 		Long: `Print a stream's records: seq, ts, then the fields.
@@ -47,8 +47,6 @@ records are then an error: see ledgerctl latest --help.
   ledgerctl dump data/fills --where 'sym==3&&px>=64000.00' --limit 10
   ledgerctl dump data/fills --reverse --limit 1
   ledgerctl dump data/quotes --latest-by sym`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.dump(ctx, args[0], f) })
 	f.ranges = addParams(cmd, report.RangeParams())
 	f.latest = addParams(cmd, latestParams())

@@ -76,8 +76,7 @@ key outside the stream's directory and its backups.`,
 
 // signingVerb makes an evidence command that takes one stream and --key.
 func (a *app) signingVerb(cmd *cobra.Command, run func(ctx context.Context, location string) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = a.oneStream, directories(true)
-	a.verb(cmd, func(ctx context.Context, args []string) error { return run(ctx, args[0]) })
+	a.streamVerb(cmd, func(ctx context.Context, args []string) error { return run(ctx, args[0]) })
 	a.addSigningAs(cmd, "key")
 	return cmd
 }

@@ -21,8 +21,7 @@ import (
 func (a *app) evidenceListing(cmd *cobra.Command,
 	show func(context.Context, audit.Log, *listFlags) error) *cobra.Command {
 	l := &listFlags{}
-	cmd.Args, cmd.ValidArgsFunction = a.oneStream, directories(true)
-	a.verb(cmd, func(ctx context.Context, args []string) error {
+	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
 		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return show(ctx, audit.Of(part), l) })
 	})
 	l.addFormat(cmd)

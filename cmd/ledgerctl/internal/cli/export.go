@@ -35,7 +35,7 @@ type exportFlags struct {
 
 func newExport(a *app) *cobra.Command {
 	f := &exportFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "export DIR -o FILE.{csv,jsonl,arrow,arrows,parquet,seg} [flags]",
 		Short: "Export records to CSV, JSON, Arrow or Parquet",
 		Long: `Write a stream's records to a file. The extension selects the format:
@@ -70,8 +70,6 @@ See ledgerctl dump --help for the syntax of --where.
   ledgerctl export data/fills -o px.csv --columns ts,px --where 'px>=64000.00'
   ledgerctl export data/fills -o part.seg --from 1000 --to 2000
   ledgerctl export data/fills -o - --format arrows | program`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.export(ctx, args[0], f) })
 	f.format = flagValue[exporter.Format]{name: "format", parse: exporter.ParseFormat}
 	cmd.Flags().StringVarP(&f.out, "output", "o", "",

@@ -21,7 +21,7 @@ type repairFlags struct {
 
 func newRepair(a *app) *cobra.Command {
 	f := &repairFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "repair DIR [flags]",
 		Short: "Plan or apply the repair of a corrupt stream",
 		Long: `Print a repair plan for a corrupt stream, one action per row. Nothing changes
@@ -40,8 +40,6 @@ exit code is 3 while the stream is corrupt. With tamper evidence, pass
 --evidence-key to log the repair and the records that are lost.`,
 		Example: `  ledgerctl repair data/fills
   ledgerctl repair data/fills --from /backup/fills --apply`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.repairAll(ctx, args[0], f) })
 	cmd.Flags().BoolVar(&f.apply, "apply", false, "apply the repair plan")
 	cmd.Flags().StringVar(&f.from, "from", "", "recover lost records from the backup in `dir`")

@@ -27,7 +27,7 @@ type retainFlags struct {
 
 func newRetain(a *app) *cobra.Command {
 	f := &retainFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "retain DIR RULE... [flags]",
 		Short: "Drop old segments",
 		Long: `Drop every sealed segment that matches at least one rule. The active segment is
@@ -41,8 +41,6 @@ unless you pass --yes. To set a permanent policy, use alter.
 		Example: `  ledgerctl retain data/fills --max-age 30d --dry-run
   ledgerctl retain data/fills --before 2026-10-01T00:00:00Z
   ledgerctl retain data/fills --max-bytes 10GiB --keep-records 1000000 --yes`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error { return a.retain(ctx, args[0], f) })
 	f.policy.add(cmd)
 	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only print what would be dropped")

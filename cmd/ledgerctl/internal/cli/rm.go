@@ -17,7 +17,7 @@ import (
 
 func newRm(a *app) *cobra.Command {
 	var yes bool
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "rm DIR [flags]",
 		Short: "Remove a stream",
 		Long: `Permanently delete a stream, even a corrupt one, including its quarantined
@@ -25,9 +25,7 @@ files. The directory is removed unless it holds unrelated files. The command
 asks for confirmation, and requires --yes if there is no terminal.
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
-		Example:           `  ledgerctl rm data/copy`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: `  ledgerctl rm data/copy`,
 	}, func(ctx context.Context, args []string) error {
 		return a.rm(ctx, args[0], yes)
 	})

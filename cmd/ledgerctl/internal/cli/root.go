@@ -135,6 +135,12 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 	return cmd
 }
 
+// streamVerb is verb for a command whose only argument is a stream's directory.
+func (a *app) streamVerb(cmd *cobra.Command, run func(ctx context.Context, args []string) error) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = a.oneStream, directories(true)
+	return a.verb(cmd, run)
+}
+
 // newHelp is cobra's help command, but that an unknown topic is an error.
 func newHelp() *cobra.Command {
 	return &cobra.Command{

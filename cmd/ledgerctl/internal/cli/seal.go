@@ -9,7 +9,7 @@ import (
 )
 
 func newSeal(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.streamVerb(&cobra.Command{
 		Use:   "seal DIR",
 		Short: "Seal the active segment now",
 		Long: `Seal the active segment before it is full: write the records in the write-ahead
@@ -18,9 +18,7 @@ log to an immutable segment file. If there are none, do nothing.
 ` + controlHelp + `
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
-		Example:           `  ledgerctl seal data/fills`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: `  ledgerctl seal data/fills`,
 	}, func(ctx context.Context, args []string) (err error) {
 		return a.eachPart(ctx, args[0], func(part *store.Stream, location string) error {
 			sealed, err := part.Seal(ctx)

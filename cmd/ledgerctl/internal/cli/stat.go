@@ -13,7 +13,7 @@ import (
 
 func newStat(a *app) *cobra.Command {
 	l, versions := &listFlags{}, false
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "stat DIR [flags]",
 		Short: "Show a stream's settings and statistics",
 		Long: `Show a stream's settings and statistics.
@@ -43,8 +43,6 @@ Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
 		Example: `  ledgerctl stat data/fills
   ledgerctl stat data/fills --format json | jq -r '.[0].next_seq'`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		show := a.stat
 		if versions {
@@ -97,7 +95,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 
 func newSegments(a *app) *cobra.Command {
 	l := &listFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "segments DIR [flags]",
 		Short: "List a stream's segments",
 		Long: `List a stream's segments, oldest first.
@@ -108,8 +106,6 @@ func newSegments(a *app) *cobra.Command {
              or tiered (only in the bucket)`,
 		Example: `  ledgerctl segments data/fills
   ledgerctl segments data/fills --format csv | tail -n 3`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return a.segments(ctx, part, l) })
 	})

@@ -33,10 +33,8 @@ syntax.`,
   ledgerctl tail data/fills --since 10m
   ledgerctl tail data/fills --follow --where 'sym==3&&qty>=1000'
   ledgerctl tail data/fills -f --format jsonl | while read -r x; do …; done`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}
-	a.verb(cmd, func(ctx context.Context, args []string) error {
+	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
 		return a.withStream(ctx, args[0], func(s *store.Stream) error {
 			r, err := store.ScanRequestOf(f.ranges, s.Schema().Unit())
 			if err != nil {

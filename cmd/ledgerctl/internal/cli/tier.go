@@ -129,7 +129,7 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 
 func newTierStatus(a *app) *cobra.Command {
 	l := &listFlags{}
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "status DIR [flags]",
 		Short: "Show the state of a stream's bucket",
 		Long: `Show the state of a stream's bucket.
@@ -143,9 +143,7 @@ func newTierStatus(a *app) *cobra.Command {
   dying               objects pending deletion
 
 Missing and hidden objects are reported as by tier verify, with exit code 3.`,
-		Example:           "  ledgerctl tier status data/fills --format json",
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: "  ledgerctl tier status data/fills --format json",
 	}, func(ctx context.Context, args []string) error {
 		var w listing.Writer
 		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
@@ -196,15 +194,13 @@ func tierStatusColumns(partitioned bool) []listing.Column {
 }
 
 func newTierUpload(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.streamVerb(&cobra.Command{
 		Use:   "upload DIR",
 		Short: "Upload new sealed segments",
 		Long: `Upload the sealed segments that are not in the bucket yet. The writer can keep
 running, and an interrupted upload keeps its progress. To include the active
 segment, run ledgerctl seal first.`,
-		Example:           "  ledgerctl tier upload data/fills",
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: "  ledgerctl tier upload data/fills",
 	}, func(ctx context.Context, args []string) error {
 		var bar *progress
 		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }}
@@ -232,16 +228,14 @@ segment, run ledgerctl seal first.`,
 func newTierExpire(a *app) *cobra.Command {
 	var o tier.ExpireOptions
 	days, yes := 0, false
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "expire DIR --keep-days N [flags]",
 		Short: "Drop old segments from the bucket",
 		Long: `Drop the oldest segments from the bucket if all their records are older than
 --keep-days, by ts. They leave the manifest immediately. To protect running
 readers, the objects are deleted by a later expiry, after at least a day. Locked
 objects are kept until their lock ends.`,
-		Example:           "  ledgerctl tier expire data/fills --keep-days 2555 --dry-run",
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: "  ledgerctl tier expire data/fills --keep-days 2555 --dry-run",
 	}, func(ctx context.Context, args []string) error {
 		if err := a.checkExpiryKey(args[0]); err != nil {
 			return err
@@ -287,15 +281,13 @@ objects are kept until their lock ends.`,
 
 func newTierAdopt(a *app) *cobra.Command {
 	yes := false
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "adopt DIR [flags]",
 		Short: "Make this copy of a stream the bucket's owner",
 		Long: `Make this copy of a stream the only one that writes to the bucket. Run this
 after you restore a stream or promote a backup. The previous owner is fenced: it
 can no longer upload or drop segments.`,
-		Example:           "  ledgerctl tier adopt data/fills --yes",
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
 		if !yes && !a.ask("fence every other copy of %s?", args[0]) {
 			return errDeclined

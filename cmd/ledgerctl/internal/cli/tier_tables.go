@@ -13,7 +13,7 @@ import (
 
 func newTierTables(a *app) *cobra.Command {
 	var o tables.Options
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "tables DIR [flags]",
 		Short: "Write Parquet copies of the archived segments",
 		Long: `Write Parquet files to the bucket, so that DuckDB, ClickHouse, Trino, Spark and
@@ -32,8 +32,6 @@ ledger-iceberg maintains an Iceberg table over the files: see docs/engines.md.`,
   duckdb -c "select sym_name, sum(qty)
     from 's3://archive/venue/ID/parquet/*.parquet'
     left join 's3://archive/venue/ID/names/sym.parquet' using (sym) group by 1"`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		if o.Records == 0 {
 			return usagef("--records must be at least 1")

@@ -13,7 +13,7 @@ import (
 
 func newTierVerify(a *app) *cobra.Command {
 	var o tier.VerifyOptions
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "verify DIR [flags]",
 		Short: "Check the integrity of a stream's bucket",
 		Long: `Check the size and checksum of every object in the newest manifest. Also detect
@@ -22,9 +22,7 @@ records that the manifest lacks.
 
 Problems are reported on standard error, and the exit code is then 3. Corruption
 that affects no record is a warning.`,
-		Example:           "  ledgerctl tier verify data/fills --deep",
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
+		Example: "  ledgerctl tier verify data/fills --deep",
 	}, func(ctx context.Context, args []string) error {
 		var bar *progress
 		watch := tier.Options{OnProgress: func(n int64) { bar.add(n) }, Logger: a.retryLog()}
@@ -88,7 +86,7 @@ func (a *app) auditTier(ctx context.Context, t tierTarget) error {
 
 func newTierHeal(a *app) *cobra.Command {
 	dry, inBucket := false, false
-	cmd := a.verb(&cobra.Command{
+	cmd := a.streamVerb(&cobra.Command{
 		Use:   "heal DIR [flags]",
 		Short: "Repair local segments from the bucket, or the reverse",
 		Long: `Replace corrupt or missing local segments with their copies in the bucket.
@@ -101,8 +99,6 @@ back to the manifest. The writer can keep running.
 The exit code is 3 if the bucket is corrupt afterwards.`,
 		Example: `  ledgerctl tier heal data/fills --dry-run
   ledgerctl tier heal data/fills --bucket`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}, func(ctx context.Context, args []string) error {
 		heal := a.healDisk
 		if inBucket {
