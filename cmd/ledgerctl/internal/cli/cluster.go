@@ -327,16 +327,6 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error
 	return now, err
 }
 
-func (a *app) serversAndNode(must bool) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
-		if len(args) == 0 || len(args) > 2 || must && len(args) < 2 {
-			return usagef("expected SERVERS and a node ID")
-		}
-		a.stream = args[0]
-		return nil
-	}
-}
-
 func nodeNumber(args []string) (uint64, error) {
 	if len(args) < 2 {
 		return 0, nil

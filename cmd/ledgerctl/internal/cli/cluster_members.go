@@ -14,8 +14,28 @@ import (
 	"example.com/ledger/wire"
 )
 
+// nodeVerb is verb for a command that takes SERVERS and a node ID. An ID that is not required and not given is 0.
+func (a *app) nodeVerb(cmd *cobra.Command, required bool,
+	run func(ctx context.Context, servers string, node uint64) error) *cobra.Command {
+	cmd.ValidArgsFunction = cobra.NoFileCompletions
+	cmd.Args = func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 || len(args) > 2 || required && len(args) < 2 {
+			return usagef("expected SERVERS and a node ID")
+		}
+		a.stream = args[0]
+		return nil
+	}
+	return a.verb(cmd, func(ctx context.Context, args []string) error {
+		node, err := nodeNumber(args)
+		if err != nil {
+			return err
+		}
+		return run(ctx, args[0], node)
+	})
+}
+
 func newClusterLead(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.nodeVerb(&cobra.Command{
 		Use: "lead SERVERS [NODE]", Aliases: []string{"transfer", "move-leader"},
 		Short: "Transfer leadership to another node",
 		Long: `Transfer leadership to the node with the ID NODE. Without NODE, the leader
@@ -23,14 +43,9 @@ chooses a follower. Appends pause briefly during the transfer.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster lead ledger://127.0.0.1:7481,127.0.0.1:7491 2",
-		Args:    a.serversAndNode(false), ValidArgsFunction: cobra.NoFileCompletions,
-	}, func(ctx context.Context, args []string) error {
-		to, err := nodeNumber(args)
-		if err != nil {
-			return err
-		}
+	}, false, func(ctx context.Context, servers string, to uint64) error {
 		defer a.waiting("the new leader to catch up and be elected")()
-		now, err := a.manage(ctx, args[0], wire.Change{Lead: &to})
+		now, err := a.manage(ctx, servers, wire.Change{Lead: &to})
 		if err != nil {
 			return err
 		}
@@ -40,7 +55,7 @@ chooses a follower. Appends pause briefly during the transfer.
 }
 
 func newClusterDrain(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.nodeVerb(&cobra.Command{
 		Use:   "drain SERVERS NODE",
 		Short: "Prepare a node to be stopped",
 		Long: `Wait until the other voters can form an up-to-date quorum without NODE, and
@@ -49,14 +64,9 @@ maintenance. If the command fails, the node is not safe to stop.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster drain ledger://127.0.0.1:7481,127.0.0.1:7491 2",
-		Args:    a.serversAndNode(true), ValidArgsFunction: cobra.NoFileCompletions,
-	}, func(ctx context.Context, args []string) error {
-		node, err := nodeNumber(args)
-		if err != nil {
-			return err
-		}
+	}, true, func(ctx context.Context, servers string, node uint64) error {
 		defer a.waiting("the other voters to be up and to catch up")()
-		if _, err := a.manage(ctx, args[0], wire.Change{Drain: node}); err != nil {
+		if _, err := a.manage(ctx, servers, wire.Change{Drain: node}); err != nil {
 			return err
 		}
 		a.note("node %d can be stopped", node)
@@ -65,7 +75,7 @@ maintenance. If the command fails, the node is not safe to stop.
 }
 
 func newClusterRemove(a *app) *cobra.Command {
-	return a.verb(&cobra.Command{
+	return a.nodeVerb(&cobra.Command{
 		Use:   "remove SERVERS NODE",
 		Short: "Permanently remove a node from the cluster",
 		Long: `Permanently remove a node from the cluster. The node stops, and can only rejoin
@@ -73,13 +83,8 @@ as a new node. To remove the leader, first run ledgerctl cluster lead.
 
 ` + serversHelp,
 		Example: "  ledgerctl cluster remove ledger://127.0.0.1:7481,127.0.0.1:7491 3",
-		Args:    a.serversAndNode(true), ValidArgsFunction: cobra.NoFileCompletions,
-	}, func(ctx context.Context, args []string) error {
-		node, err := nodeNumber(args)
-		if err != nil {
-			return err
-		}
-		now, err := a.manage(ctx, args[0], wire.Change{Remove: node})
+	}, true, func(ctx context.Context, servers string, node uint64) error {
+		now, err := a.manage(ctx, servers, wire.Change{Remove: node})
 		if err != nil {
 			return err
 		}
