@@ -207,8 +207,8 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 	w := a.listing(l, []listing.Column{{Name: "node", Kind: listing.Exact}, {Name: "role"}, {Name: "state"},
 		{Name: "lag", Kind: listing.Number}, {Name: "node_address"}, {Name: "address"},
 		{Name: "free_bytes", Kind: listing.Exact}, {Name: "applied", Kind: listing.Exact}})
-	for _, m := range best.Members {
-		row := listing.Row{}
+	var row listing.Row
+	err = writeRows(w, &row, best.Members, func(m wire.Member) {
 		row.Uint(m.ID)
 		row.Text(best.Role(m))
 		state, lag := best.State(m)
@@ -229,11 +229,8 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 		} else {
 			row.Empty()
 		}
-		if err := w.Write(&row); err != nil {
-			return err
-		}
-	}
-	if err := w.Close(); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	for _, m := range best.Members {

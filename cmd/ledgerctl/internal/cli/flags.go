@@ -97,6 +97,18 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 	return terminal.New(out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
 }
 
+// writeRows writes one row for each item, and ends the listing. fill adds an item's cells to row.
+func writeRows[T any](w listing.Writer, row *listing.Row, items []T, fill func(T)) error {
+	for _, item := range items {
+		row.Reset()
+		fill(item)
+		if err := w.Write(row); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
 // shown returns standard output, with control characters escaped if it is a terminal.
 func (a *app) shown() io.Writer {
 	if a.outTerminal {

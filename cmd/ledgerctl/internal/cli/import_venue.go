@@ -42,16 +42,11 @@ func (a *app) listPresets(f *importFlags) error {
 	}
 	w := a.listing(&f.listFlags, []listing.Column{{Name: "preset"}, {Name: "about"}})
 	var row listing.Row
-	for _, name := range presetNames() {
+	return writeRows(w, &row, presetNames(), func(name string) {
 		about, _, _ := preset(name)
-		row.Reset()
 		row.Text(name)
 		row.Text(about)
-		if err := w.Write(&row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	})
 }
 
 // describePreset shows which column a preset puts into which field.

@@ -56,8 +56,7 @@ func (a *app) inspect(path string, l *listFlags) error {
 	})
 	var row listing.Row
 	bad := 0
-	for _, r := range layout.Ranges {
-		row.Reset()
+	err = writeRows(w, &row, layout.Ranges, func(r verify.Range) {
 		row.Int(r.Offset)
 		row.Int(r.Length)
 		row.Text(string(r.Class))
@@ -68,11 +67,8 @@ func (a *app) inspect(path string, l *listFlags) error {
 		if r.Check == verify.Bad {
 			bad++
 		}
-		if err := w.Write(&row); err != nil {
-			return err
-		}
-	}
-	if err := w.Close(); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	if layout.OK() {

@@ -121,16 +121,11 @@ func (a *app) listActions(list []verify.Action, f *repairFlags) error {
 		{Name: "detail"},
 	})
 	var row listing.Row
-	for _, x := range list {
-		row.Reset()
+	return writeRows(w, &row, list, func(x verify.Action) {
 		row.Text(x.Op)
 		row.Text(x.File)
 		row.Uint(x.FromSeq)
 		row.Uint(x.ToSeq)
 		row.Text(x.Detail)
-		if err := w.Write(&row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	})
 }

@@ -108,8 +108,7 @@ func (a *app) listDropped(list []retention.Dropped, u schema.Unit, f *retainFlag
 		{Name: "bytes", Kind: listing.Number},
 		{Name: "reason"},
 	})
-	for _, d := range list {
-		row.Reset()
+	return writeRows(w, &row.Row, list, func(d retention.Dropped) {
 		row.Text(segment.Name(d.First))
 		row.Uint(d.First)
 		row.Uint(d.Records())
@@ -117,11 +116,7 @@ func (a *app) listDropped(list []retention.Dropped, u schema.Unit, f *retainFlag
 		row.Millis(d.SealedAt)
 		row.Int(d.Bytes)
 		row.Text(d.Reason)
-		if err := w.Write(&row.Row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	})
 }
 
 // droppedText sums up what goes.

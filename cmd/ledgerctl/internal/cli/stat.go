@@ -121,12 +121,7 @@ func (a *app) segments(ctx context.Context, part *store.Stream, l *listFlags) er
 	}
 	row := status.Row{Raw: l.rawValues}
 	w := a.listing(l, row.SegmentColumns())
-	for _, s := range list[0] {
-		row.Reset()
+	return writeRows(w, &row.Row, list[0], func(s stream.SegmentInfo) {
 		row.Segment(s, part.Schema().Unit())
-		if err := w.Write(&row.Row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	})
 }

@@ -216,22 +216,19 @@ func (a *app) verifyListing(list []verified, l *listFlags) error {
 		{Name: "to_seq", Kind: listing.Exact},
 		{Name: "detail"},
 	})
-	var row listing.Row
+	var problems []verify.Problem
 	for _, v := range list {
-		for _, p := range v.Problems {
-			row.Reset()
-			row.Text(p.File)
-			row.Text(p.Kind)
-			row.Int(p.Offset)
-			row.Uint(p.FromSeq)
-			row.Uint(p.ToSeq)
-			row.Text(p.Detail)
-			if err := w.Write(&row); err != nil {
-				return err
-			}
-		}
+		problems = append(problems, v.Problems...)
 	}
-	return w.Close()
+	var row listing.Row
+	return writeRows(w, &row, problems, func(p verify.Problem) {
+		row.Text(p.File)
+		row.Text(p.Kind)
+		row.Int(p.Offset)
+		row.Uint(p.FromSeq)
+		row.Uint(p.ToSeq)
+		row.Text(p.Detail)
+	})
 }
 
 // verifySummary tells a person how it went.
