@@ -114,6 +114,15 @@ func (r *Row) Cell(i int) []byte {
 // Empty adds a cell without a value.
 func (r *Row) Empty() { r.End() }
 
+// UintIf adds v if it is known, and otherwise a cell without a value.
+func (r *Row) UintIf(known bool, v uint64) {
+	if known {
+		r.Uint(v)
+	} else {
+		r.Empty()
+	}
+}
+
 // Text adds a cell.
 func (r *Row) Text(s string) {
 	r.Buf = append(r.Buf, s...)

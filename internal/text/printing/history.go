@@ -86,12 +86,12 @@ func (r *Results) Books(books []query.Book, symbols bool, write func(*listing.Ro
 			}
 			r.Row.Int(int64(i + 1))
 			bid, ask := levelAt(b.Bids, i), levelAt(b.Asks, i)
-			r.orders(bid)
+			r.Row.UintIf(bid.Orders > 0, uint64(bid.Orders))
 			r.Cell(bid.Quantity)
 			r.Cell(bid.Price)
 			r.Cell(ask.Price)
 			r.Cell(ask.Quantity)
-			r.orders(ask)
+			r.Row.UintIf(ask.Orders > 0, uint64(ask.Orders))
 			if err := r.End(write); err != nil {
 				return err
 			}
@@ -106,15 +106,6 @@ func levelAt(side []query.BookLevel, i int) query.BookLevel {
 		return side[i]
 	}
 	return query.BookLevel{}
-}
-
-// orders adds the number of orders of a level; nothing if there is no such level.
-func (r *Results) orders(l query.BookLevel) {
-	if l.Orders == 0 {
-		r.Row.Empty()
-		return
-	}
-	r.Row.Int(int64(l.Orders))
 }
 
 // EventColumns returns the columns of what happened to an order.

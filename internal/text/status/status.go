@@ -124,10 +124,6 @@ func (r *Row) Consumer(c stream.ConsumerInfo, u schema.Unit) {
 	r.Uint(c.Lag)
 	r.Span(c.LagTime, u)
 	r.Uint(c.Hold)
-	if c.Hold == 0 {
-		r.Empty()
-	} else {
-		r.Uint(uint64(c.HeldFrom()))
-	}
+	r.UintIf(c.Hold > 0, uint64(c.HeldFrom()))
 	r.Moment(c.At)
 }

@@ -212,18 +212,11 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 		row.Uint(m.ID)
 		row.Text(best.Role(m))
 		state, lag := best.State(m)
-		if row.Text(state); state == "up" {
-			row.Uint(lag)
-		} else {
-			row.Empty()
-		}
+		row.Text(state)
+		row.UintIf(state == "up", lag)
 		row.Text(m.Address)
 		row.Text(m.Service)
-		if m.Free >= 0 {
-			row.Uint(uint64(m.Free))
-		} else {
-			row.Empty()
-		}
+		row.UintIf(m.Free >= 0, uint64(m.Free))
 		if m.Applied != nil {
 			row.Uint(*m.Applied)
 		} else {

@@ -70,11 +70,7 @@ func addStat(r *status.Row, s stream.Stats, i store.Config, known bool) {
 	r.Times(s.MinTime, s.MaxTime, i.Schema.Unit(), s.Records)
 	r.Uint(uint64(s.NextSeq - s.StartSeq)) // numbers are dense
 	r.Uint(s.Dropped)
-	if known {
-		r.Uint(s.FileSyncs + s.DirSyncs)
-	} else {
-		r.Empty()
-	}
+	r.UintIf(known, s.FileSyncs+s.DirSyncs)
 	r.Text(i.Durability.String())
 	r.Text(i.Layout.String())
 	r.Int(int64(i.Capacity))

@@ -182,11 +182,7 @@ func (a *app) importReport(f *importFlags, r importing.Report) error {
 	row.Uint(r.Records)
 	row.Uint(r.Appended)
 	row.Uint(r.There)
-	if r.Appended > 0 && !r.Spread {
-		row.Uint(uint64(r.First))
-	} else {
-		row.End()
-	}
+	row.UintIf(r.Appended > 0 && !r.Spread, uint64(r.First))
 	row.Uint(r.Rejected)
 	row.Uint(r.Skipped)
 	row.Times(r.MinTime, r.MaxTime, r.Unit, r.Records)
