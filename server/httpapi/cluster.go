@@ -74,65 +74,33 @@ func (c *call) cluster() error {
 // clusterMetrics has the figures of the server's node; nothing if it is none.
 type clusterMetrics struct{ now *wire.Cluster }
 
-var (
-	clusterLeader = prometheus.NewDesc("ledger_cluster_leader_known",
-		"1 if the node knows the leader.", nil, nil)
-	clusterLeads = prometheus.NewDesc("ledger_cluster_leads",
-		"1 if the node is the leader.", nil, nil)
-	clusterTerm = prometheus.NewDesc("ledger_cluster_term",
-		"The node's Raft term.", nil, nil)
-	clusterApplied = prometheus.NewDesc("ledger_cluster_applied_entries",
-		"Raft log entries that the node has applied.", nil, nil)
-	clusterLag = prometheus.NewDesc("ledger_cluster_lag_entries",
-		"Committed Raft log entries that the node has not applied.", nil, nil)
-	clusterStaleness = prometheus.NewDesc("ledger_cluster_staleness_seconds",
-		"Upper bound on the staleness of reads at this node.", nil, nil)
-	clusterDiverged = prometheus.NewDesc("ledger_cluster_diverged_streams",
-		"Streams that the node does not serve because they differ from the quorum's.", nil, nil)
-	clusterDamaged = prometheus.NewDesc("ledger_cluster_damaged_files",
-		"Sealed files that must be fetched from another node.", nil, nil)
-	clusterReplaced = prometheus.NewDesc("ledger_cluster_replaced_files_total",
-		"Corrupt files replaced from another node.", nil, nil)
-	clusterScrubbed = prometheus.NewDesc("ledger_cluster_scrubbed_bytes_total",
-		"Bytes of sealed files read by the scrubber.", nil, nil)
-	clusterFree = prometheus.NewDesc("ledger_cluster_free_bytes",
-		"Free bytes on the node's disk.", nil, nil)
-	clusterFull = prometheus.NewDesc("ledger_cluster_full",
-		"1 if free space is below the reserve for the Raft log.", nil, nil)
-)
-
 // Describe is for the registry.
-func (m clusterMetrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{clusterLeader, clusterLeads, clusterTerm, clusterApplied, clusterLag,
-		clusterStaleness, clusterDiverged, clusterDamaged, clusterReplaced, clusterScrubbed, clusterFree, clusterFull} {
-		ch <- d
-	}
-}
+func (m clusterMetrics) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }
 
 // Collect is for the registry.
 func (m clusterMetrics) Collect(ch chan<- prometheus.Metric) {
 	if m.now == nil {
 		return
 	}
-	send := func(d *prometheus.Desc, kind prometheus.ValueType, v float64) {
-		ch <- prometheus.MustNewConstMetric(d, kind, v)
-	}
-	gauge := func(d *prometheus.Desc, v float64) { send(d, prometheus.GaugeValue, v) }
-	yes := map[bool]float64{true: 1}
-	gauge(clusterLeader, yes[m.now.Leader != 0])
-	gauge(clusterLeads, yes[m.now.Leader == m.now.Node])
-	gauge(clusterTerm, float64(m.now.Term))
-	gauge(clusterApplied, float64(m.now.Applied))
-	gauge(clusterDiverged, float64(len(m.now.Diverged)))
-	gauge(clusterDamaged, float64(m.now.Damaged))
-	send(clusterReplaced, prometheus.CounterValue, float64(m.now.Replaced))
-	send(clusterScrubbed, prometheus.CounterValue, float64(m.now.Scrubbed))
-	gauge(clusterLag, float64(m.now.Committed-min(m.now.Committed, m.now.Applied)))
+	out := nodeSamples(ch)
+	out.gauge("ledger_cluster_leader_known", oneIf(m.now.Leader != 0), "1 if the node knows the leader.")
+	out.gauge("ledger_cluster_leads", oneIf(m.now.Leader == m.now.Node), "1 if the node is the leader.")
+	out.gauge("ledger_cluster_term", float64(m.now.Term), "The node's Raft term.")
+	out.gauge("ledger_cluster_applied_entries", float64(m.now.Applied), "Raft log entries that the node has applied.")
+	out.gauge("ledger_cluster_diverged_streams", float64(len(m.now.Diverged)),
+		"Streams that the node does not serve because they differ from the quorum's.")
+	out.gauge("ledger_cluster_damaged_files", float64(m.now.Damaged),
+		"Sealed files that must be fetched from another node.")
+	out.counter("ledger_cluster_replaced_files_total", m.now.Replaced, "Corrupt files replaced from another node.")
+	out.counter("ledger_cluster_scrubbed_bytes_total", m.now.Scrubbed, "Bytes of sealed files read by the scrubber.")
+	out.gauge("ledger_cluster_lag_entries", float64(m.now.Committed-min(m.now.Committed, m.now.Applied)),
+		"Committed Raft log entries that the node has not applied.")
 	if m.now.Staleness >= 0 {
-		gauge(clusterStaleness, float64(m.now.Staleness)/1000)
+		out.gauge("ledger_cluster_staleness_seconds", float64(m.now.Staleness)/1000,
+			"Upper bound on the staleness of reads at this node.")
 	}
 	if m.now.Free >= 0 {
-		gauge(clusterFree, float64(m.now.Free))
+		out.gauge("ledger_cluster_free_bytes", float64(m.now.Free), "Free bytes on the node's disk.")
 	}
-	gauge(clusterFull, yes[m.now.Full])
+	out.gauge("ledger_cluster_full", oneIf(m.now.Full), "1 if free space is below the reserve for the Raft log.")
 }
