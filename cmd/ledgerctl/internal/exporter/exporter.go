@@ -82,14 +82,17 @@ func FormatOf(path string) (Format, error) {
 	return formats[i], nil
 }
 
-// An arrowSink writes an Arrow IPC file, uncompressed, so that it can be mapped.
+// An arrowSink writes an Arrow IPC file or stream.
 type arrowSink struct {
 	c *arrow.Converter
-	w *ipc.FileWriter
+	w interface {
+		Write(apache.RecordBatch) error
+		Close() error
+	}
 }
 
-// NewArrow returns a Sink of the Arrow IPC file format. Of the options Columns,
-// Raw, Texts and Nulls count.
+// NewArrow returns a Sink of the Arrow IPC file format, uncompressed, so that it can be mapped.
+// Of the options Columns, Raw, Texts and Nulls count.
 func NewArrow(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
 	c, err := arrow.NewConverter(s, o)
 	if err != nil {
@@ -102,39 +105,23 @@ func NewArrow(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
 	return &arrowSink{c, f}, nil
 }
 
-// An arrowsSink writes an Arrow IPC stream, which a pipe can carry: whoever reads it has
-// each batch as soon as it is written.
-type arrowsSink struct {
-	c *arrow.Converter
-	w *ipc.Writer
-}
-
-// NewArrows returns a Sink of the Arrow IPC stream format. Of the options Columns, Raw
-// and Texts count.
+// NewArrows returns a Sink of the Arrow IPC stream format, which a pipe can carry: whoever reads it has
+// each batch as soon as it is written. Of the options Columns, Raw and Texts count.
 func NewArrows(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
 	c, err := arrow.NewConverter(s, o)
 	if err != nil {
 		return nil, err
 	}
-	return &arrowsSink{c, ipc.NewWriter(w, ipc.WithSchema(c.Schema()))}, nil
+	return &arrowSink{c, ipc.NewWriter(w, ipc.WithSchema(c.Schema()))}, nil
 }
 
-func (a *arrowsSink) Write(g segment.Segment, at []uint32) error {
-	return copyTo(a.c, a.w.Write, g, at)
-}
-
-func (a *arrowsSink) Close() error { return a.w.Close() }
-
-func (a *arrowSink) Write(g segment.Segment, at []uint32) error { return copyTo(a.c, a.w.Write, g, at) }
-
-func (a *arrowSink) Close() error { return a.w.Close() }
-
-// copyTo hands records on as a batch.
-func copyTo(c *arrow.Converter, write func(apache.RecordBatch) error, g segment.Segment, at []uint32) error {
-	b, err := c.Copy(g, at)
+func (a *arrowSink) Write(g segment.Segment, at []uint32) error {
+	b, err := a.c.Copy(g, at)
 	if err != nil {
 		return err
 	}
 	defer b.Release()
-	return write(b)
+	return a.w.Write(b)
 }
+
+func (a *arrowSink) Close() error { return a.w.Close() }
