@@ -71,7 +71,7 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	if isPartitions(dir) {
 		dir = partition.Dir(dir, 0)
 	}
-	if info, err := stream.ReadInfo(dir); err == nil && info.Durability == stream.Replicated {
+	if isReplica(dir) {
 		a.note(replicaCopyNote)
 	}
 	if r.Tiered > 0 {

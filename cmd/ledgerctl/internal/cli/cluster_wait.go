@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/wire"
@@ -33,7 +34,7 @@ const quorumHint = "start the nodes that are down, and run it again"
 // waiting says what the command waits for, unless stop is called soon.
 func (a *app) waiting(what string) (stop func()) {
 	return background(a.ctx, func(ctx context.Context) {
-		if sleep(ctx, noticeAfter) {
+		if follow.Sleep(ctx, noticeAfter) == nil {
 			a.note("ledgerctl: waiting for %s", what)
 		}
 	})
@@ -50,21 +51,11 @@ func background(ctx context.Context, f func(context.Context)) (stop func()) {
 	}
 }
 
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
-
 // withQuorum returns run such that it gives the reason if the command needs a cluster that has no quorum.
 func (a *app) withQuorum(cmd *cobra.Command,
 	run func(context.Context, []string) error) func(context.Context, []string) error {
 	return func(ctx context.Context, args []string) error {
-		_, name, _ := strings.Cut(cmd.CommandPath(), " ")
+		name := commandName(cmd)
 		if !slices.Contains(needLeader, name) || len(args) == 0 || !connect.IsRemote(args[0]) {
 			return run(ctx, args)
 		}
@@ -104,7 +95,7 @@ func serversOf(command, location string) (address.Servers, error) {
 // up for quorumWait. An election among enough voters may take as long as their settings say.
 func (a *app) watchQuorum(ctx context.Context, at address.Servers, giveUp bool) error {
 	said, lastQuorum := false, time.Now()
-	for sleep(ctx, noticeAfter) {
+	for follow.Sleep(ctx, noticeAfter) == nil {
 		asking, cancel := context.WithTimeout(ctx, noticeAfter)
 		now, err := clusterOfAll(asking, at)
 		cancel()

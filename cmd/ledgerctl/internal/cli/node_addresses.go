@@ -64,5 +64,5 @@ func (f *nodeFlags) resume(root, advertised, wire string) error {
 // wildcardPort returns the port of an address, and reports whether its host means all interfaces.
 func wildcardPort(address string) (port string, wild bool) {
 	host, port, err := net.SplitHostPort(address)
-	return port, err == nil && (host == "" || net.ParseIP(host).IsUnspecified())
+	return port, err == nil && anyHost(host)
 }

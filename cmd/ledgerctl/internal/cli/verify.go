@@ -13,7 +13,6 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/verify"
@@ -130,17 +129,14 @@ func (a *app) verifyAll(ctx context.Context, location string) (list []verified) 
 	defer bar.end()
 	var dirs []string
 	var err error
-	switch {
-	case connect.IsRemote(location):
+	if connect.IsRemote(location) {
 		err = a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 			reports, err := part.Verify(ctx, bar.set)
 			list = append(list, newVerified(location, append(reports, nil)[0], err))
 			return nil
 		})
-	case isPartitions(location):
-		dirs, err = partition.Dirs(location)
-	default:
-		dirs = []string{partitionDir(location)}
+	} else {
+		dirs, err = tierDirs(partitionDir(location))
 	}
 	for _, dir := range dirs {
 		r, err := verify.StreamProgress(ctx, dir, bar.set)
