@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"net/url"
 	"os"
@@ -15,7 +14,7 @@ import (
 )
 
 // openAnchor returns the anchor that a value of --anchor names.
-func openAnchor(_ context.Context, location string) (evidence.Anchor, error) {
+func openAnchor(location string) (evidence.Anchor, error) {
 	if strings.HasPrefix(location, "s3://") {
 		return openBucketAnchor(location)
 	}

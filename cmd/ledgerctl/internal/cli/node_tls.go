@@ -19,12 +19,6 @@ type nodeTLS struct {
 	damage  error // not nil if some of the authorities could not be read
 }
 
-// loadTLS reads the node's files and keeps them as the ones in use.
-func (f *nodeFlags) loadTLS() (_ *tls.Config, err error) {
-	f.loaded, err = f.readTLS()
-	return f.loaded.config, err
-}
-
 func (f *nodeFlags) readTLS() (nodeTLS, error) {
 	nodes, whole, err := readAuthorities(f.ca)
 	if err != nil {

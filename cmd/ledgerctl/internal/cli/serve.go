@@ -92,7 +92,7 @@ overrides the file.`,
 		if err := configure(cmd.Flags(), f.config); err != nil {
 			return &usageError{err}
 		}
-		if err := f.loadEvidence(ctx); err != nil {
+		if err := f.loadEvidence(); err != nil {
 			return err
 		}
 		return a.serve(ctx, args[0], f)

@@ -1,10 +1,6 @@
 package cli
 
-import (
-	"context"
-
-	"github.com/spf13/cobra"
-)
+import "github.com/spf13/cobra"
 
 // addServeEvidence adds the flags with which a server or node signs.
 func (a *app) addServeEvidence(cmd *cobra.Command, f *serveFlags) {
@@ -14,9 +10,9 @@ func (a *app) addServeEvidence(cmd *cobra.Command, f *serveFlags) {
 }
 
 // loadEvidence reads the keys and opens the anchors.
-func (f *serveFlags) loadEvidence(ctx context.Context) error {
+func (f *serveFlags) loadEvidence() error {
 	f.signing.options.Interval = f.signEvery.v
-	err := f.signing.load(ctx, false)
+	err := f.signing.load(false)
 	switch keys := len(f.signing.options.Keys); {
 	case err != nil:
 		return err

@@ -72,7 +72,8 @@ func (f *nodeFlags) options() (cluster.Options, error) {
 	case f.ca == "" || f.cert == "" || f.key == "":
 		return o, usagef("--node-ca, --node-cert and --node-key must be given together")
 	}
-	o.TLS, err = f.loadTLS()
+	f.loaded, err = f.readTLS()
+	o.TLS = f.loaded.config
 	return o, err
 }
 

@@ -37,14 +37,6 @@ type signingFlags struct {
 	last string // the last failure that was reported
 }
 
-func (f *signingFlags) add(cmd *cobra.Command, keyFlag string) {
-	f.keyFlag = keyFlag
-	flags := cmd.Flags()
-	flags.StringSliceVar(&f.keys, keyFlag, nil, "private key `file` for tamper evidence; NEW,OLD rotates it")
-	flags.StringSliceVar(&f.anchors, "anchor", nil, "also store checkpoints at this `location`; repeatable")
-	flags.StringVar(&f.command, "anchor-cmd", "", "also store checkpoints with this `command`; no shell is used")
-}
-
 // addSigning adds --evidence-key, --anchor and --anchor-cmd. While the command runs, evidenceOptions and
 // writerOptions return their values.
 func (a *app) addSigning(cmd *cobra.Command) *signingFlags {
@@ -52,8 +44,11 @@ func (a *app) addSigning(cmd *cobra.Command) *signingFlags {
 }
 
 func (a *app) addSigningAs(cmd *cobra.Command, keyFlag string) *signingFlags {
-	f := &signingFlags{}
-	f.add(cmd, keyFlag)
+	f := &signingFlags{keyFlag: keyFlag}
+	flags := cmd.Flags()
+	flags.StringSliceVar(&f.keys, keyFlag, nil, "private key `file` for tamper evidence; NEW,OLD rotates it")
+	flags.StringSliceVar(&f.anchors, "anchor", nil, "also store checkpoints at this `location`; repeatable")
+	flags.StringVar(&f.command, "anchor-cmd", "", "also store checkpoints with this `command`; no shell is used")
 	if a.signers == nil {
 		a.signers = map[*cobra.Command]*signingFlags{}
 	}
@@ -72,7 +67,7 @@ func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Con
 	f := a.signers[cmd]
 	if a.signing = f; f != nil && !f.deferred {
 		f.options.OnWarning = func(err error) { a.warnTier("%s", printable(oneLine(err))) }
-		err = f.load(cmd.Context(), len(args) > 0 && connect.IsRemote(args[0]))
+		err = f.load(len(args) > 0 && connect.IsRemote(args[0]))
 		dryRun, _ := cmd.Flags().GetBool("dry-run") // false if there is no such flag
 		if err == nil && f.writes && len(args) > 0 && (f.given || !dryRun) {
 			err = a.checkSigning(cmd.Context(), args[0])
@@ -85,7 +80,7 @@ func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Con
 }
 
 // load reads the keys and opens the anchors. A remote location has its own.
-func (f *signingFlags) load(ctx context.Context, remote bool) error {
+func (f *signingFlags) load(remote bool) error {
 	f.given = len(f.keys)+len(f.anchors) > 0 || f.command != ""
 	switch {
 	case remote && f.given:
@@ -110,7 +105,7 @@ func (f *signingFlags) load(ctx context.Context, remote bool) error {
 		f.options.Keys = append(f.options.Keys, key)
 	}
 	for _, location := range orEnvironment(f.anchors, "LEDGER_ANCHOR") {
-		anchor, err := openAnchor(ctx, location)
+		anchor, err := openAnchor(location)
 		if err != nil {
 			return fmt.Errorf("--anchor: %w", err)
 		}

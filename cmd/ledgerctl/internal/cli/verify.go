@@ -51,7 +51,8 @@ stream. On a server, the server hashes the records.
 		ValidArgsFunction: directories(false),
 	}, func(ctx context.Context, args []string) error { return a.verify(ctx, args, l) })
 	l.addFormat(cmd)
-	l.addEvidence(cmd)
+	l.addTrust(cmd, "check against the checkpoints in this `file`; repeatable")
+	cmd.Flags().BoolVar(&l.skipTiered, "skip-tiered", false, "do not hash signed records that are only in the bucket")
 	return cmd
 }
 

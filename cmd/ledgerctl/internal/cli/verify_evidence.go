@@ -59,11 +59,6 @@ type verifyFlags struct {
 	trustFlags
 }
 
-func (f *verifyFlags) addEvidence(cmd *cobra.Command) {
-	f.addTrust(cmd, "check against the checkpoints in this `file`; repeatable")
-	cmd.Flags().BoolVar(&f.skipTiered, "skip-tiered", false, "do not hash signed records that are only in the bucket")
-}
-
 // addFinding adds a problem with the tamper evidence, and returns it for further details.
 func (v *verified) addFinding(format string, args ...any) *verify.Problem {
 	v.OK = false
