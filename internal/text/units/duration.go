@@ -2,6 +2,7 @@ package units
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -47,9 +48,10 @@ func ParseDuration(s string) (time.Duration, error) {
 		if err != nil {
 			return 0, fmt.Errorf("duration %q: %w", s, err)
 		}
-		if sum, ok = addChecked(sum, part); !ok {
+		if part > math.MaxInt64-sum {
 			return 0, fmt.Errorf("duration %q is longer than 292 years", s)
 		}
+		sum += part
 		rest = tail[n:]
 	}
 	if s == "" {

@@ -74,11 +74,3 @@ func scaled(number string, unit int64) (int64, error) {
 	}
 	return int64(q), nil
 }
-
-// addChecked returns a + b, and false where it does not fit.
-func addChecked(a, b int64) (int64, bool) {
-	if (b > 0 && a > math.MaxInt64-b) || (b < 0 && a < math.MinInt64-b) {
-		return 0, false
-	}
-	return a + b, true
-}
