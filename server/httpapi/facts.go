@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/host"
@@ -119,8 +120,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 }
 
 func timeText(ts int64, u schema.Unit) *string {
-	text := string(units.AppendTime(nil, ts, u))
-	return &text
+	return new(string(units.AppendTime(nil, ts, u)))
 }
 
 // quarantined returns how many files of a stream were moved aside.
@@ -163,11 +163,7 @@ func (c *call) streams() error {
 }
 
 func (h *Handler) glimpse(c *call, name string) (*facts, error) {
-	dir := partition.Path(h.registry.Root(), name)
-	for _, open := range h.registry.Open() {
-		if open != name {
-			continue
-		}
+	if slices.Contains(h.registry.Open(), name) {
 		s, err := h.registry.Acquire(c.r.Context(), name)
 		if err != nil {
 			return nil, err
@@ -175,6 +171,7 @@ func (h *Handler) glimpse(c *call, name string) (*facts, error) {
 		defer s.Release()
 		return newFacts(c.r.Context(), name, s)
 	}
+	dir := partition.Path(h.registry.Root(), name)
 	ctx, cancel := context.WithCancel(c.r.Context())
 	bucket := tier.NewRemote(ctx, dir, tier.Options{})
 	defer bucket.Close()

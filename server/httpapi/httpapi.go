@@ -192,9 +192,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 	}
 }
 
-// hostOf returns the host that a request is for, without its port.
-func hostOf(r *http.Request) string { return bareHost(r.Host) }
-
+// bareHost returns a host without its port.
 func bareHost(host string) string {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -205,7 +203,7 @@ func bareHost(host string) string {
 // CheckHost returns an error unless the request is for a loopback name or one of
 // hosts.
 func CheckHost(r *http.Request, hosts []string) error {
-	host := hostOf(r)
+	host := bareHost(r.Host)
 	if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -49,7 +50,7 @@ func (c *call) probe(reason error) error {
 	if !known {
 		detail = "the server has stopped, or cannot use its directory"
 	}
-	return &statusError{http.StatusServiceUnavailable, code, probeError(detail)}
+	return &statusError{http.StatusServiceUnavailable, code, errors.New(detail)}
 }
 
 var probeDetails = map[string]string{
@@ -59,16 +60,12 @@ var probeDetails = map[string]string{
 	"read_only":  "this server is read-only",
 }
 
-type probeError string
-
-func (e probeError) Error() string { return string(e) }
-
 // monitorsByAddress reports whether a request is a probe or a scrape that names the server by an IP
 // address, or not at all. DNS rebinding cannot produce one: a browser sends the attacker's host name.
 func monitorsByAddress(r *http.Request) bool {
 	if !slices.Contains([]string{pathHealth, pathReady, pathLeader, pathMetrics}, r.URL.Path) {
 		return false
 	}
-	_, err := netip.ParseAddr(hostOf(r))
+	_, err := netip.ParseAddr(bareHost(r.Host))
 	return err == nil || r.Host == ""
 }

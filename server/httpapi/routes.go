@@ -38,12 +38,7 @@ type param struct {
 }
 
 func (r route) takes(name string) bool {
-	for _, p := range r.params {
-		if p.name == name {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.params, func(p param) bool { return p.name == name })
 }
 
 func (r route) names() []string {

@@ -3,8 +3,8 @@ package httpapi
 import (
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
@@ -119,7 +119,7 @@ func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
 		if i > 0 {
 			c.buf.WriteByte(',')
 		}
-		c.buf.Write(appendGap(nil, g))
+		c.buf.Write(gapJSON(g))
 	}
 	c.buf.WriteString(`],"next":`)
 	if next == "" {
@@ -129,13 +129,9 @@ func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
 	c.buf.WriteString(`"` + next + "\",\"complete\":false}\n")
 }
 
-func appendGap(b []byte, g stream.DroppedError) []byte {
-	b = append(b, `{"from":"`...)
-	b = strconv.AppendUint(b, uint64(g.From), 10)
-	b = append(b, `","to":"`...)
-	b = strconv.AppendUint(b, uint64(g.To), 10)
-	b = append(b, `","reason":`...)
-	return append(listing.AppendJSONString(b, []byte(g.Reason)), '}')
+func gapJSON(g stream.DroppedError) []byte {
+	reason := listing.AppendJSONString(nil, []byte(g.Reason))
+	return fmt.Appendf(nil, `{"from":"%d","to":"%d","reason":%s}`, g.From, g.To, reason)
 }
 
 // An arrowSink writes an Arrow IPC stream.

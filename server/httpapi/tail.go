@@ -198,5 +198,5 @@ func (t *tail) warnIfStale() {
 
 // gap adds an event for records that the client doesn't get.
 func (t *tail) gap(g stream.DroppedError) {
-	fmt.Fprintf(&t.buf, "event: gap\ndata: %s\n\n", appendGap(nil, g))
+	fmt.Fprintf(&t.buf, "event: gap\ndata: %s\n\n", gapJSON(g))
 }
