@@ -126,12 +126,8 @@ func (x *execution) recordPrinter(ctx context.Context) (*printing.Records, error
 	if err != nil {
 		return nil, invalid("%v", err)
 	}
-	if !x.args.flag("raw") {
-		d, err := x.source.Dictionary(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
-		}
-		p.SetDictionary(d)
+	if err := p.LoadDictionary(ctx, x.source.Dictionary); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
 	return p, nil
 }

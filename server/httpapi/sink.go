@@ -39,18 +39,18 @@ func (c *call) newSink(format string) (sink, error) {
 
 // A textSink writes records as the command line prints them.
 type textSink struct {
-	c   *call
-	raw bool
-	p   *printing.Records
-	w   listing.Writer // set by the caller
+	c *call
+	p *printing.Records
+	w listing.Writer // set by the caller
 }
 
 func (c *call) newTextSink() (t *textSink, err error) {
 	t = &textSink{c: c}
-	if t.raw, err = c.bool("raw"); err != nil {
+	raw, err := c.bool("raw")
+	if err != nil {
 		return nil, err
 	}
-	o := printing.RecordOptions{Columns: c.list("columns"), Raw: t.raw, Partitioned: c.stream.Partitions() > 0}
+	o := printing.RecordOptions{Columns: c.list("columns"), Raw: raw, Partitioned: c.stream.Partitions() > 0}
 	if t.p, err = printing.NewRecords(c.stream.Schema(), o); err != nil {
 		return nil, inParam("columns", err)
 	}
@@ -58,14 +58,7 @@ func (c *call) newTextSink() (t *textSink, err error) {
 }
 
 func (t *textSink) loadDictionary() error {
-	if t.raw {
-		return nil
-	}
-	d, err := t.c.stream.DictionaryOnDemand(t.c.r.Context())
-	if err == nil {
-		t.p.SetDictionary(d)
-	}
-	return err
+	return t.p.LoadDictionary(t.c.r.Context(), t.c.stream.DictionaryOnDemand)
 }
 
 func (t *textSink) write(r store.Records) error {

@@ -6,6 +6,7 @@
 package printing
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -85,6 +86,7 @@ type Records struct {
 	sheet
 	heads  []listing.Column
 	symbol int // the symbol's field; −1 if there is none
+	raw    bool
 	reader columns.Reader
 	texts  *dictionary.Dictionary // may read its entries on demand
 }
@@ -114,7 +116,7 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("--null: %w", err)
 	}
-	r := &Records{symbol: -1}
+	r := &Records{symbol: -1, raw: o.Raw}
 	if field, ok := s.Index(dictionary.SymbolField); ok {
 		r.symbol = field
 	}
@@ -147,6 +149,19 @@ func (r *Records) Fields() []string {
 		fields = append(fields, dictionary.SymbolField)
 	}
 	return fields
+}
+
+// LoadDictionary calls SetDictionary with the result of load. Raw values need no dictionary, so none is loaded.
+func (r *Records) LoadDictionary(ctx context.Context,
+	load func(context.Context) (*dictionary.Dictionary, error)) error {
+	if r.raw {
+		return nil
+	}
+	d, err := load(ctx)
+	if err == nil {
+		r.SetDictionary(d)
+	}
+	return err
 }
 
 // SetDictionary sets the dictionary for the next records. If a field has gained its first strings,

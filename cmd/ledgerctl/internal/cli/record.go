@@ -36,7 +36,6 @@ type recordPrinter struct {
 	listing.Writer
 	printer *printing.Records
 	stream  *store.Stream
-	raw     bool
 }
 
 // newPrinter returns a listing of records. Call loadDictionary once the records are known to exist.
@@ -46,18 +45,11 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s, f.rawValues}, nil
+	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s}, nil
 }
 
 func (p *recordPrinter) loadDictionary(ctx context.Context) error {
-	if p.raw {
-		return nil
-	}
-	d, err := p.stream.DictionaryOnDemand(ctx)
-	if err == nil {
-		p.printer.SetDictionary(d)
-	}
-	return err
+	return p.printer.LoadDictionary(ctx, p.stream.DictionaryOnDemand)
 }
 
 func (p *recordPrinter) print(r store.Records) error {
