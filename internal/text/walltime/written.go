@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"example.com/ledger/internal/text/codetext"
 )
 
 // An order is that of day and month in dates with slashes or dashes that begin with
@@ -62,7 +64,7 @@ func notTime(text string) error {
 // clockAhead reports whether a time of day comes next: one or two digits and a colon.
 func (c *cursor) clockAhead() bool {
 	i := strings.IndexByte(c.s, ':')
-	return (i == 1 || i == 2) && isDigits(c.s[:i])
+	return (i == 1 || i == 2) && codetext.IsDigits(c.s[:i])
 }
 
 // digits cuts off the digits that come next.
@@ -297,13 +299,4 @@ func (c *cursor) midnight() bool {
 	var w wall
 	return c.separator() && c.clock(&w) == nil && c.s == "" && w.second == 0 &&
 		strings.Trim(w.fraction, "0") == ""
-}
-
-func isDigits(s string) bool {
-	for i := range len(s) {
-		if s[i]-'0' > 9 {
-			return false
-		}
-	}
-	return s != ""
 }
