@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -65,11 +64,7 @@ func (c *call) tail() error {
 		return err
 	}
 	// The client can't get a status any more: it gets the reason as an event.
-	b, merr := json.Marshal(toProblem(c.h.withoutRoot(err)))
-	if merr != nil {
-		return merr
-	}
-	return c.event("error", b)
+	return c.event("error", toProblem(c.h.withoutRoot(err)))
 }
 
 // newTail reads the parameters of a tail, and where it begins: after the event

@@ -49,17 +49,12 @@ func (c *call) verify() error {
 			if format == typeJSON {
 				return c.json(r.report)
 			}
-			b, err := json.Marshal(r.report)
-			if err != nil {
-				return err
-			}
-			return c.event("report", b)
+			return c.event("report", r.report)
 		case <-tick.C:
 			if format != typeEvents {
 				continue
 			}
-			if err := c.event("progress", fmt.Appendf(nil, `{"done":%d,"total":%d}`, done.Load(),
-				total.Load())); err != nil {
+			if err := c.event("progress", map[string]int64{"done": done.Load(), "total": total.Load()}); err != nil {
 				r := <-ended // the request's context ends it
 				return errors.Join(err, r.err)
 			}
@@ -89,8 +84,12 @@ func (c *call) joinReports(all []*verify.Report) *verify.Report {
 	return sum
 }
 
-// event sends a server-sent event whose data is one line.
-func (c *call) event(name string, data []byte) error {
+// event sends a server-sent event whose data is v as one line of JSON.
+func (c *call) event(name string, v any) error {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
 	fmt.Fprintf(&c.buf, "event: %s\ndata: %s\n\n", name, data)
 	if name == "error" { // it may report that access has ended
 		return c.transmit()
