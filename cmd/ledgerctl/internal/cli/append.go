@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/text/ctxio"
 	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -195,3 +196,13 @@ func (s *standardInput) Read(p []byte) (int, error) {
 }
 
 func (s *standardInput) Close() error { return nil }
+
+// addDelimiter adds --delimiter to a command that reads CSV or, with --raw, record bytes.
+func addDelimiter(cmd *cobra.Command, to *string) {
+	const usage = "CSV delimiter `text`; \\t is a tab (detected)"
+	cmd.Flags().Func("delimiter", usage, func(text string) (err error) {
+		*to, err = textio.ParseDelimiter(text)
+		return err
+	})
+	cmd.MarkFlagsMutuallyExclusive("raw", "delimiter")
+}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/client"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/schema"
@@ -163,4 +164,11 @@ func (p *appender) place() string {
 		return "record"
 	}
 	return "line"
+}
+
+// mayBeAppended reports whether records of the batch that failed with err can be in the stream.
+// A message must then neither say that nothing was appended nor advise sending the batch again.
+func mayBeAppended(err error) bool {
+	return errors.Is(err, client.ErrFateUnknown) || errors.Is(err, stream.ErrPoisoned) ||
+		errors.Is(err, stream.ErrProducerWindow) || errors.Is(err, store.ErrPartial)
 }
