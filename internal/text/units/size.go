@@ -63,3 +63,12 @@ func FormatSize(n int64) string {
 	}
 	return strconv.FormatInt(n, 10) + " B"
 }
+
+// ParseMemory reads the size of a memory budget.
+func ParseMemory(text string) (int64, error) {
+	size, err := ParseSize(text)
+	if err == nil && size < 1<<20 {
+		return 0, errors.New("want at least 1MiB")
+	}
+	return size, err
+}

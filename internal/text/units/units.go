@@ -74,3 +74,11 @@ func scaled(number string, unit int64) (int64, error) {
 	}
 	return int64(q), nil
 }
+
+// Plural returns a count with its noun, such as "1 record" or "2 records".
+func Plural(n uint64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
