@@ -3,8 +3,8 @@ package httpapi
 import (
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
@@ -39,18 +39,18 @@ func (c *call) newSink(format string) (sink, error) {
 
 // A textSink writes records as the command line prints them.
 type textSink struct {
-	c   *call
-	raw bool
-	p   *printing.Records
-	w   listing.Writer // set by the caller
+	c *call
+	p *printing.Records
+	w listing.Writer // set by the caller
 }
 
 func (c *call) newTextSink() (t *textSink, err error) {
 	t = &textSink{c: c}
-	if t.raw, err = c.bool("raw"); err != nil {
+	raw, err := c.bool("raw")
+	if err != nil {
 		return nil, err
 	}
-	o := printing.RecordOptions{Columns: c.list("columns"), Raw: t.raw, Partitioned: c.stream.Partitions() > 0}
+	o := printing.RecordOptions{Columns: c.list("columns"), Raw: raw, Partitioned: c.stream.Partitions() > 0}
 	if t.p, err = printing.NewRecords(c.stream.Schema(), o); err != nil {
 		return nil, inParam("columns", err)
 	}
@@ -58,14 +58,7 @@ func (c *call) newTextSink() (t *textSink, err error) {
 }
 
 func (t *textSink) loadDictionary() error {
-	if t.raw {
-		return nil
-	}
-	d, err := t.c.stream.DictionaryOnDemand(t.c.r.Context())
-	if err == nil {
-		t.p.SetDictionary(d)
-	}
-	return err
+	return t.p.LoadDictionary(t.c.r.Context(), t.c.stream.DictionaryOnDemand)
 }
 
 func (t *textSink) write(r store.Records) error {
@@ -119,7 +112,7 @@ func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
 		if i > 0 {
 			c.buf.WriteByte(',')
 		}
-		c.buf.Write(appendGap(nil, g))
+		c.buf.Write(gapJSON(g))
 	}
 	c.buf.WriteString(`],"next":`)
 	if next == "" {
@@ -129,13 +122,9 @@ func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
 	c.buf.WriteString(`"` + next + "\",\"complete\":false}\n")
 }
 
-func appendGap(b []byte, g stream.DroppedError) []byte {
-	b = append(b, `{"from":"`...)
-	b = strconv.AppendUint(b, uint64(g.From), 10)
-	b = append(b, `","to":"`...)
-	b = strconv.AppendUint(b, uint64(g.To), 10)
-	b = append(b, `","reason":`...)
-	return append(listing.AppendJSONString(b, []byte(g.Reason)), '}')
+func gapJSON(g stream.DroppedError) []byte {
+	reason := listing.AppendJSONString(nil, []byte(g.Reason))
+	return fmt.Appendf(nil, `{"from":"%d","to":"%d","reason":%s}`, g.From, g.To, reason)
 }
 
 // An arrowSink writes an Arrow IPC stream.

@@ -75,10 +75,10 @@ func scaled(number string, unit int64) (int64, error) {
 	return int64(q), nil
 }
 
-// addChecked returns a + b, and false where it does not fit.
-func addChecked(a, b int64) (int64, bool) {
-	if (b > 0 && a > math.MaxInt64-b) || (b < 0 && a < math.MinInt64-b) {
-		return 0, false
+// Plural returns a count with its noun, such as "1 record" or "2 records".
+func Plural(n uint64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
 	}
-	return a + b, true
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/text/ctxio"
 	"example.com/ledger/internal/text/records"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -63,10 +64,8 @@ when it is acknowledged.`,
   ledgerctl dump data/trades | ledgerctl append data/more --learn sym
   feed | ledgerctl append data/fills --linger 10ms --acks
   ledgerctl append data/fills --at 131072 < rest.csv`,
-		Args:              a.oneStream,
-		ValidArgsFunction: directories(true),
 	}
-	a.verb(cmd, func(ctx context.Context, args []string) error {
+	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
 		f.given = cmd.Flags().Changed("batch")
 		return a.append(ctx, args[0], f)
 	})
@@ -197,3 +196,13 @@ func (s *standardInput) Read(p []byte) (int, error) {
 }
 
 func (s *standardInput) Close() error { return nil }
+
+// addDelimiter adds --delimiter to a command that reads CSV or, with --raw, record bytes.
+func addDelimiter(cmd *cobra.Command, to *string) {
+	const usage = "CSV delimiter `text`; \\t is a tab (detected)"
+	cmd.Flags().Func("delimiter", usage, func(text string) (err error) {
+		*to, err = textio.ParseDelimiter(text)
+		return err
+	})
+	cmd.MarkFlagsMutuallyExclusive("raw", "delimiter")
+}

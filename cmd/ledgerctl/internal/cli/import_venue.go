@@ -42,16 +42,11 @@ func (a *app) listPresets(f *importFlags) error {
 	}
 	w := a.listing(&f.listFlags, []listing.Column{{Name: "preset"}, {Name: "about"}})
 	var row listing.Row
-	for _, name := range presetNames() {
+	return writeRows(w, &row, presetNames(), func(name string) {
 		about, _, _ := preset(name)
-		row.Reset()
 		row.Text(name)
 		row.Text(about)
-		if err := w.Write(&row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	})
 }
 
 // describePreset shows which column a preset puts into which field.
@@ -187,11 +182,7 @@ func (a *app) importReport(f *importFlags, r importing.Report) error {
 	row.Uint(r.Records)
 	row.Uint(r.Appended)
 	row.Uint(r.There)
-	if r.Appended > 0 && !r.Spread {
-		row.Uint(uint64(r.First))
-	} else {
-		row.End()
-	}
+	row.UintIf(r.Appended > 0 && !r.Spread, uint64(r.First))
 	row.Uint(r.Rejected)
 	row.Uint(r.Skipped)
 	row.Times(r.MinTime, r.MaxTime, r.Unit, r.Records)

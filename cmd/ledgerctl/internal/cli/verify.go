@@ -13,7 +13,6 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/verify"
@@ -52,7 +51,8 @@ stream. On a server, the server hashes the records.
 		ValidArgsFunction: directories(false),
 	}, func(ctx context.Context, args []string) error { return a.verify(ctx, args, l) })
 	l.addFormat(cmd)
-	l.addEvidence(cmd)
+	l.addTrust(cmd, "check against the checkpoints in this `file`; repeatable")
+	cmd.Flags().BoolVar(&l.skipTiered, "skip-tiered", false, "do not hash signed records that are only in the bucket")
 	return cmd
 }
 
@@ -130,17 +130,14 @@ func (a *app) verifyAll(ctx context.Context, location string) (list []verified) 
 	defer bar.end()
 	var dirs []string
 	var err error
-	switch {
-	case connect.IsRemote(location):
+	if connect.IsRemote(location) {
 		err = a.eachPart(ctx, location, func(part *store.Stream, location string) error {
 			reports, err := part.Verify(ctx, bar.set)
 			list = append(list, newVerified(location, append(reports, nil)[0], err))
 			return nil
 		})
-	case isPartitions(location):
-		dirs, err = partition.Dirs(location)
-	default:
-		dirs = []string{partitionDir(location)}
+	} else {
+		dirs, err = tierDirs(partitionDir(location))
 	}
 	for _, dir := range dirs {
 		r, err := verify.StreamProgress(ctx, dir, bar.set)
@@ -216,22 +213,19 @@ func (a *app) verifyListing(list []verified, l *listFlags) error {
 		{Name: "to_seq", Kind: listing.Exact},
 		{Name: "detail"},
 	})
-	var row listing.Row
+	var problems []verify.Problem
 	for _, v := range list {
-		for _, p := range v.Problems {
-			row.Reset()
-			row.Text(p.File)
-			row.Text(p.Kind)
-			row.Int(p.Offset)
-			row.Uint(p.FromSeq)
-			row.Uint(p.ToSeq)
-			row.Text(p.Detail)
-			if err := w.Write(&row); err != nil {
-				return err
-			}
-		}
+		problems = append(problems, v.Problems...)
 	}
-	return w.Close()
+	var row listing.Row
+	return writeRows(w, &row, problems, func(p verify.Problem) {
+		row.Text(p.File)
+		row.Text(p.Kind)
+		row.Int(p.Offset)
+		row.Uint(p.FromSeq)
+		row.Uint(p.ToSeq)
+		row.Text(p.Detail)
+	})
 }
 
 // verifySummary tells a person how it went.
