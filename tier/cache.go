@@ -145,10 +145,7 @@ func (c *Cache) open(o *object, n int) (disk.Mapping, error) {
 		return nil, err
 	}
 	out := &cachedFile{Mapping: m, c: c, o: o, path: path}
-	out.have = out.have.add(span{0, len(o.e.Header)})
-	if len(o.e.Footer) > 0 {
-		out.have = out.have.add(span{n - len(o.e.Footer), n})
-	}
+	out.have = out.have.Add(0, uint64(len(o.e.Header))).Add(uint64(n-len(o.e.Footer)), uint64(n))
 	out.ctx, out.cancel = context.WithCancel(o.r.ctx)
 	c.touch(out)
 	return out, nil

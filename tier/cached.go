@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/wait"
 )
 
@@ -29,8 +30,8 @@ type cachedFile struct {
 	bytes  int64 // fetched; under Cache.mu
 
 	mu      sync.Mutex
-	have    spans
-	fetches []*fetch // on their way
+	have    journal.Ranges // of bytes
+	fetches []*fetch       // on their way
 }
 
 // linger is how long a fetch continues when the last read that wanted it has ended. The next page of a scan
@@ -39,7 +40,7 @@ const linger = time.Second
 
 // A fetch is a request for a range, which all reads that need the range share.
 type fetch struct {
-	span
+	journal.Range
 	done   chan struct{}
 	err    error // once done is closed
 	cancel context.CancelFunc
@@ -49,14 +50,25 @@ type fetch struct {
 	forget []func() bool // each stops watching one of them
 }
 
+// span returns the range of n bytes from off on.
+func span(off, n int) journal.Range { return journal.Range{From: uint64(off), To: uint64(off + n)} }
+
+// without returns what of the ranges is not in x.
+func without(ranges journal.Ranges, x journal.Range) (rest journal.Ranges) {
+	for _, y := range ranges {
+		rest = append(rest, journal.Ranges{}.Add(x.From, x.To).Gaps(y.From, y.To)...)
+	}
+	return rest
+}
+
 // Fetch returns when the bytes are there: see disk.Fetcher.
 func (m *cachedFile) Fetch(ctx context.Context, off, n int, again bool) error {
 	if again {
 		m.mu.Lock()
-		m.have = m.have.remove(span{off, off + n})
+		m.have = without(m.have, span(off, n))
 		m.mu.Unlock()
 	}
-	need := m.begin(ctx, span{off, off + n})
+	need := m.begin(ctx, span(off, n))
 	if len(need) == 0 {
 		return nil
 	}
@@ -76,32 +88,32 @@ func (m *cachedFile) Fetch(ctx context.Context, off, n int, again bool) error {
 }
 
 // FetchAhead begins to fetch the bytes: see disk.Fetcher.
-func (m *cachedFile) FetchAhead(ctx context.Context, off, n int) { m.begin(ctx, span{off, off + n}) }
+func (m *cachedFile) FetchAhead(ctx context.Context, off, n int) { m.begin(ctx, span(off, n)) }
 
 // WillNeed begins to fetch the bytes.
 func (m *cachedFile) WillNeed(off, n int) { m.FetchAhead(context.Background(), off, n) }
 
 // begin requests what is missing of a range, and returns all fetches that the range needs. They continue
 // at least until ctx ends.
-func (m *cachedFile) begin(ctx context.Context, x span) (need []*fetch) {
+func (m *cachedFile) begin(ctx context.Context, x journal.Range) (need []*fetch) {
 	m.c.touch(m)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	missing := m.have.without(x)
+	missing := m.have.Gaps(x.From, x.To)
 	if len(missing) == 0 {
 		return nil
 	}
-	var coming spans
+	var coming journal.Ranges
 	for _, f := range m.fetches {
-		if f.from < x.to && x.from < f.to {
+		if f.From < x.To && x.From < f.To {
 			need = append(need, f)
-			coming = coming.add(f.span)
+			coming = coming.Add(f.From, f.To)
 		}
 	}
 	for _, gap := range missing {
-		for _, gap := range coming.without(gap) {
-			for at := gap.from; at < gap.to; at += fetchPiece {
-				need = append(need, m.start(span{at, min(at+fetchPiece, gap.to)}))
+		for _, gap := range coming.Gaps(gap.From, gap.To) {
+			for at := gap.From; at < gap.To; at += fetchPiece {
+				need = append(need, m.start(journal.Range{From: at, To: min(at+fetchPiece, gap.To)}))
 			}
 		}
 	}
@@ -115,9 +127,9 @@ func (m *cachedFile) begin(ctx context.Context, x span) (need []*fetch) {
 }
 
 // start begins a fetch. mu must be held.
-func (m *cachedFile) start(x span) *fetch {
+func (m *cachedFile) start(x journal.Range) *fetch {
 	ctx, cancel := context.WithCancel(m.ctx)
-	f := &fetch{span: x, done: make(chan struct{}), cancel: cancel}
+	f := &fetch{Range: x, done: make(chan struct{}), cancel: cancel}
 	m.fetches = append(m.fetches, f)
 	go m.run(ctx, f)
 	return f
@@ -144,31 +156,31 @@ func (m *cachedFile) end(f *fetch) {
 
 // run carries out a fetch.
 func (m *cachedFile) run(ctx context.Context, f *fetch) {
-	f.err = m.bring(ctx, f.span)
+	f.err = m.bring(ctx, f.Range)
 	m.mu.Lock()
 	if f.err == nil {
-		m.have = m.have.add(f.span)
+		m.have = m.have.Add(f.From, f.To)
 	}
 	m.end(f)
 	m.mu.Unlock()
 	close(f.done)
 }
 
-func (m *cachedFile) bring(ctx context.Context, x span) error {
+func (m *cachedFile) bring(ctx context.Context, x journal.Range) error {
 	select {
 	case m.c.slot <- struct{}{}:
 		defer func() { <-m.c.slot }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	n := int64(x.to - x.from)
+	n := int64(x.To - x.From)
 	if err := m.c.reserve(m, n); err != nil {
 		return err
 	}
 	m.c.misses.Add(1)
-	b, err := m.o.r.fetch(ctx, m.o.e, int64(x.from), n)
+	b, err := m.o.r.fetch(ctx, m.o.e, int64(x.From), n)
 	if err == nil {
-		err = m.write(b, int64(x.from))
+		err = m.write(b, int64(x.From))
 	}
 	if err != nil {
 		m.c.unreserve(m, n)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/storetest"
 )
 
@@ -69,29 +70,29 @@ func FuzzPart(f *testing.F) {
 func FuzzSpans(f *testing.F) {
 	f.Add([]byte{0, 3, 9, 2, 5, 12, 1, 4, 6})
 	f.Fuzz(func(t *testing.T, script []byte) {
-		var s spans
+		var s journal.Ranges
 		var model [32]bool
 		for ; len(script) >= 3; script = script[3:] {
-			x := span{int(script[1] % 32), int(script[2] % 33)}
-			if x.from >= x.to {
+			x := journal.Range{From: uint64(script[1] % 32), To: uint64(script[2] % 33)}
+			if x.From >= x.To {
 				continue
 			}
-			missing := s.without(x)
-			for i := x.from; i < x.to; i++ {
-				in := slices.ContainsFunc(missing, func(y span) bool { return y.from <= i && i < y.to })
+			missing := s.Gaps(x.From, x.To)
+			for i := x.From; i < x.To; i++ {
+				in := slices.ContainsFunc(missing, func(y journal.Range) bool { return y.From <= i && i < y.To })
 				if in == model[i] {
 					t.Fatalf("%v without %v is %v", s, x, missing)
 				}
 				model[i] = script[0]%2 == 0
 			}
 			if script[0]%2 == 0 {
-				s = s.add(x)
+				s = s.Add(x.From, x.To)
 			} else {
-				s = s.remove(x)
+				s = without(s, x)
 			}
 		}
 		for i, want := range model {
-			if got := slices.ContainsFunc(s, func(y span) bool { return y.from <= i && i < y.to }); got != want {
+			if got := s.Has(uint64(i)); got != want {
 				t.Fatalf("byte %d in %v: %v, want %v", i, s, got, want)
 			}
 		}
