@@ -64,10 +64,7 @@ func (t *Tier) expireBelow(ctx context.Context, o ExpireOptions, floor uint64) (
 }
 
 func (t *Tier) expire(ctx context.Context, o ExpireOptions, floor uint64, report *ExpireReport) error {
-	base, err := t.refresh(ctx)
-	if err == nil && base == nil {
-		err = ErrNone
-	}
+	base, err := t.newestRoot(ctx)
 	if err == nil {
 		err = t.claim(base)
 	}

@@ -32,10 +32,7 @@ func (t *Tier) checkOwner(s State, root *Root) error {
 
 // refreshOwned reads the newest root, which must exist and be this copy's.
 func (t *Tier) refreshOwned(ctx context.Context) error {
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	root, err := t.newestRoot(ctx)
 	var s State
 	if err == nil {
 		s, err = readState(t.fsys, t.dir, t.id())

@@ -45,10 +45,7 @@ func (r *Root) checkTables() error {
 // Tables returns the tables that the newest root lists, and the range of records that the bucket
 // has. It is ErrNone if there is no root.
 func (t *Tier) Tables(ctx context.Context) (list []Table, first, end stream.Seq, err error) {
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	root, err := t.newestRoot(ctx)
 	if err != nil {
 		return nil, 0, 0, t.failed("tables", err)
 	}

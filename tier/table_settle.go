@@ -57,10 +57,7 @@ func (t *Tier) SettleTables(ctx context.Context) (lost []Table, err error) {
 }
 
 func (t *Tier) settleTables(ctx context.Context, keys []string) error {
-	root, err := t.refresh(ctx) // after the listing, so it is at least as new
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	root, err := t.newestRoot(ctx) // after the listing, so it is at least as new
 	if err != nil {
 		return err
 	}

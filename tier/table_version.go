@@ -43,10 +43,7 @@ type TableState struct {
 
 // TableState returns the state of the tables by the newest root. It is ErrNone if there is no root.
 func (t *Tier) TableState(ctx context.Context) (TableState, error) {
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	root, err := t.newestRoot(ctx)
 	if err != nil {
 		return TableState{}, t.failed("tables", err)
 	}
@@ -81,10 +78,7 @@ func (t *Tier) changeRoot(ctx context.Context, f func(base *Root) (*Root, error)
 	}
 	defer done()
 	for {
-		base, err := t.refresh(ctx)
-		if err == nil && base == nil {
-			err = ErrNone
-		}
+		base, err := t.newestRoot(ctx)
 		if err == nil {
 			err = t.claim(base)
 		}

@@ -187,6 +187,15 @@ func (t *Tier) refresh(ctx context.Context) (*Root, error) {
 	return r, nil
 }
 
+// newestRoot is refresh for a root that must exist. It is ErrNone otherwise.
+func (t *Tier) newestRoot(ctx context.Context) (*Root, error) {
+	root, err := t.refresh(ctx)
+	if err == nil && root == nil {
+		err = ErrNone
+	}
+	return root, err
+}
+
 // seen returns the newest root that was seen, or nil.
 func (t *Tier) seen() *Root {
 	t.mu.Lock()
