@@ -13,11 +13,9 @@ import (
 // on. The copy that was it before is fenced from then on, wherever it is. It is ErrForked if
 // this copy lacks records that the bucket has, or has others in their place: restore it first.
 func (t *Tier) Adopt(ctx context.Context) error {
-	end, err := t.begin(ctx)
-	if err == nil {
-		err = t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
-		end()
-	}
+	err := t.withTurn(ctx, func() error {
+		return t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
+	})
 	return t.failed("adopt", err)
 }
 

@@ -11,15 +11,14 @@ import (
 // them as they are on this disk, and the bucket returns the checksum of each object. Retention calls it
 // before it drops segments. Errors: ErrFenced, ErrForked and those of requests; then nothing may be.
 func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
-	end, err := t.begin(ctx)
-	if err != nil {
-		return nil, t.failed("confirm", err)
-	}
-	defer end()
-	sure, err := t.confirm(ctx, t.state, chosen)
-	if len(sure) > 0 {
-		t.summarize(ctx, sure)
-	}
+	var sure []retention.Dropped
+	err := t.withTurn(ctx, func() (err error) {
+		sure, err = t.confirm(ctx, t.state, chosen)
+		if len(sure) > 0 {
+			t.summarize(ctx, sure)
+		}
+		return err
+	})
 	return sure, t.failed("confirm", err)
 }
 

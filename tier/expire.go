@@ -52,25 +52,17 @@ func (t *Tier) expireBelow(ctx context.Context, o ExpireOptions, floor uint64) (
 	if o.Grace == 0 {
 		o.Grace = graceDefault
 	}
-	end, err := t.begin(ctx)
-	if err == nil {
-		for err = errOutrun; errors.Is(err, errOutrun); {
+	err := t.onNewestRoot(ctx, func(base *Root) error {
+		err := t.expire(ctx, base, o, floor, &report)
+		if errors.Is(err, errOutrun) {
 			report = ExpireReport{}
-			err = t.expire(ctx, o, floor, &report)
 		}
-		end()
-	}
+		return err
+	})
 	return report, t.failed("expire", err)
 }
 
-func (t *Tier) expire(ctx context.Context, o ExpireOptions, floor uint64, report *ExpireReport) error {
-	base, err := t.newestRoot(ctx)
-	if err == nil {
-		err = t.claim(base)
-	}
-	if err != nil {
-		return err
-	}
+func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor uint64, report *ExpireReport) error {
 	next := base.clone()
 	next.Number++
 	forget(next, o.Before, floor, report)

@@ -30,12 +30,11 @@ func (t *Tier) Repair(ctx context.Context, dryRun bool) (RepairReport, error) {
 	if t.replicated() && !dryRun {
 		return RepairReport{}, t.failed("repair", errReplicated)
 	}
-	end, err := t.begin(ctx)
-	if err != nil {
-		return RepairReport{}, t.failed("repair", err)
-	}
-	defer end()
-	report, err := t.repair(ctx, dryRun, t.withSource)
+	var report RepairReport
+	err := t.withTurn(ctx, func() (err error) {
+		report, err = t.repair(ctx, dryRun, t.withSource)
+		return err
+	})
 	return report, t.failed("repair", err)
 }
 

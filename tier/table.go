@@ -85,11 +85,15 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 
 // listTable commits a root that lists a stored table, unless another run has listed it.
 func (t *Tier) listTable(ctx context.Context, b Table) error {
-	return t.changeRoot(ctx, func(base *Root) (*Root, error) {
+	return t.onNewestRoot(ctx, func(base *Root) error {
 		if slices.Contains(base.Tables, b) {
-			return nil, nil
+			return nil
 		}
-		return base.with(b)
+		next, err := base.with(b)
+		if err != nil {
+			return err
+		}
+		return t.commit(ctx, next)
 	})
 }
 

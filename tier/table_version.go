@@ -2,7 +2,6 @@ package tier
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -54,9 +53,9 @@ func (t *Tier) TableState(ctx context.Context) (TableState, error) {
 // RestartTables makes version the schema version of the tables, unless they have it or a later one. The
 // tables that are listed are given up, and an expiry deletes them after its grace. Errors: ErrNone, ErrFenced.
 func (t *Tier) RestartTables(ctx context.Context, version int) error {
-	err := t.changeRoot(ctx, func(base *Root) (*Root, error) {
+	err := t.onNewestRoot(ctx, func(base *Root) error {
 		if tableSchema(version) <= base.TableSchema {
-			return nil, nil
+			return nil
 		}
 		next := base.clone()
 		next.Number++
@@ -65,32 +64,7 @@ func (t *Tier) RestartTables(ctx context.Context, version int) error {
 			next.TablesDue = max(next.TablesDue, b.End)
 		}
 		next.Tables, next.TableSchema, next.Altered = nil, version, true
-		return next, nil
+		return t.commit(ctx, next)
 	})
 	return t.failed(fmt.Sprintf("tables of schema version %d", version), err)
-}
-
-// changeRoot commits the root that f makes of the newest one, unless that is nil.
-func (t *Tier) changeRoot(ctx context.Context, f func(base *Root) (*Root, error)) error {
-	done, err := t.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	for {
-		base, err := t.newestRoot(ctx)
-		if err == nil {
-			err = t.claim(base)
-		}
-		var next *Root
-		if err == nil {
-			next, err = f(base)
-		}
-		if err == nil && next != nil {
-			err = t.commit(ctx, next)
-		}
-		if !errors.Is(err, errOutrun) {
-			return err
-		}
-	}
 }

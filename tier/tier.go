@@ -119,31 +119,46 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 // turnWait is how long another process may have the turn: ledgerctl serve, as a rule.
 const turnWait = 30 * time.Second
 
-// begin takes the turn to change something, among the goroutines and processes that work on
-// this directory, and reads the state. It is stream.ErrLocked if another process keeps it.
-func (t *Tier) begin(ctx context.Context) (end func(), err error) {
+// withTurn takes the turn to change something, among the goroutines and processes that work on
+// this directory, reads the state, and calls f. It is stream.ErrLocked if another process keeps the turn.
+func (t *Tier) withTurn(ctx context.Context, f func() error) error {
 	t.work.Lock()
+	defer t.work.Unlock()
 	if t.replicated() { // only the conditional write orders the roots of several nodes
-		return t.work.Unlock, nil
+		return f()
 	}
 	held, err := lock(t.fsys, t.dir)
 	for until := time.Now().Add(turnWait); errors.Is(err, stream.ErrLocked) && time.Now().Before(until) &&
 		ctx.Err() == nil; held, err = lock(t.fsys, t.dir) {
 		time.Sleep(20 * time.Millisecond)
 	}
-	if err == nil {
-		if t.state, err = readState(t.fsys, t.dir, t.id()); err != nil {
-			_ = held.Close()
-		}
-	}
 	if err != nil {
-		t.work.Unlock()
-		return nil, err
+		return err
 	}
-	return func() {
-		_ = held.Close()
-		t.work.Unlock()
-	}, nil
+	defer held.Close()
+	if t.state, err = readState(t.fsys, t.dir, t.id()); err != nil {
+		return err
+	}
+	return f()
+}
+
+// onNewestRoot takes the turn and calls f with the newest root, which must be this copy's. It starts over if
+// f is outrun.
+func (t *Tier) onNewestRoot(ctx context.Context, f func(base *Root) error) error {
+	return t.withTurn(ctx, func() error {
+		for {
+			base, err := t.newestRoot(ctx)
+			if err == nil {
+				err = t.claim(base)
+			}
+			if err == nil {
+				err = f(base)
+			}
+			if !errors.Is(err, errOutrun) {
+				return err
+			}
+		}
+	})
 }
 
 // id is the stream's, in hex digits.

@@ -33,14 +33,13 @@ type UploadReport struct {
 // ErrUnavailable and *bucket.Error.
 func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
-	end, err := t.begin(ctx)
-	if err == nil {
-		err = t.withSourceAfterTail(ctx, func(s *source) error { return t.upload(ctx, s, &report) })
+	err := t.withTurn(ctx, func() error {
+		err := t.withSourceAfterTail(ctx, func(s *source) error { return t.upload(ctx, s, &report) })
 		if root := t.seen(); err == nil && root != nil {
 			t.noteUploaded(root)
 		}
-		end()
-	}
+		return err
+	})
 	return report, t.failed("upload", err)
 }
 
