@@ -46,15 +46,8 @@ func (s *store) exists(ctx context.Context, key string) (bool, error) {
 }
 
 // firstKey returns the first full key that begins with prefix, or "".
-func (s *store) firstKey(ctx context.Context, prefix string) (key string, err error) {
-	err = s.retry.do(ctx, func() error {
-		for o, err := range s.b.List(ctx, prefix) {
-			key = o.Key
-			return err
-		}
-		return nil
-	})
-	return key, err
+func (s *store) firstKey(ctx context.Context, prefix string) (string, error) {
+	return s.top().findKey(ctx, prefix, func(string) bool { return true })
 }
 
 // trace returns the full key of an object that Ledger has left in the bucket, or "" if the bucket is bare.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -139,6 +140,23 @@ func (s *store) head(ctx context.Context, key string) (o bucket.Object, err erro
 		return err
 	})
 	return o, err
+}
+
+// findKey lists the keys that begin with prefix, and returns the first that matches, or "".
+func (s *store) findKey(ctx context.Context, prefix string, match func(key string) bool) (found string, err error) {
+	err = s.retry.do(ctx, func() error {
+		for o, err := range s.b.List(ctx, s.prefix+prefix) {
+			if err != nil {
+				return err
+			}
+			if key := strings.TrimPrefix(o.Key, s.prefix); match(key) {
+				found = key
+				break
+			}
+		}
+		return nil
+	})
+	return found, err
 }
 
 // hash reads an object of that size, and returns its checksum.

@@ -101,14 +101,9 @@ func (s *store) newest(ctx context.Context, known uint64) (*Root, error) {
 // newestListed returns the last root of a listing. Root gone, unless 0, existed, and reading it failed with why.
 func (s *store) newestListed(ctx context.Context, gone uint64, why error) (*Root, error) {
 	var last uint64
-	err := s.retry.do(ctx, func() error {
-		for o, err := range s.b.List(ctx, s.prefix+rootPrefix) {
-			if err != nil {
-				return err
-			}
-			last = max(last, rootNumber(strings.TrimPrefix(o.Key, s.prefix)))
-		}
-		return nil
+	_, err := s.findKey(ctx, rootPrefix, func(key string) bool {
+		last = max(last, rootNumber(key))
+		return false
 	})
 	var r *Root
 	if err == nil && last > 0 {
@@ -193,17 +188,12 @@ func (s *store) nothingBelow(ctx context.Context, floor uint64) error {
 		return nil
 	}
 	lowest := floor
-	err := s.retry.do(ctx, func() error {
-		for o, err := range s.b.List(ctx, s.prefix+"segments/") {
-			if err != nil {
-				return err
-			}
-			if x, ok := parseStray(strings.TrimPrefix(o.Key, s.prefix)); ok {
-				lowest = x.first
-				break
-			}
+	_, err := s.findKey(ctx, "segments/", func(key string) bool {
+		x, ok := parseStray(key)
+		if ok {
+			lowest = x.first
 		}
-		return nil
+		return ok
 	})
 	if err != nil || lowest >= floor {
 		return err

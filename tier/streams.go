@@ -43,22 +43,12 @@ func (s *store) rootless(ctx context.Context) error {
 	if !cataloged && !errors.Is(err, bucket.ErrNotFound) {
 		return err
 	}
-	found := false
-	err = s.retry.do(ctx, func() error {
-		for o, err := range s.b.List(ctx, s.prefix) {
-			if err != nil {
-				return err
-			}
-			folder, name, _ := strings.Cut(strings.TrimPrefix(o.Key, s.prefix), "/")
-			if folder == "segments" && cataloged || folder == "tail" || strings.HasPrefix(folder, tableFolder) ||
-				folder == "files" && name > fmt.Sprintf("%020d", 2) {
-				found = true
-				return nil
-			}
-		}
-		return nil
+	found, err := s.findKey(ctx, "", func(key string) bool {
+		folder, name, _ := strings.Cut(key, "/")
+		return folder == "segments" && cataloged || folder == "tail" || strings.HasPrefix(folder, tableFolder) ||
+			folder == "files" && name > fmt.Sprintf("%020d", 2)
 	})
-	if found {
+	if found != "" {
 		return s.corrupt(rootPrefix, errors.New(
 			"the stream has objects but no manifest: its manifests were deleted, or its first upload did not finish"))
 	}
