@@ -54,14 +54,11 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 		Fenced: !t.owns(state, root),
 		First:  stream.Seq(root.first()), End: stream.Seq(root.End), Dying: len(root.Dying),
 		Behind: uint64(durable - min(durable, stream.Seq(root.End)))}
-	chain, err := t.store.pieces(ctx, root.Epoch, root.End)
+	recovery, err := t.tailEnd(ctx, root)
 	if err != nil {
 		return s, err
 	}
-	s.Recovery = s.End
-	for _, p := range chain {
-		s.Recovery = stream.Seq(p.end)
-	}
+	s.Recovery = stream.Seq(recovery)
 	s.Segments, s.Bytes = root.size()
 	return s, nil
 }

@@ -107,11 +107,8 @@ func (t *Tier) settleTable(ctx context.Context, b Table) error {
 	if root := t.seen(); b.First >= root.tablesEnd() || slices.Contains(root.Tables, b) {
 		return nil
 	}
-	remove := func(version string) error {
-		return t.store.retry.do(ctx, func() error { return t.store.b.Delete(ctx, t.store.prefix+b.Key(), version) })
-	}
-	if err = remove(o.Version); errors.Is(err, bucket.ErrDenied) && o.Version != "" {
-		err = remove("") // a delete marker hides a locked version from engines
+	if err = t.store.deleteVersion(ctx, b.Key(), o.Version); errors.Is(err, bucket.ErrDenied) && o.Version != "" {
+		err = t.store.deleteVersion(ctx, b.Key(), "") // a delete marker hides a locked version from engines
 	}
 	if err != nil {
 		return fmt.Errorf("%s duplicates records in its folder and cannot be deleted: %w", t.store.name(b.Key()), err)
