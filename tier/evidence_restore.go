@@ -9,10 +9,10 @@ import (
 	"example.com/ledger/internal/format/metafile"
 )
 
-// restoreEvidence writes the tamper evidence of a stream with those settings, and marks it as a copy.
-func (r *restore) restoreEvidence(ctx context.Context, settings []byte) error {
-	if m, err := metafile.DecodeStream(metafile.StreamFile, settings); err != nil || !m.Evidence {
-		return err
+// restoreEvidence writes the tamper evidence of a stream that has any, and marks it as a copy.
+func (r *restore) restoreEvidence(ctx context.Context) error {
+	if !r.stream.Evidence {
+		return nil
 	}
 	if err := evidencelog.MarkCopy(r.fsys, r.dest, r.end); err != nil {
 		return err

@@ -73,6 +73,8 @@ type restore struct {
 	salvage bool
 	survey  *survey
 	root    *Root
+	stream  metafile.Stream // its stream.json, before relocate
+	id      [16]byte
 	tail    []tailRows        // the records after the root's
 	end     uint64            // after all of them
 	newer   map[string][]byte // small files that are newer than the root's
@@ -103,7 +105,13 @@ func (r *restore) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	filled, err := r.fillHoles(ctx, all[metafile.StreamFile], drops)
+	if r.stream, err = metafile.DecodeStream(metafile.StreamFile, all[metafile.StreamFile]); err != nil {
+		return err
+	}
+	if r.id, err = metafile.ParseID(r.stream.ID); err != nil {
+		return err
+	}
+	filled, err := r.fillHoles(ctx, drops)
 	if err != nil {
 		return err
 	}
@@ -113,7 +121,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 	}
 	held = append(held, filled...)
 	slices.SortFunc(held, func(a, b metafile.Drop) int { return cmp.Compare(a.From, b.From) })
-	if err := r.restoreEvidence(ctx, all[metafile.StreamFile]); err != nil {
+	if err := r.restoreEvidence(ctx); err != nil {
 		return err
 	}
 	if err := r.files(all, drops, held); err != nil {
@@ -241,7 +249,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	if err != nil {
 		return err
 	}
-	held, err = r.seal(settings, held)
+	held, err = r.seal(held)
 	r.report.First, r.report.End = stream.Seq(r.end), stream.Seq(r.end)
 	if len(held) > 0 {
 		r.report.First = stream.Seq(held[0].From)

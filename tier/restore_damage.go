@@ -86,20 +86,12 @@ func (r *restore) sealedEnd() uint64 {
 }
 
 // fillHoles restores the unlisted segments that have the records of holes, and returns their ranges.
-func (r *restore) fillHoles(ctx context.Context, settings []byte, drops metafile.Drops) ([]metafile.Drop, error) {
-	s, err := metafile.DecodeStream(metafile.StreamFile, settings)
-	if err != nil {
-		return nil, err
-	}
-	id, err := metafile.ParseID(s.ID)
-	if err != nil {
-		return nil, err
-	}
+func (r *restore) fillHoles(ctx context.Context, drops metafile.Drops) ([]metafile.Drop, error) {
 	var held []metafile.Drop
 	for _, hole := range r.holes(drops) {
 		var filled journal.Ranges
 		for _, x := range r.survey.straysIn(hole) {
-			e, err := r.store.fetchStray(ctx, x, s.Versions(), id, filepath.Join(r.dest, segment.Name(x.first)))
+			e, err := r.store.fetchStray(ctx, x, r.stream.Versions(), r.id, filepath.Join(r.dest, segment.Name(x.first)))
 			if err == nil {
 				filled, held = filled.Add(x.first, x.end), append(held, metafile.Drop{From: x.first, To: x.end})
 				r.report.Segments++

@@ -91,19 +91,12 @@ func (r *restore) removed(name string) bool {
 }
 
 // seal makes segments of the records that weren't sealed, and returns the ranges with theirs.
-func (r *restore) seal(settings []byte, held []metafile.Drop) ([]metafile.Drop, error) {
+func (r *restore) seal(held []metafile.Drop) ([]metafile.Drop, error) {
 	if len(r.tail) == 0 {
 		return held, nil
 	}
-	s, err := metafile.DecodeStream(metafile.StreamFile, settings)
-	if err != nil {
-		return held, err
-	}
+	s, id := r.stream, r.id
 	layout, err := segment.ParseLayout(s.Layout)
-	if err != nil {
-		return held, err
-	}
-	id, err := metafile.ParseID(s.ID)
 	if err != nil {
 		return held, err
 	}
