@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -156,14 +157,10 @@ const (
 // together. The error is the context's.
 func pause(ctx context.Context, try int) error {
 	delay := min(retryMin<<min(try, 16), retryMax)
-	timer := time.NewTimer(delay/2 + rand.N(delay))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
+	if follow.Sleep(ctx, delay/2+rand.N(delay)) != nil {
 		return ctx.Err()
 	}
+	return nil
 }
 
 // live returns the link, which is made again if it broke, as often as it takes. Errors:

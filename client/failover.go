@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/wire"
 )
 
@@ -105,9 +106,7 @@ func (l *link) probe(at endpoint) {
 			c.leave(l, successor)
 			return
 		}
-		select {
-		case <-time.After(min(max(probeFirst, l.watchdog.stalled()/20), probeMax)):
-		case <-l.ctx.Done():
+		if follow.Sleep(l.ctx, min(max(probeFirst, l.watchdog.stalled()/20), probeMax)) != nil {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -88,12 +89,7 @@ func (u *upkeep) run() {
 	interval := cmp.Or(u.r.o.BackgroundInterval, backgroundIntervalDefault)
 	u.lookAtAll(false)
 	close(u.looked)
-	for rest := interval; ; {
-		select {
-		case <-u.ctx.Done():
-			return
-		case <-time.After(rest):
-		}
+	for rest := interval; follow.Sleep(u.ctx, rest) == nil; {
 		began := time.Now()
 		u.lookAtAll(true)
 		rest = max(interval, restAfter(began))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/tier/bucket"
 )
@@ -54,10 +55,8 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 			return err
 		}
 		r.warn.retrying(err)
-		select {
-		case <-ctx.Done():
+		if follow.Sleep(ctx, pause) != nil {
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(pause):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -120,10 +121,8 @@ func (h *host) Close() error {
 func (h *host) repeat(pause time.Duration, f func()) {
 	for {
 		f()
-		select {
-		case <-h.ctx.Done():
+		if follow.Sleep(h.ctx, pause) != nil {
 			return
-		case <-time.After(pause):
 		}
 	}
 }
