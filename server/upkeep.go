@@ -167,13 +167,13 @@ func (u *upkeep) startJobs(k *upkept) {
 	w := k.uploader
 	k.mu.Unlock()
 	if w != nil && !k.shipping.Load() && w.ShipDue() {
-		u.start(w.ctx, &k.shipping, u.ships, func() { w.Ship(w.ctx) })
+		u.start(w.ctx, &k.shipping, u.ships, func(func()) { w.Ship(w.ctx) })
 	}
 	if k.working.Load() {
 		return
 	}
 	work := func(ctx context.Context, slots chan struct{}, job func()) {
-		u.start(ctx, &k.working, slots, func() {
+		u.start(ctx, &k.working, slots, func(func()) {
 			job()
 			k.stale.Store(true)
 		})
@@ -189,15 +189,17 @@ func (u *upkeep) startJobs(k *upkept) {
 	}
 }
 
-// start runs a job once it has a slot. Jobs get slots in the order in which they were started.
-func (u *upkeep) start(ctx context.Context, busy *atomic.Bool, slots chan struct{}, job func()) {
+// start runs a job once it has a slot. Jobs get slots in the order in which they were started. A job may
+// release its slot before it ends.
+func (u *upkeep) start(ctx context.Context, busy *atomic.Bool, slots chan struct{}, job func(release func())) {
 	busy.Store(true)
 	u.jobs.Go(func() {
 		defer busy.Store(false)
 		select {
 		case slots <- struct{}{}:
-			defer func() { <-slots }()
-			job()
+			release := sync.OnceFunc(func() { <-slots })
+			defer release()
+			job(release)
 		case <-ctx.Done():
 		}
 	})

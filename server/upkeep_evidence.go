@@ -58,16 +58,10 @@ func (u *upkeep) tendEvidence(k *upkept) {
 
 // startYielding is start for a job that gives its slot to the next one when it has to wait for a bucket or an anchor.
 func (u *upkeep) startYielding(busy *atomic.Bool, slots chan struct{}, job func(context.Context)) {
-	busy.Store(true)
-	u.jobs.Go(func() {
-		defer busy.Store(false)
-		select {
-		case slots <- struct{}{}:
-			ctx, done := wait.Releasing(u.ctx, stallTime, func() { <-slots })
-			defer done()
-			job(ctx)
-		case <-u.ctx.Done():
-		}
+	u.start(u.ctx, busy, slots, func(release func()) {
+		ctx, done := wait.Releasing(u.ctx, stallTime, release)
+		defer done()
+		job(ctx)
 	})
 }
 
