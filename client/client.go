@@ -267,9 +267,3 @@ func (c *Client) call(ctx context.Context, answer wire.Message, ask func(*link) 
 		}
 	}
 }
-
-// Streams returns the names of the server's streams that the client may read, sorted.
-func (c *Client) Streams(ctx context.Context) ([]string, error) {
-	f, err := c.figures(ctx)
-	return f.Streams, err
-}

@@ -12,8 +12,7 @@ import (
 // Cluster returns what the node that the client is connected to knows of its cluster, nil if
 // the server is no node of one.
 func (c *Client) Cluster(ctx context.Context) (*wire.Cluster, error) {
-	f, err := c.nodeFigures(ctx)
-	return f.Cluster, err
+	return c.askCluster(ctx, &wire.Stats{})
 }
 
 // Manage has a cluster make a change, and returns what it is then. With one address the client
@@ -24,12 +23,7 @@ func (c *Client) Manage(ctx context.Context, do wire.Change) (*wire.Cluster, err
 	if err != nil {
 		return nil, err
 	}
-	var m wire.Stats
-	if err := c.call(ctx, &m, func(*link) (wire.Message, error) { return &wire.Manage{JSON: text}, nil }); err != nil {
-		return nil, err
-	}
-	f, err := figuresOf(m)
-	return f.Cluster, err
+	return c.askCluster(ctx, &wire.Manage{JSON: text})
 }
 
 // serverFigures are what a Stats for no stream has.
@@ -38,10 +32,12 @@ type serverFigures struct {
 	Cluster *wire.Cluster `json:"cluster"`
 }
 
-// figures returns figures whose list of streams is not that of a node that is catching up. Stats never
-// waits for a quorum, so the list is first confirmed by a call that does.
-func (c *Client) figures(ctx context.Context) (f serverFigures, err error) {
-	err = c.retry(ctx, func(l *link) (bool, error) {
+// Streams returns the names of the server's streams that the client may read, sorted.
+func (c *Client) Streams(ctx context.Context) ([]string, error) {
+	var f serverFigures
+	err := c.retry(ctx, func(l *link) (bool, error) {
+		// The list must not be that of a node that is catching up. Stats never waits for a quorum, so the
+		// list is first confirmed by a call that does.
 		if c.o.Cluster != "" && l.welcome.Calls {
 			if err := l.invoke(ctx, wirecall.Request{Op: wirecall.OpList}, into(nil)); err != nil {
 				return false, err
@@ -54,16 +50,17 @@ func (c *Client) figures(ctx context.Context) (f serverFigures, err error) {
 		}
 		return false, err
 	})
-	return f, err
+	return f.Streams, err
 }
 
-// nodeFigures returns what the connected node knows now.
-func (c *Client) nodeFigures(ctx context.Context) (serverFigures, error) {
+// askCluster sends a request that the connected node answers with what it knows now.
+func (c *Client) askCluster(ctx context.Context, request wire.Message) (*wire.Cluster, error) {
 	var m wire.Stats
-	if err := c.call(ctx, &m, func(*link) (wire.Message, error) { return &wire.Stats{}, nil }); err != nil {
-		return serverFigures{}, err
+	if err := c.call(ctx, &m, func(*link) (wire.Message, error) { return request, nil }); err != nil {
+		return nil, err
 	}
-	return figuresOf(m)
+	f, err := figuresOf(m)
+	return f.Cluster, err
 }
 
 func figuresOf(m wire.Stats) (f serverFigures, err error) {
