@@ -142,17 +142,8 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 
 // openStore runs OpOpen. It gives up on a node whose disk hangs or fails, because another may work.
 func (l *link) openStore(ctx context.Context, r wirecall.Request, opened *wirecall.Opened) error {
-	if len(l.client.endpoints) == 1 {
-		return l.invoke(ctx, r, into(opened))
-	}
-	limited, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
-	err := l.invoke(limited, r, into(opened))
-	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		l.fail(errLost)
-		return errLost
-	}
-	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeOther {
+	err := l.limitOpen(ctx, func(ctx context.Context) error { return l.invoke(ctx, r, into(opened)) })
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeOther && len(l.client.endpoints) > 1 {
 		return unfitError{err}
 	}
 	return err

@@ -158,6 +158,22 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 // leader first.
 const openTimeout = 2 * nodeTimeout
 
+// limitOpen calls open, and breaks the link to a node of a cluster that exceeds openTimeout: its disk may stand
+// still, and another one's not.
+func (l *link) limitOpen(ctx context.Context, open func(context.Context) error) error {
+	if len(l.client.endpoints) == 1 {
+		return open(ctx)
+	}
+	limited, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	err := open(limited)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		l.fail(errLost)
+		return errLost
+	}
+	return err
+}
+
 // elsewhere leaves a node of a cluster that doesn't open the stream, if another one may: it doesn't
 // lead, or can't read its own files. What all nodes say, twice, is final.
 func (s *Stream) elsewhere(l *link, err error) bool {
@@ -191,12 +207,6 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		return 0, ErrClosed
 	}
 	var opened wire.Opened
-	asked := ctx
-	if len(s.client.endpoints) > 1 { // the node's disk may stand still, and another one's not
-		var stop context.CancelFunc
-		asked, stop = context.WithTimeout(ctx, openTimeout)
-		defer stop()
-	}
 	open := &wire.Open{Producer: s.producer, Instance: s.instance,
 		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name}
 	if s.stale != nil {
@@ -206,11 +216,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		open.Stream = s.id
 	}
 	s.nameVersion(l, open)
-	err := l.call(asked, open, &opened)
-	if err != nil && asked.Err() != nil && ctx.Err() == nil {
-		l.fail(errLost)
-		return 0, errLost
-	}
+	err := l.limitOpen(ctx, func(ctx context.Context) error { return l.call(ctx, open, &opened) })
 	if errors.Is(err, stream.ErrStreamChanged) {
 		err = fmt.Errorf("%w: %s", errReplaced, s.name)
 	} else if err == nil {
