@@ -14,13 +14,6 @@ import (
 // errStopped unwinds a scan whose receiver needs no more records.
 var errStopped = errors.New("scan stopped")
 
-func unlessStopped(err error) error {
-	if errors.Is(err, errStopped) {
-		return nil
-	}
-	return err
-}
-
 // A stepFunc receives every step of a scan, including checkpoints. The scan can continue after a problem.
 type stepFunc func(r store.Records, problem error) error
 
@@ -48,7 +41,7 @@ func (s source) Scan(ctx context.Context, request store.ScanRequest) iter.Seq2[s
 			}
 			return s.scanHere(ctx, r, emit)
 		})
-		if unlessStopped(err) != nil {
+		if err != nil && !errors.Is(err, errStopped) {
 			yield(store.Records{}, err)
 		}
 	}
