@@ -77,7 +77,7 @@ func (s *Stream) shareDictionary() error {
 	}
 	for _, p := range s.parts {
 		size := int64(-1)
-		if file, err := os.Stat(dictionaryPath(p)); err == nil {
+		if file, err := os.Stat(dictionaryPath(p.Info())); err == nil {
 			size = file.Size()
 		}
 		sizes[size] = true
@@ -87,7 +87,7 @@ func (s *Stream) shareDictionary() error {
 	}
 	var all []byte
 	for _, p := range s.parts {
-		if own, ok := readDictionary(p); ok && own != nil {
+		if own, err := readDictionary(p.Info()); err == nil && own != nil {
 			if merged, _, _ := metafile.MergeDictionaries(all, own); merged != nil { // own was checked
 				all = merged
 			}
@@ -96,26 +96,27 @@ func (s *Stream) shareDictionary() error {
 	return each(len(s.parts), func(i int) error { return extendDictionary(s.parts[i], all) })
 }
 
-func dictionaryPath(p *stream.Stream) string {
-	return filepath.Join(p.Info().Dir, metafile.DictionaryFile)
-}
+func dictionaryPath(info stream.Info) string { return filepath.Join(info.Dir, metafile.DictionaryFile) }
 
-// readDictionary returns nil if there is no file, and false if it is unusable. Verify reports that.
-func readDictionary(p *stream.Stream) (b []byte, ok bool) {
-	b, err := streamdir.Read(disk.OS(), dictionaryPath(p), metafile.SidecarMax)
+// readDictionary returns a partition's checked dictionary, or nil if there is no file.
+func readDictionary(info stream.Info) ([]byte, error) {
+	b, err := streamdir.Read(disk.OS(), dictionaryPath(info), metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, true
+		return nil, nil
 	}
-	return b, err == nil && metafile.CheckSidecar(dictionaryPath(p), b, metafile.FormatID(p.Info().ID)) == nil
+	if err != nil {
+		return nil, err
+	}
+	return b, metafile.CheckSidecar(dictionaryPath(info), b, metafile.FormatID(info.ID))
 }
 
 // extendDictionary adds to a partition's dictionary the strings of all that it lacks.
 func extendDictionary(p *stream.Stream, all []byte) error {
-	own, ok := readDictionary(p)
-	if !ok || all == nil {
+	own, unusable := readDictionary(p.Info())
+	if unusable != nil || all == nil { // Verify reports an unusable file
 		return nil
 	}
-	path := dictionaryPath(p)
+	path := dictionaryPath(p.Info())
 	b, _, err := metafile.MergeDictionaries(own, all)
 	if b == nil || err != nil {
 		return err

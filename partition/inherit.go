@@ -2,12 +2,10 @@ package partition
 
 import (
 	"errors"
-	"io/fs"
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
 )
 
@@ -35,15 +33,8 @@ func readTemplate(dir string, n int) (t template, err error) {
 			return t, err
 		}
 	}
-	path := filepath.Join(t.info.Dir, metafile.DictionaryFile)
-	t.dictionary, err = streamdir.Read(disk.OS(), path, metafile.SidecarMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return t, nil
-	}
-	if err != nil {
-		return t, err
-	}
-	return t, metafile.CheckSidecar(path, t.dictionary, metafile.FormatID(t.info.ID))
+	t.dictionary, err = readDictionary(t.info)
+	return t, err
 }
 
 // create creates an empty partition in dir.
