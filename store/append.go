@@ -50,7 +50,7 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 		}
 		return done, err
 	}
-	log, err := s.single(ctx, "a batch number or an expected sequence number")
+	log, err := s.Log(ctx, "a batch number or an expected sequence number")
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (s *Stream) Sync(ctx context.Context) error {
 // Producer returns the number of a producer's newest batch, or 0 if none is known. That batch is
 // as durable as an acknowledged one. It needs a plain stream or one partition.
 func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	log, err := s.single(ctx, "a producer's batch number")
+	log, err := s.Log(ctx, "a producer's batch number")
 	if err != nil {
 		return 0, err
 	}

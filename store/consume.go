@@ -26,7 +26,7 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 
 // locate is Locate. It also returns the horizon that a new reader needs to start at a time in a base file.
 func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
-	if _, err := s.single(ctx, "a sequence number"); err != nil {
+	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return 0, 0, err
 	}
 	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true}
@@ -50,7 +50,7 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 
 // Consumer returns a named consumer of a plain stream or one partition.
 func (s *Stream) Consumer(ctx context.Context, name string) (Consumer, error) {
-	log, err := s.single(ctx, "a consumer's position")
+	log, err := s.Log(ctx, "a consumer's position")
 	if err != nil {
 		return nil, err
 	}

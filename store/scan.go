@@ -85,7 +85,7 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 // Get returns one record of a plain stream or partition in row format. Errors: stream.ErrNotFound,
 // *stream.DroppedError.
 func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
-	if _, err := s.single(ctx, "a sequence number"); err != nil {
+	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return nil, err
 	}
 	compacted := false

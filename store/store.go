@@ -27,6 +27,9 @@ type Store struct{ backend Backend }
 // New returns the Store of a backend. Programs call connect.Open instead.
 func New(b Backend) *Store { return &Store{b} }
 
+// Backend returns the argument of New. It is for the packages of this module.
+func (s *Store) Backend() Backend { return s.backend }
+
 // OpenOptions configure an open stream.
 type OpenOptions struct {
 	// Schema, if not nil, is the version of the stream's schema that the handle uses for life. If there is

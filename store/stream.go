@@ -95,11 +95,12 @@ func (s *Stream) usable(ctx context.Context) error {
 
 func (s *Stream) log() Log { return s.driver.Log(max(0, s.member)) }
 
-// single returns the log for an operation that has no meaning for a whole set.
-func (s *Stream) single(ctx context.Context, what string) (Log, error) {
+// Log returns the Log of a plain stream or one partition. For a set, the error names the operation.
+// It is for the packages of this module.
+func (s *Stream) Log(ctx context.Context, operation string) (Log, error) {
 	if s.Partitions() > 0 {
 		return nil, fmt.Errorf("%w: %s belongs to one partition: name it, as in %s",
-			stream.ErrOption, what, partition.Name(s.name, 0))
+			stream.ErrOption, operation, partition.Name(s.name, 0))
 	}
 	return s.log(), s.usable(ctx)
 }
