@@ -213,3 +213,29 @@ func (s *Stream) dial() (*net.UnixConn, error) {
 	}
 	return c, nil
 }
+
+// Local returns the Stream for a writer of this process. Closing the result closes the writer.
+func Local(s *stream.Stream) *Stream { return &Stream{dir: s.Info().Dir, here: s} }
+
+// Compact is stream.Stream.Compact. A pass in another process continues after ctx ends.
+func (s *Stream) Compact(ctx context.Context) (stream.CompactReport, error) {
+	if s.here != nil {
+		return s.here.Compact(ctx)
+	}
+	a, err := (&Stream{dir: s.dir, ctx: ctx}).ask(request{Do: "compact"})
+	return a.Compacted, err
+}
+
+// doAlterSchema is "alter" with a change of the schema. An older writer refuses it, whereas it would
+// accept "alter" and ignore that member.
+const doAlterSchema = "alter-schema"
+
+// CheckSchemaChanges returns errors.ErrUnsupported if the writer's release cannot change a schema.
+func (s *Stream) CheckSchemaChanges() error {
+	a, err := s.do(request{Do: "hello"})
+	if err != nil || a.Schemas {
+		return err
+	}
+	return fmt.Errorf("%w: process %d writes %s with an older release that cannot change a schema: upgrade or stop it",
+		errors.ErrUnsupported, a.PID, s.dir)
+}
