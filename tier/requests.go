@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
@@ -247,3 +248,10 @@ func (s *store) needed(key string, from, to uint64, err error) error {
 
 // name is how an object is called in messages.
 func (s *store) name(key string) string { return s.b.String() + "/" + s.prefix + key }
+
+// descriptorPatience bounds the retries of a request for which the process has no descriptor or memory. Other
+// requests free theirs soon. If they don't, the cause is here, and waiting for the bucket would only hide it.
+const descriptorPatience = 2 * time.Second
+
+// fetchesTogether returns how many ranges a cache fetches at once. Each takes a socket or a file.
+func fetchesTogether() int { return min(requestsTogether, descriptors.Fetches()) }

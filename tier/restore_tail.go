@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -141,4 +142,48 @@ func (r *restore) clean(held []metafile.Drop) error {
 		}
 	}
 	return err
+}
+
+// newestTries bounds how often a restore starts over because uploads overtake it.
+const newestTries = 3
+
+// readNewest reads the newest root and the tail after it. A running upload deletes the pieces that its root
+// replaces, so it starts over if such a root has been committed meanwhile.
+func (r *restore) readNewest(ctx context.Context) error {
+	for try := 1; ; try++ {
+		r.tail, r.report = nil, RestoreReport{}
+		if err := r.inspect(ctx); err != nil {
+			return err
+		}
+		err := r.readTail(ctx)
+		if try == newestTries || err != nil && !damage(err) {
+			return err
+		}
+		end, failed := r.survey.endNow(ctx)
+		if failed != nil {
+			return failed
+		}
+		if end <= r.end {
+			return err
+		}
+	}
+}
+
+// openBatch returns how many records follow the last complete batch in a file of producers. An upload
+// cuts that file at the root's end, so a batch that crosses the end is not in it.
+func (r *restore) openBatch(producers []byte) uint64 {
+	id, err := metafile.ParseID(r.root.Stream)
+	if err != nil || r.report.Tail > 0 { // a piece of the tail ends with a batch
+		return 0
+	}
+	table, err := producer.Decode(producers, id)
+	if err != nil {
+		return 0 // the stream has no producers, or opening it reports the damage
+	}
+	complete := uint64(r.report.First)
+	table.Cut(r.end, func(newest producer.Batch) bool {
+		complete = max(complete, newest.End())
+		return false
+	})
+	return r.end - min(complete, r.end)
 }
