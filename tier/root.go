@@ -127,7 +127,7 @@ func (s Sum) String() string { return hex.EncodeToString(s[:]) }
 
 // Keys of a stream's objects, below its id.
 func rootKey(n uint64) string { return fmt.Sprintf("root/%020d.json", n) }
-func fileKey(sum Sum) string  { return "files/" + sum.String() }
+
 func (p Part) key() string {
 	return fmt.Sprintf("parts/%020d-%d-%s.jsonl.zst", p.First, p.Count, p.SHA256)
 }
