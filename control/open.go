@@ -239,3 +239,16 @@ func (s *Stream) CheckSchemaChanges() error {
 	return fmt.Errorf("%w: process %d writes %s with an older release that cannot change a schema: upgrade or stop it",
 		errors.ErrUnsupported, a.PID, s.dir)
 }
+
+// Sync is stream.Stream.Sync. The error is errors.ErrUnsupported if the writer's release predates tamper evidence.
+func (s *Stream) Sync() error {
+	a, err := s.do(request{Do: "hello"})
+	if err == nil && !a.Evidence {
+		return fmt.Errorf("%w: process %d writes %s with an older release: upgrade or stop it",
+			errors.ErrUnsupported, a.PID, s.dir)
+	}
+	if err == nil {
+		_, err = s.do(request{Do: "sync"})
+	}
+	return err
+}

@@ -9,7 +9,9 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"time"
 
@@ -205,4 +207,14 @@ func (v *server) Close() error {
 		_ = os.Remove(v.path) // the next writer replaces what stays
 	}
 	return v.listener.Close()
+}
+
+// principalOf names a caller in the audit log. The kernel supplies the user ID, so a caller cannot choose it.
+func principalOf(uid int) string {
+	name := fmt.Sprint("uid ", uid)
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		name = u.Username
+	}
+	host, _ := os.Hostname() // the user alone still identifies the caller
+	return name + "@" + host + " (control socket)"
 }
