@@ -7,10 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/tier/bucket"
 )
@@ -53,10 +56,8 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 			return err
 		}
 		r.warn.retrying(err)
-		select {
-		case <-ctx.Done():
+		if follow.Sleep(ctx, pause) != nil {
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(pause):
 		}
 	}
 }
@@ -139,6 +140,23 @@ func (s *store) head(ctx context.Context, key string) (o bucket.Object, err erro
 		return err
 	})
 	return o, err
+}
+
+// findKey lists the keys that begin with prefix, and returns the first that matches, or "".
+func (s *store) findKey(ctx context.Context, prefix string, match func(key string) bool) (found string, err error) {
+	err = s.retry.do(ctx, func() error {
+		for o, err := range s.b.List(ctx, s.prefix+prefix) {
+			if err != nil {
+				return err
+			}
+			if key := strings.TrimPrefix(o.Key, s.prefix); match(key) {
+				found = key
+				break
+			}
+		}
+		return nil
+	})
+	return found, err
 }
 
 // hash reads an object of that size, and returns its checksum.
@@ -230,3 +248,10 @@ func (s *store) needed(key string, from, to uint64, err error) error {
 
 // name is how an object is called in messages.
 func (s *store) name(key string) string { return s.b.String() + "/" + s.prefix + key }
+
+// descriptorPatience bounds the retries of a request for which the process has no descriptor or memory. Other
+// requests free theirs soon. If they don't, the cause is here, and waiting for the bucket would only hide it.
+const descriptorPatience = 2 * time.Second
+
+// fetchesTogether returns how many ranges a cache fetches at once. Each takes a socket or a file.
+func fetchesTogether() int { return min(requestsTogether, descriptors.Fetches()) }

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )
@@ -45,10 +48,7 @@ func (r *Root) checkTables() error {
 // Tables returns the tables that the newest root lists, and the range of records that the bucket
 // has. It is ErrNone if there is no root.
 func (t *Tier) Tables(ctx context.Context) (list []Table, first, end stream.Seq, err error) {
-	root, err := t.refresh(ctx)
-	if err == nil && root == nil {
-		err = ErrNone
-	}
+	root, err := t.newestRoot(ctx)
 	if err != nil {
 		return nil, 0, 0, t.failed("tables", err)
 	}
@@ -88,11 +88,15 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 
 // listTable commits a root that lists a stored table, unless another run has listed it.
 func (t *Tier) listTable(ctx context.Context, b Table) error {
-	return t.changeRoot(ctx, func(base *Root) (*Root, error) {
+	return t.onNewestRoot(ctx, func(base *Root) error {
 		if slices.Contains(base.Tables, b) {
-			return nil, nil
+			return nil
 		}
-		return base.with(b)
+		next, err := base.with(b)
+		if err != nil {
+			return err
+		}
+		return t.commit(ctx, next)
 	})
 }
 
@@ -106,4 +110,33 @@ func (r *Root) with(b Table) (*Root, error) {
 			r.End, len(r.Tables)), err)
 	}
 	return next, nil
+}
+
+// DictionaryFile returns the dictionary.json of the newest root, or nil if it has none. It has the codes of
+// all the bucket's segments, even if this copy of the stream is behind. A damaged one is a warning, and nil.
+func (t *Tier) DictionaryFile(ctx context.Context) ([]byte, error) {
+	root, err := t.refresh(ctx)
+	if err != nil || root == nil {
+		return nil, t.failed("dictionary", err)
+	}
+	i := slices.IndexFunc(root.Files, func(r Ref) bool { return r.Name == metafile.DictionaryFile })
+	if i < 0 {
+		return nil, nil
+	}
+	ref := root.Files[i]
+	b, err := streamdir.Read(t.fsys, filepath.Join(t.dir, ref.Name), sidecarMax)
+	if err == nil && sha256.Sum256(b) == ref.SHA256 {
+		return b, nil
+	}
+	if b, err = t.store.whole(ctx, ref.key(), sidecarMax); err == nil && sha256.Sum256(b) != ref.SHA256 {
+		err = t.store.corrupt(ref.key(), errors.New("checksum mismatch"))
+	}
+	if err = t.store.needed(ref.key(), 0, 0, err); damage(err) {
+		t.store.warn.damaged(fmt.Errorf("%s: %w", ref.Name, err))
+		return nil, nil
+	}
+	if err != nil {
+		return nil, t.failed("dictionary", err)
+	}
+	return b, nil
 }
