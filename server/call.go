@@ -95,11 +95,3 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	}
 	return handler.Serve(ctx, s, wirecall.Call{Request: x.Request, Redact: x.redact, Progress: x.progress()})
 }
-
-// single returns the result for the only partition.
-func single[T any](results []T, err error) (result T, _ error) {
-	if len(results) > 0 {
-		result = results[0]
-	}
-	return result, err
-}

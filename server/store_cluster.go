@@ -127,7 +127,11 @@ func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.D
 
 // Compact implements host.Maintainer. A pass may take longer than other changes, so only ctx limits it.
 func (s replicatedStream) Compact(ctx context.Context) (stream.CompactReport, error) {
-	return single(s.node.Compact(ctx, s.h.Name()))
+	reports, err := s.node.Compact(ctx, s.h.Name())
+	if len(reports) == 0 {
+		return stream.CompactReport{}, err
+	}
+	return reports[0], err
 }
 
 func valueOr[T any](p *T, otherwise T) T {
