@@ -147,7 +147,8 @@ func (o *overlap) verdict(in *input, refuse bool) error {
 }
 
 // refuseOverlaps checks the inputs that no import has seen before.
-func (im *importer) refuseOverlaps(ctx context.Context, inputs []input) error {
+func (p planner) refuseOverlaps(ctx context.Context, inputs []input) error {
+	im := p.im
 	if im.o.Again || im.o.Dedupe {
 		return nil
 	}
@@ -155,13 +156,33 @@ func (im *importer) refuseOverlaps(ctx context.Context, inputs []input) error {
 	for i := range inputs {
 		in := &inputs[i]
 		if in.plan.unseen {
-			if err := im.refuseOverlap(ctx, in, pending); err != nil {
+			err := im.refuseOverlap(ctx, in, pending)
+			if errors.Is(err, ErrOverlap) {
+				err = p.unlessOvertaken(ctx, in, err)
+			}
+			if err != nil {
 				return err
 			}
 		}
 		if !in.plan.complete {
 			pending = append(pending, in)
 		}
+	}
+	return nil
+}
+
+// unlessOvertaken returns the refusal of an overlap, unless another import has begun the same file since the input
+// got its plan. The rows are then the file's own, and the input gets the plan of a file that is partly there.
+func (p planner) unlessOvertaken(ctx context.Context, in *input, refusal error) error {
+	whole, deduped, err := p.history(ctx, in)
+	if err == nil && !whole.begun() {
+		return refusal
+	}
+	if err == nil {
+		in.plan, err = p.sender.plan(ctx, in, whole, deduped)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (p planner) plan(ctx context.Context, inputs []input) error {
 		return nil
 	}
 	im.planned = true
-	if err := im.refuseOverlaps(ctx, inputs); err != nil {
+	if err := p.refuseOverlaps(ctx, inputs); err != nil {
 		return err
 	}
 	return im.checkRemovals(ctx, inputs)
