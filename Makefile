@@ -50,7 +50,7 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestLeaderDiesAtEveryBucketRequest TestRoundTrips TestInternBeyondOneRequest TestLargeDictionary/directory-set \
 	TestManipulationsAreDetected TestRecoveryKeepsCheckpoints TestRandomHistories TestAgainstIndependentMerkleTree \
 	TestChangedProofsFail TestCompactionAgainstAMap TestCompactionCrashImages TestSchemaChangeCrashImages TestSchemaChangesAgainstModel \
-	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions \
+	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions TestImportThatIsOvertaken \
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \

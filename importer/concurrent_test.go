@@ -2,7 +2,7 @@ package importer_test
 
 import (
 	"context"
-	"sync"
+	"fmt"
 	"testing"
 
 	"example.com/ledger/importer"
@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// These call a function whenever a producer has been looked up.
+// These call a function whenever a producer has been looked up or a batch was sent.
 type (
 	hookedBackend struct {
 		store.Backend
@@ -43,21 +43,57 @@ func (l hookedLog) Producer(ctx context.Context, id stream.ProducerID) (uint64, 
 	return l.Log.Producer(ctx, id)
 }
 
-// An import finds that nobody has begun its file. Before it looks for overlapping rows, another import appends them.
+func (l hookedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	defer l.after()
+	return l.Log.Append(ctx, rows, o)
+}
+
+// hooked returns db with a function that is called after the nth lookup or batch.
+func hooked(db *store.Store, n int, f func()) *store.Store {
+	return store.New(hookedBackend{db.Backend(), func() {
+		if n--; n == 0 {
+			f()
+		}
+	}})
+}
+
+// At each of the first steps of an import, another client imports the same file. It gives the strings other codes,
+// and gets so far ahead that the stream forgets the checksums of the first batches.
 func TestImportThatIsOvertaken(t *testing.T) {
-	everywhere(t, 64, func(s site) {
-		file := s.file(0, 300)
-		s.with(served, func(db *store.Store) {
-			overtake := sync.OnceFunc(func() {
-				if r, err := importer.Import(s.Context(), db, "s", file); err != nil || r.Appended != 300 {
-					s.Errorf("the faster import: %+v, %v", r, err)
-				}
+	const capacity = 16
+	const records = 2 * capacity * (stream.ProducerWindow + 10)
+	for _, begun := range []bool{false, true} {
+		for step := 1; step <= 5; step++ {
+			t.Run(fmt.Sprint("begun ", begun, " step ", step), func(t *testing.T) {
+				t.Parallel()
+				s := site{T: t, root: t.TempDir()}
+				s.with(served, func(db *store.Store) {
+					c := store.Config{Schema: trades, Capacity: capacity, Durability: stream.Os}
+					must(0, db.Create(t.Context(), "s", c))
+					overtake(s, db, s.file(0, records), begun, step, records)
+				})
+				s.holds(records)
 			})
-			slow := store.New(hookedBackend{db.Backend(), overtake})
-			if r, err := importer.Import(s.Context(), slow, "s", file); err != nil || r.Appended != 0 || r.Existing != 300 {
-				s.Errorf("the slower import: %+v, %v", r, err)
-			}
-		})
-		s.holds(300)
-	})
+		}
+	}
+}
+
+func overtake(s site, db *store.Store, file importer.Options, begun bool, step int, records uint64) {
+	var interrupted, fast importer.Report
+	if begun {
+		ctx, cancel := context.WithCancel(s.Context())
+		defer cancel()
+		interrupted, _ = importer.Import(ctx, hooked(db, 4, cancel), "s", file)
+	}
+	slow, err := importer.Import(s.Context(), hooked(db, step, func() {
+		must(must(db.Open(s.Context(), "s", store.OpenOptions{})).Intern(s.Context(), "sym", "S6", "S5"))
+		fast = must(importer.Import(s.Context(), db, "s", file))
+	}), "s", file)
+	if err != nil || slow.Appended+slow.Existing != records {
+		s.Errorf("the slower import: %+v, %v", slow, err)
+	}
+	if fast.Appended == 0 || interrupted.Appended+fast.Appended+slow.Appended != records {
+		s.Errorf("the imports appended %d, %d and %d of %d records",
+			interrupted.Appended, fast.Appended, slow.Appended, records)
+	}
 }

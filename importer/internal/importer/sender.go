@@ -133,9 +133,12 @@ func (s *sender) recognize(ctx context.Context, in *input, p progress) (complete
 func (s *sender) compare(ctx context.Context, in *input, p progress, l partition.Layout) (complete bool, err error) {
 	verified, counts := true, make([]uint64, len(s.targets))
 	ends := make([]stream.Seq, len(s.targets)) // of the newest batches
+	recode, err := s.im.storedCodes(ctx)
+	if err != nil {
+		return false, err
+	}
 	err = s.im.reread(in, func(src source) error {
-		// A stored batch has only strings that the destination knows, so none has to be added.
-		return s.cut(ctx, src, l, func([]byte) error { return nil }, func(i int, number uint64, rows []byte) error {
+		return s.cut(ctx, src, l, recode, func(i int, number uint64, rows []byte) error {
 			if number == p.newest[i]+1 && ends[i] > 0 && s.partlyStored(ctx, i, p, ends[i], rows) {
 				return errCut
 			}
@@ -147,8 +150,10 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 			case errors.Is(err, stream.ErrProducer):
 				return errOtherWay
 			case errors.Is(err, stream.ErrProducerWindow):
-				verified = false
-				return nil
+				// If another import has moved on meanwhile, transfer compares its newer batches.
+				newest, err := s.targets[i].Producer(ctx, p.id)
+				verified = verified && newest > number
+				return err
 			case err == nil:
 				ends[i] = done[0].End
 			}
@@ -225,6 +230,7 @@ func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable
 // producer's stored batches. Otherwise the stored ones are the input's first, and are skipped.
 func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bool) error {
 	report := &s.im.report
+	uncompared := make([]error, len(s.targets)) // if a target has forgotten the checksum of the last batch so far
 	put := func(i int, number uint64, rows []byte) error {
 		o, count := stream.AppendOptions{Async: true}, uint64(len(rows)/s.im.width)
 		var u unreadable
@@ -244,7 +250,12 @@ func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bo
 			p = nil // neither depends on what the target has forgotten
 			done, err = s.append(ctx, i, rows, stream.AppendOptions{Async: true})
 		}
+		uncompared[i] = nil
 		switch {
+		case errors.Is(err, stream.ErrProducerWindow) && !extend: // the same import is far ahead elsewhere
+			uncompared[i] = err
+			report.There += count
+			return nil
 		case errors.Is(err, stream.ErrProducerUnknown):
 			return fmt.Errorf("%w; it may have been imported long ago; --again appends it once more", err)
 		case err != nil:
@@ -258,5 +269,8 @@ func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bo
 		report.Appended += count
 		return nil
 	}
-	return s.im.kept(in, func(src source) error { return s.cut(ctx, src, s.layout, s.encode, put) })
+	if err := s.im.kept(in, func(src source) error { return s.cut(ctx, src, s.layout, s.encode, put) }); err != nil {
+		return err
+	}
+	return errors.Join(uncompared...)
 }

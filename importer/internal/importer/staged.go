@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"example.com/ledger/dictionary"
@@ -59,6 +60,34 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 		return err
 	}
 	return nil // an older server: each batch is already as durable as the stream promises
+}
+
+// storedCodes returns a function that replaces provisional codes with those that other clients have stored since the
+// import began. It adds no string: a stored batch has only strings that the destination knows.
+func (im *importer) storedCodes(ctx context.Context) (func(rows []byte) error, error) {
+	if im.direct || maps.Equal(im.texts, im.dict.Lens()) {
+		return func([]byte) error { return nil }, nil
+	}
+	now, err := im.dest.Dictionary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func(rows []byte) error {
+		for i, f := range im.schema.Fields() {
+			known := uint64(im.texts[im.dict.OriginalName(f.Name)])
+			for record := range slices.Chunk(rows, im.width) {
+				provisional := im.schema.Uint(record, i)
+				if provisional <= known {
+					continue
+				}
+				text, isNew := im.dict.Text(f.Name, provisional)
+				if code, stored := now.Number(f.Name, text); isNew && stored {
+					_ = im.schema.PutUint(record, i, code) // a code that does not fit is in no stored batch
+				}
+			}
+		}
+		return nil
+	}, nil
 }
 
 // InternEntries stores entries in the destination. A cluster below format level 4 gets no ticks.
