@@ -39,8 +39,9 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
-	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer internal/testkit/tidy migrate parquet \
-	python schema importer/internal/columnar internal/format/dictfile internal/text/textio internal/text/values internal/text/walltime
+	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
+	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/format/dictfile \
+	internal/text/textio internal/text/values internal/text/walltime
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure
@@ -54,9 +55,10 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
-	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal ./internal/kernel \
-	./internal/keytable ./internal/format/metafile ./internal/packed ./internal/format/producer ./internal/text/units ./internal/remote/wirecall \
-	./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
+	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal \
+	./internal/kernel ./internal/keytable ./internal/format/metafile ./internal/packed ./internal/format/producer \
+	./internal/text/units ./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog \
+	./cluster/internal/transport
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 # A pattern for -skip that matches exactly the given tests.
 exactly = $$(printf '^%s$$\n' $(1) | paste -sd '|' -)
@@ -171,7 +173,8 @@ faults-sample: ## the campaign's quickest runs, a minute or so; lists what it sk
 		internal/testkit/faults/*_faultfs_test.go | paste -sd '|' -)" ./internal/testkit/faults
 
 cluster-faults: ## real clusters with their own networks and disks under faults: a sample, or all of it with FULL=1; needs root
-	$(GOTEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v $(if $(FULL),-faults.full) $(ARGS)
+	$(GOTEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v \
+		$(if $(FULL),-faults.full) $(ARGS)
 
 cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
 	$(GO) test ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
@@ -183,7 +186,8 @@ mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE;
 	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
 mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 10 of changed files; needs git
-	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) -plant.changed "$(MUTANTS_BASE)"
+	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
+		-plant.changed "$(MUTANTS_BASE)"
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk

@@ -91,7 +91,8 @@ func (r *restore) fillHoles(ctx context.Context, drops metafile.Drops) ([]metafi
 	for _, hole := range r.holes(drops) {
 		var filled journal.Ranges
 		for _, x := range r.survey.straysIn(hole) {
-			e, err := r.store.fetchStray(ctx, x, r.stream.Versions(), r.id, filepath.Join(r.dest, segment.Name(x.first)))
+			path := filepath.Join(r.dest, segment.Name(x.first))
+			e, err := r.store.fetchStray(ctx, x, r.stream.Versions(), r.id, path)
 			if err == nil {
 				filled, held = filled.Add(x.first, x.end), append(held, metafile.Drop{From: x.first, To: x.end})
 				r.report.Segments++

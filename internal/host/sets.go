@@ -43,7 +43,8 @@ func (d *Driver) GrowSet(ctx context.Context, dir string, o evidence.Options,
 		err = run(i, evidencecall.Init)
 	}
 	if err != nil {
-		return fmt.Errorf("the partitions were added, but not all have signed the new count; repeat the change: %w", err)
+		return fmt.Errorf("the partitions were added, but not all have signed the new count; repeat the change: %w",
+			err)
 	}
 	return nil
 }

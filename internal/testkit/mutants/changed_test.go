@@ -63,7 +63,8 @@ func (m mutant) testFile(t *testing.T) string {
 func TestAffected(t *testing.T) {
 	all := []mutant{{file: "a/a.go", dir: "internal/testkit/mutants", test: "TestAffected"}}
 	for file, want := range map[string]int{
-		"a/a.go": 1, "a/b.go": 0, "internal/testkit/mutants/changed_test.go": 1, "internal/testkit/mutants/mutants_test.go": 0,
+		"a/a.go": 1, "a/b.go": 0, "internal/testkit/mutants/changed_test.go": 1,
+		"internal/testkit/mutants/mutants_test.go": 0,
 	} {
 		if got := len(affected(t, all, []string{file})); got != want {
 			t.Errorf("%s affects %d faults, want %d", file, got, want)
