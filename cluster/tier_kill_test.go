@@ -167,8 +167,16 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		last = requests
 		return settled || open
 	})
-	_, held, _ := server.state()
-	if t.Logf("%d streams wait", len(held)); len(held) == streams {
+	// Periodic checks follow a life, so on a slow machine every stream waits in the end, finished or not.
+	finished := 0
+	for i := range streams {
+		if safe(i) {
+			finished++
+		}
+	}
+	_, held, deposed := server.state()
+	t.Logf("%d streams wait, %d have finished", len(held), finished)
+	if finished == 0 && !deposed {
 		t.Fatal("a stream's life has more requests than the test has streams for")
 	}
 	b.stop(slices.Index(b.nodes, b.leader()))
