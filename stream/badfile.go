@@ -143,3 +143,18 @@ func (d *dirState) refusal() error {
 	}
 	return nil
 }
+
+// gapStart returns where the range begins that has seq and that no readable file or drop accounts for.
+func (v *version) gapStart(seq uint64) (start uint64) {
+	for _, f := range v.files {
+		if f.end <= seq {
+			start = max(start, f.end)
+		}
+	}
+	for _, d := range v.drops {
+		if d.To <= seq {
+			start = max(start, d.To)
+		}
+	}
+	return start
+}

@@ -83,3 +83,27 @@ func TestReadFaultsAreNotCorruption(t *testing.T) {
 		}
 	}
 }
+
+func getAsReader(fsys disk.FS, seq Seq) error {
+	r, err := openReaderOn(fsys, "/s")
+	if err != nil {
+		return err
+	}
+	snap, err := r.Snapshot()
+	if err != nil {
+		return errors.Join(err, r.Close())
+	}
+	_, err = snap.Get(nil, seq)
+	return errors.Join(err, snap.Close(), r.Close())
+}
+
+// The journals have long been used again, so only its file has a record.
+func TestReadFaultInsideASegment(t *testing.T) {
+	d, s := onSim(t, Commit, 4)
+	for range 12 {
+		put(t, s, 4)
+		settle(t, s)
+	}
+	closeWriter(t, s)
+	volumetest.EachReadFault(t, d, func(fsys disk.FS) error { return getAsReader(fsys, 5) })
+}

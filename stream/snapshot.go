@@ -198,8 +198,9 @@ func (snap *Snapshot) missing(seq, upTo uint64) error {
 			upTo = min(upTo, d.From)
 		}
 	}
+	start := snap.v.gapStart(seq) // seq may be in the middle of a bad file
 	for _, b := range snap.v.bad {
-		if b.first >= seq && b.first < upTo {
+		if b.first >= start && b.first < upTo {
 			return disk.Damage(&CorruptError{Path: filepath.Join(snap.v.dir, b.name), Offset: -1,
 				From: seq, To: upTo, Err: b.err})
 		}
