@@ -40,7 +40,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
 	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
-	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/format/dictfile \
+	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/dictfile \
 	internal/text/textio internal/text/values internal/text/walltime
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
@@ -56,7 +56,7 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
 	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal \
-	./internal/kernel ./internal/keytable ./internal/format/metafile ./internal/packed ./internal/format/producer \
+	./internal/kernel ./internal/keytable ./internal/metafile ./internal/packed ./internal/format/producer \
 	./internal/text/units ./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog \
 	./cluster/internal/transport
 PLATFORMS = darwin/arm64 windows/amd64 linux/386

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"sync"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/format/dictfile"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

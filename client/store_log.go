@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/remote/wireconsumer"

@@ -18,7 +18,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -3,7 +3,7 @@ package dictionary
 import (
 	"maps"
 
-	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/dictfile"
 )
 
 // List returns a field's entries, including placeholders, or nil. Changing them bypasses all checks.

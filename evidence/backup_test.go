@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/format/dictfile"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/basefile"
-	"example.com/ledger/internal/format/compaction"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -10,7 +10,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -22,7 +22,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

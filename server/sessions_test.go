@@ -9,8 +9,8 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

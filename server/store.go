@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

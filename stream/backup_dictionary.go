@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 )
 
 // keepValues returns the dictionary that replaces old in the backup. If the stream has lost values,

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // Close makes all that was appended durable, in any mode, waits for seals under

@@ -10,7 +10,7 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // A Start is where a consumer begins that has no position yet. The zero value is

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // A cursorPage is the cursors page as a reader polls it. It stays open, as an idle tail

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // TestEndsEarly: a scan that read the journals before the end of a batch, and then found its

@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.

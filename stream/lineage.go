@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // A Position is where a reader goes on later: the number that it reads next, and the

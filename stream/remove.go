@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 )
 
 // Remove deletes a stream: its files and sidecars, what is in quarantine, and the directory,

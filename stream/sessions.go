@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 )
 
 // Lineages (lineage.go) cover the restores that a writer can notice. This file keeps metafile.Sessions, with which

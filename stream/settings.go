@@ -2,8 +2,8 @@ package stream
 
 import (
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 )
 
 // encodeSettings returns a stream.json for i whose version is at least that of the streams in dirs.

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

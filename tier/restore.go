@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 
 	"golang.org/x/sync/errgroup"
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"

@@ -23,8 +23,8 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

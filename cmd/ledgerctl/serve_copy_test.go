@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

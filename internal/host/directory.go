@@ -14,7 +14,7 @@ import (
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"

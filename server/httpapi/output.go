@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/store"

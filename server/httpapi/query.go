@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

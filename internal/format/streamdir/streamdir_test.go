@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 // TestOwns: the names of docs/format.md are a stream's, finished or not, and no others.

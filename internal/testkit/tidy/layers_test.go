@@ -18,9 +18,11 @@ const modulePath = "example.com/ledger"
 var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors internal/digits internal/disk
 		internal/kernel internal/keytable internal/lease internal/packed internal/wait`},
-	{"formats", `schema shapes segment retention verify internal/format/...`},
+	{"formats", `schema shapes segment retention verify internal/format/...
+		internal/compaction internal/dictfile internal/metafile`},
 	{"engine", `. stream partition query migrate dictionary internal/reading/... internal/text/codetext`},
-	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control`},
+	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control
+		internal/listing`},
 	{"store", `store store/audit internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect internal/remote/address`},

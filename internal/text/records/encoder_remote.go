@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/dictfile"
 )
 
 // deferLookups makes a field that learns treat strings as new instead of asking a server about each.

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -16,8 +16,8 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/remote/address"
-	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/wire"
 )
 

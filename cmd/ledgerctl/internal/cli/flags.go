@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/formula"
-	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 )
 

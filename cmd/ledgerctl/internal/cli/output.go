@@ -13,7 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 )
 
 // errPipe: whoever read standard output has gone. It ends a reading verb quietly.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/partition"
 	"example.com/ledger/verify"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 )
 
 func (w workspace) settings(dir string) metafile.Stream {

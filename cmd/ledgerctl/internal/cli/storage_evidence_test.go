@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"

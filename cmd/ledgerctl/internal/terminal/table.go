@@ -8,7 +8,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 )
 
 // pageRows is how many rows a table looks at before it sets its widths. Longer

@@ -4,7 +4,7 @@ package terminal
 import (
 	"io"
 
-	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/internal/listing"
 )
 
 // Options are for tables.

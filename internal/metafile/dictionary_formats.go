@@ -3,8 +3,8 @@ package metafile
 import (
 	"fmt"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/dictfile"
 )
 
 // DictionaryJSONMax is the size up to which a dictionary is stored as JSON. A larger one is indexed.

@@ -1,6 +1,6 @@
 package compaction
 
-import "example.com/ledger/internal/format/metafile"
+import "example.com/ledger/internal/metafile"
 
 // A BaseID identifies one base file of a stream. It is zero before the first pass.
 type BaseID struct {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/dictfile"
 )
 
 // Names of the sidecars: files of JSON next to a stream that programs around the

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/dictfile"
 )
 
 const placeholderPrefix = "(reserved code "
