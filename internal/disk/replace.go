@@ -50,16 +50,18 @@ func Replace(fsys FS, path string, fill func(File) error) error {
 		_ = fsys.Remove(tmp)
 		return err
 	}
-	if err := names.do(); err != nil {
-		return &SyncDirError{Dir: dir, Err: Classify(err)}
-	}
-	return nil
+	return unsynced(dir, Classify(names.do()))
 }
 
 // SyncNames is fsys.SyncDir for names that are in use already. Its error is a
 // *SyncDirError, or nil.
 func SyncNames(fsys FS, dir string) error {
-	if err := fsys.SyncDir(dir); err != nil {
+	return unsynced(dir, fsys.SyncDir(dir))
+}
+
+// unsynced marks the error of a directory's sync as final.
+func unsynced(dir string, err error) error {
+	if err != nil {
 		return &SyncDirError{Dir: dir, Err: err}
 	}
 	return nil
