@@ -241,6 +241,10 @@ func TestPutBack(t *testing.T) {
 			if from, rewound := resumes(t, s.Resume, at); from != 10 || rewound == nil {
 				t.Errorf("%v, %s: a reader at 15 goes on at %d with %v", mode, kind, from, rewound)
 			}
+			at.Session = 0 // the lineage alone must show it
+			if from, rewound := resumes(t, s.Resume, at); from != 10 || rewound == nil {
+				t.Errorf("%v, %s: a reader without a session continues at %d with %v", mode, kind, from, rewound)
+			}
 			if from, rewound := resumes(t, s.Resume, below); from != 10 || rewound != nil {
 				t.Errorf("%v, %s: a reader at 10 goes on at %d with %v", mode, kind, from, rewound)
 			}
