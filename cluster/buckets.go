@@ -52,7 +52,8 @@ func (t *tiering) closeBuckets(gone func(id [16]byte) bool) (err error) {
 		if !gone(id) {
 			continue
 		}
-		if delete(t.buckets, id); b.Bucket != nil {
+		delete(t.buckets, id)
+		if b.Bucket != nil {
 			err = errors.Join(err, b.Close())
 		}
 	}

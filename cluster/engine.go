@@ -336,7 +336,8 @@ func (e *engine) carryOut(batch []core.Write, from int) {
 		if isShortage(err) {
 			e.n.o.Logger.Warn(shortage(err)+": the log waits", "err", err)
 			e.writers.Go(func() {
-				if pause(e.n.ctx, spaceRetry); e.ctx.Err() == nil {
+				pause(e.n.ctx, spaceRetry)
+				if e.ctx.Err() == nil {
 					e.carryOut(batch, i)
 				}
 			})

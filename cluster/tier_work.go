@@ -119,7 +119,8 @@ func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() erro
 			wait = min(2*wait, max(every, checkTurns*j.owner.o.tierEvery))
 		}
 		for left := wait; left > 0 && ctx.Err() == nil; left -= every {
-			if pause(ctx, min(left, every)); j.bucket.commands.Load() != commands {
+			pause(ctx, min(left, every))
+			if j.bucket.commands.Load() != commands {
 				break
 			}
 		}
