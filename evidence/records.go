@@ -193,7 +193,7 @@ func (r *records) hashLeaves(s *span, index int64, hashes []Hash) (err error) {
 	if r.rows, err = s.segment.Rows(r.rows[:0], lo, lo+len(hashes)); err != nil {
 		return err
 	}
-	var buffer [leafHeader + schema.WidthMax]byte
+	var buffer [leafHeader + schema.RecordMax]byte
 	width := s.segment.Schema().Width()
 	leaf := s.leafHeader(buffer[:0])[:leafHeader+width]
 	for i := range hashes {

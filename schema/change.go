@@ -3,8 +3,11 @@ package schema
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/format/fieldname"
 )
 
 // ErrNeedsMigration is returned for a Change that could lose or reinterpret a stored value.
@@ -12,7 +15,8 @@ import (
 var ErrNeedsMigration = fmt.Errorf("%w change", ErrSchema)
 
 // A Change is one step from a version of a schema to the next. Its parts apply in the order of the
-// members, so Widen, Retire and Rename use the names from before the change.
+// members, so Widen, Retire and Rename use the names from before the change. It names an ID as
+// declared, and applies to all its words.
 type Change struct {
 	// Widen lists fields with their new kinds. A new kind must hold every value of the old one.
 	Widen []Field `json:"widen,omitempty"`
@@ -33,7 +37,7 @@ type Rename struct {
 // A NewField is a field with the value that it has in records that were written without it.
 type NewField struct {
 	Field   Field `json:"field"`
-	Default int64 `json:"default,string"` // as Schema.Int returns it
+	Default int64 `json:"default,string"` // as Schema.Int returns it; 0 for an ID
 }
 
 // IsZero reports whether the change lists nothing.
@@ -45,7 +49,7 @@ type draft struct {
 	slots  []slotState
 }
 
-// slotState describes a stored field in one version.
+// slotState describes a declared field in one version.
 type slotState struct {
 	Field
 	retired bool
@@ -75,7 +79,7 @@ func (d *draft) apply(c Change) error {
 
 // find returns the visible field that had this name before the change.
 func (d *draft) find(name string) (*slotState, error) {
-	i, known := d.before.Slot(name)
+	i, known := d.before.declared[name]
 	switch {
 	case !known:
 		return nil, fmt.Errorf("%w: no field %q", ErrSchema, shorten(name))
@@ -92,8 +96,10 @@ func (d *draft) widen(to Field) error {
 	switch {
 	case err != nil:
 		return err
-	case !to.Kind.valid():
+	case to.Kind.Size() == 0:
 		return fmt.Errorf("%w: field %s: %v is not a kind", ErrSchema, to.Name, to.Kind)
+	case to.Kind != s.Kind && (to.Kind.IsID() || s.Kind.IsID()):
+		return needsMigration("%v to %v changes how an ID is stored", s.Field, to)
 	case to.Scale != s.Scale:
 		return needsMigration("%v to %v changes the scale", s.Field, to)
 	case !to.Kind.Holds(s.Kind):
@@ -121,7 +127,7 @@ func (d *draft) rename(r Rename) error {
 	if err := d.checkUnused(r.To); err != nil {
 		return err
 	}
-	if strings.HasSuffix(r.From, "_ts") != strings.HasSuffix(r.To, "_ts") {
+	if !s.Kind.IsID() && strings.HasSuffix(r.From, "_ts") != strings.HasSuffix(r.To, "_ts") {
 		return needsMigration("renaming %s to %s adds or removes the suffix _ts, which marks a time", r.From, r.To)
 	}
 	s.Name = r.To
@@ -139,6 +145,13 @@ func (d *draft) add(n NewField) error {
 	if len(d.slots) == MaxFields {
 		return needsMigration("cannot add %s: a record has at most %d fields, including retired ones", f.Name, MaxFields)
 	}
+	if n := countColumns(append(fieldsOf(d.slots), f)); n > ColumnsMax {
+		return needsMigration("cannot add %s: a record has at most %d columns, including retired ones, and this needs %d",
+			f.Name, ColumnsMax, n)
+	}
+	if f.Kind.IsID() && n.Default != 0 {
+		return fmt.Errorf("%w: field %s: an ID has no default; earlier records have no ID", ErrSchema, f.Name)
+	}
 	if f.Kind != U64 && !f.Kind.Fits(n.Default, I64) {
 		return &RangeError{Field: f.Name, Kind: f.Kind, Scale: f.Scale, Value: FormatDecimal(n.Default, f.Scale)}
 	}
@@ -154,14 +167,43 @@ func (d *draft) checkUnused(name string) error {
 	if slices.ContainsFunc(d.slots, func(s slotState) bool { return s.Name == name && !s.retired }) {
 		return fmt.Errorf("%w: field %s already exists", ErrSchema, name)
 	}
-	if _, used := d.before.Slot(name); used {
+	if _, used := d.before.declared[name]; used {
 		return needsMigration("the name %s was used before, and names cannot be reused", name)
+	}
+	return d.checkShortForm(name)
+}
+
+// checkShortForm refuses a name that files would store like one that the stream has or had.
+func (d *draft) checkShortForm(name string) error {
+	others := slices.Sorted(maps.Keys(d.before.declared))
+	for _, s := range d.slots {
+		others = append(others, s.Name)
+	}
+	short := fieldname.Short(name)
+	for _, other := range others {
+		if fieldname.Short(other) == short {
+			return fmt.Errorf("%w: files would store both %s and %s as %s; choose another name",
+				ErrSchema, name, other, short)
+		}
 	}
 	return nil
 }
 
-// Holds reports whether every value of the kind other is a value of k.
-func (k Kind) Holds(other Kind) bool { return k.min() <= other.min() && k.max() >= other.max() }
+func fieldsOf(slots []slotState) []Field {
+	fields := make([]Field, len(slots))
+	for i, s := range slots {
+		fields[i] = s.Field
+	}
+	return fields
+}
+
+// Holds reports whether every value of the kind other is a value of k. An ID kind holds only itself.
+func (k Kind) Holds(other Kind) bool {
+	if k.IsID() || other.IsID() {
+		return k == other
+	}
+	return k.min() <= other.min() && k.max() >= other.max()
+}
 
 // Fits reports whether v, a value of the kind of as Int returns it, is a value of k.
 func (k Kind) Fits(v int64, of Kind) bool {

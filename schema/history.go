@@ -16,8 +16,15 @@ const VersionsMax = 256
 // A History is immutable and safe for concurrent use. Create it with NewHistory.
 type History struct {
 	versions []version
-	slots    map[string]int // by every name that a field has had
-	mappings sync.Map       // [2]*Schema to *Mapping
+	declared map[string]int // the index in a version's slots, by every name that a declared field has had
+	slots    map[string]place
+	mappings sync.Map // [2]*Schema to *Mapping
+}
+
+// A place locates a stored field, under any name that it has had. For the words of an ID the two differ.
+type place struct {
+	stored   int // the index in Version.Stored
+	declared int // the index in version.slots
 }
 
 // A Version is one state of a stream's schema.
@@ -38,17 +45,20 @@ type version struct {
 // NewHistory returns the history of a stream whose schema has never changed.
 func NewHistory(first *Schema) *History {
 	v := version{Version: Version{Schema: first, Stored: first}}
-	for _, f := range first.fields {
-		v.slots = append(v.slots, slotState{Field: f})
+	for _, m := range first.members {
+		v.slots = append(v.slots, slotState{Field: m.Field})
 	}
 	return historyOf([]version{v})
 }
 
 func historyOf(versions []version) *History {
-	h := &History{versions: versions, slots: map[string]int{}}
+	h := &History{versions: versions, declared: map[string]int{}, slots: map[string]place{}}
 	for _, v := range versions {
 		for i, s := range v.slots {
-			h.slots[s.Name] = i
+			h.declared[s.Name] = i
+		}
+		for i, f := range v.Stored.fields {
+			h.slots[f.Name] = place{stored: i, declared: int(v.Stored.slots[i].member)}
 		}
 	}
 	return h
@@ -127,22 +137,25 @@ func (h *History) CheckTags(id [16]byte) error {
 	return nil
 }
 
-// Slot returns the index in the stored records of the field that has or had this name.
+// Slot returns the index in the stored records of the field that has or had this name. Like
+// Schema.Index, it knows an ID only by the names of its words.
 func (h *History) Slot(name string) (int, bool) {
-	i, ok := h.slots[name]
-	return i, ok
+	p, ok := h.slots[name]
+	return p.stored, ok
 }
 
 // Names returns all names that the field with this name has had, oldest first, or nil if there is no such field.
+// The field may be an ID or one of its words.
 func (h *History) Names(name string) []string {
-	i, ok := h.slots[name]
-	if !ok {
-		return nil
-	}
 	var names []string
+	declared, isDeclared := h.declared[name]
+	word, isWord := h.slots[name]
 	for _, v := range h.versions {
-		if i < len(v.slots) {
-			names = append(names, v.slots[i].Name)
+		switch {
+		case isDeclared && declared < len(v.slots):
+			names = append(names, v.slots[declared].Name)
+		case isWord && word.stored < len(v.Stored.fields):
+			names = append(names, v.Stored.fields[word.stored].Name)
 		}
 	}
 	return slices.Compact(names)
@@ -167,10 +180,23 @@ func (h *History) Index(s *Schema, name string) (int, bool) {
 	return max(i, 0), i >= 0
 }
 
+// Member is s.Member for any current or former name of a field. s is a schema of the history.
+func (h *History) Member(s *Schema, name string) (Member, bool) {
+	for _, known := range h.Names(name) {
+		if m, ok := s.Member(known); ok {
+			return m, true
+		}
+	}
+	return Member{}, false
+}
+
 // Default returns the value that a field gets when input omits it. Only fields that were added or
-// retired are optional; the default of a field of version 1 is 0.
+// retired are optional; the default of a field of version 1 is 0. The field may be an ID or one of its words.
 func (h *History) Default(name string) (value int64, optional bool) {
-	i, ok := h.slots[name]
+	i, ok := h.declared[name]
+	if word, isWord := h.slots[name]; isWord {
+		i, ok = word.declared, true
+	}
 	if !ok {
 		return 0, false
 	}
@@ -223,7 +249,7 @@ func (h *History) extend(slots []slotState, from uint64) (*History, error) {
 	}
 	v := version{Version: Version{From: from, Stored: newest.Stored}, slots: slots}
 	var err error
-	if !slices.Equal(stored, newest.Stored.fields) {
+	if !slices.Equal(stored, declare(newest.Stored.fields)) {
 		if v.Stored, err = New(newest.Stored.unit, stored...); err != nil {
 			return nil, err
 		}

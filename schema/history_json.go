@@ -49,7 +49,7 @@ func (h *History) UnmarshalJSON(b []byte) error {
 			return fmt.Errorf("%w: version %d: %w", ErrSchema, i+1, err)
 		}
 	}
-	h.versions, h.slots = built.versions, built.slots
+	h.versions, h.declared, h.slots = built.versions, built.declared, built.slots
 	return nil
 }
 
@@ -82,12 +82,14 @@ func (j versionJSON) slots() ([]slotState, error) {
 	if j.Schema == nil {
 		return nil, fmt.Errorf("%w: no schema", ErrSchema)
 	}
-	slots := make([]slotState, j.Schema.NumFields())
-	for i, f := range j.Schema.fields {
-		slots[i].Field = f
+	slots := make([]slotState, len(j.Schema.members))
+	index := map[string]int{}
+	for i, m := range j.Schema.members {
+		slots[i].Field = m.Field
+		index[m.Name] = i
 	}
 	for name, text := range j.Defaults {
-		i, ok := j.Schema.Index(name)
+		i, ok := index[name]
 		if !ok {
 			return nil, fmt.Errorf("%w: default for the unknown field %s", ErrSchema, strconv.Quote(shorten(name)))
 		}
@@ -97,7 +99,7 @@ func (j versionJSON) slots() ([]slotState, error) {
 		}
 	}
 	for _, name := range j.Retired {
-		i, ok := j.Schema.Index(name)
+		i, ok := index[name]
 		if !ok {
 			return nil, fmt.Errorf("%w: the unknown field %s is retired", ErrSchema, strconv.Quote(shorten(name)))
 		}

@@ -7,6 +7,9 @@
 // them out. Zeros pad the record to a multiple of 8 bytes. A field with a scale
 // holds a decimal: 6412350 with scale 2 is 64123.50.
 //
+// A field may also be an ID: a UUID, or text of up to 64 bytes. It is stored as
+// adjacent U64 words, so that the engine sees only integers. See Member.
+//
 // A Schema never changes once it is made, and any number of goroutines may use
 // it at once. Nothing here opens a file.
 package schema
@@ -16,27 +19,38 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/format/fieldname"
 )
 
 const (
 	// MaxFields is how many fields a record has at most, seq and ts not counted.
+	// An ID is one field.
 	MaxFields = 16
-	// WidthMax is the size of the widest record, bytes.
+	// WidthMax is the size of the widest record without IDs, bytes.
 	WidthMax = headSize + 8*MaxFields
+	// ColumnsMax is the largest NumFields: one for each integer, and one for each 8 bytes of an ID.
+	// With ts and the footer, so many fill the 64-bit mask of a segment's checked parts.
+	ColumnsMax = 62
+	// RecordMax is the size of the widest record, bytes.
+	RecordMax = headSize + wordSize*ColumnsMax
 	// ScaleMax is the largest number of decimals of a field.
 	ScaleMax = 18
-	// NameMax is the longest name of a field, bytes: each column's entry in a sealed file
-	// has room for so many.
-	NameMax = 12
+	// NameMax is the room for a name in each column's entry in a sealed file, bytes. A longer
+	// name is stored there in a short form.
+	NameMax = fieldname.StoredMax
+	// LongNameMax is the longest name of a field, bytes.
+	LongNameMax = 64
 
 	headSize = 16 // seq and ts
+	wordSize = 8  // of an ID's words
 )
 
-// A Field is one integer of a record.
+// A Field is one integer or ID of a record.
 type Field struct {
-	Name  string // 1 to 12 bytes of [a-z0-9_], not seq or ts
+	Name  string // 1 to 64 bytes of [a-z0-9_], not seq or ts
 	Kind  Kind
-	Scale uint8 // decimals of the value as people read it, 0 to 18
+	Scale uint8 // decimals of the value as people read it, 0 to 18; 0 for an ID
 }
 
 // String returns the field as ParseField reads it: "px:i32:2", or "qty:i32"
@@ -64,6 +78,8 @@ type Schema struct {
 	slots  []slot // of each field
 	fields []Field
 	gaps   []gap // the padding
+
+	members []Member
 }
 
 // A slot is what it takes to read and write a field. Fields are aligned and the
@@ -75,6 +91,7 @@ type slot struct {
 	word   uint16 // of its word: offset rounded down to 8
 	left   uint8  // bits
 	right  uint8  // bits
+	member uint8  // the index in members
 	sign   uint64 // the sign bit of a signed kind, at the bottom; 0 if unsigned
 	min    int64  // of the kind
 	max    uint64
@@ -84,25 +101,45 @@ type slot struct {
 // several gaps.
 type gap struct{ offset, size int }
 
-// New makes a schema of 0 to 16 fields; unit 0 means Nanosecond. If rules are
+// New makes a schema of 0 to 16 fields; unit 0 means Nanosecond. An ID may be given as
+// one field, or as all its words in order, as Fields returns them. If rules are
 // broken, the error names all of them, and is ErrSchema.
 func New(unit Unit, fields ...Field) (*Schema, error) {
 	if unit == 0 {
 		unit = Nanosecond
 	}
-	if err := check(unit, fields); err != nil {
+	declared := declare(fields)
+	if err := check(unit, declared); err != nil {
 		return nil, err
 	}
-	s := &Schema{unit: unit, fields: slices.Clone(fields), slots: make([]slot, len(fields))}
+	s := &Schema{
+		unit:    unit,
+		slots:   make([]slot, 0, len(fields)),
+		fields:  make([]Field, 0, len(fields)),
+		members: make([]Member, 0, len(declared)),
+	}
 	offset := headSize
-	for i, f := range fields {
-		s.pad(&offset, f.Kind.Size())
-		s.slots[i] = newSlot(f.Kind, offset)
-		offset += f.Kind.Size()
+	for _, f := range declared {
+		s.place(&offset, f)
 	}
 	s.pad(&offset, 8)
 	s.width = offset
 	return s, nil
+}
+
+// place adds a declared field at or after offset, and moves offset past it.
+func (s *Schema) place(offset *int, f Field) {
+	words := f.words()
+	s.pad(offset, words[0].Kind.Size())
+	m := Member{Field: f, Index: len(s.fields), Words: len(words), Offset: *offset}
+	for _, w := range words {
+		sl := newSlot(w.Kind, *offset)
+		sl.member = uint8(len(s.members))
+		s.slots = append(s.slots, sl)
+		s.fields = append(s.fields, w)
+		*offset += w.Kind.Size()
+	}
+	s.members = append(s.members, m)
 }
 
 // pad moves offset to the next multiple of align, and notes what is between.
@@ -130,7 +167,7 @@ func newSlot(k Kind, offset int) slot {
 	return sl
 }
 
-// check returns every broken rule, joined.
+// check returns every rule that declared fields break, joined.
 func check(unit Unit, fields []Field) error {
 	var errs []error
 	bad := func(format string, args ...any) {
@@ -141,24 +178,40 @@ func check(unit Unit, fields []Field) error {
 	}
 	if len(fields) > MaxFields {
 		bad("%d fields, at most %d", len(fields), MaxFields)
+	} else if n := countColumns(fields); n > ColumnsMax {
+		bad("the fields need %d columns, at most %d; an ID needs one for each 8 bytes", n, ColumnsMax)
 	}
 	firsts := make(map[string]int, len(fields))
 	for i, f := range fields {
+		short := fieldname.Short(f.Name)
 		if what := checkName(f.Name); what != "" {
 			bad("field %d %q: %s", i, shorten(f.Name), what)
-		} else if first, ok := firsts[f.Name]; ok {
+		} else if first, ok := firsts[short]; !ok {
+			firsts[short] = i
+		} else if fields[first].Name == f.Name {
 			bad("field %d %q: the name of field %d", i, f.Name, first)
 		} else {
-			firsts[f.Name] = i
+			bad("field %d %q: files would store it as %s, like field %d; choose another name", i, f.Name, short, first)
 		}
-		if !f.Kind.valid() {
+		if f.Kind.Size() == 0 {
 			bad("field %d %q: %v is not a kind", i, shorten(f.Name), f.Kind)
 		}
-		if f.Scale > ScaleMax {
+		if f.Kind.IsID() && f.Scale != 0 {
+			bad("field %d %q: %v has no scale", i, shorten(f.Name), f.Kind)
+		} else if f.Scale > ScaleMax {
 			bad("field %d %q: scale %d, at most %d", i, shorten(f.Name), f.Scale, ScaleMax)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// countColumns returns the number of stored fields that declared fields need.
+func countColumns(fields []Field) int {
+	n := 0
+	for _, f := range fields {
+		n += max(1, f.Kind.Size()/wordSize)
+	}
+	return n
 }
 
 // checkName says what is wrong with a field's name, "" if nothing is.
@@ -166,8 +219,8 @@ func checkName(name string) string {
 	switch {
 	case name == "":
 		return "no name"
-	case len(name) > NameMax:
-		return fmt.Sprintf("a name has at most %d bytes", NameMax)
+	case len(name) > LongNameMax:
+		return fmt.Sprintf("a name has at most %d bytes", LongNameMax)
 	case name == "seq" || name == "ts":
 		return "the name is reserved"
 	case strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "":
@@ -179,10 +232,10 @@ func checkName(name string) string {
 // Unit returns what ts counts.
 func (s *Schema) Unit() Unit { return s.unit }
 
-// Width returns the size of a record in bytes: a multiple of 8, 16 to WidthMax.
+// Width returns the size of a record in bytes: a multiple of 8, 16 to RecordMax.
 func (s *Schema) Width() int { return s.width }
 
-// NumFields returns the number of fields, seq and ts not counted.
+// NumFields returns the number of stored fields, seq and ts not counted. Each word of an ID is one.
 func (s *Schema) NumFields() int { return len(s.fields) }
 
 // Field returns field i, 0 ≤ i < NumFields. It panics outside.
@@ -196,7 +249,7 @@ func (s *Schema) Fields() []Field { return slices.Clone(s.fields) }
 func (s *Schema) Offset(i int) int { return int(s.slots[i].offset) }
 
 // Index returns the number of the field of that name, and whether there is one.
-// seq and ts are not fields.
+// seq and ts are not fields, and the name of an ID is known only to Member.
 func (s *Schema) Index(name string) (int, bool) {
 	for i := range s.fields {
 		if s.fields[i].Name == name {
@@ -221,11 +274,11 @@ func (s *Schema) WithUnit(unit Unit) (*Schema, error) { return New(unit, s.field
 // WithScale returns the same schema with another scale of one field. An unknown
 // name and a scale above 18 are ErrSchema.
 func (s *Schema) WithScale(field string, scale uint8) (*Schema, error) {
-	i, ok := s.Index(field)
-	if !ok {
+	fields := declare(s.fields)
+	i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == field })
+	if i < 0 {
 		return nil, fmt.Errorf("%w: no field %q", ErrSchema, shorten(field))
 	}
-	fields := s.Fields()
 	fields[i].Scale = scale
 	return New(s.unit, fields...)
 }

@@ -9,20 +9,33 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/internal/format/fieldname"
 )
 
 // AppendCanonical appends the bytes that tell schemas apart: the unit (u8), the
 // number of fields (u8), then for each field its name, padded with zeros to 12
-// bytes, its kind (u8) and its scale (u8).
+// bytes, its kind (u8) and its scale (u8). Long names and the words of IDs are
+// in the form that a segment's footer has: see docs/format.md.
 func (s *Schema) AppendCanonical(b []byte) []byte {
 	b = append(b, byte(s.unit), byte(len(s.fields)))
 	for _, f := range s.fields {
+		stored, scale := fieldname.Encode(f.Name, f.Scale)
 		var name [NameMax]byte
-		copy(name[:], f.Name)
+		copy(name[:], stored)
 		b = append(b, name[:]...)
-		b = append(b, byte(f.Kind), f.Scale)
+		b = append(b, byte(f.Kind), scale)
 	}
 	return b
+}
+
+// StoredAs reports whether files of s and of o describe themselves with the same bytes. It differs from
+// Equal for a schema that was read from a segment's footer, which has only the short forms of long names.
+func (s *Schema) StoredAs(o *Schema) bool {
+	if s.Equal(o) {
+		return true
+	}
+	return s != nil && o != nil && bytes.Equal(s.AppendCanonical(nil), o.AppendCanonical(nil))
 }
 
 // Tag returns the CRC-32/IEEE of a stream's id and the canonical schema. Each
@@ -35,14 +48,14 @@ func (s *Schema) Tag(id [16]byte) uint32 {
 func (s *Schema) String() string {
 	var b strings.Builder
 	b.WriteString(s.unit.String())
-	for _, f := range s.fields {
-		b.WriteString(" " + f.String())
+	for _, m := range s.members {
+		b.WriteString(" " + m.String())
 	}
 	return b.String()
 }
 
 // ParseField reads a field as String writes it: name:kind or name:kind:scale,
-// such as "px:i32:2". Anything else is ErrSchema.
+// such as "px:i32:2" or "id:char24". Anything else is ErrSchema.
 func ParseField(s string) (Field, error) {
 	name, rest, _ := strings.Cut(s, ":")
 	kind, scale, scaled := strings.Cut(rest, ":")
@@ -56,7 +69,9 @@ func ParseField(s string) (Field, error) {
 		errs = append(errs, err)
 	}
 	f.Kind = k
-	if scaled {
+	if scaled && k.IsID() {
+		errs = append(errs, fmt.Errorf("%w: field %q: %v has no scale", ErrSchema, shorten(s), k))
+	} else if scaled {
 		n, err := strconv.ParseUint(scale, 10, 8)
 		if err != nil || n > ScaleMax || scale != strconv.FormatUint(n, 10) {
 			errs = append(errs, fmt.Errorf("%w: field %q: scale %q must be an integer from 0 to %d",
@@ -84,8 +99,8 @@ type schemaJSON struct {
 // MarshalJSON returns {"unit":"ns","fields":[{"name":"px","kind":"i32","scale":2},…]};
 // a scale of 0 is left out.
 func (s *Schema) MarshalJSON() ([]byte, error) {
-	j := schemaJSON{Unit: s.unit.String(), Fields: make([]fieldJSON, len(s.fields))}
-	for i, f := range s.fields {
+	j := schemaJSON{Unit: s.unit.String(), Fields: make([]fieldJSON, len(s.members))}
+	for i, f := range s.members {
 		j.Fields[i] = fieldJSON{f.Name, f.Kind.String(), f.Scale}
 	}
 	return json.Marshal(j)
@@ -114,6 +129,9 @@ func (s *Schema) UnmarshalJSON(b []byte) error {
 		kind, err := ParseKind(f.Kind)
 		errs = append(errs, err)
 		fields[i] = Field{f.Name, kind, f.Scale}
+		if _, isWord := idOf(fields[i]); isWord { // New would accept it, but an ID has one spelling in JSON
+			errs = append(errs, fmt.Errorf("%w: field %q: %s", ErrSchema, shorten(f.Name), checkName(f.Name)))
+		}
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err

@@ -86,7 +86,7 @@ func TestParseField(t *testing.T) {
 		"px:i32:2 ":                  `scale "2 "`,
 		" px:i32":                    "a name may contain only",
 		"PX:i32":                     "a name may contain only",
-		"thirteen_byte:i32":          "at most 12 bytes",
+		strings.Repeat("x", 65) + ":i32":          "at most 64 bytes",
 		"seq:u64":                    "the name is reserved",
 		"ts:i64":                     "the name is reserved",
 		"px i32":                     "a name may contain only",
@@ -192,7 +192,7 @@ func TestJSONRefuses(t *testing.T) {
 			`{"kind":"u8"}]}`: "17 fields",
 		`{"unit":"hour","fields":[{"name":"a","kind":"x"}]}`: `kind "x"`,
 		`{"unit":"ns","fields":[{"name":"` + strings.Repeat("a", 1e6) +
-			`","kind":"i8"}]}`: "at most 12 bytes",
+			`","kind":"i8"}]}`: "at most 64 bytes",
 		`{"unit":"ns","fields":[{"name":"a","kind":"` + strings.Repeat("a", 1e6) +
 			`"}]}`: "kind",
 		`{"unit":"ns","fields":[{"name":"a","kind":"i8","` + strings.Repeat("a", 1e3) + `":"` +

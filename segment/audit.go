@@ -86,9 +86,9 @@ func (a *audit) columns() error {
 		if err := a.ctx.Err(); err != nil {
 			return err
 		}
-		a.add(a.zeros(end, v.geo.Column[c]))
+		a.add(a.zeros(end, v.geo.Offset(c)))
 		a.add(a.column(c, foot.Columns[c]))
-		end = v.geo.Column[c] + int64(len(v.stored(c)))
+		end = v.geo.Offset(c) + int64(len(v.stored(c)))
 	}
 	a.add(a.zeros(end, v.geo.Footer))
 	return nil
@@ -106,7 +106,7 @@ func (a *audit) zeros(from, to int64) error {
 
 // padding audits the zeros within column c: after its values, or after its directory.
 func (a *audit) padding(c int, k schema.Kind) error {
-	n, at := a.v.geo.Count, a.v.geo.Column[c]
+	n, at := a.v.geo.Count, a.v.geo.Offset(c)
 	if a.v.column(c) != nil {
 		return a.zeros(at+int64(blocksOf(n))*blockEntry, at+directorySize(n))
 	}
@@ -133,7 +133,7 @@ func (a *audit) column(c int, want ColumnInfo) error {
 		}
 		values = a.unpacked[:size]
 		if err := p.audit(values); err != nil {
-			err.Offset += v.geo.Column[c]
+			err.Offset += v.geo.Offset(c)
 			return err
 		}
 	}

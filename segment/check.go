@@ -12,12 +12,12 @@ import (
 // Bits of File.checked. Each is set once what it stands for was found right.
 const checkedFooter = 1 << 0
 
-func checkedColumn(c int) uint32 { return 2 << c }
+func checkedColumn(c int) uint64 { return 2 << c }
 
 // In a row file there is one check, of all records. It counts as column 0.
 
 // allChecked is what checked says when every record may be read.
-func (v *view) allChecked() uint32 {
+func (v *view) allChecked() uint64 {
 	if v.geo.Layout == Rows {
 		return checkedColumn(0)
 	}
@@ -95,7 +95,7 @@ func (v *view) checkRecords() error {
 // checkValues compares the bytes of column c with their CRC.
 func (v *view) checkValues(c int, want uint32) error {
 	if sum := checksum(v.stored(c)); sum != want {
-		return corrupt(v.geo.Column[c], v.columnName(c), "crc %08x, want %08x", sum, want)
+		return corrupt(v.geo.Offset(c), v.columnName(c), "crc %08x, want %08x", sum, want)
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (v *view) openColumn(c int, packed bool) error {
 	}
 	p, err := decodePacked(v.stored(c), v.geo.Count, columnField(v.f.s, c).Kind)
 	if err != nil {
-		err.Offset += v.geo.Column[c]
+		err.Offset += v.geo.Offset(c)
 		return err
 	}
 	v.packed[c].Store(p)
@@ -214,7 +214,7 @@ func (f *File) checkFooter(foot *Footer) error {
 	off := f.size - footerSize(len(foot.Columns))
 	ts := foot.Columns[0]
 	switch tag := foot.Meta.Schema.Tag(foot.Meta.ID); {
-	case !foot.Meta.Schema.Equal(f.s):
+	case !foot.Meta.Schema.StoredAs(f.s):
 		return corrupt(off+offColumns, "columns", "%v, want %v", foot.Meta.Schema, f.s)
 	case tag != f.h.Tag:
 		return corrupt(off+offID, "id", "tag %08x, but the header says %08x", tag, f.h.Tag)
@@ -231,7 +231,7 @@ func (f *File) checkFooter(foot *Footer) error {
 }
 
 // findFooter reads the footer of a file whose schema isn't known: it ends the
-// file, at most 17 columns long, and the header has its CRC.
+// file, at most columnsMax columns long, and the header has its CRC.
 func (f *File) findFooter() (*Footer, error) {
 	d, err := f.fsys.Open(f.path)
 	if err != nil {

@@ -28,9 +28,9 @@ type File struct {
 	offsets   atomic.Pointer[offsets]
 	view      atomic.Pointer[view] // nil: not mapped; changed under mu while refs is 0
 	refs      atomic.Int32         // users, and 1 for the mapping's own wish to stay
-	checked   atomic.Uint32        // bits: checkedFooter, checkedColumn(c)
-	checkedBy atomic.Uint64        // the last reader that CheckCut answered
 	used      atomic.Bool          // since the list of mappings last checked
+	checked   atomic.Uint64        // bits: checkedFooter, checkedColumn(c)
+	checkedBy atomic.Uint64        // the last reader that CheckCut answered
 
 	fsys disk.FS
 	path string

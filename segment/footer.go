@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strings"
 
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 )
 
@@ -14,7 +15,7 @@ import (
 //	     0   16 id       of the stream
 //	    16    4 capacity of the stream's segments, records
 //	    20    1 unit     of ts: 1 ns, 2 µs, 3 ms
-//	    21    1 columns  ts and the fields: 1 to 17
+//	    21    1 columns  ts and the fields: 1 to 63
 //	    22    2 zero     a reader refuses anything else
 //	    24    8 count    version 3: that of the header, from which columns don't show it; else 0
 //	    32   32 zero
@@ -24,10 +25,10 @@ import (
 //	offset size field constraint
 //	     0    8 min   the smallest value: signed, for u64 unsigned
 //	     8    8 max   the largest value
-//	    16   12 name  zero-padded
+//	    16   12 name  zero-padded; see package fieldname for long names and IDs
 //	    28    4 crc   of the column's bytes, its padding not included
 //	    32    1 kind  1 i8, 2 u8, 3 i16, 4 u16, 5 i32, 6 u32, 7 i64, 8 u64
-//	    33    1 scale 0 to 18
+//	    33    1 scale 0 to 18, or from 128 the marker of an ID's word
 //	    34    1 form  version 3: 1 if the column is packed; else 0
 //	    35    1 zero  a reader refuses anything else
 //	    36    4 size  version 3: the column's bytes / 64, padding included; else 0
@@ -49,7 +50,7 @@ const (
 	offForm     = 34
 	offColSize  = 36
 	offColZero  = 40
-	columnsMax  = 1 + schema.MaxFields
+	columnsMax  = 1 + schema.ColumnsMax
 	streamEntry = 64
 	columnEntry = 48
 )
@@ -105,10 +106,11 @@ func (f *Footer) Append(b []byte) []byte {
 		field := columnField(s, i)
 		b = le.AppendUint64(b, uint64(c.Min))
 		b = le.AppendUint64(b, uint64(c.Max))
-		b = append(b, field.Name...)
-		b = append(b, zeros[:schema.NameMax-len(field.Name)]...)
+		name, scale := fieldname.Encode(field.Name, field.Scale)
+		b = append(b, name...)
+		b = append(b, zeros[:schema.NameMax-len(name)]...)
 		b = le.AppendUint32(b, c.CRC)
-		b = append(b, byte(field.Kind), field.Scale, form(c.Packed), 0)
+		b = append(b, byte(field.Kind), scale, form(c.Packed), 0)
 		b = le.AppendUint32(b, uint32(c.Size/alignment))
 		b = append(b, zeros[:columnEntry-offColZero]...)
 	}
@@ -177,15 +179,18 @@ func DecodeFooter(b []byte) (*Footer, error) {
 func decodeColumn(b []byte) (schema.Field, ColumnInfo, *CorruptError) {
 	le := binary.LittleEndian
 	name, rest, _ := strings.Cut(string(b[offName:offColCRC]), "\x00")
-	field := schema.Field{Name: name, Kind: schema.Kind(b[offKind]), Scale: b[offScale]}
+	field := schema.Field{Kind: schema.Kind(b[offKind])}
+	field.Name, field.Scale = fieldname.Decode(name, b[offScale])
 	c := ColumnInfo{
 		Min: int64(le.Uint64(b[offMin:])),
 		Max: int64(le.Uint64(b[offMax:])),
 		CRC: le.Uint32(b[offColCRC:]), Packed: b[offForm] == 1, Size: int64(le.Uint32(b[offColSize:])) * alignment,
 	}
 	switch {
-	case strings.Trim(rest, "\x00") != "":
+	case strings.Trim(rest, "\x00") != "" || !fieldname.Plain(name):
 		return field, c, corrupt(offName, "name", "%q", b[offName:offColCRC])
+	case field.Kind.IsID(): // a column holds one word of it
+		return field, c, corrupt(offKind, "kind", "%d", field.Kind)
 	case b[offForm] > 1 || b[offForm+1] != 0 || !allZero(b[offColZero:]):
 		return field, c, corrupt(offColZero, "zero", "not zero")
 	case field.Kind == schema.U64 && uint64(c.Min) > uint64(c.Max),

@@ -57,7 +57,7 @@ const (
 	_ uint = HeaderSize - (offHeaderCRC + 4) // the last field ends inside
 	_ uint = (offHeaderCRC + 4) - HeaderSize // and leaves no gap
 	_ uint = -(HeaderSize % alignment)       // the body starts aligned
-	_ uint = -(schema.WidthMax % 8)
+	_ uint = -(schema.RecordMax % 8)
 )
 
 // Flags of a header. All other bits are zero.
@@ -273,9 +273,9 @@ func (h Header) check() *CorruptError {
 	switch {
 	case h.Version == 0:
 		return corrupt(offVersion, "version", "0")
-	case h.Width < widthMin || h.Width > schema.WidthMax || h.Width%8 != 0:
+	case h.Width < widthMin || h.Width > schema.RecordMax || h.Width%8 != 0:
 		return corrupt(offWidth, "width", "%d is not a multiple of 8 from %d to %d", h.Width,
-			widthMin, schema.WidthMax)
+			widthMin, schema.RecordMax)
 	case h.Count == 0 && !h.Legacy:
 		return corrupt(offCount, "count", "0")
 	case h.First+h.Count < h.First:

@@ -49,7 +49,7 @@ func TestDecodeHeaderRefuses(t *testing.T) {
 			"", segment.ErrVersion},
 		{"width 8", func(b []byte) []byte { b[6] = 8; resum(b); return b }, "width", segment.ErrCorrupt},
 		{"width 44", func(b []byte) []byte { b[6] = 44; resum(b); return b }, "width", segment.ErrCorrupt},
-		{"width 152", func(b []byte) []byte { b[6] = 152; resum(b); return b }, "width", segment.ErrCorrupt},
+		{"width 520", func(b []byte) []byte { le.PutUint16(b[6:], 520); resum(b); return b }, "width", segment.ErrCorrupt},
 		{"no records", func(b []byte) []byte { le.PutUint64(b[16:], 0); resum(b); return b },
 			"count", segment.ErrCorrupt},
 		{"more packed records than any segment has", func(b []byte) []byte {
@@ -176,10 +176,10 @@ func TestDecodeFooterRefuses(t *testing.T) {
 		{"short", func(b []byte) []byte { return b[:63] }, 63, "size"},
 		{"a column less", func(b []byte) []byte { return b[:len(b)-48] }, 21, "columns"},
 		{"no columns", func(b []byte) []byte { b[21] = 0; return b[:64] }, 21, "columns"},
-		{"18 columns", func(b []byte) []byte {
-			b[21] = 18
+		{"64 columns", func(b []byte) []byte {
+			b[21] = 64
 			return append(b,
-				make([]byte, 14*48)...)
+				make([]byte, 60*48)...)
 		}, 21, "columns"},
 		{"unit", func(b []byte) []byte { b[20] = 0; return b }, 20, "unit"},
 		{"another unit", func(b []byte) []byte { b[20] = 4; return b }, 64, "columns"},

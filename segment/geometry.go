@@ -12,10 +12,24 @@ type Geometry struct {
 	Count  uint64 // records
 	Width  int    // of a record in row form, bytes
 	// Column has the offset of each column in the file: ts, then the fields. Of
-	// a row file it has the offset of the value in the first record.
+	// a row file it has the offset of the value in the first record. A schema with
+	// IDs can have more columns than this holds: Offset knows them all.
 	Column [1 + schema.MaxFields]int64
 	Footer int64 // its offset in the file; of a row file, the end of the records
 	Size   int64 // of the file, bytes
+
+	more [schema.ColumnsMax - schema.MaxFields]int64 // continues Column
+}
+
+// Offset returns the offset of column c in the file: 0 is ts, and c is field c-1. It panics outside
+// 0 ≤ c ≤ schema.ColumnsMax.
+func (g *Geometry) Offset(c int) int64 { return *g.column(c) }
+
+func (g *Geometry) column(c int) *int64 {
+	if c < len(g.Column) {
+		return &g.Column[c]
+	}
+	return &g.more[c-len(g.Column)]
 }
 
 // Locate returns the geometry of a file of count records in columns or rows. It is
@@ -32,7 +46,7 @@ func Locate(s *schema.Schema, l Layout, count uint64) (Geometry, bool) {
 	}
 	if l == Rows {
 		for c := range 1 + s.NumFields() {
-			g.Column[c] = HeaderSize + int64(recordOffset(s, c))
+			*g.column(c) = HeaderSize + int64(recordOffset(s, c))
 		}
 		g.Footer = HeaderSize + int64(count)*int64(s.Width())
 		g.Size = g.Footer
@@ -40,8 +54,8 @@ func Locate(s *schema.Schema, l Layout, count uint64) (Geometry, bool) {
 	}
 	end := int64(HeaderSize)
 	for i := range 1 + s.NumFields() {
-		g.Column[i] = alignUp(end)
-		end = g.Column[i] + int64(count)*int64(columnField(s, i).Kind.Size())
+		*g.column(i) = alignUp(end)
+		end = g.Offset(i) + int64(count)*int64(columnField(s, i).Kind.Size())
 	}
 	g.Footer = alignUp(end)
 	g.Size = g.Footer + footerSize(1+s.NumFields())
@@ -77,7 +91,7 @@ func (f *Footer) Locate(h Header) (Geometry, error) {
 	}
 	end := int64(HeaderSize)
 	for c, info := range f.Columns {
-		g.Column[c] = end
+		*g.column(c) = end
 		least := directorySize(h.Count)
 		if !info.Packed {
 			least = alignUp(int64(h.Count) * int64(columnField(s, c).Kind.Size()))

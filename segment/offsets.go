@@ -26,7 +26,7 @@ func newOffsets(s *schema.Schema, geo Geometry) *offsets {
 	o := &offsets{s: s, geo: geo, n: 1 + s.NumFields()}
 	for c := range o.n {
 		size := columnField(s, c).Kind.Size()
-		o.cols[c] = place{int(geo.Column[c]), int(geo.Count) * size, recordOffset(s, c), size}
+		o.cols[c] = place{int(geo.Offset(c)), int(geo.Count) * size, recordOffset(s, c), size}
 	}
 	return o
 }

@@ -23,7 +23,7 @@ func (w *Writer) pack(m Meta, geo Geometry, rows []byte, h *heads) (footer int64
 	for c := range moves {
 		v := &moves[c]
 		v.to, block = block[:packed.Block*v.size], block[packed.Block*v.size:]
-		packings[c] = newPacking(w.image[geo.Column[c]:], n, v.size)
+		packings[c] = newPacking(w.image[geo.Offset(c):], n, v.size)
 	}
 	for at := 0; at < n; at += packed.Block {
 		k := min(packed.Block, n-at)
@@ -49,7 +49,7 @@ func (w *Writer) pack(m Meta, geo Geometry, rows []byte, h *heads) (footer int64
 		return footer
 	}
 	for c := range moves {
-		moves[c].to = w.image[geo.Column[c]:]
+		moves[c].to = w.image[geo.Offset(c):]
 		w.columns[c].Packed, w.columns[c].Size = false, 0
 	}
 	pullAll(moves, rows, geo.Width, nil)

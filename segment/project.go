@@ -90,7 +90,7 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 		return seg.m.Append(dst, seg.rows[seg.lo*width:][:seg.n*width])
 	}
 	if seg.n == 1 {
-		var record [schema.WidthMax]byte
+		var record [schema.RecordMax]byte
 		stored := seg.Stored()
 		one, err := stored.copyTo(record[:0])
 		if err != nil {

@@ -141,7 +141,7 @@ func (w *Writer) transpose(s *schema.Schema, geo Geometry, rows []byte, h *heads
 	for at := 0; at < n; at += packed.Block {
 		k := min(packed.Block, n-at)
 		for c := range moves {
-			moves[c].to = w.image[int(geo.Column[c])+at*moves[c].size:]
+			moves[c].to = w.image[int(geo.Offset(c))+at*moves[c].size:]
 		}
 		pullAll(moves, rows[at*geo.Width:][:k*geo.Width], geo.Width, h)
 		for c := range moves {
@@ -158,7 +158,7 @@ func (w *Writer) finish(m Meta, geo Geometry) {
 	columns := w.columns[:1+m.Schema.NumFields()]
 	end := int64(HeaderSize)
 	for c := range columns {
-		from := geo.Column[c]
+		from := geo.Offset(c)
 		clear(w.image[end:from])
 		end = from + int64(geo.Count)*int64(columnField(m.Schema, c).Kind.Size())
 		columns[c].CRC = crc32.ChecksumIEEE(w.image[from:end])

@@ -38,7 +38,7 @@ func (w *segmentWalk) columns() error {
 		return nil
 	}
 	for c := range 1 + s.NumFields() {
-		if err := w.zeros(geo.Column[c]); err != nil {
+		if err := w.zeros(geo.Offset(c)); err != nil {
 			return err
 		}
 		if err := w.column(s, c); err != nil {

@@ -56,7 +56,7 @@ func (d *dirState) footerCount(image []byte, s *schema.Schema) uint64 {
 	for n := countBySize(s, segment.Columns, size); n > 0 && segment.Size(s, segment.Columns, n) == size; n-- {
 		geo, _ := segment.Locate(s, segment.Columns, n) // valid, because it has a size
 		for c, column := range f.Columns {
-			values := image[geo.Column[c]:][:int(n)*columnField(s, c).Kind.Size()]
+			values := image[geo.Offset(c):][:int(n)*columnField(s, c).Kind.Size()]
 			if crc32.ChecksumIEEE(values) == column.CRC {
 				return n
 			}

@@ -204,7 +204,7 @@ func plainColumns(image []byte, s *schema.Schema, h segment.Header) (columns [][
 		geo, _ = foot.Locate(h)
 	}
 	for c := range 1 + s.NumFields() {
-		b, k := image[geo.Column[c]:], columnField(s, c).Kind
+		b, k := image[geo.Offset(c):], columnField(s, c).Kind
 		if foot != nil && foot.Columns[c].Packed {
 			b = unpacked(b, h.Count, k)
 		}

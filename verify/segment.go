@@ -49,7 +49,7 @@ const (
 	alignment   = 64
 	streamEntry = 64
 	columnEntry = 48
-	columnsMax  = 1 + schema.MaxFields
+	columnsMax  = 1 + schema.ColumnsMax
 )
 
 // The tables above, checked by the compiler.

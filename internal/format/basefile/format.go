@@ -125,9 +125,9 @@ func DecodeHeader(b []byte) (Header, error) {
 		MinTime: int64(le.Uint64(b[64:])), MaxTime: int64(le.Uint64(b[72:])), OldestTombstone: le.Uint64(b[80:]),
 		IndexCRC: le.Uint32(b[88:]), Checksum: le.Uint32(b[92:]),
 	}
-	if h.Width < widthMin || h.Width > schema.WidthMax || h.Width%8 != 0 || h.From >= h.Horizon ||
+	if h.Width < widthMin || h.Width > schema.RecordMax || h.Width%8 != 0 || h.From >= h.Horizon ||
 		h.Purge > h.Horizon || h.OldestTombstone > h.Horizon || h.Count > h.Horizon-h.From ||
-		h.Count > math.MaxInt64/(2*schema.WidthMax) {
+		h.Count > math.MaxInt64/(2*schema.RecordMax) {
 		return Header{}, errors.New("a header field is out of range")
 	}
 	return h, nil

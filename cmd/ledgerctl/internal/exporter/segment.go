@@ -183,14 +183,14 @@ func (s *segmentSink) Close() error {
 	}
 	end := int64(segment.HeaderSize)
 	for c := range s.infos {
-		if err := s.pad(place.Column[c] - end); err != nil {
+		if err := s.pad(place.Offset(c) - end); err != nil {
 			return err
 		}
 		n, err := s.join(c)
 		if err != nil {
 			return err
 		}
-		end = place.Column[c] + n
+		end = place.Offset(c) + n
 	}
 	if err := s.pad(place.Footer - end); err != nil {
 		return err
