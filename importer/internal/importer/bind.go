@@ -28,6 +28,8 @@ type binding struct {
 	emptyValue  int64    // this
 	instead     *binding // fills the field where the cell is empty; may be nil
 	former      bool     // it reads a former name of the field
+
+	id *idTarget // nil unless the field is an ID; convert is nil then
 }
 
 // A boundFilter is a Filter whose column is found.
@@ -58,7 +60,7 @@ func (r *rowReader) bind(p Preset) error {
 		b.ts = p.Rules[i].As
 	}
 	rules := slices.Clone(p.Rules)
-	for _, f := range r.schema.Fields() {
+	for _, f := range r.schema.Members() {
 		if !p.same(f.Name) {
 			continue
 		}
@@ -67,7 +69,7 @@ func (r *rowReader) bind(p Preset) error {
 			return err
 		}
 		if column != "" {
-			rules = append(rules, Rule{To: f.Name, From: column, As: b.sameConv(column, r.spelled(f))})
+			rules = append(rules, Rule{To: f.Name, From: column, As: b.sameConv(column, r.spelled(f.Field))})
 		}
 	}
 	if err := b.rules(rules, p); err != nil {
@@ -86,7 +88,7 @@ func (r *rowReader) bind(p Preset) error {
 			r.unused = append(r.unused, name)
 		}
 	}
-	for _, f := range r.schema.Fields() {
+	for _, f := range r.schema.Members() {
 		if value, _ := r.versions.optional(f.Name); !b.filled[f.Name] && value == 0 {
 			r.unfilled = append(r.unfilled, f.Name)
 		}
@@ -129,15 +131,18 @@ func (b *binder) rule(rule Rule, p Preset) error {
 	r := b.r
 	next, f := binding{rule: rule, field: timeField, same: -1}, schema.Field{Name: "ts", Kind: schema.I64}
 	if rule.To != "ts" {
-		i, ok := r.schema.Index(rule.To)
+		m, ok := r.schema.Member(rule.To)
 		if !ok && rule.Must {
 			return fmt.Errorf("the stream has no field %q; it has %s", rule.To, r.schema)
 		}
 		if !ok {
 			return nil
 		}
-		if next.field, f = i, r.spelled(r.schema.Field(i)); f.Kind.Size() == 8 {
-			next.wordAt = r.schema.Offset(i)
+		if m.Kind.IsID() {
+			return b.idRule(rule, m, p)
+		}
+		if next.field, f = m.Index, r.spelled(m.Field); f.Kind.Size() == 8 {
+			next.wordAt = m.Offset
 		}
 	}
 	if f.IsTime() && rule.As.about == Decimal().about && !b.hasTimes(rule.From) {

@@ -47,7 +47,13 @@ func withListingMark(paths []string) []string {
 func (b *binder) withSignedSide(rules []Rule) ([]Rule, error) {
 	side, quantity := b.r.versions.current(values.SideField), b.r.versions.current(values.QuantityField)
 	qty := slices.IndexFunc(rules, func(r Rule) bool { return r.To == quantity })
+	isID := func(name string) bool {
+		m, _ := b.r.schema.Member(name)
+		return m.Kind.IsID()
+	}
 	switch {
+	case isID(side) || isID(quantity):
+		return nil, errors.New("--signed-qty: side and qty must be integers, and the stream has one as an ID")
 	case qty < 0:
 		return nil, errors.New("--signed-qty: no column is mapped to the field qty")
 	case slices.ContainsFunc(rules, func(r Rule) bool { return r.To == side }):
@@ -69,10 +75,10 @@ func (b *binder) bindMissingSide() error {
 	return err
 }
 
-// find returns the index of the binding that fills a field, or -1.
+// find returns the index of the binding that fills an integer field, or -1.
 func (b *binder) find(field string) int {
 	field = b.r.versions.current(field)
-	return slices.IndexFunc(b.r.bindings, func(b binding) bool { return b.rule.To == field })
+	return slices.IndexFunc(b.r.bindings, func(b binding) bool { return b.rule.To == field && b.id == nil })
 }
 
 // bindSign makes a negative quantity positive if its row is a sale, and an error if it is not. Next to a

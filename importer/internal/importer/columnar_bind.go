@@ -84,6 +84,9 @@ func (r *rowReader) bindTypes() error {
 }
 
 func (r *rowReader) bindType(t *columnarTable, b *binding, in *columnInput) (err error) {
+	if b.id != nil {
+		return r.bindIDType(t, b, in)
+	}
 	c, err := r.explained(t, b)
 	if err != nil {
 		return err

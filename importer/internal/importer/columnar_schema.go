@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/columnar"
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
@@ -79,6 +80,9 @@ func isAmount(field string) bool { return field == "px" || field == "qty" }
 // field returns the field nearest to the column's type. scale is that of a flag, or nil.
 func (c *fileColumn) field(scale *uint8) (schema.Field, error) {
 	f := schema.Field{Name: c.Name, Kind: schema.I64}
+	if _, isWord := fieldname.ParseWord(c.Name); isWord { // schema.New would take it for a part of an ID
+		return f, fmt.Errorf("the column %q cannot be the name of a field: %s", c.Name, mapAdvice)
+	}
 	switch {
 	case scale != nil:
 	case isAmount(c.Name) && (c.Type == columnar.Float || c.Type == columnar.String):

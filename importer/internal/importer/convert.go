@@ -27,6 +27,9 @@ type Conv struct {
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
 	bind   func(*env, schema.Field) (convert, error)
 
+	// literal, if not nil, returns the text of all rows, for an ID field.
+	literal func(*env) (string, error)
+
 	format walltime.Format // of a time
 }
 
@@ -287,7 +290,8 @@ func Fixed(v int64) Conv {
 // Constant is always what a text means to another conversion: a number, or a text that
 // the stream's dictionary has.
 func Constant(text string, as Conv) Conv {
-	return Conv{about: fmt.Sprintf("%q", text), key: text, bind: func(e *env, f schema.Field) (convert, error) {
+	about, literal := fmt.Sprintf("%q", text), func(*env) (string, error) { return text, nil }
+	return Conv{about: about, key: text, literal: literal, bind: func(e *env, f schema.Field) (convert, error) {
 		numbers, doubt := e.numbers, e.doubt
 		e.origin, e.numbers, e.doubt = 0, Numbers{}, false // the separators are only those of the file
 		bind := as.bind
@@ -344,11 +348,18 @@ var errNoSymbol = errors.New("its name does not show the symbol of its rows: giv
 // FileSymbol is the symbol of the complete file, as Text: the one that was given, or
 // that its name has. Without one the file is refused.
 func FileSymbol() Conv {
-	return Conv{about: "the file's symbol", bind: func(e *env, f schema.Field) (convert, error) {
+	literal := func(e *env) (string, error) {
 		if e.symbol == "" {
-			return nil, errNoSymbol
+			return "", errNoSymbol
 		}
-		return Constant(e.symbol, Text()).bind(e, f)
+		return e.symbol, nil
+	}
+	return Conv{about: "the file's symbol", literal: literal, bind: func(e *env, f schema.Field) (convert, error) {
+		symbol, err := literal(e)
+		if err != nil {
+			return nil, err
+		}
+		return Constant(symbol, Text()).bind(e, f)
 	}}
 }
 
@@ -356,6 +367,7 @@ func FileSymbol() Conv {
 // it is 0.
 func AnySymbol() Conv {
 	return Conv{about: "the file's symbol, 0 without one", vague: true,
+		literal: func(e *env) (string, error) { return e.symbol, nil },
 		bind: func(e *env, f schema.Field) (convert, error) {
 			if e.symbol == "" {
 				return func(string, string) (int64, error) { return 0, nil }, nil

@@ -70,7 +70,7 @@ func neededColumns(p Preset, s *schema.Schema) (names []string) {
 	for _, r := range p.Rules {
 		if r.To == "ts" {
 			names = slices.Insert(names, 0, r.From, r.As.other)
-		} else if _, ok := s.Index(r.To); ok {
+		} else if _, ok := s.Member(r.To); ok {
 			names = append(names, r.From, r.As.other)
 		}
 	}
@@ -132,11 +132,11 @@ func (t *csvTable) noHeader() error {
 func (t *csvTable) foldFields(p Preset, s *schema.Schema) error {
 	free := slices.Clone(t.names)
 	for i, name := range free {
-		if _, field := s.Index(p.versions.current(name)); field || slices.Contains(t.needed, name) {
+		if _, field := s.Member(p.versions.current(name)); field || slices.Contains(t.needed, name) {
 			free[i] = ""
 		}
 	}
-	for _, f := range s.Fields() {
+	for _, f := range s.Members() {
 		names := p.versions.names(f.Name)
 		if !p.same(f.Name) || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(t.names, name) }) {
 			continue

@@ -36,7 +36,8 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		return false, err
 	}
 	there = there && !im.hasNewKey(rec)
-	if im.o.Dedupe && im.stats.keys == nil {
+	keyed := im.stats.keys.identify(rec)
+	if im.o.Dedupe && !keyed {
 		if there, err = im.repeats(ctx, in, rec); there || err != nil {
 			in.there++
 			return false, err
@@ -46,8 +47,11 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		// Without Rejects, the plan decides, because the file may be one that needs no append.
 		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
 	}
-	again := im.stats.duplicate(rec)
-	leave := im.o.Dedupe && im.stats.keys != nil && (there || again)
+	again, err := im.stats.duplicate(rec)
+	if err != nil {
+		return false, err
+	}
+	leave := im.o.Dedupe && keyed && (there || again)
 	if leave {
 		if same, err := im.sameValues(ctx, rec); err != nil {
 			return false, err
@@ -64,7 +68,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 	if leave {
 		return false, nil
 	}
-	if im.o.Dedupe && im.stats.keys != nil {
+	if im.o.Dedupe && keyed {
 		im.deduper.keyed.put(im.hashValues(rec))
 	}
 	im.stats.add(rec)
@@ -78,7 +82,7 @@ func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 	if t.find(h) != nil {
 		return true, nil
 	}
-	err := im.loadDay(ctx, rec, func(h uint64) { t.put(h) })
+	err := im.loadDay(ctx, rec)
 	return t.find(h) != nil, err
 }
 
@@ -86,10 +90,7 @@ func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 // stream and earlier inputs have.
 func (im *importer) repeats(ctx context.Context, in *input, rec []byte) (bool, error) {
 	t := &im.deduper.keyless
-	err := im.loadDay(ctx, rec, func(h uint64) {
-		e, _ := t.put(h)
-		e.count++
-	})
+	err := im.loadDay(ctx, rec)
 	e, _ := t.put(im.hashValues(rec))
 	if e.input != uint32(in.index) {
 		e.input, e.used = uint32(in.index), 0
@@ -100,8 +101,8 @@ func (im *importer) repeats(ctx context.Context, in *input, rec []byte) (bool, e
 	return there, err
 }
 
-// loadDay passes on the hashes of the stored records of rec's day, unless it has done so before.
-func (im *importer) loadDay(ctx context.Context, rec []byte, add func(hash uint64)) error {
+// loadDay gives the deduper the hashes of the stored records of rec's day, unless it has done so before.
+func (im *importer) loadDay(ctx context.Context, rec []byte) error {
 	length, ts := 86400*im.schema.Unit().PerSecond(), schema.Time(rec)
 	into := (ts%length + length) % length
 	day := span{max(ts, math.MinInt64+into) - into, min(ts, math.MaxInt64-(length-1-into)) + (length - 1 - into), true}
@@ -116,7 +117,12 @@ func (im *importer) loadDay(ctx context.Context, rec []byte, add func(hash uint6
 		if err != nil {
 			return fmt.Errorf("--dedupe reads the stream: %w", err)
 		}
-		add(im.hashValues(record))
+		if im.stats.keys.identify(record) {
+			im.deduper.keyed.put(im.hashValues(record))
+		} else {
+			e, _ := im.deduper.keyless.put(im.hashValues(record))
+			e.count++
+		}
 	}
 	return nil
 }

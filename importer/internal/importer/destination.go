@@ -33,8 +33,8 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if err := im.useVersions(); err != nil {
 		return err
 	}
-	if im.o.SameSchema && im.o.Schema != nil && !im.versions.has(im.schema, im.o.Schema) {
-		return fmt.Errorf("the stream already exists with %s, not %s", im.schema, im.o.Schema)
+	if err := im.checkSchema(); err != nil {
+		return err
 	}
 	if err := im.o.overrides.check(im.schema); err != nil {
 		return err
@@ -80,6 +80,18 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	return err
 }
 
+// checkSchema refuses an existing stream if the flags have asked for another schema.
+func (im *importer) checkSchema() error {
+	if !im.o.SameSchema || im.o.Schema == nil {
+		return nil
+	}
+	wanted, err := withUUIDsOf(im.schema, im.o.Schema)
+	if err == nil && !im.versions.has(im.schema, wanted) {
+		return fmt.Errorf("the stream already exists with %s, not %s", im.schema, wanted)
+	}
+	return err
+}
+
 // noteDurability reports a requested durability that an existing stream does not have.
 func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 	if !o.DurabilityGiven {
@@ -117,7 +129,9 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 			}
 			im.compared[i] = found.Cursor[0].End
 			for record := range slices.Chunk(rows, im.schema.Width()) {
-				k.add(record)
+				if _, err := k.add(record); err != nil {
+					return err
+				}
 			}
 		}
 	}

@@ -30,10 +30,11 @@ func (t *columnarTable) meaning(c *fileColumn) (_ columnar.Column, ok bool) {
 
 // exportedField returns a field of the exported schema, or the zero Field.
 func (t *columnarTable) exportedField(name string) schema.Field {
-	if i, ok := t.exported.Index(name); ok {
-		return t.exported.Field(i)
+	if t.exported == nil {
+		return schema.Field{}
 	}
-	return schema.Field{}
+	m, _ := t.exported.Member(name)
+	return m.Field
 }
 
 // hasType reports whether the file has a column of that name and type.

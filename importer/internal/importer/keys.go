@@ -1,6 +1,11 @@
 package importer
 
 import (
+	"hash/maphash"
+	"math"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
 	"example.com/ledger/schema"
 )
 
@@ -11,7 +16,7 @@ type key struct {
 	rest [keyFields - 1]uint64
 }
 
-// keyFields is how many fields a key has at most.
+// keyFields is how many fields a key has at most. An ID is one.
 const keyFields = 4
 
 // keys is a set of the keys of records.
@@ -21,6 +26,8 @@ type keys struct {
 	sets   map[[keyFields - 1]uint64]*idSet
 	last   *idSet // that of the record before, whose rest was
 	rest   [keyFields - 1]uint64
+
+	tuples *tuples // holds the keys instead of sets if one of the fields is an ID
 }
 
 // newKeys returns nil where the fields are no key of that schema.
@@ -29,14 +36,29 @@ func newKeys(s *schema.Schema, names []string) *keys {
 		return nil
 	}
 	k := &keys{s: s, sets: map[[keyFields - 1]uint64]*idSet{}}
+	var idWords []int
 	for _, name := range names {
-		i, ok := s.Index(name)
+		m, ok := s.Member(name)
 		if !ok {
 			return nil // without all of it, it is no key
 		}
-		k.fields = append(k.fields, i)
+		for word := range m.Words {
+			k.fields = append(k.fields, m.Index+word)
+			if m.Kind.IsID() {
+				idWords = append(idWords, m.Index+word)
+			}
+		}
+	}
+	if idWords != nil {
+		k.tuples = newTuples(s, k.fields, idWords)
 	}
 	return k
+}
+
+// identify reports whether a record has a key. It has none if k is nil, or if all IDs of its key are empty:
+// orders that were never filled do not share an execution ID.
+func (k *keys) identify(rec []byte) bool {
+	return k != nil && (k.tuples == nil || k.tuples.hasID(rec))
 }
 
 func (k *keys) of(rec []byte) key {
@@ -47,8 +69,20 @@ func (k *keys) of(rec []byte) key {
 	return id
 }
 
+// hashWithTime returns a hash of a record's time and key.
+func (k *keys) hashWithTime(seed maphash.Seed, rec []byte) uint64 {
+	h := maphash.Comparable(seed, schema.Time(rec))
+	for _, f := range k.fields {
+		h = maphash.Comparable(seed, [2]uint64{h, k.s.Uint(rec, f)})
+	}
+	return h
+}
+
 // add notes the key of a record, and reports whether it was there.
-func (k *keys) add(rec []byte) bool {
+func (k *keys) add(rec []byte) (bool, error) {
+	if k.tuples != nil {
+		return k.tuples.add(rec)
+	}
 	same := k.last != nil
 	for i, f := range k.fields[1:] {
 		v := k.s.Uint(rec, f)
@@ -60,11 +94,71 @@ func (k *keys) add(rec []byte) bool {
 			k.sets[k.rest] = k.last
 		}
 	}
-	return k.last.add(k.s.Uint(rec, k.fields[0]))
+	return k.last.add(k.s.Uint(rec, k.fields[0])), nil
 }
 
 // has reports whether the key of a record is there.
 func (k *keys) has(rec []byte) bool {
+	if k.tuples != nil {
+		return k.tuples.has(rec)
+	}
 	id := k.of(rec)
 	return k.sets[id.rest].has(id.id)
+}
+
+// tuples is a set of keys that contain IDs. The words of an ID are neither dense nor repeated, so a set
+// of numbers for each prefix would need one set per key.
+type tuples struct {
+	s       *schema.Schema
+	fields  []int
+	idWords []int // those of fields that belong to IDs
+	table   *keytable.Table
+
+	// The table takes batches. These are a batch of one key.
+	columns [][]uint64
+	number  [1]uint32
+}
+
+func newTuples(s *schema.Schema, fields, idWords []int) *tuples {
+	t := &tuples{s: s, fields: fields, idWords: idWords}
+	t.table = keytable.New(len(fields), nil, budget.New(nil, math.MaxInt64))
+	for range fields {
+		t.columns = append(t.columns, make([]uint64, 1))
+	}
+	return t
+}
+
+func (t *tuples) hasID(rec []byte) bool {
+	for _, f := range t.idWords {
+		if t.s.Uint(rec, f) != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *tuples) load(rec []byte) {
+	for c, f := range t.fields {
+		t.columns[c][0] = t.s.Uint(rec, f)
+	}
+}
+
+// add notes the key of a record that has one, and reports whether it was there.
+func (t *tuples) add(rec []byte) (bool, error) {
+	if !t.hasID(rec) {
+		return false, nil
+	}
+	t.load(rec)
+	before := t.table.Len()
+	err := t.table.Insert(t.columns, t.number[:])
+	return t.table.Len() == before, err
+}
+
+func (t *tuples) has(rec []byte) bool {
+	if t.table.Len() == 0 {
+		return false
+	}
+	t.load(rec)
+	t.table.Lookup(t.columns, t.number[:])
+	return t.number[0] != keytable.Absent
 }

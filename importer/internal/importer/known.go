@@ -91,7 +91,9 @@ func (k *known) read(p stream.Part) error {
 			if rec, err = g.Record(rec[:0], i); err != nil {
 				return err
 			}
-			k.keys.add(rec)
+			if _, err := k.keys.add(rec); err != nil {
+				return err
+			}
 		}
 		return nil
 	})

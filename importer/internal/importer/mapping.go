@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -28,7 +29,9 @@ type Mapping struct {
 //	text              a text, which the dictionary gives a number
 //	side              buy, sell, bid, ask and the like: 0 and 1
 //	sign              a side, from the sign of a quantity
-//	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo
+//	char8 … char64    an ID that is stored in the record
+//	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo; or in FIELD, if the stream has that ID
+//	uuid:inline       a UUID, in one field of that kind
 //	{new=1,gone=3}    a table of texts; buy, sell and none are numbers, too
 //	date=COLUMN       another column has the time's date
 //	auto s ms iso …   a time: see walltime.ParseFormat; a pattern with percent signs comes last
@@ -49,20 +52,32 @@ func ParseMapping(text string) (Mapping, error) {
 			return Mapping{}, fmt.Errorf("%q: %w", text, err)
 		}
 	}
+	if err := p.check(); err != nil {
+		return Mapping{}, fmt.Errorf("%q: %w", text, err)
+	}
 	return p.mapping(), nil
 }
 
 // mappingParts gathers what stands between colons.
 type mappingParts struct {
-	rule  Rule
-	field schema.Field
-	date  string // column
-	time  *walltime.Format
-	uuid  bool
+	rule   Rule
+	field  schema.Field
+	date   string // column
+	time   *walltime.Format
+	uuid   bool
+	inline bool
 }
 
 func (p *mappingParts) add(part string) error {
-	if k, err := schema.ParseKind(part); err == nil {
+	if part == "inline" {
+		p.inline = true
+		return nil
+	}
+	k, err := schema.ParseKind(part)
+	if err != nil && strings.HasPrefix(part, "char") {
+		return err
+	}
+	if err == nil && k != schema.UUID { // "uuid" named a conversion before it named a kind
 		p.field.Kind = k
 		return nil
 	}
@@ -96,9 +111,26 @@ func (p *mappingParts) add(part string) error {
 	return err
 }
 
+// check refuses parts that contradict an ID field.
+func (p *mappingParts) check() error {
+	switch {
+	case p.inline && !p.uuid:
+		return errors.New("inline belongs to uuid; for other IDs write a kind such as char24")
+	case p.uuid && p.field.Kind.IsID(), p.inline && p.field.Kind != 0:
+		return fmt.Errorf("uuid and %v exclude each other", p.field.Kind)
+	case (p.inline || p.field.Kind.IsID()) && (p.field.Scale > 0 || p.date != "" || p.rule.To == "ts"):
+		return errors.New("an ID is neither a decimal nor a time")
+	}
+	return nil
+}
+
 func (p *mappingParts) mapping() Mapping {
 	isTime := p.time != nil || p.date != "" || p.rule.To == "ts" && p.rule.As.bind == nil
 	switch {
+	case p.inline:
+		p.rule.As, p.field.Kind = uuidText(), schema.UUID
+	case p.field.Kind.IsID() && !isTime && (p.rule.As.bind == nil || p.rule.As.about == Text().about):
+		p.rule.As = idText(p.field.Kind)
 	case p.uuid:
 		high, low := p.rule, p.rule
 		high.To, high.As = p.rule.To+"_hi", UUIDHigh()

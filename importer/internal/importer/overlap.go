@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io"
 
 	"example.com/ledger/schema"
@@ -31,13 +30,10 @@ type overlap struct {
 // identify returns what stands for a row: its time and key, or all its values if there is no key.
 func (o *overlap) identify(record []byte) uint64 {
 	k := o.im.stats.keys
-	if k == nil {
+	if !k.identify(record) {
 		return o.im.hashValues(record)
 	}
-	return maphash.Comparable(o.im.stats.seen.seed, struct {
-		int64
-		key
-	}{schema.Time(record), k.of(record)})
+	return k.hashWithTime(o.im.stats.seen.seed, record)
 }
 
 // compare examines all records of src.

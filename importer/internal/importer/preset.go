@@ -115,7 +115,7 @@ func (p Preset) wanted(s *schema.Schema) []string {
 	for _, f := range p.Filters {
 		add(f.Column)
 	}
-	for _, f := range s.Fields() {
+	for _, f := range s.Members() {
 		if p.same(f.Name) {
 			for _, name := range p.versions.names(f.Name) {
 				add(name)
@@ -130,8 +130,11 @@ func (p Preset) wanted(s *schema.Schema) []string {
 
 // same reports whether a field is filled from the column of its name.
 func (p Preset) same(field string) bool {
-	return p.Same && !slices.Contains(p.Drop, field) && !slices.ContainsFunc(p.Rules,
-		func(r Rule) bool { return r.To == field })
+	return p.Same && !slices.Contains(p.Drop, field) && !p.hasRule(field)
+}
+
+func (p Preset) hasRule(field string) bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == field })
 }
 
 // fromName takes the symbol and the date out of a file's name.

@@ -40,7 +40,7 @@ func (r *rowReader) newRawWatch() *rawWatch {
 	for i := range r.bindings {
 		b := &r.bindings[i]
 		switch as := b.rule.As; {
-		case b.from < 0:
+		case b.from < 0, b.id != nil:
 			continue
 		case b.field == timeField:
 			w.ts = b
@@ -57,7 +57,7 @@ func (r *rowReader) newRawWatch() *rawWatch {
 		return nil
 	}
 	w.ownListing = w.seq >= 0 && len(w.scaled) > 0 && w.ts.rule.As.isDefault()
-	for _, f := range r.schema.Fields() {
+	for _, f := range r.schema.Members() {
 		w.ownListing = w.ownListing && slices.Contains(columns, f.Name)
 	}
 	return w

@@ -81,7 +81,7 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol,
 		times: walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
 	r.mapping = p.fingerprint(symbol, date, zone.String(), r.versions.first(r.schema))
-	p = r.versions.adapt(p)
+	p = r.withWholeUUIDs(r.versions.adapt(p))
 	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)
 	if r.table, err = newTable(r.all, p, r.schema, r.in); err != nil {
 		return err

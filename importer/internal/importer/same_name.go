@@ -11,6 +11,9 @@ import (
 // sameConv is the conversion of a column that has a name of its field.
 func (b *binder) sameConv(column string, f schema.Field) Conv {
 	r := b.r
+	if f.Kind.IsID() {
+		return Decimal() // the default, which leaves the meaning of a value to its field
+	}
 	if f.IsTime() && !b.hasTimes(column) {
 		return timeLike(b.ts)
 	}

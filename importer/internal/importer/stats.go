@@ -37,11 +37,11 @@ func (st *stats) findFields(v versions) {
 }
 
 // duplicate notes the key of a record, and reports whether one before had it.
-func (st *stats) duplicate(rec []byte) bool {
-	if st.keys != nil {
+func (st *stats) duplicate(rec []byte) (bool, error) {
+	if st.keys.identify(rec) {
 		return st.keys.add(rec)
 	}
-	return st.seen.add(schema.Time(rec), rec[8:])
+	return st.seen.add(schema.Time(rec), rec[8:]), nil
 }
 
 func (st *stats) add(rec []byte) {

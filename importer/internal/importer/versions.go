@@ -100,7 +100,7 @@ func (b *binder) columnOf(field string) (string, error) {
 		return field, nil
 	}
 	absent := func(name string) bool { return !slices.Contains(b.columns, name) }
-	found := slices.DeleteFunc(b.r.versions.names(field), absent)
+	found := slices.DeleteFunc(b.r.columnNames(field), absent)
 	switch len(found) {
 	case 0:
 		return "", nil
