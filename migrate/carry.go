@@ -17,7 +17,7 @@ import (
 
 // carry brings what belongs to a stream besides its records.
 func (m *migration) carry(end uint64, consumers []metafile.Consumer, imports map[string]any) error {
-	texts, err := readSidecar(m.fsys, m.old, metafile.DictionaryFile)
+	texts, err := m.texts()
 	if err != nil {
 		return err
 	}
@@ -31,6 +31,19 @@ func (m *migration) carry(end uint64, consumers []metafile.Consumer, imports map
 		return err
 	}
 	return m.writeConsumers(consumers, end)
+}
+
+// texts returns the members of the old stream's dictionary; nil if it has none.
+func (m *migration) texts() (map[string]any, error) {
+	return readSidecar(m.fsys, m.old, metafile.DictionaryFile)
+}
+
+// textsByField returns the list of texts of each field of a dictionary.
+func textsByField(members map[string]any) map[string]json.RawMessage {
+	fields := map[string]json.RawMessage{}
+	raw, _ := members["fields"].(json.RawMessage)
+	_ = json.Unmarshal(raw, &fields) // one that is no object has no texts
+	return fields
 }
 
 // readSidecar returns the members of a sidecar of an old stream; nil if there is none.
@@ -78,11 +91,9 @@ func (m *migration) renameTexts(members map[string]any) map[string]any {
 	if members == nil {
 		return nil
 	}
-	var fields map[string]json.RawMessage
+	fields := textsByField(members)
 	var closed []string
-	raw, _ := members["fields"].(json.RawMessage)
-	_ = json.Unmarshal(raw, &fields) // one that is no object has no texts
-	raw, _ = members["closed"].(json.RawMessage)
+	raw, _ := members["closed"].(json.RawMessage)
 	_ = json.Unmarshal(raw, &closed)
 	was := make(map[string]bool)
 	for _, name := range closed {

@@ -15,7 +15,8 @@ var ErrValue = fmt.Errorf("ledger: a value doesn't fit the new stream: %w", sche
 // A converter makes records of one schema from those of another.
 type converter struct {
 	from, to *schema.Schema
-	fields   []source
+	fields   []source    // of each stored field of to
+	ids      []*idSource // fill the IDs that are converted, after fields has made them 0
 	time     factor
 	plain    bool // records are the same, byte for byte
 }
@@ -38,39 +39,70 @@ func newConverter(from, to *schema.Schema, renamed map[string]string, values map
 	c := &converter{from: from, to: to, plain: from.Equal(to) && len(renamed) == 0 && len(values) == 0,
 		time: ratio(uint64(to.Unit().PerSecond()), uint64(from.Unit().PerSecond()))}
 	for name := range renamed {
-		if _, ok := to.Index(name); !ok {
+		if _, ok := to.Member(name); !ok {
 			return nil, fmt.Errorf("%w: no field %q in the new schema", schema.ErrSchema, name)
 		}
 	}
-	for i, f := range to.Fields() {
+	for _, f := range to.Members() {
 		name, explicit := renamed[f.Name]
 		if !explicit {
 			name = f.Name
 		}
-		old, found := from.Index(name)
 		value, given := values[f.Name]
-		switch {
-		case given && explicit:
+		if given && explicit {
 			return nil, fmt.Errorf("%w: field %q has values of its own and an old field's", schema.ErrSchema, f.Name)
-		case !found && explicit:
-			return nil, fmt.Errorf("%w: no field %q in the old schema", schema.ErrSchema, name)
-		case given || !found:
-			c.fields = append(c.fields, source{old: -1, value: value})
-			rec := make([]byte, to.Width())
-			if err := to.PutBits(rec, i, value); err != nil {
+		}
+		if given {
+			if err := checkConstant(to, f, value); err != nil {
 				return nil, err
 			}
+			c.addConstant(f, value)
 			continue
 		}
-		was := from.Field(old)
-		s := source{old: old, isTime: f.IsTime() && was.IsTime(),
-			decs: ratio(power(f.Scale), power(was.Scale))}
-		if s.isTime {
-			s.decs = c.time
+		found, err := c.add(f, name)
+		if err != nil {
+			return nil, err
 		}
-		c.fields = append(c.fields, s)
+		if !found && explicit {
+			return nil, fmt.Errorf("%w: no field %q in the old schema", schema.ErrSchema, name)
+		}
 	}
 	return c, nil
+}
+
+// checkConstant refuses a value that the field f of s cannot have in all records.
+func checkConstant(s *schema.Schema, f schema.Member, value int64) error {
+	if f.Kind.IsID() && value != 0 {
+		return fmt.Errorf("%w: field %s: an ID has no default; the old records get no ID", schema.ErrSchema, f.Name)
+	}
+	return s.PutBits(make([]byte, s.Width()), f.Index, value)
+}
+
+func (c *converter) addConstant(f schema.Member, value int64) {
+	for range f.Words {
+		c.fields = append(c.fields, source{old: -1, value: value})
+	}
+}
+
+// add plans the field f, whose values come from the old one of that name, or are 0 if there is none.
+func (c *converter) add(f schema.Member, name string) (found bool, err error) {
+	if f.Kind.IsID() {
+		return c.addID(f, name), nil
+	}
+	was, found := c.from.Member(name)
+	if !found {
+		c.addConstant(f, 0)
+		return false, nil
+	}
+	if was.Kind.IsID() {
+		return true, fmt.Errorf("%w: the ID %v cannot become the integer %v", schema.ErrSchema, was.Field, f.Field)
+	}
+	s := source{old: was.Index, isTime: f.IsTime() && was.IsTime(), decs: ratio(power(f.Scale), power(was.Scale))}
+	if s.isTime {
+		s.decs = c.time
+	}
+	c.fields = append(c.fields, s)
+	return true, nil
 }
 
 // power is 10 to the n, which is at most schema.ScaleMax.
@@ -144,6 +176,11 @@ func (c *converter) append(dst, old []byte) ([]byte, error) {
 		for i := range c.fields {
 			if err := c.put(rec, old, i); err != nil {
 				return nil, c.refuse(old, c.to.Field(i).Name, err)
+			}
+		}
+		for _, s := range c.ids {
+			if err := s.put(c.from, rec, old); err != nil {
+				return nil, c.refuse(old, s.to.Name, err)
 			}
 		}
 	}

@@ -41,6 +41,9 @@ var (
 )
 
 // Options are what is different in the new stream. The zero value changes nothing.
+//
+// An ID field of Schema takes its values from the old field of its name, which may be an ID of any kind or
+// a field with strings, or else from the two halves of a UUID in NAME_hi and NAME_lo.
 type Options struct {
 	Schema   *schema.Schema    // nil is the old one
 	Renamed  map[string]string // new fields whose values come from an old one of another name
@@ -211,6 +214,9 @@ func (m *migration) run(r *stream.Reader) error {
 		return err
 	}
 	defer n.Close()
+	if err := m.convert.loadStrings(m.old.Versions(), m.texts); err != nil {
+		return err
+	}
 	if err := m.begin(); err != nil {
 		return err
 	}

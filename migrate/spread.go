@@ -86,6 +86,9 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 		}
 		x.from = append(x.from, n)
 	}
+	if err := x.to[0].convert.loadStrings(x.readers[0].Info().Versions(), x.texts); err != nil {
+		return nil, err
+	}
 	for _, t := range x.to {
 		if err := errors.Join(t.begin(), t.resume(x)); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.dest, err)

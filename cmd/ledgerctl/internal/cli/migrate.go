@@ -39,6 +39,9 @@ copy is compared with the source before NEW becomes a stream.
 --change, --drop and --rename name the fields of DIR and apply together, in any
 order, so two fields can swap names. --key names a field of NEW.
 
+--change id:char24 or id:uuid moves the strings of id from the dictionary into
+the records. If DIR has id_hi and id_lo instead, it joins those halves.
+
 The writer can keep running. A later run with the same flags resumes and copies
 new records. To minimize downtime, migrate, stop the writer, migrate again with
 --quick, and start the writer on NEW.
@@ -55,6 +58,7 @@ Tamper evidence is not copied. Pass --evidence-key to the last run: it verifies
 the source (unless --quick), and starts new evidence that cites its checkpoint.`,
 		Example: `  ledgerctl migrate data/fills data/fills2 --add fee:i64:8 --change px:i64:4
   ledgerctl migrate data/fills data/fills2 --rename qty=size --drop acct
+  ledgerctl migrate data/orders data/orders2 --change client_order_id:char24
   ledgerctl migrate data/fills data/fills2 --capacity 1048576 --layout rows
   ledgerctl migrate data/fills data/fills8 --partitions 8 --key sym`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -213,7 +217,8 @@ type fieldEdits struct {
 
 // editFields applies all flags at once. --change, --drop and --rename name fields of the old schema, so that
 // their order does not matter.
-func editFields(old *schema.Schema, c schema.Change) (fieldEdits, error) {
+func editFields(stored *schema.Schema, c schema.Change) (fieldEdits, error) {
+	old := joinHalves(stored, c.Widen)
 	e := fieldEdits{renamed: map[string]string{}, values: map[string]int64{}}
 	changed, newNames := map[string]schema.Field{}, map[string]string{}
 	for _, f := range c.Widen {
@@ -239,7 +244,7 @@ func editFields(old *schema.Schema, c schema.Change) (fieldEdits, error) {
 		}
 		newNames[r.From], e.renamed[r.To] = r.To, r.From
 	}
-	for _, f := range old.Fields() {
+	for _, f := range old {
 		if slices.Contains(c.Retire, f.Name) {
 			continue
 		}
@@ -258,8 +263,27 @@ func editFields(old *schema.Schema, c schema.Change) (fieldEdits, error) {
 	return e, nil
 }
 
-func requireField(s *schema.Schema, flag, name string) error {
-	if _, ok := s.Index(name); !ok {
+// joinHalves returns the declared fields of s. Where a change makes an ID of a name that s has only as
+// NAME_hi and NAME_lo, one field of that name stands in place of the two.
+func joinHalves(s *schema.Schema, changes []schema.Field) []schema.Field {
+	var fields []schema.Field
+	for _, m := range s.Members() {
+		fields = append(fields, m.Field)
+	}
+	for _, to := range changes {
+		high := slices.Index(fields, schema.Field{Name: to.Name + "_hi", Kind: schema.U64})
+		low := slices.Index(fields, schema.Field{Name: to.Name + "_lo", Kind: schema.U64})
+		_, exists := s.Member(to.Name)
+		if to.Kind.IsID() && !exists && high >= 0 && low >= 0 {
+			fields[high] = to
+			fields = slices.Delete(fields, low, low+1)
+		}
+	}
+	return fields
+}
+
+func requireField(fields []schema.Field, flag, name string) error {
+	if !slices.ContainsFunc(fields, func(f schema.Field) bool { return f.Name == name }) {
 		return usagef("--%s: no field %s in this stream", flag, name)
 	}
 	return nil
