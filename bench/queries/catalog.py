@@ -13,6 +13,8 @@ SPARSE_IDS = [i * SPREAD % 2**64 >> 1 for i in DENSE_IDS]
 FEW_SYMBOLS = [3, 17, 42, 99, 150]
 SINCE, UNTIL = OPEN + 60 * MINUTE, OPEN + 120 * MINUTE
 BOOK_TIME = OPEN + 380 * MINUTE
+WANTED_ID = "GW04-20261012-0000007777"
+WANTED_UUID = "123e4567-e89b-12d3-a456-426614174000"
 
 
 @dataclass(frozen=True)
@@ -49,6 +51,16 @@ def aggregate(
 
 def extend(query: Query, *args: str, sql: str) -> Query:
     return replace(query, args=query.args + args, sql=sql)
+
+
+def find(name: str, field: str, value: str) -> Query:
+    """Describe the search for the one record that has an ID."""
+    args = ("dump", "{data}/reports", "--raw-values", "--columns=seq,qty", "--where", f'{field} == "{value}"')
+    return Query(name, "find", args, f"SELECT seq, qty FROM reports WHERE {field} = '{value}'", ("reports",))
+
+
+def by_id(name: str, field: str) -> Query:
+    return replace(aggregate(name, TOTALS, field, table="reports"), kind="by-id")
 
 
 TOTALS = "count(), sum(qty)"
@@ -169,4 +181,8 @@ QUERIES = [
         ("orders",),
         compared=("sym", "level", "bid_qty", "bid_px", "ask_px", "ask_qty"),
     ),
+    find("id-find-char24", "exec_id", WANTED_ID),
+    find("id-find-uuid", "exec_uuid", WANTED_UUID),
+    by_id("id-by-char24", "order_id"),
+    by_id("id-by-uuid", "order_uuid"),
 ]

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 import polars as pl
-from catalog import DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL
+from catalog import DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL, WANTED_ID, WANTED_UUID
 from polars import col
 
 Plan = Callable[..., pl.LazyFrame]
@@ -91,4 +91,8 @@ PLANS: dict[str, Plan] = {
     "dump-csv": lambda rows: rows,
     "dump-integers": lambda rows: rows,
     "parquet": lambda rows: rows,
+    "id-find-char24": lambda rows: rows.filter(col.exec_id == WANTED_ID).select("seq", "qty"),
+    "id-find-uuid": lambda rows: rows.filter(col.exec_uuid == WANTED_UUID).select("seq", "qty"),
+    "id-by-char24": aggregate(*TOTALS, by="order_id"),
+    "id-by-uuid": aggregate(*TOTALS, by="order_uuid"),
 }

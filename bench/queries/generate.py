@@ -7,11 +7,12 @@ from decimal import Decimal
 from functools import cache, partial
 from pathlib import Path
 from typing import Any
+from uuid import UUID
 
 import duckdb
 import numpy as np
 import polars as pl
-from catalog import DAY, OPEN, SPREAD
+from catalog import DAY, OPEN, SPREAD, WANTED_ID, WANTED_UUID
 from numpy.typing import NDArray
 
 Table = dict[str, NDArray[Any]]
@@ -95,8 +96,44 @@ def orders(n: int) -> Table:
     }
 
 
+def text_ids(numbers: NDArray[Any]) -> NDArray[np.bytes_]:
+    """Return the IDs that eight gateways in turn give to numbers."""
+    gateways = np.array([f"GW{g:02}-20261012-" for g in range(8)], "S14")
+    ids: NDArray[np.bytes_] = np.char.add(gateways[numbers % 8], np.char.zfill((numbers // 8).astype("S10"), 10))
+    return ids
+
+
+def reports(n: int) -> Table:
+    """Return fills with an ID of their own and that of their order, each as text and as a UUID."""
+    rng = np.random.default_rng(5)
+    order = np.maximum(np.arange(n) // 4 - rng.integers(0, 10_000, n), 0)
+    exec_id, exec_uuid = text_ids(np.arange(n) + 10**6), np.frombuffer(bytearray(rng.bytes(16 * n)), "V16")
+    exec_id[n * 3 // 4], exec_uuid[n * 3 // 4] = WANTED_ID.encode(), UUID(WANTED_UUID).bytes
+    return {
+        "ts": times(rng, n),
+        "qty": rng.integers(1, 10_001, n),
+        "exec_id": exec_id,
+        "order_id": text_ids(order),
+        "exec_uuid": exec_uuid,
+        "order_uuid": np.frombuffer(rng.bytes(16 * n), "V16")[order],
+    }
+
+
+def kind(values: NDArray[Any]) -> str:
+    ids = {"S": f"char{values.itemsize}", "V": "uuid"}
+    return ids.get(values.dtype.kind, f"{values.dtype.kind}{8 * values.itemsize}")
+
+
+def series(values: NDArray[Any]) -> pl.Series:
+    """Convert a column. Polars has no type for UUIDs, so they are text, as its users keep them."""
+    if values.dtype.kind == "V":
+        digits = pl.Series(np.frombuffer(values.tobytes().hex().encode(), "S32")).cast(pl.String)
+        return digits.str.replace(r"(.{8})(.{4})(.{4})(.{4})", "${1}-${2}-${3}-${4}-")
+    return pl.Series(values).cast(pl.String) if values.dtype.kind == "S" else pl.Series(values)
+
+
 def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
-    fields = [f"--field={f}:{v.dtype.kind}{8 * v.itemsize}" for f, v in table.items() if f != "ts"]
+    fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
     schema = {"fills": ["--shape=fill"], "orders": ["--shape=order"]}.get(name, fields)
     rows = np.zeros(len(table["ts"]), np.dtype([("seq", "u8"), *((f, v.dtype) for f, v in table.items())], align=True))
     for field, values in table.items():
@@ -108,7 +145,7 @@ def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Pat
 
 
 def frame(name: str, table: Table) -> pl.DataFrame:
-    rows = pl.DataFrame({"seq": np.arange(len(table["ts"]), dtype="u8"), **table})
+    rows = pl.DataFrame({"seq": np.arange(len(table["ts"]), dtype="u8"), **{f: series(v) for f, v in table.items()}})
     if name != "fills":
         return rows
     px = pl.col("px").cast(pl.Decimal(18, 2)) * Decimal("0.01")
@@ -123,15 +160,17 @@ def store_duckdb(name: str, table: Table, path: Path) -> None:
     source = path.with_suffix(".parquet")
     frame(name, table).write_parquet(source, compression="uncompressed")
     with duckdb.connect(path) as db:
-        db.read_parquet(str(source)).create(name)
+        columns = [f'"{f}"::UUID AS "{f}"' if kind(v) == "uuid" else f'"{f}"' for f, v in table.items()]
+        db.read_parquet(str(source)).select(", ".join(["seq", *columns])).create(name)
     source.unlink()
 
 
 def generate(data: Path, records: int, names: list[str], stores: list[str], ledgerctl: str) -> None:
     """Create data/STORE/NAME where it is missing. A store is a peer or a Ledger layout."""
     peers: dict[str, Callable[[str, Table, Path], None]] = {"duckdb": store_duckdb, "polars": store_polars}
+    tables = {"trades": trades, "fills": fills, "quotes": quotes, "orders": orders, "reports": reports}
     for name in names:
-        table = cache({"trades": trades, "fills": fills, "quotes": quotes, "orders": orders}[name])
+        table = cache(tables[name])
         for store in stores:
             path, staging = data / store / name, data / store / "incomplete"
             if path.exists():

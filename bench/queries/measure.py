@@ -63,9 +63,12 @@ def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> 
 
         for table in query.tables:
             fields = json.loads((data / table / "stream.json").read_text())["schema"]["fields"]
+            ids = [f["name"] for f in fields if f["kind"].startswith(("char", "uuid"))]
             for column in used_columns(query, ["ts", *(f["name"] for f in fields)]):
                 # Maps the column and verifies its checksums. Segment bounds cannot answer these.
                 read = ["count()", "--where", "ts & 1 != 0"] if column == "ts" else [f"sum({column})"]
+                if column in ids:
+                    read = ["count()", "--where", f"{column} == {column}"]
                 execute(["query", str(data / table), "--raw-values", "-s", *read])
         args = command(driver, query, data, out)[1:]
         stdout = os.devnull if "{out}" in query.args else str(out)

@@ -33,6 +33,9 @@ TARGETS = [
     Target("latest record by key 5 times as fast as DuckDB", "latest", ("duckdb",), 5),
     Target("as-of join 3 times as fast as DuckDB", "asof", ("duckdb",), 3),
     Target("as-of join faster than Polars", "asof", ("polars",), 1),
+    Target("finding one ID 1.5 times as fast as the faster peer", "find", PEERS, 1.5),
+    Target("grouping by an ID faster than DuckDB", "by-id", ("duckdb",), 1),
+    Target("grouping by an ID in less memory than DuckDB", "by-id", ("duckdb",), 1, lambda c: c.mib),
     Target("peak memory below DuckDB's", "", ("duckdb",), 1, lambda c: c.mib),
 ]
 
