@@ -68,7 +68,7 @@ func (c *Converter) batch(g segment.Segment, at []uint32, p *pin) (apache.Record
 	}()
 	err := disk.Guard(func() error {
 		for _, col := range c.columns {
-			if col.texts != nil {
+			if col.typ.ID() == apache.STRING {
 				a, err := c.strings(col, g, at, n)
 				if err != nil {
 					return err

@@ -20,12 +20,15 @@
 // Nothing is null, but for the values that Options.Nulls names. Options.Raw leaves ts and scaled fields the integers that they
 // are stored as.
 //
+// An ID field, a UUID too, is always a string, and null where a record has no ID.
+// Raw, Texts and Nulls do not apply to it.
+//
 // # What is copied
 //
 // Columns of a sealed segment in the column layout whose Arrow type is that of
 // their kind (ts, fields without a scale, all of them with Raw) are not copied: an
 // array is the mapped file itself, checked against its CRC before. seq is not
-// stored, and made; decimals are converted, and texts looked up; the active
+// stored, and made; decimals and IDs are converted, and texts looked up; the active
 // segment and the row layout are rows, and their columns are gathered.
 //
 // # How long batches live

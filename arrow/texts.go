@@ -22,8 +22,11 @@ func withTexts(columns []column, texts map[string][]string, marked bool) {
 	}
 }
 
-// strings returns the texts of a column's numbers.
+// strings returns the texts of a column's numbers or IDs.
 func (c *Converter) strings(col column, g segment.Segment, at []uint32, n int) (apache.Array, error) {
+	if col.field.Kind.IsID() {
+		return c.ids(col, g, at, n)
+	}
 	switch col.field.Kind {
 	case schema.I8:
 		return texts[int8](c.mem, col, g, at, n)

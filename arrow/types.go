@@ -70,6 +70,9 @@ var integers = [...]apache.DataType{
 // typeOf returns the type of a field's values. Every value of the kind must fit: the 9
 // digits of decimal32 and the 18 of decimal64 are one too few for kinds of that size.
 func typeOf(f schema.Field, raw bool) apache.DataType {
+	if f.Kind.IsID() {
+		return apache.BinaryTypes.String
+	}
 	if raw || f.Scale == 0 {
 		return integers[f.Kind]
 	}
@@ -81,7 +84,7 @@ func typeOf(f schema.Field, raw bool) apache.DataType {
 func schemaOf(s *schema.Schema, columns []column) *apache.Schema {
 	fields := make([]apache.Field, len(columns))
 	for i, c := range columns {
-		fields[i] = apache.Field{Name: c.field.Name, Type: c.typ, Nullable: c.null != nil}
+		fields[i] = apache.Field{Name: c.field.Name, Type: c.typ, Nullable: c.null != nil || c.field.Kind.IsID()}
 	}
 	meta := apache.NewMetadata([]string{MetadataKey}, []string{s.String()})
 	return apache.NewSchema(fields, &meta)

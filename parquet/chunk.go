@@ -103,7 +103,7 @@ func (c *chunk) addEncoding(page format.PageType, encoding format.Encoding, page
 // bounds returns the lowest and the highest of the column's values [from, to).
 func (e *encoder) bounds(c *column, from, to int, indexed bool) (low, high int64) {
 	values := c.values[from:to]
-	if c.text != nil {
+	if c.kind == parquet.ByteArray {
 		if indexed {
 			values = e.dictionary.distinct(from, to)
 		}
@@ -114,6 +114,9 @@ func (e *encoder) bounds(c *column, from, to int, indexed bool) (low, high int64
 }
 
 func (e *encoder) dictionaryPage(out *chunk, c *column) (bool, error) {
+	if c.ids != nil { // they rarely repeat
+		return false, nil
+	}
 	limit := integerEntriesMax
 	if c.directEncoding() != format.DeltaBinaryPacked {
 		limit = groupRecords / 2

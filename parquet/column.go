@@ -17,8 +17,9 @@ import (
 type column struct {
 	columns.Column
 	node     parquet.Node
-	text     []string // what its numbers stand for; nil: themselves
-	marked   bool     // Options.MarkCodes
+	text     []string     // what its numbers stand for; nil: themselves
+	marked   bool         // Options.MarkCodes
+	ids      *columns.IDs // of the current row group, which values index; nil unless the field is an ID
 	nullable bool
 	null     int64 // the value that stands for none, where there is one
 	micros   int64 // what a time is multiplied by for microseconds; below 0 it is divided; 0: neither
@@ -39,6 +40,9 @@ const wideBytes = 9
 func newColumn(from columns.Column, u schema.Unit, o Options) column {
 	c := column{Column: from, marked: o.MarkCodes}
 	f := from.Field
+	if f.Kind.IsID() {
+		return idColumn(from)
+	}
 	if from.Number >= 0 {
 		c.null, c.nullable = o.Nulls[f.Name]
 	}
@@ -81,6 +85,9 @@ func wideDecimal(scale, digits int) parquet.Node {
 
 // read adds the reader's n records to the row group.
 func (c *column) read(r *columns.Reader, n int) error {
+	if c.ids != nil {
+		return c.readIDs(r)
+	}
 	start := len(c.values)
 	if start+n > cap(c.values) {
 		c.values = append(make([]int64, 0, min(groupRecords, 16*(start+n))), c.values...)
@@ -122,8 +129,11 @@ func (c *column) directEncoding() format.Encoding {
 	return format.DeltaBinaryPacked
 }
 
-// label returns the string of a code, or its digits if it has none.
+// label returns the string of an ID or a code, or the digits of a code that has none.
 func (c *column) label(v int64) string {
+	if c.ids != nil {
+		return c.id(v)
+	}
 	if uint64(v-1) < uint64(len(c.text)) {
 		return c.text[v-1]
 	}
@@ -137,7 +147,7 @@ func (c *column) label(v int64) string {
 // compare orders two values as the column's type does.
 func (c *column) compare(a, b int64) int {
 	switch {
-	case c.text != nil:
+	case c.kind == parquet.ByteArray:
 		return strings.Compare(c.label(a), c.label(b))
 	case c.Field.Kind.Signed():
 		return cmp.Compare(a, b)

@@ -22,6 +22,9 @@
 // but for those that Options.Nulls names. The stream's schema is in the file's metadata
 // under MetadataKey.
 //
+// An ID field, a UUID too, is always an OPTIONAL STRING, and null where a record has no ID. Spark
+// cannot read Parquet's UUID type, and Polars shows it as bytes.
+//
 // Options.Iceberg is for files of an Iceberg table, whose types have signs and whose times are
 // microseconds: seq is INT64, a field of 8, 16 or 32 bits INT32, a U32 INT64, a U64 a
 // DECIMAL(20, 0). Where the stream has nanoseconds, ts is rounded down, and ts_ns next to it has
@@ -41,5 +44,5 @@
 // # Memory
 //
 // One row group is held: 4 MiB per column, and a few tens of megabytes to encode it, whatever
-// the file's size.
+// the file's size. An ID column takes 8 MiB and its text.
 package parquet

@@ -17,7 +17,7 @@ const nanosSuffix = "_ns"
 func icebergColumns(from columns.Column, s *schema.Schema, o Options) []column {
 	o.Raw = false
 	c := newColumn(from, s.Unit(), o)
-	plain := from.Field.Scale == 0 && c.text == nil
+	plain := from.Field.Scale == 0 && c.text == nil && c.ids == nil
 	switch {
 	case from.IsTime():
 		c.node = parquet.Timestamp(parquet.Microsecond)

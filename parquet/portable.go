@@ -19,7 +19,7 @@ var ErrTimeRange = errors.New("parquet: time is out of range for a timestamp in 
 // displaced reports whether an underscore was needed.
 func NanosName(s *schema.Schema, time string) (name string, displaced bool) {
 	for name = time + nanosSuffix; ; name, displaced = name+"_", true {
-		if _, taken := s.Index(name); !taken {
+		if _, taken := s.Member(name); !taken {
 			return name, displaced
 		}
 	}

@@ -154,6 +154,9 @@ func (w *Writer) flush() error {
 			return err
 		}
 		c.values, c.present = c.values[:0], c.present[:0]
+		if c.ids != nil {
+			c.ids.Reset()
+		}
 	}
 	w.group = 0
 	return nil

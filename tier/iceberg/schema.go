@@ -27,11 +27,15 @@ func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	}
 	add("seq", iceberg.PrimitiveTypes.Int64)
 	addTime("ts")
-	for _, f := range s.Fields() {
-		if f.IsTime() {
-			addTime(f.Name)
-		} else {
-			add(f.Name, typeOf(f))
+	for _, m := range s.Members() {
+		switch {
+		case m.IsTime():
+			addTime(m.Name)
+		case m.Kind.IsID():
+			add(m.Name, iceberg.PrimitiveTypes.String)
+			fields[len(fields)-1].Required = false // no ID is null
+		default:
+			add(m.Name, typeOf(m.Field))
 		}
 	}
 	for _, name := range last {
@@ -40,8 +44,8 @@ func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	return iceberg.NewSchema(0, fields...)
 }
 
-// readsFilesOf reports whether Iceberg's rules let the schema s read files that were written with old. All fields
-// are required, so each one must be in old.
+// readsFilesOf reports whether Iceberg's rules let the schema s read files that were written with old. Each field
+// must be in old: only an ID is optional.
 func readsFilesOf(s, old *iceberg.Schema) bool {
 	for _, field := range s.Fields() {
 		before, ok := old.FindFieldByID(field.ID)

@@ -52,7 +52,7 @@ func (a *Archive) NameFiles(ctx context.Context) (files []NameFile, err error) {
 
 func nameFileOf(s *schema.Schema, field schema.Field) NameFile {
 	f := NameFile{Field: field, Column: field.Name + "_name", Key: NamesFolder + "/" + field.Name + ".parquet"}
-	for _, taken := s.Index(f.Column); taken; _, taken = s.Index(f.Column) {
+	for _, taken := s.Member(f.Column); taken; _, taken = s.Member(f.Column) {
 		f.Column += "_"
 	}
 	if strings.HasPrefix(field.Name, "_") { // Spark ignores files whose names start with an underscore

@@ -16,7 +16,7 @@ const Seq = -2
 
 // A Column is one column of records.
 type Column struct {
-	Number int          // of a field, segment.TimeField or Seq
+	Number int          // of a field or an ID's first word, segment.TimeField or Seq
 	Field  schema.Field // seq is a U64 and ts an I64
 }
 
@@ -31,8 +31,8 @@ func Choose(s *schema.Schema, names []string) ([]Column, error) {
 		{Seq, schema.Field{Name: "seq", Kind: schema.U64}},
 		{segment.TimeField, schema.Field{Name: "ts", Kind: schema.I64}},
 	}
-	for i, f := range s.Fields() {
-		all = append(all, Column{i, f})
+	for _, m := range s.Members() {
+		all = append(all, Column{m.Index, m.Field})
 	}
 	if len(names) == 0 {
 		return all, nil

@@ -4,6 +4,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/digits"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/units"
 )
@@ -22,6 +23,7 @@ type cell struct {
 	spelling spelling // if there are names
 
 	values  []int64            // of the batch
+	ids     columns.IDs        // of the batch, if the column has IDs; printed refers to them
 	printed [][]byte           // if not empty, replaces values
 	texts   [sheetLines]string // of the sheet, if the column has names
 	ends    [sheetLines]uint32 // of the column's cells in the sheet, after the comma

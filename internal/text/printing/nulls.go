@@ -12,11 +12,14 @@ func ParseNulls(s *schema.Schema, items []string) (map[string]int64, error) {
 	nulls := map[string]int64{}
 	for _, item := range items {
 		name, value, _ := strings.Cut(item, "=")
-		i, ok := s.Index(name)
+		m, ok := s.Member(name)
 		if !ok {
 			return nil, fmt.Errorf("no field %q in this stream; write field=value", name)
 		}
-		stored, err := schema.ParseDecimal(value, s.Field(i).Kind, s.Field(i).Scale)
+		if m.Kind.IsID() {
+			return nil, fmt.Errorf("%s is an ID, which is null only where a record has none", name)
+		}
+		stored, err := schema.ParseDecimal(value, m.Kind, m.Scale)
 		if err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ const (
 
 // A Column is a column of records.
 type Column struct {
-	Number int          // a field's, ColumnTime or ColumnSeq
+	Number int          // a field's or that of an ID's first word, ColumnTime or ColumnSeq
 	Field  schema.Field // of ColumnTime and ColumnSeq only the name
 }
 
@@ -39,11 +39,11 @@ type Column struct {
 // error names the columns that there are.
 func Columns(s *schema.Schema, names []string, raw bool) ([]Column, error) {
 	all := []Column{{ColumnSeq, schema.Field{Name: "seq"}}, {ColumnTime, schema.Field{Name: "ts"}}}
-	for i, f := range s.Fields() {
+	for _, m := range s.Members() {
 		if raw {
-			f.Scale = 0
+			m.Scale = 0
 		}
-		all = append(all, Column{i, f})
+		all = append(all, Column{m.Index, m.Field})
 	}
 	if len(names) == 0 {
 		return all, nil
@@ -72,6 +72,8 @@ func (c Column) head(raw bool) listing.Column {
 	case (c.Number == ColumnTime || c.Field.IsTime()) && !raw:
 		h.Kind = listing.Time
 	case c.Number == columnPartition:
+	case c.Field.Kind.IsID():
+		h.Kind, h.Null = listing.Text, true
 	case c.Number < 0, c.Field.Scale > 0, c.Field.Kind.Size() == 8:
 		h.Kind = listing.Exact
 	}
@@ -215,11 +217,19 @@ func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	r.reader.Select(g, at)
 	for i := range r.cells {
 		c := &r.cells[i]
-		if c.values = slices.Grow(c.values[:0], len(at))[:len(at)]; c.Number == columnPartition {
+		c.values = slices.Grow(c.values[:0], len(at))[:len(at)]
+		var err error
+		switch {
+		case c.Number == columnPartition:
 			for k := range at {
 				c.values[k] = int64(partitions[k])
 			}
-		} else if err := r.reader.Read(c.values, c.Number); err != nil {
+		case c.Field.Kind.IsID():
+			err = c.loadIDs(&r.reader)
+		default:
+			err = r.reader.Read(c.values, c.Number)
+		}
+		if err != nil {
 			return err
 		}
 	}

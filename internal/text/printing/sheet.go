@@ -30,6 +30,7 @@ func (s *sheet) format(from, to int) (quoted bool) {
 	for i := range s.cells {
 		if c := &s.cells[i]; len(c.printed) > 0 {
 			width += len(slices.MaxFunc(c.printed[from:to], func(a, b []byte) int { return len(a) - len(b) }))
+			quoted = quoted || c.quotesID(from, to)
 		} else if c.names != nil {
 			longest, quotes := c.lookUp(c.values[from:to])
 			width, quoted = width+longest, quoted || quotes

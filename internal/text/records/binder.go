@@ -20,21 +20,27 @@ const (
 type binder struct {
 	s       *schema.Schema
 	o       Options
-	fields  []schema.Field
+	fields  []schema.Field // by column; an ID is the column of its first word
 	convert *converter
 	invalid error  // of the options
-	all     uint32 // a bit for each field and, above them, for the time
+	all     uint64 // a bit for each field and, above them, for the time
 
 	blank    []byte // a record with the default of each field
-	optional uint32 // a bit for each field that input may omit
+	optional uint64 // a bit for each field that input may omit
 
 	// Of the record at hand.
-	seen   uint32
+	seen   uint64
 	origin values.Origin
 }
 
 func newBinder(s *schema.Schema, o Options) *binder {
-	b := &binder{s: s, o: o, fields: s.Fields(), all: 2<<s.NumFields() - 1}
+	b := &binder{s: s, o: o, fields: make([]schema.Field, s.NumFields())}
+	b.all = b.timeBit()
+	for i := range b.fields {
+		m := s.MemberOf(i)
+		b.fields[i] = m.Field
+		b.all |= 1 << m.Index
+	}
 	if o.RawValues {
 		for i := range b.fields {
 			b.fields[i].Scale = 0
@@ -46,7 +52,7 @@ func newBinder(s *schema.Schema, o Options) *binder {
 	return b
 }
 
-func (b *binder) timeBit() uint32 { return 1 << len(b.fields) }
+func (b *binder) timeBit() uint64 { return 1 << len(b.fields) }
 
 func (b *binder) column(name string) (int, error) {
 	if b.invalid != nil {
@@ -58,8 +64,13 @@ func (b *binder) column(name string) (int, error) {
 	case "seq":
 		return columnSeq, nil
 	}
-	if i, ok := b.o.index(b.s, name); ok {
-		return i, nil
+	for i := range b.fields {
+		if b.fields[i].Name == name {
+			return i, nil
+		}
+	}
+	if m, ok := values.Member(b.o.Versions, b.s, name); ok {
+		return m.Index, nil
 	}
 	if name == "partition" { // as dump prints it; the key decides it again
 		return columnSeq, nil
@@ -68,7 +79,7 @@ func (b *binder) column(name string) (int, error) {
 }
 
 // names lists the columns whose bits are set.
-func (b *binder) names(set uint32) string {
+func (b *binder) names(set uint64) string {
 	var names []string
 	if set&b.timeBit() != 0 {
 		names = append(names, "ts")
@@ -88,14 +99,17 @@ func (b *binder) begin(rec []byte) {
 	b.convert.sideNamed, b.convert.sign = false, shapes.NoSide
 }
 
-// set puts text into a column; an empty one counts as missing.
+// isID reports whether a column holds IDs.
+func (b *binder) isID(column int) bool { return column >= 0 && b.fields[column].Kind.IsID() }
+
+// set puts text into a column. Empty text counts as missing, except that in an ID column it is no ID.
 func (b *binder) set(rec []byte, column int, text string) error {
 	return b.setFrom(rec, column, text, 0)
 }
 
 func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin) error {
 	switch {
-	case text == "":
+	case text == "" && !b.isID(column):
 		return nil
 	case column == columnSeq:
 		if b.seen == 0 {
@@ -111,6 +125,9 @@ func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin
 		return b.mark(b.timeBit(), "ts")
 	}
 	f := &b.fields[column]
+	if f.Kind.IsID() {
+		return b.setID(rec, column, text)
+	}
 	v, err := b.convert.value(column, f, text, b.origin|from)
 	if err != nil {
 		return err
@@ -121,7 +138,18 @@ func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin
 	return b.mark(1<<column, f.Name)
 }
 
-func (b *binder) mark(bit uint32, name string) error {
+func (b *binder) setID(rec []byte, column int, text string) error {
+	f, from := b.fields[column], b.origin
+	if b.o.RawValues {
+		from = values.Listing
+	}
+	if err := values.ParseID(f, rec[b.s.Offset(column):][:f.Kind.Size()], text, from); err != nil {
+		return err
+	}
+	return b.mark(1<<column, f.Name)
+}
+
+func (b *binder) mark(bit uint64, name string) error {
 	if b.seen&bit != 0 {
 		return fmt.Errorf("%s appears twice", name)
 	}

@@ -20,8 +20,8 @@ type csvSource struct {
 
 func newCSVSource(in *textio.Lines, b *binder) *csvSource {
 	c := &csvSource{b: b, names: []string{"ts", "seq", "partition"}}
-	for _, f := range b.fields {
-		c.names = append(c.names, f.Name)
+	for _, m := range b.s.Members() {
+		c.names = append(c.names, m.Name)
 	}
 	c.in = textio.NewCSV(in, textio.CSVOptions{Delimiter: b.o.Delimiter, NoEscape: b.o.NoEscape, Match: c.match})
 	c.in.LastRequired = !b.o.Defaults
@@ -115,7 +115,8 @@ func (c *csvSource) header() error {
 		return errors.New("the header has a misplaced quote")
 	}
 	c.columns = columns
-	c.in.LastRequired = c.in.LastRequired && columns[len(columns)-1] != columnSeq
+	last := columns[len(columns)-1]
+	c.in.LastRequired = c.in.LastRequired && last != columnSeq && !c.b.isID(last)
 	if o := c.b.o; values.Doubts(c.in.Detected()) && !o.Separators {
 		o.DoubtPoint = true
 		c.b.convert, err = newConverter(c.b.s, o)

@@ -90,6 +90,9 @@ func (e *Encoder) CommitAll(ctx context.Context, to Interner) error {
 
 func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool) error {
 	for field := range e.fields {
+		if e.schema.MemberOf(field).Kind.IsID() {
+			continue
+		}
 		f := &e.fields[field]
 		provisional, entries, err := e.pending(field, rows, all)
 		if err != nil {

@@ -15,6 +15,8 @@ func (e *Encoder) Learn(fields ...string) error {
 		switch {
 		case !ok:
 			return fmt.Errorf("no field %.40q in this stream; it has %s", name, e.schema)
+		case e.schema.MemberOf(i).Kind.IsID():
+			return fmt.Errorf("%s is an ID, which records hold as it is: it has no dictionary to add to", name)
 		case e.schema.Field(i).Scale > 0:
 			return fmt.Errorf("%s is a decimal, and cannot hold strings", name)
 		case e.schema.Field(i).IsTime():

@@ -1,8 +1,6 @@
 package records
 
 import (
-	"slices"
-
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
@@ -13,7 +11,7 @@ func (o Options) index(s *schema.Schema, name string) (int, bool) {
 }
 
 // DefaultRecord returns a record of s with the defaults of h, which may be nil, and a bit for each optional field.
-func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional uint32) {
+func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional uint64) {
 	record = make([]byte, s.Width())
 	for i := 0; h != nil && i < s.NumFields(); i++ {
 		if value, ok := h.Default(s.Field(i).Name); ok && s.PutBits(record, i, value) == nil {
@@ -23,10 +21,12 @@ func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional
 	return record, optional
 }
 
-// index is Schema.Index for any name that the field has had.
+// index returns the Member.Index of a field, by any name that it has had.
 func (e *Encoder) index(name string) (int, bool) {
-	i := slices.IndexFunc(e.schema.Fields(), func(f schema.Field) bool {
-		return e.draft.OriginalName(f.Name) == e.draft.OriginalName(name)
-	})
-	return i, i >= 0
+	for _, m := range e.schema.Members() {
+		if e.draft.OriginalName(m.Name) == e.draft.OriginalName(name) {
+			return m.Index, true
+		}
+	}
+	return 0, false
 }

@@ -1,7 +1,9 @@
 package values
 
 import (
+	"fmt"
 	"unicode/utf8"
+	"unsafe"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/schema"
@@ -15,6 +17,14 @@ func PutID(f schema.Field, dst, text []byte) error {
 		text = []byte(composed)
 	}
 	return f.PutID(dst, text)
+}
+
+// ParseID is PutID for a cell of input. Outside a listing, it refuses a long number that a spreadsheet has rounded.
+func ParseID(f schema.Field, dst []byte, text string, from Origin) error {
+	if from&Listing == 0 && isAbbreviated(text) {
+		return fmt.Errorf("%w: %s: %.40q %w", schema.ErrID, f.Name, text, ErrAbbreviated)
+	}
+	return PutID(f, dst, unsafe.Slice(unsafe.StringData(text), len(text))) // which only reads the text
 }
 
 func isASCII(text []byte) bool {

@@ -26,3 +26,11 @@ func Index(h *schema.History, s *schema.Schema, name string) (int, bool) {
 	}
 	return h.Index(s, name)
 }
+
+// Member is s.Member for any name that the field has had. h may be nil.
+func Member(h *schema.History, s *schema.Schema, name string) (schema.Member, bool) {
+	if m, ok := s.Member(name); ok || h == nil {
+		return m, ok
+	}
+	return h.Member(s, name)
+}

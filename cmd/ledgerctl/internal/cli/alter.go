@@ -43,7 +43,8 @@ On a cluster, the durability, layout and sync settings cannot change.
 --add, --change, --rename and --drop create a new schema version. No record is
 rewritten, and programs built for earlier versions can still append and read.
 --change only widens a field, and --drop hides a field but keeps its values.
-Field names cannot be reused. For any other change, use migrate.
+An ID field has no default and cannot be widened. Field names cannot be reused.
+For any other change, use migrate.
 
 --partitions adds partitions to a partition set. Some keys then map to the new
 partitions. Existing records are not moved, so only ts orders the old and the

@@ -37,7 +37,7 @@ func completeNames(args []string, before string, more []string) ([]string, cobra
 	}
 	defer r.Close()
 	names := []string{before + "seq", before + "ts"}
-	for _, f := range r.Schema().Fields() {
+	for _, f := range r.Schema().Members() {
 		names = append(names, before+f.Name)
 	}
 	for _, m := range more {

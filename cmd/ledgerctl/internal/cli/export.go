@@ -50,7 +50,8 @@ func newExport(a *app) *cobra.Command {
 In Arrow and Parquet, ts is a UTC timestamp, a scaled field is a decimal, and a
 dictionary field is a string. --raw-values writes the stored integers instead. A
 .seg file holds dictionary codes; their strings are in dictionary.json. Values
-given with --null are written as null, or as empty cells in CSV.
+given with --null are written as null, or as empty cells in CSV. A uuid or charN
+field is always a string, and null where a record has no ID.
 
 In CSV, a string that a spreadsheet would evaluate as a formula, such as =1+1,
 gets an apostrophe before it, which import and append remove. --no-escape writes

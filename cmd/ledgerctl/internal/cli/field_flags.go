@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -53,9 +54,14 @@ func (f *fieldFlags) parse() (schema.Change, error) {
 
 func parseNewField(text string) (n schema.NewField, err error) {
 	text, value, given := strings.Cut(text, "=")
-	if n.Field, err = schema.ParseField(text); err == nil && given {
-		n.Default, err = schema.ParseDecimal(value, n.Field.Kind, n.Field.Scale)
+	n.Field, err = schema.ParseField(text)
+	if err != nil || !given {
+		return n, err
 	}
+	if n.Field.Kind.IsID() {
+		return n, fmt.Errorf("%v cannot have a default: records without it have no ID", n.Field)
+	}
+	n.Default, err = schema.ParseDecimal(value, n.Field.Kind, n.Field.Scale)
 	return n, err
 }
 
@@ -71,7 +77,11 @@ func spellChange(c schema.Change) (words []string) {
 		words = append(words, "rename "+r.From+"="+r.To)
 	}
 	for _, n := range c.Add {
-		words = append(words, "add "+n.Field.String()+"="+string(n.Field.AppendValue(nil, n.Default)))
+		add := "add " + n.Field.String()
+		if !n.Field.Kind.IsID() {
+			add += "=" + string(n.Field.AppendValue(nil, n.Default))
+		}
+		words = append(words, add)
 	}
 	return words
 }
