@@ -90,7 +90,9 @@ func TestPackage(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	env := []string{"LEDGERCTL=" + program, "PYTHONPATH=" + filepath.Join(root, "python", "src")}
-	needs := map[string][]string{"test_arrow": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"}}
+	needs := map[string][]string{
+		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
+	}
 	files, err := filepath.Glob("tests/test_*.py")
 	check(t, err)
 	for _, file := range files {

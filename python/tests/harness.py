@@ -120,7 +120,7 @@ class ServerTest(unittest.TestCase):
         env = {**os.environ, "LEDGER_TOKEN_FILE": str(cls.home / "token")}
         command = [os.environ["LEDGERCTL"], *args]
         done = subprocess.run(
-            command, env=env, input=stdin, capture_output=True, text=True, timeout=PATIENCE, check=False
+            command, env=env, input=stdin, capture_output=True, errors="surrogateescape", timeout=PATIENCE, check=False
         )
         assert done.returncode == 0, f"{args}: {done.stderr}"
         return done.stdout

@@ -16,7 +16,7 @@ var dialectParams = []param{paramDelimiter, paramNoEscape}
 
 // appendParams returns the parameters of an append.
 func appendParams() []param {
-	raw := param{"raw", "boolean", "1: times, decimals and strings are the integers that are stored"}
+	raw := param{"raw", "boolean", "1: times, decimals and strings are the integers that are stored; IDs stay text"}
 	return slices.Concat([]param{raw}, dialectParams, valueParams())
 }
 

@@ -6,6 +6,7 @@ from decimal import Decimal
 from typing import Any, Literal
 
 from ._dictionary import Dictionary, listed
+from ._ids import from_id
 from ._scan import Step
 from ._schema import Field, Schema
 from ._target import Target
@@ -44,6 +45,10 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
         fields.append(pa.field("partition", pa.uint16(), nullable=False))
         arrays.append(pa.array([p for step in steps for p in step.partitions], pa.uint16()))
     for field, offset in zip(schema.columns, schema.offsets, strict=True):
+        if field.is_id:
+            fields.append(pa.field(field.name, pa.string()))
+            arrays.append(_ids(rows, field, offset, schema.record.size))
+            continue
         data = rows.cast(_UNSIGNED[field.size])[offset // field.size :: schema.record.size // field.size].tobytes()
         array = pa.Array.from_buffers(_integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
         if field.name in nulls:
@@ -54,6 +59,11 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
         arrays.append(array)
     return pa.Table.from_arrays(arrays, schema=pa.schema(fields, {"ledger.schema": str(schema)}))
+
+
+def _ids(rows: memoryview, field: Field, offset: int, width: int) -> Any:
+    texts = [from_id(rows[at : at + field.size].tobytes(), field) for at in range(offset, len(rows), width)]
+    return load().array(texts, load().string())
 
 
 def _typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:

@@ -1,4 +1,4 @@
-"""Validation of records, and their conversion to stored integers."""
+"""Validation of records, and their conversion to stored integers and the bytes of IDs."""
 
 import threading
 from collections.abc import Iterable, Mapping, Sequence
@@ -10,6 +10,7 @@ from typing import Any
 from . import _dictionary
 from ._connection import Connection
 from ._dictionary import Dictionary
+from ._ids import to_id
 from ._schema import Field
 from ._session import Nodes
 from ._target import Target
@@ -35,13 +36,15 @@ class Encoder:
         self.learn = frozenset([learn] if isinstance(learn, str) else learn)
         for name in self.learn:
             field = self._schema.columns[self._schema.index(name)]
+            if field.is_id:
+                raise ValueError(f"{field} is an ID, which records hold as it is: it has no dictionary to add to")
             if field.scale or field.is_time or name == "seq":
                 raise ValueError(f"{field} cannot hold strings")
         self._lock = threading.Lock()
         self._dictionary: Dictionary | None = None
         self._codes: dict[str, dict[str, int]] = {}
 
-    def encode(self, records: Iterable[Record], raw: bool, limit: int) -> list[list[int]]:
+    def encode(self, records: Iterable[Record], raw: bool, limit: int) -> list[list[Any]]:
         """Returns ts and the fields of each record. New strings are stored only if all records are valid."""
         if isinstance(records, Mapping):
             raise TypeError("expected a list of records, got one mapping")
@@ -81,7 +84,7 @@ class Encoder:
         return any(
             isinstance(row[at], str) and row[at] not in self._known(f.name)
             for at, f in enumerate(self._schema.fields, 1)
-            if not f.scale and not self._learns(f.name)
+            if not f.scale and not f.is_id and not self._learns(f.name)
             for row in rows
         )
 
@@ -109,7 +112,9 @@ class Encoder:
     def _convert(self, i: int, row: list[Any], raw: bool, new: dict[str, dict[str, None]]) -> None:
         for at, field in enumerate(self._schema.columns[1:]):
             try:
-                if raw:
+                if field.is_id:
+                    row[at] = to_id(row[at], field)
+                elif raw:
                     row[at] = to_integer(row[at], field, self._schema.unit, raw)
                 elif isinstance(stored := self._stored(row[at], field), str):
                     new.setdefault(field.name, {})[stored] = None

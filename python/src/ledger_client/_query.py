@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
+from uuid import UUID
 
 from . import _arrow, _call
 from ._call import Item
@@ -53,7 +54,7 @@ class QueryResult:
 def format_argument(name: str, value: object) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
-    if isinstance(value, (str, int, float)):
+    if isinstance(value, (str, int, float, UUID)):
         return str(value)
     if isinstance(value, Decimal):
         return format(value, "f")
@@ -147,4 +148,4 @@ def _holding_field(name: str, numbers: list[Decimal | None], schema: Schema) -> 
                 to_integer(number, field, schema.unit)
     except (TypeError, ValueError):
         return None
-    return None if field.is_time else field
+    return None if field.is_time or field.is_id else field

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from . import _arrow
 from ._cursor import format_cursor
 from ._errors import GapError, LedgerError, UnsupportedError
+from ._ids import from_id
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
 from ._time import from_stored
@@ -34,6 +35,7 @@ class Reader:
     ) -> None:
         self._scan, self._schema, self._nulls = scan, scan.target.schema, nulls
         self._raw, self._on_gap, self._idle_timeout = not scan.with_dictionary, on_gap, idle_timeout
+        self._decodes = bool(nulls) or not self._raw or any(f.is_id for f in self._schema.fields)
         if scan.target.parts and "partition" in self._schema.names:
             scan.target.require_single("reading a field named partition")
         self._steps = _steps(nodes, scan)
@@ -55,7 +57,7 @@ class Reader:
         step, layout = self._step, self._schema.record
         record: dict[str, Any] = {"partition": step.partitions[self._index]} if step.partitions else {}
         record.update(zip(self._schema.names, layout.unpack_from(step.rows, self._index * layout.size), strict=True))
-        if self._nulls or not self._raw:
+        if self._decodes:
             self._decode(record)
         self._index += 1
         return record
@@ -155,6 +157,8 @@ class Reader:
             stored = record[name]
             if self._nulls.get(name) == stored:
                 record[name] = None
+            elif field.is_id:
+                record[name] = from_id(stored, field)
             elif self._raw:
                 continue
             elif field.scale:

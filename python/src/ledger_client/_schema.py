@@ -11,7 +11,7 @@ _FORMATS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I"
 
 @dataclass(frozen=True)
 class Field:
-    """An integer of a record. kind is i8 to u64, and scale is the number of decimal places."""
+    """A value of a record. kind is i8 to u64, uuid or char8 to char64. scale is the number of decimal places."""
 
     name: str
     kind: str
@@ -21,13 +21,22 @@ class Field:
         return f"{self.name}:{self.kind}" + (f":{self.scale}" if self.scale else "")
 
     @cached_property
+    def is_id(self) -> bool:
+        """Whether the kind is uuid or charN."""
+        return self.kind == "uuid" or self.kind.startswith("char")
+
+    @cached_property
     def size(self) -> int:
         """The size in bytes."""
+        if self.is_id:
+            return 16 if self.kind == "uuid" else int(self.kind.removeprefix("char"))
         return int(self.kind[1:]) // 8
 
     @cached_property
     def limits(self) -> range:
-        """The integers that the field can store."""
+        """The integers that the field can store. An ID field stores none."""
+        if self.is_id:
+            return range(0)
         count = 1 << 8 * self.size
         return range(count) if self.kind[0] == "u" else range(-count // 2, count // 2)
 
@@ -47,8 +56,9 @@ class Schema:
         self.names = tuple(f.name for f in self.columns)
         layout, end, offsets = "<", 0, []
         for f in self.columns:
-            padding = -end % f.size
-            layout += f"{padding}x{_FORMATS[f.kind]}"
+            padding = -end % min(f.size, 8)
+            code = f"{f.size}s" if f.is_id else _FORMATS[f.kind]
+            layout += f"{padding}x{code}"
             offsets.append(end + padding)
             end += padding + f.size
         self.offsets = tuple(offsets)

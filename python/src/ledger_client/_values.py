@@ -62,5 +62,7 @@ def stored_nulls(schema: Schema, nulls: Mapping[str, Any] | None, raw: bool) -> 
         index = schema.index(name)
         if index < 2:
             raise ValueError(f"{name} cannot be null")
+        if schema.columns[index].is_id:
+            raise ValueError(f"{name} is an ID, which is null only where a record has none")
         result[name] = to_integer(value, schema.columns[index], schema.unit, raw)
     return result

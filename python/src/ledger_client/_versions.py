@@ -4,7 +4,7 @@ import zlib
 from dataclasses import dataclass
 from typing import Any
 
-from ._schema import Schema, schema_from_json
+from ._schema import Field, Schema, schema_from_json
 
 _UNITS = ("ns", "us", "ms")
 _KINDS = ("i8", "u8", "i16", "u16", "i32", "u32", "i64", "u64")
@@ -30,7 +30,18 @@ def versions_from_json(history: list[dict[str, Any]]) -> tuple[Version, ...]:
 
 def tag(schema: Schema, stream_id: bytes) -> int:
     """Returns the checksum that names a version of a stream's schema: see docs/format.md."""
-    canonical = bytes([_UNITS.index(schema.unit) + 1, len(schema.fields)])
-    for f in schema.fields:
-        canonical += f.name.encode().ljust(_NAME_MAX, b"\0") + bytes([_KINDS.index(f.kind) + 1, f.scale])
-    return zlib.crc32(stream_id + canonical)
+    columns = [column for f in schema.fields for column in _canonical(f)]
+    return zlib.crc32(stream_id + bytes([_UNITS.index(schema.unit) + 1, len(columns)]) + b"".join(columns))
+
+
+def _canonical(field: Field) -> list[bytes]:
+    """Returns the name, kind and scale byte of each column that stores a field. An ID has one for each 8 bytes."""
+    name = field.name.encode()
+    if len(name) > _NAME_MAX:
+        name = b"%s_%06x" % (name[:5], zlib.crc32(name) & 0xFFFFFF)
+    name = name.ljust(_NAME_MAX, b"\0")
+    if not field.is_id:
+        return [name + bytes([_KINDS.index(field.kind) + 1, field.scale])]
+    words = field.size // 8
+    marker = 0x80 | (field.kind == "uuid") << 6 | (words - 1) << 3
+    return [name + bytes([_KINDS.index("u64") + 1, marker | index]) for index in range(words)]

@@ -111,6 +111,8 @@ class Stream:
                 release_handle(c, opened.handle)
                 self._target = opened.target
                 self._target.check_schema(schema)
+                if ids := [f for f in self._target.schema.fields if f.is_id]:
+                    raise ValueError(f"{name} has {ids[0]}, and legacy has only integers: use ledger_client.connect")
                 self._pipeline = _Pipeline(self._session, self._target, producer)
                 if producer:
                     self._pipeline.try_claim()

@@ -1,6 +1,7 @@
 // The page: signing in, screens by the address's fragment, theme, zone and keys.
 
 import { ApiError, onState, signIn, streamPath, get } from './api.js';
+import { isID } from './codes.js';
 import { h, notice } from './dom.js';
 import { zonePicker } from './time.js';
 
@@ -49,7 +50,7 @@ async function show() {
       get(streamPath(name), {}, signal),
     ]);
     if (signal.aborted) return;
-    const fields = new Set((facts.schema.fields ?? []).map((f) => f.name));
+    const fields = new Set((facts.schema.fields ?? []).filter((f) => !isID(f)).map((f) => f.name));
     screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
     $('path').replaceChildren(
       h('strong', {}, name),

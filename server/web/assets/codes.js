@@ -10,6 +10,9 @@ const names = new Map([
 // named returns a value as text. Dictionary strings and unknown codes are unchanged.
 export const named = (field, value) => (typeof value === 'number' && names.get(field)?.[value]) || String(value ?? '');
 
+// isID reports whether a field of a schema holds IDs, which are text.
+export const isID = (field) => field.kind === 'uuid' || field.kind.startsWith('char');
+
 // executions selects the trades among order events. A print is the execution of a hidden order.
 export const executions = 'kind in ["execute", "print"]';
 

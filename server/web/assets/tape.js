@@ -1,7 +1,7 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, streamPath, tail } from './api.js';
-import { amends, executions, named } from './codes.js';
+import { amends, executions, isID, named } from './codes.js';
 import { appendCommand, empty, h, row, table } from './dom.js';
 import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
 import { clock, full } from './time.js';
@@ -37,9 +37,11 @@ class Screen {
     const fields = facts.schema.fields ?? [];
     const all = ['seq', 'ts', ...fields.map((f) => f.name)];
     const has = (f) => all.includes(f);
-    const market = has('px') && has('qty') && !has('order'); // prices of orders are wishes
-    const events = ['px', 'qty', 'order', 'kind', 'venue_seq'].every(has);
-    const names = market ? [...marketNames, 'kind'] : new Set([...(has('order') ? orderNames : []), ...all]);
+    const ids = fields.filter(isID).map((f) => f.name);
+    const hasNumber = (f) => has(f) && !ids.includes(f);
+    const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
+    const events = has('order') && ['px', 'qty', 'kind', 'venue_seq'].every(hasNumber);
+    const names = new Set(market ? [...marketNames, 'kind', ...ids] : [...(has('order') ? orderNames : []), ...all]);
     this.tape = new Tape([...(facts.partitions && !market ? ['partition'] : []), ...[...names].filter(has)], fields);
     this.columns = facts.partitions ? '' : all.filter((n) => n === 'flags' || this.tape.names.includes(n)).join();
     this.trades = events ? executions : '';
@@ -216,7 +218,7 @@ async function symbols(name, select, signal) {
   }); // the tape may be all right
   const all = h('option', { value: '' }, 'all');
   select.replaceChildren(
-    ...rows.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym)}` }, String(r.sym))),
+    ...rows.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym ?? '')}` }, String(r.sym ?? 'none'))),
     all,
   );
 }
@@ -228,7 +230,7 @@ class Tape {
     this.sided = names.includes('side');
     this.columns = names.map((n) => ({
       name: { ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side', kind: 'Kind' }[n] ?? n,
-      num: !['sym', 'side', 'kind'].includes(n) && (n === 'seq' || fields.some((f) => f.name === n)),
+      num: !['sym', 'side', 'kind'].includes(n) && (n === 'seq' || fields.some((f) => f.name === n && !isID(f))),
       mono: n === 'ts',
       kind: n === 'sym' && n,
     }));

@@ -45,7 +45,7 @@ objects with the same names: {"ts":"…","px":"64123.50","qty":5}. ts and all
 fields are required; --defaults sets missing fields to 0. A seq column is
 ignored, because the stream assigns sequence numbers. After a schema change,
 former names are accepted, missing added fields get their defaults, and --raw
-needs --schema-version.
+needs --schema-version. In an ID field, an empty cell or null means no ID.
 
 Values have the same syntax as in import. A time may also be a date, or an
 integer in the stream's unit. A value with more decimals than the field's scale

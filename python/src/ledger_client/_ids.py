@@ -1,0 +1,45 @@
+"""Conversion between text and the stored bytes of an ID field: see package schema."""
+
+import re
+import unicodedata
+from uuid import UUID
+
+from ._schema import Field
+
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+_DIGITS = r"[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+_UUID = re.compile(rf"(?:urn:uuid:)?({_DIGITS})|\{{({_DIGITS})\}}", re.IGNORECASE | re.ASCII)
+
+
+def to_id(value: object, field: Field) -> bytes:
+    """Returns the bytes of an ID, without padding. It never cuts, which struct.pack would do."""
+    if value is None:
+        return b""
+    if not isinstance(value, (str, UUID)):
+        raise TypeError(f"expected a string, a UUID or None, got {type(value).__name__}")
+    text = str(value)
+    if field.kind == "uuid" and text:
+        return _parse_uuid(text)
+    if _CONTROL.search(text):
+        raise ValueError(f"{text!r:.80} has a control character")
+    stored = unicodedata.normalize("NFC", text).encode()
+    if len(stored) > field.size:
+        raise ValueError(f"{text!r:.80} has {len(stored)} bytes, and {field.kind} holds {field.size}")
+    return stored
+
+
+def _parse_uuid(text: str) -> bytes:
+    match = _UUID.fullmatch(text)  # UUID() also accepts misplaced hyphens, underscores and blanks
+    if not match:
+        raise ValueError(f"{text!r:.80} is not a UUID such as 123e4567-e89b-12d3-a456-426614174000")
+    return bytes.fromhex((match[1] or match[2]).replace("-", ""))
+
+
+def from_id(stored: bytes, field: Field) -> str | None:
+    """Returns the text that the server prints, or None for no ID."""
+    trimmed = stored.rstrip(b"\0")
+    if not trimmed:
+        return None
+    if field.kind == "uuid":
+        return str(UUID(bytes=stored))
+    return _CONTROL.sub(lambda c: f"\\x{ord(c[0]):02x}", trimmed.decode(errors="backslashreplace"))
