@@ -12,7 +12,7 @@ from ._connection import Connection
 from ._errors import LedgerError, ProtocolError, StreamChangedError, UnsupportedError
 from ._schema import Schema, schema_from_json
 from ._versions import Version, tag, versions_from_json
-from ._wire import BOUNDED, HAS_STREAM_ID, HAS_VERSIONS, WITH_ID, WITH_TAG, Code, Type
+from ._wire import BOUNDED, HAS_ID_FIELDS, HAS_STREAM_ID, HAS_VERSIONS, KNOWS_ID_FIELDS, WITH_ID, WITH_TAG, Code, Type
 
 
 @dataclass(frozen=True)
@@ -89,6 +89,8 @@ def open_handle(
     if of and of.version and c.flags & HAS_VERSIONS:
         flags |= WITH_TAG
         expected += struct.pack("<I", tag(of.schema, of.id))
+    if c.flags & HAS_ID_FIELDS:
+        flags |= KNOWS_ID_FIELDS
     if max_staleness is not None:
         flags |= BOUNDED | int(max_staleness * 1000) << 8
     body = c.ask(Type.OPEN, producer + struct.pack("<I", flags) + expected + name.encode(), Type.OPENED, deadline)
@@ -128,6 +130,8 @@ def describe(c: Connection, name: str, of: Target | None, max_staleness: float |
     if not _call.has_calls(c):
         return open_handle(c, name, deadline, of=of, max_staleness=max_staleness).target
     call = {"op": "open", "name": name, "id": list(of.id if of else bytes(16)), **_call.staleness(max_staleness)}
+    if c.flags & HAS_ID_FIELDS:
+        call["id_fields"] = True
     opened = _call.value(c, call, deadline)
     schema, layout = schema_from_json(opened["schema"]), opened["layout"]
     ids, limits = base64.b64decode(opened["ids"]), opened["batch_max"]
