@@ -52,7 +52,7 @@ NAME has up to 64 of a-z, 0-9 and _. KIND is i8, u8, i16, u16, i32, u32, i64 or
 u64. SCALE is the number of decimals: px:i32:2 stores 64123.50 as 6412350.
 
 For IDs that do not repeat, KIND is uuid, or charN for text of up to N bytes:
-char8, char16 and so on to char64. An ID is stored in the record itself.
+char8, char16 and so on to char64, as in order_id:char24.
 
 --durability sets what an acknowledged append survives:
   commit  power loss: the batch is synced before it is acknowledged
@@ -72,7 +72,6 @@ lists the settings that a cluster rejects.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl create data/quotes --unit us \
     --field bid:i64:4 --field ask:i64:4 --field sym:u16
-  ledgerctl create data/orders --field id:uuid --field client_order_id:char24
   ledgerctl create data/ticks --shape trade --durability sealed \
     --sync-every 100ms --max-age 30d
   ledgerctl create data/fills --shape fill --partitions 4 --key sym
