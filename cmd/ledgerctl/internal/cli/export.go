@@ -45,7 +45,8 @@ func newExport(a *app) *cobra.Command {
   .arrows      Arrow IPC stream, suitable for a pipe
   .parquet     Parquet, compressed
   .seg         one self-describing sealed segment, with all columns; the
-               sequence numbers must be contiguous
+               sequence numbers must be contiguous, and field names over
+               12 bytes are shortened
 
 In Arrow and Parquet, ts is a UTC timestamp, a scaled field is a decimal, and a
 dictionary field is a string. --raw-values writes the stored integers instead. A
