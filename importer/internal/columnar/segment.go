@@ -19,6 +19,7 @@ type segmentSource struct {
 	chosen  []int
 	vectors []*Vector
 	reader  columns.Reader
+	ids     columns.IDs
 	row     int
 }
 
@@ -56,7 +57,9 @@ func OpenSegment(in io.Reader) (_ *Reader, err error) {
 	for _, from := range s.all {
 		field := from.Field
 		c := Column{Name: field.Name, Type: Int, Bits: 8 * field.Kind.Size(), Unsigned: !field.Kind.Signed()}
-		if from.IsTime() {
+		if field.Kind.IsID() {
+			c = Column{Name: field.Name, Type: String}
+		} else if from.IsTime() {
 			c.Type, c.PerSecond, c.Zoned = Timestamp, meta.Schema.Unit().PerSecond(), true
 		} else if field.Scale > 0 {
 			c.Type, c.Scale = Decimal, int(field.Scale)
@@ -77,14 +80,29 @@ func (s *segmentSource) next() (int, error) {
 	s.reader.SelectRange(s.segment, s.row, s.row+n)
 	s.row += n
 	for i, v := range s.vectors {
-		if err := v.resize(s.mem, false, n); err != nil {
-			return 0, err
-		}
-		if err := s.reader.Read(v.Ints, s.all[s.chosen[i]].Number); err != nil {
+		if err := s.read(v, s.all[s.chosen[i]], n); err != nil {
 			return 0, err
 		}
 	}
 	return n, nil
+}
+
+// read fills v with a column's values in the n selected records.
+func (s *segmentSource) read(v *Vector, c columns.Column, n int) error {
+	if err := v.resize(s.mem, c.Field.Kind.IsID(), n); err != nil {
+		return err
+	}
+	if !c.Field.Kind.IsID() {
+		return s.reader.Read(v.Ints, c.Number)
+	}
+	s.ids.Reset()
+	if err := s.reader.ReadIDs(&s.ids, c); err != nil {
+		return err
+	}
+	for row := range n {
+		v.bytes[row] = string(s.ids.At(row))
+	}
+	return nil
 }
 
 func (s *segmentSource) close() error {

@@ -22,8 +22,8 @@ type idTarget struct {
 	uuid      bool   // the rule promises UUIDs, and the field does not check that
 	strings   bool   // the cells are an export of a dictionary field, which spells no value as 0
 
+	origin       values.Origin
 	rows, filled uint64
-	damaged      string // the first value that a spreadsheet has rounded
 }
 
 // uuidText is a whole UUID, for an ID field.
@@ -43,7 +43,7 @@ func onlyForIDs(kind schema.Kind) func(*env, schema.Field) (convert, error) {
 
 // idRule binds a rule whose field is an ID.
 func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
-	target := &idTarget{Member: field, otherwise: p.Empty[rule.To]}
+	target := &idTarget{Member: field, otherwise: p.Empty[rule.To], origin: b.origin(rule)}
 	switch about := rule.As.about; {
 	case rule.As.literal != nil:
 		text, err := rule.As.literal(&b.r.env)
@@ -67,7 +67,11 @@ func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
 	b.r.bindings = append(b.r.bindings,
 		binding{rule: rule, from: from, other: -1, field: field.Index, same: -1, empty: true, id: target})
 	b.r.env.ends = append(b.r.env.ends, func() error {
-		b.r.env.notes = append(b.r.env.notes, target.notes(rule.From)...)
+		// An empty cell is valid, so this note is all that shows a misspelled path in JSON.
+		if rule.From != "" && target.rows > 0 && target.filled == 0 && target.otherwise == "" {
+			note := fmt.Sprintf("no row has a value in %s, so no record has an ID in %s", rule.From, field.Name)
+			b.r.env.notes = append(b.r.env.notes, note)
+		}
 		return nil
 	})
 	return nil
@@ -86,16 +90,13 @@ func (t *idTarget) put(rec []byte, text string) error {
 		return values.PutID(t.Field, t.Bytes(rec), []byte(t.otherwise))
 	}
 	t.filled++
-	if t.damaged == "" && looksRounded(text) {
-		t.damaged = strings.Clone(text)
-	}
 	if t.uuid {
 		var scratch [16]byte
 		if err := (schema.Field{Name: t.Name, Kind: schema.UUID}).PutID(scratch[:], []byte(text)); err != nil {
 			return err
 		}
 	}
-	return values.PutID(t.Field, t.Bytes(rec), []byte(text))
+	return values.ParseID(t.Field, t.Bytes(rec), text, t.origin)
 }
 
 // exportedString returns the string that a value of a dictionary field stands for in an export.
@@ -107,28 +108,6 @@ func exportedString(text string) string {
 		return ""
 	}
 	return text
-}
-
-// looksRounded reports whether text has the form 1.23457E+15, in which a spreadsheet saves a long number.
-func looksRounded(text string) bool {
-	if len(text) < len("1.2E+15") || text[1] != '.' && text[1] != ',' {
-		return false
-	}
-	fraction, exponent, _ := strings.Cut(strings.ToUpper(text[2:]), "E+")
-	return codetext.IsDigits(text[:1]+fraction) && codetext.IsDigits(exponent)
-}
-
-// notes returns what suggests that the column did not hold the IDs. Any text is a valid ID, and so is none,
-// so neither can be an error.
-func (t *idTarget) notes(column string) []string {
-	switch {
-	case column != "" && t.rows > 0 && t.filled == 0 && t.otherwise == "":
-		return []string{fmt.Sprintf("no row has a value in %s, so no record has an ID in %s", column, t.Name)}
-	case t.damaged != "":
-		return []string{fmt.Sprintf("%s has %q, which looks like an ID that has lost digits in a spreadsheet; "+
-			"it is stored as written", column, t.damaged)}
-	}
-	return nil
 }
 
 // bindIDType is bindType for an ID field.

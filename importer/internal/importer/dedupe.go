@@ -69,17 +69,27 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		return false, nil
 	}
 	if im.o.Dedupe && keyed {
-		im.deduper.keyed.put(im.hashValues(rec))
+		im.noteKept(rec)
 	}
 	im.stats.add(rec)
 	im.cover(&in.extent, rec)
 	return true, nil
 }
 
-// sameValues reports whether a record that equals rec is stored or was kept.
+// noteKept remembers the values of the record whose key stats.duplicate has just seen.
+func (im *importer) noteKept(rec []byte) {
+	if t := im.stats.keys.tuples; t != nil {
+		*t.values = im.hashValues(rec)
+		return
+	}
+	im.deduper.keyed.put(im.hashValues(rec))
+}
+
+// sameValues reports whether a record that equals rec is stored or was kept. Like noteKept, it follows
+// stats.duplicate.
 func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 	h, t := im.hashValues(rec), &im.deduper.keyed
-	if t.find(h) != nil {
+	if ids := im.stats.keys.tuples; ids != nil && *ids.values == h || t.find(h) != nil {
 		return true, nil
 	}
 	err := im.loadDay(ctx, rec)

@@ -108,8 +108,7 @@ func textIDCases() []idCase {
 			`ns id:char8 ["1.50" ""]`},
 		{"id:char8", Settings{}, idFile("a", "123456789"), "error: line 3, column id: bad ID: id: \"123456789\" has 9"},
 		{"id:char8", Settings{}, idFile(""), `ns id:char8 [""]: no row has a value in id, so no record has an ID in id`},
-		{"id:char16", Settings{}, idFile("1.23457E+15"), `ns id:char16 ["1.23457E+15"]: id has "1.23457E+15", ` +
-			"which looks like an ID that has lost digits in a spreadsheet; it is stored as written"},
+		{"id:char16", Settings{}, idFile("1.23457E+15"), "error: spreadsheet"},
 		{"id:char8", mapping("id=ID:{a=1}"), idFile("a"), "error: cannot take {a=1}"},
 		{"id:u64", mapping("id=ID:char8"), idFile("0001"), "error: asks for the ID id:char8"},
 		{"qty:i64 side:char8", Settings{Maps: []string{"qty=ID"}, Values: spelling{SignedQty: true}}, idFile("1"),

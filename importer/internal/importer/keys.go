@@ -112,20 +112,17 @@ type tuples struct {
 	s       *schema.Schema
 	fields  []int
 	idWords []int // those of fields that belong to IDs
-	table   *keytable.Table
+	table   keytable.Single
+	key     []uint64 // scratch
 
-	// The table takes batches. These are a batch of one key.
-	columns [][]uint64
-	number  [1]uint32
+	// values belongs to the key that add saw last. The deduper keeps a hash of the record there, which
+	// saves it the cache miss of a table of its own. It starts as 0.
+	values *uint64
 }
 
 func newTuples(s *schema.Schema, fields, idWords []int) *tuples {
-	t := &tuples{s: s, fields: fields, idWords: idWords}
-	t.table = keytable.New(len(fields), nil, budget.New(nil, math.MaxInt64))
-	for range fields {
-		t.columns = append(t.columns, make([]uint64, 1))
-	}
-	return t
+	table := keytable.NewSingle(len(fields), []uint64{0}, budget.New(nil, math.MaxInt64))
+	return &tuples{s: s, fields: fields, idWords: idWords, table: table, key: make([]uint64, len(fields))}
 }
 
 func (t *tuples) hasID(rec []byte) bool {
@@ -137,10 +134,11 @@ func (t *tuples) hasID(rec []byte) bool {
 	return false
 }
 
-func (t *tuples) load(rec []byte) {
-	for c, f := range t.fields {
-		t.columns[c][0] = t.s.Uint(rec, f)
+func (t *tuples) keyOf(rec []byte) []uint64 {
+	for i, f := range t.fields {
+		t.key[i] = t.s.Uint(rec, f)
 	}
+	return t.key
 }
 
 // add notes the key of a record that has one, and reports whether it was there.
@@ -148,17 +146,15 @@ func (t *tuples) add(rec []byte) (bool, error) {
 	if !t.hasID(rec) {
 		return false, nil
 	}
-	t.load(rec)
-	before := t.table.Len()
-	err := t.table.Insert(t.columns, t.number[:])
-	return t.table.Len() == before, err
+	value, found, err := t.table.Insert(t.keyOf(rec))
+	if err != nil {
+		return false, err
+	}
+	t.values = &value[0]
+	return found, nil
 }
 
 func (t *tuples) has(rec []byte) bool {
-	if t.table.Len() == 0 {
-		return false
-	}
-	t.load(rec)
-	t.table.Lookup(t.columns, t.number[:])
-	return t.number[0] != keytable.Absent
+	_, found := t.table.Find(t.keyOf(rec))
+	return found
 }
