@@ -40,6 +40,9 @@ func (b *backend) note(format string, args ...any) {
 	}
 }
 
+// Warn passes on a warning of package store.
+func (b *backend) Warn(text string) { b.note("%s", text) }
+
 var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt may have made the change", ErrFateUnknown)
 
 // do runs an operation that may be repeated, and decodes its value.

@@ -74,8 +74,8 @@ func (d *driver) checkEntries(ctx context.Context, field string, entries []dicti
 		draft.Widen(field, code, e.PxScale, e.QtyScale)
 	}
 	if clustered && dictionaries.JSONSize(draft) > max(before, metafile.ClusterDictionaryMax) {
-		return fmt.Errorf("%w: with these strings in %s, the dictionary would exceed a cluster's limit of %d MiB",
-			stream.ErrOption, field, metafile.ClusterDictionaryMax>>20)
+		return fmt.Errorf("%w: with these strings in %s, the dictionary would exceed a cluster's limit of %d MiB; %s",
+			stream.ErrOption, field, metafile.ClusterDictionaryMax>>20, dictfile.Remedy)
 	}
 	return nil
 }

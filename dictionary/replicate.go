@@ -24,7 +24,7 @@ func (d *Dictionary) replicate(field string, texts []string, highest uint64, siz
 		err = applyDetails(list, details, replaced)
 	}
 	if size := metafile.DictionarySize(d.t); err == nil && list.Len() > 0 && size > max(sizeMax, before) {
-		err = fmt.Errorf("the stream's dictionary would have more than %d bytes", sizeMax)
+		err = fmt.Errorf("the stream's dictionary would have more than %d bytes; %s", sizeMax, dictfile.Remedy)
 	}
 	if err != nil {
 		for code, e := range replaced {

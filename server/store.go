@@ -31,6 +31,9 @@ type backend struct {
 	who *Principal
 }
 
+// Warn logs a warning of package store. The log is the one place that all kinds of clients share.
+func (b *backend) Warn(text string) { b.r.log.Warn("ledger: " + text) }
+
 // Split implements store.Backend.
 func (*backend) Split(name string) (string, int, bool) { return partition.SplitName(name) }
 

@@ -143,6 +143,9 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 // Intern returns the codes of strings in a field, and durably assigns codes to new ones. A set has
 // one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
 // stream.ErrSchemaChanged for a code that fits only a later version of the field.
+//
+// A dictionary never shrinks, so it suits values that repeat. For IDs, use the kinds schema.UUID and
+// schema.Char8 to schema.Char64. If a field's strings grow with its records, connect.Options.OnNote is told.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	entries := make([]dictionary.Entry, len(values))
 	for i, value := range values {
@@ -163,5 +166,6 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 	if err := s.checkCodes(field, entries, codes); err != nil {
 		return nil, err
 	}
+	s.watchGrowth(ctx, field, codes)
 	return codes, nil
 }

@@ -20,7 +20,7 @@ const (
 )
 
 // ErrTooLarge means that a dictionary would exceed half of SizeMax. The other half is for replaced runs.
-var ErrTooLarge = errors.New("a dictionary holds at most 512 MiB")
+var ErrTooLarge = errors.New("a dictionary holds at most 512 MiB; " + Remedy)
 
 // A Commit saves a table. Call Done once it is on disk.
 type Commit struct {

@@ -29,6 +29,8 @@ type Options struct {
 	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition has been opened for writing.
 	OnRecovery func(stream.OpenReport)
+	// OnNote, if not nil, receives warnings.
+	OnNote func(string)
 }
 
 // A Directory is the store.Backend of an embedded program. All users of a name share one writer.
@@ -228,4 +230,11 @@ func (b *Directory) Close() error {
 	}
 	b.open = nil
 	return errors.Join(errs...)
+}
+
+// Warn passes on a warning of package store.
+func (b *Directory) Warn(text string) {
+	if b.o.OnNote != nil {
+		b.o.OnNote(text)
+	}
 }

@@ -64,7 +64,7 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 	if err := o.Evidence.Validate(); err != nil {
 		return nil, err
 	}
-	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery}
+	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery, OnNote: o.OnNote}
 	return store.New(host.New(location, tiering.Buckets{}, local)), nil
 }
 

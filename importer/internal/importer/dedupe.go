@@ -72,6 +72,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		im.noteKept(rec)
 	}
 	im.stats.add(rec)
+	im.watchGrowth()
 	im.cover(&in.extent, rec)
 	return true, nil
 }

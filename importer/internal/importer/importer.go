@@ -105,6 +105,8 @@ type importer struct {
 	warned     bool // the user knows that the stream cannot be checked
 
 	usedDate, usedZone bool // a time had none of its own
+
+	growing map[string]bool // the fields that watchGrowth has warned of
 }
 
 // Into appends the rows of files to a stream of db. What went before an error is in the Report.
@@ -121,7 +123,7 @@ func Into(ctx context.Context, db *store.Store, name string, o Options) (Report,
 }
 
 func run(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
-	im := &importer{db: db, name: name, o: o, deduper: deduper{days: map[int64]bool{}}}
+	im := &importer{db: db, name: name, o: o, deduper: deduper{days: map[int64]bool{}}, growing: map[string]bool{}}
 	if im.o.Note == nil {
 		im.o.Note = func(string, ...any) {}
 	}

@@ -1,0 +1,57 @@
+package store
+
+import (
+	"context"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/internal/dictfile"
+)
+
+// A warner is a Backend that can pass a warning to its user or operator.
+type warner interface{ Warn(text string) }
+
+// isMilestone reports whether a code is dictfile.GrowthFirst times a power of two. Codes are assigned in
+// order, so each writer can tell from its own results when to look, without any state or request.
+func isMilestone(code uint64) bool {
+	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
+}
+
+// watchGrowth warns if the codes that Intern has just returned show that a field holds unique IDs.
+func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) {
+	w, canWarn := s.store.backend.(warner)
+	if !canWarn || !slices.ContainsFunc(codes, isMilestone) {
+		return
+	}
+	highest := slices.Max(codes)
+	before := highest - min(highest, uint64(len(codes))) // the records of these codes are not appended yet
+	records, err := s.appended(ctx)
+	if err != nil && highest < dictfile.GrowthLarge {
+		return
+	}
+	if err != nil { // a writer may lack the right to read, and then the size alone decides
+		records = before
+	}
+	if dictfile.GrowsWithRecords(field, before, records) {
+		w.Warn(s.name + ": " + dictfile.GrowthWarning(field, highest))
+	}
+}
+
+// appended returns the number of records that all partitions have ever received.
+func (s *Stream) appended(ctx context.Context) (uint64, error) {
+	set := *s
+	set.member = whole
+	parts, err := set.Parts(ctx)
+	if err != nil {
+		return 0, err
+	}
+	var total uint64
+	for _, part := range parts {
+		end, err := part.Locate(ctx, Start{End: true})
+		if err != nil {
+			return 0, err
+		}
+		total += uint64(end)
+	}
+	return total, nil
+}
