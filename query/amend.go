@@ -18,7 +18,7 @@ type AmendmentMode uint8
 
 const (
 	// AmendmentsBySchema applies them if the schema has flags:u32 and trade:u64, like the shapes
-	// trade and mbo.
+	// trade and mbo. If trade, sym or venue is an ID, a query that meets one is ErrInvalid.
 	AmendmentsBySchema AmendmentMode = iota
 	// ApplyAmendments accepts the fields flags and trade with other types. It is ErrInvalid without them.
 	ApplyAmendments
@@ -29,15 +29,19 @@ const (
 // Applies reports whether busts and corrections take effect in a stream with schema s.
 func (m AmendmentMode) Applies(s *schema.Schema) bool {
 	flags, ok := amendmentFlags(s)
-	trade, hasTrade := s.Index("trade")
+	trade, hasTrade := s.Member("trade")
 	return ok && hasTrade && (m == ApplyAmendments ||
-		m == AmendmentsBySchema && s.Field(flags).Kind == schema.U32 && s.Field(trade).Kind == schema.U64)
+		m == AmendmentsBySchema && s.Field(flags).Kind == schema.U32 && (trade.Kind == schema.U64 || trade.Kind.IsID()))
 }
 
 func (m AmendmentMode) check(s *schema.Schema) error {
+	flags, _ := s.Member("flags")
 	switch {
 	case m > IgnoreAmendments:
 		return fmt.Errorf("%w: amendment mode %d", ErrInvalid, m)
+	case m != IgnoreAmendments && flags.Kind.IsID() && hasField(s, "trade"):
+		return fmt.Errorf("%w: flags is an ID (%v), which cannot mark busts and corrections; "+
+			"choose --amendments ignore", ErrInvalid, flags.Kind)
 	case m == ApplyAmendments && !m.Applies(s):
 		return fmt.Errorf("%w: amendments need a field trade and a field flags of at least 16 bits", ErrInvalid)
 	}
@@ -107,12 +111,20 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	if q.join != nil || q.having.n != nil {
 		return nil, fmt.Errorf("%w: AsOf and Having apply only to Run", ErrInvalid)
 	}
+	if err := q.refuseIDs(fields...); err != nil {
+		return nil, err
+	}
 	a := &amender{q: q, opening: open, edits: new(tradeEdits)}
 	if o != nil {
 		a.o = *o
 	}
 	if err := q.checkAmendments(a.o.Mode); err != nil || !a.o.Mode.Applies(q.s) {
 		return a.edits, err
+	}
+	for _, name := range tradeIdentity {
+		if m, _ := q.snapshots()[0].Versions().Member(q.s, name); m.Kind.IsID() {
+			return a.edits, q.refuseAmendments(ctx, m)
+		}
 	}
 	if err := a.bind(fields); err != nil {
 		return nil, err
@@ -131,6 +143,20 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 		slices.SortFunc(list, func(x, y tradeEdit) int { return cmp.Compare(x.seq, y.seq) })
 	}
 	return a.edits, nil
+}
+
+// tradeIdentity are the fields by which an amendment refers to its trade.
+var tradeIdentity = []string{"trade", "sym", "venue"}
+
+// refuseAmendments returns ErrInvalid if an amendment may concern the query. It could not be matched with
+// its trade, because a tradeKey has no room for the ID.
+func (q *Query) refuseAmendments(ctx context.Context, id schema.Member) error {
+	found, err := q.HasAmendments(ctx)
+	if found {
+		return fmt.Errorf("%w: there are busts or corrections, which cannot be applied because %s is an ID (%v); "+
+			"--amendments ignore takes all records as they are stored", ErrInvalid, id.Name, id.Kind)
+	}
+	return err
 }
 
 // recordPlan binds only the query's condition.
@@ -152,7 +178,7 @@ func (a *amender) bind(fields []string) error {
 	a.filter, a.groups = &Filter{s: s, t: p.where}, map[tradeKey]int{}
 	a.from, a.to = p.seqs()
 	a.flags, _ = amendmentFlags(s)
-	for _, name := range []string{"trade", "sym", "venue"} {
+	for _, name := range tradeIdentity {
 		if id, ok := a.q.snapshots()[0].Versions().Index(s, name); ok {
 			a.identity = append(a.identity, id)
 		} else if err := a.q.checkRoles(name); err != nil {

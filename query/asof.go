@@ -132,21 +132,32 @@ func convertible(ts, by, offset int64) bool { return clamp(ts, by, offset) == ts
 // bindKey adds a pair of fields. An empty stream has no strings yet, and matches any field.
 func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	name, other, _ := strings.Cut(pair, "=")
-	left, err := lookup(q.s, strings.TrimSpace(name), 0)
+	left, err := lookupAny(q.s, strings.TrimSpace(name), 0)
 	if err != nil {
 		return err
 	}
-	right, err := lookup(j.right.s, strings.TrimPrefix(strings.TrimSpace(cmp.Or(other, name)), q.join.Name+"."), 0)
+	other = strings.TrimPrefix(strings.TrimSpace(cmp.Or(other, name)), q.join.Name+".")
+	right, err := lookupAny(j.right.s, other, 0)
 	if err != nil {
 		return fmt.Errorf("%w, in the joined stream", err)
+	}
+	if err := checkSameKind(left, right, 0); err != nil {
+		return err
 	}
 	if left.scale != right.scale || left.unit+right.unit != 0 && q.s.Unit() != j.right.s.Unit() {
 		return badAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
 	}
+	words := right.words(j.right.s)
 	for i, key := range j.keys {
-		if key.left == left.id && j.fields[1+i] == right.name {
+		if key.left == left.id && j.fields[1+i] == words[0].name {
 			return badAt(0, "%s is matched twice", left.name)
 		}
+	}
+	if left.kind.IsID() {
+		for i, word := range words {
+			j.keys, j.fields = append(j.keys, joinKey{left: left.id + i}), append(j.fields, word.name)
+		}
+		return nil
 	}
 	key := joinKey{left: left.id, mixed: left.kind.Signed() != right.kind.Signed()}
 	if null, ok := q.nulls[left.name]; ok {
@@ -181,7 +192,7 @@ func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*r
 		right := j.right
 		right.joined = true
 		right.missing = func(d *stream.DroppedError) { failure = cmp.Or(failure, j.gap(*d)) }
-		for rows, err := range right.Rows(ctx, j.fields...) {
+		for rows, err := range right.storedRows(ctx, j.fields...) {
 			if failure == nil && err != nil {
 				failure = fmt.Errorf("%w, in the joined stream", err)
 			}

@@ -30,6 +30,13 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 		}
 		return combine(o, kids), nil
 	}
+	name := n.field
+	if n.left != nil {
+		name = n.left.source()
+	}
+	if f, isID := b.scope.id(name); isID {
+		return b.idCondition(n, f, opposite)
+	}
 	if n.left != nil {
 		return b.comparison(n, opposite)
 	}

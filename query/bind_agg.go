@@ -26,6 +26,9 @@ type boundAgg struct {
 	term    *term    // of an aggregate that needs further passes
 	level   rational // of a quantile
 	values  []Value  // the result of those passes, by group
+
+	words []*term // of an ID whose different values are counted
+	id    []int   // the accumulators of the words, if the value is an ID
 }
 
 // An operand is a bound argument: term / divisor, in steps of 10^-scale.
@@ -41,6 +44,9 @@ func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
 		f, err := p.binder.scope.field(name, pos)
 		if err != nil {
 			return operand{}, err
+		}
+		if f.kind.IsID() {
+			return operand{}, notNumber(name, f.kind, pos)
 		}
 		if !p.binder.otherUnit(f) {
 			return operand{term: p.binder.fieldTerm(f, name), field: f.column, precision: exactly(f.scale)}, nil
@@ -109,11 +115,14 @@ func (p *plan) bindAgg(a Agg) (b boundAgg, err error) {
 	} else if p.spread && a.fn == fnLast {
 		b.fn = fnLatest
 	}
+	f, isID := p.binder.scope.id(a.a)
 	switch {
 	case a.fn == fnFormula:
 		if b.formula, err = p.bindFormula(a.x); err == nil {
 			b.precision = b.formula.precision
 		}
+	case isID:
+		err = p.bindIDAgg(&b, f)
 	case a.fn != fnCount || a.a != "":
 		var x, y operand
 		if x, y, err = p.operands(&a); err == nil {
@@ -203,7 +212,7 @@ func (a *boundAgg) value(g *groups, id uint32) (v Value) {
 		v = quotient(g.total(id, a.from[0]), g.total(id, a.from[1]), a.scale, a.digits)
 	case a.fn == fnStddev:
 		v = deviation(count, g.total(id, a.from[1]), g.total(id, a.from[0]), a.scale, a.digits)
-	case count[0] == 0:
+	case count[0] == 0 || a.id != nil:
 		return Value{scale: a.scale, digits: a.digits}
 	case a.fn == fnMin || a.fn == fnMax:
 		v = intValue(a.extreme(g, id, 0), a.scale)

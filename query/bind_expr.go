@@ -60,6 +60,9 @@ func (b *binder) field(t token) (amount, error) {
 	if err != nil {
 		return amount{}, err
 	}
+	if f.kind.IsID() {
+		return amount{}, notNumber(t.text, f.kind, t.pos)
+	}
 	x := decimalAmount(b.fieldTerm(f, t.text), f.scale)
 	if b.otherUnit(f) {
 		tick := durationValue(time.Second/time.Duration(f.unit.PerSecond()), b.scope.Schema.Unit())
@@ -186,10 +189,18 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 			t.term = newTerm('-', left, right)
 		}
 	}
-	if b.work += t.term.size; b.work > workMax {
-		return nil, badAt(n.pos, "the conditions need more than %d operations per record", workMax)
+	b.work += t.term.size
+	if err := b.checkWork(n.pos); err != nil {
+		return nil, err
 	}
 	return &tree{op: opTest, test: t}, t.term.check(n.pos)
+}
+
+func (b *binder) checkWork(pos int) error {
+	if b.work > workMax {
+		return badAt(pos, "the conditions need more than %d operations per record", workMax)
+	}
+	return nil
 }
 
 func (n *node) neverNull() error {

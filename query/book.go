@@ -228,8 +228,7 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, "prior", r.fields[2]); err != nil {
 		return nil, err
 	}
-	_, asked := q.s.Index("client")
-	_, traded := q.s.Index("trade")
+	asked, traded := hasField(q.s, "client"), hasField(q.s, "trade")
 	r.rules = bookRules{left: o.Left, quotes: yield != nil,
 		match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
 	if r.describe(); o.Amendments.Applies(q.s) {
@@ -237,6 +236,9 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	}
 	if r.venue = -1; !r.rules.match && !o.IgnoreVenue {
 		r.venue = q.optional(&r.fields, "", "venue")
+	}
+	if err := q.refuseIDs(r.fields...); err != nil {
+		return nil, err
 	}
 	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {
 		err = r.resume(o.From)

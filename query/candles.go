@@ -83,7 +83,7 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 		return nil, err
 	}
 	o.Price = defaultTo(o.Price, "px")
-	if _, ok := q.s.Index("qty"); ok && o.Quantity == "" {
+	if hasField(q.s, "qty") && o.Quantity == "" {
 		o.Quantity = "qty"
 	}
 	q = q.oneBudget().priced(o.Price, o.Other)
@@ -116,7 +116,7 @@ func (q *Query) priced(prices ...string) *Query {
 			if err := q.checkRoles(side + "_qty"); err != nil {
 				priced.err = err
 			}
-			if _, ok := q.s.Index(side + "_qty"); ok {
+			if hasField(q.s, side+"_qty") {
 				priced.Where(Gt(side+"_qty", 0))
 			}
 		}

@@ -79,6 +79,7 @@ func canonicalText(s *schema.Schema, t *tree) (text string, ok bool) {
 	var items []string
 	switch {
 	case t == nil:
+	case t.op == opIn && t.col >= 0 && t.col < s.NumFields() && s.MemberOf(t.col).Kind.IsID():
 	case t.op == opIn && t.col < s.NumFields():
 		value := func(n uint64) Value { return fieldValue(order(n, t.kind.Signed()), t.kind, 0) }
 		for _, x := range t.set {

@@ -24,19 +24,44 @@ type column struct {
 	unit  schema.Unit // of ts and other times; else 0
 }
 
-// lookup finds the column of a name.
+// lookup finds the column of a name, which must not be an ID.
 func lookup(s *schema.Schema, name string, pos int) (column, error) {
+	c, err := lookupAny(s, name, pos)
+	if c.kind.IsID() {
+		return column{}, notNumber(name, c.kind, pos)
+	}
+	return c, err
+}
+
+// lookupStored is lookup that also finds the words of IDs. It is not for names that users give.
+func lookupStored(s *schema.Schema, name string) (column, error) {
+	if i, ok := s.Index(name); ok {
+		return columnAt(s, i), nil
+	}
+	return lookup(s, name, 0)
+}
+
+// lookupAny is lookup that also finds an ID, whose number is that of its first word.
+func lookupAny(s *schema.Schema, name string, pos int) (column, error) {
 	switch name {
 	case "seq":
 		return column{id: colSeq, name: name, kind: schema.U64}, nil
 	case "ts":
 		return column{id: colTime, name: name, kind: schema.I64, unit: s.Unit()}, nil
 	}
-	i, ok := s.Index(name)
+	m, ok := s.Member(name)
 	if !ok {
 		return column{}, badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s))
 	}
-	return columnAt(s, i), nil
+	if m.Kind.IsID() {
+		return column{id: m.Index, name: name, kind: m.Kind}, nil
+	}
+	return columnAt(s, m.Index), nil
+}
+
+// head describes c as a column of results.
+func (c column) head() Column {
+	return Column{Name: c.name, Kind: c.kind, Scale: c.scale, Time: c.id == colTime}
 }
 
 // columnAt returns the column of a number.
@@ -60,8 +85,8 @@ func columnAt(s *schema.Schema, id int) column {
 
 func fieldNames(s *schema.Schema) string {
 	names := "seq, ts"
-	for i := range s.NumFields() {
-		names += ", " + s.Field(i).Name
+	for _, m := range s.Members() {
+		names += ", " + m.Name
 	}
 	return names
 }

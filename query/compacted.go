@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -30,8 +31,18 @@ func (l *latestSearch) unaffected(s *rowScan) bool {
 		where = where.without(colSeq)
 	}
 	return s.q.v.Horizon() > 0 && !l.byTime && stream.Seq(to) >= s.q.v.Horizon() &&
-		slices.Equal(slices.Sorted(slices.Values(key)), slices.Sorted(slices.Values(l.fields))) &&
+		slices.Equal(declaredSet(key), declaredSet(l.fields)) &&
 		!slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(s.out.ids, id) })
+}
+
+// declaredSet returns the sorted names of fields, with one name for all words of an ID.
+func declaredSet(fields []string) []string {
+	names := make([]string, len(fields))
+	for i, name := range fields {
+		names[i] = fieldname.Declared(name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // scanBase considers the base file's records from a sequence number on. Each has a different key.

@@ -158,8 +158,8 @@ func (c *cursor) open() error {
 			c.left = c.left.without(colTime)
 		}
 	}
-	if c.lo == c.hi {
-		return nil
+	if err := c.sift(); err != nil || c.lo == c.hi {
+		return err
 	}
 	c.cols = c.left.columns(c.cols)
 	if err := c.b.open(c.g, c.cols); err != nil {

@@ -30,6 +30,9 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 			b.leafInto(t, b.values(t.col), m, depth)
 		}
 		return
+	case opIDs:
+		b.idsInto(t.ids, m, depth)
+		return
 	case opTest:
 		b.testInto(t.test, m, depth)
 		return

@@ -71,6 +71,8 @@ func (f *Filter) match(t *tree, rec []byte) bool {
 			}
 		}
 		return false
+	case opIDs:
+		return t.ids.match(f, rec)
 	case opTest:
 		if x, ok := f.compute(t.test.term, rec); ok {
 			return t.test.holds[1+x.cmp(t.test.k)]

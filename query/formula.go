@@ -55,6 +55,9 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 	switch e.op {
 	case xAggregate:
 		a, err := p.bindAgg(*e.agg)
+		if a.id != nil {
+			return nil, notNumber(a.String(), a.col.Kind, e.tok.pos)
+		}
 		p.aggs = append(p.aggs, a)
 		f.index, f.precision = len(p.aggs)-1, a.precision
 		p.refineRoot(f, a.scale+rootDigits)
@@ -63,6 +66,9 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 		keys := p.keyColumns()
 		if f.index = slices.IndexFunc(keys, func(c Column) bool { return c.Name == e.tok.text }); f.index < 0 {
 			return nil, badAt(e.tok.pos, "%s is neither grouped by nor inside an aggregate", e.tok.text)
+		}
+		if kind := keys[f.index].Kind; kind.IsID() {
+			return nil, notNumber(e.tok.text, kind, e.tok.pos)
 		}
 		f.precision = exactly(keys[f.index].Scale)
 		if null, ok := p.binder.nulls[e.tok.text]; ok {
@@ -184,7 +190,7 @@ func (c *calculation) eval(f *formula) rational {
 	case xAggregate:
 		return c.exact(c.aggregate(f.index))
 	case xField:
-		if f.null != nil && int64(c.r.g.table.Key(c.group)[f.index]) == *f.null {
+		if f.null != nil && int64(c.r.g.table.Key(c.group)[c.r.p.keyWord(f.index)]) == *f.null {
 			return rational{}
 		}
 		return c.exact(c.r.key(c.group, f.index))

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/schema"
 )
 
 // Resets is a rule for recognising that a venue has restarted its sequence numbers.
@@ -36,11 +37,13 @@ type GapOptions struct {
 
 // A SequenceGap is a range of a venue's sequence numbers that never arrived, or a reset.
 type SequenceGap struct {
-	Keys []Value // of the fields in By
+	Keys []Value // of the fields in By; null for an ID
 	// Previous and Next have the numbers on both sides of the gap. For a reset they have the highest
 	// number before it and the first after it.
 	Previous, Next Arrival
 	Reset          bool
+	// IDs has the text of each key that is an ID, at its index in Keys. It is nil if no key is one.
+	IDs []string
 }
 
 // Missing returns how many numbers are missing, which is 0 for a reset.
@@ -76,12 +79,16 @@ func (q *Query) Gaps(ctx context.Context, o GapOptions) (*SequenceGaps, error) {
 	case o.Resets > ResetsAlways:
 		return nil, fmt.Errorf("%w: unknown rule %d for resets", ErrInvalid, o.Resets)
 	}
-	s := &gapSearch{rule: o.Resets, mem: q.memory(), keys: make([][]uint64, len(q.by))}
-	s.table = keytable.New(len(q.by), nil, s.mem)
+	words, columns, err := storedNames(q.s, q.by)
+	if err != nil {
+		return nil, err
+	}
+	s := &gapSearch{rule: o.Resets, mem: q.memory(), columns: columns, keys: make([][]uint64, len(words))}
+	s.table = keytable.New(len(words), nil, s.mem)
 	scan := *q
 	scan.by = nil
 	s.dropped = watchDrops(&scan, slices.Contains(q.by, o.PartitionKey))
-	for rows, err := range scan.Where(Gt(field.name, 0)).Rows(ctx, append(slices.Clip(q.by), field.name, "ts")...) {
+	for rows, err := range scan.Where(Gt(field.name, 0)).storedRows(ctx, append(words, field.name, "ts")...) {
 		if err == nil {
 			err = s.add(rows)
 		}
@@ -110,7 +117,7 @@ type gapSearch struct {
 	rule    Resets
 	mem     *Budget
 	dropped *droppedRanges
-	columns []Column // of the keys
+	columns []column // of the keys
 	table   *keytable.Table
 	feeds   []venueFeed // by id
 	keys    [][]uint64
@@ -123,7 +130,7 @@ func (s *gapSearch) add(rows *Rows) (err error) {
 	for c := range s.keys {
 		s.keys[c] = rows.keyWords(c)
 	}
-	if s.columns = rows.Columns[:width]; width > 0 {
+	if width > 0 {
 		if err := s.table.Insert(s.keys, ids); err != nil {
 			return err
 		}
@@ -146,15 +153,16 @@ func (s *gapSearch) add(rows *Rows) (err error) {
 }
 
 func (s *gapSearch) result() (_ *SequenceGaps, err error) {
-	var signed []bool
+	var kinds []schema.Kind
 	for _, c := range s.columns {
-		signed = append(signed, c.Kind.Signed())
+		kinds = append(kinds, c.kind)
 	}
 	ids := make([]uint32, min(1, len(s.feeds)))
 	if len(s.columns) > 0 {
-		if ids, err = s.table.Sorted(signed); err != nil {
+		if ids, err = s.table.Sorted(swapIDs(s.table, kinds)); err != nil {
 			return nil, err
 		}
+		swapIDs(s.table, kinds)
 	}
 	r := &SequenceGaps{Sequences: len(s.feeds)}
 	for _, id := range ids {
@@ -165,15 +173,13 @@ func (s *gapSearch) result() (_ *SequenceGaps, err error) {
 		if len(r.List) == start || len(s.columns) == 0 {
 			continue
 		}
-		keys, err := budget.Make[Value](s.mem, len(s.columns))
-		if err != nil {
+		keys, texts := valuesOf(s.columns, s.table.Key(id))
+		size := int64(len(keys))*footprint[Value]() + int64(len(texts))*(footprint[string]()+idSizeMax)
+		if err := s.mem.Reserve(size); err != nil {
 			return nil, err
 		}
-		for c, word := range s.table.Key(id) {
-			keys[c] = fieldValue(word, s.columns[c].Kind, s.columns[c].Scale)
-		}
 		for i := start; i < len(r.List); i++ {
-			r.List[i].Keys = keys
+			r.List[i].Keys, r.List[i].IDs = keys, texts
 		}
 	}
 	return r, nil

@@ -22,6 +22,11 @@ func (q *Query) Largest(ctx context.Context, n int, field string) ([]Ranked, err
 	best := top[entry]{n: n, cmp: func(x, y entry) int {
 		return cmp.Or(cmp.Compare(y.order, x.order), cmp.Compare(x.place, y.place))
 	}}
+	if q.err == nil {
+		if _, err := lookup(q.s, field, 0); err != nil {
+			return nil, err
+		}
+	}
 	var c Column
 	mem, all, place := q.memory(), *q, uint64(0)
 	all.limit, all.last, all.reverse = 0, 0, false

@@ -47,14 +47,18 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if err != nil {
 		return nil, err
 	}
+	words, _, err := storedNames(q.s, o.Keys)
+	if err != nil {
+		return nil, err
+	}
 	mem, sources := q.memory(), q.withHistory().split()
-	l := &latestSearch{fields: slices.Clone(o.Keys), keys: make([][]uint64, len(o.Keys)),
+	l := &latestSearch{fields: words, keys: make([][]uint64, len(words)),
 		byTime: o.ByTime || len(sources) > 1 && !slices.Contains(o.Keys, o.PartitionKey)}
 	initial := []uint64{0, noSnapshot}
 	if l.byTime {
 		l.fields, initial = append(l.fields, "ts"), append(initial, 0)
 	}
-	l.table = keytable.New(len(o.Keys), initial, mem)
+	l.table = keytable.New(len(words), initial, mem)
 	r := &LatestRecords{s: q.s, Positions: make([]stream.Position, len(sources))}
 	for i, source := range slices.Backward(sources) {
 		end, err := l.scan(ctx, source, uint64(i))

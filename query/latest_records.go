@@ -149,14 +149,14 @@ type recordFetch struct {
 func newRecordFetch(s *schema.Schema, o LatestOptions) (*recordFetch, error) {
 	having, err := NewFilter(s, o.Having)
 	for i := 0; i < len(o.Fields) && err == nil; i++ {
-		_, err = lookup(s, o.Fields[i], 0)
+		_, err = lookupAny(s, o.Fields[i], 0)
 	}
 	if err != nil {
 		return nil, err
 	}
 	f := &recordFetch{having: having, ids: []int{colSeq, colTime}}
-	for id, field := range s.Fields() {
-		if o.Fields == nil || !having.All() || slices.Contains(o.Fields, field.Name) {
+	for id := range s.NumFields() {
+		if o.Fields == nil || !having.All() || slices.Contains(o.Fields, s.MemberOf(id).Name) {
 			f.ids = append(f.ids, id)
 		}
 	}

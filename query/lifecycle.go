@@ -29,7 +29,8 @@ type LifecycleOptions struct {
 	// The dictionaries of the two streams are needed if order ids are strings, because each field
 	// numbers its strings separately. The argument order is a code of the first of OrderFields.
 	OrderDictionary, FillDictionary Dictionary
-	// Name, if not empty, is the order's id as a string. It replaces the argument order.
+	// Name, if not empty, is the order's id as a string. It replaces the argument order, and is
+	// required if the fields are IDs. They must then all be of one kind.
 	Name string
 }
 
@@ -70,6 +71,9 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if err := orders.checkRoles("kind", "venue_seq"); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
+	if err := orders.refuseIDs("kind"); err != nil {
+		return nil, fmt.Errorf("orders: %w", err)
+	}
 	of, ff := o.OrderFields, o.FillFields
 	if len(of) == 0 {
 		of = []string{"order"}
@@ -79,16 +83,21 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			if err := fills.checkRoles(name); err != nil {
 				return nil, fmt.Errorf("fills: %w", err)
 			}
-			if _, ok := fills.s.Index(name); ok {
+			if hasField(fills.s, name) {
 				ff = append(ff, name)
 			}
 		}
 	}
 	ofOrders := o
-	if _, ok := orders.s.Index("trade"); !ok && fills != nil { // ApplyAmendments refers to the fills then
+	if !hasField(orders.s, "trade") && fills != nil { // ApplyAmendments refers to the fills then
 		ofOrders.Amendments = nil
 	}
+	inline, err := o.inlineOrder(orders, fills, of, ff)
+	if err != nil {
+		return nil, err
+	}
 	id := o.orderID(of[0], order)
+	id.inline = inline
 	asked, err := events(ctx, orders, id.in(o.OrderDictionary, of), ofOrders, false)
 	if err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
@@ -117,8 +126,7 @@ func executesResting(s *schema.Schema, kind int64) bool {
 	if kind != shapes.KindFilled {
 		return kind == int64(shapes.Execute)
 	}
-	_, imported := s.Index("venue_seq")
-	return imported
+	return hasField(s, "venue_seq")
 }
 
 // mergeEvents merges an order's records and its fills by time, and sets Filled.
@@ -152,7 +160,7 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 	var out []Event
 	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
 	history := q.oneBudget().Where(named).OnMissing(o.OnMissing).withHistory()
-	var whole []string
+	whole := []string{px, qty}
 	for _, f := range q.s.Fields() {
 		whole = append(whole, f.Name)
 	}

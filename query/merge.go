@@ -53,7 +53,7 @@ func (q *Query) mergedRows(ctx context.Context, fields []string) iter.Seq2[*Rows
 				one.Where(Ge("seq", from[i]))
 			}
 			one.limit = max(0, m.left)
-			pull, stop := iter.Pull2(one.Rows(ctx, fields...))
+			pull, stop := iter.Pull2(one.storedRows(ctx, fields...))
 			defer stop()
 			m.streams = append(m.streams, &rowStream{stream: i, pull: pull, at: -1})
 		}

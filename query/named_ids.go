@@ -75,10 +75,34 @@ type orderID struct {
 	text   string
 	code   uint64
 	stored bool // code is valid
+	inline bool // the fields are IDs, which hold text
+}
+
+// inlineOrder reports whether the fields that name an order are IDs. fills may be nil.
+func (o *LifecycleOptions) inlineOrder(orders, fills *Query, orderFields, fillFields []string) (bool, error) {
+	_, columns, err := storedNames(orders.s, orderFields)
+	if err != nil {
+		return false, nil // the scan reports it
+	}
+	for i := 0; fills != nil && i < len(fillFields); i++ {
+		if c, err := lookupAny(fills.s, fillFields[i], 0); err == nil {
+			columns = append(columns, c)
+		}
+	}
+	first := columns[0]
+	for _, c := range columns {
+		if err := checkSameKind(first, c, 0); err != nil {
+			return false, err
+		}
+	}
+	if first.kind.IsID() && o.Name == "" {
+		return false, fmt.Errorf("%w: %s is an ID (%v): give the order as Name", ErrInvalid, first.name, first.kind)
+	}
+	return first.kind.IsID(), nil
 }
 
 func (o *LifecycleOptions) orderID(field string, code uint64) orderID {
-	id := orderID{o.Name, code, true}
+	id := orderID{text: o.Name, code: code, stored: true}
 	if id.text != "" {
 		id.code, id.stored = codeOfID(o.OrderDictionary, field, id.text)
 		return id
@@ -96,7 +120,9 @@ func (o *LifecycleOptions) orderID(field string, code uint64) orderID {
 func (id orderID) in(d Dictionary, fields []string) Pred {
 	var terms []Pred
 	for _, field := range fields {
-		if code, ok := codeOfID(d, field, id.text); ok {
+		if id.inline {
+			terms = append(terms, Eq(field, id.text))
+		} else if code, ok := codeOfID(d, field, id.text); ok {
 			terms = append(terms, Eq(field, code))
 		} else if id.stored && (d == nil || !d.Has(field)) {
 			terms = append(terms, Eq(field, id.code))

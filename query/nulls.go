@@ -5,6 +5,11 @@ package query
 // that have it, as SQL does with nulls; the others and Count take them. Candles are made
 // of records with a price. Rows return it as a null Value.
 func (q *Query) Null(field string, stored int64) *Query {
+	if q.err == nil {
+		if m, _ := q.s.Member(field); m.Kind.IsID() {
+			q.fail("%s is an ID (%v), which has no null value to declare", field, m.Kind)
+		}
+	}
 	nulls := map[string]int64{field: stored}
 	for k, v := range q.nulls {
 		if k != field {

@@ -131,7 +131,7 @@ func (c *comparand) computed(f scopedField) error {
 	unknownWord := err != nil && t.kind == tokWord && c.at == from+1 && !c.peek().is("(") &&
 		!strings.Contains(t.text, ".")
 	switch {
-	case unknownWord && f.hasTexts():
+	case unknownWord && (f.kind.IsID() || f.hasTexts()):
 		return badAt(t.pos, "expected a value for %s, found %v: strings need quotes", c.name, t)
 	case unknownWord:
 		return badAt(t.pos, "expected a value for %s, found %v", c.name, t)
@@ -171,6 +171,9 @@ func (c *comparand) list() error {
 
 // node returns the comparison. That of a field with literals can use the segments' bounds.
 func (c *comparand) node() (*node, error) {
+	if n, err := c.idNode(); n != nil || err != nil {
+		return n, err
+	}
 	if c.op == opNull {
 		return &node{op: opNull, left: c.left, pos: c.left.tok.pos}, nil
 	}

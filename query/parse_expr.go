@@ -65,8 +65,7 @@ func (p *parser) operation(precedence int, expected string) (*expr, error) {
 }
 
 func (p *parser) isName(t token) bool {
-	_, ok := p.scope.Schema.Index(t.text)
-	return ok
+	return hasField(p.scope.Schema, t.text)
 }
 
 func (p *parser) operand(expected string) (*expr, error) {

@@ -46,7 +46,8 @@ const (
 type plan struct {
 	s            *schema.Schema
 	where        *tree
-	keys         []column
+	by           []column   // the fields to group by
+	keys         []column   // the same with the words of each ID
 	cut          *intervals // nil: none
 	accumulators []accumulator
 	aggs         []boundAgg

@@ -153,7 +153,7 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	}
 	a := &p.empty
 	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
-	if _, ok := q.s.Index("side"); !ok && o.Side == "" && qty.kind.Signed() {
+	if !hasField(q.s, "side") && o.Side == "" && qty.kind.Signed() {
 		a.bySign, p.fields[2] = true, p.fields[1]
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
@@ -183,7 +183,7 @@ func (p *positionRun) newAccounts() (*accounts, error) {
 // It returns its place, -1 if it added none.
 func (q *Query) optional(fields *[]string, name, byDefault string) int {
 	if name == "" {
-		if _, ok := q.s.Index(byDefault); !ok {
+		if !hasField(q.s, byDefault) {
 			return -1
 		}
 		name = byDefault

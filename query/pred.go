@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 )
 
@@ -15,6 +16,8 @@ import (
 // in a where clause, in the field's own terms: Eq("px", "64123.50"). Unsigned
 // fields are never negative and reach 2^64-1; an integer that the field can't
 // hold is simply below or above all its values.
+//
+// An ID field compares with strings by Eq, Ne and In, byte for byte. "" is no ID.
 type Pred struct{ n *node }
 
 // A Literal is what a field can be compared with: an integer as stored, text as
@@ -40,6 +43,7 @@ const (
 	opIn
 	opNull
 	opTest // only in a tree: a comparison of expressions
+	opIDs  // only in a tree: an ID is in a list
 )
 
 var opNames = [...]string{"&&", "||", "!", "==", "!=", "<", "<=", ">", ">=", "between", "in"}
@@ -221,7 +225,11 @@ func (n *node) append(b []byte, inside op) []byte {
 func (l literal) append(b []byte) []byte {
 	switch l.form {
 	case formText:
-		return append(append(append(b, '\''), l.text...), '\'')
+		mark := byte('\'')
+		if strings.IndexByte(l.text, mark) >= 0 {
+			mark = '"'
+		}
+		return append(append(append(b, mark), l.text...), mark)
 	case formTime:
 		return l.at.UTC().AppendFormat(b, time.RFC3339Nano)
 	}

@@ -110,9 +110,7 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 }
 
 func hasOrderEvents(s *schema.Schema) bool {
-	_, kind := s.Index("kind")
-	_, order := s.Index("order")
-	return kind && order
+	return hasField(s, "kind") && hasField(s, "order")
 }
 
 // setSide attributes the level's volume to the taker's side. resting means that side is the maker's.

@@ -186,11 +186,11 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		p.where = combine(opAnd, []*tree{p.where, in})
 	}
 	for _, name := range q.by {
-		c, err := lookup(q.s, name, 0)
+		c, err := lookupAny(q.s, name, 0)
 		if err != nil {
 			return nil, err
 		}
-		p.keys = append(p.keys, c)
+		p.by, p.keys = append(p.by, c), append(p.keys, c.words(q.s)...)
 	}
 	if q.cuts() {
 		if p.cut, err = newIntervals(q.interval, q.s.Unit()); err != nil {
@@ -202,6 +202,9 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	}
 	if err = p.bindAggs(aggs, q.having); err == nil && q.join != nil {
 		p.join, err = q.bindJoin(p)
+	}
+	if err == nil && q.top > 0 && p.aggs[q.topBy].id != nil {
+		err = badAt(0, "%v is an ID, and IDs have no order to take the top by", aggs[q.topBy])
 	}
 	p.complete()
 	return p, err

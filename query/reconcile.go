@@ -44,18 +44,25 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 	if err != nil {
 		return nil, err
 	}
-	c := &reconciler{mem: left.memory(), keys: len(o.Keys)}
-	c.counts = keytable.New(len(pairs)+1, []uint64{0}, c.mem)
+	c := &reconciler{mem: left.memory()}
 	c.left, c.right = newReconcileSide(left, 1, ""), newReconcileSide(right, -1, ", of the right stream")
-	for _, pair := range pairs {
+	for i, pair := range pairs {
 		if err := c.bind(pair, o); err != nil {
 			return nil, err
 		}
+		if i < len(o.Keys) {
+			c.keys = len(c.left.fields)
+		}
 	}
+	if len(c.left.fields) > pairsMax {
+		return nil, fmt.Errorf("%w: reconciliation takes at most %d fields, and an ID counts once per 8 bytes",
+			ErrInvalid, pairsMax)
+	}
+	c.counts = keytable.New(len(c.left.fields)+1, []uint64{0}, c.mem)
 	if err := c.balance(ctx); err != nil {
 		return nil, err
 	}
-	r := &Reconciliation{Fields: pairs, Keys: c.keys, left: c.left, right: c.right}
+	r := &Reconciliation{Fields: pairs, Keys: len(o.Keys), left: c.left, right: c.right}
 	if err := c.explain(ctx, r); err != nil {
 		return nil, err
 	}
@@ -68,8 +75,8 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 	for i, p := range pairs {
 		pairs[i].Right = cmp.Or(p.Right, p.Left)
 	}
-	for _, f := range left.s.Fields() {
-		_, common := right.s.Index(f.Name)
+	for _, f := range left.s.Members() {
+		common := hasField(right.s, f.Name)
 		used := slices.ContainsFunc(pairs, func(p FieldPair) bool { return p.Left == f.Name || p.Right == f.Name })
 		if o.Fields == nil && common && !used {
 			pairs = append(pairs, FieldPair{f.Name, f.Name})
@@ -78,7 +85,7 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 	keys, fields := pairs[:len(o.Keys)], pairs[len(o.Keys):]
 	for _, name := range o.Ignore {
 		named := func(p FieldPair) bool { return p.Left == name }
-		if _, err := lookup(left.s, name, 0); err != nil {
+		if _, err := lookupAny(left.s, name, 0); err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(keys, named) {
@@ -100,7 +107,7 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 type reconciler struct {
 	mem         *Budget
 	left, right *reconcileSide
-	keys        int
+	keys        int // words
 	counts      *keytable.Table
 	open        int // tuples whose count is not 0
 	ids         [rowsWindow]uint32
@@ -110,8 +117,9 @@ type reconciler struct {
 type reconcileSide struct {
 	q          *Query
 	sign       int64
-	place      string // added to the reason of a dropped range
-	names      []string
+	place      string   // added to the reason of a dropped range
+	columns    []column // one for each pair
+	names      []string // from here on, one for each word
 	fields     []comparedField
 	converters []fieldConverter
 	converted  [][]uint64
@@ -151,18 +159,29 @@ func (s *reconcileSide) failure(err error) error {
 }
 
 func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
-	left, err := newComparedField(c.left.q.s, pair.Left, o.Left)
+	left, err := lookupAny(c.left.q.s, pair.Left, 0)
 	if err != nil {
 		return fmt.Errorf("left stream: %w", err)
 	}
-	right, err := newComparedField(c.right.q.s, pair.Right, o.Right)
+	right, err := lookupAny(c.right.q.s, pair.Right, 0)
 	if err != nil {
 		return fmt.Errorf("right stream: %w", err)
 	}
-	convert, err := newFieldConverter(left, right, c.mem)
-	c.left.addField(left, nil)
-	c.right.addField(right, convert)
-	return err
+	if err := checkSameKind(left, right, 0); err != nil {
+		return err
+	}
+	c.left.columns, c.right.columns = append(c.left.columns, left), append(c.right.columns, right)
+	others := right.words(c.right.q.s)
+	for i, word := range left.words(c.left.q.s) {
+		a, b := newComparedField(c.left.q.s, word, o.Left), newComparedField(c.right.q.s, others[i], o.Right)
+		convert, err := newFieldConverter(a, b, c.mem)
+		if err != nil {
+			return err
+		}
+		c.left.addField(a, nil)
+		c.right.addField(b, convert)
+	}
+	return nil
 }
 
 func (s *reconcileSide) addField(f comparedField, convert fieldConverter) {

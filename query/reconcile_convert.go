@@ -28,13 +28,12 @@ type comparedField struct {
 	codes      int // that the vocabulary has
 }
 
-func newComparedField(s *schema.Schema, name string, v Vocabulary) (comparedField, error) {
-	c, err := lookup(s, name, 0)
-	f := comparedField{Field: schema.Field{Name: name, Kind: c.kind, Scale: c.scale}, unit: s.Unit(), vocabulary: v}
+func newComparedField(s *schema.Schema, c column, v Vocabulary) comparedField {
+	f := comparedField{Field: schema.Field{Name: c.name, Kind: c.kind, Scale: c.scale}, unit: s.Unit(), vocabulary: v}
 	if f.time = c.id == colTime || f.IsTime(); v != nil {
-		f.codes = v.Len(name)
+		f.codes = v.Len(c.name)
 	}
-	return f, err
+	return f
 }
 
 // perUnit returns the stored value of 1, or of one second.

@@ -25,7 +25,7 @@ type Reconciliation struct {
 // A reconcileBreak is a Difference. Surplus records are numbered from 1, and 0 is none.
 type reconcileBreak struct {
 	left, right uint64
-	fields      uint64 // a bit for each that differs
+	fields      uint64 // a bit for each word that differs
 }
 
 // A Difference is a missing record, an extra record, or a pair of records that differ.
@@ -40,6 +40,9 @@ type ComparedRecord struct {
 	Stream int // the index of the snapshot
 	Seq    stream.Seq
 	Values []Value // for Reconciliation.Fields, in the scale, unit and codes of its own stream
+	// IDs has the text of each field that is an ID, at its index in Values, where it is null. It is nil
+	// if no field is one.
+	IDs []string
 }
 
 // Len returns the number of differences.
@@ -49,10 +52,12 @@ func (r *Reconciliation) Len() int { return len(r.breaks) }
 func (r *Reconciliation) At(i int) Difference {
 	b := r.breaks[i]
 	d := Difference{Left: r.left.compared(b.left), Right: r.right.compared(b.right)}
-	for field := range r.Fields {
-		if b.fields>>field&1 != 0 {
+	for field, c := range r.left.columns {
+		words := wordCount(c.kind)
+		if b.fields&(1<<words-1) != 0 {
 			d.Fields = append(d.Fields, field)
 		}
+		b.fields >>= words
 	}
 	return d
 }
@@ -81,11 +86,8 @@ func (s *reconcileSide) compared(n uint64) *ComparedRecord {
 		return nil
 	}
 	record := s.surplusAt(n)
-	values := make([]Value, len(s.fields))
-	for i, f := range s.fields {
-		values[i] = fieldValue(record[surplusValues+i], f.Kind, f.Scale)
-	}
-	return &ComparedRecord{int(record[surplusSnapshot]), stream.Seq(record[surplusSeq]), values}
+	values, ids := valuesOf(s.columns, record[surplusValues:])
+	return &ComparedRecord{int(record[surplusSnapshot]), stream.Seq(record[surplusSeq]), values, ids}
 }
 
 // explain is the second pass.
@@ -152,7 +154,7 @@ func (c *reconciler) collect(ctx context.Context, s *reconcileSide, queues *keyt
 	if wanted == 0 {
 		return nil
 	}
-	for rows, err := range s.q.Reverse().Rows(ctx, s.names...) {
+	for rows, err := range s.q.Reverse().storedRows(ctx, s.names...) {
 		before := s.surplusLen()
 		if err == nil {
 			err = c.keepSurplus(s, rows)

@@ -31,24 +31,37 @@ func (p *plan) keyColumns() []Column {
 		t := columnAt(p.s, colTime)
 		columns = append(columns, Column{Name: t.name, Kind: t.kind, Time: true})
 	}
-	for _, k := range p.keys {
-		columns = append(columns, Column{Name: k.name, Kind: k.kind, Scale: k.scale, Time: k.id == colTime})
+	for _, k := range p.by {
+		columns = append(columns, k.head())
 	}
 	return columns
+}
+
+// keyWord returns where one of keyColumns begins in a group's key.
+func (p *plan) keyWord(column int) int {
+	word := column
+	if len(p.keys) > len(p.by) {
+		for _, k := range p.by[:max(0, column-int(bit(p.cut != nil)))] {
+			word += wordCount(k.kind) - 1
+		}
+	}
+	return word
 }
 
 // result chooses and orders the rows. The plan's first selected aggregates are its columns.
 func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats) (*Result, error) {
 	stats.Gone = stats.Missing
-	r := &Result{Columns: g.p.keyColumns(), Keys: g.p.width, Stats: stats, p: g.p, g: g}
-	var signed []bool
+	r := &Result{Columns: g.p.keyColumns(), Stats: stats, p: g.p, g: g}
+	r.Keys = len(r.Columns)
+	var kinds []schema.Kind
 	for _, c := range r.Columns {
-		signed = append(signed, c.Kind.Signed())
+		kinds = append(kinds, c.Kind)
 	}
 	for i := range selected {
 		r.Columns = append(r.Columns, g.p.aggs[i].col)
 	}
 	g.table.FreeIndex()
+	signed := swapIDs(g.table, kinds)
 	err := r.choose(ctx, selected)
 	switch {
 	case err != nil:
@@ -140,10 +153,10 @@ func (r *Result) keepLargest(n, k int, signed []bool) error {
 func (r *Result) Len() int { return len(r.rows) }
 
 // At returns the value in a row and a column, both from 0. It panics outside.
+// An ID is not a number: At returns null for it, and AppendID its text.
 func (r *Result) At(row, column int) Value {
-	const ahead = 64
-	if column == 0 && row%ahead == 0 { // rows are usually read in order, but lie scattered
-		r.g.prefetch(r.rows[row:min(row+ahead, len(r.rows))])
+	if column == 0 {
+		r.readAhead(row)
 	}
 	if _ = r.Columns[column]; column < r.Keys {
 		return r.key(r.rows[row], column)
@@ -152,13 +165,24 @@ func (r *Result) At(row, column int) Value {
 	return c.aggregate(column - r.Keys)
 }
 
+// readAhead loads the next rows into the cache. They are usually read in order, but lie scattered.
+func (r *Result) readAhead(row int) {
+	const ahead = 64
+	if row%ahead == 0 {
+		r.g.prefetch(r.rows[row:min(row+ahead, len(r.rows))])
+	}
+}
+
 func (r *Result) key(group uint32, column int) Value {
-	word := r.g.table.Key(group)[column]
+	word := r.g.table.Key(group)[r.p.keyWord(column)]
 	if r.p.cut != nil && column == 0 {
 		from, _ := r.p.cut.bounds(int64(word))
 		return intValue(int192Of(from), 0)
 	}
 	c := r.Columns[column]
+	if c.Kind.IsID() {
+		return Value{}
+	}
 	return fieldValue(word, c.Kind, c.Scale)
 }
 

@@ -12,10 +12,13 @@ import (
 // with the column's Scale. If it returns false, use At: a value may be null, a quotient or too large.
 func (r *Result) Int64s(dst []int64, row, column int) bool {
 	ids, c := r.rows[row:row+len(dst)], &r.Columns[column]
+	if c.Kind.IsID() {
+		return false
+	}
 	if column >= r.Keys {
 		return r.p.aggs[column-r.Keys].integers(r.g, ids, dst)
 	}
-	negative := r.g.laneAt(column).read(ids, dst, 0)
+	negative := r.g.laneAt(r.p.keyWord(column)).read(ids, dst, 0)
 	if r.p.cut != nil && column == 0 {
 		var previous, start int64
 		for i, n := range dst {
@@ -30,7 +33,7 @@ func (r *Result) Int64s(dst []int64, row, column int) bool {
 
 // Rounded is Int64s that also accepts quotients. They are rounded to the column's Scale, as for printing.
 func (r *Result) Rounded(dst []int64, row, column int) bool {
-	if column < r.Keys {
+	if column < r.Keys || r.Columns[column].Kind.IsID() {
 		return r.Int64s(dst, row, column)
 	}
 	for ids := range slices.Chunk(r.rows[row:row+len(dst)], keytable.Batch) {

@@ -84,6 +84,12 @@ func (r *revisit) extent(id uint32) (count uint64, least, spread int192) {
 }
 
 func (r *revisit) run(aggs []*boundAgg) error {
+	if r.a.words != nil {
+		for id := range r.g.len() {
+			r.total += r.g.words(id, r.a.count)[0]
+		}
+		return r.distinctIDs()
+	}
 	narrow := true // the lowest word identifies a value within its group
 	for id := range r.g.len() {
 		count, least, spread := r.extent(id)
@@ -107,17 +113,30 @@ func (r *revisit) run(aggs []*boundAgg) error {
 
 // scan calls f with the values of t that are not null. times is set only for TWAP.
 func (r *revisit) scan(t *term, f func(ids []uint32, v vector, times []uint64) error) error {
-	p, seen := *r.g.p, uint64(0)
-	p.general, p.known, p.cols = true, r.g, t.columns(p.groupColumns())
+	cols := t.columns(nil)
 	if r.a.fn == fnTWAP {
-		p.cols = addColumn(p.cols, colTime)
+		cols = addColumn(cols, colTime)
+	}
+	return r.pass(cols, func(h *hashAggregation, all batch) (int, error) {
+		valid, v := h.evaluate([2]*term{t}, all)
+		if r.a.fn == fnTWAP {
+			return len(valid.ids), f(valid.ids, v[0], h.times(valid))
+		}
+		return len(valid.ids), f(valid.ids, v[0], nil)
+	})
+}
+
+// pass reads the records again for visit, which needs cols and returns how many values it has seen.
+func (r *revisit) pass(cols []int, visit func(h *hashAggregation, all batch) (int, error)) error {
+	p, seen := *r.g.p, uint64(0)
+	p.general, p.known, p.cols = true, r.g, p.groupColumns()
+	for _, id := range cols {
+		p.cols = addColumn(p.cols, id)
 	}
 	p.visit = func(h *hashAggregation, all batch) error {
-		valid, v := h.evaluate([2]*term{t}, all)
-		if seen += uint64(len(valid.ids)); r.a.fn == fnTWAP {
-			return f(valid.ids, v[0], h.times(valid))
-		}
-		return f(valid.ids, v[0], nil)
+		n, err := visit(h, all)
+		seen += uint64(n)
+		return err
 	}
 	for i := range r.q.snapshots() {
 		one := *r.q

@@ -24,14 +24,14 @@ func (q *Query) lastVersionWith(holds func(*schema.Schema) bool) int {
 // checkRoles returns ErrInvalid if an earlier version had one of the fields and the query's version lacks it.
 func (q *Query) checkRoles(names ...string) error {
 	for _, name := range names {
-		has := func(s *schema.Schema) bool { _, ok := s.Index(name); return ok }
+		has := func(s *schema.Schema) bool { return hasField(s, name) }
 		if has(q.s) {
 			continue
 		}
 		if n := q.lastVersionWith(has); n > 0 {
 			change := "was retired"
-			if i, ok := q.snapshots()[0].Versions().Index(q.s, name); ok {
-				change = "is now named " + q.s.Field(i).Name
+			if m, ok := q.snapshots()[0].Versions().Member(q.s, name); ok {
+				change = "is now named " + m.Name
 			}
 			return fmt.Errorf("%w: the result depends on the field %s, which %s; use schema version %d "+
 				"(--schema-version %[4]d), or migrate the stream", ErrInvalid, name, change, n)

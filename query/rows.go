@@ -22,8 +22,9 @@ type Rows struct {
 	nulls []*int64 // of each column; nil: it has none
 	n     int
 	vals  [][]int64
-	first uint64   // the first record's sequence number, if seqs is empty
-	seqs  []uint64 // empty if the records are consecutive
+	words [][][]int64 // of each column, for IDs
+	first uint64      // the first record's sequence number, if seqs is empty
+	seqs  []uint64    // empty if the records are consecutive
 	g     segment.Segment
 	s     *schema.Schema
 
@@ -58,7 +59,8 @@ func (r *Rows) Bits(column int) []int64 { return r.vals[column][:r.n] }
 // At returns the value of record i in a column.
 func (r *Rows) At(i, column int) Value {
 	c := &r.Columns[column]
-	if null := r.nulls[column]; null != nil && *null == r.vals[column][i] {
+	null := r.nulls[column]
+	if c.Kind.IsID() || null != nil && *null == r.vals[column][i] {
 		return Value{scale: c.Scale, digits: c.Scale}
 	}
 	return fieldValue(uint64(r.vals[column][i]), c.Kind, c.Scale)
@@ -106,6 +108,14 @@ const rowsWindow = 2048
 // passed over: see OnMissing. Aggregation's settings (By, Every,
 // Top) are errors here.
 func (q *Query) Rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
+	if q.err == nil && q.s.HasIDs() {
+		return q.idRows(ctx, fields)
+	}
+	return q.storedRows(ctx, fields...)
+}
+
+// storedRows is Rows for the names of stored columns, as storedNames returns them.
+func (q *Query) storedRows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
 	if q.several != nil {
 		return q.mergedRows(ctx, fields)
 	}
@@ -149,12 +159,11 @@ func (q *Query) rowScan(ctx context.Context, fields []string) (*rowScan, error) 
 		}
 	}
 	for _, name := range fields {
-		c, err := lookup(q.s, name, 0)
+		c, err := lookupStored(q.s, name)
 		if err != nil {
 			return nil, err
 		}
-		s.out.Columns = append(s.out.Columns, Column{Name: name, Kind: c.kind, Scale: c.scale,
-			Time: c.id == colTime})
+		s.out.Columns = append(s.out.Columns, c.head())
 		s.out.ids = append(s.out.ids, c.id)
 		var null *int64
 		if v, ok := q.nulls[name]; ok {

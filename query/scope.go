@@ -67,13 +67,13 @@ type scopedField struct {
 func (s Scope) field(name string, pos int) (scopedField, error) {
 	alias, inner, dotted := strings.Cut(name, ".")
 	if !dotted || s.Join == nil {
-		c, err := lookup(s.Schema, name, pos)
+		c, err := lookupAny(s.Schema, name, pos)
 		return scopedField{column: c, texts: s.Texts}, err
 	}
 	if alias != s.Join.Name || s.Join.Right == nil || s.Join.Right.s == nil {
 		return scopedField{}, badAt(pos, "no stream is joined as %s", quote(alias))
 	}
-	c, err := lookup(s.Join.Right.s, inner, pos)
+	c, err := lookupAny(s.Join.Right.s, inner, pos)
 	return scopedField{c, true, s.Join.RightTexts}, err
 }
 

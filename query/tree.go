@@ -21,6 +21,8 @@ type tree struct {
 
 	members func() *members // of a set with more than spansMax spans
 	test    *test           // of opTest
+	ids     *idList         // of opIDs
+	sieve   *tree           // a leaf on a word of an ID, which holds wherever t does and rarely elsewhere; may be nil
 }
 
 // always and never are the trees of what needs no read of a record.
@@ -115,6 +117,14 @@ func (t *tree) cost() int {
 	return 100
 }
 
+// branches returns the conditions that t is made of.
+func (t *tree) branches() []*tree {
+	if t.op == opIDs {
+		return t.ids.words
+	}
+	return t.kids
+}
+
 // columns adds the columns that t reads to cols.
 func (t *tree) columns(cols []int) []int {
 	if t.op == opIn {
@@ -123,7 +133,7 @@ func (t *tree) columns(cols []int) []int {
 	if t.op == opTest {
 		return t.test.term.columns(cols)
 	}
-	for _, k := range t.kids {
+	for _, k := range t.branches() {
 		cols = k.columns(cols)
 	}
 	return cols
@@ -135,7 +145,7 @@ func (t *tree) window() int {
 		return windowComputed
 	}
 	n := blockColumns
-	for _, k := range t.kids {
+	for _, k := range t.branches() {
 		n = min(n, k.window())
 	}
 	return n
@@ -170,6 +180,9 @@ func (t *tree) under(known func(col int) (span, bool)) *tree {
 			}
 		}
 		return t
+	}
+	if t.op == opIDs {
+		return t.ids.under(t, known)
 	}
 	var kids []*tree
 	changed := false

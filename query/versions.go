@@ -20,8 +20,8 @@ func FieldChanges(v *stream.Snapshot) string {
 	first := v.Versions().Version(1).Schema
 	var changes []string
 	for _, name := range tradingFields {
-		_, had := first.Index(name)
-		switch _, has := v.Schema().Index(name); {
+		had := hasField(first, name)
+		switch has := hasField(v.Schema(), name); {
 		case has && !had:
 			changes = append(changes, "+"+name)
 		case had && !has:

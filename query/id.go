@@ -1,0 +1,130 @@
+package query
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/internal/format/fieldname"
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/schema"
+)
+
+// An ID field is stored as several U64 columns, its words. Binding replaces the ID with them, so scans
+// see only integers, and results put the words together again.
+
+const (
+	wordSize  = 8
+	idSizeMax = wordSize * fieldname.WordsMax
+)
+
+// wordCount returns the number of columns that store a field of the kind.
+func wordCount(k schema.Kind) int { return max(1, k.Size()/wordSize) }
+
+// words returns the stored columns of c: those of an ID, or c itself.
+func (c column) words(s *schema.Schema) []column {
+	if !c.kind.IsID() {
+		return []column{c}
+	}
+	words := make([]column, wordCount(c.kind))
+	for i := range words {
+		words[i] = columnAt(s, c.id+i)
+	}
+	return words
+}
+
+// storedNames replaces the name of each ID with those of its words. It also returns the named columns.
+func storedNames(s *schema.Schema, names []string) (stored []string, columns []column, _ error) {
+	for _, name := range names {
+		c, err := lookupAny(s, name, 0)
+		if err != nil {
+			return nil, nil, err
+		}
+		columns = append(columns, c)
+		for _, word := range c.words(s) {
+			stored = append(stored, word.name)
+		}
+	}
+	return stored, columns, nil
+}
+
+// hasField reports whether s has a field of that name, which may be an ID.
+func hasField(s *schema.Schema, name string) bool {
+	_, ok := s.Member(name)
+	return ok
+}
+
+// notNumber refuses an ID where a number is needed.
+func notNumber(name string, kind schema.Kind, pos int) error {
+	return badAt(pos, "%s is an ID (%v), not a number: IDs work only with ==, != and in, as keys, "+
+		"and in first, last, earliest, latest and distinct", name, kind)
+}
+
+// refuseIDs returns ErrInvalid if one of the fields, which a trading query uses, is an ID.
+func (q *Query) refuseIDs(fields ...string) error {
+	for _, name := range fields {
+		if m, ok := q.s.Member(name); ok && m.Kind.IsID() {
+			return fmt.Errorf("%w: %s is an ID (%v), but this query needs it to be a number or a dictionary field",
+				ErrInvalid, name, m.Kind)
+		}
+	}
+	return nil
+}
+
+// checkSameKind refuses to match an ID with anything but an ID of its kind.
+func checkSameKind(a, b column, pos int) error {
+	if a.kind != b.kind && (a.kind.IsID() || b.kind.IsID()) {
+		return badAt(pos, "%s (%v) cannot be matched with %s (%v): an ID matches only an ID of the same kind",
+			a.name, a.kind, b.name, b.kind)
+	}
+	return nil
+}
+
+// appendID appends the text of an ID, given a function that returns its words.
+func appendID(b []byte, kind schema.Kind, word func(i int) uint64) []byte {
+	var stored [idSizeMax]byte
+	for i := range wordCount(kind) {
+		binary.LittleEndian.PutUint64(stored[wordSize*i:], word(i))
+	}
+	return schema.Field{Kind: kind}.AppendID(b, stored[:kind.Size()])
+}
+
+// valuesOf returns the values of columns, given all their words. ids has the text of each column that is
+// an ID, whose value is null. It is nil if there is no such column.
+func valuesOf(columns []column, words []uint64) (values []Value, ids []string) {
+	values = make([]Value, len(columns))
+	for i, c := range columns {
+		if c.kind.IsID() {
+			ids = slices.Grow(ids, len(columns)-len(ids))[:len(columns)]
+			ids[i] = string(appendID(nil, c.kind, func(w int) uint64 { return words[w] }))
+		} else {
+			values[i] = fieldValue(words[0], c.kind, c.scale)
+		}
+		words = words[wordCount(c.kind):]
+	}
+	return values, ids
+}
+
+// swapIDs reverses the bytes of each word of the IDs in a table's keys, which have these kinds. The keys
+// then sort like the IDs' bytes, and cannot be looked up. It returns which words are signed.
+func swapIDs(t *keytable.Table, kinds []schema.Kind) (signed []bool) {
+	var swapped []int
+	for _, kind := range kinds {
+		for range wordCount(kind) {
+			if kind.IsID() {
+				swapped = append(swapped, len(signed))
+			}
+			signed = append(signed, kind.Signed())
+		}
+	}
+	if swapped == nil {
+		return signed
+	}
+	for row := range slices.Chunk(t.Rows(), t.Stride()) {
+		for _, i := range swapped {
+			row[i] = bits.ReverseBytes64(row[i])
+		}
+	}
+	return signed
+}

@@ -1,0 +1,172 @@
+package query
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+)
+
+// id returns the field of that name if it is an ID.
+func (s Scope) id(name string) (scopedField, bool) {
+	if name == "" || s.Join == nil && !s.Schema.HasIDs() {
+		return scopedField{}, false
+	}
+	f, err := s.field(name, 0)
+	return f, err == nil && f.kind.IsID()
+}
+
+// wordTerms returns a term for each word of an ID, read as U64 or as I64, which fits a narrow vector.
+func (b *binder) wordTerms(f scopedField, kind schema.Kind) []*term {
+	s := b.scope.Schema
+	if f.joined {
+		s = b.scope.Join.Right.s
+	}
+	var terms []*term
+	for _, word := range f.words(s) {
+		word.kind = kind
+		t := b.fieldTerm(scopedField{column: word, joined: f.joined}, word.name)
+		t.null, t.nullable = nil, f.joined // a word has no null of its own, whatever was declared
+		terms = append(terms, t)
+	}
+	return terms
+}
+
+// idWords returns the words of the ID that a literal spells.
+func (l literal) idWords(c column) ([]uint64, error) {
+	if l.form != formText {
+		return nil, badAt(l.pos, "%s is an ID (%v): compare it with a string", c.name, c.kind)
+	}
+	stored := make([]byte, c.kind.Size())
+	if err := (schema.Field{Name: c.name, Kind: c.kind}).PutID(stored, []byte(l.text)); err != nil {
+		return nil, badAt(l.pos, "%s", strings.TrimPrefix(err.Error(), "ledger: "))
+	}
+	words := make([]uint64, wordCount(c.kind))
+	for i := range words {
+		words[i] = binary.LittleEndian.Uint64(stored[wordSize*i:])
+	}
+	return words, nil
+}
+
+// idCondition binds a comparison of the ID f with literals or with another field.
+func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, error) {
+	if n.op != opEq && n.op != opNe && n.op != opIn && n.op != opNull {
+		return nil, badAt(n.pos, "%s is an ID (%v), and IDs have no order: compare them with ==, != or in",
+			f.name, f.kind)
+	}
+	opposite = opposite != (n.op == opNe)
+	if n.right != nil {
+		return b.sameIDs(f, n.right.tok, opposite)
+	}
+	var ids [][]uint64
+	for _, l := range n.vals {
+		id, err := l.idWords(f.column)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	if n.op == opNull {
+		ids = append(ids, make([]uint64, wordCount(f.kind)))
+	}
+	switch {
+	case f.joined:
+		return b.joinedIDIn(n, f, ids, opposite)
+	case len(ids) == 1:
+		return idEquals(f.id, ids[0], opposite), nil
+	}
+	return idIn(f.id, ids, opposite), nil
+}
+
+// allOf joins conditions with and or, if they are the opposites of what is meant, with or.
+func allOf(kids []*tree, opposite bool) *tree {
+	if opposite {
+		return combine(opOr, kids)
+	}
+	return combine(opAnd, kids)
+}
+
+// wordIn returns the condition that a column has one of the values.
+func wordIn(col int, values set, opposite bool) *tree {
+	if opposite {
+		values = values.not(domain(schema.U64))
+	}
+	return leaf(col, schema.U64, values)
+}
+
+// idEquals compares the columns from first on with an ID. IDs tend to share their beginning and their
+// padding, so it tests the words backwards from the last one that is not padding.
+func idEquals(first int, id []uint64, opposite bool) *tree {
+	var text, padding []*tree
+	for i, word := range slices.Backward(id) {
+		t := wordIn(first+i, set{{word, word}}, opposite)
+		if word == 0 {
+			padding = append(padding, t)
+		} else {
+			text = append(text, t)
+		}
+	}
+	if len(text) > 0 && !opposite {
+		text[0].sieve = text[0]
+	}
+	return allOf(append(text, padding...), opposite)
+}
+
+// wordEquals returns the condition that a term is k. Neither it nor its opposite holds for null.
+func (b *binder) wordEquals(t *term, k uint64, opposite bool) *tree {
+	b.work += t.size
+	return &tree{op: opTest, test: &test{term: t, k: int192{k}, holds: [3]bool{opposite, !opposite, opposite}}}
+}
+
+// sameIDs compares the ID f with the field that a token names.
+func (b *binder) sameIDs(f scopedField, name token, opposite bool) (*tree, error) {
+	other, err := b.scope.field(name.text, name.pos)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSameKind(f.column, other.column, name.pos); err != nil {
+		return nil, err
+	}
+	var kids []*tree
+	others := b.wordTerms(other, schema.U64)
+	for i, word := range slices.Backward(b.wordTerms(f, schema.U64)) {
+		kids = append(kids, b.wordEquals(newTerm('-', word, others[i]), 0, opposite))
+	}
+	return allOf(kids, opposite), b.checkWork(name.pos)
+}
+
+// joinedIDIn compares an ID of the joined stream with a list.
+func (b *binder) joinedIDIn(n *node, f scopedField, ids [][]uint64, opposite bool) (*tree, error) {
+	var choices []*tree
+	words := b.wordTerms(f, schema.U64)
+	for _, id := range ids {
+		var kids []*tree
+		for i, word := range slices.Backward(words) {
+			t := b.wordEquals(word, id[i], opposite)
+			t.test.null = n.op == opNull && !opposite
+			kids = append(kids, t)
+		}
+		choices = append(choices, allOf(kids, opposite))
+	}
+	return allOf(choices, !opposite), b.checkWork(n.pos)
+}
+
+// bindIDAgg binds an aggregate of the ID f. The accumulators of its words all choose the same record.
+func (p *plan) bindIDAgg(b *boundAgg, f scopedField) error {
+	words := p.binder.wordTerms(f, schema.I64)
+	switch b.fn {
+	case fnDistinct:
+		b.term, b.words = words[0], words
+	case fnFirst, fnLast, fnEarliest, fnLatest:
+		b.col.Kind = f.kind
+		for _, word := range words {
+			s := p.source(word, nil)
+			b.id = append(b.id, p.accumulator(s.as(oneValue[b.fn], s.a)))
+		}
+	default:
+		return notNumber(b.a, f.kind, b.posA)
+	}
+	b.count = p.source(words[0], nil).count
+	return nil
+}

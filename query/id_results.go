@@ -1,0 +1,113 @@
+package query
+
+import (
+	"context"
+	"iter"
+	"math/bits"
+
+	"example.com/ledger/internal/keytable"
+)
+
+// AppendID appends the text in a row and a column whose Kind is that of an ID, where At returns null.
+// It appends nothing for no ID, and for other columns. It panics outside the result.
+func (r *Result) AppendID(b []byte, row, column int) []byte {
+	kind, group := r.Columns[column].Kind, r.rows[row]
+	if !kind.IsID() {
+		return b
+	}
+	r.readAhead(row)
+	if column < r.Keys {
+		key := r.g.table.Key(group)[r.p.keyWord(column):]
+		return appendID(b, kind, func(i int) uint64 { return bits.ReverseBytes64(key[i]) }) // see swapIDs
+	}
+	a := &r.p.aggs[column-r.Keys]
+	return appendID(b, kind, func(i int) uint64 { return r.g.words(group, a.id[i])[0] })
+}
+
+// AppendID appends the text of record i in a column whose Kind is that of an ID, where At returns null
+// and Bits only the first 8 bytes. It appends nothing for no ID, and for other columns.
+func (r *Rows) AppendID(b []byte, i, column int) []byte {
+	kind := r.Columns[column].Kind
+	if !kind.IsID() {
+		return b
+	}
+	return appendID(b, kind, func(w int) uint64 { return uint64(r.words[column][w][i]) })
+}
+
+// idRows is Rows for a schema with IDs. It presents the words of each as one column.
+func (q *Query) idRows(ctx context.Context, fields []string) iter.Seq2[*Rows, error] {
+	if len(fields) == 0 {
+		fields = []string{"seq", "ts"}
+		for _, m := range q.s.Members() {
+			fields = append(fields, m.Name)
+		}
+	}
+	return func(yield func(*Rows, error) bool) {
+		stored, columns, err := storedNames(q.s, fields)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		n := len(columns)
+		heads, nulls := make([]Column, n), make([]*int64, n)
+		vals, words := make([][]int64, n), make([][][]int64, n)
+		for rows, err := range q.storedRows(ctx, stored...) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			at := 0
+			for i, c := range columns {
+				heads[i], nulls[i] = c.head(), rows.nulls[at]
+				vals[i], words[i] = rows.vals[at], rows.vals[at:]
+				at += wordCount(c.kind)
+			}
+			view := *rows
+			view.Columns, view.nulls, view.vals, view.words = heads, nulls, vals, words
+			if !yield(&view, nil) {
+				return
+			}
+		}
+	}
+}
+
+// distinctIDs counts each group's different IDs, in one table of all pairs of an ID and a group.
+func (r *revisit) distinctIDs() error {
+	words := r.a.words
+	keys := make([][]uint64, len(words)+int(bit(r.g.len() > 1)))
+	pairs := keytable.New(len(keys), nil, r.mem)
+	defer pairs.Free()
+	var cols []int
+	for _, word := range words {
+		cols = word.columns(cols)
+	}
+	var ids []uint32
+	err := r.pass(cols, func(h *hashAggregation, all batch) (int, error) {
+		var groups []uint32
+		for i, word := range words {
+			valid, v := h.evaluate([2]*term{word}, all)
+			groups, keys[i] = valid.ids, append(keys[i][:0], v[0].narrow...)
+		}
+		if len(keys) > len(words) {
+			column := sized(&keys[len(words)], len(groups))
+			for i, group := range groups {
+				column[i] = uint64(group)
+			}
+		}
+		return len(groups), pairs.Insert(keys, sized(&ids, len(groups)))
+	})
+	if err != nil {
+		return err
+	}
+	for group := range r.a.values {
+		r.a.values[group] = intValue(int192{}, 0)
+	}
+	for id := range uint32(pairs.Len()) {
+		group := uint64(0)
+		if len(keys) > len(words) {
+			group = pairs.Key(id)[len(words)]
+		}
+		r.a.values[group].num[0]++
+	}
+	return nil
+}
