@@ -105,7 +105,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
 	j := &joined{schema: view.Snapshots[0].Schema(), dictionary: right}
-	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], right)
+	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], composing{Dictionary: right})
 	if err != nil {
 		return inParam("asof-where", err)
 	}
@@ -117,7 +117,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if x.args.flag("asof_partial") {
 		j.Right.OnMissing(x.missing)
 	}
-	if _, symbols := j.schema.Index("sym"); symbols && x.hasField("sym") && !x.args.has("on") {
+	if _, symbols := j.schema.Member("sym"); symbols && x.hasField("sym") && !x.args.has("on") {
 		x.note("records are joined whatever their symbols; --on sym matches them")
 	}
 	for i := range view.Snapshots {

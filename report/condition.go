@@ -102,7 +102,23 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 	return Request{r.Name, args}, nil
 }
 
+// A composer makes package query normalize the IDs in a condition, as those in records are.
+type composer struct{}
+
+// Composed returns text in NFC.
+func (composer) Composed(text string) string {
+	composed, _ := dictionary.Composed(text)
+	return composed
+}
+
+// composing is a dictionary that has been loaded, and a composer.
+type composing struct {
+	*dictionary.Dictionary
+	composer
+}
+
 type lazyDictionary struct {
+	composer
 	ctx                   context.Context
 	load                  func(context.Context) (*dictionary.Dictionary, error)
 	d                     *dictionary.Dictionary

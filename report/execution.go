@@ -253,7 +253,7 @@ func (x *execution) begin(columns []printing.ResultColumn, keys []printing.Colum
 }
 
 func (x *execution) hasField(name string) bool {
-	_, ok := x.schema.Index(name)
+	_, ok := x.schema.Member(name)
 	return ok
 }
 

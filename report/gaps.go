@@ -103,7 +103,13 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 		}
 		p.Row.Uint(uint64(g.Next.Seq))
 		p.Time(g.Next.Time)
-		p.Cells(g.Keys...)
+		for i, key := range g.Keys {
+			if g.IDs != nil && g.IDs[i] != "" {
+				p.Row.Text(g.IDs[i])
+			} else {
+				p.Cell(key)
+			}
+		}
 		if g.Reset {
 			p.Row.Text("reset")
 		} else {

@@ -43,10 +43,13 @@ venues use the same id.
 	run: lifecycle,
 }
 
-// orderName returns the argument order if it is a string in one of the dictionaries. Otherwise it
-// must be a number. With the argument raw, a number is always the stored value.
+// orderName returns the argument order if it is an ID, or a string in one of the dictionaries. Otherwise
+// it must be a number. With the argument raw, a number is always the stored value.
 func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
 	id := x.args["order"]
+	if field, _ := x.schema.Member("order"); field.Kind.IsID() {
+		return composer{}.Composed(id), nil
+	}
 	numeric := checkSequence(id) == nil
 	_, known := o.OrderDictionary.Number("order", id)
 	for _, field := range []string{"taker", "maker", "taker_order", "maker_order"} {
@@ -70,14 +73,14 @@ func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
 
 // noteVenues warns if the records of the stream of orders may be those of several venues' orders.
 func (x *execution) noteVenues(events []query.Event) {
-	field, ok := x.schema.Index("venue")
+	field, ok := x.schema.Member("venue")
 	if !ok {
 		return
 	}
-	from, venues := x.schema.Offset(field), map[string]bool{}
+	venues := map[string]bool{}
 	for _, e := range events {
 		if !e.Fill {
-			venues[string(e.Record[from:][:x.schema.Field(field).Kind.Size()])] = true
+			venues[string(field.Bytes(e.Record))] = true
 		}
 	}
 	if len(venues) > 1 {

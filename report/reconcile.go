@@ -174,6 +174,10 @@ func (s *comparedStream) setPrinter(names []string, raw bool) error {
 
 // value adds a cell with one of a record's values.
 func (s *comparedStream) value(row *Row, r *query.ComparedRecord, field int) {
+	if r.IDs != nil && r.IDs[field] != "" {
+		row.Text(r.IDs[field])
+		return
+	}
 	row.Buf = s.printer.AppendValue(row.Buf, field, r.Values[field])
 	row.End()
 }

@@ -25,6 +25,10 @@ func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) er
 			if c.printed = c.printed[:0]; c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
 				continue
 			}
+			if res.Columns[i].Kind.IsID() {
+				scratch = c.loadResultIDs(scratch, res, i, from, from+n)
+				continue
+			}
 			for k := range n {
 				v, start := res.At(from+k, i), len(scratch)
 				if s.symbols != nil {
@@ -42,6 +46,16 @@ func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) er
 		}
 	}
 	return nil
+}
+
+// loadResultIDs takes the rows [from, to) of a column of IDs. Their text is appended to scratch.
+func (c *cell) loadResultIDs(scratch []byte, res *query.Result, column, from, to int) []byte {
+	for row := from; row < to; row++ {
+		start := len(scratch)
+		scratch = res.AppendID(scratch, row, column)
+		c.printed = append(c.printed, scratch[start:])
+	}
+	return scratch
 }
 
 func (r *Results) newSheet(res *query.Result) *sheet {

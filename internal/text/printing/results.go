@@ -111,7 +111,7 @@ func (r *Results) kind(c ResultColumn) listing.Kind {
 	switch {
 	case c.Time && !raw:
 		return listing.Time
-	case r.named(c), c.Text:
+	case r.named(c), c.Text, c.Kind.IsID():
 		return listing.Text
 	case c.Count, c.Kind != 0 && c.Kind.Size() < 8 && (raw || c.Scale == 0):
 		return listing.Number
