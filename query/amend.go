@@ -111,9 +111,6 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	if q.join != nil || q.having.n != nil {
 		return nil, fmt.Errorf("%w: AsOf and Having apply only to Run", ErrInvalid)
 	}
-	if err := q.refuseIDs(fields...); err != nil {
-		return nil, err
-	}
 	a := &amender{q: q, opening: open, edits: new(tradeEdits)}
 	if o != nil {
 		a.o = *o
@@ -186,8 +183,8 @@ func (a *amender) bind(fields []string) error {
 		}
 	}
 	used := p.where.columns(append([]int{a.flags}, a.identity...))
-	for id, f := range s.Fields() {
-		if slices.Contains(used, id) || slices.Contains(fields, f.Name) {
+	for id := range s.NumFields() {
+		if slices.Contains(used, id) || slices.Contains(fields, s.MemberOf(id).Name) {
 			a.needed = append(a.needed, id)
 		}
 	}

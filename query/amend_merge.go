@@ -119,7 +119,7 @@ func storedBits(s *schema.Schema, rec []byte, id int) int64 {
 
 // recordField returns a field whose name has been checked.
 func (q *Query) recordField(rec []byte, name string) Value {
-	c, _ := lookup(q.s, name, 0)
+	c, _ := lookupStored(q.s, name)
 	return fieldValue(uint64(storedBits(q.s, rec, c.id)), c.kind, c.scale)
 }
 
@@ -134,7 +134,8 @@ func (q *Query) recordQuantity(rec []byte, name string) Value {
 
 func (q *Query) recordKeys(rec []byte) (keys []Value) {
 	for _, name := range q.by {
-		keys = append(keys, q.recordField(rec, name))
+		c, _ := lookupAny(q.s, name, 0)
+		keys = appendKey(keys, c, func(i int) uint64 { return uint64(storedBits(q.s, rec, c.id+i)) })
 	}
 	return keys
 }

@@ -94,7 +94,7 @@ func (e *tradeEdits) replay(ctx context.Context, q *Query, fields []string, visi
 		return err
 	}
 	run, pending := &tradeRun{q: q, cols: make([][]int64, len(fields))}, slices.Clone(e.lists)
-	for rows, err := range q.Rows(ctx, fields...) {
+	for rows, err := range q.storedRows(ctx, fields...) {
 		if err != nil {
 			return err
 		}

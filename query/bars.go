@@ -44,11 +44,18 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	case o.Volume > 0:
 		o.Quantity = defaultTo(o.Quantity, "qty")
 	}
-	fields := append([]string{"ts", defaultTo(o.Price, "px")}, q.by...)
-	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(q.by))}
+	words, by, err := storedNames(q.s, q.by)
+	if err != nil {
+		return nil, err
+	}
+	fields := append([]string{"ts", defaultTo(o.Price, "px")}, words...)
+	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, by: by, keys: make([][]uint64, len(words))}
 	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
+	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, "qty")); err != nil {
+		return nil, err
+	}
 	for _, name := range fields {
-		c, err := lookup(q.s, name, 0)
+		c, err := lookupStored(q.s, name)
 		if err != nil {
 			return nil, err
 		}
@@ -57,20 +64,21 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	if len(b.keys) > 0 {
 		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
 	}
-	edits, err := b.q.amend(ctx, o.Amendments, fields, nil)
+	edits, err := b.q.amend(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
 	if err == nil {
 		err = edits.replay(ctx, b.q, fields, b.add)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return func(yield func(Bar) bool) {
+	list := func(yield func(Bar) bool) {
 		for i := range b.count {
 			if !yield(b.result(b.bars.at(i))) {
 				return
 			}
 		}
-	}, nil
+	}
+	return withIDs(q, list, (*Bar).keys), nil
 }
 
 // The columns that a barBuilder reads. The quantity follows the keys.
@@ -83,6 +91,7 @@ const (
 type barBuilder struct {
 	q        *Query
 	o        BarOptions
+	by       []column
 	columns  []column
 	quantity int // -1 without one
 
@@ -173,8 +182,9 @@ func (b *barBuilder) result(t *barTotals) Bar {
 	price := func(n uint64) Value { return fieldValue(order(n, px.kind.Signed()), px.kind, px.scale) }
 	bar := Bar{End: t.end, Complete: t.complete, Candle: Candle{Start: t.start, Count: t.count,
 		Open: price(t.open), High: price(t.high), Low: price(t.low), Close: price(t.close)}}
-	for k, c := range b.columns[barKeys:][:len(b.keys)] {
-		bar.Keys = append(bar.Keys, fieldValue(b.groups.Key(t.group)[k], c.kind, c.scale))
+	for _, c := range b.by {
+		words := b.groups.Key(t.group)[len(bar.Keys):]
+		bar.Keys = appendKey(bar.Keys, c, func(i int) uint64 { return words[i] })
 	}
 	if b.quantity >= 0 {
 		bar.Volume = intValue(t.volume, b.columns[b.quantity].scale)

@@ -44,7 +44,7 @@ type CandleOptions struct {
 // A Candle is what happened to a price in one interval.
 type Candle struct {
 	Start  int64   // of the interval, in the stream's unit
-	Keys   []Value // of the fields that the query groups by
+	Keys   []Value // of the fields that the query groups by; null for an ID
 	Open   Value   // of the first record: by number, or by time
 	High   Value
 	Low    Value
@@ -52,6 +52,8 @@ type Candle struct {
 	Volume Value // null without a quantity
 	VWAP   Value // null if the volume is 0, or null
 	Count  int64
+	// IDs has the text of each key that is an ID, at its index in Keys. It is nil if no key is one.
+	IDs []string
 }
 
 // Candles returns a candle for each interval, and each group of By, by interval
@@ -86,6 +88,9 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 	if hasField(q.s, "qty") && o.Quantity == "" {
 		o.Quantity = "qty"
 	}
+	if err := q.refuseIDs(o.Price, o.Other, o.Quantity); err != nil {
+		return nil, err
+	}
 	q = q.oneBudget().priced(o.Price, o.Other)
 	edits, err := q.amend(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
 	if err != nil {
@@ -97,10 +102,13 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 	} else {
 		list, err = q.amendedCandles(ctx, o, edits, cut)
 	}
-	if err != nil || o.Empty == SkipEmpty || q.top > 0 {
-		return list, err
+	if err == nil && o.Empty != SkipEmpty && q.top == 0 {
+		list, err = q.fill(ctx, list, cut, o.Empty)
 	}
-	return q.fill(ctx, list, cut, o.Empty)
+	if err != nil {
+		return nil, err
+	}
+	return withIDs(q, list, (*Candle).keys), nil
 }
 
 // priced returns a copy of q without the records that lack one of the prices.
@@ -162,7 +170,7 @@ func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Ca
 
 // read sets c to a row of a result of CandleOptions.aggs.
 func (c *Candle) read(r *cellReader, volume bool) {
-	c.Start, c.Keys, c.Count = r.word(0), r.cells(1, r.Keys), r.word(r.Keys+4)
+	c.Start, c.Keys, c.Count = r.word(0), r.keys(1, r.Keys), r.word(r.Keys+4)
 	for k, v := range []*Value{&c.Open, &c.High, &c.Low, &c.Close} {
 		r.read(v, r.Keys+k)
 	}

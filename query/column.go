@@ -51,12 +51,16 @@ func lookupAny(s *schema.Schema, name string, pos int) (column, error) {
 	}
 	m, ok := s.Member(name)
 	if !ok {
-		return column{}, badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s))
+		return column{}, noField(s, name, pos)
 	}
 	if m.Kind.IsID() {
 		return column{id: m.Index, name: name, kind: m.Kind}, nil
 	}
 	return columnAt(s, m.Index), nil
+}
+
+func noField(s *schema.Schema, name string, pos int) error {
+	return badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s))
 }
 
 // head describes c as a column of results.

@@ -49,6 +49,10 @@ func storedNames(s *schema.Schema, names []string) (stored []string, columns []c
 	return stored, columns, nil
 }
 
+func hasID(columns []column) bool {
+	return slices.ContainsFunc(columns, func(c column) bool { return c.kind.IsID() })
+}
+
 // hasField reports whether s has a field of that name, which may be an ID.
 func hasField(s *schema.Schema, name string) bool {
 	_, ok := s.Member(name)
@@ -61,10 +65,14 @@ func notNumber(name string, kind schema.Kind, pos int) error {
 		"and in first, last, earliest, latest and distinct", name, kind)
 }
 
-// refuseIDs returns ErrInvalid if one of the fields, which a trading query uses, is an ID.
+// refuseIDs returns ErrInvalid if one of the fields, which a trading query uses, is an ID or a word of one.
 func (q *Query) refuseIDs(fields ...string) error {
 	for _, name := range fields {
-		if m, ok := q.s.Member(name); ok && m.Kind.IsID() {
+		m, declared := q.s.Member(name)
+		if _, stored := q.s.Index(name); stored && !declared {
+			return noField(q.s, name, 0)
+		}
+		if m.Kind.IsID() {
 			return fmt.Errorf("%w: %s is an ID (%v), but this query needs it to be a number or a dictionary field",
 				ErrInvalid, name, m.Kind)
 		}

@@ -17,11 +17,16 @@ func (r *Result) AppendID(b []byte, row, column int) []byte {
 	}
 	r.readAhead(row)
 	if column < r.Keys {
-		key := r.g.table.Key(group)[r.p.keyWord(column):]
-		return appendID(b, kind, func(i int) uint64 { return bits.ReverseBytes64(key[i]) }) // see swapIDs
+		return appendID(b, kind, r.keyID(group, column))
 	}
 	a := &r.p.aggs[column-r.Keys]
 	return appendID(b, kind, func(i int) uint64 { return r.g.words(group, a.id[i])[0] })
+}
+
+// keyID returns a function that gives the stored words of an ID among a group's keys.
+func (r *Result) keyID(group uint32, column int) func(i int) uint64 {
+	key := r.g.table.Key(group)[r.p.keyWord(column):]
+	return func(i int) uint64 { return bits.ReverseBytes64(key[i]) } // see swapIDs
 }
 
 // AppendID appends the text of record i in a column whose Kind is that of an ID, where At returns null

@@ -160,8 +160,11 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 	var out []Event
 	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
 	history := q.oneBudget().Where(named).OnMissing(o.OnMissing).withHistory()
-	whole := []string{px, qty}
-	for _, f := range q.s.Fields() {
+	if err := q.refuseIDs(px, qty); err != nil {
+		return nil, err
+	}
+	var whole []string
+	for _, f := range q.s.Members() {
 		whole = append(whole, f.Name)
 	}
 	edits, err := history.amend(ctx, o.Amendments, whole, nil)

@@ -161,6 +161,9 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
+	if err := q.refuseIDs(p.fields...); err != nil {
+		return nil, err
+	}
 	if a.maker >= 0 {
 		a.makerCodes, err = mergeCodes(a.mem, o.Dictionary, p.fields[a.maker], p.fields[3])
 	}

@@ -28,12 +28,14 @@ type LevelOptions struct {
 
 // A Level is what traded at one price, or in one step of prices.
 type Level struct {
-	Keys   []Value // of the fields that the query groups by
+	Keys   []Value // of the fields that the query groups by; null for an ID
 	Price  Value   // the lowest of the step
 	Volume Value
 	Buy    Value // volume of buying takers; null without a side
 	Sell   Value // volume of selling takers; null without a side
 	Count  int64
+	// IDs has the text of each key that is an ID, at its index in Keys. It is nil if no key is one.
+	IDs []string
 }
 
 // VolumeAtPrice returns the volume at each price that traded, by key and price.
@@ -75,6 +77,9 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if events {
 		by = append(by, "kind")
 	}
+	if err := q.refuseIDs(append([]string{qty}, by[len(q.by):]...)...); err != nil {
+		return nil, err
+	}
 	sub, keys, tick := q.oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
 	edits, err := sub.amend(ctx, o.Amendments, append([]string{qty}, by...), nil)
@@ -90,7 +95,7 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 		sources = append(sources, resultSource(r, func(r *cellReader, l *Level) {
 			r.read(&l.Price, keys)
 			r.read(&l.Volume, r.Keys)
-			l.Keys, l.Count, l.Price = r.cells(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
+			l.Keys, l.Count, l.Price = r.keys(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
 			if o.Side != "" {
 				l.setSide(r.word(keys+1), events && executesResting(q.s, r.word(keys+2)))
 			}
@@ -106,7 +111,7 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if err != nil {
 		return nil, err
 	}
-	return mergeSources(append(sources, corrected), compareLevelKeys, (*Level).add), nil
+	return withIDs(q, mergeSources(append(sources, corrected), compareLevelKeys, (*Level).add), (*Level).keys), nil
 }
 
 func hasOrderEvents(s *schema.Schema) bool {

@@ -8,6 +8,8 @@ type cellReader struct {
 	from, to int // the rows in batch
 	row      int
 	batch    []cellColumn
+
+	keyedByID bool
 }
 
 type cellColumn struct {
@@ -16,7 +18,7 @@ type cellColumn struct {
 }
 
 func newCellReader(r *Result) *cellReader {
-	return &cellReader{Result: r, batch: make([]cellColumn, len(r.Columns))}
+	return &cellReader{Result: r, batch: make([]cellColumn, len(r.Columns)), keyedByID: hasID(r.p.by)}
 }
 
 // seek selects a row.

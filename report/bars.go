@@ -49,11 +49,11 @@ func (c *candleRun) barOptions() (o query.BarOptions, err error) {
 	if !c.args.has("volume") {
 		return o, nil
 	}
-	field, ok := c.schema.Index(o.Quantity)
+	field, ok := c.schema.Member(o.Quantity)
 	if !ok {
 		return o, invalid("--volume needs a quantity: name its field with --quantity")
 	}
-	o.Volume, err = c.positiveDecimal("volume", o.Quantity, c.schema.Field(field).Scale)
+	o.Volume, err = c.positiveDecimal("volume", o.Quantity, field.Scale)
 	return o, err
 }
 

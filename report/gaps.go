@@ -103,13 +103,7 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 		}
 		p.Row.Uint(uint64(g.Next.Seq))
 		p.Time(g.Next.Time)
-		for i, key := range g.Keys {
-			if g.IDs != nil && g.IDs[i] != "" {
-				p.Row.Text(g.IDs[i])
-			} else {
-				p.Cell(key)
-			}
-		}
+		p.Keys(g.Keys, g.IDs)
 		if g.Reset {
 			p.Row.Text("reset")
 		} else {

@@ -73,7 +73,7 @@ func levels(ctx context.Context, x *execution) error {
 	}
 	for l := range list {
 		p.Begin(func(key int) query.Value { return l.Keys[key] })
-		p.Cells(l.Keys...)
+		p.Keys(l.Keys, l.IDs)
 		p.Cells(l.Price, l.Volume)
 		if o.Side != "" {
 			p.Cells(l.Buy, l.Sell)

@@ -35,7 +35,7 @@ func Whole(n uint64) query.Value { return query.WholeValue(n) }
 func (r *Results) Candle(c *query.Candle) {
 	r.Begin(func(key int) query.Value { return c.Keys[key] })
 	r.Time(c.Start)
-	r.Cells(c.Keys...)
+	r.Keys(c.Keys, c.IDs)
 	r.Cells(c.Open, c.High, c.Low, c.Close)
 	if !r.columns[r.Row.Len()].Count { // there is a quantity
 		r.Cells(c.Volume, c.VWAP)

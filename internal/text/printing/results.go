@@ -157,6 +157,17 @@ func (r *Results) Cells(values ...query.Value) {
 	}
 }
 
+// Keys adds the keys of a group as the next cells of the row. ids, unless nil, has the text of those that are IDs.
+func (r *Results) Keys(keys []query.Value, ids []string) {
+	for i := range keys {
+		if ids != nil && ids[i] != "" {
+			r.Row.Text(ids[i])
+		} else {
+			r.Cell(keys[i])
+		}
+	}
+}
+
 // AppendValue appends a value of the row at hand in a column.
 func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
 	return r.appendValue(b, column, &v)
