@@ -33,7 +33,7 @@ func (r *cellReader) keys(from, to int) []Value {
 			keys = append(keys, r.At(r.row, i))
 			continue
 		}
-		keys = appendKey(keys, column{kind: kind}, r.keyID(r.rows[r.row], i))
+		keys = appendKey(keys, column{kind: kind}, r.keyID(r.rows[r.row], i).word)
 	}
 	return keys
 }

@@ -17,16 +17,20 @@ func (r *Result) AppendID(b []byte, row, column int) []byte {
 	}
 	r.readAhead(row)
 	if column < r.Keys {
-		return appendID(b, kind, r.keyID(group, column))
+		return appendID(b, kind, r.keyID(group, column).word)
 	}
 	a := &r.p.aggs[column-r.Keys]
 	return appendID(b, kind, func(i int) uint64 { return r.g.words(group, a.id[i])[0] })
 }
 
-// keyID returns a function that gives the stored words of an ID among a group's keys.
-func (r *Result) keyID(group uint32, column int) func(i int) uint64 {
-	key := r.g.table.Key(group)[r.p.keyWord(column):]
-	return func(i int) uint64 { return bits.ReverseBytes64(key[i]) } // see swapIDs
+// A swappedID is an ID in a key after swapIDs.
+type swappedID []uint64
+
+// word returns a word as it is stored.
+func (id swappedID) word(i int) uint64 { return bits.ReverseBytes64(id[i]) }
+
+func (r *Result) keyID(group uint32, column int) swappedID {
+	return r.g.table.Key(group)[r.p.keyWord(column):]
 }
 
 // AppendID appends the text of record i in a column whose Kind is that of an ID, where At returns null

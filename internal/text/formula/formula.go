@@ -31,6 +31,9 @@ func Escapes[T string | []byte](m Mode, cell T) bool {
 	if m == None || len(cell) == 0 || cell[0] >= 'A' && cell[0] < utf8.RuneSelf {
 		return false
 	}
+	if cell[0] >= '0' && cell[0] <= '9' { // as most UUIDs begin; converting them would allocate
+		return false
+	}
 	return suspect(string(cell)) && (m == All || !ticker(string(cell)))
 }
 
