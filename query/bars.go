@@ -49,7 +49,7 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 		return nil, err
 	}
 	fields := append([]string{"ts", defaultTo(o.Price, "px")}, words...)
-	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, by: by, keys: make([][]uint64, len(words))}
+	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(words))}
 	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
 	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, "qty")); err != nil {
 		return nil, err
@@ -71,6 +71,7 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	if err != nil {
 		return nil, err
 	}
+	swapIDs(b.groups, by) // see withIDs
 	list := func(yield func(Bar) bool) {
 		for i := range b.count {
 			if !yield(b.result(b.bars.at(i))) {
@@ -91,7 +92,6 @@ const (
 type barBuilder struct {
 	q        *Query
 	o        BarOptions
-	by       []column
 	columns  []column
 	quantity int // -1 without one
 
@@ -182,9 +182,8 @@ func (b *barBuilder) result(t *barTotals) Bar {
 	price := func(n uint64) Value { return fieldValue(order(n, px.kind.Signed()), px.kind, px.scale) }
 	bar := Bar{End: t.end, Complete: t.complete, Candle: Candle{Start: t.start, Count: t.count,
 		Open: price(t.open), High: price(t.high), Low: price(t.low), Close: price(t.close)}}
-	for _, c := range b.by {
-		words := b.groups.Key(t.group)[len(bar.Keys):]
-		bar.Keys = appendKey(bar.Keys, c, func(i int) uint64 { return words[i] })
+	for k, c := range b.columns[barKeys:][:len(b.keys)] {
+		bar.Keys = append(bar.Keys, fieldValue(b.groups.Key(t.group)[k], c.kind, c.scale))
 	}
 	if b.quantity >= 0 {
 		bar.Volume = intValue(t.volume, b.columns[b.quantity].scale)

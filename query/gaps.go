@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
-	"example.com/ledger/schema"
 )
 
 // Resets is a rule for recognising that a venue has restarted its sequence numbers.
@@ -153,16 +152,12 @@ func (s *gapSearch) add(rows *Rows) (err error) {
 }
 
 func (s *gapSearch) result() (_ *SequenceGaps, err error) {
-	var kinds []schema.Kind
-	for _, c := range s.columns {
-		kinds = append(kinds, c.kind)
-	}
 	ids := make([]uint32, min(1, len(s.feeds)))
 	if len(s.columns) > 0 {
-		if ids, err = s.table.Sorted(swapIDs(s.table, kinds)); err != nil {
+		if ids, err = s.table.Sorted(swapIDs(s.table, s.columns)); err != nil {
 			return nil, err
 		}
-		swapIDs(s.table, kinds)
+		swapIDs(s.table, s.columns) // back, for valuesOf
 	}
 	r := &SequenceGaps{Sequences: len(s.feeds)}
 	for _, id := range ids {

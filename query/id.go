@@ -114,16 +114,16 @@ func valuesOf(columns []column, words []uint64) (values []Value, ids []string) {
 	return values, ids
 }
 
-// swapIDs reverses the bytes of each word of the IDs in a table's keys, which have these kinds. The keys
+// swapIDs reverses the bytes of each word of the IDs in a table's keys, which have these columns. The keys
 // then sort like the IDs' bytes, and cannot be looked up. It returns which words are signed.
-func swapIDs(t *keytable.Table, kinds []schema.Kind) (signed []bool) {
+func swapIDs(t *keytable.Table, columns []column) (signed []bool) {
 	var swapped []int
-	for _, kind := range kinds {
-		for range wordCount(kind) {
-			if kind.IsID() {
+	for _, c := range columns {
+		for range wordCount(c.kind) {
+			if c.kind.IsID() {
 				swapped = append(swapped, len(signed))
 			}
-			signed = append(signed, kind.Signed())
+			signed = append(signed, c.kind.Signed())
 		}
 	}
 	if swapped == nil {

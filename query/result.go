@@ -53,15 +53,15 @@ func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats
 	stats.Gone = stats.Missing
 	r := &Result{Columns: g.p.keyColumns(), Stats: stats, p: g.p, g: g}
 	r.Keys = len(r.Columns)
-	var kinds []schema.Kind
-	for _, c := range r.Columns {
-		kinds = append(kinds, c.Kind)
+	keys := g.p.by
+	if g.p.cut != nil {
+		keys = append([]column{columnAt(g.p.s, colTime)}, keys...)
 	}
 	for i := range selected {
 		r.Columns = append(r.Columns, g.p.aggs[i].col)
 	}
 	g.table.FreeIndex()
-	signed := swapIDs(g.table, kinds)
+	signed := swapIDs(g.table, keys)
 	err := r.choose(ctx, selected)
 	switch {
 	case err != nil:

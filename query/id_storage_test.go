@@ -1,0 +1,74 @@
+package query
+
+import (
+	"fmt"
+	"testing"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+)
+
+// appendIDs appends records whose last field is an ID, unless the text is empty.
+func appendIDs(w *stream.Stream, count int, text func(i int) string) {
+	members := w.Schema().Members()
+	for i := range count {
+		row := make([]byte, w.Schema().Width())
+		copy(members[len(members)-1].Bytes(row), text(i))
+		_, _, err := w.Append(row)
+		orPanic(0, err)
+	}
+}
+
+func TestIDsThatWereAddedAndRenamed(t *testing.T) {
+	for _, layout := range []segment.Layout{segment.Packed, segment.Columns, segment.Rows} {
+		s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "qty", Kind: schema.I64}))
+		dir := t.TempDir()
+		w := orPanic(stream.Create(dir, stream.Options{Schema: s, Capacity: 2048, Layout: layout, Durability: stream.Os}))
+		alter := func(c schema.Change) *schema.Schema {
+			info := orPanic(w.Alter(stream.Change{Schema: &c}))
+			orPanic(0, w.Close())
+			w = orPanic(stream.Open(dir, stream.OpenOptions{Schema: info.Schema}))
+			return w.Schema()
+		}
+		order := func(i int) string { return fmt.Sprint("DESK-20261012-", i%2) }
+		appendIDs(w, 2100, func(int) string { return "" })
+		older := alter(schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "id", Kind: schema.Char24}}}})
+		appendIDs(w, 2100, order)
+		alter(schema.Change{Rename: []schema.Rename{{From: "id", To: "order"}}})
+		appendIDs(w, 10, order)
+		for name, version := range map[string]*schema.Schema{"id": older, "order": w.Schema()} {
+			v := orPanic(w.SnapshotWith(stream.ReadOptions{Schema: version}))
+			check := func(p Pred, want ...string) {
+				wantLines(t, p.String(), idResult(From(v).Where(p).By(name).Run(t.Context(), Count())), want)
+			}
+			check(Eq(name, order(1)), "DESK-20261012-1|1055|")
+			check(Ne(name, order(1)), "|2100|", "DESK-20261012-0|1055|")
+			check(In(name, "", order(1)), "|2100|", "DESK-20261012-1|1055|")
+			check(Not(In(name, order(0), order(1))), "|2100|")
+			orPanic(0, v.Close())
+		}
+		orPanic(0, w.Close())
+	}
+}
+
+func TestLatestByAnIDThatIsTheCompactionKey(t *testing.T) {
+	s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "id", Kind: schema.Char16}))
+	w := orPanic(stream.Create(t.TempDir(), stream.Options{Schema: s, Capacity: 64, Durability: stream.Os,
+		Compaction: stream.Compaction{Key: "id", Manual: true}}))
+	appendIDs(w, 400, func(i int) string { return fmt.Sprint("ORDER-00", i/4) })
+	orPanic(0, w.Seal())
+	orPanic(w.Compact(t.Context()))
+	v := orPanic(w.Snapshot())
+	defer func() { orPanic(v.Close(), w.Close()) }()
+	o := LatestOptions{Keys: []string{"id"}}
+	if r := orPanic(From(v).LatestBy(t.Context(), o)); v.Horizon() == 0 || r.Len() != 100 {
+		t.Errorf("%d keys, and the horizon is %d", r.Len(), v.Horizon())
+	}
+	for _, p := range []Pred{Eq("id", "ORDER-002"), In("id", "ORDER-002", "ORDER-012")} {
+		if r := orPanic(From(v).Where(p).LatestBy(t.Context(), o)); r.Len() != 1 || schema.Seq(r.Record(0)) != 11 {
+			t.Errorf("%v: %d records", p, r.Len())
+		}
+		wantLines(t, p.String(), idResult(From(v).Where(p).Run(t.Context(), Last("seq"))), []string{"11|"})
+	}
+}
