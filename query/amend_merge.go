@@ -54,7 +54,8 @@ func resultSource[T any](r *Result, convert func(*cellReader, *T)) sortedSource[
 // correctedSource returns a row for each corrected trade.
 func correctedSource[T any](q *Query, e *tradeEdits, compare func(a, b *T) int,
 	convert func(snapshot int, rec []byte, row *T)) (sortedSource[T], error) {
-	if err := q.budget.Reserve(int64(e.corrected) * (footprint[T]() + int64(len(q.by))*footprint[Value]())); err != nil {
+	each := footprint[T]() + int64(q.keyValues())*footprint[Value]()
+	if err := q.budget.Reserve(int64(e.corrected) * each); err != nil {
 		return sortedSource[T]{}, err
 	}
 	var rows []*T

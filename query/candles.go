@@ -68,7 +68,7 @@ func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) 
 	if err != nil {
 		return nil, err
 	}
-	return collectCharged(q.budget, list, len(q.by))
+	return collectCharged(q.budget, list, q.keyValues())
 }
 
 // CandlesSeq is Candles with less memory: it creates each Candle when the loop reaches it.
@@ -189,7 +189,7 @@ func defaultTo(s, d string) string {
 
 // fill puts candles where there are none.
 func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals, how Empty) (iter.Seq[Candle], error) {
-	in, err := collectCharged(q.budget, list, len(q.by))
+	in, err := collectCharged(q.budget, list, q.keyValues())
 	if err != nil || len(in) == 0 {
 		return list, err
 	}

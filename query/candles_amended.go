@@ -167,7 +167,7 @@ func (q *Query) topCandles(list iter.Seq[Candle], aggs int) (iter.Seq[Candle], e
 		count := intValue(int192Of(c.Count), 0)
 		return *[]*Value{&c.Open, &c.High, &c.Low, &c.Close, &count, &c.Volume, &c.VWAP}[q.topBy]
 	}
-	all, err := collectCharged(q.budget, list, len(q.by))
+	all, err := collectCharged(q.budget, list, q.keyValues())
 	slices.SortStableFunc(all, func(a, b Candle) int { return rank(&b).Cmp(rank(&a)) })
 	return slices.Values(all[:min(q.top, len(all))]), err
 }

@@ -158,8 +158,11 @@ func (c *cursor) open() error {
 			c.left = c.left.without(colTime)
 		}
 	}
-	if err := c.sift(); err != nil || c.lo == c.hi {
+	if err := c.sift(); err != nil {
 		return err
+	}
+	if c.lo == c.hi {
+		return nil
 	}
 	c.cols = c.left.columns(c.cols)
 	if err := c.b.open(c.g, c.cols); err != nil {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -40,7 +41,7 @@ func benchIDs(b *testing.B, kind schema.Kind, layout segment.Layout) (*stream.Sn
 	}
 	orPanic(0, st.Seal())
 	v := orPanic(st.Snapshot())
-	b.Cleanup(func() { orPanic(v.Close(), st.Close()) })
+	b.Cleanup(func() { orPanic(0, errors.Join(v.Close(), st.Close())) })
 	return v, some
 }
 

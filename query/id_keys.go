@@ -38,6 +38,17 @@ func (r *cellReader) keys(from, to int) []Value {
 	return keys
 }
 
+// keyValues returns how many Values take as much memory as the keys of a group, in either form.
+func (q *Query) keyValues() int {
+	n := len(q.by)
+	for _, name := range q.by {
+		if m, _ := q.s.Member(name); m.Kind.IsID() {
+			n += m.Words
+		}
+	}
+	return n
+}
+
 // withIDs returns list with one key for each field of q.by. keysOf returns an item's Keys and IDs.
 func withIDs[T any](q *Query, list iter.Seq[T], keysOf func(*T) (*[]Value, *[]string)) iter.Seq[T] {
 	_, columns, _ := storedNames(q.s, q.by) // the query has checked them

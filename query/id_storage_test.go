@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -24,7 +25,8 @@ func TestIDsThatWereAddedAndRenamed(t *testing.T) {
 	for _, layout := range []segment.Layout{segment.Packed, segment.Columns, segment.Rows} {
 		s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "qty", Kind: schema.I64}))
 		dir := t.TempDir()
-		w := orPanic(stream.Create(dir, stream.Options{Schema: s, Capacity: 2048, Layout: layout, Durability: stream.Os}))
+		w := orPanic(stream.Create(dir,
+			stream.Options{Schema: s, Capacity: 2048, Layout: layout, Durability: stream.Os}))
 		alter := func(c schema.Change) *schema.Schema {
 			info := orPanic(w.Alter(stream.Change{Schema: &c}))
 			orPanic(0, w.Close())
@@ -60,7 +62,7 @@ func TestLatestByAnIDThatIsTheCompactionKey(t *testing.T) {
 	orPanic(0, w.Seal())
 	orPanic(w.Compact(t.Context()))
 	v := orPanic(w.Snapshot())
-	defer func() { orPanic(v.Close(), w.Close()) }()
+	defer func() { orPanic(0, errors.Join(v.Close(), w.Close())) }()
 	o := LatestOptions{Keys: []string{"id"}}
 	if r := orPanic(From(v).LatestBy(t.Context(), o)); v.Horizon() == 0 || r.Len() != 100 {
 		t.Errorf("%d keys, and the horizon is %d", r.Len(), v.Horizon())

@@ -230,6 +230,13 @@ func TestIDGroupsMatchModel(t *testing.T) {
 			strings.ReplaceAll(selected, "x", "original_order_id"), "", "n != 0")), want)
 
 		want = nil
+		for n := int64(-1); n <= 1; n++ {
+			g := slices.DeleteFunc(slices.Clone(w.records), func(rec idRecord) bool { return rec.n != n })
+			want = append(want, idLine(n, g[0].id, g[len(g)-1].id))
+		}
+		wantLines(t, "small keys", idResult(w.from().By("n").Run(t.Context(), First("id"), Last("id"))), want)
+
+		want = nil
 		for _, id := range slices.SortedFunc(maps.Keys(totals), func(a, b string) int {
 			return cmp.Or(cmp.Compare(totals[b], totals[a]), cmp.Compare(a, b))
 		}) {

@@ -46,7 +46,7 @@ func (q *Query) VolumeAtPrice(ctx context.Context, o LevelOptions) ([]Level, err
 	if err != nil {
 		return nil, err
 	}
-	return collectCharged(q.budget, list, len(q.by))
+	return collectCharged(q.budget, list, q.keyValues())
 }
 
 // VolumeAtPriceSeq is VolumeAtPrice with less memory: it creates each Level when the loop reaches it.

@@ -113,7 +113,8 @@ func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
 						strings.Contains(err.Error(), "char16"):
 					case err != nil || !reflect.DeepEqual(got.Rows, want.Rows) ||
 						role != "flags" && !slices.Equal(got.Notes, want.Notes): // text has no bits to warn of
-						t.Errorf("%s:\n got %v %v, %v\nwant %v %v", what, got.Rows, got.Notes, err, want.Rows, want.Notes)
+						t.Errorf("%s:\n got %v %v, %v\nwant %v %v", what,
+							got.Rows, got.Notes, err, want.Rows, want.Notes)
 					default:
 						agreed[d.Name], agreed[d.Name+" "+role] = true, true
 					}
