@@ -54,7 +54,8 @@ func resultSource[T any](r *Result, convert func(*cellReader, *T)) sortedSource[
 // correctedSource returns a row for each corrected trade.
 func correctedSource[T any](q *Query, e *tradeEdits, compare func(a, b *T) int,
 	convert func(snapshot int, rec []byte, row *T)) (sortedSource[T], error) {
-	if err := q.budget.Reserve(int64(e.corrected) * (footprint[T]() + int64(len(q.by))*footprint[Value]())); err != nil {
+	each := footprint[T]() + int64(q.keyValues())*footprint[Value]()
+	if err := q.budget.Reserve(int64(e.corrected) * each); err != nil {
 		return sortedSource[T]{}, err
 	}
 	var rows []*T
@@ -119,7 +120,7 @@ func storedBits(s *schema.Schema, rec []byte, id int) int64 {
 
 // recordField returns a field whose name has been checked.
 func (q *Query) recordField(rec []byte, name string) Value {
-	c, _ := lookup(q.s, name, 0)
+	c, _ := lookupStored(q.s, name)
 	return fieldValue(uint64(storedBits(q.s, rec, c.id)), c.kind, c.scale)
 }
 
@@ -134,7 +135,8 @@ func (q *Query) recordQuantity(rec []byte, name string) Value {
 
 func (q *Query) recordKeys(rec []byte) (keys []Value) {
 	for _, name := range q.by {
-		keys = append(keys, q.recordField(rec, name))
+		c, _ := lookupAny(q.s, name, 0)
+		keys = appendKey(keys, c, func(i int) uint64 { return uint64(storedBits(q.s, rec, c.id+i)) })
 	}
 	return keys
 }

@@ -44,11 +44,18 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	case o.Volume > 0:
 		o.Quantity = defaultTo(o.Quantity, "qty")
 	}
-	fields := append([]string{"ts", defaultTo(o.Price, "px")}, q.by...)
-	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(q.by))}
+	words, by, err := storedNames(q.s, q.by)
+	if err != nil {
+		return nil, err
+	}
+	fields := append([]string{"ts", defaultTo(o.Price, "px")}, words...)
+	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(words))}
 	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
+	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, "qty")); err != nil {
+		return nil, err
+	}
 	for _, name := range fields {
-		c, err := lookup(q.s, name, 0)
+		c, err := lookupStored(q.s, name)
 		if err != nil {
 			return nil, err
 		}
@@ -57,20 +64,22 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	if len(b.keys) > 0 {
 		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
 	}
-	edits, err := b.q.amend(ctx, o.Amendments, fields, nil)
+	edits, err := b.q.amend(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
 	if err == nil {
 		err = edits.replay(ctx, b.q, fields, b.add)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return func(yield func(Bar) bool) {
+	swapIDs(b.groups, by) // see withIDs
+	list := func(yield func(Bar) bool) {
 		for i := range b.count {
 			if !yield(b.result(b.bars.at(i))) {
 				return
 			}
 		}
-	}, nil
+	}
+	return withIDs(q, list, (*Bar).keys), nil
 }
 
 // The columns that a barBuilder reads. The quantity follows the keys.

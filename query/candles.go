@@ -44,7 +44,7 @@ type CandleOptions struct {
 // A Candle is what happened to a price in one interval.
 type Candle struct {
 	Start  int64   // of the interval, in the stream's unit
-	Keys   []Value // of the fields that the query groups by
+	Keys   []Value // of the fields that the query groups by; null for an ID
 	Open   Value   // of the first record: by number, or by time
 	High   Value
 	Low    Value
@@ -52,6 +52,8 @@ type Candle struct {
 	Volume Value // null without a quantity
 	VWAP   Value // null if the volume is 0, or null
 	Count  int64
+	// IDs has the text of each key that is an ID, at its index in Keys. It is nil if no key is one.
+	IDs []string
 }
 
 // Candles returns a candle for each interval, and each group of By, by interval
@@ -66,7 +68,7 @@ func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) 
 	if err != nil {
 		return nil, err
 	}
-	return collectCharged(q.budget, list, len(q.by))
+	return collectCharged(q.budget, list, q.keyValues())
 }
 
 // CandlesSeq is Candles with less memory: it creates each Candle when the loop reaches it.
@@ -83,8 +85,11 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 		return nil, err
 	}
 	o.Price = defaultTo(o.Price, "px")
-	if _, ok := q.s.Index("qty"); ok && o.Quantity == "" {
+	if hasField(q.s, "qty") && o.Quantity == "" {
 		o.Quantity = "qty"
+	}
+	if err := q.refuseIDs(o.Price, o.Other, o.Quantity); err != nil {
+		return nil, err
 	}
 	q = q.oneBudget().priced(o.Price, o.Other)
 	edits, err := q.amend(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
@@ -97,10 +102,13 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 	} else {
 		list, err = q.amendedCandles(ctx, o, edits, cut)
 	}
-	if err != nil || o.Empty == SkipEmpty || q.top > 0 {
-		return list, err
+	if err == nil && o.Empty != SkipEmpty && q.top == 0 {
+		list, err = q.fill(ctx, list, cut, o.Empty)
 	}
-	return q.fill(ctx, list, cut, o.Empty)
+	if err != nil {
+		return nil, err
+	}
+	return withIDs(q, list, (*Candle).keys), nil
 }
 
 // priced returns a copy of q without the records that lack one of the prices.
@@ -116,7 +124,7 @@ func (q *Query) priced(prices ...string) *Query {
 			if err := q.checkRoles(side + "_qty"); err != nil {
 				priced.err = err
 			}
-			if _, ok := q.s.Index(side + "_qty"); ok {
+			if hasField(q.s, side+"_qty") {
 				priced.Where(Gt(side+"_qty", 0))
 			}
 		}
@@ -162,7 +170,7 @@ func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Ca
 
 // read sets c to a row of a result of CandleOptions.aggs.
 func (c *Candle) read(r *cellReader, volume bool) {
-	c.Start, c.Keys, c.Count = r.word(0), r.cells(1, r.Keys), r.word(r.Keys+4)
+	c.Start, c.Keys, c.Count = r.word(0), r.keys(1, r.Keys), r.word(r.Keys+4)
 	for k, v := range []*Value{&c.Open, &c.High, &c.Low, &c.Close} {
 		r.read(v, r.Keys+k)
 	}
@@ -181,7 +189,7 @@ func defaultTo(s, d string) string {
 
 // fill puts candles where there are none.
 func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals, how Empty) (iter.Seq[Candle], error) {
-	in, err := collectCharged(q.budget, list, len(q.by))
+	in, err := collectCharged(q.budget, list, q.keyValues())
 	if err != nil || len(in) == 0 {
 		return list, err
 	}

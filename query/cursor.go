@@ -158,6 +158,9 @@ func (c *cursor) open() error {
 			c.left = c.left.without(colTime)
 		}
 	}
+	if err := c.sift(); err != nil {
+		return err
+	}
 	if c.lo == c.hi {
 		return nil
 	}

@@ -19,7 +19,8 @@ compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
 dictionary field compares with quoted strings, by == != and in: 'sym in
 ["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.
 Both sides may use fields and + - * / % & |: 'taker_acct == maker_acct',
-'ts - venue_ts > 5ms', 'flags & 512 != 0'.`
+'ts - venue_ts > 5ms', 'flags & 512 != 0'. An ID (uuid, charN) compares by == != and
+in with quoted strings, where "" is no ID, or with an ID of the same kind.`
 
 // A Condition selects records by their values and their time.
 type Condition struct {
@@ -102,7 +103,23 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 	return Request{r.Name, args}, nil
 }
 
+// A composer makes package query normalize the IDs in a condition, as those in records are.
+type composer struct{}
+
+// Composed returns text in NFC.
+func (composer) Composed(text string) string {
+	composed, _ := dictionary.Composed(text)
+	return composed
+}
+
+// composing is a dictionary that has been loaded, and a composer.
+type composing struct {
+	*dictionary.Dictionary
+	composer
+}
+
 type lazyDictionary struct {
+	composer
 	ctx                   context.Context
 	load                  func(context.Context) (*dictionary.Dictionary, error)
 	d                     *dictionary.Dictionary

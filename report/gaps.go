@@ -103,7 +103,7 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 		}
 		p.Row.Uint(uint64(g.Next.Seq))
 		p.Time(g.Next.Time)
-		p.Cells(g.Keys...)
+		p.Keys(g.Keys, g.IDs)
 		if g.Reset {
 			p.Row.Text("reset")
 		} else {

@@ -111,7 +111,7 @@ func (r *Results) kind(c ResultColumn) listing.Kind {
 	switch {
 	case c.Time && !raw:
 		return listing.Time
-	case r.named(c), c.Text:
+	case r.named(c), c.Text, c.Kind.IsID():
 		return listing.Text
 	case c.Count, c.Kind != 0 && c.Kind.Size() < 8 && (raw || c.Scale == 0):
 		return listing.Number
@@ -154,6 +154,17 @@ func (r *Results) Cell(v query.Value) {
 func (r *Results) Cells(values ...query.Value) {
 	for _, v := range values {
 		r.Cell(v)
+	}
+}
+
+// Keys adds the keys of a group as the next cells of the row. ids, unless nil, has the text of those that are IDs.
+func (r *Results) Keys(keys []query.Value, ids []string) {
+	for i := range keys {
+		if ids != nil && ids[i] != "" {
+			r.Row.Text(ids[i])
+		} else {
+			r.Cell(keys[i])
+		}
 	}
 }
 
