@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
@@ -17,6 +18,9 @@ import (
 var (
 	// errLegacy means that the connection's server has no wire.Call. Nothing was sent.
 	errLegacy = disk.Sentinel("not supported by the server's release: upgrade the server", errors.ErrUnsupported)
+	// errNoIDFields means that the server could not parse the request's schema. Nothing was sent.
+	errNoIDFields = disk.Sentinel("the server's release does not support "+metafile.ExtendedFields+
+		": upgrade the server", errors.ErrUnsupported)
 	// errTooLarge means that a request does not fit in a frame. Nothing was sent.
 	errTooLarge = disk.Sentinel("the request exceeds the server's limit of 8 MiB", stream.ErrOption)
 )
@@ -42,10 +46,13 @@ type itemFunc func(wirecall.Item) error
 
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
+	request.IDFields = l.welcome.IDFields && request.Op == wirecall.OpOpen.Name
 	text, err := json.Marshal(request)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	case !l.welcome.IDFields && hasExtendedFields(request):
+		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoIDFields)
 	case !l.welcome.Calls:
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errLegacy)
 	case wire.CallFields+len(text)+len(request.Rows) > wire.BodyMax:
@@ -80,6 +87,12 @@ func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc)
 		return fmt.Errorf("%w: the response ends within an item", wire.ErrProtocol)
 	}
 	return err
+}
+
+// hasExtendedFields reports whether a request would give a stream an ID field or a long field name.
+func hasExtendedFields(r wirecall.Request) bool {
+	return metafile.ExtendedSchema(r.Config.Schema) || metafile.ExtendedChange(r.Change.Schema) ||
+		r.Config.History != nil && metafile.Extended(r.Config.History)
 }
 
 // deliver passes the complete items of b to f, and moves the rest to the start of b.

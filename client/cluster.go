@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/wire"
 )
@@ -12,7 +13,7 @@ import (
 // Cluster returns what the node that the client is connected to knows of its cluster, nil if
 // the server is no node of one.
 func (c *Client) Cluster(ctx context.Context) (*wire.Cluster, error) {
-	return c.askCluster(ctx, &wire.Stats{})
+	return c.askCluster(ctx, &wire.Stats{}, false)
 }
 
 // Manage has a cluster make a change, and returns what it is then. With one address the client
@@ -23,7 +24,8 @@ func (c *Client) Manage(ctx context.Context, do wire.Change) (*wire.Cluster, err
 	if err != nil {
 		return nil, err
 	}
-	return c.askCluster(ctx, &wire.Manage{JSON: text})
+	extended := do.Create != nil && metafile.ExtendedSchema(do.Create.Schema)
+	return c.askCluster(ctx, &wire.Manage{JSON: text}, extended)
 }
 
 // serverFigures are what a Stats for no stream has.
@@ -53,10 +55,17 @@ func (c *Client) Streams(ctx context.Context) ([]string, error) {
 	return f.Streams, err
 }
 
-// askCluster sends a request that the connected node answers with what it knows now.
-func (c *Client) askCluster(ctx context.Context, request wire.Message) (*wire.Cluster, error) {
+// askCluster sends a request that the connected node answers with what it knows now. extended says that it has
+// an ID field or a long field name.
+func (c *Client) askCluster(ctx context.Context, request wire.Message, extended bool) (*wire.Cluster, error) {
 	var m wire.Stats
-	if err := c.call(ctx, &m, func(*link) (wire.Message, error) { return request, nil }); err != nil {
+	err := c.call(ctx, &m, func(l *link) (wire.Message, error) {
+		if extended && !l.welcome.IDFields {
+			return nil, errNoIDFields
+		}
+		return request, nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	f, err := figuresOf(m)

@@ -208,7 +208,8 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	}
 	var opened wire.Opened
 	open := &wire.Open{Producer: s.producer, Instance: s.instance,
-		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name}
+		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name,
+		IDFields: l.welcome.IDFields}
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -259,6 +260,9 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 	e, err := n.leading(ctx)
 	if err == nil && !o.Compaction.IsZero() { // an older release would ignore the setting
 		err = n.requireLevel(ctx, state.LevelChanges, "compacted streams")
+	}
+	if err == nil && metafile.ExtendedSchema(o.Schema) {
+		err = n.requireLevel(ctx, state.LevelExtended, metafile.ExtendedFields)
 	}
 	if err = errors.Join(err, n.room()); err != nil {
 		return nil, d, err

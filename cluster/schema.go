@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -52,6 +53,11 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 	for _, err := range []error{p.checkShared(l.id, l.set), n.room(),
 		n.requireLevel(ctx, state.LevelChanges, "schema changes")} {
 		if err != nil {
+			return err
+		}
+	}
+	if metafile.ExtendedChange(&c) {
+		if err := n.requireLevel(ctx, state.LevelExtended, metafile.ExtendedFields); err != nil {
 			return err
 		}
 	}

@@ -122,7 +122,7 @@ func (r *Record) checkStrings(c Checkpoint, keys PublicKeys) error {
 	}
 	for i, f := range r.Schema.Fields() {
 		code := r.Schema.Uint(r.Row, i)
-		if _, has := r.Strings[f.Name]; has || code == 0 {
+		if _, has := r.Strings[f.Name]; has || code == 0 || r.Schema.MemberOf(i).Kind.IsID() {
 			continue
 		}
 		switch {

@@ -13,7 +13,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-const proofVersion = 1
+// Versions of a proof. The second is for a record whose schema has or had IDs or long names: a release that
+// cannot parse them would report tampering.
+const (
+	proofVersion         = 1
+	proofVersionExtended = 2
+)
 
 // A Proof shows that a checkpoint covers a record, or that it extends an older checkpoint. Checking it needs
 // only a public key. The paths are those of RFC 9162.
@@ -59,7 +64,7 @@ func ParseProof(text []byte) (*Proof, error) {
 	if err := json.Unmarshal(text, &head); err != nil {
 		return nil, malformed("a proof is JSON, as ledgerctl evidence prove writes it: %w", err)
 	}
-	if head.Version > proofVersion {
+	if head.Version > proofVersionExtended {
 		return nil, fmt.Errorf("%w: the proof has version %d", stream.ErrVersion, head.Version)
 	}
 	// Duplicate and unknown members are refused: people and other programs must read what was checked.
@@ -73,7 +78,8 @@ func ParseProof(text []byte) (*Proof, error) {
 }
 
 func (p *Proof) checkShape() error {
-	if p.Version != proofVersion || p.Checkpoint.IsZero() || (p.Record == nil) == (p.Consistency == nil) ||
+	known := p.Version == proofVersion || p.Version == proofVersionExtended
+	if !known || p.Checkpoint.IsZero() || (p.Record == nil) == (p.Consistency == nil) ||
 		p.Consistency != nil && (p.Consistency.Older.IsZero() || len(p.Entries) > 0) {
 		return malformed("a proof needs ledger_proof, a checkpoint, and either a record or an older checkpoint")
 	}

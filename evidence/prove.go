@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -92,6 +93,9 @@ func (l *Log) Prove(ctx context.Context, seq stream.Seq, at Checkpoint) (p *Proo
 		}
 		if p.Entries, err = t.audit.meaning(leaf, version, c.AuditSize); err != nil {
 			return err
+		}
+		if metafile.Extended(t.audit.history.Prefix(version)) {
+			p.Version = proofVersionExtended
 		}
 		_, err = p.checkRecord()
 		return err

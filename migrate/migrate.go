@@ -262,9 +262,8 @@ func (m *migration) settle() error {
 	if m.o.Capacity != 0 {
 		m.meta.Capacity = m.o.Capacity
 	}
-	if m.meta.Capacity < 1 || m.meta.Capacity > stream.CapacityMax {
-		return fmt.Errorf("%w: capacity %d must be from 1 to %d records", stream.ErrOption, m.meta.Capacity,
-			stream.CapacityMax)
+	if err := streamdir.CheckCapacity(m.meta.Capacity, m.meta.Schema.Width()); err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
 	if m.o.Layout != nil {
 		m.meta.Layout = m.o.Layout.String()
@@ -365,6 +364,10 @@ func (m *migration) remove(name string) error {
 
 // finish makes the destination a stream.
 func (m *migration) finish() error {
+	id, _ := metafile.ParseID(m.meta.ID) // it was formatted or decoded
+	if err := streamdir.WriteSchemas(m.fsys, m.dest, id, m.meta.Versions()); err != nil {
+		return err
+	}
 	if err := m.replace(metafile.StreamFile, m.meta.Encode); err != nil {
 		return err
 	}

@@ -66,6 +66,9 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	if x.readsDictionary() && errors.Is(err, wire.ErrStale) { // an election must not end a tail
 		s, err = x.open(ctx, store.OpenOptions{})
 	}
+	if err == nil && x.Op == wirecall.OpOpen.Name && !x.IDFields {
+		err = checkOlderClient(x.Name, s.Versions())
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -128,6 +128,9 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	if err = o.selectVersion(h, tag); err == nil {
 		err = o.fresh(ctx)
 	}
+	if err == nil && !m.IDFields {
+		err = checkOlderClient(m.Name, h.Settings().Versions())
+	}
 	if err != nil {
 		o.close()
 		return nil, err

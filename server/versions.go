@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -57,6 +58,14 @@ func taggedVersion(name string, h *schema.History, id [16]byte, tag *uint32) (*s
 	}
 	return nil, fmt.Errorf("%w: %s has schema %q, and no version with the tag %08x", stream.ErrSchemaMismatch,
 		name, h.Newest().Schema, *tag)
+}
+
+// checkOlderClient refuses a stream whose schema a client that does not know ID fields could not parse.
+func checkOlderClient(name string, h *schema.History) error {
+	if metafile.Extended(h) {
+		return fmt.Errorf("%w: %s has %s: upgrade the client", stream.ErrVersion, name, metafile.ExtendedFields)
+	}
+	return nil
 }
 
 // confirmVersion calls find, which selects a version of a stream's schema. If there is none, a cluster's

@@ -1,12 +1,9 @@
 package stream
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"path/filepath"
 
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -83,20 +80,7 @@ func (d *dirState) storedAt(seq uint64) *schema.Schema {
 // saveSchemas brings the second copy of the history up to date. Only repair needs it, so a failure is
 // an event, and the next Open retries.
 func (s *Stream) saveSchemas(h *schema.History) {
-	if err := writeSchemas(s.fsys, s.dir, s.id, h); err != nil {
+	if err := streamdir.WriteSchemas(s.fsys, s.dir, s.id, h); err != nil {
 		s.emit(Event{Kind: EventLost, Err: fmt.Errorf("%s is not up to date: %w", metafile.SchemasFile, err)})
 	}
-}
-
-// writeSchemas replaces the second copy of the history in dir, unless it is up to date or h is nil.
-func writeSchemas(fsys disk.FS, dir string, id [16]byte, h *schema.History) error {
-	if h == nil {
-		return nil
-	}
-	b, err := metafile.Schemas{ID: metafile.FormatID(id), Schemas: h}.Encode()
-	old, _ := streamdir.Read(fsys, filepath.Join(dir, metafile.SchemasFile), streamdir.SmallMax)
-	if err != nil || bytes.Equal(old, b) {
-		return err
-	}
-	return streamdir.Replace(fsys, dir, metafile.SchemasFile, disk.Content(b))
 }

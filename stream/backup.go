@@ -205,7 +205,7 @@ func (b *backup) run(dir string) error {
 		return err
 	}
 	b.withdrawEnds(n)
-	if err := writeSchemas(b.fsys, b.dest, b.info.ID, b.info.History); err != nil {
+	if err := streamdir.WriteSchemas(b.fsys, b.dest, b.info.ID, b.info.Versions()); err != nil {
 		return err
 	}
 	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {

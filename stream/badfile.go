@@ -95,7 +95,7 @@ func (d *dirState) byFooter(fsys disk.FS, path string) (segment.Layout, uint64) 
 		return 0, 0
 	}
 	foot, err := segment.DecodeFooter(b)
-	if err != nil || foot.Meta.ID != d.info.ID || !foot.Meta.Schema.Equal(stored) {
+	if err != nil || foot.Meta.ID != d.info.ID || !foot.Meta.Schema.StoredAs(stored) {
 		return 0, 0
 	}
 	if foot.Count == 0 { // the size says it

@@ -273,7 +273,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 		return nil, err
 	}
 	s.takeUpTime()
-	s.saveSchemas(s.info.History)
+	s.saveSchemas(s.info.Versions())
 	return s, nil
 }
 

@@ -230,24 +230,19 @@ func (o Options) validate() error {
 	} else if o.Schema.Unit() == 0 {
 		bad("the schema is the zero Schema: schema.New makes one")
 	}
-	if o.Capacity < 1 || o.Capacity > CapacityMax {
-		bad("capacity %d must be from 1 to %d records", o.Capacity, CapacityMax)
+	width := o.storedWidth()
+	if err := streamdir.CheckCapacity(o.Capacity, width); err != nil {
+		bad("%v", err)
+	} else if width > 0 && journal.Size(o.Capacity, width) > math.MaxInt {
+		bad("a segment of %d records of %d bytes is larger than this system can map", o.Capacity, width)
 	}
 	if o.Journals < JournalsMin || o.Journals > JournalsMax {
 		bad("journal count %d must be from %d to %d", o.Journals, JournalsMin, JournalsMax)
 	}
-	stored := o.Schema
 	if o.History != nil {
 		if _, n := o.History.Find(o.Schema); n == 0 {
 			bad("the schema %v is not a version in History", o.Schema)
-		} else {
-			stored = o.History.Newest().Stored
 		}
-	}
-	if stored != nil && o.Capacity > 0 && o.Capacity <= CapacityMax &&
-		journal.Size(o.Capacity, stored.Width()) > math.MaxInt {
-		bad("a segment of %d records of %d bytes is larger than this system can map",
-			o.Capacity, stored.Width())
 	}
 	if o.Durability > Replicated {
 		bad("durability %d", o.Durability)
@@ -274,6 +269,17 @@ func (o Options) validate() error {
 		errs = append(errs, fmt.Errorf("%w: %w", ErrOption, err))
 	}
 	return errors.Join(append(errs, o.validateCompaction())...)
+}
+
+// storedWidth returns the size of new records on disk, or 0 without a schema.
+func (o Options) storedWidth() int {
+	switch {
+	case o.History != nil && o.History.Len() > 0:
+		return o.History.Newest().Stored.Width()
+	case o.Schema != nil:
+		return o.Schema.Width()
+	}
+	return 0
 }
 
 // meta returns the stored form of an Info.

@@ -9,7 +9,7 @@ import (
 // encodeSettings returns a stream.json for i whose version is at least that of the streams in dirs.
 func encodeSettings(fsys disk.FS, i Info, dirs ...string) ([]byte, error) {
 	m := i.meta()
-	if m.HasFeatures() { // the highest version
+	if m.HasFeatures() { // they decide the version
 		return m.Encode()
 	}
 	for _, dir := range dirs {

@@ -38,7 +38,7 @@ func (t *Tier) beginExpiry(ctx context.Context, base, next *Root) (done func(err
 		return nil, err
 	}
 	err = t.withSource(func(s *source) error {
-		next.Altered = next.Altered || s.files.altered()
+		next.noteSchema(s.files)
 		if err := s.files.store(ctx, t, next); err != nil {
 			return err
 		}

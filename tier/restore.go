@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -280,6 +281,10 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	b, err := gaps(drops, held, r.survey.start, r.root.Floor, r.end).Encode()
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))
+	}
+	if err == nil && r.stream.Extended() { // a repair needs the long names even if no writer opens the copy
+		id, _ := metafile.ParseID(r.stream.ID) // it was decoded
+		err = streamdir.WriteSchemas(r.fsys, r.dest, id, r.stream.Versions())
 	}
 	if err != nil {
 		return err

@@ -20,11 +20,13 @@ import (
 
 // Versions of a root. A cluster writes the second: an older release would lose its Index. The third
 // is for a stream with several schema versions, which an older release cannot read. The fourth has Evidence.
+// The fifth is for a stream with IDs or long names.
 const (
 	rootVersion         = 1
 	rootVersionIndexed  = 2
 	rootVersionAltered  = 3
 	rootVersionEvidence = 4
+	rootVersionExtended = 5
 )
 
 // Limits of what is read from a bucket.
@@ -67,6 +69,8 @@ type Root struct {
 	TablesDue   uint64 `json:"tables_due,string,omitzero"` // see TableState
 
 	Evidence []EvidenceLog `json:"evidence,omitempty"` // oldest first
+
+	extended bool // see metafile.Extended; the version records it
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -207,15 +211,19 @@ func (r *Root) encode() ([]byte, error) {
 	if len(r.Evidence) > 0 {
 		r.Version = rootVersionEvidence
 	}
+	if r.extended {
+		r.Version = rootVersionExtended
+	}
 	return metafile.EncodeSidecar(r)
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
 	r := new(Root)
-	if err := metafile.DecodeSidecarUpTo(rootVersionEvidence, "", b, r); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionExtended, "", b, r); err != nil {
 		return nil, err
 	}
+	r.extended = r.Version == rootVersionExtended
 	if _, err := metafile.ParseID(r.Stream); err != nil {
 		return nil, err
 	}

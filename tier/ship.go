@@ -135,6 +135,9 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 	if len(src.files.evidence) > 0 {
 		head.Version = tailVersionEvidence
 	}
+	if src.files.extended() {
+		head.Version = tailVersionExtended
+	}
 	p, packed, err := encodePiece(head, fresh, rows)
 	if err == nil {
 		err = t.store.putBytes(ctx, p.key, packed)

@@ -84,10 +84,12 @@ type tailFile struct {
 
 // Versions of a piece. The second is for a stream with several schema versions. Its records have the stored
 // schema of one of them: the sequence numbers select it, and the tag confirms it. The third may have extents.
+// The fourth is for a stream with IDs or long names.
 const (
 	tailVersion         = 1
 	tailVersionAltered  = 2
 	tailVersionEvidence = 3
+	tailVersionExtended = 4
 )
 
 func encodePiece(h tailHead, files map[string][]byte, rows []byte) (piece, []byte, error) {
@@ -120,7 +122,7 @@ func decodePiece(p piece, packed []byte) (h tailHead, files map[string][]byte, r
 	if err := json.Unmarshal(line, &h); err != nil {
 		return h, nil, nil, err
 	}
-	if h.Version > tailVersionEvidence {
+	if h.Version > tailVersionExtended {
 		return h, nil, nil, ErrVersion
 	}
 	files = make(map[string][]byte)

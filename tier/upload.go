@@ -186,7 +186,8 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 	}
 	next.Owner, next.Epoch = t.state.Owner, t.state.Epoch
 	next.Number, next.Name = base.Number+1, t.name()
-	next.Set, next.Altered = cmp.Or(files.set, base.Set), base.Altered || files.altered()
+	next.Set = cmp.Or(files.set, base.Set)
+	next.noteSchema(files)
 	for _, e := range more {
 		if e.First < next.End || e.First < next.Floor {
 			return nil, fmt.Errorf("%w: from %d", ErrForked, e.First)

@@ -81,3 +81,15 @@ func (f *smallFiles) altered() bool {
 	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
 	return err == nil && m.Schemas != nil
 }
+
+// extended reports whether the files are those of a stream with IDs or long names.
+func (f *smallFiles) extended() bool {
+	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
+	return err == nil && m.Extended()
+}
+
+// noteSchema raises the root's version to the one that the files need.
+func (r *Root) noteSchema(f *smallFiles) {
+	r.Altered = r.Altered || f.altered()
+	r.extended = r.extended || f.extended()
+}

@@ -48,7 +48,7 @@ func (d *dirState) footerCount(image []byte, s *schema.Schema) uint64 {
 	if err != nil || f.Meta.ID != d.id || f.Count > uint64(len(image))*blockValues/blockEntry {
 		return 0
 	}
-	if f.Count > 0 || !f.Meta.Schema.Equal(s) {
+	if f.Count > 0 || !f.Meta.Schema.StoredAs(s) {
 		return f.Count
 	}
 	// Only a packed footer has a count. Elsewhere, the CRC of any intact column shows its length.

@@ -192,6 +192,9 @@ func checkStream(m metafile.Stream) error {
 	case m.Capacity > streamdir.CapacityMax:
 		return fmt.Errorf("capacity %d is above %d", m.Capacity, streamdir.CapacityMax)
 	}
+	if err := streamdir.CheckCapacity(m.Capacity, m.Schema.Width()); err != nil {
+		return err
+	}
 	return m.Retention.Validate()
 }
 

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -92,8 +93,8 @@ func (d *dirState) infer(fsys disk.FS) error {
 		d.guess()
 		return nil
 	}
-	m := metafile.Stream{ID: metafile.FormatID(best.ID), Schema: best.Schema, Capacity: int(best.Capacity),
-		Durability: streamdir.Durabilities[modeCommit], Layout: layout.String()}
+	m := metafile.Stream{ID: metafile.FormatID(best.ID), Schema: d.withLongNames(best.Schema),
+		Capacity: int(best.Capacity), Durability: streamdir.Durabilities[modeCommit], Layout: layout.String()}
 	for _, j := range d.journals {
 		if h, ok, err := journal.DecodeHeaders(j.data); ok && err == nil && h.ID == best.ID &&
 			int(h.Mode) < len(streamdir.Durabilities) {
@@ -102,6 +103,15 @@ func (d *dirState) infer(fsys disk.FS) error {
 	}
 	d.setStream(m)
 	return nil
+}
+
+// withLongNames returns a footer's schema with the names of a damaged stream.json, if their short forms agree.
+func (d *dirState) withLongNames(stored *schema.Schema) *schema.Schema {
+	var old struct{ Schema *schema.Schema }
+	if json.Unmarshal(d.streamBytes, &old) == nil && stored.StoredAs(old.Schema) {
+		return old.Schema
+	}
+	return stored
 }
 
 // guess takes id and schema from a damaged stream.json if the tag of a file of
@@ -136,7 +146,7 @@ func (d *dirState) guess() {
 	if !slices.Contains(streamdir.Durabilities[:], out.Durability) {
 		out.Durability = streamdir.Durabilities[modeCommit]
 	}
-	if proven && out.Capacity >= 1 && out.Capacity <= streamdir.CapacityMax {
+	if proven && streamdir.CheckCapacity(out.Capacity, out.Schema.Width()) == nil {
 		d.setStream(out)
 	}
 }

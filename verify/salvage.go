@@ -158,7 +158,7 @@ func (r *rebuilder) columns(stored []segment.ColumnInfo) (sum uint32, t extent, 
 		at = next
 	}
 	old, err := segment.DecodeFooter(r.old[at:])
-	stands := err == nil && old.Meta.ID == r.id && old.Meta.Schema.Equal(r.schema) && old.Count == f.Count
+	stands := err == nil && old.Meta.ID == r.id && old.Meta.Schema.StoredAs(r.schema) && old.Count == f.Count
 	if stands {
 		f.Meta.Capacity = old.Meta.Capacity
 	}

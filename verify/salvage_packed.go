@@ -32,7 +32,7 @@ func salvagePacked(b []byte, s *schema.Schema, m metafile.Stream, first uint64) 
 			return ok
 		}
 		old, err := segment.DecodeFooter(b[footer:])
-		if err == nil && old.Meta.Schema.Equal(s) {
+		if err == nil && old.Meta.Schema.StoredAs(s) {
 			_, err = old.Locate(segment.Header{Version: 3, Count: n, FooterAt: int64(footer)})
 			if err == nil && try(old.Columns) {
 				return x, true

@@ -139,7 +139,7 @@ func (a *audit) auditGoodHeader(f *segmentFile, proven uint64) {
 		return
 	}
 	a.ranges(f.name, f.walk.ranges)
-	if m := f.walk.footer; m != nil && a.known && (m.Meta.ID != a.id || !m.Meta.Schema.Equal(f.schema)) {
+	if m := f.walk.footer; m != nil && a.known && (m.Meta.ID != a.id || !m.Meta.Schema.StoredAs(f.schema)) {
 		a.problem(Problem{File: f.name, Kind: KindForeign,
 			Offset:  f.size - int64(streamEntry+columnEntry*len(m.Columns)),
 			FromSeq: h.First, ToSeq: h.End(), Detail: "the footer's id or columns are not the stream's"})

@@ -65,7 +65,8 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
 	changed := !notExist(err) || bytes.Contains(d.streamBytes, []byte(`"schemas"`))
 	copied, err := metafile.DecodeSchemas(path, b)
-	if err == nil && (d.known && copied.ID == d.stream.ID || !d.known && d.provenBy(copied)) {
+	usable := err == nil && (d.known && copied.ID == d.stream.ID || !d.known && d.provenBy(copied))
+	if usable {
 		m := d.stream
 		if !d.known { // the files are in rows, or there are none
 			m = d.fromJournals(copied.ID)
@@ -73,7 +74,7 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 		d.setStream(m.WithVersions(copied.Schemas))
 	}
 	unknownFooter := func(m segment.Meta) bool { return m.ID == d.id && !d.ownTag(m.Schema.Tag(m.ID)) }
-	if changed && d.stream.Schemas == nil ||
+	if changed && !usable ||
 		d.known && (slices.ContainsFunc(footers, unknownFooter) || d.hasUnknownJournal(d.history, d.id)) {
 		d.known, d.schema, d.history, d.tag, d.stream, d.versionsLost = false, nil, nil, 0, metafile.Stream{}, true
 	}
@@ -148,8 +149,9 @@ func (d *dirState) hasUnknownJournal(h *schema.History, id [16]byte) bool {
 // whyUnknown explains why a repair cannot write stream.json.
 func (d *dirState) whyUnknown() string {
 	if d.versionsLost {
-		return "the schema has changed, and only stream.json and " + metafile.SchemasFile + " record its versions and " +
-			"defaults: put a copy of one of them back, or repair from a backup that was taken after the last change"
+		return "the schema has changed or has long names, and only stream.json and " + metafile.SchemasFile +
+			" record its versions and defaults: put a copy of one of them back, or repair from a backup that was " +
+			"taken after the last change"
 	}
 	return "the schema cannot be recovered from this file or from any column file"
 }
@@ -164,7 +166,8 @@ func (b *backup) hasVersionsOf(r *planner) bool {
 		return h.StoredByTag(b.id, r.tag) != nil
 	}
 	unknown := func(tag uint32) bool { return h.StoredByTag(b.id, tag) == nil }
-	return !slices.ContainsFunc(r.tags, unknown) && !r.hasUnknownJournal(h, b.id) && (!r.versionsLost || h.Len() > 1)
+	return !slices.ContainsFunc(r.tags, unknown) && !r.hasUnknownJournal(h, b.id) &&
+		(!r.versionsLost || metafile.NeedsSchemasFile(h))
 }
 
 // readSchemas reads the second copy of the history. A writer creates it when it is missing or outdated.
@@ -191,7 +194,7 @@ func (r *planner) schemasFile() error {
 	if r.schemasErr == nil {
 		return nil
 	}
-	if r.stream.Schemas == nil {
+	if !metafile.NeedsSchemasFile(r.stream.Versions()) {
 		r.aside(metafile.SchemasFile, 0, 0, "the stream has one schema version")
 		return nil
 	}

@@ -12,17 +12,22 @@ import (
 // and a release refuses a stream that has one it does not know.
 const VersionFeatures = 5
 
+// versionExtended is the version of a stream.json with FeatureExtended. A reader of version 5 parses the schema
+// before it checks the features.
+const versionExtended = 6
+
 // Names of the format features.
 const (
 	FeatureSchemas    = "schemas"
 	FeatureCompaction = "compaction"
 	FeatureEvidence   = "evidence"
+	FeatureExtended   = "extended_fields"
 )
 
 // Evidence is the folder of a stream's tamper evidence: see package evidencelog.
 const Evidence = "evidence"
 
-var knownFeatures = []string{FeatureSchemas, FeatureCompaction, FeatureEvidence}
+var knownFeatures = []string{FeatureSchemas, FeatureCompaction, FeatureEvidence, FeatureExtended}
 
 // features returns the format features that the settings use.
 func (s Stream) features() []string {
@@ -36,12 +41,22 @@ func (s Stream) features() []string {
 	if s.Evidence {
 		used = append(used, FeatureEvidence)
 	}
+	if s.Extended() {
+		used = append(used, FeatureExtended)
+	}
 	return used
 }
 
-// checkFeatures returns disk.ErrVersion if the file at path lists an unknown feature.
-func checkFeatures(path string, listed []string) error {
-	for _, name := range listed {
+// checkFeatures returns disk.ErrVersion if b, the intact file at path, lists an unknown feature. It decodes
+// nothing else, because a feature may change the form of any other member.
+func checkFeatures(path string, b []byte) error {
+	var listed struct {
+		Features []string `json:"features"`
+	}
+	if err := openUpTo(versionExtended, path, b, &listed); err != nil {
+		return err
+	}
+	for _, name := range listed.Features {
 		if !slices.Contains(knownFeatures, name) {
 			return fmt.Errorf("%w: %s uses the feature %q, which needs a newer release", disk.ErrVersion, path, name)
 		}

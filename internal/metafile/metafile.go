@@ -205,6 +205,8 @@ func (s Stream) Encode() ([]byte, error) {
 // needs returns the version that the settings need.
 func (s Stream) needs() int {
 	switch {
+	case s.Extended():
+		return versionExtended
 	case len(s.features()) > 0:
 		return VersionFeatures
 	case s.Layout == "packed":
@@ -219,12 +221,12 @@ func (s Stream) needs() int {
 
 // DecodeStream reads stream.json. path is for errors only.
 func DecodeStream(path string, b []byte) (Stream, error) {
-	var s storedStream
-	if err := openUpTo(VersionFeatures, path, b, &s); err != nil {
+	if err := checkFeatures(path, b); err != nil {
 		return Stream{}, err
 	}
-	if err := checkFeatures(path, s.Features); err != nil {
-		return Stream{}, err
+	var s storedStream
+	if err := json.Unmarshal(b, &s); err != nil {
+		return Stream{}, &disk.CorruptError{Path: path, Offset: -1, Err: err}
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schema == nil || s.Capacity < 1 ||
 		s.Version != s.needs() || !slices.Equal(s.Features, s.features()) || !s.endsWithSchema() {

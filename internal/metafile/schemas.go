@@ -6,8 +6,14 @@ import (
 )
 
 // SchemasFile is a second copy of the schema history in stream.json. Only repair reads it: segments
-// record neither defaults nor the versions whose records were dropped.
+// record neither defaults nor the versions whose records were dropped, nor long names.
 const SchemasFile = "schemas.json"
+
+// schemasVersionExtended is the version of a SchemasFile whose history is Extended.
+const schemasVersionExtended = 2
+
+// NeedsSchemasFile reports whether a stream with the history h has a SchemasFile.
+func NeedsSchemasFile(h *schema.History) bool { return h.Len() > 1 || Extended(h) }
 
 // Schemas is the content of SchemasFile.
 type Schemas struct {
@@ -19,13 +25,16 @@ type Schemas struct {
 // Encode returns the bytes of SchemasFile.
 func (s Schemas) Encode() ([]byte, error) {
 	s.Version = version
+	if Extended(s.Schemas) {
+		s.Version = schemasVersionExtended
+	}
 	return seal(s)
 }
 
 // DecodeSchemas reads SchemasFile. path is for errors only.
 func DecodeSchemas(path string, b []byte) (Schemas, error) {
 	var s Schemas
-	if err := open(path, b, &s); err != nil {
+	if err := openUpTo(schemasVersionExtended, path, b, &s); err != nil {
 		return Schemas{}, err
 	}
 	if _, err := ParseID(s.ID); err != nil || s.Schemas == nil {

@@ -133,9 +133,8 @@ func (s *Store) WriteVersions(name string, h *schema.History) error {
 	if err != nil || m.Versions().Len() == h.Len() {
 		return err
 	}
-	if m = m.WithVersions(h); !m.HasFeatures() { // no file of a later version is left
-		m.Version = min(m.Version, metafile.VersionPacked)
-	}
+	m = m.WithVersions(h)
+	m.Version = min(m.Version, metafile.VersionPacked) // no file of a later version is left, so the features decide
 	b, err := m.Encode()
 	if err != nil {
 		return err

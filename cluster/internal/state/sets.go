@@ -159,6 +159,9 @@ func (s *State) createSet(body []byte) Outcome {
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
 	}
+	if err := d.fieldsFit(s.Level); err != nil {
+		return Outcome{Err: err}
+	}
 	x := &Set{Name: d.Name, ID: d.ID, Key: d.Key, Partitions: d.Partitions}
 	if err := x.Check(d.Versions()); err != nil {
 		return Outcome{Err: err}

@@ -8,13 +8,14 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelEvidence
+const LevelMax = LevelExtended
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -40,6 +41,9 @@ const LevelChanges = 7
 
 // LevelEvidence adds tamper evidence: command.Evidence, command.Keys, and a command's Audited.
 const LevelEvidence = 8
+
+// LevelExtended adds ID fields and long field names: see metafile.Extended.
+const LevelExtended = 9
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
@@ -104,6 +108,15 @@ func (s *State) fits(d Definition) error {
 	}
 	if !d.Compaction.IsZero() && s.Level < LevelChanges {
 		return fmt.Errorf("%w: compaction needs level %d", ErrLevel, LevelChanges)
+	}
+	return d.fieldsFit(s.Level)
+}
+
+// fieldsFit returns ErrLevel for fields that need a higher format level. An older release refuses them as
+// malformed, so all nodes come to the same state.
+func (d Definition) fieldsFit(level uint32) error {
+	if level < LevelExtended && metafile.Extended(d.Versions()) {
+		return fmt.Errorf("%w: %s need level %d", ErrLevel, metafile.ExtendedFields, LevelExtended)
 	}
 	return nil
 }

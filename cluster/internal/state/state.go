@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
@@ -197,7 +198,7 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 	case command.Alter:
 		o.Err = st.alter(c.Body)
 	case command.AlterSchema:
-		o = st.alterSchema(c.Body)
+		o = st.alterSchema(c.Body, s.Level)
 	case command.Consumer:
 		o = st.consume(s.Clock, c.Body)
 	case command.Learn, command.Intern:
@@ -360,10 +361,11 @@ func (d Definition) Check() error {
 		return err
 	case d.Schema == nil || d.Schema.Width() == 0:
 		return errors.New("no schema")
-	case d.Capacity < 1 || d.Capacity > capacityMax:
-		return fmt.Errorf("capacity %d must be from 1 to %d records", d.Capacity, capacityMax)
 	case d.First > 1<<62:
 		return fmt.Errorf("first number %d is too high", d.First)
+	}
+	if err := streamdir.CheckCapacity(d.Capacity, d.Schema.Width()); err != nil {
+		return err
 	}
 	return d.checkVersions()
 }
@@ -373,9 +375,6 @@ func (d Definition) checkStored() error {
 	d.Name, _, _ = partition.SplitName(d.Name)
 	return d.Check()
 }
-
-// capacityMax is that of package stream.
-const capacityMax = 1 << 24
 
 // A saved State is a checkpoint's JSON.
 type saved struct {

@@ -92,7 +92,7 @@ func VersionOf(h *schema.History, s *schema.Schema) (*schema.Schema, command.Ver
 // alterSchema adds a version to a stream, or to every member of its set, or changes nothing.
 // The active segments end here, on all nodes. It must refuse all that stream.Stream.Alter would: a node
 // stops if its files cannot follow the state.
-func (s *Stream) alterSchema(body []byte) Outcome {
+func (s *Stream) alterSchema(body []byte, level uint32) Outcome {
 	var x NewSchema
 	if err := json.Unmarshal(body, &x); err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", command.ErrMalformed, err)}
@@ -104,6 +104,9 @@ func (s *Stream) alterSchema(body []byte) Outcome {
 		if definitions[i], err = x.applyTo(st); err != nil {
 			return Outcome{Err: fmt.Errorf("%w: %w", stream.ErrOption, err)}
 		}
+	}
+	if err := definitions[0].fieldsFit(level); err != nil {
+		return Outcome{Err: err}
 	}
 	// The members of a set have the same versions.
 	if definitions[0].Versions().Len() == s.Versions().Len() && x.Capacity == nil && x.Retention == nil {

@@ -7,6 +7,7 @@
 package streamdir
 
 import (
+	"fmt"
 	"io/fs"
 	"strings"
 
@@ -33,6 +34,18 @@ const (
 	// file, in bytes.
 	SmallMax = 64 << 20
 )
+
+// CheckCapacity returns an error unless a segment may have so many records of that width. Records with IDs can
+// be wider than schema.WidthMax. A segment then has fewer, so that the sizes of journals and frames keep their bounds.
+func CheckCapacity(capacity, width int) error {
+	if capacity < 1 || capacity > CapacityMax {
+		return fmt.Errorf("capacity %d must be from 1 to %d records", capacity, CapacityMax)
+	}
+	if most := int64(CapacityMax) * schema.WidthMax / int64(max(width, schema.WidthMax)); int64(capacity) > most {
+		return fmt.Errorf("capacity %d must be at most %d for records of %d bytes", capacity, most, width)
+	}
+	return nil
+}
 
 // JournalMax is the size of the largest journal, in bytes.
 func JournalMax() int64 { return journal.Size(CapacityMax, schema.WidthMax) }
