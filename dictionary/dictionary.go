@@ -90,6 +90,9 @@ func Load(dir string, id [16]byte) (*Dictionary, error) {
 // number n is entry n−1. A text that is there twice is an error.
 func (d *Dictionary) SetEntries(field string, list []Entry) error {
 	field = d.keyForChange(field)
+	if err := checkField(d.versions, field); err != nil {
+		return err
+	}
 	l := &dictfile.List{}
 	for _, e := range list {
 		if l.Find(e.Text) != 0 {
@@ -260,6 +263,9 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	field = d.keyForChange(field)
 	if n, ok := d.Number(field, text); ok {
 		return n, nil
+	}
+	if err := checkField(d.versions, field); err != nil {
+		return 0, err
 	}
 	text, _ = Composed(text)
 	if err := check(text); err != nil {

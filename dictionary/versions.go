@@ -1,6 +1,9 @@
 package dictionary
 
 import (
+	"fmt"
+
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -9,13 +12,30 @@ import (
 // strings under the original name. It shares its content with d, so keep changing only one of the two.
 // A dictionary that is loaded from a stream's directory already knows the stream's versions.
 func (d *Dictionary) WithVersions(h *schema.History) *Dictionary {
-	if h == d.versions || h == nil || h.Len() == 1 {
+	if h == d.versions || h == nil || !matters(h) {
 		return d
 	}
 	view := *d
 	view.versions = h
 	return &view
 }
+
+// matters reports whether a dictionary needs the history: to follow renames, or to refuse ID fields.
+func matters(h *schema.History) bool { return h.Len() > 1 || h.Newest().Stored.HasIDs() }
+
+// checkField refuses strings for an ID field of h, which may be nil, and for its words.
+func checkField(h *schema.History, field string) error {
+	if h == nil || !h.Newest().Stored.HasIDs() {
+		return nil
+	}
+	if m, ok := h.Member(h.Newest().Stored, fieldname.Declared(field)); ok && m.Kind.IsID() {
+		return fmt.Errorf("%w: %s is %v: records hold its text, so it has no dictionary", stream.ErrOption, m.Name, m.Kind)
+	}
+	return nil
+}
+
+// CheckField returns a stream.ErrOption if the field is an ID, which cannot have strings.
+func (internalAPI) CheckField(h *schema.History, field string) error { return checkField(h, field) }
 
 // OriginalName returns the name under which a field's strings are stored.
 func (d *Dictionary) OriginalName(field string) string {
@@ -40,8 +60,8 @@ func (d *Dictionary) loadVersions() {
 	if d.dir == "" {
 		return
 	}
-	if info, err := stream.ReadInfo(d.dir); err == nil && info.History != nil {
-		d.versions = info.History
+	if info, err := stream.ReadInfo(d.dir); err == nil && matters(info.Versions()) {
+		d.versions = info.Versions()
 	}
 }
 

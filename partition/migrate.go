@@ -95,6 +95,9 @@ func movedKey(key string, o migrate.Options, old *schema.Schema) (string, error)
 	if err != nil {
 		return "", err
 	}
+	if f.Kind.IsID() {
+		return "", idKeyError(f)
+	}
 	if f.Scale != was.Scale || f.IsTime() && old.Unit() != o.Schema.Unit() {
 		return "", fmt.Errorf("%w: %s would get other values, and its records belong to other partitions",
 			ErrKey, key)
@@ -104,13 +107,13 @@ func movedKey(key string, o migrate.Options, old *schema.Schema) (string, error)
 
 // fieldOf returns the field of the new schema that has the values of an old one.
 func fieldOf(old string, o migrate.Options) (schema.Field, error) {
-	for _, f := range o.Schema.Fields() {
+	for _, f := range o.Schema.Members() {
 		from, renamed := o.Renamed[f.Name]
 		if !renamed {
 			from = f.Name
 		}
 		if _, constant := o.Values[f.Name]; !constant && from == old {
-			return f, nil
+			return f.Field, nil
 		}
 	}
 	return schema.Field{}, fmt.Errorf("%w: the key field %s must be kept", ErrKey, old)

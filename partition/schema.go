@@ -205,8 +205,8 @@ func (s settings) keyIn(h *schema.History, version *schema.Schema, given KeyFunc
 
 // nameIn returns the name that a field has in the version s, or field itself if s lacks it.
 func nameIn(h *schema.History, s *schema.Schema, field string) string {
-	if i, ok := h.Index(s, field); ok {
-		return s.Field(i).Name
+	if m, ok := h.Member(s, field); ok {
+		return m.Name
 	}
 	return field
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -116,6 +117,9 @@ func (s settings) keyOf(sch *schema.Schema, given KeyFunc) (KeyFunc, error) {
 	case given != nil:
 		return given, nil
 	}
+	if m, ok := sch.Member(fieldname.Declared(s.Key)); ok && m.Kind.IsID() {
+		return nil, idKeyError(m.Field)
+	}
 	i, ok := sch.Index(s.Key)
 	if !ok {
 		return nil, fmt.Errorf("%w: the records have no field %q: %v", ErrKey, s.Key, sch)
@@ -124,6 +128,12 @@ func (s settings) keyOf(sch *schema.Schema, given KeyFunc) (KeyFunc, error) {
 		return func(r []byte) uint64 { return uint64(sch.Int(r, i)) }, nil
 	}
 	return func(r []byte) uint64 { return sch.Uint(r, i) }, nil
+}
+
+// idKeyError refuses an ID field as the key.
+func idKeyError(f schema.Field) error {
+	return fmt.Errorf("%w: %s is %v, and a key must be an integer field, such as a symbol or an account",
+		ErrKey, f.Name, f.Kind)
 }
 
 // Of returns the partition of n that a key belongs to: docs/format.md describes it, for

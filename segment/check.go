@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/fieldname"
 	"github.com/klauspost/crc32"
 )
 
@@ -149,7 +150,7 @@ func (v *view) stored(c int) []byte {
 }
 
 func (v *view) columnName(c int) string {
-	return fmt.Sprintf("column %s", columnField(v.f.s, c).Name)
+	return fmt.Sprintf("column %s", fieldname.Describe(columnField(v.f.s, c).Name))
 }
 
 // loadFooter returns the footer, checked, from the mapping if there is one.

@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
@@ -102,7 +103,8 @@ func ColumnOf[T Int](g Segment, field string) (Column[T], error) {
 func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
 	if want := kindOf(g.Schema(), field); KindOf[T]() != want {
 		var v T
-		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, columnField(g.Schema(), field+1).Name, want, v)
+		name := fieldname.Describe(columnField(g.Schema(), field+1).Name)
+		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, name, want, v)
 	}
 	v, err := g.unpacked(field)
 	if err != nil {

@@ -144,9 +144,13 @@ func (seg Segment) index(name string) (int, error) {
 	if name == "ts" {
 		return TimeField, nil
 	}
-	i, ok := seg.Schema().Index(name)
+	m, ok := seg.Schema().Member(name)
 	if !ok {
 		return 0, fmt.Errorf("%w: %q", ErrField, name)
 	}
-	return i, nil
+	if m.Kind.IsID() {
+		return 0, fmt.Errorf("%w: %s is %v, not an integer: read it from rows with schema.Member.Bytes",
+			ErrKind, name, m.Kind)
+	}
+	return m.Index, nil
 }

@@ -59,8 +59,8 @@ func (snap *Snapshot) Horizon() Seq {
 func (snap *Snapshot) CompactionKey() (names []string) {
 	for _, name := range snap.gone.key {
 		if h := snap.v.history; h != nil {
-			field, _ := h.Index(snap.s, name) // a key field cannot be retired
-			name = snap.s.Field(field).Name
+			m, _ := h.Member(snap.s, name) // a key field cannot be retired
+			name = m.Name
 		}
 		names = append(names, name)
 	}

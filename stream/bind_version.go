@@ -54,15 +54,16 @@ func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema)
 		return fmt.Errorf("%w: the stream is open with %v, but %v has the field names of %v; name its fields "+
 			"as in the version that it is for, and open the stream with that", ErrSchemaMismatch, named, t, chosen)
 	}
-	lacks := func(s *schema.Schema, f schema.Field) bool {
-		_, found := h.Index(s, f.Name)
+	lacks := func(s *schema.Schema, m schema.Member) bool {
+		_, found := h.Member(s, m.Name)
 		return !found
 	}
-	if !slices.ContainsFunc(named.Fields(), func(f schema.Field) bool { return lacks(chosen, f) }) {
+	if !slices.ContainsFunc(named.Members(), func(m schema.Member) bool { return lacks(chosen, m) }) {
 		return nil
 	}
+	members := chosen.Members()
 	for i, matches := range matchingNames(t, h, chosen) {
-		if !matches && lacks(named, chosen.Field(i)) {
+		if !matches && lacks(named, members[i]) {
 			return fmt.Errorf("%w: the stream is open with %v: %w", ErrSchemaMismatch, named, bindable(t, named))
 		}
 	}
@@ -116,9 +117,10 @@ func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 	return best
 }
 
-// matchingNames reports for each field of s whether t, which fits s, names it by any name that it has had.
+// matchingNames reports for each member of s whether t, which fits s, names it by any name that it has had.
 func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches []bool) {
 	fold := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
+	members := s.Members()
 	field := -2 // seq and ts come first
 	for f := range t.Fields() {
 		if f.Name == "_" {
@@ -126,7 +128,7 @@ func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches
 		}
 		same := func(name string) bool { return fold(name) == fold(f.Name) }
 		if field >= 0 {
-			matches = append(matches, slices.ContainsFunc(h.Names(s.Field(field).Name), same))
+			matches = append(matches, slices.ContainsFunc(h.Names(members[field].Name), same))
 		}
 		field++
 	}

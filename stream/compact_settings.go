@@ -20,7 +20,8 @@ const TombstoneLifetimeDefault = 24 * time.Hour
 // It is chosen at creation and excludes retention rules and a tier. The zero value is no compaction.
 // Fields keep the names that they had at creation. See docs/compaction.md.
 type Compaction struct {
-	// Key lists the key fields, separated by commas. Together they have at most 16 bytes.
+	// Key lists the key fields, separated by commas. Together they have at most 16 bytes, so
+	// uuid, char8 and char16 fit.
 	Key string `json:"key"`
 	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares
 	// fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses.
@@ -108,8 +109,8 @@ func (c Compaction) CheckVersions(h *schema.History) error {
 		return err
 	}
 	for _, slot := range rule.Fields() {
-		name := h.Newest().Stored.Field(slot).Name
-		if _, visible := h.Newest().Schema.Index(name); !visible {
+		name := h.Newest().Stored.MemberOf(slot).Name
+		if _, visible := h.Newest().Schema.Member(name); !visible {
 			return fmt.Errorf("%s cannot be retired: the compaction key or the tombstone filter uses it", name)
 		}
 	}

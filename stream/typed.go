@@ -18,7 +18,8 @@ type Typed[T any] struct {
 
 // Bind checks once that T's memory is the stream's record: a struct whose
 // fields are an unsigned 64-bit sequence number, a signed 64-bit time, then the
-// schema's fields in order, each of its kind and at its offset. Names may
+// schema's fields in order, each of its kind and at its offset. An ID is an array of bytes, such as [24]byte for
+// char24, or a named type of one, such as a UUID. It starts at a multiple of 8, where Go would not pad. Names may
 // differ, but a field must not have the name of a different schema field, ignoring case and
 // underscores. Struct tags are not read, and nested structs are refused.
 // Fields named _ are padding, and must be written out where the record
@@ -51,6 +52,31 @@ type recordField struct {
 	offset int
 }
 
+// accepts reports whether a struct field of type t has the memory of the record's field.
+func (r recordField) accepts(t reflect.Type) bool {
+	if r.kind.IsID() {
+		return t.Kind() == reflect.Array && t.Elem().Kind() == reflect.Uint8 && t.Len() == r.kind.Size()
+	}
+	return kindOf[t.Kind()] == r.kind
+}
+
+// check returns an error unless the field f of the struct t has the type and the offset of the record's field.
+func (r recordField) check(t reflect.Type, f reflect.StructField) error {
+	gap := r.offset - int(f.Offset)
+	remedy := ""
+	switch {
+	case r.accepts(f.Type) && gap == 0:
+		return nil
+	case !r.kind.IsID():
+	case !r.accepts(f.Type):
+		remedy = fmt.Sprintf(": use [%d]byte", r.kind.Size())
+	case 0 < gap && gap < 8:
+		remedy = fmt.Sprintf(": an ID starts at a multiple of 8, so put a field _ [%d]byte before %s", gap, f.Name)
+	}
+	return fmt.Errorf("%v.%s is %v at %d, but %s is %v at %d%s", t, f.Name, f.Type, f.Offset,
+		r.name, r.kind, r.offset, remedy)
+}
+
 // misplaced returns the schema field that a struct field is named after, if that is not own.
 // Case is ignored. Underscores count only where they tell two fields apart.
 func misplaced(field string, own recordField, all []recordField) (recordField, bool) {
@@ -73,8 +99,8 @@ func bindable(t reflect.Type, s *schema.Schema) error {
 		return fmt.Errorf("%v is not a struct", t)
 	}
 	wants := []recordField{{"seq", schema.U64, 0}, {"ts", schema.I64, 8}}
-	for i := range s.NumFields() {
-		wants = append(wants, recordField{s.Field(i).Name, s.Field(i).Kind, s.Offset(i)})
+	for _, m := range s.Members() {
+		wants = append(wants, recordField{m.Name, m.Kind, m.Offset})
 	}
 	var errs []error
 	k := 0
@@ -93,9 +119,8 @@ func bindable(t reflect.Type, s *schema.Schema) error {
 			errs = append(errs, fmt.Errorf("%v.%s is in the position of %s, but %s is at offset %d: reorder or rename the field",
 				t, f.Name, w.name, c.name, c.offset))
 		}
-		if kindOf[f.Type.Kind()] != w.kind || int(f.Offset) != w.offset {
-			errs = append(errs, fmt.Errorf("%v.%s is %v at %d, but %s is %v at %d", t, f.Name,
-				f.Type, f.Offset, w.name, w.kind, w.offset))
+		if err := w.check(t, f); err != nil {
+			errs = append(errs, err)
 		}
 	}
 	for _, w := range wants[k:] {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"
@@ -124,7 +125,7 @@ func (w *segmentWalk) column(s *schema.Schema, c int) error {
 	if err != nil {
 		return err
 	}
-	r := Range{Length: size, Meaning: "column " + field.Name, Class: Data, Check: None,
+	r := Range{Length: size, Meaning: "column " + fieldname.Describe(field.Name), Class: Data, Check: None,
 		Value: fmt.Sprintf("%d %v", w.count, field.Kind)}
 	if w.footer != nil {
 		r.Check = OK
@@ -183,7 +184,8 @@ func (w *segmentWalk) putFooter(b []byte) {
 	for c := range w.footer.Columns {
 		entry := b[streamEntry+c*columnEntry:]
 		for _, f := range entries {
-			w.put(Range{Length: f.len, Meaning: columnField(s, c).Name + " " + f.name, Class: Meta, Check: OK,
+			name := fieldname.Describe(columnField(s, c).Name)
+			w.put(Range{Length: f.len, Meaning: name + " " + f.name, Class: Meta, Check: OK,
 				Value: entryValue(columnField(s, c).Kind, f, entry[f.off:f.off+f.len])})
 		}
 	}

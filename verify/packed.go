@@ -3,6 +3,7 @@ package verify
 import (
 	"fmt"
 
+	"example.com/ledger/internal/format/fieldname"
 	"github.com/klauspost/crc32"
 )
 
@@ -61,7 +62,7 @@ func (w *segmentWalk) storedColumn(c int) error {
 	if err != nil {
 		return err
 	}
-	r := Range{Length: info.Size, Meaning: "column " + field.Name, Class: Data, Check: OK,
+	r := Range{Length: info.Size, Meaning: "column " + fieldname.Describe(field.Name), Class: Data, Check: OK,
 		Value: fmt.Sprintf("%d %v", w.count, field.Kind)}
 	x := newExtent(field.Kind)
 	plain := int64(w.count) * int64(field.Kind.Size())

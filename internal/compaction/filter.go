@@ -26,6 +26,8 @@ type comparison struct {
 var comparisonSyntax = regexp.MustCompile(
 	`^\s*([a-z0-9_]+)(?:\s*(==|!=|<=|>=|<|>)\s*([-+.0-9]+)|\s+in\s*\[([-+.0-9,\s]+)\])\s*$`)
 
+var firstName = regexp.MustCompile(`[a-z0-9_]+`)
+
 var errSyntax = errors.New("it must compare fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), " +
 	"joined by && and || without parentheses")
 
@@ -67,6 +69,9 @@ func parseFilter(s *schema.Schema, text string) (filter [][]comparison, _ error)
 }
 
 func parseComparison(s *schema.Schema, text string) (comparison, error) {
+	if m, ok := s.Member(firstName.FindString(text)); ok && m.Kind.IsID() {
+		return comparison{}, fmt.Errorf("%s is %v, and the filter compares only numbers", m.Name, m.Kind)
+	}
 	match := comparisonSyntax.FindStringSubmatch(text)
 	if match == nil {
 		return comparison{}, syntaxError(text)

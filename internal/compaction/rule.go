@@ -17,7 +17,7 @@ const KeyMax = 16
 // A Rule is a key and a tombstone filter. It refers to fields by index, so it applies to every version of
 // a schema.
 type Rule struct {
-	Key       []int
+	Key       []int          // with every word of an ID
 	tombstone [][]comparison // any of the lists, and all comparisons of a list
 }
 
@@ -25,14 +25,16 @@ type Rule struct {
 func Parse(s *schema.Schema, key, tombstone string) (*Rule, error) {
 	r := &Rule{}
 	for name := range strings.SplitSeq(key, ",") {
-		field, ok := s.Index(strings.TrimSpace(name))
+		m, ok := s.Member(strings.TrimSpace(name))
 		if !ok {
-			return nil, fmt.Errorf("compaction key: the schema has no field %.40q", name)
+			return nil, fmt.Errorf("compaction key: the schema has no field %.80q", name)
 		}
-		if slices.Contains(r.Key, field) {
+		if slices.Contains(r.Key, m.Index) {
 			return nil, fmt.Errorf("compaction key: %s is listed twice", name)
 		}
-		r.Key = append(r.Key, field)
+		for word := range m.Words {
+			r.Key = append(r.Key, m.Index+word)
+		}
 	}
 	var err error
 	if r.tombstone, err = parseFilter(s, tombstone); err != nil {
@@ -67,16 +69,16 @@ func (r *Rule) Fields() []int {
 func (r *Rule) Format(s *schema.Schema, index func(field int) int) (key, tombstone string) {
 	var names, alternatives []string
 	for _, field := range r.Key {
-		names = append(names, s.Field(index(field)).Name)
+		names = append(names, s.MemberOf(index(field)).Name)
 	}
 	for _, all := range r.tombstone {
 		var terms []string
 		for _, c := range all {
-			terms = append(terms, c.format(s.Field(index(c.field)).Name))
+			terms = append(terms, c.format(s.MemberOf(index(c.field)).Name))
 		}
 		alternatives = append(alternatives, strings.Join(terms, " && "))
 	}
-	return strings.Join(names, ","), strings.Join(alternatives, " || ")
+	return strings.Join(slices.Compact(names), ","), strings.Join(alternatives, " || ")
 }
 
 // IsTombstone reports whether a row of schema s marks its key as deleted.

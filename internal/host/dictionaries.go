@@ -118,6 +118,9 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 }
 
 func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if err := dictionaries.CheckField(h, field); err != nil {
+		return nil, err
+	}
 	s := h.Newest().Stored
 	i, ok := h.Index(s, field)
 	if !ok || s.Field(i).Scale > 0 {

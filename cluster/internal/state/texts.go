@@ -119,6 +119,9 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if c.Kind != command.Intern {
 		x.Details = nil
 	}
+	if err := dictionaries.CheckField(s.Versions(), x.Field); err != nil {
+		return Outcome{Err: err}
+	}
 	highest, err := highestText(s.Schema, s.currentName(x.Field))
 	if err != nil {
 		return Outcome{Err: err}

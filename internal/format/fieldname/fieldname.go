@@ -81,6 +81,15 @@ func Declared(name string) string {
 	return id
 }
 
+// Describe returns a column's name for people: "px", or "id (bytes 8-15)" for a word.
+func Describe(name string) string {
+	w, isWord := ParseWord(name)
+	if !isWord {
+		return name
+	}
+	return fmt.Sprintf("%s (bytes %d-%d)", w.ID, 8*w.Index, 8*w.Index+7)
+}
+
 // Plain reports whether a footer holds the name as it is: it is neither long nor a word's.
 func Plain(name string) bool { return len(name) <= StoredMax && !strings.Contains(name, ".") }
 
