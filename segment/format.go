@@ -13,7 +13,7 @@ import (
 //	offset size field      constraint
 //	     0    4 magic      "OXLS"
 //	     4    2 version    1 rows, 2 columns, 3 packed; a larger one is a newer release's
-//	     6    2 width      of the row form, bytes: a multiple of 8, 16 to 144
+//	     6    2 width      of the row form, bytes: a multiple of 8, 16 to 512
 //	     8    8 first_seq  the number of the first record
 //	    16    8 count      records, at least 1; first_seq + count fits 64 bits; version 3: at most 2^24
 //	    24    8 min_ts     signed; the smallest ts seen

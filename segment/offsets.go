@@ -10,8 +10,8 @@ import (
 type offsets struct {
 	s    *schema.Schema
 	geo  Geometry
-	n    int // columns: ts and the fields
-	cols [columnsMax]place
+	n    int     // columns: ts and the fields
+	cols []place // n of them: room for the widest schema would cost each packed file 2 KiB
 }
 
 // A place is the offset of a column in a column file, and of its values in a record.
@@ -24,6 +24,7 @@ type place struct {
 
 func newOffsets(s *schema.Schema, geo Geometry) *offsets {
 	o := &offsets{s: s, geo: geo, n: 1 + s.NumFields()}
+	o.cols = make([]place, o.n)
 	for c := range o.n {
 		size := columnField(s, c).Kind.Size()
 		o.cols[c] = place{int(geo.Offset(c)), int(geo.Count) * size, recordOffset(s, c), size}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Print a stream's records as CSV: seq, ts, then the fields, as stored integers.
+"""Print a stream's records as CSV: seq, ts, then the fields, as stored integers or IDs.
 
     read.py DIR > records.csv
 
@@ -15,10 +15,11 @@ import os
 import re
 import struct
 import sys
+import uuid
 import zlib
 from collections.abc import Callable, Iterator
 
-FEATURES = {"schemas", "compaction", "evidence"}
+FEATURES = {"schemas", "compaction", "evidence", "extended_fields"}
 KINDS = {"i8": "b", "u8": "B", "i16": "h", "u16": "H", "i32": "i", "u32": "I", "i64": "q", "u64": "Q"}
 CODES = {1: "b", 2: "B", 3: "h", 4: "H", 5: "i", 6: "I", 7: "q", 8: "Q"}
 UNITS = {"ns": 1, "us": 2, "ms": 3}
@@ -58,7 +59,7 @@ def read_json(path):
     check(at >= 8 and re.fullmatch(rb"[0-9a-f]{8}", digits), path, "no checksum")
     check(int(digits, 16) == zlib.crc32(data[at + 8 :], zlib.crc32(data[:at])), path, "bad checksum")
     value = json.loads(data)
-    check(value["version"] <= 5, path, "of a later release")
+    check(value["version"] <= 6, path, "of a later release")
     return value
 
 
@@ -101,17 +102,44 @@ def unpack(column, count, code):
     return values
 
 
+def short(name: str) -> str:
+    """A field's name as tags and footers have it."""
+    return name if len(name) <= 12 else f"{name[:5]}_{zlib.crc32(name.encode()) & 0xFFFFFF:06x}"
+
+
+def columns_of(field: dict) -> list[tuple[str, int]]:
+    """The struct code and the scale byte of each column of a field. An ID has one for each 8 bytes."""
+    kind = field["kind"]
+    if kind in KINDS:
+        return [(KINDS[kind], field.get("scale", 0))]
+    words, marker = (2, 0xC0) if kind == "uuid" else (int(kind.removeprefix("char")) // 8, 0x80)
+    return [("Q", marker | (words - 1) << 3 | i) for i in range(words)]
+
+
+def cell(kind: str, values: tuple[int, ...]) -> str:
+    """A field's columns as a cell of CSV."""
+    if kind in KINDS:
+        return str(values[0])
+    stored = struct.pack(f"<{len(values)}Q", *values)
+    if kind == "uuid" and any(stored):
+        return str(uuid.UUID(bytes=stored))
+    text = stored.rstrip(b"\0").decode(errors="backslashreplace")
+    text = re.sub(r"[\x00-\x1f\x7f]", lambda control: f"\\x{ord(control[0]):02x}", text)
+    return '"' + text.replace('"', '""') + '"' if re.search('[",]', text) else text
+
+
 class Version:
     """One version of the schema, and how to decode its sealed files."""
 
     def __init__(self, id: bytes, schema: dict) -> None:
         fields = schema["fields"] or []
-        self.names = [f["name"] for f in fields]
-        self.codes = "q" + "".join(KINDS[f["kind"]] for f in fields)
-        canonical = struct.pack("BB", UNITS[schema["unit"]], len(fields))
-        for f, code in zip(fields, self.codes[1:]):
+        columns = [(short(f["name"]), code, scale) for f in fields for code, scale in columns_of(f)]
+        self.names = [name for name, _, _ in columns]
+        self.codes = "q" + "".join(code for _, code, _ in columns)
+        canonical = struct.pack("BB", UNITS[schema["unit"]], len(columns))
+        for name, code, scale in columns:
             kind = next(k for k, c in CODES.items() if c == code)
-            canonical += struct.pack("12sBB", f["name"].encode(), kind, f.get("scale", 0))
+            canonical += struct.pack("12sBB", name.encode(), kind, scale)
         self.tag = zlib.crc32(id + canonical)
         layout, end = "<Q", 8  # a record, with its padding
         for code in self.codes:
@@ -184,14 +212,18 @@ class Stream:
         self.versions = {v.tag: v for v in (Version(self.id, h["schema"]) for h in history)}
         newest = Version(self.id, about["schema"])
         self.record, self.tag = newest.record, newest.tag  # of the journals
-        self.defaults = (0, 0) + tuple(int(history[-1].get("defaults", {}).get(name, 0)) for name in newest.names)
-        self.names = [name for name in newest.names if name not in history[-1].get("retired", [])]
-        self.visible = [0, 1] + [2 + newest.names.index(name) for name in self.names]
+        self.defaults: tuple[int, ...] = (0, 0)
+        self.visible = {"seq": ("u64", slice(0, 1)), "ts": ("i64", slice(1, 2))}  # the kind, and its columns
+        for f in about["schema"]["fields"] or []:
+            first = len(self.defaults)
+            self.defaults += (int(history[-1].get("defaults", {}).get(f["name"], 0)),) * len(columns_of(f))
+            if f["name"] not in history[-1].get("retired", []):
+                self.visible[f["name"]] = (f["kind"], slice(first, len(self.defaults)))
 
-    def newest(self, record: tuple[int, ...]) -> list[int]:
-        """A record of any version in the newest one: fields are only added at the end."""
+    def newest(self, record: tuple[int, ...]) -> list[str]:
+        """The cells of a record of any version in the newest one: fields are only added at the end."""
         whole = record + self.defaults[len(record) :]
-        return [whole[i] for i in self.visible]
+        return [cell(kind, whole[columns]) for kind, columns in self.visible.values()]
 
     def drops(self):
         path = os.path.join(self.dir, "drops.json")
@@ -352,7 +384,7 @@ class Stream:
 def main(dir):
     stream = Stream(dir)
     out = sys.stdout
-    out.write(",".join(["seq", "ts"] + stream.names) + "\n")
+    out.write(",".join(stream.visible) + "\n")
     seq = 0
     for first, end, what in stream.spans():
         check(first <= seq, "records [%d, %d) are missing" % (seq, first))
@@ -361,7 +393,7 @@ def main(dir):
         elif end > seq:
             for record in what():
                 if record[0] >= seq:
-                    out.write(",".join(map(str, stream.newest(record))) + "\n")
+                    out.write(",".join(stream.newest(record)) + "\n")
         seq = max(seq, end)
     out.flush()
 

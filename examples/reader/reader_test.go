@@ -103,7 +103,7 @@ func expected(t *testing.T, dir string) string {
 	defer v.Close()
 	s := v.Schema()
 	b := []byte("seq,ts")
-	for _, f := range s.Fields() {
+	for _, f := range s.Members() {
 		b = append(append(b, ','), f.Name...)
 	}
 	b = append(b, '\n')
@@ -121,12 +121,15 @@ func expected(t *testing.T, dir string) string {
 		for rec := rows; len(rec) > 0; rec = rec[s.Width():] {
 			b = strconv.AppendUint(b, schema.Seq(rec), 10)
 			b = strconv.AppendInt(append(b, ','), schema.Time(rec), 10)
-			for i, f := range s.Fields() {
+			for _, f := range s.Members() {
 				b = append(b, ',')
-				if f.Kind.Signed() {
-					b = strconv.AppendInt(b, s.Int(rec, i), 10)
-				} else {
-					b = strconv.AppendUint(b, s.Uint(rec, i), 10)
+				switch {
+				case f.Kind.IsID():
+					b = f.AppendID(b, f.Bytes(rec))
+				case f.Kind.Signed():
+					b = strconv.AppendInt(b, s.Int(rec, f.Index), 10)
+				default:
+					b = strconv.AppendUint(b, s.Uint(rec, f.Index), 10)
 				}
 			}
 			b = append(b, '\n')

@@ -1,0 +1,86 @@
+//go:build compat && unix
+
+package compat
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// extensions are the changes after which release d54550d cannot parse a schema.
+var extensions = []string{" --add id:uuid", " --rename qty=executed_quantity"}
+
+// beforeIDs returns the old program, and skips the test if it knows IDs.
+func beforeIDs(t *testing.T) program {
+	old := newProgram(t, *oldPath)
+	if old.command("create probe --capacity 8 --field id:uuid").Run() == nil {
+		t.Skip("the release has ID fields")
+	}
+	return old
+}
+
+func (p program) expectUpgrade(line string) {
+	p.t.Helper()
+	cmd := p.command(line)
+	cmd.Stdin = strings.NewReader(records(0, 1))
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "upgrade") {
+		p.t.Errorf("%s: %v\n%.500s", line, err, out)
+	}
+}
+
+func TestReleaseRefusesFilesWithIDs(t *testing.T) {
+	for i, flags := range []string{"", " --partitions 2 --key sym"} {
+		old := beforeIDs(t)
+		p := old
+		p.path = *newPath
+		check(t, os.Mkdir(filepath.Join(p.dir, "bucket"), 0o700))
+		p.run("create fills --capacity 256" + fields + flags)
+		p.appendRecords("fills", 0, stored)
+		p.run("alter fills" + extensions[i])
+		p.run("tier set fills file://$PWD/bucket")
+		p.run("tier upload fills")
+		for _, line := range []string{"dump fills", "append --raw-values fills", "seal fills", "verify fills",
+			"alter fills --capacity 512", "retain fills --yes --keep-records 1", "repair fills --apply",
+			"tier upload fills", "tier restore file://$PWD/bucket restored --stream fills"} {
+			before := contents(t, p.dir)
+			old.expectUpgrade(line)
+			if !maps.Equal(before, contents(t, p.dir)) {
+				t.Fatalf("%s changed the files", line)
+			}
+		}
+	}
+}
+
+func TestReleaseClientRefusesIDs(t *testing.T) {
+	old, host := beforeIDs(t), newProgram(t, *newPath)
+	host.createStreams("data", "")
+	url := "ledger://" + host.serve("data").wire
+	host.run("create " + url + "/orders --capacity 8 --field id:uuid")
+	old.expectUpgrade("dump " + url + "/orders")
+	old.expectUpgrade("append " + url + "/orders")
+	old.appendRecords(url+"/fills", 0, stored)
+	old.expectRecords(url+"/fills", 0, stored)
+}
+
+func TestReleaseNodesRefuseIDs(t *testing.T) {
+	old, p := beforeIDs(t), newProgram(t, *newPath)
+	old.run("create data/other --capacity 8" + fields)
+	_, mixed := startCluster(t, []string{*oldPath, *newPath}, "")
+	p.awaitVoters(mixed, 2)
+	refused := func(url string) {
+		p.expectUpgrade("create " + url + "/orders --field id:uuid")
+		for _, change := range extensions {
+			p.expectUpgrade("alter " + url + "/fills" + change)
+		}
+	}
+	for _, url := range []string{"ledger://" + old.serve("data").wire, mixed} {
+		p.createStreams(url, "")
+		refused(url)
+	}
+	p.run("cluster lead " + mixed + " 2")
+	refused(mixed)
+	p.appendRecords(mixed+"/fills", 0, stored)
+}
