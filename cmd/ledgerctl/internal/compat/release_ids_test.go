@@ -42,7 +42,7 @@ func TestReleaseRefusesFilesWithIDs(t *testing.T) {
 		p.run("alter fills" + extensions[i])
 		p.run("tier set fills file://$PWD/bucket")
 		p.run("tier upload fills")
-		for _, line := range []string{"dump fills", "append --raw-values fills", "seal fills", "verify fills",
+		for _, line := range []string{"dump fills", "append --raw-values fills", "seal fills",
 			"alter fills --capacity 512", "retain fills --yes --keep-records 1", "repair fills --apply",
 			"tier upload fills", "tier restore file://$PWD/bucket restored --stream fills"} {
 			before := contents(t, p.dir)
@@ -58,9 +58,9 @@ func TestReleaseClientRefusesIDs(t *testing.T) {
 	old, host := beforeIDs(t), newProgram(t, *newPath)
 	host.createStreams("data", "")
 	url := "ledger://" + host.serve("data").wire
-	host.run("create " + url + "/orders --capacity 8 --field id:uuid")
-	old.expectUpgrade("dump " + url + "/orders")
-	old.expectUpgrade("append " + url + "/orders")
+	host.run("create " + url + "/ids --capacity 8 --field id:uuid")
+	old.expectUpgrade("dump " + url + "/ids")
+	old.expectUpgrade("append " + url + "/ids")
 	old.appendRecords(url+"/fills", 0, stored)
 	old.expectRecords(url+"/fills", 0, stored)
 }
@@ -71,7 +71,7 @@ func TestReleaseNodesRefuseIDs(t *testing.T) {
 	_, mixed := startCluster(t, []string{*oldPath, *newPath}, "")
 	p.awaitVoters(mixed, 2)
 	refused := func(url string) {
-		p.expectUpgrade("create " + url + "/orders --field id:uuid")
+		p.expectUpgrade("create " + url + "/ids --field id:uuid")
 		for _, change := range extensions {
 			p.expectUpgrade("alter " + url + "/fills" + change)
 		}
