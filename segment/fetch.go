@@ -95,7 +95,7 @@ func (seg Segment) Ahead(fields []int) {
 		}
 	}
 	from, to := 0, 0
-	for c, p := range seg.v.cols[:seg.v.n] { // whole ones, as their checksums need them
+	for c, p := range seg.v.cols { // whole ones, as their checksums need them
 		if !wanted[c] {
 			continue
 		}

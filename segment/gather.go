@@ -96,11 +96,11 @@ func (seg *Segment) gather(out []byte) {
 		}
 		return
 	}
-	cols := seg.v.cols[:seg.v.n]
 	for at := 0; at < seg.n; at += blockRows {
 		n := min(blockRows, seg.n-at)
 		rows := out[at*width:][:n*width]
 		number(rows, width, n, seg.first+uint64(at))
+		cols := seg.v.cols
 		for c := range cols {
 			p := &cols[c]
 			push(rows[p.target:], seg.v.data[p.off+(seg.lo+at)*p.size:], width, n, p.size)
@@ -117,7 +117,7 @@ func (seg *Segment) gatherOne(rec []byte, i int) {
 	at := seg.lo + i
 	_ = rec[seg.s.Width()-1]
 	data, out := unsafe.Pointer(unsafe.SliceData(seg.v.data)), unsafe.Pointer(unsafe.SliceData(rec))
-	cols := seg.v.cols[:seg.v.n]
+	cols := seg.v.cols
 	for c := range cols {
 		p := &cols[c]
 		src, dst := unsafe.Add(data, p.off+at*p.size), unsafe.Add(out, p.target)

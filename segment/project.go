@@ -99,8 +99,8 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 		return seg.m.Append(dst, one)
 	}
 	to := seg.m.To()
-	var all [columnsMax]Values
-	columns := all[:1+to.NumFields()]
+	var usual [1 + schema.MaxFields]Values // only a schema with IDs needs more
+	columns := slices.Grow(usual[:0], 1+to.NumFields())[:1+to.NumFields()]
 	for c := range columns {
 		var err error
 		if columns[c], err = seg.projectedValues(c - 1); err != nil {

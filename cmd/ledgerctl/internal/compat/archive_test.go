@@ -101,6 +101,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"8e9e549": {"level 7", "root 3", "tail 2", "stream.json 5"},
 		"900e1bc": {"level 7", "stream.json 5", "drops.json 1"},
 		"f8d918c": {"level 8", "root 4", "tail 3", "stream.json 5"},
+		"6f1ff58": {"level 9", "root 5", "tail 4", "stream.json 6", "schemas.json 2", "proof 2"},
 		"6900696": {"dictionary.json 2"},
 		"d54550d": {"stream.json 5", "dictionary.json 2", "book.json 2", "root 2", "root 3", "root 4", "tail 2",
 			"tail 3", "schemas.json 1", "base file 1", "evidence log 1", "proof 1", "owners.json 1",

@@ -166,6 +166,19 @@ book() { # two venues use the same order ID
 		4,1,3,1,104,1,7,300 | ctl append events --defaults
 	ctl book events --save book.json
 }
+ids() { # the key protects nothing but this store
+	local settings=(--capacity 256 --field id:uuid --field client_order_id:char24 --field qty:i32)
+	ctl evidence keygen venue
+	mkdir bucket
+	ctl create tiered "${settings[@]}" --layout packed --evidence-key venue.key
+	program ids tiered
+	ctl tier set tiered "file://$PWD/bucket" --evidence-key venue.key
+	"$source/ctl" evidence checkpoint tiered --key venue.key >tiered.checkpoint
+	"$source/ctl" evidence prove tiered 101 >record.proof
+	program tail tiered
+	ctl create node/orders "${settings[@]}"
+	killed ids node orders
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -207,3 +220,4 @@ freeze d54550d compacted
 freeze d54550d signed
 freeze d54550d book
 freeze d54550d audited
+freeze 6f1ff58 ids
