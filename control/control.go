@@ -66,8 +66,9 @@ type answer struct {
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
-	Schemas  bool                `json:"schemas,omitempty"`  // of hello: the writer knows doAlterSchema
-	Evidence bool                `json:"evidence,omitempty"` // of hello: the writer knows "sync" and Change.Evidence
+	Schemas  bool                `json:"schemas,omitempty"`   // of hello: the writer knows doAlterSchema
+	Evidence bool                `json:"evidence,omitempty"`  // of hello: the writer knows "sync" and Change.Evidence
+	IDFields bool                `json:"id_fields,omitempty"` // of hello: the writer knows IDs and long names
 
 	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
@@ -78,7 +79,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	case r.Version != version:
 		return a, errors.New("ledger: the writer runs another release: use its ledgerctl")
 	case r.Do == "hello":
-		a.Schemas, a.Evidence = true, true
+		a.Schemas, a.Evidence, a.IDFields = true, true, true
 	case r.Do == "sync":
 		err = s.Sync()
 	case r.Do == "seal":

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -96,7 +98,7 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 func (s *Stream) Alter(c stream.Change) (stream.Info, error) {
 	r := request{Do: "alter", Change: c}
 	if c.Schema != nil {
-		if err := s.CheckSchemaChanges(); err != nil {
+		if err := s.checkSchemaChange(c.Schema); err != nil {
 			return stream.Info{}, err
 		}
 		r.Do = doAlterSchema
@@ -231,13 +233,23 @@ func (s *Stream) Compact(ctx context.Context) (stream.CompactReport, error) {
 const doAlterSchema = "alter-schema"
 
 // CheckSchemaChanges returns errors.ErrUnsupported if the writer's release cannot change a schema.
-func (s *Stream) CheckSchemaChanges() error {
+func (s *Stream) CheckSchemaChanges() error { return s.checkSchemaChange(nil) }
+
+// checkSchemaChange is CheckSchemaChanges for a particular change, unless c is nil.
+func (s *Stream) checkSchemaChange(c *schema.Change) error {
 	a, err := s.do(request{Do: "hello"})
-	if err != nil || a.Schemas {
+	lack := "cannot change a schema"
+	switch {
+	case err != nil:
 		return err
+	case !a.Schemas:
+	case !a.IDFields && metafile.ExtendedChange(c):
+		lack = "does not support " + metafile.ExtendedFields
+	default:
+		return nil
 	}
-	return fmt.Errorf("%w: process %d writes %s with an older release that cannot change a schema: upgrade or stop it",
-		errors.ErrUnsupported, a.PID, s.dir)
+	return fmt.Errorf("%w: process %d writes %s with an older release that %s: upgrade or stop it",
+		errors.ErrUnsupported, a.PID, s.dir, lack)
 }
 
 // Sync is stream.Stream.Sync. The error is errors.ErrUnsupported if the writer's release predates tamper evidence.

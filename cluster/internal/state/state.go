@@ -396,7 +396,12 @@ type savedStream struct {
 	Owners producer.SavedOwners `json:"owners,omitzero"`
 }
 
-const version = 1
+// Versions of a checkpoint. The second has a stream with IDs or long names: a release without them fails to
+// parse the schema before it looks at the level, and would call the file corrupt.
+const (
+	version         = 1
+	versionExtended = 2
+)
 
 // Encode returns the state as a checkpoint's bytes, the same on every node except for Stream.Native.
 func (s *State) Encode() ([]byte, error) {
@@ -405,6 +410,9 @@ func (s *State) Encode() ([]byte, error) {
 	for i, st := range s.streams {
 		if err := st.saveDictionary(); err != nil {
 			return nil, err
+		}
+		if metafile.Extended(st.Versions()) {
+			out.Version = versionExtended
 		}
 		out.Streams[i].Stream, out.Streams[i].Sums = *st, st.encode()
 		out.Streams[i].Producers, out.Streams[i].Owners = st.ProducersFile(), st.owners.Save()
@@ -416,7 +424,7 @@ func (s *State) Encode() ([]byte, error) {
 // them only.
 func Decode(path string, b []byte) (*State, error) {
 	var in saved
-	if err := metafile.DecodeSidecar(path, b, &in); err != nil {
+	if err := metafile.DecodeSidecarUpTo(versionExtended, path, b, &in); err != nil {
 		return nil, err
 	}
 	s := &State{Index: in.Index, Term: in.Term, Clock: in.Clock, Level: in.Level, Members: in.Members}

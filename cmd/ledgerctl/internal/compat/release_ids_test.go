@@ -84,3 +84,23 @@ func TestReleaseNodesRefuseIDs(t *testing.T) {
 	refused(mixed)
 	p.appendRecords(mixed+"/fills", 0, stored)
 }
+
+func TestReleaseWriterRefusesIDs(t *testing.T) {
+	old := beforeIDs(t)
+	old.createStreams("data", "")
+	old.appendRecords("ledger://"+old.serve("data").wire+"/fills", 0, 1)
+	p := old
+	p.path = *newPath
+	for _, change := range extensions {
+		p.expectUpgrade("alter data/fills" + change)
+	}
+}
+
+func TestReleaseRefusesNodeWithIDs(t *testing.T) {
+	old := beforeIDs(t)
+	p := old
+	p.path = *newPath
+	p.run("create data/ids --capacity 8 --field id:uuid")
+	p.run("cluster create data --node " + freeAddress(t))
+	old.expectUpgrade("serve data --token-file token --wire 127.0.0.1:0")
+}
