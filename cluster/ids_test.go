@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"bytes"
+	"math/rand/v2"
 	"path/filepath"
 	"testing"
 
@@ -8,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
@@ -40,4 +43,56 @@ func TestIDsAndLongNamesNeedLevel(t *testing.T) {
 		_, err = Create(root, Options{Listen: "127.0.0.1:0", level: state.LevelEvidence})
 		b.is(err, state.ErrLevel)
 	}
+}
+
+// A node is away while a stream gains IDs, and a new one joins later. They and a restored backup have every record.
+func TestIDsReachEveryNode(t *testing.T) {
+	b, rng, wide := newBench(t, 3), rand.New(rand.NewPCG(49, 0)), schematest.Widest()
+	first := schematest.Parse("account:u16")
+	change := schema.Change{Rename: []schema.Rename{{From: "account", To: schematest.LongName}}}
+	for _, m := range wide.Members()[1:] {
+		change.Add = append(change.Add, schema.NewField{Field: m.Field})
+	}
+	b.ok(b.leader().Create(b.ctx, "orders", StreamOptions{Schema: first, Capacity: 64, Layout: segment.Packed}))
+	b.seal("orders")
+	b.stop(2)
+	gone := b.leader().Status().Last
+	b.alterSchema("orders", change)
+	var want []byte
+	for number := uint64(1); number < 8 || b.leader().firstIndex() <= gone+1; number++ {
+		rows := schematest.IDRows(wide, rng, len(want)/wide.Width(), 1+rng.IntN(100))
+		want = append(want, rows...)
+		b.ok(b.atLeader(func(n *Node) error {
+			o := AppendOptions{Producer: stream.ProducerID{1}, Number: number, Schema: wide}
+			_, _, err := n.AppendWith(b.ctx, "orders", rows, o)
+			return err
+		}))
+	}
+	b.start(2)
+	b.join()
+	expect := func(n *Node) {
+		b.ok(n.Barrier(b.ctx))
+		snap, err := n.Snapshot(b.ctx, "orders")
+		b.ok(err)
+		var got []byte
+		for batch, err := range snap.Range(0, snap.End()) {
+			b.ok(err)
+			got, err = batch.Rows(got)
+			b.ok(err)
+		}
+		if !snap.Schema().Equal(wide) || !bytes.Equal(got, want) {
+			t.Errorf("node %d has other records, of %v", n.Status().Node, snap.Schema())
+		}
+		b.ok(snap.Close())
+	}
+	for _, n := range b.nodes {
+		expect(n)
+	}
+	dest := filepath.Join(t.TempDir(), "copy")
+	_, err := Backup(b.ctx, b.dirs[2], dest)
+	b.ok(err)
+	restored, err := Create(dest, Options{Listen: "127.0.0.1:0"})
+	b.ok(err)
+	expect(restored)
+	b.ok(restored.Close())
 }

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/schematest"
+	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -177,5 +178,19 @@ func TestProofOfRecordWithIDs(t *testing.T) {
 	}
 	if r := prove(2500); r.Strings[schematest.LongName] != "DESK" {
 		t.Errorf("the strings are %v", r.Strings)
+	}
+}
+
+func TestReadIDsFromBucket(t *testing.T) {
+	for _, layout := range idLayouts {
+		w := newWideStream(t, stream.Options{Layout: layout, Tier: tier.Attend(tier.Options{})})
+		must(w.Alter(stream.Change{Tier: new(tier.Settings{URL: "file://" + filepath.ToSlash(t.TempDir())}.String())}))
+		uploader, _, err := tier.OpenStream(w.dir, tier.Options{})
+		check(t, err)
+		must(uploader.Upload(t.Context()))
+		if dropped := must(w.Retain(retention.Policy{KeepRecords: 1}, false)); len(dropped) == 0 {
+			t.Fatal("all records are still local")
+		}
+		w.expectIn(t, w.dir)
 	}
 }
