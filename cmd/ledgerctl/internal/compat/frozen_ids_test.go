@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-const frozenIDs = "6f1ff58-ids"
+const frozenIDs = "38a416f-ids"
 
 func (p program) expectOrders(dir string) {
 	p.t.Helper()

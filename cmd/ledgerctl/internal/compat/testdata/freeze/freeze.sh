@@ -220,4 +220,4 @@ freeze d54550d compacted
 freeze d54550d signed
 freeze d54550d book
 freeze d54550d audited
-freeze 6f1ff58 ids
+freeze 38a416f ids
