@@ -74,7 +74,7 @@ func TestMalformedInput(t *testing.T) {
 			t.Errorf("the error shows the private key: %v", c.err)
 		}
 	}
-	is(t, parse(`{"ledger_proof": 2, "new": 1}`), stream.ErrVersion, "2")
+	is(t, parse(`{"ledger_proof": 3, "new": 1}`), stream.ErrVersion, "3")
 	for _, name := range []string{"", "a b", "a+b", "a\n", "\xff", strings.Repeat("a", KeyNameMax+1)} {
 		if _, _, err := GenerateKey(name); !errors.Is(err, ErrMalformed) {
 			t.Errorf("key name %q: %v", name, err)

@@ -90,7 +90,7 @@ func TestNewerVersions(t *testing.T) {
 		edit       func(b []byte) []byte
 	}{
 		{"stream.json", metafile.StreamFile, func(b []byte) []byte {
-			b = []byte(strings.Replace(string(b), `"version": 1`, `"version": 6`, 1))
+			b = []byte(strings.Replace(string(b), `"version": 1`, `"version": 7`, 1))
 			const key = `"crc": "`
 			at := strings.LastIndex(string(b), key) + len(key)
 			sum := crc32.Update(crc32.ChecksumIEEE(b[:at]), crc32.IEEETable, b[at+8:])

@@ -10,11 +10,13 @@ import hashlib
 import json
 import re
 import sys
+import uuid
 from dataclasses import dataclass
 from typing import Any
 
 MAX_PROOF = 4 << 20
 SIZES = {"i8": 1, "u8": 1, "i16": 2, "u16": 2, "i32": 4, "u32": 4, "i64": 8, "u64": 8}
+ID_SIZES = {"uuid": 16} | {f"char{n}": n for n in range(8, 65, 8)}
 
 
 def require(condition: object, reason: str) -> None:
@@ -213,12 +215,12 @@ def items(value: Any) -> list[Any]:
 
 
 def decode_row(row: bytes, fields: list[Any]) -> list[int]:
-    """Returns seq, ts and the integer of each field."""
+    """Returns seq, ts and the integer of each field. That of an ID has all its bytes."""
     values = []
     end = 0
     for kind in ["u64", "i64", *(field["kind"] for field in fields)]:
-        size = SIZES[kind]
-        start = end + -end % size
+        size = SIZES.get(kind) or ID_SIZES[kind]
+        start = end + -end % min(size, 8)
         end = start + size
         values.append(int.from_bytes(row[start:end], "little", signed=kind[0] == "i"))
     require(len(row) == end + -end % 8, "the leaf does not have the length of its schema")
@@ -248,6 +250,16 @@ def scaled(value: int, scale: int) -> str:
     return f"{'-' if value < 0 else ''}{whole}.{fraction:0{scale}}"
 
 
+def id_text(kind: str, value: int) -> str | None:
+    stored = value.to_bytes(ID_SIZES[kind], "little")
+    if value == 0:
+        return None
+    if kind == "uuid":
+        return str(uuid.UUID(bytes=stored))
+    text = stored.rstrip(b"\0").decode(errors="backslashreplace")
+    return re.sub(r"[\x00-\x1f\x7f]", lambda control: f"\\x{ord(control[0]):02x}", text)
+
+
 def check_record(proof: Any, checkpoint: Checkpoint) -> dict[str, Any]:
     index, leaf = included(proof["record"], checkpoint.records)
     found = [included(entry, checkpoint.audit) for entry in items(proof["entries"])]
@@ -265,11 +277,15 @@ def check_record(proof: Any, checkpoint: Checkpoint) -> dict[str, Any]:
     strings = read_strings(others, versions, seq, values)
 
     shown: dict[str, Any] = {}
+    column = 0
     for i, (field, value) in enumerate(zip(fields, values, strict=True)):
         name = field["name"]
-        count = checkpoint.counts[i] if checkpoint.counts else 0
+        count = checkpoint.counts[column] if checkpoint.counts else 0
+        column += ID_SIZES.get(field["kind"], 8) // 8
         require(i in strings or not 1 <= value <= count, f"the string of {name} is missing")
-        if strings.get(i) is not None:
+        if field["kind"] in ID_SIZES:
+            shown[name] = id_text(field["kind"], value)
+        elif strings.get(i) is not None:
             shown[name] = strings[i]
         elif i in strings or (count > 0 and value != 0):
             shown[name] = {"code": value}
@@ -296,7 +312,7 @@ def check(data: bytes, keys: list[Key]) -> dict[str, Any]:
     proof = json.loads(data.decode(), object_pairs_hook=unique)
     parts = ["consistency"] if "consistency" in proof else ["record", "entries"]
     members(proof, "ledger_proof", "checkpoint", *parts)
-    require(repr(proof["ledger_proof"]) == "1", "unknown version")
+    require(repr(proof["ledger_proof"]) in ("1", "2"), "unknown version")
     checkpoint = open_checkpoint(proof["checkpoint"], keys)
     if "consistency" in proof:
         return check_consistency(proof["consistency"], checkpoint, keys)

@@ -133,8 +133,11 @@ func expected(result evidence.Result) (o outcome) {
 		shown["size"], shown["extends"] = result.Checkpoint.Size, result.Older.Size
 	} else {
 		fields := map[string]any{}
-		for i, f := range r.Schema.Fields() {
-			fields[f.Name] = value(r, i)
+		for _, f := range r.Schema.Members() {
+			fields[f.Name] = value(r, f.Index)
+			if f.Kind.IsID() {
+				fields[f.Name] = idValue(f, r.Row)
+			}
 		}
 		shown["seq"], shown["ts"], shown["unit"] = uint64(r.Seq), schema.Time(r.Row), r.Schema.Unit().String()
 		shown["fields"] = fields
@@ -334,7 +337,7 @@ func TestEditedProofs(t *testing.T) {
 		"index outside":  func(p *evidence.Proof) { p.Record.Index += 4 },
 		"path":           func(p *evidence.Proof) { p.Record.Path[1][0]++ },
 		"short path":     func(p *evidence.Proof) { p.Record.Path = p.Record.Path[:1] },
-		"version":        func(p *evidence.Proof) { p.Version++ },
+		"version":        func(p *evidence.Proof) { p.Version = 3 },
 		"counts":         zeroCount,
 	} {
 		p := must(evidence.ParseProof(genuine))

@@ -106,7 +106,7 @@ func resum(b []byte) []byte {
 // TestVersions: a later version is told from damage, of which it is none.
 func TestVersions(t *testing.T) {
 	for name, o := range objects(t) {
-		for version, want := range map[string]error{"6": disk.ErrVersion, "1000": disk.ErrVersion,
+		for version, want := range map[string]error{"7": disk.ErrVersion, "1000": disk.ErrVersion,
 			"0": disk.ErrCorrupt, "-1": disk.ErrCorrupt,
 			"1.5": disk.ErrCorrupt, `"1"`: disk.ErrCorrupt, "null": disk.ErrCorrupt, "1": nil} {
 			b := resum(bytes.Replace(o.b, []byte(`"version": 1`), []byte(`"version": `+version), 1))
@@ -116,7 +116,7 @@ func TestVersions(t *testing.T) {
 			}
 		}
 		later := bytes.Replace(o.b, []byte(`"version": 1`),
-			[]byte(`"version": 6, "schema": 7, "ranges": {}, "position": []`), 1)
+			[]byte(`"version": 7, "schema": 7, "ranges": {}, "position": []`), 1)
 		if err := o.decode(resum(later)); !errors.Is(err, disk.ErrVersion) {
 			t.Errorf("%s of a later version with other fields: %v", name, err)
 		}
