@@ -29,7 +29,8 @@ func checkField(h *schema.History, field string) error {
 		return nil
 	}
 	if m, ok := h.Member(h.Newest().Stored, fieldname.Declared(field)); ok && m.Kind.IsID() {
-		return fmt.Errorf("%w: %s is %v: records hold its text, so it has no dictionary", stream.ErrOption, m.Name, m.Kind)
+		return fmt.Errorf("%w: %s is %v: records hold its text, so it has no dictionary",
+			stream.ErrOption, m.Name, m.Kind)
 	}
 	return nil
 }

@@ -161,7 +161,8 @@ func TestProofOfRecordWithIDs(t *testing.T) {
 	must(evidence.Enable(t.Context(), w.Stream, o))
 
 	prove := func(seq stream.Seq) *evidence.Record {
-		p := must(evidence.ParseProof(must(evidence.Of(w.Stream).Prove(t.Context(), seq, evidence.Checkpoint{})).Encode()))
+		text := must(evidence.Of(w.Stream).Prove(t.Context(), seq, evidence.Checkpoint{})).Encode()
+		p := must(evidence.ParseProof(text))
 		if p.Version != 2 {
 			t.Errorf("the proof has version %d", p.Version)
 		}

@@ -198,7 +198,8 @@ func TestCapacityOfWideRecords(t *testing.T) {
 			wantRefusal(t, db.Create(t.Context(), "refused", c), stream.ErrOption, "records of 512 bytes")
 			c.Capacity = 8
 			s := createAndOpen(t, db, fmt.Sprint("s", i), c)
-			wantRefusal(t, failure(s.Alter(t.Context(), stream.Change{Capacity: &tooMany})), stream.ErrOption, "512 bytes")
+			_, err := s.Alter(t.Context(), stream.Change{Capacity: &tooMany})
+			wantRefusal(t, err, stream.ErrOption, "512 bytes")
 		}
 		s := createAndOpen(t, db, "narrow", store.Config{Schema: schematest.Parse("a:char64 b:char64"), Capacity: 8})
 		add := schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "c", Kind: schema.Char8}}}}
@@ -241,7 +242,8 @@ func TestCompactionByID(t *testing.T) {
 			want.expect(t, s)
 
 			first, _, _ := strings.Cut(key, ",")
-			must(s.Alter(t.Context(), stream.Change{Schema: &schema.Change{Rename: []schema.Rename{{From: first, To: "k"}}}}))
+			rename := schema.Change{Rename: []schema.Rename{{From: first, To: "k"}}}
+			must(s.Alter(t.Context(), stream.Change{Schema: &rename}))
 			want.rename(first, "k")
 			s = must(db.Open(t.Context(), name, store.OpenOptions{}))
 			want.expect(t, s)
@@ -320,7 +322,8 @@ func TestBindIDs(t *testing.T) {
 		must(s.Alter(t.Context(), stream.Change{Schema: &replace}))
 		sent := order{Qty: 7, ID: orderUUID{0: 1, 15: 2}}
 		copy(sent.ClientOrderID[:], "DESK-20261012-345678")
-		must(must(store.Bind[order](must(db.Open(t.Context(), "s", store.OpenOptions{})))).Append(t.Context(), []order{sent}))
+		s = must(db.Open(t.Context(), "s", store.OpenOptions{}))
+		must(must(store.Bind[order](s)).Append(t.Context(), []order{sent}))
 		want := idModel{0: {"qty": "\x07", "id": string(sent.ID[:]), "client_order_id": "DESK-20261012-345678"}}
 		want.expect(t, must(db.Open(t.Context(), "s", store.OpenOptions{Schema: c.Schema})))
 	})

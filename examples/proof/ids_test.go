@@ -37,7 +37,8 @@ func TestIDs(t *testing.T) {
 	c := must(evidence.Enable(t.Context(), s, o))
 	var trials []trial
 	for seq := range stream.Seq(records) {
-		trials = append(trials, trial{fmt.Sprint(seq), must(evidence.Of(s).Prove(t.Context(), seq, c)).Encode(), venue, true})
+		p := must(evidence.Of(s).Prove(t.Context(), seq, c))
+		trials = append(trials, trial{fmt.Sprint(seq), p.Encode(), venue, true})
 	}
 	stripped := must(evidence.ParseProof(trials[0].proof))
 	stripped.Entries = stripped.Entries[:2]
