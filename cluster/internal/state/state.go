@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
@@ -197,7 +198,7 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 	case command.Alter:
 		o.Err = st.alter(c.Body)
 	case command.AlterSchema:
-		o = st.alterSchema(c.Body)
+		o = st.alterSchema(c.Body, s.Level)
 	case command.Consumer:
 		o = st.consume(s.Clock, c.Body)
 	case command.Learn, command.Intern:
@@ -360,10 +361,11 @@ func (d Definition) Check() error {
 		return err
 	case d.Schema == nil || d.Schema.Width() == 0:
 		return errors.New("no schema")
-	case d.Capacity < 1 || d.Capacity > capacityMax:
-		return fmt.Errorf("capacity %d must be from 1 to %d records", d.Capacity, capacityMax)
 	case d.First > 1<<62:
 		return fmt.Errorf("first number %d is too high", d.First)
+	}
+	if err := streamdir.CheckCapacity(d.Capacity, d.Schema.Width()); err != nil {
+		return err
 	}
 	return d.checkVersions()
 }
@@ -373,9 +375,6 @@ func (d Definition) checkStored() error {
 	d.Name, _, _ = partition.SplitName(d.Name)
 	return d.Check()
 }
-
-// capacityMax is that of package stream.
-const capacityMax = 1 << 24
 
 // A saved State is a checkpoint's JSON.
 type saved struct {
@@ -397,7 +396,12 @@ type savedStream struct {
 	Owners producer.SavedOwners `json:"owners,omitzero"`
 }
 
-const version = 1
+// Versions of a checkpoint. The second has a stream with IDs or long names: a release without them fails to
+// parse the schema before it looks at the level, and would call the file corrupt.
+const (
+	version         = 1
+	versionExtended = 2
+)
 
 // Encode returns the state as a checkpoint's bytes, the same on every node except for Stream.Native.
 func (s *State) Encode() ([]byte, error) {
@@ -406,6 +410,9 @@ func (s *State) Encode() ([]byte, error) {
 	for i, st := range s.streams {
 		if err := st.saveDictionary(); err != nil {
 			return nil, err
+		}
+		if metafile.Extended(st.Versions()) {
+			out.Version = versionExtended
 		}
 		out.Streams[i].Stream, out.Streams[i].Sums = *st, st.encode()
 		out.Streams[i].Producers, out.Streams[i].Owners = st.ProducersFile(), st.owners.Save()
@@ -417,7 +424,7 @@ func (s *State) Encode() ([]byte, error) {
 // them only.
 func Decode(path string, b []byte) (*State, error) {
 	var in saved
-	if err := metafile.DecodeSidecar(path, b, &in); err != nil {
+	if err := metafile.DecodeSidecarUpTo(versionExtended, path, b, &in); err != nil {
 		return nil, err
 	}
 	s := &State{Index: in.Index, Term: in.Term, Clock: in.Clock, Level: in.Level, Members: in.Members}
