@@ -34,13 +34,24 @@ func (m *migration) settleCompaction() error {
 	moved := map[int]int{}
 	for _, field := range rule.Fields() {
 		old, _ := versions.Index(m.convert.from, original.Field(field).Name) // it cannot be retired
-		if moved[field] = slices.IndexFunc(m.convert.fields, func(s source) bool { return s.old == old }); moved[field] < 0 {
+		moved[field] = m.convert.target(old)
+		if moved[field] < 0 {
 			return fmt.Errorf("%w: the new schema lacks the values of %s, which compaction uses", stream.ErrOption,
-				m.convert.from.Field(old).Name)
+				m.convert.from.MemberOf(old).Name)
 		}
 		if m.convert.fields[moved[field]].isTime && m.convert.to.Unit() != original.Unit() && c.Tombstone != "" {
 			return fmt.Errorf("%w: the unit cannot change, because compaction uses the time field %s", stream.ErrOption,
 				m.convert.from.Field(old).Name)
+		}
+	}
+	for _, s := range m.convert.ids {
+		uses := func(f schema.Member) bool {
+			i, ok := versions.Index(original, f.Name)
+			return ok && slices.Contains(rule.Key, i)
+		}
+		s.isKey = uses(s.from)
+		if s.low.Name != "" && s.isKey != uses(s.low) {
+			return fmt.Errorf("%w: the compaction key has only one half of %s", stream.ErrOption, s.to.Name)
 		}
 	}
 	c.Key, c.Tombstone = rule.Format(m.convert.to, func(field int) int { return moved[field] })

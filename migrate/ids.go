@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/metafile"
@@ -19,6 +20,7 @@ type idSource struct {
 	from    schema.Member // an ID, a field with strings, or the first half of a UUID
 	low     schema.Member // the second half, if from is the first
 	strings []dictfile.Entry
+	isKey   bool   // of compaction
 	text    []byte // scratch
 }
 
@@ -50,6 +52,21 @@ func (c *converter) addID(to schema.Member, name string) (found bool) {
 	return found
 }
 
+// target returns the new stored field that gets the values of an old one, or -1. Of an ID that is converted
+// it returns the first word.
+func (c *converter) target(old int) int {
+	if i := slices.IndexFunc(c.fields, func(s source) bool { return s.old == old }); i >= 0 {
+		return i
+	}
+	from := c.from.MemberOf(old)
+	for _, s := range c.ids {
+		if s.from == from || s.low == from {
+			return s.to.Index
+		}
+	}
+	return -1
+}
+
 func (s *idSource) hasStrings() bool { return !s.from.Kind.IsID() && s.low.Name == "" }
 
 // loadStrings gives the converter the old dictionary, if it needs that. Call it after taking the snapshots:
@@ -74,6 +91,28 @@ func (c *converter) loadStrings(versions *schema.History, read func() (map[strin
 		if err := json.Unmarshal(list, &s.strings); err != nil {
 			return fmt.Errorf("the strings of %s: %w", s.from.Name, err)
 		}
+		if err := s.checkKeys(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkKeys refuses two spellings of one UUID in a compaction key. A base file has each key once.
+func (s *idSource) checkKeys() error {
+	if !s.isKey || s.to.Kind != schema.UUID {
+		return nil
+	}
+	spellings := map[[16]byte]string{{}: ""}
+	for _, e := range s.strings {
+		var id [16]byte
+		if s.to.PutID(id[:], []byte(e.Text)) != nil {
+			continue // put refuses it if a record has it
+		}
+		if other, twice := spellings[id]; twice {
+			return fmt.Errorf("%w: the compaction keys %q and %q would become one UUID", ErrValue, other, e.Text)
+		}
+		spellings[id] = e.Text
 	}
 	return nil
 }

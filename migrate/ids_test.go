@@ -20,9 +20,14 @@ const someUUID = "123e4567-e89b-12d3-a456-426614174000"
 // withIDs creates a stream with a record for each text. The field id has it as a string or an ID. Where
 // the schema has id_hi and id_lo, they are the halves of someUUID, or 0 for an empty text.
 func withIDs(t *testing.T, s *schema.Schema, texts ...string) string {
+	return createdWithIDs(t, stream.Options{Schema: s}, texts...)
+}
+
+func createdWithIDs(t *testing.T, o stream.Options, texts ...string) string {
 	t.Helper()
-	dir := filepath.Join(t.TempDir(), "old")
-	w, err := stream.Create(dir, stream.Options{Schema: s, Capacity: 2, Durability: stream.Os})
+	dir, s := filepath.Join(t.TempDir(), "old"), o.Schema
+	o.Capacity = 2
+	w, err := stream.Create(dir, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,6 +120,35 @@ func TestConversionsToIDs(t *testing.T) {
 				t.Errorf("the new stream keeps strings: %v", err)
 			}
 		})
+	}
+}
+
+func TestCompactionKeyBecomesAnID(t *testing.T) {
+	for _, c := range []struct{ from, key, to, last, want string }{
+		{"id:u32", "id", "id:uuid", someUUID, ""},
+		{"id_hi:u64 id_lo:u64", "id_hi,id_lo", "id:uuid", someUUID, ""},
+		{"id_hi:u64 id_lo:u64", "id_lo", "id:uuid", someUUID, "only one half"},
+		{"id:u32", "id", "id:char40", someUUID, "16"},
+		{"id:u32", "id", "id:uuid", strings.ToUpper(someUUID), "would become one UUID"},
+	} {
+		o := stream.Options{Schema: fields(t, 0, strings.Fields(c.from)...),
+			Compaction: stream.Compaction{Key: c.key, Manual: true}}
+		old := createdWithIDs(t, o, someUUID, "", c.last, "", "", "")
+		w, err := stream.Open(old, stream.OpenOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		pass, err := w.Compact(t.Context())
+		if err := errors.Join(err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		r, err := Run(t.Context(), old, t.TempDir(), Options{Schema: fields(t, 0, c.to)})
+		if c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%v: %v", c, err)
+		}
+		if c.want == "" && (err != nil || r.Info.Compaction.Key != "id" || r.Copied >= 6) {
+			t.Errorf("%v: %d records after %+v, compacted by %q: %v", c, r.Copied, pass, r.Info.Compaction.Key, err)
+		}
 	}
 }
 
