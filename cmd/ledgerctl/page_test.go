@@ -13,6 +13,8 @@ import (
 // TestMigrationPage: the commands of docs/migration.md print what the page says.
 func TestMigrationPage(t *testing.T) { checkPageOutput(t, "migration.md") }
 
+func TestIdentifiersPage(t *testing.T) { checkPageOutput(t, "identifiers.md") }
+
 func TestSchemaChangesPage(t *testing.T) { checkPageOutput(t, "schema-changes.md") }
 
 // checkPageOutput runs the commands of a page in docs, and compares their output with the page.
