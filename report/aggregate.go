@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
 
@@ -45,7 +46,7 @@ Aggregates skip the values given with --null.
 For a dictionary field, first, last, min and max return strings; min and max
 compare dictionary codes. --raw-values prints the stored integers.
 
-` + ConditionHelp + `
+` + ConditionHelp + values.IDHelp + `
 
 ` + gapHelp,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym

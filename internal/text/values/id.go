@@ -34,3 +34,8 @@ func isASCII(text []byte) bool {
 	}
 	return all < utf8.RuneSelf
 }
+
+// IDHelp follows report.ConditionHelp in the help of commands. That constant is released, so its text stays.
+const IDHelp = `
+An ID (uuid, charN) compares by == != and in with quoted strings, where "" is no
+ID, or with an ID of the same kind.`

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -34,7 +35,7 @@ Ranges are half-open: [from, to) and [since, until). A record must match all
 ranges and --where. Segments that cannot match are skipped. Times are printed as
 RFC 3339 in UTC and scaled fields as decimals; append accepts this output.
 
-` + report.ConditionHelp + `
+` + report.ConditionHelp + values.IDHelp + `
 
 dump writes nothing, so it works beside a writer and on read-only media.
 Dropped, lost and unreadable records are reported on standard error and skipped.

@@ -17,6 +17,18 @@ import (
 	"example.com/ledger/stream"
 )
 
+const mapHelp = `--map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
+jsonl or to override another preset. TYPE is a kind and scale for a new stream
+(px=price:i64:2), e4 for integers in units of 10^-4, int, text, side, sign, a
+lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes a
+mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
+element of an array. A field whose name ends in _ts is read as a time. Folders
+such as sym=AAA are columns, and with parquet and arrow FILE may be a directory.
+
+text is for values that repeat, such as symbols. For IDs that are unique to an
+order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
+integers FIELD_hi and FIELD_lo, or fills FIELD if the stream has that ID.`
+
 func newImport(a *app) *cobra.Command {
 	f := &importFlags{}
 	cmd := a.verb(&cobra.Command{
@@ -38,17 +50,7 @@ was already imported is skipped, even under another name, unless you pass
 stored in imports.json in DIR, and strings in dictionary.json. In a compacted
 stream, --dedupe rejects unknown rows that are as old as the removed records.
 
---map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
-jsonl or to override another preset. TYPE is a kind and scale for a new stream
-(px=price:i64:2), e4 for integers in units of 10^-4, int, text, side, sign, a
-lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes a
-mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
-element of an array. A field whose name ends in _ts is read as a time. Folders
-such as sym=AAA are columns, and with parquet and arrow FILE may be a directory.
-
-text is for values that repeat, such as symbols. For IDs that are unique to an
-order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
-integers FIELD_hi and FIELD_lo, or fills FIELD if the stream has that ID.
+` + mapHelp + `
 
 Unambiguous times are detected: 2026-10-12 09:30:00+02 and similar, or a Unix
 time between 2000 and 2100. Otherwise set --time-format to s, ms, us, ns,
