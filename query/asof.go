@@ -154,6 +154,7 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 		}
 	}
 	if left.kind.IsID() {
+		j.right.Where(Ne(right.name, ""))
 		for i, word := range words {
 			j.keys, j.fields = append(j.keys, joinKey{left: left.id + i}), append(j.fields, word.name)
 		}

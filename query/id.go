@@ -62,7 +62,7 @@ func hasField(s *schema.Schema, name string) bool {
 // notNumber refuses an ID where a number is needed.
 func notNumber(name string, kind schema.Kind, pos int) error {
 	return badAt(pos, "%s is an ID (%v), not a number: IDs work only with ==, != and in, as keys, "+
-		"and in first, last, earliest, latest and distinct", name, kind)
+		"and in count, first, last, earliest, latest and distinct", name, kind)
 }
 
 // refuseIDs returns ErrInvalid if one of the fields, which a trading query uses, is an ID or a word of one.
@@ -114,18 +114,27 @@ func valuesOf(columns []column, words []uint64) (values []Value, ids []string) {
 	return values, ids
 }
 
-// swapIDs reverses the bytes of each word of the IDs in a table's keys, which have these columns. The keys
-// then sort like the IDs' bytes, and cannot be looked up. It returns which words are signed.
-func swapIDs(t *keytable.Table, columns []column) (signed []bool) {
-	var swapped []int
+// idWordsOf returns the places of the words of IDs among all words of the columns.
+func idWordsOf(columns []column) (places []int) {
+	at := 0
 	for _, c := range columns {
 		for range wordCount(c.kind) {
 			if c.kind.IsID() {
-				swapped = append(swapped, len(signed))
+				places = append(places, at)
 			}
-			signed = append(signed, c.kind.Signed())
+			at++
 		}
 	}
+	return places
+}
+
+// swapIDs reverses the bytes of each word of the IDs in a table's keys, which have these columns. The keys
+// then sort like the IDs' bytes, and cannot be looked up. It returns which words are signed.
+func swapIDs(t *keytable.Table, columns []column) (signed []bool) {
+	for _, c := range columns {
+		signed = append(signed, slices.Repeat([]bool{c.kind.Signed()}, wordCount(c.kind))...)
+	}
+	swapped := idWordsOf(columns)
 	if swapped == nil {
 		return signed
 	}

@@ -70,13 +70,23 @@ func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, erro
 	if n.op == opNull {
 		ids = append(ids, make([]uint64, wordCount(f.kind)))
 	}
+	return b.idAmong(f, ids, opposite), b.checkWork(n.pos)
+}
+
+// idAmong returns the condition that f is one of the IDs.
+func (b *binder) idAmong(f scopedField, ids [][]uint64, opposite bool) *tree {
 	switch {
 	case f.joined:
-		return b.joinedIDIn(n, f, ids, opposite)
+		return b.joinedIDIn(f, ids, opposite)
 	case len(ids) == 1:
-		return idEquals(f.id, ids[0], opposite), nil
+		return idEquals(f.id, ids[0], opposite)
 	}
-	return idIn(f.id, ids, opposite), nil
+	return idIn(f.id, ids, opposite)
+}
+
+// idPresent returns the condition that f is not null.
+func (b *binder) idPresent(f scopedField) *tree {
+	return b.idAmong(f, [][]uint64{make([]uint64, wordCount(f.kind))}, true)
 }
 
 // allOf joins conditions with and or, if they are the opposites of what is meant, with or.
@@ -119,7 +129,7 @@ func (b *binder) wordEquals(t *term, k uint64, opposite bool) *tree {
 	return &tree{op: opTest, test: &test{term: t, k: int192{k}, holds: [3]bool{opposite, !opposite, opposite}}}
 }
 
-// sameIDs compares the ID f with the field that a token names.
+// sameIDs compares the ID f with the field that a token names. Neither outcome holds for null.
 func (b *binder) sameIDs(f scopedField, name token, opposite bool) (*tree, error) {
 	other, err := b.scope.field(name.text, name.pos)
 	if err != nil {
@@ -133,40 +143,53 @@ func (b *binder) sameIDs(f scopedField, name token, opposite bool) (*tree, error
 	for i, word := range slices.Backward(b.wordTerms(f, schema.U64)) {
 		kids = append(kids, b.wordEquals(newTerm('-', word, others[i]), 0, opposite))
 	}
-	return allOf(kids, opposite), b.checkWork(name.pos)
+	t := combine(opAnd, []*tree{allOf(kids, opposite), b.idPresent(f), b.idPresent(other)})
+	return t, b.checkWork(name.pos)
 }
 
-// joinedIDIn compares an ID of the joined stream with a list.
-func (b *binder) joinedIDIn(n *node, f scopedField, ids [][]uint64, opposite bool) (*tree, error) {
+// joinedIDIn compares an ID of the joined stream with a list. A record without a match has no ID.
+func (b *binder) joinedIDIn(f scopedField, ids [][]uint64, opposite bool) *tree {
 	var choices []*tree
 	words := b.wordTerms(f, schema.U64)
 	for _, id := range ids {
 		var kids []*tree
 		for i, word := range slices.Backward(words) {
 			t := b.wordEquals(word, id[i], opposite)
-			t.test.null = n.op == opNull && !opposite
+			t.test.null = isZero(id) && !opposite
 			kids = append(kids, t)
 		}
 		choices = append(choices, allOf(kids, opposite))
 	}
-	return allOf(choices, !opposite), b.checkWork(n.pos)
+	return allOf(choices, !opposite)
+}
+
+// nullUnless returns a word of an ID as a term that is null unless the ID is present. One word cannot
+// tell, because it may also be 0 in an ID.
+func nullUnless(present *tree, word *term) *term {
+	absent := *word
+	absent.null, absent.nullable = new(int64), true
+	t := newTerm(xIf, word, &absent)
+	t.cond, t.kind = present, word.kind
+	return t
 }
 
 // bindIDAgg binds an aggregate of the ID f. The accumulators of its words all choose the same record.
 func (p *plan) bindIDAgg(b *boundAgg, f scopedField) error {
 	words := p.binder.wordTerms(f, schema.I64)
+	present := p.binder.idPresent(f)
 	switch b.fn {
+	case fnCount:
+		b.count = p.source(nullUnless(present, words[0]), nil).count
 	case fnDistinct:
-		b.term, b.words = words[0], words
+		b.term, b.words, b.count = words[0], words, p.source(words[0], nil).count
 	case fnFirst, fnLast, fnEarliest, fnLatest:
 		b.col.Kind = f.kind
 		for _, word := range words {
-			s := p.source(word, nil)
-			b.id = append(b.id, p.accumulator(s.as(oneValue[b.fn], s.a)))
+			s := p.source(nullUnless(present, word), nil)
+			b.id, b.count = append(b.id, p.accumulator(s.as(oneValue[b.fn], s.a))), s.count
 		}
 	default:
 		return notNumber(b.a, f.kind, b.posA)
 	}
-	b.count = p.source(words[0], nil).count
 	return nil
 }

@@ -112,11 +112,13 @@ func (r *revisit) distinctIDs() error {
 		r.a.values[group] = intValue(int192{}, 0)
 	}
 	for id := range uint32(pairs.Len()) {
-		group := uint64(0)
+		key, group := pairs.Key(id), uint64(0)
 		if len(keys) > len(words) {
-			group = pairs.Key(id)[len(words)]
+			group = key[len(words)]
 		}
-		r.a.values[group].num[0]++
+		if !isZero(key[:len(words)]) { // dropping no ID here is cheaper than testing each record
+			r.a.values[group].num[0]++
+		}
 	}
 	return nil
 }

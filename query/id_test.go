@@ -52,6 +52,8 @@ func (w *idWorld) randomID() string {
 	}
 	if w.kind != schema.UUID && w.r.IntN(3) == 0 {
 		stored = append(stored[:len(stored)-8], "0001'"[:w.r.IntN(6)]...)
+	} else if w.kind == schema.UUID && w.r.IntN(3) == 0 {
+		clear(stored[8*w.r.IntN(2):][:8]) // a word of zeros does not make it null
 	}
 	return string(schema.Field{Kind: w.kind}.AppendID(nil, stored))
 }
@@ -114,8 +116,25 @@ func eachIDWorld(t *testing.T, check func(t *testing.T, w *idWorld)) {
 	}
 }
 
-// condition returns a random condition as text and as a function.
-func (w *idWorld) condition(depth int) (string, func(idRecord) bool) {
+func (r idRecord) hasBoth() bool { return r.id != "" && r.other != "" }
+
+// idsOf returns the IDs of the records that have one, and how many are different.
+func idsOf(records []idRecord, field func(idRecord) string) (first, last string, count, different int) {
+	seen := map[string]bool{}
+	for _, rec := range records {
+		if id := field(rec); id != "" {
+			first, last, seen[id] = cmp.Or(first, id), id, true
+			count++
+		}
+	}
+	return first, last, count, len(seen)
+}
+
+// condition returns a random condition as text, and functions for it and its negation. Null satisfies neither.
+func (w *idWorld) condition(depth int) (_ string, holds, fails func(idRecord) bool) {
+	total := func(text string, f func(idRecord) bool) (string, func(idRecord) bool, func(idRecord) bool) {
+		return text, f, func(r idRecord) bool { return !f(r) }
+	}
 	var list, quoted []string
 	for range pickOne(w.r, 0, 1, 2, 3, 25) + 1 {
 		id := pickOne(w.r, w.pool[w.r.IntN(len(w.pool))], w.randomID())
@@ -123,28 +142,32 @@ func (w *idWorld) condition(depth int) (string, func(idRecord) bool) {
 	}
 	switch w.r.IntN(7 + 3*min(depth, 1)) {
 	case 0:
-		return "id == " + quoted[0], func(r idRecord) bool { return r.id == list[0] }
+		return total("id == "+quoted[0], func(r idRecord) bool { return r.id == list[0] })
 	case 1:
-		return "original_order_id != " + quoted[0], func(r idRecord) bool { return r.other != list[0] }
+		return total("original_order_id != "+quoted[0], func(r idRecord) bool { return r.other != list[0] })
 	case 2:
-		return "id in [" + strings.Join(quoted[1:], ",") + "]",
-			func(r idRecord) bool { return slices.Contains(list[1:], r.id) }
+		return total("id in ["+strings.Join(quoted[1:], ",")+"]",
+			func(r idRecord) bool { return slices.Contains(list[1:], r.id) })
 	case 3:
 		return "id not in [original_order_id, " + strings.Join(quoted, ",") + "]",
-			func(r idRecord) bool { return !slices.Contains(list, r.id) && r.id != r.other }
+			func(r idRecord) bool { return !slices.Contains(list, r.id) && r.id != r.other && r.hasBoth() },
+			func(r idRecord) bool { return slices.Contains(list, r.id) || r.id == r.other && r.hasBoth() }
 	case 4:
-		return "id == original_order_id", func(r idRecord) bool { return r.id == r.other }
+		return "id == original_order_id", func(r idRecord) bool { return r.id == r.other && r.hasBoth() },
+			func(r idRecord) bool { return r.id != r.other && r.hasBoth() }
 	case 5:
-		return "id is null", func(r idRecord) bool { return r.id == "" }
+		return total("id is null", func(r idRecord) bool { return r.id == "" })
 	case 6:
-		return "n < 1", func(r idRecord) bool { return r.n < 1 }
+		return total("n < 1", func(r idRecord) bool { return r.n < 1 })
 	}
-	a, holdsA := w.condition(depth - 1)
-	b, holdsB := w.condition(depth - 1)
+	a, holdsA, failsA := w.condition(depth - 1)
+	b, holdsB, failsB := w.condition(depth - 1)
 	if w.r.IntN(2) == 0 {
-		return "(" + a + " && " + b + ")", func(r idRecord) bool { return holdsA(r) && holdsB(r) }
+		return "(" + a + " && " + b + ")", func(r idRecord) bool { return holdsA(r) && holdsB(r) },
+			func(r idRecord) bool { return failsA(r) || failsB(r) }
 	}
-	return "!(" + a + " || " + b + ")", func(r idRecord) bool { return !holdsA(r) && !holdsB(r) }
+	return "!(" + a + " || " + b + ")", func(r idRecord) bool { return failsA(r) && failsB(r) },
+		func(r idRecord) bool { return holdsA(r) || holdsB(r) }
 }
 
 func idResult(r *Result, err error) (rows []string) {
@@ -174,7 +197,7 @@ func wantLines(t *testing.T, what string, got, want []string) {
 func TestIDConditionsMatchModel(t *testing.T) {
 	eachIDWorld(t, func(t *testing.T, w *idWorld) {
 		for range 12 {
-			text, holds := w.condition(2)
+			text, holds, _ := w.condition(2)
 			p := orPanic(ParseWhere(w.s, orPanic(ParseWhere(w.s, text)).String()))
 			filter := orPanic(NewFilter(w.s, p))
 			var got, want []string
@@ -207,32 +230,31 @@ func TestIDGroupsMatchModel(t *testing.T) {
 			ts, n int64
 			id    string
 		}
-		groups, totals, all := map[key][]idRecord{}, map[string]int64{}, map[string]bool{}
+		groups, totals := map[key][]idRecord{}, map[string]int64{}
+		own, other := func(r idRecord) string { return r.id }, func(r idRecord) string { return r.other }
 		for _, rec := range w.records {
 			k := key{rec.ts / 2000 * 2000, rec.n, rec.id}
-			groups[k], all[rec.other] = append(groups[k], rec), true
+			groups[k] = append(groups[k], rec)
 			totals[rec.id] += rec.qty
 		}
 		var want []string
 		for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int {
 			return cmp.Or(cmp.Compare(a.ts, b.ts), cmp.Compare(a.id, b.id), cmp.Compare(a.n, b.n))
 		}) {
-			g, different := groups[k], map[string]bool{}
-			for _, rec := range g {
-				different[rec.other] = true
-			}
-			if first, last := g[0].other, g[len(g)-1].other; k.n != 0 {
-				want = append(want, idLine(k.ts, k.id, k.n, first, last, first, last, len(different), len(g)))
+			first, last, count, different := idsOf(groups[k], other)
+			if k.n != 0 {
+				want = append(want, idLine(k.ts, k.id, k.n, first, last, first, last, different, count, len(groups[k])))
 			}
 		}
-		const selected = "first(x), last(x), earliest(x), latest(x), distinct(x), count()"
+		const selected = "first(x), last(x), earliest(x), latest(x), distinct(x), count(x), count()"
 		wantLines(t, "groups", idResult(runText(w.from().Every(2000).By("id", "n"),
 			strings.ReplaceAll(selected, "x", "original_order_id"), "", "n != 0")), want)
 
 		want = nil
 		for n := int64(-1); n <= 1; n++ {
 			g := slices.DeleteFunc(slices.Clone(w.records), func(rec idRecord) bool { return rec.n != n })
-			want = append(want, idLine(n, g[0].id, g[len(g)-1].id))
+			first, last, _, _ := idsOf(g, own)
+			want = append(want, idLine(n, first, last))
 		}
 		wantLines(t, "small keys", idResult(w.from().By("n").Run(t.Context(), First("id"), Last("id"))), want)
 
@@ -244,8 +266,10 @@ func TestIDGroupsMatchModel(t *testing.T) {
 		}
 		wantLines(t, "top", idResult(w.from().By("id").Top(9, 0).Run(t.Context(), Sum("qty"))),
 			want[:min(9, len(want))])
+		_, last, _, _ := idsOf(w.records, own)
+		_, _, _, different := idsOf(w.records, other)
 		wantLines(t, "all", idResult(w.from().Run(t.Context(), Distinct("original_order_id"), Last("id"))),
-			[]string{idLine(len(all), w.records[len(w.records)-1].id)})
+			[]string{idLine(different, last)})
 		wantLines(t, "none", idResult(w.from().Where(Gt("n", 5)).Run(t.Context(), Distinct("id"), Last("id"))),
 			[]string{"0||"})
 	})
@@ -295,15 +319,18 @@ func TestIDJoinMatchesModel(t *testing.T) {
 			if len(right) > 0 && right[0].ts == rec.ts {
 				latest[right[0].id], right = right[0], right[1:]
 			}
-			m, ok := latest[rec.other]
+			delete(latest, "")
+			m := latest[rec.other]
+			ok := m.other != ""
 			if ok {
 				different[m.other] = true
 			}
-			want = append(want, idLine(rec.ts, rec.id, m.other, bit(ok && m.other != rec.id),
-				bit(ok && m.other != some && m.other != ""), bit(m.other == "")))
+			want = append(want, idLine(rec.ts, rec.id, m.other, bit(ok && rec.id != "" && m.other != rec.id),
+				bit(ok && m.other != some), bit(!ok), bit(!ok), bit(m.id != "")))
 		}
 		selected := strings.ReplaceAll(`first(id), last(X), sum(if(X != id, 1, 0)), sum(if(X not in ["`+some+
-			`", ""], 1, 0)), sum(if(X is null, 1, 0))`, "X", "q.original_order_id")
+			`", ""], 1, 0)), sum(if(X is null, 1, 0)), sum(if(X == "", 1, 0)), count(q.ts)`,
+			"X", "q.original_order_id")
 		wantLines(t, "join", idResult(runText(w.from().AsOf(j).By("ts"), selected, "", "")), want)
 		wantLines(t, "distinct", idResult(runText(w.from().AsOf(j), "distinct(q.original_order_id)", "", "")),
 			[]string{idLine(len(different))})
@@ -323,7 +350,7 @@ func TestIDReconcileMatchesModel(t *testing.T) {
 				changed.other, changed.qty = w.randomID(), 0
 			}
 			switch right = append(right, changed); {
-			case changed.id != rec.id:
+			case changed.id != rec.id || rec.id == "":
 				want, extra = append(want, idLine("missing", rec.id)), append(extra, idLine("extra", changed.id))
 			case changed.other != rec.other:
 				want = append(want, idLine([]int{3, 4}, rec.other, changed.other, rec.qty))
@@ -382,7 +409,7 @@ func TestIDRefusals(t *testing.T) {
 		{"first(if(n > 0, id, id))", "", "", "not a number"},
 		{"min(id)", "", "", "not a number"},
 		{"sum(id)", "", "", "not a number"},
-		{"count(id)", "", "", "not a number"},
+		{"count(id), count(u)", "", "", "1|0|"},
 		{"vwap(n, u)", "", "", "not a number"},
 		{"median(u)", "", "", "not a number"},
 		{"sum(u.hi)", "", "", "there is no field"},
@@ -414,6 +441,8 @@ func TestIDRefusals(t *testing.T) {
 		failure(From(v).AsOf(Join{Name: "q", Right: From(v), On: []string{"id=u"}}).Run(ctx)),
 		failure(Reconcile(ctx, From(v), From(v), ReconcileOptions{Keys: []FieldPair{{"n", "id"}}})),
 		failure(Lifecycle(ctx, From(v), nil, 1, LifecycleOptions{OrderFields: []string{"id"}})),
+		failure(Lifecycle(ctx, From(v), nil, 0, LifecycleOptions{OrderFields: []string{"u"}, Price: "n", Quantity: "n",
+			Name: strings.Repeat("0", 32)})),
 	} {
 		if !isInvalid(err) {
 			t.Errorf("case %d: got %v", i, err)

@@ -95,10 +95,14 @@ func (o *LifecycleOptions) inlineOrder(orders, fills *Query, orderFields, fillFi
 			return false, err
 		}
 	}
-	if first.kind.IsID() && o.Name == "" {
-		return false, fmt.Errorf("%w: %s is an ID (%v): give the order as Name", ErrInvalid, first.name, first.kind)
+	if !first.kind.IsID() {
+		return false, nil
 	}
-	return first.kind.IsID(), nil
+	words, err := literal{form: formText, text: o.Name}.idWords(first)
+	if err == nil && isZero(words) {
+		err = badAt(0, "%s is an ID (%v), and %q stands for no ID: name an order", first.name, first.kind, o.Name)
+	}
+	return true, err
 }
 
 func (o *LifecycleOptions) orderID(field string, code uint64) orderID {

@@ -7,7 +7,7 @@ package query
 func (q *Query) Null(field string, stored int64) *Query {
 	if q.err == nil {
 		if m, _ := q.s.Member(field); m.Kind.IsID() {
-			q.fail("%s is an ID (%v), which has no null value to declare", field, m.Kind)
+			q.fail("%s is an ID (%v), which needs no declared null: no ID is null", field, m.Kind)
 		}
 	}
 	nulls := map[string]int64{field: stored}

@@ -34,6 +34,7 @@ const pairsMax = 64
 // compared by name, and decimals and times by value.
 //
 // If a key occurs several times, equal records are paired first and the others in their order.
+// If the key has IDs, a record that lacks all of them matches nothing: it is missing or extra.
 // Dropped records are ErrIncomplete unless their query has OnMissing. The memory budget is that of
 // left. It must hold the differences, and the records whose counterparts have not been read yet.
 func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Reconciliation, error) {
@@ -58,6 +59,7 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 		return nil, fmt.Errorf("%w: reconciliation takes at most %d fields, and an ID counts once per 8 bytes",
 			ErrInvalid, pairsMax)
 	}
+	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
 	c.counts = keytable.New(len(c.left.fields)+1, []uint64{0}, c.mem)
 	if err := c.balance(ctx); err != nil {
 		return nil, err
@@ -119,6 +121,7 @@ type reconcileSide struct {
 	sign       int64
 	place      string   // added to the reason of a dropped range
 	columns    []column // one for each pair
+	keyIDs     []int    // the words of the IDs in the key; only of the right stream
 	names      []string // from here on, one for each word
 	fields     []comparedField
 	converters []fieldConverter
@@ -208,6 +211,11 @@ func (s *reconcileSide) load(rows *Rows) {
 			}
 		}
 		s.converted[column], s.tuples[column] = out, out
+	}
+	for i := 0; s.keyIDs != nil && i < len(failed); i++ {
+		if !slices.ContainsFunc(s.keyIDs, func(word int) bool { return s.tuples[word][i] != 0 }) {
+			failed[i] |= 1 << s.keyIDs[0] // no left key equals a null
+		}
 	}
 }
 

@@ -25,7 +25,8 @@ var reconcileQuery = Definition{
 Without --compare, all fields that both streams have are compared, but not seq
 and ts. Write LEFT=RIGHT for a field that has two names. Strings are compared by
 name, and decimals and times by value. If a key occurs several times, equal
-records are paired first, and the others in their order.
+records are paired first, and the others in their order. If the key has IDs
+(uuid, charN), a record that lacks all of them is always missing or extra.
 
 The exit code is 0 if the streams agree, and 4 if they differ.
 
