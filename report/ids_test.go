@@ -167,3 +167,27 @@ func TestIDsInReports(t *testing.T) {
 		}
 	}
 }
+
+func TestLifecycleTakesOtherFields(t *testing.T) {
+	for _, kind := range []string{"id", "none"} {
+		j := newIDJournal(t, "id px qty", kind, "7 10 1", "8 11 2")
+		for _, c := range []struct {
+			args Args
+			want string
+		}{
+			{Args{}, "--order-field names"},
+			{Args{"order_field": "id.1of2"}, "--order-field names"},
+			{Args{"order_field": "id"}, "[[0 order 0 10 1 0]]"},
+			{Args{"order_field": "id", "fills": "x"}, "--fill-field names"},
+			{Args{"order_field": "id", "fills": "x", "fill_field": "id"}, "[[0 order 0 10 1 0] [0 fill 0 10 1 1]]"},
+			{Args{"order_field": "id", "fills": "x", "fill_field": "other"}, `with a field "other"`},
+			{Args{"order_field": "id", "fill_field": "id"}, "no stream of fills"},
+		} {
+			c.args["order"], c.args["raw"] = "7", "true"
+			table, err := j.withItself(t, "lifecycle", c.args)
+			if got := fmt.Sprint(table.Rows, table.Notes, err); !strings.Contains(got, c.want) {
+				t.Errorf("%v: got %s, want %s", c.args, got, c.want)
+			}
+		}
+	}
+}

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
@@ -19,6 +20,8 @@ field order is the id ORDER, and those of the stream FILLS that name it as
 taker or maker. filled is the quantity of its fills up to there. If FILLS has
 none, it counts the executions in ORDERS, hidden ones included.
 
+--order-field and --fill-field name other fields that hold the id.
+
 --where selects among the records of ORDERS, as in 'venue == 2' if several
 venues use the same id.
 
@@ -26,13 +29,18 @@ venues use the same id.
 
 ` + partialHelp,
 	Example: `  ledgerctl lifecycle data/orders data/fills 4711
-  ledgerctl lifecycle data/aapl 16113575`,
+  ledgerctl lifecycle data/aapl 16113575
+  ledgerctl lifecycle data/orders data/fills DESK-1 --order-field id --fill-field order_id`,
 	Path: "/orders/{order}",
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
 		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
 		{Name: "where", Type: Expression, Help: "read only records of ORDERS that match this `condition`"},
 		amendmentsParam, partialParam, rawParam,
+		{Name: "order_field", Flag: "order-field", Type: Fields,
+			Help: "the `list` of fields of ORDERS that hold the id (order)"},
+		{Name: "fill_field", Flag: "fill-field", Type: Fields,
+			Help: "the `list` of fields of FILLS that hold the id (taker, maker, taker_order, maker_order)"},
 	},
 	check: func(a Args) error {
 		if !a.has("order") {
@@ -43,29 +51,56 @@ venues use the same id.
 	run: lifecycle,
 }
 
+// usualFillFields are those that package query looks for in a stream of fills.
+var usualFillFields = []string{"taker", "maker", "taker_order", "maker_order"}
+
+// setIDFields sets the fields that hold the order's id. fills may be nil.
+func (x *execution) setIDFields(o *query.LifecycleOptions, fills *schema.Schema) error {
+	o.OrderFields, o.FillFields = x.args.fieldNames("order_field"), x.args.fieldNames("fill_field")
+	if o.OrderFields == nil {
+		o.OrderFields = []string{"order"}
+	}
+	for _, name := range o.OrderFields {
+		if !x.hasField(name) && name != "seq" {
+			return invalid("orders: there is no field %.70q; --order-field names the field that holds the id", name)
+		}
+	}
+	inFills := func(name string) bool { _, ok := fills.Member(name); return ok }
+	for _, name := range o.FillFields {
+		if fills == nil || !inFills(name) {
+			return invalid("--fill-field: there is no stream of fills with a field %.70q", name)
+		}
+	}
+	if fills != nil && o.FillFields == nil && !slices.ContainsFunc(usualFillFields, inFills) {
+		x.note("the fills are left out, because they have none of the fields %s; "+
+			"--fill-field names the field that holds the id", strings.Join(usualFillFields, ", "))
+	}
+	return nil
+}
+
 // orderName returns the argument order if it is an ID, or a string in one of the dictionaries. Otherwise
 // it must be a number. With the argument raw, a number is always the stored value.
 func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
-	id := x.args["order"]
-	if field, _ := x.schema.Member("order"); field.Kind.IsID() {
+	id, order := x.args["order"], o.OrderFields[0]
+	if field, _ := x.schema.Member(order); field.Kind.IsID() {
 		return composer{}.Composed(id), nil
 	}
 	numeric := checkSequence(id) == nil
-	_, known := o.OrderDictionary.Number("order", id)
-	for _, field := range []string{"taker", "maker", "taker_order", "maker_order"} {
+	_, known := o.OrderDictionary.Number(order, id)
+	for _, field := range slices.Concat(usualFillFields, o.FillFields) {
 		if !known && o.FillDictionary != nil {
 			_, known = o.FillDictionary.Number(field, id)
 		}
 	}
 	switch {
 	case numeric && (!known || x.args.flag("raw")):
-		if name, ok := o.OrderDictionary.Text("order", x.args.number("order")); ok && !x.args.flag("raw") {
+		if name, ok := o.OrderDictionary.Text(order, x.args.number("order")); ok && !x.args.flag("raw") {
 			x.note("no order has the id %s; it is the code of order %q", id, name)
 		}
 		return "", nil
 	case known:
 		return id, nil
-	case o.OrderDictionary.Has("order"):
+	case o.OrderDictionary.Has(order):
 		return "", invalid("no order has the id %.40q", id)
 	}
 	return "", invalid("%.40q is no order's number, which is a whole number from 0", id)
@@ -115,6 +150,9 @@ func lifecycle(ctx context.Context, x *execution) error {
 		}
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSchema = v.Snapshots[0].Schema()
+	}
+	if err := x.setIDFields(&o, fillSchema); err != nil {
+		return err
 	}
 	if o.OrderDictionary, err = x.idStrings(ctx, x.source); err != nil {
 		return err
