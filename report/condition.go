@@ -19,8 +19,8 @@ compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
 dictionary field compares with quoted strings, by == != and in: 'sym in
 ["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.
 Both sides may use fields and + - * / % & |: 'taker_acct == maker_acct',
-'ts - venue_ts > 5ms', 'flags & 512 != 0'. An ID (uuid, charN) compares by == != and
-in with quoted strings, where "" is no ID, or with an ID of the same kind.`
+'ts - venue_ts > 5ms', 'flags & 512 != 0'. An ID (uuid, charN) compares by ==
+!= and in with an ID of the same kind or with quoted strings; "" is no ID.`
 
 // A Condition selects records by their values and their time.
 type Condition struct {

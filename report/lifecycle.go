@@ -30,7 +30,8 @@ venues use the same id.
 ` + partialHelp,
 	Example: `  ledgerctl lifecycle data/orders data/fills 4711
   ledgerctl lifecycle data/aapl 16113575
-  ledgerctl lifecycle data/orders data/fills DESK-1 --order-field id --fill-field order_id`,
+  ledgerctl lifecycle data/orders data/fills DESK-1 \
+    --order-field id --fill-field order_id`,
 	Path: "/orders/{order}",
 	Params: []Param{
 		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
