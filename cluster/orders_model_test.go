@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -303,6 +304,20 @@ func (d *desk) stopAndVerify() {
 	for i, dir := range d.dirs {
 		d.stop(i)
 		d.verified(filepath.Join(dir, "orders"))
+		d.checkSecondCopyOfNames(filepath.Join(dir, "orders"))
+	}
+}
+
+// checkSecondCopyOfNames repairs a copy of a stream without its stream.json. That needs a current schemas.json,
+// however the stream came to be in dir.
+func (d *desk) checkSecondCopyOfNames(dir string) {
+	copied := d.t.TempDir()
+	d.ok(os.CopyFS(copied, os.DirFS(dir)))
+	d.ok(os.Remove(filepath.Join(copied, "stream.json")))
+	_, err := doctor.Repair(d.ctx, copied, doctor.RepairOptions{Apply: true})
+	d.ok(err)
+	if got := d.info(copied).Versions().Newest().Schema; !got.Equal(d.book.newest().schema) {
+		d.t.Errorf("a repair of %s gives %v, want %v", dir, got, d.book.newest().schema)
 	}
 }
 
@@ -317,6 +332,7 @@ func (d *desk) checkBucket() {
 	dir := filepath.Join(d.t.TempDir(), "orders")
 	d.restore(s, dir)
 	d.verified(dir)
+	d.checkSecondCopyOfNames(dir)
 	restored, err := stream.Open(dir, stream.OpenOptions{})
 	d.ok(err)
 	snap, err := restored.Snapshot()
