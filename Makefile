@@ -52,6 +52,8 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestManipulationsAreDetected TestRecoveryKeepsCheckpoints TestRandomHistories TestAgainstIndependentMerkleTree \
 	TestChangedProofsFail TestCompactionAgainstAMap TestCompactionCrashImages TestSchemaChangeCrashImages TestSchemaChangesAgainstModel \
 	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions TestImportThatIsOvertaken \
+	TestOrdersMatchModel TestRetentionFreesOrderIDs TestIDConditionsMatchModel TestIDGroupsMatchModel \
+	TestIDJoinMatchesModel TestIDReconcileMatchesModel TestDamageInEachOf62Columns TestImportsAreWarnedOfUniqueStrings \
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
