@@ -9,8 +9,14 @@ import (
 	"strings"
 )
 
-const importFlags = " $TMP/import.csv --preset csv --time-column ts --map sym=sym:text --map order=order " +
-	"--map px=px --map qty=qty --map fee=fee --map account=account --map side=side --map kind=kind"
+func (f *fixture) importFlags() string {
+	flags := " $TMP/import.csv --preset csv --time-column ts --map sym=sym:text --map order=order " +
+		"--map px=px --map qty=qty --map fee=fee --map account=account --map side=side --map kind=kind"
+	if f.hasIDs {
+		flags += " --map uid=uid --map client_order_id=client_order_id"
+	}
+	return flags
+}
 
 // The rows between two seals append fewer records than a segment holds, so nothing is sealed in the background.
 var changes = []operation{
@@ -62,20 +68,20 @@ var changes = []operation{
 	{name: "import-twice", group: appendGroup, changes: true, check: appended(4),
 		cli: func(c *cell) result {
 			c.write("import.csv", input(c.model.upcoming(4)))
-			if r := c.command("import $S" + importFlags); r.err != nil {
+			if r := c.command("import $S" + c.importFlags()); r.err != nil {
 				return r
 			}
-			return c.command("import $S" + importFlags)
+			return c.command("import $S" + c.importFlags())
 		}},
 	{name: "import-after-directory", group: appendGroup, changes: true, check: appended(0),
 		cli: func(c *cell) result {
 			c.write("import.csv", input(c.model.records[4*phase:][:symbols])) // as imported by seed
-			return c.command("import $S" + importFlags)
+			return c.command("import $S" + c.importFlags())
 		}},
 	{name: "import-dedupe", group: appendGroup, changes: true, check: appended(4),
 		cli: func(c *cell) result {
 			c.write("import.csv", input(slices.Concat(c.model.live()[:4], c.model.upcoming(4))))
-			return c.command("import $S --dedupe --key order" + importFlags)
+			return c.command("import $S --dedupe --key order" + c.importFlags())
 		}},
 	{name: "create", group: adminGroup,
 		api:   inGo(program.create),
@@ -166,7 +172,7 @@ func checkCreate(c *cell, r result) {
 	c.ok(r.err)
 	want := newTable("partition records capacity schema")
 	for p := range c.model.next {
-		want.add(p, 0, capacity, strings.NewReplacer("--unit ", "", "--field ", "").Replace(fields))
+		want.add(p, 0, capacity, strings.NewReplacer("--unit ", "", "--field ", "").Replace(c.fields()))
 	}
 	c.equal(c.command("stat $ROOT/new $FRESH"), want.partitioned(c.set))
 }

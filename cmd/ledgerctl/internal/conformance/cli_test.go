@@ -50,7 +50,8 @@ type process struct {
 // expand replaces the variables in one argument.
 func (f *fixture) expand(word string) string {
 	values := map[string]string{"S": f.stream(), "DIR": f.dir(), "ROOT": f.root, "TMP": f.base, "BUCKET": f.bucket(),
-		"REF": filepath.Join(f.base, fmt.Sprint("reference-", len(f.model.records), "-", len(f.model.live())))}
+		"SPACE": " ",
+		"REF":   filepath.Join(f.base, fmt.Sprint("reference-", len(f.model.records), "-", len(f.model.live())))}
 	if f.location == replicated {
 		values["FRESH"] = "--max-staleness=0"
 	}

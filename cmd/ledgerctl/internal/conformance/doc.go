@@ -6,6 +6,8 @@
 //
 //	LEDGER_LONG_TESTS=1 go test -run 'TestConformance/^server-set$/tiered/cli/dump'
 //
+// DATA ends with "-ids" if the stream also has a uuid and a charN field.
+//
 // To cover a new feature, add a row to reads, queries or changes. TestPythonCoverage fails until
 // the row has a Python action or a reason to have none.
 package conformance

@@ -98,7 +98,14 @@ func (c *cell) audit() result {
 	const trust = " --against $TMP/kept --pubkey $TMP/keys.pub"
 	kept := c.save("kept", "evidence checkpoint $S --latest")
 	// This record is in the bucket, if there is one. These columns have the same names in all schema versions.
-	first := c.must("dump $S$PART --limit 1 --columns seq,ts,order,px,fee $FRESH").table
+	columns := "seq,ts,order,px,fee"
+	if c.hasIDs {
+		columns += ",uid"
+	}
+	if c.hasIDs && !c.evolved() {
+		columns += ",client_order_id"
+	}
+	first := c.must("dump $S$PART --limit 1 $FRESH --columns " + columns).table
 	c.save("proof", "evidence prove $S$PART "+first.rows[0]["seq"]+" --against $TMP/kept")
 	c.equal(c.command("evidence check $TMP/proof"+trust), first)
 	c.save("proof", "evidence prove $S$PART --since $TMP/kept")

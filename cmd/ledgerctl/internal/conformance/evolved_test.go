@@ -19,6 +19,7 @@ func (f *fixture) firstFlags() string {
 	}
 	return strings.NewReplacer("order:u32", "order:u16", "px:i64", "px:i32", "qty:i64", "size:i32",
 		"sym:u16", "junk:u8 --field ticker:u16", " --field kind:u8", "", "--key sym", "--key ticker",
+		"client_order_id", "desk_reference",
 	).Replace(f.createFlags())
 }
 
@@ -27,13 +28,18 @@ func (c *cell) addPhase(phase int, rs []record) {
 	if c.evolved() && phase == 1 {
 		c.must("alter $S --change order:u32 --change px:i64:2 --change size:i64 --rename size=qty --rename ticker=sym")
 	} else if c.evolved() && phase == 3 {
-		c.must("alter $S --drop junk --add kind:u8=1")
+		line := "alter $S --drop junk --add kind:u8=1"
+		if c.hasIDs {
+			line += " --rename desk_reference=client_order_id"
+		}
+		c.must(line)
 	}
 	if !c.evolved() || phase == 3 {
 		c.add("$S", rs)
 		return
 	}
-	text := strings.NewReplacer("qty", "size", "sym", "ticker", "kind", "junk").Replace(input(rs))
+	text := strings.NewReplacer("qty", "size", "sym", "ticker", "kind", "junk",
+		"client_order_id", "desk_reference").Replace(input(rs))
 	c.ok(c.pipe(text, "append --learn ticker --batch 64 $S").err)
 	c.model.append(rs)
 }

@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -79,11 +80,10 @@ func (p program) collect(steps iter.Seq2[store.Records, error], more func(int) b
 		} else if err != nil {
 			return result{err: err}
 		}
-		orders, err := p.typed().Decode(step)
-		p.ok(err)
+		orders, orderIDs := p.decode(step)
 		for i, o := range orders {
 			rs = append(rs, record{seq: int(o.Seq), second: secondOf(o.TS), order: int(o.Order), cents: int(o.Px),
-				qty: int(o.Qty), sym: int(o.Sym), account: int(o.Account), side: int(o.Side)})
+				qty: int(o.Qty), sym: int(o.Sym), account: int(o.Account), side: int(o.Side), ids: orderIDs[i]})
 			if step.Partitions != nil {
 				rs[len(rs)-1].part = step.Partitions[i]
 			}
@@ -100,8 +100,10 @@ func scan(r store.ScanRequest) action {
 	return inGo(func(p program) result { return p.collect(p.s.Scan(p.ctx, r), nil) })
 }
 
-func (p program) part() *store.Stream {
-	s, err := p.db.Open(p.ctx, p.expand("s$PART"), store.OpenOptions{MaxStaleness: new(time.Duration)})
+func (p program) part() *store.Stream { return p.open(p.expand("s$PART"), nil) }
+
+func (p program) open(name string, version *schema.Schema) *store.Stream {
+	s, err := p.db.Open(p.ctx, name, store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)})
 	p.ok(err)
 	return s
 }
@@ -155,30 +157,39 @@ func (p program) consume() result {
 	return r
 }
 
+// arguments splits arguments that are written as in a URL.
+func arguments(encoded string) report.Args {
+	args := report.Args{}
+	for pair := range strings.SplitSeq(encoded, "&") {
+		if name, value, ok := strings.Cut(pair, "="); ok {
+			args[name] = value
+		}
+	}
+	return args
+}
+
 // ask runs a query whose arguments are written as in a URL.
-func ask(name, encoded string) action {
-	return inGo(func(p program) (r result) {
-		args := report.Args{}
-		for pair := range strings.SplitSeq(encoded, "&") {
-			if name, value, ok := strings.Cut(pair, "="); ok {
-				args[name] = value
-			}
-		}
-		t, err := p.s.Query(p.ctx, name, args)
-		if r.allGaps, r.err = true, err; err != nil {
-			return r
-		}
-		for _, cells := range t.Rows {
-			r.rows = append(r.rows, row{})
-			for i, cell := range cells {
-				r.rows[len(r.rows)-1][t.Columns[i].Name] = cell
-			}
-		}
-		for _, g := range t.Gaps {
-			r.gaps = append(r.gaps, gap{int(g.From), int(g.To)})
-		}
+func ask(name, encoded string) action { return askWith(name, arguments(encoded)) }
+
+func askWith(name string, args report.Args) action {
+	return inGo(func(p program) result { return p.ask(name, args) })
+}
+
+func (p program) ask(name string, args report.Args) (r result) {
+	t, err := p.s.Query(p.ctx, name, args)
+	if r.allGaps, r.err = true, err; err != nil {
 		return r
-	})
+	}
+	for _, cells := range t.Rows {
+		r.rows = append(r.rows, row{})
+		for i, cell := range cells {
+			r.rows[len(r.rows)-1][t.Columns[i].Name] = cell
+		}
+	}
+	for _, g := range t.Gaps {
+		r.gaps = append(r.gaps, gap{int(g.From), int(g.To)})
+	}
+	return r
 }
 
 func (p program) append(rs []record) result {
@@ -190,6 +201,9 @@ func (p program) append(rs []record) result {
 		}
 		orders = append(orders, order{TS: *millis(r.second), Order: uint32(r.order), Px: int64(r.cents), Fee: 11150,
 			Qty: int64(r.qty), Sym: uint16(codes[0]), Account: uint32(r.account), Side: uint8(r.side), Kind: 1})
+	}
+	if p.hasIDs {
+		return p.appendWithIDs(orders, rs)
 	}
 	return outcome(p.typed().Append(p.ctx, orders))
 }

@@ -77,8 +77,10 @@ func get(path string) action {
 }
 
 // followEvents waits for /tail to start, publishes a record and reads it.
-func followEvents(c *cell) (r result) {
-	resp, err := c.send(http.MethodGet, "/tail", "")
+func followEvents(c *cell) result { return c.followRoute("/tail", c.publish) }
+
+func (c *cell) followRoute(route string, publish func()) (r result) {
+	resp, err := c.send(http.MethodGet, route, "")
 	if err != nil {
 		return result{err: err}
 	}
@@ -92,7 +94,7 @@ func followEvents(c *cell) (r result) {
 			c.ok(json.Unmarshal([]byte(value), &data))
 			r.rows = data.Rows
 		} else if name == "data" && event == "start" {
-			c.publish()
+			publish()
 		}
 	}
 	r.err = lines.Err()

@@ -144,7 +144,7 @@ func importHistory(c *cell, run importFunc) error {
 	// A dry run warns too, and leaves the model in force.
 	c.write("import.csv", input(gone))
 	for _, flag := range []string{"--dedupe", ""} {
-		p := c.spawn(os.DevNull, "import $S --dry-run "+flag+importFlags)
+		p := c.spawn(os.DevNull, "import $S --dry-run "+flag+c.importFlags())
 		c.ok(c.finish(p).err)
 		if !strings.Contains(p.stderr.text(), "dropped by retention") {
 			c.Errorf("dropped rows got no warning: %q", p.stderr.text())

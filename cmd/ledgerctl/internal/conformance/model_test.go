@@ -22,6 +22,7 @@ const (
 // A record is a limit order that can also be read as a fill. Symbol Sn has dictionary code n.
 type record struct {
 	second, order, cents, qty, sym, account, side int
+	ids                                           *ids // nil if the stream has no ID fields
 
 	part, seq    int
 	segment      int // the first sequence number of its segment
@@ -32,6 +33,7 @@ type record struct {
 type model struct {
 	records      []record
 	next, active []int // per partition: the next sequence number, and the first that is not sealed
+	hasIDs       bool
 }
 
 type gap struct{ from, to int }
@@ -54,6 +56,9 @@ func (m *model) upcoming(n int) (rs []record) {
 		random := rand.New(rand.NewPCG(1, uint64(i)))
 		rs = append(rs, record{second: i, order: i + 1, cents: 11100 + 25*random.IntN(8), qty: 1 + random.IntN(9),
 			sym: 1 + i%symbols, account: 1 + random.IntN(3), side: random.IntN(2)})
+		if m.hasIDs {
+			rs[len(rs)-1].ids = idsOf(i, random)
+		}
 	}
 	return rs
 }
@@ -101,18 +106,30 @@ func (m *model) gaps(prefix bool) (gaps []gap) {
 }
 
 func input(rs []record) string {
-	text := "ts,order,px,qty,fee,sym,account,side,kind\n"
-	for _, r := range rs {
-		text += fmt.Sprintf("%s,%d,%s,%d,111.50,%s,%d,%d,1\n",
-			timestamp(r.second), r.order, price(r.cents), r.qty, symbol(r.sym), r.account, r.side)
+	text := "ts,order,px,qty,fee,sym,account,side,kind"
+	if haveIDs(rs) {
+		text += ",uid,client_order_id"
 	}
-	return text
+	for _, r := range rs {
+		text += fmt.Sprintf("\n%s,%d,%s,%d,111.50,%s,%d,%d,1",
+			timestamp(r.second), r.order, price(r.cents), r.qty, symbol(r.sym), r.account, r.side)
+		if r.ids != nil {
+			text += "," + r.ids.uid + "," + r.ids.client
+		}
+	}
+	return text + "\n"
 }
 
 func recordTable(rs []record, set bool) table {
 	t := newTable("partition seq ts order px qty sym account side")
-	for _, r := range rs {
+	if haveIDs(rs) {
+		t.columns = append(t.columns, "uid", "client_order_id")
+	}
+	for i, r := range rs {
 		t.add(r.part, r.seq, timestamp(r.second), r.order, price(r.cents), r.qty, symbol(r.sym), r.account, r.side)
+		if r.ids != nil {
+			t.rows[i]["uid"], t.rows[i]["client_order_id"] = r.ids.uid, r.ids.client
+		}
 	}
 	return t.partitioned(set)
 }

@@ -25,6 +25,7 @@ var withoutPython = []struct{ rows, reason string }{
 	{`query-(csv|jsonl|csv-skip)`, "these are formats of HTTP"},
 	{`export|import.*|backup|migrate|repair|inspect|tier`, "these work on files"},
 	{`stat|segments|verify|retain.*|seal|create.*|alter.*|rm`, "the client does not administer streams"},
+	{`ids-(files|refused-settings|migrate|import-dedupe)`, "these work on files or administer streams"},
 	{`evidence-(sign|prove)`, "the client has no keys or proofs; it appends and reads within these rows"},
 }
 
@@ -149,13 +150,9 @@ func inPython(expression string) action {
 }
 
 // askPython is ask for Python.
-func askPython(name, encoded string) action {
-	args := map[string]string{}
-	for pair := range strings.SplitSeq(encoded, "&") {
-		if name, value, ok := strings.Cut(pair, "="); ok {
-			args[name] = value
-		}
-	}
+func askPython(name, encoded string) action { return askPythonWith(name, arguments(encoded)) }
+
+func askPythonWith(name string, args map[string]string) action {
 	return func(c *cell) result {
 		object, err := json.Marshal(args)
 		c.ok(err)

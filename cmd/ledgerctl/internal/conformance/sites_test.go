@@ -50,14 +50,15 @@ func (s site) name() string {
 // A fixture is a running site with the stream "s" and its model.
 type fixture struct {
 	site
-	data  string
-	model model
-	base  string   // holds all files
-	root  string   // the directory or URL that holds the stream
-	apis  []string // the HTTP address of each server
-	nodes []*cluster.Node
-	stops []func() error
-	ready bool
+	data   string
+	hasIDs bool // the stream also has idFields
+	model  model
+	base   string   // holds all files
+	root   string   // the directory or URL that holds the stream
+	apis   []string // the HTTP address of each server
+	nodes  []*cluster.Node
+	stops  []func() error
+	ready  bool
 
 	interpreter *interpreter // started by the first Python cell
 }
@@ -70,7 +71,7 @@ func (f *fixture) bucket() string {
 }
 
 func (f *fixture) createFlags() string {
-	flags := fmt.Sprint(fields, " --capacity ", capacity)
+	flags := fmt.Sprint(f.fields(), " --capacity ", capacity)
 	if f.set {
 		flags += " --partitions 3 --key sym"
 	}
@@ -110,7 +111,7 @@ func (c *cell) seed() {
 	if c.set {
 		n = 3
 	}
-	c.model = model{next: make([]int, n), active: make([]int, n)}
+	c.model = model{next: make([]int, n), active: make([]int, n), hasIDs: c.hasIDs}
 	c.must("create $S --durability os --sync-every 1h --layout packed " + c.firstFlags())
 	for i := range 4 {
 		rs := c.model.upcoming(phase)
@@ -127,7 +128,7 @@ func (c *cell) seed() {
 		c.model.seal()
 	}
 	c.write("import.csv", input(c.model.upcoming(symbols)))
-	c.must("import $S" + importFlags)
+	c.must("import $S" + c.importFlags())
 	c.model.append(c.model.upcoming(symbols))
 	switch c.data {
 	case gapped:
@@ -153,7 +154,7 @@ func (c *cell) add(target string, rs []record) {
 func (c *cell) reference(line string) table {
 	c.Helper()
 	if _, err := os.Stat(c.expand("$REF")); err != nil {
-		c.must("create $REF --durability os --capacity 1024 " + fields)
+		c.must("create $REF --durability os --capacity 1024 " + c.fields())
 		c.ok(c.pipe(input(c.model.live()), "append $REF --learn sym").err)
 	}
 	t := c.must(line).table

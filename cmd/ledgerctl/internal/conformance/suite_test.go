@@ -17,6 +17,7 @@ type operation struct {
 	changes        bool   // check also applies the change to the model
 	last           bool   // the model does not describe the stream afterwards
 	plainOnly      bool   // the records do not matter
+	needsIDs       bool   // the row runs only where the stream has ID fields
 	cli, http, api action // nil: the front end does not offer the operation
 	python         action // nil: withoutPython has the reason
 	check          func(*cell, result)
@@ -50,8 +51,8 @@ var frontEnds = []struct {
 }
 
 func operations() []operation {
-	return slices.Concat(reads, queries, expressions, trading, recordQueries, fileCommands, changes, settings,
-		schemaChanges, compactions, imports, evidenceOperations, removal)
+	return slices.Concat(reads, queries, expressions, trading, recordQueries, idReads, idQueries, fileCommands, changes,
+		settings, schemaChanges, compactions, imports, idChanges, idStreams, evidenceOperations, removal)
 }
 
 func TestConformance(t *testing.T) {
@@ -62,17 +63,25 @@ func TestConformance(t *testing.T) {
 	t.Setenv("LEDGER_TOKEN_FILE", path)
 	// The quick form has each kind of data at each location: this one in the set, the others in the stream.
 	quickSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
+	// It gives IDs to these kinds of data, and none to the others.
+	quickIDs := map[string][]string{directory: {plain, tiered}, served: {plain}, readOnly: {tiered},
+		replicated: {plain, gapped}}
 	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
 				t.Parallel()
 				for _, data := range []string{plain, tiered, gapped} {
-					t.Run(data, func(t *testing.T) {
-						if s.set != (data == quickSet[location]) {
-							longtest.Only(t)
-						}
-						runCells(t, s, data)
-					})
+					for _, hasIDs := range []bool{false, true} {
+						t.Run(data+map[bool]string{true: "-ids"}[hasIDs], func(t *testing.T) {
+							if s.set != (data == quickSet[location]) {
+								longtest.Only(t)
+							}
+							if hasIDs != slices.Contains(quickIDs[location], data) {
+								longtest.Only(t)
+							}
+							runCells(t, s, data, hasIDs)
+						})
+					}
 				}
 			})
 		}
@@ -80,12 +89,12 @@ func TestConformance(t *testing.T) {
 }
 
 // runCells shares one fixture between cells, and replaces it when its contents are unknown.
-func runCells(parent *testing.T, s site, data string) {
+func runCells(parent *testing.T, s site, data string, hasIDs bool) {
 	var f *fixture
 	defer func() { f.close(parent) }()
 	run := func(t *testing.T, o operation, do action) {
 		if f == nil {
-			f = &fixture{site: s, data: data, base: parent.TempDir()}
+			f = &fixture{site: s, data: data, hasIDs: hasIDs, base: parent.TempDir()}
 			(&cell{t, f}).start()
 		}
 		if !f.ready {
@@ -114,7 +123,7 @@ func runCells(parent *testing.T, s site, data string) {
 		}
 		parent.Run(front.name, func(t *testing.T) {
 			for _, o := range operations() {
-				if do := front.action(o); do != nil && (!o.plainOnly || data == plain) {
+				if do := front.action(o); do != nil && (!o.plainOnly || data == plain) && (!o.needsIDs || hasIDs) {
 					t.Run(o.name, func(t *testing.T) { run(t, o, do) })
 				}
 			}

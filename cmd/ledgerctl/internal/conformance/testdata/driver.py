@@ -8,7 +8,7 @@ import csv
 import importlib.util
 import json
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from itertools import islice
@@ -74,8 +74,18 @@ def append_csv(text: str) -> list[Record]:
     records: list[Record] = []
     for row in csv.DictReader(text.splitlines()):
         ts, sym = datetime.fromisoformat(row.pop("ts").replace("Z", "+00:00")), row.pop("sym")
-        records.append({"ts": ts, "sym": sym} | {name: Decimal(value) for name, value in row.items()})
+        ids = {field: row.pop(field) or None for field in ("uid", "client_order_id") if field in row}
+        records.append({"ts": ts, "sym": sym} | ids | {field: Decimal(value) for field, value in row.items()})
     return append(stream(), records, raw=False)
+
+
+def refused(action: Callable[[], object]) -> list[Record]:
+    """Reports the ValueError of a bad value as an error of the client."""
+    try:
+        action()
+    except ValueError as e:
+        raise ledger_client.LedgerError(str(e)) from e
+    return []
 
 
 def append_raw(schema: str, text: str) -> list[Record]:
@@ -83,12 +93,12 @@ def append_raw(schema: str, text: str) -> list[Record]:
     return append(client.stream("s", schema=schema), records, raw=True)
 
 
-def consume(s: Stream, name: str, limit: int | None = None, commit: bool = True) -> list[Record]:
+def consume(s: Stream, name: str, limit: int | None = None, commit: bool = True, **options: Any) -> list[Record]:
     """Reads up to limit records of each partition, and merges them by time."""
     records: list[Record] = []
     for index, part in enumerate(partitions(s)):
         consumer = part.consumer(name)
-        with consumer.tail(idle_timeout=0, on_gap=gap) as tail:
+        with consumer.tail(idle_timeout=0, on_gap=gap, **options) as tail:
             own = list(islice(tail, limit))
         if own and commit:
             consumer.commit(own[-1]["seq"] + 1)
