@@ -30,7 +30,7 @@ type idTarget struct {
 func uuidText() Conv { return Conv{about: "UUID", bind: onlyForIDs(schema.UUID)} }
 
 // idText is any text, for an ID field. The kind is that of the mapping.
-func idText(kind schema.Kind) Conv { return Conv{about: Text().about, bind: onlyForIDs(kind)} }
+func idText(kind schema.Kind) Conv { return Conv{about: Text().about, listed: true, bind: onlyForIDs(kind)} }
 
 // onlyForIDs is the bind function of a mapping that has asked for an ID. An integer field would silently
 // make 1 of 0001.
@@ -64,8 +64,9 @@ func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
 		return err
 	}
 	b.filled[rule.To] = !rule.As.vague || b.r.env.symbol != ""
+	mark := b.listingMark(rule)
 	b.r.bindings = append(b.r.bindings,
-		binding{rule: rule, from: from, other: -1, field: field.Index, same: -1, empty: true, id: target})
+		binding{rule: rule, from: from, other: mark, field: field.Index, same: -1, empty: true, id: target})
 	b.r.env.ends = append(b.r.env.ends, func() error {
 		// An empty cell is valid, so this note is all that shows a misspelled path in JSON.
 		if rule.From != "" && target.rows > 0 && target.filled == 0 && target.otherwise == "" {
@@ -77,8 +78,8 @@ func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
 	return nil
 }
 
-// put stores the text of a cell in a record.
-func (t *idTarget) put(rec []byte, text string) error {
+// put stores the text of a cell in a record. listed says that the cell is in a row of JSON that Ledger printed.
+func (t *idTarget) put(rec []byte, text string, listed bool) error {
 	t.rows++
 	if t.strings {
 		if _, isCode := codetext.CutCode(text); isCode {
@@ -96,7 +97,11 @@ func (t *idTarget) put(rec []byte, text string) error {
 			return err
 		}
 	}
-	return values.ParseID(t.Field, t.Bytes(rec), text, t.origin)
+	from := t.origin
+	if listed {
+		from |= values.Listing
+	}
+	return values.ParseID(t.Field, t.Bytes(rec), text, from)
 }
 
 // exportedString returns the string that a value of a dictionary field stands for in an export.

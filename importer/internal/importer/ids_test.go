@@ -95,6 +95,7 @@ func mapping(maps ...string) Settings { return Settings{Maps: maps} }
 
 func textIDCases() []idCase {
 	const oneUUID = `ns id:uuid ["` + someUUID + `"]`
+	const listedID = `{"seq":0,"ts":1700000000,"id":"1.23457E+15"}`
 	unit := schema.Nanosecond
 	return []idCase{
 		{"", mapping("id=ID:char8"), idFile("0001", "", "0", "12345678", "'=1", "e\u0301"),
@@ -109,6 +110,9 @@ func textIDCases() []idCase {
 		{"id:char8", Settings{}, idFile("a", "123456789"), "error: line 3, column id: bad ID: id: \"123456789\" has 9"},
 		{"id:char8", Settings{}, idFile(""), `ns id:char8 [""]: no row has a value in id, so no record has an ID in id`},
 		{"id:char16", Settings{}, idFile("1.23457E+15"), "error: spreadsheet"},
+		{"id:char16", Settings{Preset: "jsonl"}, `{"ts":1700000000,"id":"1.23457E+15"}`, "error: spreadsheet"},
+		{"id:char16", Settings{Preset: "jsonl"}, listedID, `ns id:char16 ["1.23457E+15"]`},
+		{"", Settings{Preset: "jsonl", Maps: []string{"id=id:char16"}}, listedID, `ns id:char16 ["1.23457E+15"]`},
 		{"id:char8", mapping("id=ID:{a=1}"), idFile("a"), "error: cannot take {a=1}"},
 		{"id:u64", mapping("id=ID:char8"), idFile("0001"), "error: asks for the ID id:char8"},
 		{"qty:i64 side:char8", Settings{Maps: []string{"qty=ID"}, Values: spelling{SignedQty: true}}, idFile("1"),

@@ -33,17 +33,17 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 				text, err = in.text(typed.at)
 			}
 		}
+		if b.other >= 0 {
+			other = cells[b.other]
+		}
 		if b.id != nil {
 			if err == nil {
-				err = b.id.put(rec, text)
+				err = b.id.put(rec, text, other != "")
 			}
 			if err != nil {
 				return &RowError{Column: b.rule.From, Text: text, Err: err}
 			}
 			continue
-		}
-		if b.other >= 0 {
-			other = cells[b.other]
 		}
 		switch {
 		case exact, err != nil:
