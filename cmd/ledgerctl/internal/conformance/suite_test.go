@@ -63,9 +63,8 @@ func TestConformance(t *testing.T) {
 	t.Setenv("LEDGER_TOKEN_FILE", path)
 	// The quick form has each kind of data at each location: this one in the set, the others in the stream.
 	quickSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
-	// It gives IDs to these kinds of data, and none to the others.
-	quickIDs := map[string][]string{directory: {plain, tiered}, served: {plain}, readOnly: {tiered},
-		replicated: {plain, gapped}}
+	// It gives IDs to these fixtures, and none to the others.
+	quickIDs := map[string]string{directory: tiered, readOnly: gapped, replicated: plain}
 	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
@@ -76,7 +75,7 @@ func TestConformance(t *testing.T) {
 							if s.set != (data == quickSet[location]) {
 								longtest.Only(t)
 							}
-							if hasIDs != slices.Contains(quickIDs[location], data) {
+							if hasIDs != (data == quickIDs[location]) {
 								longtest.Only(t)
 							}
 							runCells(t, s, data, hasIDs)
