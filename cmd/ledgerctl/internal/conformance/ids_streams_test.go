@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"strings"
 
 	"example.com/ledger/schema"
@@ -15,7 +16,7 @@ import (
 var idStreams = withIDs(
 	operation{name: "ids-refused-settings", group: adminGroup, plainOnly: true, check: succeeded,
 		cli: refuseIDSettings, api: inGo(program.refuseIDSettings)},
-	operation{name: "ids-lifecycle", group: adminGroup, plainOnly: true, check: checkIDLifecycle,
+	operation{name: "ids-lifecycle", group: queryGroup, plainOnly: true, check: checkIDLifecycle,
 		cli: onOrders(func(c *cell, name string) result {
 			return c.command("lifecycle $ROOT/" + name + " $FRESH " + clientIDs[1])
 		}),
@@ -30,7 +31,7 @@ var idStreams = withIDs(
 				return p.ask("lifecycle", map[string]string{"order": clientIDs[1]})
 			})
 		})},
-	operation{name: "ids-compact", group: compactGroup, plainOnly: true, check: checkCompactedByID,
+	operation{name: "ids-compact", group: recordGroup, plainOnly: true, check: checkCompactedByID,
 		cli: onCompacted(func(c *cell, name string) result {
 			return c.command("dump $ROOT/" + name + " $FRESH --latest-by order")
 		}),
@@ -53,6 +54,16 @@ func (c *cell) createOwn(flags, key string) (string, error) {
 	}
 	name := "s-" + c.ownName()
 	return name, c.command("create $ROOT/" + name + " --unit ms --capacity 8 " + flags).err
+}
+
+// writer returns a cell that can write to the site. A read-only server's writer uses the directory.
+func (c *cell) writer() *cell {
+	if c.location != readOnly {
+		return c
+	}
+	local := *c.fixture
+	local.root = filepath.Dir(c.dir())
+	return &cell{c.T, &local}
 }
 
 func (c *cell) inGoOn(name string, f func(program) result) result {
@@ -93,15 +104,14 @@ const orderEvents = 24
 // onOrders gives ask a stream in which order is an ID, and event i has the quantity i+1.
 func onOrders(ask func(c *cell, name string) result) action {
 	return func(c *cell) result {
-		name, err := c.createOwn("--field order:char24 --field px:i64 --field qty:i64 --field sym:u16", "sym")
-		if err != nil {
-			return result{err: err}
-		}
+		w := c.writer()
+		name, err := w.createOwn("--field order:char24 --field px:i64 --field qty:i64 --field sym:u16", "sym")
+		c.ok(err)
 		text := "ts,order,px,qty,sym\n"
 		for i := range orderEvents {
 			text += fmt.Sprintf("%s,%s,1,%d,1\n", timestamp(i), clientIDs[i%len(clientIDs)], i+1)
 		}
-		c.ok(c.pipe(text, "append $ROOT/"+name).err)
+		c.ok(w.pipe(text, "append $ROOT/"+name).err)
 		return ask(c, name)
 	}
 }
@@ -119,17 +129,16 @@ const idUpdates = 60
 // onCompacted gives read a stream that was compacted by a UUID.
 func onCompacted(read func(c *cell, name string) result) action {
 	return func(c *cell) result {
-		name, err := c.createOwn("--field order:uuid --field qty:i64 --compact-by order --tombstone qty==0", "")
-		if err != nil {
-			return result{err: err}
-		}
+		w := c.writer()
+		name, err := w.createOwn("--field order:uuid --field qty:i64 --compact-by order --tombstone qty==0", "")
+		c.ok(err)
 		text := "ts,order,qty\n"
 		for i := range idUpdates {
 			order, qty := update(i)
 			text += fmt.Sprintf("%s,%s,%d\n", timestamp(i), uidOf(order), qty)
 		}
-		c.ok(c.pipe(text, "append $ROOT/"+name).err)
-		c.must("compact $ROOT/" + name)
+		c.ok(w.pipe(text, "append $ROOT/"+name).err)
+		w.must("compact $ROOT/" + name)
 		all := c.command("dump $ROOT/" + name + " $FRESH")
 		checkCompactedByID(c, all)
 		if len(all.rows) == idUpdates {
