@@ -66,7 +66,7 @@ func refusedAppend(name, field string, bad ids) operation {
 // importByID imports stored records, some of which have no uid, and new ones, of which one comes twice.
 func importByID(c *cell, run importFunc) error {
 	added := c.model.upcoming(4)
-	repeated := filter(added, func(r record) bool { return r.ids.uid != "" })[:1]
+	repeated := having(added, byUID)[:1]
 	o := c.csvImport("by-id.csv", input(slices.Concat(c.model.live()[:14], added, repeated)))
 	o.Dedupe, o.Key = true, []string{"uid"}
 	if _, err := run("s", o); err != nil {

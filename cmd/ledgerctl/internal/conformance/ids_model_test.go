@@ -45,6 +45,11 @@ func (f *fixture) fields() string {
 func byUID(r record) string    { return r.ids.uid }
 func byClient(r record) string { return r.ids.client }
 
+// having leaves out the records without that ID, as aggregates and joins do.
+func having(rs []record, id func(record) string) []record {
+	return filter(rs, func(r record) bool { return id(r) != "" })
+}
+
 // groupByID returns the groups in the order of their IDs' bytes.
 func groupByID(rs []record, id func(record) string) (groups [][]record) {
 	byID := map[string][]record{}

@@ -44,7 +44,7 @@ var idReads = withIDs(
 		http:   get("/records?format=csv&gaps=skip&columns=client_order_id,qty&where=uid!=''"),
 		python: inPython(`stream().read(where="uid != ''", on_gap=gap)`),
 		check: func(c *cell, r result) {
-			want := recordTable(filter(c.model.live(), func(r record) bool { return r.ids.uid != "" }), false)
+			want := recordTable(having(c.model.live(), byUID), false)
 			c.equal(r, table{[]string{"client_order_id", "qty"}, want.rows})
 		}},
 	operation{name: "ids-tail", group: readGroup,
@@ -93,6 +93,15 @@ var idQueries = withIDs(
 		t.add("missing", uidOf(159), c.model.records[159].seq, "")
 		c.equal(r, t)
 	}),
+	operation{name: "ids-order-field", group: queryGroup,
+		cli:    command("lifecycle $S $FRESH --partial --order-field client_order_id " + clientIDs[1]),
+		http:   get("/orders/" + clientIDs[1] + "?format=json&partial=1&order_field=client_order_id"),
+		api:    ask("lifecycle", "partial=1&order_field=client_order_id&order="+clientIDs[1]),
+		python: askPython("lifecycle", "partial=1&order_field=client_order_id&order="+clientIDs[1]),
+		check: func(c *cell, r result) {
+			rs := filter(c.model.live(), func(r record) bool { return r.ids.client == clientIDs[1] })
+			c.equal(r, table{[]string{"seq", "ts", "qty"}, recordTable(rs, false).rows})
+		}},
 	asked("ids-sum", "query", "select=sum(client_order_id)", refusesID("char24")),
 	asked("ids-other-kind", "query", "select=count()&where=uid==client_order_id", refusesID("uuid")),
 )
@@ -136,7 +145,8 @@ func asked(name, query, encoded string, check func(*cell, result)) operation {
 func clientTotals(rs []record) table {
 	t := newTable("client_order_id count distinct(uid) first(uid) last(uid)")
 	for _, g := range groupByID(rs, byClient) {
-		t.add(g[0].ids.client, len(g), len(groupByID(g, byUID)), g[0].ids.uid, g[len(g)-1].ids.uid)
+		known := having(g, byUID)
+		t.add(g[0].ids.client, len(g), len(groupByID(known, byUID)), known[0].ids.uid, known[len(known)-1].ids.uid)
 	}
 	return t
 }
@@ -144,7 +154,7 @@ func clientTotals(rs []record) table {
 func uidTotals(rs []record) table {
 	t := newTable("uid sum(qty) distinct(client_order_id)")
 	for _, g := range groupByID(rs, byUID) {
-		t.add(g[0].ids.uid, volume(g), len(groupByID(g, byClient)))
+		t.add(g[0].ids.uid, volume(g), len(groupByID(having(g, byClient), byClient)))
 	}
 	return t
 }
@@ -152,7 +162,11 @@ func uidTotals(rs []record) table {
 func previousOfClient(c *cell, r result) {
 	t := newTable("client_order_id sum(q.qty) last(q.uid)")
 	for _, g := range groupByID(c.model.live(), byClient) {
-		t.add(g[0].ids.client, volume(g[:len(g)-1]), g[len(g)-2].ids.uid)
+		matches, last := having(g[:len(g)-1], byClient), ""
+		for _, r := range having(matches, byUID) {
+			last = r.ids.uid
+		}
+		t.add(g[0].ids.client, volume(matches), last)
 	}
 	c.equal(r, t)
 }
