@@ -273,6 +273,11 @@ func (im *importer) ticks(d *dictionary.Dictionary) error {
 	if len(im.o.Ticks) == 0 {
 		return nil
 	}
+	for _, name := range []string{"px", "sym"} {
+		if m, _ := im.schema.Member(im.versions.current(name)); m.Kind.IsID() {
+			return fmt.Errorf("ticks need a price and a symbol in the dictionary, and %v is an ID", m.Field)
+		}
+	}
 	_, px := im.schema.Index(im.versions.current("px"))
 	if _, sym := im.schema.Index(im.versions.current("sym")); !px || !sym {
 		return errors.New("ticks need the fields px and sym, and the stream lacks one of them")
