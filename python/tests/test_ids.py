@@ -23,6 +23,13 @@ class IDTest(ServerTest):
         for records in s.read(), s.read(raw=True), s.tail(0, idle_timeout=0.1), printed:
             self.assertEqual([(r["id"], r["client_order_id"], r["sym"]) for r in records], want)
 
+    def test_missing_string_of_pandas_is_no_id(self) -> None:
+        s = self.create(FIELDS)
+        s.append([(1, 1, float("nan"), float("nan"), "A")])
+        self.assertEqual([(r["id"], r["client_order_id"]) for r in s.read()], [(None, None)])
+        with self.assertRaisesRegex(TypeError, "got float"):
+            s.append([(1, 1, None, 1.0, "A")])
+
     def test_refusals(self) -> None:
         s = self.create(FIELDS)
         for raw in False, True:

@@ -1,5 +1,6 @@
 """Conversion between text and the stored bytes of an ID field: see package schema."""
 
+import math
 import re
 import unicodedata
 from uuid import UUID
@@ -13,7 +14,7 @@ _UUID = re.compile(rf"(?:urn:uuid:)?({_DIGITS})|\{{({_DIGITS})\}}", re.IGNORECAS
 
 def to_id(value: object, field: Field) -> bytes:
     """Returns the bytes of an ID, without padding. It never cuts, which struct.pack would do."""
-    if value is None:
+    if value is None or (isinstance(value, float) and math.isnan(value)):  # NaN is a missing string in pandas
         return b""
     if not isinstance(value, (str, UUID)):
         raise TypeError(f"expected a string, a UUID or None, got {type(value).__name__}")
