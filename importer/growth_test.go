@@ -90,3 +90,26 @@ func TestImportsAreWarnedOfUniqueStrings(t *testing.T) {
 		}
 	}
 }
+
+func TestSeriesOfSmallImportsIsWarnedOfUniqueStrings(t *testing.T) {
+	const rows = 4000
+	for _, g := range []growth{{"unique IDs", "id", 16_000, 1, "id has 12000 different"}, growths[1], growths[2]} {
+		notes := ""
+		db := must(connect.Open(t.Context(), t.TempDir(), connect.Options{}))
+		must(0, db.Create(t.Context(), "s", store.Config{Schema: coded, Durability: stream.Os}))
+		for at := 0; at < g.records; at += rows {
+			file := []byte("ts,value\n")
+			for i := at; i < at+rows; i++ {
+				file = fmt.Appendf(file, "%d,A%d\n", 1790000000+i, i/g.every)
+			}
+			must(importer.Import(t.Context(), db, "s", importer.Options{Files: []string{"-"},
+				Stdin: bytes.NewReader(file), Preset: "csv", TimeColumn: "ts", Map: []string{g.field + "=value:text"},
+				Note: func(text string) { notes += text }}))
+		}
+		must(0, db.Close())
+		g.check(t, notes)
+		if strings.Count(notes, "different strings") > 1 {
+			t.Errorf("%s: warned twice: %s", g.name, notes)
+		}
+	}
+}

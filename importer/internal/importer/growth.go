@@ -10,12 +10,31 @@ func (im *importer) watchGrowth() {
 		return
 	}
 	for _, f := range im.schema.Members() {
-		total := im.dict.Len(f.Name)
-		added := max(0, total-im.texts[im.dict.OriginalName(f.Name)])
-		if !im.growing[f.Name] && dictfile.GrowsWithRecords(f.Name, uint64(added), records) {
-			im.growing[f.Name] = true
-			im.o.Note("%s; for a new stream, use --map %s=COLUMN:char32 or :uuid:inline",
-				dictfile.GrowthWarning(f.Name, uint64(total)), f.Name)
+		added := max(0, im.dict.Len(f.Name)-im.texts[im.dict.OriginalName(f.Name)])
+		im.warnOfGrowth(f.Name, uint64(added), records)
+	}
+}
+
+// reviewGrowth is for a series of imports into a directory, each too small for watchGrowth. It examines the
+// whole stream whenever a field's strings have doubled, as Stream.Intern does for the other destinations.
+func (im *importer) reviewGrowth() {
+	for _, f := range im.schema.Members() {
+		milestone := dictfile.GrowthFirst
+		for milestone <= im.texts[im.dict.OriginalName(f.Name)] {
+			milestone *= 2
+		}
+		if total := im.dict.Len(f.Name); total >= milestone {
+			im.warnOfGrowth(f.Name, uint64(total), uint64(im.end)+im.stats.r.Records)
 		}
 	}
+}
+
+// warnOfGrowth warns, once per field, if so many strings in so many records suggest unique IDs.
+func (im *importer) warnOfGrowth(field string, strings, records uint64) {
+	if im.growing[field] || !dictfile.GrowsWithRecords(field, strings, records) {
+		return
+	}
+	im.growing[field] = true
+	im.o.Note("%s; for a new stream, use --map %s=COLUMN:char32 or :uuid:inline",
+		dictfile.GrowthWarning(field, uint64(im.dict.Len(field))), field)
 }

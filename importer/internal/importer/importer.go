@@ -106,7 +106,7 @@ type importer struct {
 
 	usedDate, usedZone bool // a time had none of its own
 
-	growing map[string]bool // the fields that watchGrowth has warned of
+	growing map[string]bool // the fields that warnOfGrowth has warned of
 }
 
 // Into appends the rows of files to a stream of db. What went before an error is in the Report.
@@ -135,6 +135,9 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 		im.spool.max = cmp.Or(o.spoolMax, spoolMax)
 	}
 	err := im.run(ctx)
+	if err == nil && im.direct {
+		im.reviewGrowth()
+	}
 	if im.dest != nil {
 		err = cmp.Or(err, im.dest.Close())
 	}
