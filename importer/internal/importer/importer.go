@@ -106,7 +106,7 @@ type importer struct {
 
 	usedDate, usedZone bool // a time had none of its own
 
-	growing map[string]bool // the fields that watchGrowth has warned of
+	growing map[string]bool // the fields that warnOfGrowth has warned of
 }
 
 // Into appends the rows of files to a stream of db. What went before an error is in the Report.
@@ -135,6 +135,9 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 		im.spool.max = cmp.Or(o.spoolMax, spoolMax)
 	}
 	err := im.run(ctx)
+	if err == nil && im.direct {
+		im.reviewGrowth()
+	}
 	if im.dest != nil {
 		err = cmp.Or(err, im.dest.Close())
 	}
@@ -272,6 +275,11 @@ func (im *importer) newSchema(inputs []input) (*schema.Schema, error) {
 func (im *importer) ticks(d *dictionary.Dictionary) error {
 	if len(im.o.Ticks) == 0 {
 		return nil
+	}
+	for _, name := range []string{"px", "sym"} {
+		if m, _ := im.schema.Member(im.versions.current(name)); m.Kind.IsID() {
+			return fmt.Errorf("ticks need a price and a symbol in the dictionary, and %v is an ID", m.Field)
+		}
 	}
 	_, px := im.schema.Index(im.versions.current("px"))
 	if _, sym := im.schema.Index(im.versions.current("sym")); !px || !sym {
