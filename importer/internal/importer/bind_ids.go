@@ -122,8 +122,8 @@ func (r *rowReader) bindIDType(t *columnarTable, b *binding, in *columnInput) er
 	exported := t.exportedField(c.Name)
 	wasInteger := exported.Name != "" && !exported.Kind.IsID()
 	switch {
-	case c.Type == columnar.Float: // pandas makes floats of integers that have nulls among them
-		in.text = r.numberText(c)
+	case c.Type == columnar.Float:
+		in.text = c.floatID
 	case wasInteger && c.isText():
 		b.id.strings = true
 	case wasInteger && b.rule.As.isDefault():

@@ -84,10 +84,6 @@ func (r *rowReader) bindTypes() error {
 }
 
 func (r *rowReader) bindType(t *columnarTable, b *binding, in *columnInput) (err error) {
-	if c := &t.fields[b.from]; b.id != nil && c.Type == columnar.Float {
-		in.column, in.text = c, c.floatID
-		return nil
-	}
 	if b.id != nil {
 		return r.bindIDType(t, b, in)
 	}

@@ -35,6 +35,6 @@ func (im *importer) warnOfGrowth(field string, strings, records uint64) {
 		return
 	}
 	im.growing[field] = true
-	im.o.Note("%s; for a new stream, use --map %s=COLUMN:char32 or :uuid:inline",
+	im.o.Note("%s; for a new stream, use --map %s=COLUMN:char40 or :uuid:inline",
 		dictfile.GrowthWarning(field, uint64(im.dict.Len(field))), field)
 }
