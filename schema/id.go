@@ -141,29 +141,42 @@ func unwrapUUID(text []byte) []byte {
 	return text
 }
 
-func parseUUID(text []byte) (id [uuidSize]byte, ok bool) {
-	if len(text) == 2*uuidSize {
-		_, err := hex.Decode(id[:], text)
-		return id, err == nil
+// Where the two digits of each byte of a UUID begin, with hyphens and without.
+var (
+	hyphenated = [uuidSize]uint8{0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34}
+	compact    = [uuidSize]uint8{0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30}
+)
+
+// notHex is the value in hexValues of a byte that is no digit.
+const notHex = 0xff
+
+var hexValues = func() (values [256]uint8) {
+	for c := range values {
+		values[c] = notHex
 	}
-	if len(text) != uuidTextSize {
+	for v := range uint8(16) {
+		values["0123456789abcdef"[v]] = v
+		values["0123456789ABCDEF"[v]] = v
+	}
+	return values
+}()
+
+// parseUUID checks the digits once, after the loop. Five calls of hex.Decode take nearly twice as long.
+func parseUUID(text []byte) (id [uuidSize]byte, ok bool) {
+	starts := &compact
+	switch {
+	case len(text) == uuidTextSize && text[8] == '-' && text[13] == '-' && text[18] == '-' && text[23] == '-':
+		starts = &hyphenated
+	case len(text) != 2*uuidSize:
 		return id, false
 	}
-	rest := id[:]
-	for i, size := range uuidGroups {
-		if i > 0 {
-			if text[0] != '-' {
-				return id, false
-			}
-			text = text[1:]
-		}
-		if _, err := hex.Decode(rest, text[:2*size]); err != nil {
-			return id, false
-		}
-		rest = rest[size:]
-		text = text[2*size:]
+	var all uint8
+	for i, at := range starts {
+		high, low := hexValues[text[at]], hexValues[text[at+1]]
+		id[i] = high<<4 | low
+		all |= high | low
 	}
-	return id, true
+	return id, all != notHex
 }
 
 func (f Field) badID(text []byte, what string) error {

@@ -22,6 +22,15 @@ var seed = rand.Uint64()
 // Hash returns the hash of one word. Its top bits are the best.
 func Hash(key uint64) uint64 { return mix(seed, key) }
 
+// hashKey returns the hash of a key of any width.
+func hashKey(key []uint64) uint64 {
+	h := seed
+	for _, word := range key {
+		h = mix(h, word)
+	}
+	return h
+}
+
 func mix(h, key uint64) uint64 {
 	hi, lo := bits.Mul64(h^key, 0xd6e8feb86659fd93)
 	return (hi ^ lo) * 0x9e3779b97f4a7c15
@@ -72,11 +81,7 @@ func (t *Table) buildHashed(n int) error {
 		}
 	}
 	for id := uint32(0); t.slots == nil && int(id) < t.n; id++ {
-		h := seed
-		for _, k := range t.Key(id) {
-			h = mix(h, k)
-		}
-		put(h&tagMask | uint64(id+1))
+		put(hashKey(t.Key(id))&tagMask | uint64(id+1))
 	}
 	t.FreeIndex()
 	t.slots, t.shift = slots, shift

@@ -53,13 +53,17 @@ func (s Single) Insert(key []uint64) (value []uint64, found bool, err error) {
 	return t.Value(uint32(t.n) - 1), false, nil
 }
 
+// Expect says that a key will be looked up soon, so that its cache miss overlaps the caller's work until then.
+func (s Single) Expect(key []uint64) {
+	if len(s.t.slots) > cachedSlots {
+		prefetch(&s.t.slots[Home(hashKey(key), s.t.shift)])
+	}
+}
+
 // slot returns the slot that has the key or is free for it, and the key's tag. It reads a row only where the
 // tags are equal, so a new key costs one cache miss.
 func (s Single) slot(key []uint64) (slot *uint64, tag uint64) {
-	t, h := s.t, seed
-	for _, word := range key {
-		h = mix(h, word)
-	}
+	t, h := s.t, hashKey(key)
 	tag = h & tagMask
 	for at := Home(h, t.shift); ; at = (at + 1) & uint64(len(t.slots)-1) {
 		slot = &t.slots[at]

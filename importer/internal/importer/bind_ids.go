@@ -23,6 +23,7 @@ type idTarget struct {
 	strings   bool   // the cells are an export of a dictionary field, which spells no value as 0
 
 	origin       values.Origin
+	keys         *tuples // nil unless the field is the key
 	rows, filled uint64
 }
 
@@ -30,7 +31,9 @@ type idTarget struct {
 func uuidText() Conv { return Conv{about: "UUID", bind: onlyForIDs(schema.UUID)} }
 
 // idText is any text, for an ID field. The kind is that of the mapping.
-func idText(kind schema.Kind) Conv { return Conv{about: Text().about, listed: true, bind: onlyForIDs(kind)} }
+func idText(kind schema.Kind) Conv {
+	return Conv{about: Text().about, listed: true, bind: onlyForIDs(kind)}
+}
 
 // onlyForIDs is the bind function of a mapping that has asked for an ID. An integer field would silently
 // make 1 of 0001.
@@ -44,6 +47,7 @@ func onlyForIDs(kind schema.Kind) func(*env, schema.Field) (convert, error) {
 // idRule binds a rule whose field is an ID.
 func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
 	target := &idTarget{Member: field, otherwise: p.Empty[rule.To], origin: b.origin(rule)}
+	target.keys = b.r.keys.expecting(field)
 	switch about := rule.As.about; {
 	case rule.As.literal != nil:
 		text, err := rule.As.literal(&b.r.env)
@@ -101,7 +105,11 @@ func (t *idTarget) put(rec []byte, text string, listed bool) error {
 	if listed {
 		from |= values.Listing
 	}
-	return values.ParseID(t.Field, t.Bytes(rec), text, from)
+	err := values.ParseID(t.Field, t.Bytes(rec), text, from)
+	if t.keys != nil {
+		t.keys.expect(rec)
+	}
+	return err
 }
 
 // exportedString returns the string that a value of a dictionary field stands for in an export.

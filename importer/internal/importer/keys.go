@@ -158,3 +158,14 @@ func (t *tuples) has(rec []byte) bool {
 	_, found := t.table.Find(t.keyOf(rec))
 	return found
 }
+
+// expecting returns the set if the ID field f is all of its key, and otherwise nil.
+func (k *keys) expecting(f schema.Member) *tuples {
+	if k == nil || len(k.fields) != f.Words || k.fields[0] != f.Index {
+		return nil
+	}
+	return k.tuples
+}
+
+// expect starts to look up a record's key while the rest of its row is parsed.
+func (t *tuples) expect(rec []byte) { t.table.Expect(t.keyOf(rec)) }

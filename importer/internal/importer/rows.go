@@ -27,6 +27,7 @@ type rowReader struct {
 	table    table
 	schema   *schema.Schema
 	versions versions
+	keys     *keys  // of the rows so far; may be nil
 	blank    []byte // a record with the default of each field
 	bindings []binding
 	values   []int64 // of the row at hand, one a binding
@@ -49,7 +50,8 @@ type rowReader struct {
 
 // open begins to read an input. Texts get their numbers from d.
 func (im *importer) open(in *input, d *dictionary.Dictionary) (*rowReader, error) {
-	r := &rowReader{in: in, schema: im.schema, versions: im.versions, hash: sha256.New(), rejects: im.o.Rejects}
+	r := &rowReader{in: in, schema: im.schema, versions: im.versions, keys: im.stats.keys, hash: sha256.New(),
+		rejects: im.o.Rejects}
 	src, err := in.open()
 	if err != nil {
 		return nil, err

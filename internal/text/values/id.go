@@ -1,6 +1,7 @@
 package values
 
 import (
+	"encoding/binary"
 	"fmt"
 	"unicode/utf8"
 	"unsafe"
@@ -28,11 +29,14 @@ func ParseID(f schema.Field, dst []byte, text string, from Origin) error {
 }
 
 func isASCII(text []byte) bool {
-	var all byte
-	for _, c := range text {
-		all |= c
+	var all uint64
+	for ; len(text) >= 8; text = text[8:] {
+		all |= binary.LittleEndian.Uint64(text)
 	}
-	return all < utf8.RuneSelf
+	for _, c := range text {
+		all |= uint64(c)
+	}
+	return all&0x8080808080808080 == 0
 }
 
 // IDHelp follows report.ConditionHelp in the help of commands. That constant is released, so its text stays.
