@@ -167,6 +167,7 @@ func BenchmarkAppend(b *testing.B) {
 // BenchmarkMemory compares a writer of a million records with one of 10 million. The target is a memory-ratio of 1.
 func BenchmarkMemory(b *testing.B) {
 	tool := ledgerctl(b)
+	b.Setenv("GOGC", "10") // by default, garbage may double the heap, and the short run ends before it has
 	compare(b, func() cost { return piped(b, tool, schema.Char24, compared) },
 		func() cost { return piped(b, tool, schema.Char24, long) })
 }
