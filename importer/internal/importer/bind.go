@@ -29,7 +29,7 @@ type binding struct {
 	instead     *binding // fills the field where the cell is empty; may be nil
 	former      bool     // it reads a former name of the field
 
-	id *idTarget // nil unless the field is an ID; convert is nil then
+	id *idTarget // nil unless the field is an ID
 }
 
 // A boundFilter is a Filter whose column is found.

@@ -12,8 +12,9 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A conversion makes an integer of a cell, so an ID field has none. Its binding stores the cell's text, and
-// the rule's conversion only decides whether that is what the user meant.
+// An ID field stores its cell's text, and the rule's conversion only decides whether that is what the user meant.
+// Its binding writes the whole ID into the record and yields the first word, so that the loop over a row's
+// bindings needs no case for IDs.
 
 // An idTarget fills an ID field from the rows of one input.
 type idTarget struct {
@@ -68,9 +69,12 @@ func (b *binder) idRule(rule Rule, field schema.Member, p Preset) error {
 		return err
 	}
 	b.filled[rule.To] = !rule.As.vague || b.r.env.symbol != ""
-	mark := b.listingMark(rule)
-	b.r.bindings = append(b.r.bindings,
-		binding{rule: rule, from: from, other: mark, field: field.Index, same: -1, empty: true, id: target})
+	store := func(text, mark string) (int64, error) {
+		err := target.put(b.r.current, text, mark != "")
+		return b.r.schema.Int(b.r.current, field.Index), err
+	}
+	b.r.bindings = append(b.r.bindings, binding{rule: rule, from: from, other: b.listingMark(rule),
+		field: field.Index, wordAt: field.Offset, convert: store, same: -1, id: target})
 	b.r.env.ends = append(b.r.env.ends, func() error {
 		// An empty cell is valid, so this note is all that shows a misspelled path in JSON.
 		if rule.From != "" && target.rows > 0 && target.filled == 0 && target.otherwise == "" {

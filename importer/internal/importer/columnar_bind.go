@@ -167,7 +167,7 @@ var errRoundedFloat = errors.New("a floating-point number this large has lost it
 
 // advise adds to the error of a value the flag that makes room for it, unless it has its own.
 func (in *columnInput) advise(err error, field string) error {
-	if in.column == nil || isAmount(field) || !errors.Is(err, schema.ErrRange) {
+	if in.column == nil || isAmount(field) || !errors.Is(err, schema.ErrRange) || errors.Is(err, schema.ErrID) {
 		return err
 	}
 	return fmt.Errorf("%w; --map FIELD=COLUMN:KIND:DECIMALS gives a new stream another field", err)

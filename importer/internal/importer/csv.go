@@ -160,7 +160,8 @@ func (t *csvTable) bound(bindings []binding, filters []boundFilter) {
 	for last > 0 && t.names[last] == "" {
 		last--
 	}
-	t.LastRequired = slices.ContainsFunc(bindings, func(b binding) bool { return b.from == last && !b.empty })
+	requiresLast := func(b binding) bool { return b.from == last && !b.empty && b.id == nil }
+	t.LastRequired = slices.ContainsFunc(bindings, requiresLast)
 	for _, f := range filters {
 		if values := strings.Join(f.values, ""); utf8.RuneCountInString(values) < len(values) {
 			t.decoded = append(t.decoded, f)

@@ -47,7 +47,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		// Without Rejects, the plan decides, because the file may be one that needs no append.
 		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
 	}
-	again, err := im.stats.duplicate(rec)
+	again, err := im.stats.duplicate(rec, keyed)
 	if err != nil {
 		return false, err
 	}
@@ -69,25 +69,22 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		return false, nil
 	}
 	if im.o.Dedupe && keyed {
-		im.noteKept(rec)
+		hash := im.hashValues(rec)
+		if ids := im.stats.keys.tuples; ids != nil {
+			*ids.values = hash
+		} else {
+			im.deduper.keyed.put(hash)
+		}
 	}
 	im.stats.add(rec)
-	im.watchGrowth()
+	if im.stats.r.Records%growthInterval == 0 {
+		im.watchGrowth()
+	}
 	im.cover(&in.extent, rec)
 	return true, nil
 }
 
-// noteKept remembers the values of the record whose key stats.duplicate has just seen.
-func (im *importer) noteKept(rec []byte) {
-	if t := im.stats.keys.tuples; t != nil {
-		*t.values = im.hashValues(rec)
-		return
-	}
-	im.deduper.keyed.put(im.hashValues(rec))
-}
-
-// sameValues reports whether a record that equals rec is stored or was kept. Like noteKept, it follows
-// stats.duplicate.
+// sameValues reports whether a record that equals rec is stored or was kept. Call it after stats.duplicate.
 func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 	h, t := im.hashValues(rec), &im.deduper.keyed
 	if ids := im.stats.keys.tuples; ids != nil && *ids.values == h || t.find(h) != nil {

@@ -2,13 +2,13 @@ package importer
 
 import "example.com/ledger/internal/dictfile"
 
+// growthInterval is the number of records between two calls of watchGrowth.
+const growthInterval = dictfile.GrowthFirst
+
 // watchGrowth warns once for each field that gets a new string with almost every row. An import stores its
 // strings before its records or after all of them, so only it can compare the two in time.
 func (im *importer) watchGrowth() {
 	records := im.stats.r.Records
-	if records%dictfile.GrowthFirst != 0 {
-		return
-	}
 	for _, f := range im.schema.Members() {
 		added := max(0, im.dict.Len(f.Name)-im.texts[im.dict.OriginalName(f.Name)])
 		im.warnOfGrowth(f.Name, uint64(added), records)

@@ -11,8 +11,9 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 	copy(rec, r.blank)
 	typed, _ := r.table.(*columnarTable)
 	json, _ := r.table.(*jsonTable)
-	for i := range r.bindings {
-		b := &r.bindings[i]
+	bindings := r.bindings
+	for i := range bindings {
+		b := &bindings[i]
 		var v int64
 		var err error
 		text, other := "", ""
@@ -24,7 +25,9 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 				b, err = b.choose(cells)
 				text = cells[b.from]
 			}
-			r.env.unquoted = json != nil && b.from < r.fileColumns && json.pick.Numbers()[b.from]
+			if json != nil {
+				r.env.unquoted = b.from < r.fileColumns && json.pick.Numbers()[b.from]
+			}
 		default:
 			in := &typed.inputs[i]
 			if exact = in.shortcut != nil && in.exact[typed.at]; exact {
@@ -35,15 +38,6 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 		}
 		if b.other >= 0 {
 			other = cells[b.other]
-		}
-		if b.id != nil {
-			if err == nil {
-				err = b.id.put(rec, text, other != "")
-			}
-			if err != nil {
-				return &RowError{Column: b.rule.From, Text: text, Err: err}
-			}
-			continue
 		}
 		switch {
 		case exact, err != nil:

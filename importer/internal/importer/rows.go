@@ -29,6 +29,7 @@ type rowReader struct {
 	versions versions
 	keys     *keys  // of the rows so far; may be nil
 	blank    []byte // a record with the default of each field
+	current  []byte // the record that is being filled
 	bindings []binding
 	values   []int64 // of the row at hand, one a binding
 	filters  []boundFilter
@@ -154,6 +155,7 @@ func (r *rowReader) step(rec []byte) (good bool, err error) {
 			return false, r.failed(err)
 		}
 	}
+	r.current = rec
 	if wrong := r.record(rec, cells); wrong != nil {
 		return false, r.refuse(wrong)
 	}

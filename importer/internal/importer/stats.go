@@ -36,9 +36,9 @@ func (st *stats) findFields(v versions) {
 	st.qty, st.venue, st.sym, st.flags = field("qty"), field("venue_ts"), field("sym"), field("flags")
 }
 
-// duplicate notes the key of a record, and reports whether one before had it.
-func (st *stats) duplicate(rec []byte) (bool, error) {
-	if st.keys.identify(rec) {
+// duplicate notes the key of a record, and reports whether one before had it. Without a key, all of it counts.
+func (st *stats) duplicate(rec []byte, keyed bool) (bool, error) {
+	if keyed {
 		return st.keys.add(rec)
 	}
 	return st.seen.add(schema.Time(rec), rec[8:]), nil
