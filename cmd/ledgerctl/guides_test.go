@@ -13,6 +13,10 @@ import (
 const (
 	makeQuotes = `ledgerctl create data/quotes --field bid_px:i32:2 --field ask_px:i32:2 --field sym:u16 &&
 		printf 'ts,bid_px,ask_px,sym\n2020-01-01T00:00:00Z,1,2,ACME\n' | ledgerctl append data/quotes --learn sym`
+	makeIDs = ` && ledgerctl create data/requests --field client_order_id:char24 --field px:i32 --field qty:i32 &&
+		printf 'ts,client_order_id,px,qty\n1s,DESK-1,10,5\n' | ledgerctl append data/requests &&
+		ledgerctl create data/executions --field order_id:char24 --field exec_id:char8 --field px:i32 --field qty:i32 &&
+		printf 'ts,order_id,exec_id,px,qty\n2s,DESK-1,EX-7,10,5\n' | ledgerctl append data/executions`
 	exportFills = `ledgerctl export data/fills -o fills.parquet && ledgerctl dump data/fills > fills.csv`
 	// The columns have the names that binary-formats.md maps.
 	exportTicks = `ledgerctl create venue --field time:i64 --field price:i64:2 --field ticker:u16 &&
@@ -27,9 +31,11 @@ var guides = []struct {
 	replace []string // pairs, for what needs a network or runs until it is stopped
 	want    map[string]string
 }{
-	{"queries.md", makeQuotes, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO"}},
+	{"queries.md", makeQuotes + makeIDs, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO",
+		"ledgerctl query data/executions": "DESK-1,5,10.0000,EX-7"}},
 	{"records.md", makeQuotes, nil, map[string]string{"ledgerctl dump data/quotes": "ACME"}},
-	{"trading.md", makeQuotes + " && cp -R data/orders data/aapl", []string{" --follow", "", "19169737", "4711"},
+	{"trading.md", makeQuotes + makeIDs + " && cp -R data/orders data/aapl",
+		[]string{" --follow", "", "19169737", "4711"},
 		map[string]string{"ledgerctl bars data/fills --ticks": "HALO", "ledgerctl book data/aapl --levels": "ACME"}},
 	{"partitions.md", exportFills + " && rm -r data/fills", []string{"3:1042", "3:104"},
 		map[string]string{"ledgerctl candles": "HALO"}},

@@ -29,7 +29,7 @@ var samples = map[string]string{
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",
 	"amendments": "ignore", "ticks": "2", "volume": "2",
-	"taker": "order", "maker": "order", "memory": "64MiB",
+	"taker": "order", "maker": "order", "order_field": "order", "fill_field": "qty", "memory": "64MiB",
 	"reverse": "1", "field": "seq", "resets": "never", "right": "trades", "key": "seq", "compare": "px",
 	"ignore": "qty", "right_where": "qty > 0",
 	"learn": "id", "time_format": "auto", "date": "2026-10-12", "fold": "later", "decimal": ".", "thousands": "'",
@@ -95,6 +95,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 	maps.Copy(base, own)
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
+	}
+	if strings.HasSuffix(path, "/orders/1") {
+		base.Set("fills", "trades") // which fill_field needs
 	}
 	if strings.HasSuffix(path, "/bars") {
 		base.Set("ticks", "2")

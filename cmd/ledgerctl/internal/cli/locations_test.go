@@ -45,9 +45,10 @@ var flagClasses = map[string]string{
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/" + rangeFlagNames,
 	"book":      "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
-	"lifecycle": "schema-version memory amendments where partial output/ max-staleness" + listingFlagNames,
-	"latest":    "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
-	"gaps":      "memory field by resets output/" + rangeFlagNames,
+	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
+		listingFlagNames,
+	"latest": "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
+	"gaps":   "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
 		listingFlagNames,
 	"export":    "schema-version output/ portable columns null from to since until where max-staleness" + listingFlagNames,
