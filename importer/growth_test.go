@@ -73,7 +73,8 @@ func TestWritersAreWarnedOfUniqueStrings(t *testing.T) {
 }
 
 func TestImportsAreWarnedOfUniqueStrings(t *testing.T) {
-	for _, g := range append(growths, growth{"events of orders", "id", 250_000, 3, "the field id has 80000 different"}) {
+	events := growth{"events of orders", "id", 250_000, 3, "the field id has 80000 different"}
+	for _, g := range append(growths, events) {
 		file := []byte("ts,value\n")
 		for i := range g.records {
 			file = fmt.Appendf(file, "%d,A%d\n", 1790000000+i, i/g.every)

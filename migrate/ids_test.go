@@ -106,7 +106,8 @@ func TestConversionsToIDs(t *testing.T) {
 				Renamed: map[string]string{"client_order_id": "id"}}
 			plain, spread := filepath.Join(t.TempDir(), "new"), filepath.Join(t.TempDir(), "new")
 			r, err := Run(t.Context(), old, plain, o)
-			_, spreadErr := Spread(t.Context(), []string{old}, []string{spread}, Rule{Of: func([]byte) int { return 0 }}, o)
+			toFirst := Rule{Of: func([]byte) int { return 0 }}
+			_, spreadErr := Spread(t.Context(), []string{old}, []string{spread}, toFirst, o)
 			if err := errors.Join(err, spreadErr); err != nil {
 				t.Fatal(err)
 			}

@@ -146,8 +146,8 @@ func (d *draft) add(n NewField) error {
 		return needsMigration("cannot add %s: a record has at most %d fields, including retired ones", f.Name, MaxFields)
 	}
 	if n := countColumns(append(fieldsOf(d.slots), f)); n > ColumnsMax {
-		return needsMigration("cannot add %s: a record has at most %d columns, including retired ones, and this needs %d",
-			f.Name, ColumnsMax, n)
+		return needsMigration("cannot add %s: a record has at most %d columns, including retired ones, "+
+			"and this needs %d", f.Name, ColumnsMax, n)
 	}
 	if f.Kind.IsID() && n.Default != 0 {
 		return fmt.Errorf("%w: field %s: an ID has no default; earlier records have no ID", ErrSchema, f.Name)

@@ -111,7 +111,8 @@ func TestIDSchemasThatAreRefused(t *testing.T) {
 	}
 	for text, want := range map[string]string{"id:char20": "use char24", "id:char65": "needs a dictionary",
 		"id:char": "for example", "id:uuid:0": "has no scale", "id.hi:u64": "only a-z"} {
-		if _, err := schema.ParseField(text); !errors.Is(err, schema.ErrSchema) || !strings.Contains(err.Error(), want) {
+		_, err := schema.ParseField(text)
+		if !errors.Is(err, schema.ErrSchema) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}
@@ -255,7 +256,9 @@ func TestChangesApplyToWholeIDs(t *testing.T) {
 }
 
 func TestChangesOfIDsThatAreRefused(t *testing.T) {
-	h := schema.NewHistory(schemaOf(t, "id:char64 b:char64 c:char64 d:char64 e:char64 f:char64 client_order_id:char64 n:u8"))
+	const fields = "id:char64 b:char64 c:char64 d:char64 e:char64 f:char64 client_order_id:char64 n:u8"
+	h := schema.NewHistory(schemaOf(t, fields))
+	word := schema.Field{Name: "x.1of1", Kind: schema.U64}
 	add := func(text string, initial int64) schema.Change {
 		return schema.Change{Add: []schema.NewField{{Field: declared(t, text)[0], Default: initial}}}
 	}
@@ -264,7 +267,7 @@ func TestChangesOfIDsThatAreRefused(t *testing.T) {
 		"n:u8 to n:char8 changes":       {Widen: declared(t, "n:char8")},
 		"id:char64 to id:u64 changes":   {Widen: declared(t, "id:u64")},
 		`no field "id.1of8"`:            {Retire: []string{"id.1of8"}},
-		"only a-z":                      {Add: []schema.NewField{{Field: schema.Field{Name: "x.1of1", Kind: schema.U64}}}},
+		"only a-z":                      {Add: []schema.NewField{{Field: word}}},
 		"this needs 63":                 add("x:char48", 0),
 		"has no default":                add("x:uuid", 1),
 		"store both":                    add("clien_795dfd:u8", 0),

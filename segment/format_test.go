@@ -49,7 +49,8 @@ func TestDecodeHeaderRefuses(t *testing.T) {
 			"", segment.ErrVersion},
 		{"width 8", func(b []byte) []byte { b[6] = 8; resum(b); return b }, "width", segment.ErrCorrupt},
 		{"width 44", func(b []byte) []byte { b[6] = 44; resum(b); return b }, "width", segment.ErrCorrupt},
-		{"width 520", func(b []byte) []byte { le.PutUint16(b[6:], 520); resum(b); return b }, "width", segment.ErrCorrupt},
+		{"width 520", func(b []byte) []byte { le.PutUint16(b[6:], 520); resum(b); return b },
+			"width", segment.ErrCorrupt},
 		{"no records", func(b []byte) []byte { le.PutUint64(b[16:], 0); resum(b); return b },
 			"count", segment.ErrCorrupt},
 		{"more packed records than any segment has", func(b []byte) []byte {

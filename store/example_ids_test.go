@@ -52,8 +52,8 @@ func Example_ids() {
 			fmt.Printf("%s has the quantity %d\n", id.AppendID(nil, order.ClientOrderID[:]), order.Qty)
 		}
 	}
-	fmt.Println(id.PutID(batch[0].ClientOrderID[:], []byte("DESK-20261012-345678-REPLACED")))
+	fmt.Println(id.PutID(batch[0].ClientOrderID[:], []byte("DESK-20261012-345678-NEW2")))
 	// Output:
 	// 0001 has the quantity 5
-	// ledger: bad ID: client_order_id: "DESK-20261012-345678-REPLACED" has 29 bytes, and char24 holds 24; it needs char32
+	// ledger: bad ID: client_order_id: "DESK-20261012-345678-NEW2" has 25 bytes, and char24 holds 24; it needs char32
 }

@@ -101,7 +101,8 @@ func (m idModel) expect(t *testing.T, s *store.Stream) {
 	}
 	for ts, values := range got {
 		for name, value := range values {
-			if want := m[ts][name]; m[ts] == nil || strings.TrimRight(value, "\x00") != strings.TrimRight(want, "\x00") {
+			want := m[ts][name]
+			if m[ts] == nil || strings.TrimRight(value, "\x00") != strings.TrimRight(want, "\x00") {
 				t.Fatalf("record %d has %s %q, want %q", ts, name, value, want)
 			}
 		}

@@ -285,7 +285,8 @@ func writeFills(b *testing.B, path string, uuids bool) (distinct int) {
 			hex := fmt.Sprintf("%016x%016x", own.Uint64(), own.Uint64())
 			id = fmt.Appendf(nil, "%s-%s-%s-%s-%s", hex[:8], hex[8:12], hex[12:16], hex[16:20], hex[20:])
 		}
-		_, err = fmt.Fprintf(w, "%d,%s,%d.%02d,%d\n", 1_791_811_800e9+int64(n)*1000, id, 100+n%50, n%100, 1+own.Uint64()%1000)
+		ts := 1_791_811_800e9 + int64(n)*1000
+		_, err = fmt.Fprintf(w, "%d,%s,%d.%02d,%d\n", ts, id, 100+n%50, n%100, 1+own.Uint64()%1000)
 	}
 	check(b, err)
 	check(b, w.Flush())

@@ -49,7 +49,8 @@ func TestIDs(t *testing.T) {
 			}
 		}
 	}
-	if facts := a.get("/api/v1/streams/orders"); !strings.Contains(facts, `"char24"`) || strings.Contains(facts, "1of") {
+	facts := a.get("/api/v1/streams/orders")
+	if !strings.Contains(facts, `"char24"`) || strings.Contains(facts, "1of") {
 		t.Errorf("the stream is described as %s", facts)
 	}
 }

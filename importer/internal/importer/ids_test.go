@@ -81,7 +81,8 @@ func uuidArray() arrow.Array {
 func exportOf(fields, column string, a arrow.Array) string {
 	b := batchOf(column, a)
 	meta := arrow.NewMetadata([]string{"ledger.schema"}, []string{"ns " + fields})
-	return string(arrowFile(array.NewRecordBatch(arrow.NewSchema(b.Schema().Fields(), &meta), b.Columns(), b.NumRows())))
+	s := arrow.NewSchema(b.Schema().Fields(), &meta)
+	return string(arrowFile(array.NewRecordBatch(s, b.Columns(), b.NumRows())))
 }
 
 type idCase struct {
@@ -108,7 +109,8 @@ func textIDCases() []idCase {
 		{"id:char8", Settings{Preset: "jsonl"}, text(`{"ts":1700000000,"id":1.50}`, `{"ts":1700000001,"id":null}`),
 			`ns id:char8 ["1.50" ""]`},
 		{"id:char8", Settings{}, idFile("a", "123456789"), "error: line 3, column id: bad ID: id: \"123456789\" has 9"},
-		{"id:char8", Settings{}, idFile(""), `ns id:char8 [""]: no row has a value in id, so no record has an ID in id`},
+		{"id:char8", Settings{}, idFile(""),
+			`ns id:char8 [""]: no row has a value in id, so no record has an ID in id`},
 		{"id:char16", Settings{}, idFile("1.23457E+15"), "error: spreadsheet"},
 		{"id:char16", Settings{Preset: "jsonl"}, `{"ts":1700000000,"id":"1.23457E+15"}`, "error: spreadsheet"},
 		{"id:char16", Settings{Preset: "jsonl"}, listedID, `ns id:char16 ["1.23457E+15"]`},
