@@ -44,6 +44,11 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 	return t.s.AppendWith(ctx, t.bytes(values), o)
 }
 
+// Encode appends values to dst in row format, and gives new dictionary strings their codes.
+func (t Typed[T]) Encode(_ context.Context, dst []byte, values []T) ([]byte, error) {
+	return append(dst, t.bytes(values)...), nil
+}
+
 // Decode returns a copy of the records of one step of Scan or Consume of t.Stream.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
 	if r.Len() > 0 && !r.Segment.Schema().Equal(t.s.Schema()) {

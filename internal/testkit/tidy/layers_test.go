@@ -28,7 +28,8 @@ var layers = []struct{ name, packages string }{
 	{"locations", `cluster/... server client/... store/connect internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
 	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
-		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance`},
+		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance
+		store/internal/everywhere`},
 }
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
