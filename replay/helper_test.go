@@ -1,0 +1,204 @@
+package replay
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/ledger/internal/host"
+	"example.com/ledger/retention"
+	"example.com/ledger/shapes"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A mixer makes as many fills as an order's quantity. Each depends on all orders so far, and on their order.
+type mixer struct {
+	Hash    uint32
+	Orders  int
+	applied int // by this instance
+	tamper  func(*shapes.Order, []shapes.Fill) []shapes.Fill
+}
+
+func (m *mixer) Apply(o *shapes.Order, out []shapes.Fill) []shapes.Fill {
+	m.Hash = m.Hash*31 + uint32(o.Px) + uint32(o.Seq)
+	m.Orders++
+	m.applied++
+	for i := range o.Qty {
+		out = append(out, shapes.Fill{TS: o.TS, Px: o.Px, Qty: i, Taker: uint32(o.Seq), Maker: m.Hash})
+	}
+	if m.tamper != nil {
+		return m.tamper(o, out)
+	}
+	return out
+}
+
+func (m *mixer) MarshalBinary() ([]byte, error) { return json.Marshal(m) }
+func (m *mixer) UnmarshalBinary(b []byte) error { return json.Unmarshal(b, m) }
+
+type noBuckets struct{ host.Tiering }
+
+func (noBuckets) Serve(*slog.Logger) func(*stream.Stream) (stream.Tier, error) { return nil }
+func (noBuckets) Attend() func(*stream.Stream) (stream.Tier, error)            { return nil }
+func (noBuckets) Remote(context.Context, string) host.Remote                   { return noBucket{} }
+
+type noBucket struct{ stream.Remote }
+
+func (noBucket) Close() error { return nil }
+
+// A world is two streams, a directory for snapshots, and the model: the orders in a slice.
+type world struct {
+	t      *testing.T
+	root   string
+	wrap   func(store.Backend) store.Backend
+	db     *store.Store
+	in     store.Typed[shapes.Order]
+	out    store.Typed[shapes.Fill]
+	first  stream.Seq // of the output
+	orders []shapes.Order
+	random *rand.Rand
+	log    bytes.Buffer
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func newWorld(t *testing.T, in, out store.Config) *world {
+	w := &world{t: t, root: t.TempDir(), first: out.FirstSeq, random: rand.New(rand.NewPCG(1, 2))}
+	db := store.New(host.New(w.root, noBuckets{}, host.Options{}))
+	in.Schema, in.Capacity = must(shapes.Scaled("order", 2, 0)), 64
+	out.Schema, out.Capacity = must(shapes.Scaled("fill", 2, 0)), 64
+	check(db.Create(t.Context(), "orders", in))
+	check(db.Create(t.Context(), "fills", out))
+	check(db.Close())
+	w.open()
+	t.Cleanup(func() { check(w.db.Close()) })
+	return w
+}
+
+func (w *world) open() {
+	var backend store.Backend = host.New(w.root, noBuckets{}, host.Options{})
+	if w.wrap != nil {
+		backend = w.wrap(backend)
+	}
+	w.db = store.New(backend)
+	w.in = must(store.Bind[shapes.Order](must(w.db.Open(w.t.Context(), "orders", store.OpenOptions{Write: true}))))
+	w.out = must(store.Bind[shapes.Fill](must(w.db.Open(w.t.Context(), "fills", store.OpenOptions{}))))
+}
+
+// backup copies a stream that is at rest.
+func (w *world) backup(name string) string {
+	check(w.db.Close())
+	defer w.open()
+	dir := w.t.TempDir()
+	check(os.CopyFS(dir, os.DirFS(filepath.Join(w.root, name))))
+	return dir
+}
+
+func (w *world) restore(name, backup string) {
+	check(w.db.Close())
+	defer w.open()
+	// The old files stay, so that the copy cannot get their inode numbers and pass for the original.
+	check(os.Rename(filepath.Join(w.root, name), filepath.Join(w.t.TempDir(), name)))
+	check(os.CopyFS(filepath.Join(w.root, name), os.DirFS(backup)))
+}
+
+// add appends one order for each quantity.
+func (w *world) add(quantities ...int32) {
+	for _, qty := range quantities {
+		o := shapes.Order{TS: int64(len(w.orders) + 1), Px: w.random.Int32N(1000), Qty: qty}
+		o.Seq = uint64(must(w.in.Append(w.t.Context(), []shapes.Order{o}))[0].First)
+		w.orders = append(w.orders, o)
+	}
+}
+
+func (w *world) addRandom(n int) {
+	for range n {
+		w.add(w.random.Int32N(4))
+	}
+}
+
+func (w *world) options() Options {
+	return Options{Dir: filepath.Join(w.root, "state", "snapshots"), Every: 10,
+		Logger: slog.New(slog.NewTextHandler(&w.log, nil))}
+}
+
+func (w *world) run(o Options) (*mixer, error) {
+	m := new(mixer)
+	return m, Run(w.t.Context(), w.in, w.out, m, o)
+}
+
+// finish runs to the end of the input, and compares the state and the outputs that remain with the model.
+func (w *world) finish(o Options) *mixer {
+	w.t.Helper()
+	m, err := w.run(o)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.verify(m)
+	return m
+}
+
+func (w *world) model() (m mixer, fills []shapes.Fill) {
+	for _, o := range w.orders {
+		fills = m.Apply(&o, fills)
+	}
+	for i := range fills {
+		fills[i].Seq = uint64(w.first) + uint64(i)
+	}
+	return m, fills
+}
+
+func (w *world) verify(m *mixer) {
+	w.t.Helper()
+	model, want := w.model()
+	if m.Hash != model.Hash || m.Orders != model.Orders {
+		w.t.Fatalf("state %+v, want %+v", m, model)
+	}
+	want = want[must(w.out.Stream().Locate(w.t.Context(), store.Start{}))-w.first:]
+	if got := w.fills(); !slices.Equal(got, want) {
+		w.t.Fatalf("%d fills, want %d:\n%v\n%v", len(got), len(want), got, want)
+	}
+}
+
+func (w *world) fills() (all []shapes.Fill) {
+	for fills, err := range w.out.Scan(w.t.Context(), store.ScanRequest{}) {
+		all = append(all, must(fills, err)...)
+	}
+	return all
+}
+
+func (w *world) snapshots() []string {
+	return must(filepath.Glob(filepath.Join(w.options().Dir, "*.snapshot*")))
+}
+
+// dropAll lets retention take all that it may.
+func dropAll(ctx context.Context, s *store.Stream) {
+	must(s.Seal(ctx))
+	must(s.Retain(ctx, retention.Policy{KeepRecords: 1}, false))
+}
+
+func (w *world) logged(parts ...string) {
+	w.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(w.log.String(), part) {
+			w.t.Fatalf("the log lacks %q:\n%s", part, &w.log)
+		}
+	}
+	w.log.Reset()
+}

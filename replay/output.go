@@ -1,0 +1,166 @@
+package replay
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// retryPause is the time between attempts to learn whether a batch was appended.
+const retryPause = 50 * time.Millisecond
+
+// An output is the output stream. It compares the records that it already has, and appends the others.
+type output struct {
+	*store.Stream
+	log        *slog.Logger
+	appendTime bool       // the stream sets ts, so ts is not compared
+	next       stream.Seq // the number of the next output that the state makes
+	end        stream.Seq // the outputs below are stored
+	warned     bool       // of outputs that are gone
+}
+
+func openOutput(ctx context.Context, s *store.Stream, log *slog.Logger) (*output, error) {
+	config, err := describe(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	// Sync reaches the writer, which first recovers the stream. Until then the end is not certain.
+	if err := s.Sync(ctx); err != nil {
+		return nil, fmt.Errorf("replay: %s: %w", s.Name(), err)
+	}
+	span, err := firstSpan(ctx, s, store.ScanRequest{})
+	return &output{Stream: s, log: log, appendTime: config.AppendTime, next: config.FirstSeq, end: span.End}, err
+}
+
+// check fails with stream.ErrRewound if the stream has lost outputs below p.
+func (o *output) check(ctx context.Context, p stream.Position) error {
+	if p.Seq > o.end {
+		return fmt.Errorf("%s: %w", o.Name(), &stream.RewoundError{From: p.Seq, To: o.end})
+	}
+	return checkPosition(ctx, o.Stream, p)
+}
+
+// durable makes the outputs so far survive a power loss, and returns the position after them.
+func (o *output) durable(ctx context.Context) (stream.Position, error) {
+	if err := o.Sync(ctx); err != nil {
+		return stream.Position{}, err
+	}
+	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{From: &o.next, To: &o.next})
+	return span.Next, err
+}
+
+// write takes the next outputs, in row format.
+func (o *output) write(ctx context.Context, rows []byte) error {
+	width := o.Schema().Width()
+	for len(rows) > 0 {
+		n, do := min(len(rows)/width, o.BatchMax()), o.append
+		if o.next < o.end {
+			n, do = int(min(stream.Seq(len(rows)/width), o.end-o.next)), o.compare
+		}
+		if err := do(ctx, rows[:n*width]); err != nil {
+			return err
+		}
+		rows = rows[n*width:]
+		o.next += stream.Seq(n)
+		o.end = max(o.end, o.next)
+	}
+	return nil
+}
+
+// append stores one batch. Its expected number makes it safe to send again when the answer is lost.
+func (o *output) append(ctx context.Context, rows []byte) error {
+	for uncertain := false; ; uncertain = true {
+		_, err := o.AppendWith(ctx, rows, stream.AppendOptions{At: new(o.next)})
+		switch {
+		case err == nil:
+			return nil
+		case errors.Is(err, wire.ErrFateUnknown):
+			if follow.Sleep(ctx, retryPause) == nil {
+				continue
+			}
+		case errors.Is(err, stream.ErrSeqMismatch) && uncertain:
+			return o.compare(ctx, rows)
+		case errors.Is(err, stream.ErrSeqMismatch):
+			err = fmt.Errorf("another instance or program has appended, or the stream has lost records: %w", err)
+		}
+		return fmt.Errorf("replay: append to %s at record %d: %w", o.Name(), o.next, err)
+	}
+}
+
+// compare checks outputs against the stored ones, except those that retention or compaction has removed.
+func (o *output) compare(ctx context.Context, rows []byte) error {
+	width := o.Schema().Width()
+	end := o.next + stream.Seq(len(rows)/width)
+	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{From: &o.next, To: &end})
+	if err != nil {
+		return err
+	}
+	if span.End < end { // this node is behind
+		span.Next.Seq = end
+		if err := checkPosition(ctx, o.Stream, span.Next); err != nil {
+			return err
+		}
+	}
+	var stored []byte
+	for records, err := range o.Scan(ctx, store.ScanRequest{From: &o.next, To: &end}) {
+		if err == nil {
+			stored, err = records.AppendRows(stored[:0])
+		}
+		if errors.Is(err, stream.ErrDropped) {
+			o.warnOnce(err)
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("replay: read %s: %w", o.Name(), err)
+		}
+		for i, at := range records.At {
+			seq := stream.Seq(records.Segment.SeqAt(int(at)))
+			if err := o.compareRecord(seq, stored[i*width:][:width], rows[int(seq-o.next)*width:][:width]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (o *output) warnOnce(gone error) {
+	if !o.warned {
+		o.log.Warn("replay: outputs that are gone are not compared", "stream", o.Name(), "error", gone)
+	}
+	o.warned = true
+}
+
+// compareRecord ignores what the stream sets: seq, padding, and with AppendTime ts.
+func (o *output) compareRecord(seq stream.Seq, stored, made []byte) error {
+	const offTS = 8
+	if bytes.Equal(stored[offTS:], made[offTS:]) {
+		return nil
+	}
+	const differs = "%w: record %d of %s has %s %v, and the replay makes %v"
+	storedTS, madeTS := int64(le.Uint64(stored[offTS:])), int64(le.Uint64(made[offTS:]))
+	if storedTS != madeTS && !o.appendTime {
+		return fmt.Errorf(differs, ErrDiverged, seq, o.Name(), "ts", storedTS, madeTS)
+	}
+	for _, m := range o.Schema().Members() {
+		if !bytes.Equal(m.Bytes(stored), m.Bytes(made)) {
+			return fmt.Errorf(differs, ErrDiverged, seq, o.Name(), m.Name, o.text(m, stored), o.text(m, made))
+		}
+	}
+	return nil
+}
+
+func (o *output) text(m schema.Member, record []byte) string {
+	if m.Kind.IsID() {
+		return string(m.AppendID(nil, m.Bytes(record)))
+	}
+	return string(m.AppendValue(nil, o.Schema().Int(record, m.Index)))
+}

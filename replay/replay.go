@@ -1,0 +1,78 @@
+// Package replay runs a deterministic state machine from one stream to another, exactly once, at every location.
+//
+//	err := replay.Run(ctx, orders, fills, book, replay.Options{Dir: "snapshots", Follow: true})
+//
+// The input stream is the truth. After a restart, Run loads a snapshot of the state and applies the later inputs
+// again. It compares their outputs with the stored ones, and appends the rest. docs/replay.md has the rules.
+package replay
+
+import (
+	"context"
+	"encoding"
+	"errors"
+	"log/slog"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A State is a deterministic state machine. Run calls its methods from the goroutine that called Run.
+type State[In, Out any] interface {
+	// Apply changes the state by one input, appends the resulting outputs to out, and returns it. It must depend only
+	// on the state and the input: no clocks, no random numbers and no order of a map. It must not keep out.
+	Apply(in *In, out []Out) []Out
+	// MarshalBinary returns all that Apply depends on.
+	encoding.BinaryMarshaler
+	// UnmarshalBinary is called at most once, before Apply.
+	encoding.BinaryUnmarshaler
+}
+
+// Options configure Run.
+type Options struct {
+	// Dir is a local directory for the snapshots of this state alone. Run creates and locks it. Without one,
+	// every run begins at the first input.
+	Dir string
+	// Every is the number of inputs between snapshots. 0 means 100,000.
+	Every int
+	// Follow continues with new inputs until the context ends.
+	Follow bool
+	// Version identifies the encoding and meaning of the state. Snapshots of another version are not used.
+	Version uint32
+	// Consumer names the consumer of the input that keeps retention from dropping what the snapshots need. The
+	// default is "replay-" and the name of the output, or without an output the last element of Dir.
+	Consumer string
+	// OnStep, if not nil, is called at the start, and whenever the outputs of some more inputs are stored. It may
+	// read the state. After a restart, it is called again for the inputs since the snapshot. Its error ends Run.
+	OnStep func(Progress) error
+	// Logger is told of snapshots that cannot be used and outputs that cannot be compared. nil means slog.Default.
+	Logger *slog.Logger
+}
+
+// Progress tells how far the state is.
+type Progress struct {
+	Input    stream.Seq // the inputs below are applied
+	Output   stream.Seq // their outputs are stored below this number
+	CaughtUp bool       // no further input was known when these were read
+}
+
+// ErrDiverged means that the output stream holds records that the state does not make from the input. Apply is not
+// deterministic or has changed, a snapshot omits part of the state, the input has lost records, or another program
+// has appended to the output.
+var ErrDiverged = errors.New("replay: the stored outputs do not follow from the input")
+
+const everyDefault = 100_000
+
+// Run applies each record of in to state, which must be new, and appends the outputs to out. For a state without
+// outputs, out is the zero store.Typed. Each stream is a plain stream or one partition, and only Run appends to out.
+//
+// Run returns nil at the end of the input, or the context's error when that ends. In both cases it has written a
+// snapshot if it could. After any other error, discard the state. These errors are particular to Run:
+//   - ErrDiverged, with the record and the field.
+//   - stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir or out.
+//   - stream.ErrStreamChanged or stream.ErrVersion, for a snapshot of other streams or of a later release.
+//   - stream.ErrDropped, if a necessary input is gone, and stream.ErrRewound, if an applied one is lost meanwhile.
+func Run[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out], state State[In, Out],
+	o Options) error {
+	return runOn(ctx, disk.OS(), in, out, state, o)
+}

@@ -1,0 +1,198 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+const (
+	// stepInputs bounds the outputs in memory, and the time until a cancellation is noticed.
+	stepInputs = 4096
+	// stopTimeout is how long a cancelled run may take to finish its step and write a snapshot.
+	stopTimeout = 5 * time.Second
+)
+
+// A runner is one call of Run.
+type runner[In, Out any] struct {
+	Options
+	in        store.Typed[In]
+	out       store.Typed[Out]
+	state     State[In, Out]
+	output    *output    // nil for a state without outputs
+	snapshots *snapshots // nil without a Dir
+
+	next  stream.Position // of the input
+	end   stream.Seq      // of the input, at the start
+	saved stream.Seq      // where the state was at its last snapshot, or at the start
+	made  []Out
+	rows  []byte
+}
+
+func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], out store.Typed[Out],
+	state State[In, Out], o Options) error {
+	if in.Stream() == nil || state == nil || o.Every < 0 {
+		return fmt.Errorf("%w: replay needs an input and a state, and Every cannot be negative", stream.ErrOption)
+	}
+	if o.Every == 0 {
+		o.Every = everyDefault
+	}
+	if o.Logger == nil {
+		o.Logger = slog.Default()
+	}
+	r := &runner[In, Out]{Options: o, in: in, out: out, state: state}
+	if o.Dir != "" {
+		var err error
+		if r.snapshots, err = openSnapshots(fsys, o.Dir); err != nil {
+			return fmt.Errorf("replay: snapshots: %w", err)
+		}
+		defer r.snapshots.close()
+	}
+	ctx = follow.Patient(ctx)
+	if err := r.start(ctx); err != nil {
+		return err
+	}
+	return r.run(ctx)
+}
+
+// run applies the inputs. Only reading them ends with ctx at once: a step that was cut short would leave the state
+// ahead of the outputs, and so prevent the last snapshot.
+func (r *runner[In, Out]) run(ctx context.Context) error {
+	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopTimeout, cancel) })
+	defer stop()
+
+	request := store.ScanRequest{Resume: store.Cursor{{Next: r.next, End: r.end}}, Follow: r.Follow}
+	for records, err := range r.in.Stream().Scan(ctx, request) {
+		var inputs []In
+		if err == nil {
+			inputs, err = r.decode(ctx, records)
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("replay: read %s at record %d: %w", r.in.Stream().Name(), r.next.Seq, err)
+		}
+		span := records.Cursor[0]
+		span.Next.Seq -= stream.Seq(len(inputs))
+		r.next, r.end = span.Next, span.End
+		for len(inputs) > 0 && ctx.Err() == nil {
+			n := min(len(inputs), stepInputs, r.Every-int(r.next.Seq-r.saved))
+			if err := r.step(work, inputs[:n]); err != nil {
+				return err
+			}
+			inputs = inputs[n:]
+		}
+	}
+	return errors.Join(ctx.Err(), r.save(work))
+}
+
+// decode is Typed.Decode that loads unknown dictionary strings. Typed.Scan does so too, but hides the cursor.
+func (r *runner[In, Out]) decode(ctx context.Context, records store.Records) ([]In, error) {
+	inputs, err := r.in.Decode(records)
+	if err == nil {
+		return inputs, nil
+	}
+	for _, err := range r.in.Scan(ctx, store.ScanRequest{From: new(r.next.Seq), Limit: uint64(records.Len())}) {
+		if err != nil {
+			return nil, err
+		}
+	}
+	return r.in.Decode(records)
+}
+
+// step applies inputs and stores their outputs. The snapshot comes last, so that a crash cannot skip OnStep.
+func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
+	first := r.next.Seq
+	err := r.apply(inputs)
+	if err != nil {
+		return err
+	}
+	if len(r.made) > 0 {
+		err = r.store(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("%w (from records %d to %d of %s)", err, first, r.next.Seq-1, r.in.Stream().Name())
+	}
+	if err := r.report(); err != nil {
+		return err
+	}
+	if int(r.next.Seq-r.saved) < r.Every {
+		return nil
+	}
+	return r.save(ctx)
+}
+
+func (r *runner[In, Out]) apply(inputs []In) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("replay: Apply panicked at record %d of %s: %v\n%s",
+				r.next.Seq, r.in.Stream().Name(), p, debug.Stack())
+		}
+	}()
+	r.made = r.made[:0]
+	for i := range inputs {
+		r.made = r.state.Apply(&inputs[i], r.made)
+		r.next.Seq++
+	}
+	return nil
+}
+
+func (r *runner[In, Out]) store(ctx context.Context) (err error) {
+	if r.output == nil {
+		return fmt.Errorf("%w: replay has no output stream, and Apply returned outputs", stream.ErrOption)
+	}
+	if r.rows, err = r.out.Encode(ctx, r.rows[:0], r.made); err != nil {
+		return fmt.Errorf("replay: encode for %s: %w", r.output.Name(), err)
+	}
+	return r.output.write(ctx, r.rows)
+}
+
+// report calls OnStep, unless the input has ended before it has explained all stored outputs.
+func (r *runner[In, Out]) report() error {
+	p := Progress{Input: r.next.Seq, CaughtUp: r.next.Seq >= r.end}
+	if r.output != nil {
+		p.Output = r.output.next
+		if p.CaughtUp && p.Output < r.output.end {
+			return fmt.Errorf("%w: no input makes records %d to %d of %s: %s ends before record %d",
+				ErrDiverged, p.Output, r.output.end-1, r.output.Name(), r.in.Stream().Name(), p.Input)
+		}
+	}
+	if r.OnStep == nil {
+		return nil
+	}
+	return r.OnStep(p)
+}
+
+// save writes a snapshot if the state has advanced. It keeps the previous one, and the inputs that that one needs.
+func (r *runner[In, Out]) save(ctx context.Context) (err error) {
+	previous := r.saved
+	r.saved = r.next.Seq
+	if r.snapshots == nil || r.saved == previous {
+		return nil
+	}
+	s := snapshot{version: r.Version, input: r.next}
+	if r.output != nil {
+		s.output, err = r.output.durable(ctx)
+	}
+	if err == nil {
+		s.state, err = r.state.MarshalBinary()
+	}
+	if err == nil {
+		err = r.snapshots.write(s, previous)
+	}
+	if err != nil {
+		return fmt.Errorf("replay: write %s: %w", r.snapshots.path(r.saved), err)
+	}
+	return r.hold(ctx, previous)
+}
