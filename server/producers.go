@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -175,6 +176,12 @@ func (w requestWriter) Append(ctx context.Context, rows []byte, o stream.AppendO
 		}
 	}
 	return w.Writer.Append(ctx, rows, o)
+}
+
+// OpenSession refuses, because only a connection can hold a producer's seat.
+func (w requestWriter) OpenSession(context.Context, host.SessionOptions) (host.Session, error) {
+	return nil, fmt.Errorf("%w: inside its server, a producer of %s cannot have a name: connect to the server, or "+
+		"number the batches with AppendWith", errors.ErrUnsupported, w.h.Name())
 }
 
 // begin lets the owner append until it calls appending.Unlock. The error is

@@ -33,12 +33,18 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 
 // AppendWith is Append with conditions. Number and At need a plain stream or one partition. A
 // partition refuses records of another partition with partition.ErrKey. With Async, call Sync later.
+//
+// Batch numbers start at 1. With Number 0 the batch has none, even if Producer is set, so a retry appends it twice;
+// connect.Options.OnNote is told once. OpenProducer numbers batches itself.
 func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
 	if s.assumed {
 		return nil, s.errVersionUnnamed()
 	}
-	if width := s.Schema().Width(); len(rows)%width != 0 {
-		return nil, fmt.Errorf("%w: %d bytes, and a record of %s has %d", stream.ErrBatchSize, len(rows), s.name, width)
+	if err := s.checkWidth(rows); err != nil {
+		return nil, err
+	}
+	if o.Number == 0 && o.Producer != (stream.ProducerID{}) {
+		s.warnUnnumbered(o.Producer)
 	}
 	if err := s.usable(ctx); err != nil || len(rows) == 0 {
 		return nil, err
@@ -59,6 +65,20 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 		return nil, err
 	}
 	return []Appended{done}, nil
+}
+
+func (s *Stream) checkWidth(rows []byte) error {
+	if width := s.Schema().Width(); len(rows)%width != 0 {
+		return fmt.Errorf("%w: %d bytes, and a record of %s has %d", stream.ErrBatchSize, len(rows), s.name, width)
+	}
+	return nil
+}
+
+func (s *Stream) warnUnnumbered(id stream.ProducerID) {
+	if w, ok := s.store.backend.(warner); ok && !s.warned.Swap(true) {
+		w.Warn(fmt.Sprintf("%s: a batch of producer %x has the number 0, so a retry would append it twice: "+
+			"count from 1, or use OpenProducer", s.Name(), id))
+	}
 }
 
 // Router returns a function that gives a record's index in Parts.

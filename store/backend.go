@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/verify"
 )
 
-// Extension is embedded by implementations of Backend, Driver, Log and Consumer. These interfaces
+// Extension is embedded by implementations of Backend, Driver, Log, Pipeline and Consumer. These interfaces
 // connect the packages of this module, and later releases add methods to them.
 type Extension struct{}
 
@@ -68,6 +68,24 @@ type Executor interface {
 	Query(ctx context.Context, r report.Request, w report.Writer) error
 }
 
+// A Pipeline appends a Producer's batches to one Log, in order. It appends none after one that was refused.
+type Pipeline interface {
+	extension
+	Newest() uint64
+	// Send takes a batch of 1 to BatchMax records, unless it returns an error. Calls must not overlap.
+	Send(ctx context.Context, rows []byte) (Receipt, error)
+	// Close frees the name and ends all waits. It may be called at any time, once.
+	Close()
+}
+
+// A Receipt is the outcome of a batch that a Pipeline has taken. It is safe for concurrent use.
+type Receipt interface {
+	// Await waits for the outcome. It reports false if ctx ends first.
+	Await(ctx context.Context) bool
+	// Result returns the outcome after Await. It sets no Partition.
+	Result() (Appended, error)
+}
+
 // A Log is one partition or a plain stream. Stream documents the methods.
 type Log interface {
 	extension
@@ -81,6 +99,8 @@ type Log interface {
 	BatchMax() int
 	Sync(ctx context.Context) error
 	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
+	// OpenPipeline opens a producer, which is anonymous if id is zero.
+	OpenPipeline(ctx context.Context, id stream.ProducerID, o ProducerOptions) (Pipeline, error)
 	Imports(ctx context.Context) ([]byte, error)
 	Consumer(name string) Consumer
 	Seal(ctx context.Context) (from, to stream.Seq, err error)

@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,10 +23,13 @@ import (
 )
 
 // A Store is a collection of named streams.
-type Store struct{ backend Backend }
+type Store struct {
+	backend Backend
+	senders *sync.Map // its keys are the *sender of each open Producer
+}
 
 // New returns the Store of a backend. Programs call connect.Open instead.
-func New(b Backend) *Store { return &Store{b} }
+func New(b Backend) *Store { return &Store{b, new(sync.Map)} }
 
 // Backend returns the argument of New. It is for the packages of this module.
 func (s *Store) Backend() Backend { return s.backend }
@@ -73,6 +77,7 @@ func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, 
 		return nil, err
 	}
 	st := &Stream{store: s, name: set, driver: d, keyFunc: o.KeyFunc, member: whole, closed: new(atomic.Bool)}
+	st.warned = new(atomic.Bool)
 	st.known, st.assumed = &knownVersions{history: d.Versions()}, d.Versions().Len() > 1
 	if o.Schema != nil {
 		st, err = st.WithSchema(o.Schema)
@@ -98,5 +103,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	return s.backend.Remove(ctx, name)
 }
 
-// Close closes the store and the streams that are still open.
-func (s *Store) Close() error { return s.backend.Close() }
+// Close closes the store, and the streams and producers that are still open.
+func (s *Store) Close() error {
+	unsent := s.closeSenders(func(*sender) bool { return true })
+	return errors.Join(unsent, s.backend.Close())
+}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -26,6 +27,7 @@ type Stream struct {
 	member  int
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool
+	warned  *atomic.Bool // of a producer's batch without a number
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller named none
 	chosen  bool // the caller named the version
@@ -187,10 +189,11 @@ func (s *Stream) dictionary(ctx context.Context,
 	return d, nil
 }
 
-// Close releases the stream. It does nothing for a result of Partition, or the second time.
+// Close releases the stream and its producers. It does nothing for a result of Partition, or the second time.
 func (s *Stream) Close() error {
 	if !s.owner || s.closed.Swap(true) {
 		return nil
 	}
-	return s.driver.Close()
+	unsent := s.store.closeSenders(func(p *sender) bool { return p.s.closed == s.closed })
+	return errors.Join(unsent, s.driver.Close())
 }

@@ -31,7 +31,7 @@ var (
 	ErrAborted = errors.New("ledger: not appended: an earlier batch failed")
 	// ErrFateUnknown: the batch may have been appended or not, and the answer will
 	// not come. Sent again under the same producer's number it is appended once.
-	ErrFateUnknown = errors.New("ledger: the batch may or may not have been appended")
+	ErrFateUnknown = producer.ErrFateUnknown
 	// ErrProducerBusy: another live instance sends under the producer's id.
 	ErrProducerBusy = producer.ErrBusy
 	// ErrFenced: another instance has taken the producer's id over. It is final.

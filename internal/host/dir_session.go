@@ -75,9 +75,13 @@ func (s *dirSession) prepare(w *DirWriter, o *stream.AppendOptions) error {
 }
 
 func (s *dirSession) hold(w *DirWriter) {
-	if s.writer != w {
-		s.writer, s.release = w, w.Stream.HoldProducer(s.producer)
+	if s.writer == w {
+		return
 	}
+	if s.release != nil {
+		defer s.release() // the earlier writer may be another version of the same open stream
+	}
+	s.writer, s.release = w, w.Stream.HoldProducer(s.producer)
 }
 
 func (s *dirSession) Newest(ctx context.Context) (uint64, error) {

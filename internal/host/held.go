@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -91,7 +92,9 @@ func (d *held) Refresh(context.Context) (err error) {
 			return err
 		}
 		bucket := d.backend.tiering.Remote(d.life, dir)
-		next.members = append(next.members, &member{d: d, index: i, info: info, bucket: bucket})
+		m := &member{d: d, index: i, info: info, bucket: bucket}
+		m.owners.Name, m.owners.Log = dir, cmp.Or(d.backend.o.Stream.Logger, slog.New(slog.DiscardHandler))
+		next.members = append(next.members, m)
 	}
 	if next.layout.Partitions == 0 {
 		next.layout.ID = next.members[0].info.ID

@@ -24,6 +24,9 @@ type member struct {
 	bucket Remote
 	writer atomic.Pointer[stream.Stream]
 
+	owners Owners
+	names  producerNames
+
 	// The last of each, so that the next operation in the same version allocates nothing.
 	appending atomic.Pointer[heldPart]
 	reading   atomic.Pointer[versionedView]
@@ -38,7 +41,7 @@ type heldPart struct {
 	version *schema.Schema
 
 	base *stream.Stream // the open stream that dir writes; nil unless the part keeps it open
-	dir  *DirWriter
+	dir  *heldWriter
 }
 
 type versionedView struct {
@@ -58,8 +61,8 @@ func (l *member) writing(version *schema.Schema) (*heldPart, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &DirWriter{Stream: s, Layout: l.d.Layout(), Index: l.index}
-	p := &heldPart{member: l, version: version, base: base, dir: w}
+	w := &DirWriter{Stream: s, Layout: l.d.Layout(), Index: l.index, Owners: &l.owners}
+	p := &heldPart{member: l, version: version, base: base, dir: &heldWriter{w, &l.names}}
 	l.appending.Store(p)
 	return p, nil
 }

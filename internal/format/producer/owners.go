@@ -21,6 +21,9 @@ var (
 	ErrFenced = errors.New("ledger: another program has taken over this producer's id")
 )
 
+// ErrFateUnknown means that the answer to a batch did not arrive.
+var ErrFateUnknown = errors.New("ledger: the batch may or may not have been appended")
+
 // An Instance identifies one run of a program that uses a producer's ID.
 type Instance [16]byte
 

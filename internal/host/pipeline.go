@@ -1,0 +1,104 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A pipeline implements store.Pipeline with the engine's asynchronous appends, whose syncs overlap.
+type pipeline struct {
+	store.Extension
+	log     log
+	id      stream.ProducerID
+	session Session // nil for an anonymous producer, which needs no numbers because nothing is sent twice
+	newest  uint64
+
+	mu      sync.Mutex
+	number  uint64 // of the last batch
+	chain   [1]Batch
+	failure error // final
+}
+
+func (l log) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.ProducerOptions) (store.Pipeline, error) {
+	return with(ctx, l, NeedAppend, func(part Part) (_ store.Pipeline, err error) {
+		p := &pipeline{log: l, id: id}
+		if id == (stream.ProducerID{}) {
+			return p, nil
+		}
+		// This instance cannot outlive the writer's lock, so no later takeover has to remember it.
+		p.session, err = part.Writer().OpenSession(ctx, SessionOptions{Producer: id, Takeover: o.Takeover, New: o.New,
+			Instance: producer.Anonymous(producer.ID(id)), Active: func() bool { return true }})
+		if err != nil {
+			return nil, err
+		}
+		p.newest, err = p.session.Newest(ctx)
+		if err != nil {
+			p.Close()
+			return nil, err
+		}
+		p.number = p.newest
+		return p, nil
+	})
+}
+
+func (p *pipeline) Newest() uint64 { return p.newest }
+
+// Send leaves a refusal to the receipt, as a server does.
+func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure != nil {
+		return nil, p.failure
+	}
+	r := new(receipt)
+	r.appended, r.err = with(ctx, p.log, NeedAppend, func(part Part) (store.Appended, error) {
+		r.writer = part.Writer()
+		return p.append(ctx, r.writer, rows)
+	})
+	p.number++
+	p.failure = r.err
+	return r, nil
+}
+
+func (p *pipeline) append(ctx context.Context, w Writer, rows []byte) (store.Appended, error) {
+	if p.session == nil {
+		return w.Append(ctx, rows, stream.AppendOptions{Async: true})
+	}
+	p.chain[0] = Batch{Rows: rows, Count: uint32(len(rows) / p.log.d.schema.Width()),
+		Options: stream.AppendOptions{Producer: p.id, Number: p.number + 1, Async: true}}
+	w.AppendChain(ctx, p.session, p.chain[:])
+	return p.chain[0].Appended, p.chain[0].Err
+}
+
+func (p *pipeline) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failure = stream.ErrClosed
+	if p.session != nil {
+		p.session.Close()
+	}
+}
+
+// A receipt implements store.Receipt. Like any append in this process, it waits for the disk whatever the context.
+type receipt struct {
+	writer   Writer
+	appended store.Appended
+	err      error
+}
+
+func (*receipt) Await(context.Context) bool { return true }
+
+func (r *receipt) Result() (store.Appended, error) {
+	if r.err != nil {
+		return store.Appended{}, r.err
+	}
+	if durable, err := r.writer.Acknowledge(r.appended.End); err != nil && durable < r.appended.End {
+		return store.Appended{}, fmt.Errorf("%w: %w", store.ErrFateUnknown, err)
+	}
+	return r.appended, nil
+}

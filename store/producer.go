@@ -1,0 +1,180 @@
+package store
+
+import (
+	"context"
+	"crypto/sha1"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"strings"
+
+	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/stream"
+)
+
+// Errors of producers. They are the same values as in the packages wire and client.
+var (
+	// ErrProducerBusy means that another open producer has the name.
+	ErrProducerBusy = producer.ErrBusy
+	// ErrFenced means that another producer has taken the name over.
+	ErrFenced = producer.ErrFenced
+	// ErrFateUnknown means that a batch may or may not be stored. The next producer of the name can tell.
+	ErrFateUnknown = producer.ErrFateUnknown
+)
+
+// ProducerOptions configure a producer that has a name.
+type ProducerOptions struct {
+	// Takeover fences all earlier producers of the name, connected or not: they fail with ErrFenced from
+	// then on, also after a restart or failover of the server.
+	Takeover bool
+	// New declares that the name has never stored a batch. It is the answer to stream.ErrProducerUnknown for
+	// a name that the stream mistakes for a forgotten one. For a name that was forgotten, it causes duplicates.
+	New bool
+}
+
+// A Producer appends batches in order and each once, without waiting for one before it sends the next. It
+// numbers them itself, and sends them again after a reconnect or failover. It is safe for concurrent use.
+//
+// The first batch that fails is final: Send and Flush return its error from then on. The stored batches of a name
+// are therefore always the first that it sent, and a program resumes by opening the name again and skipping Newest
+// batches. A crash can take acknowledged batches from a Sealed or Os stream; Newest then goes back with them.
+type Producer[T any] struct {
+	sender *sender
+	// encode returns values as rows. It may use and replace the buffer.
+	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, error)
+}
+
+// OpenProducer returns a producer of records in row format.
+//
+// A name of 32 hexadecimal digits, with or without dashes, is the producer's ID. For any other name, the ID is the
+// version 5 UUID of "ledger:producer:" and the name, in the URL namespace. One producer at a time has a name: the
+// error is ErrProducerBusy, or stream.ErrLocked if another process writes the directory. A name belongs to a plain
+// stream or one partition. If the stream has forgotten it (see stream.ProducersMax), Newest is 0 and the first
+// batch fails with stream.ErrProducerUnknown.
+//
+// With the name "", the producer is anonymous and cannot be resumed. It also routes records to the partitions of a
+// set. If the set grows while batches are on their way, or without this handle's knowledge, it may fail with
+// partition.ErrKey.
+func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[byte], error) {
+	sender, err := s.openSender(ctx, name, o)
+	if err != nil {
+		return nil, err
+	}
+	asRows := func(_ context.Context, _ *[]byte, rows []byte) ([]byte, error) { return rows, nil }
+	return &Producer[byte]{sender, asRows}, nil
+}
+
+// OpenProducer is Stream.OpenProducer for values of T.
+func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[T], error) {
+	sender, err := t.Stream().openSender(ctx, name, o)
+	if err != nil {
+		return nil, err
+	}
+	return &Producer[T]{sender, t.producerRows}, nil
+}
+
+func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) (rows []byte, err error) {
+	*buffer, err = t.Encode(ctx, (*buffer)[:0], values)
+	return *buffer, err
+}
+
+// urlNamespace is the UUID 6ba7b811-9dad-11d1-80b4-00c04fd430c8 of RFC 9562.
+const urlNamespace = "\x6b\xa7\xb8\x11\x9d\xad\x11\xd1\x80\xb4\x00\xc0\x4f\xd4\x30\xc8"
+
+// producerID returns the ID of a name, and zero for "". Streams store the result, so the rule never changes.
+func producerID(name string) (id stream.ProducerID) {
+	if name == "" {
+		return id
+	}
+	if b, err := hex.DecodeString(strings.ReplaceAll(name, "-", "")); err == nil && len(b) == len(id) {
+		return stream.ProducerID(b)
+	}
+	sum := sha1.Sum([]byte(urlNamespace + "ledger:producer:" + name))
+	id = stream.ProducerID(sum[:len(id)])
+	id[6] = id[6]&0x0f | 0x50 // the version
+	id[8] = id[8]&0x3f | 0x80 // the variant
+	return id
+}
+
+// Newest returns how many batches the name had stored when the producer was opened.
+func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
+
+// Send takes the next batch, and waits only while 256 batches or, on a server, 8 MiB are unacknowledged. It may
+// overwrite seq and ts in values, which the caller can use again when it returns.
+//
+// After an error the batch was not taken and has no number. That is final only if an earlier batch has failed. A
+// producer with a name refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.
+func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
+	if err := p.sender.takeTurn(ctx); err != nil {
+		return nil, err
+	}
+	defer p.sender.endTurn()
+	rows, err := p.encode(ctx, &p.sender.buffer, values)
+	if err != nil {
+		return nil, err
+	}
+	return p.sender.send(ctx, rows)
+}
+
+// Append is Send and Wait.
+func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
+	pending, err := p.Send(ctx, values)
+	if err != nil {
+		return nil, err
+	}
+	return pending.Wait(ctx)
+}
+
+// Flush returns when all batches that were sent before are as durable as the stream promises, or with the error of
+// the first that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
+func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
+
+// Close is Flush with a limit of 10 seconds for a server's answers, and then frees the name. If it returns nil, every
+// batch is stored. Closing the Stream or the Store closes its producers in the same way.
+func (p *Producer[T]) Close() error { return p.sender.close() }
+
+// A Pending is a batch that a Producer has taken.
+type Pending struct {
+	sender   *sender
+	index    uint64     // how many batches the producer took before
+	receipts []Receipt  // by partition; nil for one that got no records
+	one      [1]Receipt // saves an allocation
+}
+
+// Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
+// way, and must not be sent again. Wait may be called any number of times, or never.
+func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
+	done := make([]Appended, 0, len(p.receipts))
+	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
+	if len(done) == 0 {
+		return nil, err
+	}
+	return done, err
+}
+
+// wait reports whether the outcome is known in all partitions, and calls stored for those that accepted records.
+func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
+	partial := false
+	for i, r := range p.receipts {
+		if r == nil {
+			continue
+		}
+		if !r.Await(ctx) {
+			return false, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+		}
+		a, err := r.Result()
+		if err != nil {
+			failure = errors.Join(failure, p.sender.s.inPartition(i, err))
+			continue
+		}
+		a.Partition, partial = i, true
+		stored(a)
+	}
+	if failure == nil {
+		return true, nil
+	}
+	if partial {
+		failure = errors.Join(failure, ErrPartial)
+	}
+	return true, p.sender.fail(p.index, failure)
+}

@@ -1,0 +1,257 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"example.com/ledger/stream"
+)
+
+const (
+	// sendWindow is how many batches a Producer takes before it waits for the oldest.
+	sendWindow = 256
+	// closeWait is how long Producer.Close waits for a server.
+	closeWait = 10 * time.Second
+)
+
+// A sender is the part of a Producer that is the same for all types. Each partition's Pipeline numbers and
+// repeats the batches; the sender routes them and keeps the first failure.
+type sender struct {
+	s       *Stream
+	name    string
+	options ProducerOptions
+	newest  uint64
+	close   func() error
+
+	turn   chan struct{} // held during a Send
+	buffer []byte        // guarded by turn
+
+	mu        sync.Mutex
+	pipelines []Pipeline           // by partition; changed only with the turn
+	window    [sendWindow]*Pending // the batches from settled up to taken
+	settled   uint64
+	taken     uint64 // changed only with the turn
+	closed    bool
+	failure   error // of the earliest batch that is known to have failed
+	failedAt  uint64
+}
+
+func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions) (*sender, error) {
+	switch {
+	case s.assumed:
+		return nil, s.errVersionUnnamed()
+	case producerID(name) == stream.ProducerID{} && (name != "" || o != ProducerOptions{}):
+		return nil, fmt.Errorf("%w: %q cannot be the name of a producer of %s", stream.ErrOption, name, s.Name())
+	case name != "":
+		if _, err := s.Log(ctx, "a producer with a name"); err != nil {
+			return nil, err
+		}
+	}
+	p := &sender{s: s, name: name, options: o, turn: make(chan struct{}, 1)}
+	p.close = sync.OnceValue(p.shut)
+	s.store.senders.Store(p, nil)
+	if err := p.openPipelines(ctx); err != nil {
+		_ = p.close() // it has no batches
+		return nil, p.named(err)
+	}
+	p.newest = p.pipelines[0].Newest()
+	return p, nil
+}
+
+// openPipelines opens a pipeline to each partition that has none.
+func (p *sender) openPipelines(ctx context.Context) error {
+	parts, err := p.s.Parts(ctx)
+	if err != nil {
+		return err
+	}
+	for i := len(p.pipelines); i < len(parts); i++ {
+		pipeline, err := parts[i].log().OpenPipeline(ctx, producerID(p.name), p.options)
+		if err != nil {
+			return p.s.inPartition(i, err)
+		}
+		p.mu.Lock()
+		closed := p.closed
+		if !closed {
+			p.pipelines = append(p.pipelines, pipeline)
+		}
+		p.mu.Unlock()
+		if closed {
+			pipeline.Close()
+			return stream.ErrClosed
+		}
+	}
+	return nil
+}
+
+func (p *sender) named(err error) error {
+	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
+}
+
+// takeTurn waits until the next batch may be sent. Unless it fails, the caller calls endTurn.
+func (p *sender) takeTurn(ctx context.Context) error {
+	select {
+	case p.turn <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	p.settle(ctx, max(p.taken+1, sendWindow)-sendWindow)
+	err := p.refusal(ctx)
+	if err != nil {
+		p.endTurn()
+	}
+	return err
+}
+
+func (p *sender) endTurn() { <-p.turn }
+
+// refusal returns why no batch can be taken now, or nil.
+func (p *sender) refusal(ctx context.Context) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed {
+		return p.named(stream.ErrClosed)
+	}
+	if p.failure != nil {
+		return p.failure
+	}
+	return ctx.Err()
+}
+
+// send takes a batch. The caller has the turn.
+func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
+	if err := p.s.checkWidth(rows); err != nil {
+		return nil, err
+	}
+	pending := &Pending{sender: p, index: p.taken}
+	var err error
+	switch count := len(rows) / p.s.Schema().Width(); {
+	case count == 0 && p.name != "":
+		err = fmt.Errorf("%w: an empty batch cannot be counted", stream.ErrBatchSize)
+	case count == 0:
+	case p.s.Partitions() > 0:
+		pending.receipts, err = p.sendRouted(ctx, rows)
+	case count > p.s.BatchMax():
+		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
+	default:
+		pending.receipts = pending.one[:]
+		pending.one[0], err = p.pipelines[0].Send(ctx, rows)
+	}
+	if err != nil {
+		return nil, p.named(err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.window[p.taken%sendWindow] = pending
+	p.taken++
+	return pending, nil
+}
+
+// sendRouted gives each partition its records. Once one has taken them, the batch cannot be refused any more,
+// and another partition's error is its outcome.
+func (p *sender) sendRouted(ctx context.Context, rows []byte) ([]Receipt, error) {
+	batches, err := p.s.split(rows)
+	if err == nil && len(batches) > len(p.pipelines) {
+		err = p.openPipelines(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	receipts, begun := make([]Receipt, len(batches)), false
+	for i, batch := range batches {
+		if len(batch) == 0 {
+			continue
+		}
+		receipts[i], err = p.pipelines[i].Send(ctx, batch)
+		if err != nil && !begun {
+			return nil, p.s.inPartition(i, err)
+		}
+		if err != nil {
+			receipts[i] = refused{err}
+			_ = p.fail(p.taken, errors.Join(p.s.inPartition(i, err), ErrPartial)) // Wait reports it
+		}
+		begun = true
+	}
+	return receipts, nil
+}
+
+// refused is the Receipt for records that a partition did not take.
+type refused struct{ err error }
+
+func (refused) Await(context.Context) bool { return true }
+
+func (r refused) Result() (Appended, error) { return Appended{}, r.err }
+
+// fail notes the failure of a batch, and returns it with the producer's name.
+func (p *sender) fail(index uint64, err error) error {
+	err = p.named(err)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure == nil || index <= p.failedAt {
+		p.failure, p.failedAt = err, index
+	}
+	return err
+}
+
+// settle waits for the outcomes of the first n batches. It reports false if ctx ends first.
+func (p *sender) settle(ctx context.Context, n uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for p.settled < n {
+		oldest := p.window[p.settled%sendWindow]
+		p.mu.Unlock()
+		known, _ := oldest.wait(ctx, func(Appended) {}) // it calls fail
+		p.mu.Lock()
+		if !known {
+			return false
+		}
+		p.settled = max(p.settled, oldest.index+1)
+	}
+	return true
+}
+
+func (p *sender) flush(ctx context.Context) error {
+	p.mu.Lock()
+	taken := p.taken
+	p.mu.Unlock()
+	if !p.settle(ctx, taken) {
+		return p.named(fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err()))
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.failure
+}
+
+func (p *sender) shut() error {
+	defer p.s.store.senders.Delete(p)
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
+	defer cancel()
+	_ = p.flush(ctx) // the second flush has the result
+	for _, pipeline := range p.pipelines {
+		pipeline.Close()
+	}
+	p.turn <- struct{}{} // a Send that had begun may have added a batch
+	p.endTurn()
+	return p.flush(context.Background())
+}
+
+// closeSenders closes the selected producers, all at once so that their waits overlap.
+func (s *Store) closeSenders(selected func(*sender) bool) error {
+	results, n := make(chan error), 0
+	for key := range s.senders.Range {
+		if p := key.(*sender); selected(p) {
+			n++
+			go func() { results <- p.close() }()
+		}
+	}
+	var err error
+	for range n {
+		err = errors.Join(err, <-results)
+	}
+	return err
+}
