@@ -6,13 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // retryPause is the time between attempts to learn whether a batch was appended.
@@ -83,7 +84,7 @@ func (o *output) append(ctx context.Context, rows []byte) error {
 		switch {
 		case err == nil:
 			return nil
-		case errors.Is(err, wire.ErrFateUnknown):
+		case errors.Is(err, store.ErrFateUnknown):
 			if follow.Sleep(ctx, retryPause) == nil {
 				continue
 			}
@@ -115,7 +116,7 @@ func (o *output) compare(ctx context.Context, rows []byte) error {
 		if err == nil {
 			stored, err = records.AppendRows(stored[:0])
 		}
-		if errors.Is(err, stream.ErrDropped) {
+		if removedOnPurpose(err) {
 			o.warnOnce(err)
 			continue
 		}
@@ -130,6 +131,12 @@ func (o *output) compare(ctx context.Context, rows []byte) error {
 		}
 	}
 	return nil
+}
+
+// removedOnPurpose reports whether err is a gap from retention or compaction. Any other gap lacks outputs for good.
+func removedOnPurpose(err error) bool {
+	gap, ok := errors.AsType[*stream.DroppedError](err)
+	return ok && (strings.HasPrefix(gap.Reason, metafile.ReasonRetention) || gap.Reason == metafile.ReasonCompacted)
 }
 
 func (o *output) warnOnce(gone error) {

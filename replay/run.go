@@ -2,7 +2,6 @@ package replay
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"runtime/debug"
@@ -94,7 +93,10 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 			inputs = inputs[n:]
 		}
 	}
-	return errors.Join(ctx.Err(), r.save(work))
+	if err := r.save(work); err != nil {
+		return err
+	}
+	return ctx.Err()
 }
 
 // decode is Typed.Decode that loads unknown dictionary strings. Typed.Scan does so too, but hides the cursor.

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,11 +19,9 @@ const ackSize = 40
 // journals, so that it can testify against them after a kill. It is never synced:
 // after a power loss it proves less, and nothing that wasn't so.
 type ackLog struct {
-	file   *os.File
-	before uint64        // acknowledgements that earlier runs wrote
-	n      uint64        // acknowledgements in the file
-	old    *bufio.Reader // those of earlier runs, for confirm
-	buf    []byte
+	file *os.File
+	n    uint64 // acknowledgements in the file
+	buf  []byte
 }
 
 // openAcks opens the log, or begins it. An acknowledgement that a kill cut short
@@ -45,27 +42,24 @@ func openAcks(path string) (*ackLog, error) {
 		f.Close()
 		return nil, err
 	}
-	n := uint64(size / ackSize)
-	return &ackLog{file: f, before: n, n: n, old: bufio.NewReader(io.NewSectionReader(f, 0, size))}, nil
+	return &ackLog{file: f, n: uint64(size / ackSize)}, nil
 }
 
-// confirm compares an order of the journal with what was acknowledged as that
-// order. It must be called for each order in turn, from the first on. It is
-// false if earlier runs didn't acknowledge it.
-func (a *ackLog) confirm(o *shapes.Order) (bool, error) {
-	if o.Seq >= a.before {
-		return false, nil
+// witness returns a function that compares an order of the journal with what was acknowledged as that
+// order. It must be called for each order in turn, from the first on.
+func (a *ackLog) witness() func(*shapes.Order) error {
+	acks := bufio.NewReader(io.NewSectionReader(a.file, 0, int64(a.n)*ackSize))
+	ack := make([]byte, ackSize)
+	return func(o *shapes.Order) error {
+		if _, err := io.ReadFull(acks, ack); err != nil {
+			return fmt.Errorf("%s: %w", a.file.Name(), err)
+		}
+		a.buf = appendOrder(a.buf[:0], o)
+		if !bytes.Equal(ack, a.buf) {
+			return fmt.Errorf("%w: order %d was acknowledged as %x, and the journal has %x", errDamage, o.Seq, ack, a.buf)
+		}
+		return nil
 	}
-	var ack [ackSize]byte
-	if _, err := io.ReadFull(a.old, ack[:]); err != nil {
-		return false, fmt.Errorf("%s: %w", a.file.Name(), err)
-	}
-	a.buf = appendOrder(a.buf[:0], o)
-	if !bytes.Equal(ack[:], a.buf) {
-		return false, fmt.Errorf("%w: order %d was acknowledged as %x, and the journal has %x",
-			errDamage, o.Seq, ack, a.buf)
-	}
-	return true, nil
 }
 
 // append acknowledges orders, which follow those in the log.
@@ -78,14 +72,6 @@ func (a *ackLog) append(orders []shapes.Order) error {
 		return err
 	}
 	a.n += uint64(len(orders))
-	return nil
-}
-
-// close may be called again.
-func (a *ackLog) close() error {
-	if err := a.file.Close(); !errors.Is(err, os.ErrClosed) {
-		return err
-	}
 	return nil
 }
 

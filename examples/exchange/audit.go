@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -91,16 +92,19 @@ func (a *audit) fail(c check, format string, args ...any) {
 func (a *audit) ok() bool { return a.faults == [checks]fault{} }
 
 // auditDay audits the journals, which must begin with the day's first records,
-// against the books that an engine has come to.
-func auditDay(j *journals, engine *book.Engine) (*audit, error) {
+// against the acknowledgements and the books that the engine has come to.
+func auditDay(ctx context.Context, x *exchange) (*audit, error) {
 	a := newAudit()
-	if err := read(j.orders, false, a.order); err != nil {
+	if err := read(ctx, x.orders, 0, x.acks.witness()); err != nil {
 		return nil, err
 	}
-	if err := read(j.fills, true, a.fill); err != nil {
+	if err := read(ctx, x.orders, 0, a.order); err != nil {
 		return nil, err
 	}
-	a.finish(engine)
+	if err := read(ctx, x.fills, 0, a.fill); err != nil {
+		return nil, err
+	}
+	a.finish(&x.engine)
 	return a, nil
 }
 

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"path/filepath"
 
+	"example.com/ledger/examples/exchange/book"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -16,21 +17,26 @@ import (
 // report, audit, drop old segments, verify.
 func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	r := &report{w: out, quiet: s.quiet, names: s.names}
-	source, scale, closeSource, err := s.source()
+	g, scale, closeSource, err := s.gateway()
 	if err != nil {
 		return err
 	}
 	defer closeSource()
 	if len(s.names) > 0 {
-		source = namedSource{source}
+		g.source = namedSource{g.source}
 	}
-	x, err := openExchange(s.dir, source, scale, s.batch)
-	if err != nil {
+	// The generator's ids rise, so its books need not remember each one.
+	x := &exchange{gateway: g, engine: book.Engine{RisingIDs: g.generator != nil}}
+	if x.journals, err = openJournals(ctx, s.dir, scale); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, x.close()) }()
-	for _, journal := range []*stream.Stream{x.orders, x.fills} {
-		if err := s.names.save(journal); err != nil {
+	defer func() { err = errors.Join(err, x.db.Close()) }()
+	if x.acks, err = openAcks(filepath.Join(s.dir, "acks")); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, x.acks.file.Close()) }()
+	for _, journal := range x.both() {
+		if err := s.names.save(ctx, journal); err != nil {
 			return err
 		}
 	}
@@ -39,11 +45,7 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 		x.kill = &killer{after: s.killAfter, out: out}
 	}
 
-	over, err := x.over()
-	if err != nil {
-		return err
-	}
-	if over {
+	if x.over {
 		r.section("The day is over", "its audit was done, and retention has taken its first records")
 		if s.trades {
 			err = x.requireTrades()
@@ -54,27 +56,23 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := x.retain(s.keep, r); err != nil {
+	if err := x.retain(ctx, s.keep, r); err != nil {
 		return err
 	}
-	if err := x.close(); err != nil {
+	if err := x.db.Close(); err != nil {
 		return err
 	}
 	return verifyBoth(ctx, x.journals, r)
 }
 
 func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, scale uint8) error {
-	if err := x.recover(); err != nil {
-		return err
-	}
-	r.recovered(&x.found)
-	if err := x.trade(ctx); err != nil {
+	if err := x.trade(ctx, r); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	a, err := auditDay(x.journals, &x.engine)
+	a, err := auditDay(ctx, x)
 	if err != nil {
 		return err
 	}
@@ -83,67 +81,69 @@ func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, sc
 	if lobster {
 		r.reproduction(a)
 	}
-	bySym, all, err := volumes(ctx, x.fills)
+	bySym, all, err := volumes(ctx, x.fills.Stream())
 	if err != nil {
 		return err
 	}
 	r.volumes(bySym, all)
-	r.speed(&x.speed, s.batch)
+	speed, err := x.measure(ctx)
+	if err != nil {
+		return err
+	}
+	r.speed(speed, s.batch)
 	r.checks(a)
 	r.endState(a)
 	if !a.ok() {
 		return fmt.Errorf("%w: see the checks", errDamage)
 	}
 	if s.trades {
-		return x.writeTrades(a.orders, s.names, scale)
+		return x.writeTrades(ctx, a.orders, s.names, scale)
 	}
 	return nil
 }
 
-// over reports whether the day has been audited and retention has begun: the
-// books can't be made again from what is left.
-func (j *journals) over() (bool, error) {
-	for _, s := range []*stream.Stream{j.orders, j.fills} {
-		v, err := s.Snapshot()
+// measure adds to the gateway's figures how often an append had to wait for room.
+func (x *exchange) measure(ctx context.Context) (*speed, error) {
+	for _, s := range x.both() {
+		d, err := s.Describe(ctx)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		gone := v.Dropped()
-		v.Close()
-		for _, d := range gone {
-			if strings.HasPrefix(d.Reason, "retention") {
-				return true, nil
-			}
-		}
+		x.gateway.speed.appends += d[0].Stats.Appends
+		x.gateway.speed.waits += d[0].Stats.Waits
 	}
-	return false, nil
+	return &x.gateway.speed, nil
 }
 
 // retain ends both active segments, as at the end of any day, and drops all but
 // the newest full segments of each journal.
-func (j *journals) retain(keep int, r *report) error {
+func (j *journals) retain(ctx context.Context, keep int, r *report) error {
 	about := fmt.Sprintf("keeps at least %d full segments of each journal", keep)
 	if keep == 0 {
 		about = "--keep 0 keeps all"
 	}
 	r.section("Retention", about)
-	for _, js := range []struct {
-		name     string
-		s        *stream.Stream
-		capacity int
-	}{{"orders", j.orders, ordersCapacity}, {"fills", j.fills, fillsCapacity}} {
-		if err := js.s.Seal(); err != nil {
+	matcher, err := j.orders.Stream().Consumer(ctx, matcherName)
+	if err == nil {
+		err = matcher.Remove(ctx) // after the audit, no order needs to be held for a replay
+	}
+	if err != nil && !errors.Is(err, stream.ErrNotFound) {
+		return err
+	}
+	for i, s := range j.both() {
+		if _, err := s.Seal(ctx); err != nil {
 			return err
 		}
-		dropped, err := js.s.Retain(retention.Policy{KeepRecords: uint64(keep) * uint64(js.capacity)}, false)
+		capacity := []uint64{ordersCapacity, fillsCapacity}[i]
+		dropped, err := s.Retain(ctx, retention.Policy{KeepRecords: uint64(keep) * capacity}, false)
 		if err != nil {
 			return err
 		}
-		st, err := js.s.Stats()
+		d, err := s.Describe(ctx)
 		if err != nil {
 			return err
 		}
-		r.retained(js.name, dropped, st)
+		r.retained(s.Name(), dropped[0], d[0].Stats)
 	}
 	return nil
 }

@@ -1,12 +1,17 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -17,93 +22,110 @@ const (
 	fillsCapacity  = 4096
 )
 
+// matcherName is the consumer with which package replay keeps retention from the orders that it needs.
+const matcherName = "matcher"
+
 // journals are the two streams of a trading day. What one of them has, the other
 // doesn't: the orders are the truth, from which all fills can be made again.
 type journals struct {
 	dir    string
-	orders *stream.Stream // Commit: an order is on disk before it is matched
-	fills  *stream.Stream // Sealed: what a power loss takes is made again from the orders
+	db     *store.Store
+	orders store.Typed[shapes.Order] // Commit: an order is on disk before it is matched
+	fills  store.Typed[shapes.Fill]  // Sealed: what a power loss takes is made again from the orders
+	// over means that the day has been audited and retention has begun: the books can't be made again.
+	over bool
 }
 
 // openJournals opens the day in dir, or begins it. Prices have scale decimal digits.
-func openJournals(dir string, scale uint8) (*journals, error) {
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, err
-	}
-	j := &journals{dir: dir}
-	var err error
-	j.orders, err = openOrCreate(j.ordersDir(), "order", scale, stream.Options{
-		Capacity: ordersCapacity, Durability: stream.Commit,
-	})
+func openJournals(ctx context.Context, dir string, scale uint8) (*journals, error) {
+	db, err := connect.Open(ctx, dir, connect.Options{})
 	if err != nil {
 		return nil, err
 	}
-	j.fills, err = openOrCreate(j.fillsDir(), "fill", scale, stream.Options{
-		Capacity: fillsCapacity, Durability: stream.Sealed,
-	})
-	if err != nil {
-		return nil, errors.Join(err, j.orders.Close())
+	j := &journals{dir: dir, db: db}
+	if err := j.open(ctx, scale); err != nil {
+		return nil, errors.Join(err, db.Close())
 	}
 	return j, nil
 }
 
-func (j *journals) ordersDir() string { return filepath.Join(j.dir, "orders") }
-func (j *journals) fillsDir() string  { return filepath.Join(j.dir, "fills") }
-
-// close ends both streams. It may be called again.
-func (j *journals) close() error {
-	return errors.Join(closed(j.orders.Close()), closed(j.fills.Close()))
-}
-
-func closed(err error) error {
-	if errors.Is(err, stream.ErrClosed) {
+func (j *journals) open(ctx context.Context, scale uint8) (err error) {
+	j.orders, err = openOrCreate[shapes.Order](ctx, j.db, "order", scale, ordersCapacity, stream.Commit)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(j.fillsDir()); errors.Is(err, fs.ErrNotExist) {
+		if err := os.RemoveAll(j.snapshotsDir()); err != nil { // they belong to the fills that are gone
+			return err
+		}
+	}
+	j.fills, err = openOrCreate[shapes.Fill](ctx, j.db, "fill", scale, fillsCapacity, stream.Sealed)
+	if err != nil {
+		return err
+	}
+	var hole bool
+	for _, s := range j.both() {
+		v, err := s.Source().View(ctx)
+		if err != nil {
+			return err
+		}
+		for _, gap := range v.Snapshots[0].Dropped() {
+			j.over = j.over || strings.HasPrefix(gap.Reason, "retention")
+			hole = hole || s == j.fills.Stream() && strings.HasPrefix(gap.Reason, "loss")
+		}
+		v.Close()
+	}
+	if j.over || !hole {
 		return nil
 	}
-	return err
+	// A power loss has taken fills from the middle, where nothing can be appended. Make them all again.
+	if err := errors.Join(j.orders.Stream().Close(), j.fills.Stream().Close()); err != nil {
+		return err
+	}
+	if err := j.db.Remove(ctx, "fills"); err != nil {
+		return err
+	}
+	return j.open(ctx, scale)
 }
 
-func openOrCreate(dir, shape string, scale uint8, o stream.Options) (*stream.Stream, error) {
-	var err error
-	if o.Schema, err = shapes.Scaled(shape, scale, 0); err != nil {
-		return nil, err
+func (j *journals) ordersDir() string    { return filepath.Join(j.dir, "orders") }
+func (j *journals) fillsDir() string     { return filepath.Join(j.dir, "fills") }
+func (j *journals) snapshotsDir() string { return filepath.Join(j.dir, "snapshots") }
+
+func (j *journals) both() []*store.Stream {
+	return []*store.Stream{j.orders.Stream(), j.fills.Stream()}
+}
+
+// openOrCreate opens the stream that is named after a shape, in the plural.
+func openOrCreate[T any](ctx context.Context, db *store.Store, shape string, scale uint8, capacity int,
+	durability stream.Durability) (none store.Typed[T], _ error) {
+	schema, err := shapes.Scaled(shape, scale, 0)
+	if err != nil {
+		return none, err
 	}
-	s, err := stream.Open(dir, stream.OpenOptions{Schema: o.Schema, Durability: &o.Durability})
+	name, o := shape+"s", store.OpenOptions{Schema: schema, Write: true}
+	s, err := db.Open(ctx, name, o)
 	if errors.Is(err, stream.ErrNotFound) {
-		s, err = stream.Create(dir, o)
+		if err = db.Create(ctx, name, store.Config{Schema: schema, Capacity: capacity, Durability: durability}); err == nil {
+			s, err = db.Open(ctx, name, o)
+		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", dir, err)
+		return none, fmt.Errorf("%s: %w", name, err)
 	}
-	return s, nil
+	return store.Bind[T](s)
 }
 
-// read calls do with each record that the snapshot of a stream has, from the
-// first on. T is the struct of the stream's shape; do may keep a copy, not the
-// pointer. Records that are gone (see drops.json) are passed over if lossy, and
-// are an error otherwise.
-func read[T any](s *stream.Stream, lossy bool, do func(*T) error) error {
-	typed, err := stream.Bind[T](s)
-	if err != nil {
-		return err
-	}
-	v, err := s.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	buf := make([]T, 1024)
-	for at := v.First(); at < v.End(); {
-		n, err := typed.Read(buf, v, at)
-		for i := range buf[:n] {
-			if err := do(&buf[i]); err != nil {
+// read calls do with each record of a stream from a sequence number on.
+func read[T any](ctx context.Context, s store.Typed[T], from stream.Seq, do func(*T) error) error {
+	for records, err := range s.Scan(ctx, store.ScanRequest{From: &from}) {
+		if err != nil {
+			return err
+		}
+		for i := range records {
+			if err := do(&records[i]); err != nil {
 				return err
 			}
-		}
-		at += stream.Seq(n)
-		if gone, ok := errors.AsType[*stream.DroppedError](err); ok && lossy && gone.To > at {
-			at = gone.To
-		} else if err != nil {
-			return err
 		}
 	}
 	return nil

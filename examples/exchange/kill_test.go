@@ -23,7 +23,7 @@ func TestKill(t *testing.T) {
 			killed(t, small(dir, "--kill-after", strconv.Itoa(after))...)
 			acked(t, dir, after)
 			out := program(t, exitFine, small(dir)...)
-			if !strings.Contains(out, thousands(after)+", each in the journal as it was acknowledged") {
+			if !strings.Contains(out, thousands(after)+", all in the journal") {
 				t.Errorf("nothing of %d acknowledgements in\n%s", after, out)
 			}
 			if got := endState(t, out); got != want {

@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/signal"
 
+	"example.com/ledger/replay"
 	"example.com/ledger/stream"
 	"github.com/spf13/cobra"
 )
@@ -71,7 +72,7 @@ from a LOBSTER message file. A run that was killed goes on when it is run again.
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
 		fmt.Fprintln(stderr, "exchange: stopped cleanly: run it again to resume")
 		return exitFailed
-	case errors.Is(err, errDamage), errors.Is(err, stream.ErrCorrupt):
+	case errors.Is(err, errDamage), errors.Is(err, replay.ErrDiverged), errors.Is(err, stream.ErrCorrupt):
 		code = exitDamage
 		fallthrough
 	default:

@@ -114,7 +114,7 @@ func TestDay(t *testing.T) {
 
 	// Without retention the same day can be gone through again, and again.
 	again := program(t, exitFine, small(dir, "--keep", "0")...)
-	if !strings.Contains(again, "4,000, each in the journal as it was acknowledged") {
+	if !strings.Contains(again, "4,000, all in the journal") {
 		t.Errorf("a second run says\n%s", again)
 	}
 	if got, want := endState(t, again), endState(t, out); got != want {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,7 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/examples/exchange/flow"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
 )
 
 // symbolNames are the values of --names. The name at index i has dictionary code i+1.
@@ -35,26 +36,28 @@ func (n symbolNames) assign(d *dictionary.Dictionary) error {
 
 // save writes the names to the stream's dictionary. Call it before appending: a code must be on disk before
 // any record that uses it. A stream that has records or names must already have exactly these names.
-func (n symbolNames) save(s *stream.Stream) error {
+func (n symbolNames) save(ctx context.Context, s *store.Stream) error {
 	if len(n) == 0 {
 		return nil
 	}
-	d, err := dictionary.Of(s)
+	d, err := s.Dictionary(ctx)
+	if err != nil {
+		return err
+	}
+	end, err := s.Locate(ctx, store.Start{End: true})
 	if err != nil {
 		return err
 	}
 	stored := d.Texts()[dictionary.SymbolField]
-	if len(stored) > 0 || s.Cursors().Appended > 0 {
+	if len(stored) > 0 || end > 0 {
 		if !slices.EqualFunc(stored, n, sameName) {
 			return fmt.Errorf("--names %q: %s was started with %q; use the same names or another --dir",
-				[]string(n), s.Info().Dir, stored)
+				[]string(n), s.Name(), stored)
 		}
 		return nil
 	}
-	if err := n.assign(d); err != nil {
-		return err
-	}
-	return d.Save(s.Info().Dir)
+	_, err = s.Intern(ctx, dictionary.SymbolField, n...)
+	return err
 }
 
 func sameName(stored, given string) bool {

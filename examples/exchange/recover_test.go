@@ -1,13 +1,16 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/examples/exchange/flow"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -28,54 +31,77 @@ func TestFillsLost(t *testing.T) {
 // rewriteFills writes the journal of fills again, with what change makes of them.
 func rewriteFills(t *testing.T, dir string, change func([]shapes.Fill) []shapes.Fill) {
 	t.Helper()
-	j, err := openJournals(dir, flow.GeneratorScale)
+	fills := allRecords[shapes.Fill](t, filepath.Join(dir, "fills"))
+	if err := os.RemoveAll(filepath.Join(dir, "fills")); err != nil {
+		t.Fatal(err)
+	}
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var fills []shapes.Fill
-	if err := read(j.fills, false,
-		func(f *shapes.Fill) error { fills = append(fills, *f); return nil }); err != nil {
-		t.Fatal(err)
-	}
-	if err := j.close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.RemoveAll(j.fillsDir()); err != nil {
-		t.Fatal(err)
-	}
-	if j, err = openJournals(dir, flow.GeneratorScale); err != nil {
-		t.Fatal(err)
-	}
-	typed, err := stream.Bind[shapes.Fill](j.fills)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := typed.Append(change(fills)); err != nil {
-		t.Fatal(err)
-	}
-	if err := j.close(); err != nil {
+	_, err = j.fills.Append(t.Context(), change(fills))
+	if err := errors.Join(err, j.db.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestFillsLostInTheMiddle: a hole is filled at the journal's end, whatever order
-// that leaves the fills in; and what is made again is found the next time.
+// TestFillsLostInTheMiddle: a power loss may leave a hole. All fills are then made again.
 func TestFillsLostInTheMiddle(t *testing.T) {
-	dir, _ := kept(t)
-	n := 0
-	rewriteFills(t, dir, func(f []shapes.Fill) []shapes.Fill {
-		n = len(f)
-		return slices.Delete(f, n/3, n/2)
-	})
-	hole := n/2 - n/3
-	out := program(t, exitFine, small(dir, "--keep", "0")...)
-	if !strings.Contains(out, thousands(hole)+" that were missing") || !strings.Contains(out,
-		thousands(n)+" fills and prints") {
-		t.Errorf("%d of %d fills were missing:\n%s", hole, n, out)
+	dir := t.TempDir()
+	args := []string{"--dir", dir, "--orders", "60000", "--batch", "2048", "--keep", "0"}
+	want := endState(t, program(t, exitFine, args...))
+	fills := filepath.Join(dir, "fills")
+	info, err := stream.ReadInfo(fills)
+	if err != nil {
+		t.Fatal(err)
 	}
-	out = program(t, exitFine, small(dir, "--keep", "0")...)
-	if !strings.Contains(out, " 0 that were missing") {
-		t.Errorf("nothing was missing any more:\n%s", out)
+	hole := metafile.Drop{From: fillsCapacity, To: 2 * fillsCapacity, Reason: metafile.ReasonLoss, At: time.Now()}
+	drops, err := metafile.Drops{ID: metafile.FormatID(info.ID)}.Add(hole).Encode()
+	if err == nil {
+		err = os.WriteFile(filepath.Join(fills, metafile.DropsFile), drops, 0o640)
+	}
+	if err := errors.Join(err, os.Remove(filepath.Join(fills, "00000000000000004096.seg"))); err != nil {
+		t.Fatal(err)
+	}
+	if got := endState(t, program(t, exitFine, args...)); got != want {
+		t.Errorf("it comes to %s, before the loss to %s", got, want)
+	}
+}
+
+// TestRestartFromSnapshot: a restart needs neither the orders before its snapshot nor those before the
+// generator's bookmark, and ends with the fingerprint of a day that was never interrupted.
+func TestRestartFromSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	args := []string{"--dir", dir, "--orders", "130000", "--batch", "1000", "--keep", "0"}
+	killed(t, append(args, "--kill-after", "110000")...)
+	first, hidden := filepath.Join(dir, "orders", "00000000000000000000.seg"), filepath.Join(t.TempDir(), "seg")
+	content, err := os.ReadFile(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	damaged := slices.Clone(content)
+	damaged[1000] ^= 4
+	if err := errors.Join(os.WriteFile(hidden, damaged, 0o640), os.Rename(hidden, first)); err != nil {
+		t.Fatal(err)
+	}
+	killed(t, append(args, "--kill-after", "15000")...)
+	if err := errors.Join(os.WriteFile(hidden, content, 0o640), os.Rename(hidden, first)); err != nil {
+		t.Fatal(err)
+	}
+	for _, other := range [][]string{{"--seed", "2"}, {"--symbols", "7"}, {"--date", "2026-01-06"}} {
+		if out := program(t, exitFailed, append(args, other...)...); !strings.Contains(out, "another input or seed") {
+			t.Errorf("%v: %s", other, out)
+		}
+	}
+	if out := program(t, exitFailed, append(args, "--orders", "10")...); !strings.Contains(out, "--orders as before") {
+		t.Error(out)
+	}
+	out := program(t, exitFine, args...)
+	for _, want := range []string{" 0 that no snapshot covers", "fingerprint 58c130453d8b92da",
+		"rejected: unknown id                 29", "rejected: no longer resting         854"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s", want, out)
+		}
 	}
 }
 
@@ -107,22 +133,22 @@ func TestContradictions(t *testing.T) {
 	}{
 		{"nothing", acks(slices.Clone[[]byte]), nil, exitFine, ""},
 		{"an acknowledgement that was cut short", acks(func(b []byte) []byte { return b[:len(b)-1] }), nil,
-			exitFine, "3,999, each in the journal"},
+			exitFine, "3,999, all in the journal"},
 		{"no log of acknowledgements", acks(func([]byte) []byte { return nil }), nil, exitFine,
-			"0, each in the journal"},
+			"0, all in the journal"},
 		{"an acknowledgement of something else", acks(func(b []byte) []byte { b[20] ^= 1; return b }), nil,
 			exitDamage, "order 0 was acknowledged as"},
 		{"an acknowledgement too many", acks(func(b []byte) []byte { return append(b, b[:ackSize]...) }), nil,
 			exitDamage, "4001 orders were acknowledged, and the journal has 4000"},
 		{"a fill at another price", first(func(f *shapes.Fill) { f.Px++ }), nil, exitDamage,
-			"fill 0: the journal has"},
+			"record 0 of fills has px"},
 		{"a fill of another size", first(func(f *shapes.Fill) { f.Qty++ }), nil, exitDamage,
-			"fill 0: the journal has"},
+			"record 0 of fills has qty"},
 		{"a fill that no order makes", first(func(f *shapes.Fill) { f.Taker = 3999 }), nil,
-			exitDamage, "fill 0: no order makes it"},
+			exitDamage, "record 0 of fills has taker 3999"},
 		{"a fill that is there twice", func(t *testing.T, dir string) {
 			rewriteFills(t, dir, func(f []shapes.Fill) []shapes.Fill { return append(f, f[0]) })
-		}, nil, exitDamage, "have met before"},
+		}, nil, exitDamage, "no input makes records"},
 		{"another seed", nil, []string{"--seed", "6"}, exitFailed, "another input or seed"},
 		{"a shorter day", nil, []string{"--orders", "3999"}, exitFailed, "give --orders as before"},
 		{"another kind of input", nil, []string{"--date", "2026-01-06"}, exitFailed, "another input or seed"},
@@ -144,11 +170,11 @@ func TestContradictions(t *testing.T) {
 // TestLockedOut: a second exchange in the same directory is refused.
 func TestLockedOut(t *testing.T) {
 	dir, _ := kept(t)
-	j, err := openJournals(dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer j.close()
+	defer j.db.Close()
 	if out := program(t, exitFailed, small(dir)...); !strings.Contains(out, "locked") {
 		t.Errorf("it says\n%s", out)
 	}

@@ -50,17 +50,23 @@ func thousands[T ~int | ~int64 | ~uint64](n T) string {
 	return s[:len(s)-len(strings.TrimPrefix(s, "-"))] + digits
 }
 
+// A recovery says what a run found of the runs before it.
+type recovery struct {
+	orders       uint64 // in the journal
+	acknowledged uint64 // of these, by earlier runs
+	matched      int    // of these, again by this run
+}
+
 // recovered tells what the run found of earlier ones.
-func (r *report) recovered(f *recovery) {
+func (r *report) recovered(f recovery) {
 	if f.orders == 0 {
 		return
 	}
 	r.section("Recovery", "earlier runs began this day")
-	r.line("orders in the journal", "%s, matched again", thousands(f.orders))
-	r.line("acknowledged before", "%s, each in the journal as it was acknowledged", thousands(f.acknowledged))
+	r.line("orders in the journal", "%s", thousands(f.orders))
+	r.line("matched again", "%s that no snapshot covers", thousands(f.matched))
+	r.line("acknowledged before", "%s, all in the journal", thousands(f.acknowledged))
 	r.line("acknowledged now", "%s that were journaled when the run ended", thousands(f.orders-f.acknowledged))
-	r.line("fills in the journal", "%s, the same as the orders make", thousands(f.fills))
-	r.line("fills made again", "%s that were missing", thousands(f.remade))
 }
 
 // kinds are the kinds of order records, in the order of LOBSTER's types.
@@ -176,6 +182,7 @@ func round(d time.Duration) time.Duration {
 func (r *report) checks(a *audit) {
 	r.section("Checks", fmt.Sprintf("%s fills and %s prints, against %s orders",
 		thousands(a.fills), thousands(a.prints), thousands(len(a.orders))))
+	r.line("ok", "every order is in the journal as it was acknowledged") // or there would be no audit
 	for c, f := range a.faults {
 		if f.n == 0 {
 			r.line("ok", "%s", check(c))

@@ -9,6 +9,7 @@ import (
 	_ "time/tzdata" // so that time zones don't depend on the machine
 
 	"example.com/ledger/examples/exchange/flow"
+	"example.com/ledger/stream"
 	"github.com/spf13/cobra"
 )
 
@@ -102,6 +103,9 @@ func (s *settings) check(given func(flag string) bool) error {
 	between("batch", s.batch, 1, ordersCapacity)
 	between("kill-after", s.killAfter, 0, math.MaxInt32)
 	between("keep", s.keep, 0, math.MaxInt32)
+	if s.input == "" && s.orders == 0 {
+		s.orders = ordersDefault
+	}
 	if s.date == "" {
 		s.date = dateDefault
 	}
@@ -113,28 +117,29 @@ func (s *settings) check(given func(flag string) bool) error {
 	return errors.Join(errs...)
 }
 
-// source opens where the orders come from, and tells the scale of their prices.
-func (s *settings) source() (_ flow.Source, scale uint8, close func() error, err error) {
+// gateway opens where the orders come from, and tells the scale of their prices.
+func (s *settings) gateway() (_ *gateway, scale uint8, close func() error, err error) {
+	g := &gateway{settings: s, acknowledged: make(chan stream.Seq, 1)}
 	if s.input == "" {
-		n := s.orders
-		if n == 0 {
-			n = ordersDefault
-		}
 		y, m, d := s.day.Date()
 		opening := time.Date(y, m, d, 9, 30, 0, 0, s.day.Location())
-		return flow.NewGenerator(n, s.symbols, s.seed, opening), flow.GeneratorScale,
-			func() error { return nil }, nil
+		g.generator = flow.NewGenerator(s.orders, s.symbols, s.seed, opening)
+		g.source = g.generator
+		return g, flow.GeneratorScale, func() error { return nil }, nil
 	}
 	f, err := os.Open(s.input)
 	if err != nil {
 		return nil, 0, nil, err
 	}
-	var source flow.Source = flow.NewLobster(f, s.day)
+	g.source = flow.NewLobster(f, s.day)
 	if s.orders > 0 {
-		source = flow.Limit(source, s.orders)
+		g.source = flow.Limit(g.source, s.orders)
 	}
-	return source, flow.LobsterScale, f.Close, nil
+	return g, flow.LobsterScale, f.Close, nil
 }
+
+// flowKey is equal for settings that give the same orders.
+func (s *settings) flowKey() string { return fmt.Sprint(s, s.day.Unix(), len(s.names)) }
 
 // String says in a few words where the orders come from.
 func (s *settings) String() string {

@@ -1,12 +1,14 @@
 package main
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -16,34 +18,32 @@ func (j *journals) tradesDir() string { return filepath.Join(j.dir, "trades") }
 
 // writeTrades appends every fill, with the accounts of its two orders, to the stream "trades".
 // It skips the fills that an earlier run wrote.
-func (j *journals) writeTrades(orders []audited, names symbolNames, scale uint8) (err error) {
-	s, err := openOrCreate(j.tradesDir(), "trade", scale, stream.Options{
-		Capacity: tradesCapacity, Durability: stream.Commit,
-	})
+func (j *journals) writeTrades(ctx context.Context, orders []audited, names symbolNames, scale uint8) error {
+	typed, err := openOrCreate[shapes.Trade](ctx, j.db, "trade", scale, tradesCapacity, stream.Commit)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-	if err := names.save(s); err != nil {
+	if err := names.save(ctx, typed.Stream()); err != nil {
 		return err
 	}
-	typed, err := stream.Bind[shapes.Trade](s)
+	written, err := typed.Stream().Locate(ctx, store.Start{End: true})
 	if err != nil {
 		return err
 	}
 	var trades []shapes.Trade
-	if err := read(j.fills, true, func(f *shapes.Fill) error {
+	if err := read(ctx, j.fills, written, func(f *shapes.Fill) error {
 		trades = append(trades, tradeOf(f, orders))
 		return nil
 	}); err != nil {
 		return err
 	}
-	for at := int(s.Cursors().Appended); at < len(trades); at += tradesCapacity {
-		if _, _, err := typed.Append(trades[at:min(at+tradesCapacity, len(trades))]); err != nil {
+	for batch := range slices.Chunk(trades, tradesCapacity) {
+		if _, err := typed.Append(ctx, batch); err != nil {
 			return err
 		}
 	}
-	return s.Seal()
+	_, err = typed.Stream().Seal(ctx)
+	return err
 }
 
 // tradeOf joins an audited fill with its orders. A hidden order's print has no maker.

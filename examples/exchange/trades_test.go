@@ -1,24 +1,31 @@
 package main
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 )
 
 func allRecords[T any](t *testing.T, dir string) (all []T) {
 	t.Helper()
-	s, err := stream.Open(dir, stream.OpenOptions{})
+	db, err := connect.Open(t.Context(), "", connect.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := read(s, false, func(r *T) error { all = append(all, *r); return nil }); err != nil {
+	s, err := db.Open(t.Context(), dir, store.OpenOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Close(); err != nil {
+	typed, err := store.Bind[T](s)
+	if err == nil {
+		err = read(t.Context(), typed, 0, func(r *T) error { all = append(all, *r); return nil })
+	}
+	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return all

@@ -5,7 +5,7 @@ import (
 
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
 )
 
 // symbolsMost is how many symbols the table of volumes has room for.
@@ -27,13 +27,13 @@ type volume struct {
 
 // volumes asks the journal of fills for volume and volume-weighted average price
 // of the busiest symbols, the busiest first, and of all.
-func volumes(ctx context.Context, fills *stream.Stream) (bySym []volume, all volume, err error) {
-	v, err := fills.Snapshot()
+func volumes(ctx context.Context, fills *store.Stream) (bySym []volume, all volume, err error) {
+	v, err := fills.Source().View(ctx)
 	if err != nil {
 		return nil, all, err
 	}
 	defer v.Close()
-	everything := func() *query.Query { return query.From(v) }
+	everything := func() *query.Query { return query.From(v.Snapshots[0]) }
 	visible := func() *query.Query { return everything().Where(query.Ne("flags", shapes.FlagHidden)) }
 
 	matched := make(map[int64]turnover)

@@ -15,12 +15,12 @@ import (
 // TestVolumes holds the queries against sums made one by one.
 func TestVolumes(t *testing.T) {
 	dir, _ := kept(t)
-	j, err := openJournals(dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer j.close()
-	bySym, all, err := volumes(t.Context(), j.fills)
+	defer j.db.Close()
+	bySym, all, err := volumes(t.Context(), j.fills.Stream())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestVolumes(t *testing.T) {
 		s.volume += int64(f.Qty)
 		s.notional += int64(f.Px) * int64(f.Qty)
 	}
-	err = read(j.fills, false, func(f *shapes.Fill) error {
+	err = read(t.Context(), j.fills, 0, func(f *shapes.Fill) error {
 		for _, sym := range []string{"all", fmt.Sprint(f.Sym)} {
 			add(sym+" with prints", f)
 			if f.Flags&shapes.FlagHidden == 0 {

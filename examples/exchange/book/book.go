@@ -15,6 +15,9 @@ type Book struct {
 	// no more point to gone, so that a late cancel is told from a wrong one.
 	orders map[uint32]*resting
 	free   *resting // resting structs to use again, linked by next
+	// With Engine.RisingIDs, orders has only those that rest, and each id below idEnd counts as used.
+	rising bool
+	idEnd  uint64
 }
 
 // resting is an order in the book, an element of its level's queue.
@@ -29,11 +32,30 @@ type resting struct {
 // gone stands for every order that was filled, cancelled or reduced to nothing.
 var gone = new(resting)
 
-func newBook() *Book {
+func newBook(rising bool) *Book {
 	return &Book{
 		bids:   side{code: shapes.Buy, sign: 1},
 		asks:   side{code: shapes.Sell, sign: -1},
 		orders: make(map[uint32]*resting),
+		rising: rising,
+	}
+}
+
+// find returns the order with this id: gone if it no longer rests, and nil if the id is unused.
+func (b *Book) find(id uint32) *resting {
+	r := b.orders[id]
+	if r == nil && b.rising && uint64(id) < b.idEnd {
+		return gone
+	}
+	return r
+}
+
+// retire notes that an order no longer rests.
+func (b *Book) retire(id uint32) {
+	if b.rising {
+		delete(b.orders, id)
+	} else {
+		b.orders[id] = gone
 	}
 }
 
@@ -77,8 +99,9 @@ func (b *Book) match(o *shapes.Order, fills []shapes.Fill) ([]shapes.Fill, int32
 // rest puts qty of the order at the tail of its price's queue. If qty is 0 only
 // its id is kept, so that nobody can use it again.
 func (b *Book) rest(o *shapes.Order, qty int32) {
+	b.idEnd = max(b.idEnd, uint64(o.Order)+1)
 	if qty == 0 {
-		b.orders[o.Order] = gone
+		b.retire(o.Order)
 		return
 	}
 	r := b.free
@@ -104,7 +127,7 @@ func (b *Book) reduce(r *resting, qty int32) {
 	if l.head == nil {
 		l.side.drop(l)
 	}
-	b.orders[r.id] = gone
+	b.retire(r.id)
 	*r = resting{next: b.free}
 	b.free = r
 }

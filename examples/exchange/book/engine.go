@@ -48,6 +48,10 @@ func (o Outcome) String() string {
 // An Engine matches the orders of up to 65,536 symbols, each in its own Book.
 // The zero value is an exchange without orders.
 type Engine struct {
+	// RisingIDs requires each limit order's id to be above those before it in its book. Lower ids count as used,
+	// so the engine's size depends only on the resting orders. Set it before the first order.
+	RisingIDs bool
+
 	books []*Book // by symbol; nil where no order has named it
 	fills int
 }
@@ -61,7 +65,7 @@ func (e *Engine) Book(sym uint16) *Book {
 		e.books = append(e.books, nil)
 	}
 	if e.books[sym] == nil {
-		e.books[sym] = newBook()
+		e.books[sym] = newBook(e.RisingIDs)
 	}
 	return e.books[sym]
 }
@@ -94,7 +98,7 @@ func (e *Engine) Apply(o *shapes.Order, fills []shapes.Fill) ([]shapes.Fill, Out
 		e.fills++
 		return append(fills, printed(o)), Accepted
 	case shapes.Limit:
-		if b.orders[o.Order] != nil {
+		if b.find(o.Order) != nil {
 			return fills, Duplicate
 		}
 	}
@@ -109,7 +113,7 @@ func (e *Engine) Apply(o *shapes.Order, fills []shapes.Fill) ([]shapes.Fill, Out
 
 // cancel takes up to qty from the order with this id.
 func (b *Book) cancel(id uint32, qty int32) Outcome {
-	switch r := b.orders[id]; r {
+	switch r := b.find(id); r {
 	case nil:
 		return UnknownID
 	case gone:

@@ -25,7 +25,8 @@ const depth = 100
 // over what it has sent. It computes with integers only, so that a seed makes the
 // same flow on every machine.
 type Generator struct {
-	left    int // records still to make; below 0: without end
+	left    int       // records still to make; below 0: without end
+	pcg     *rand.PCG // the state of random
 	random  *rand.Rand
 	now     int64 // ns since 1970 UTC
 	market  book.Engine
@@ -52,9 +53,12 @@ type sent struct {
 // NewGenerator makes n records (without end if n is negative) for so many
 // symbols, from 1 to 65,536, beginning at open.
 func NewGenerator(n, symbols int, seed uint64, open time.Time) *Generator {
+	pcg := rand.NewPCG(seed, 0x6c6564676572)
 	g := &Generator{
 		left:   n,
-		random: rand.New(rand.NewPCG(seed, 0x6c6564676572)),
+		pcg:    pcg,
+		random: rand.New(pcg),
+		market: book.Engine{RisingIDs: true},
 		now:    open.UnixNano(),
 	}
 	for i := range symbols {

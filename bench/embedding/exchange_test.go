@@ -1,0 +1,120 @@
+package embedding
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/ledger/bench/internal/measure"
+)
+
+// exchangeBaseline is the commit whose exchange recovers by hand, on package stream.
+const exchangeBaseline = "d54550d"
+
+func exchangeCommand(b *testing.B, dir string, args ...string) []byte {
+	b.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(b.Context(), args[0], args[1:]...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		b.Fatalf("%s: %v\n%s", cmd, err, &stderr)
+	}
+	return out
+}
+
+// exchangeBuild builds examples/exchange from a commit, or with "" from the working tree.
+func exchangeBuild(b *testing.B, commit string) (program string) {
+	source, program := "../..", filepath.Join(b.TempDir(), "exchange")
+	if commit != "" {
+		archive := filepath.Join(b.TempDir(), "source.tar")
+		exchangeCommand(b, source, "git", "archive", "--output", archive, commit)
+		source = b.TempDir()
+		exchangeCommand(b, source, "tar", "-xf", archive)
+	}
+	exchangeCommand(b, source, "go", "build", "-o", program, "./examples/exchange")
+	return program
+}
+
+// exchangeUntilKilled runs a day until it kills itself after so many acknowledgements, and returns the milliseconds.
+func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int) float64 {
+	began := time.Now()
+	out, _ := exec.CommandContext(b.Context(), program, "--dir", dir, "--orders", "20000000",
+		"--batch", strconv.Itoa(batch), "--kill-after", strconv.Itoa(acks)).CombinedOutput() // it dies of a signal
+	took := time.Since(began)
+	if !bytes.Contains(out, []byte("SIGKILL")) {
+		b.Fatalf("the exchange ended with:\n%s", out)
+	}
+	return took.Seconds() * 1000
+}
+
+// BenchmarkExchangeRestart times whole processes, from their start until they acknowledge a new order, on days that
+// were killed after 100,000 and after 10 million orders. The generator keeps the books at a steady size.
+//
+// Both kills come just before a snapshot is due, so a restart matches 100,000 orders again. The second case
+// starts from a fresh snapshot, and so shows the fixed costs alone.
+func BenchmarkExchangeRestart(b *testing.B) {
+	program := exchangeBuild(b, "")
+	var days, snapshots [2]string
+	for i, orders := range []int{100_000, 10_000_000} {
+		days[i], snapshots[i] = b.TempDir(), b.TempDir()
+		exchangeUntilKilled(b, program, days[i], 256, orders)
+		exchangeCommand(b, days[i], "cp", "-R", "snapshots", snapshots[i])
+		exchangeUntilKilled(b, program, days[i], 256, 8*256+1) // acknowledges what was in flight
+	}
+	for _, since := range []string{"100000", "0"} {
+		b.Run("since-snapshot="+since, func(b *testing.B) {
+			var times [2]measure.Series
+			for b.Loop() {
+				for i, day := range days {
+					if since != "0" {
+						exchangeCommand(b, day, "rm", "-r", "snapshots")
+						exchangeCommand(b, snapshots[i], "cp", "-R", "snapshots", day)
+					}
+					// At most 8 batches are in flight, so the last of these orders is a new one.
+					times[i] = append(times[i], exchangeUntilKilled(b, program, day, 16, 8*16+1))
+				}
+			}
+			b.ReportMetric(times[0].Median(), "100k-ms")
+			b.ReportMetric(times[1].Median(), "10M-ms")
+			b.ReportMetric(measure.Ratios(times[1], times[0]).Median(), "10M/100k")
+		})
+	}
+}
+
+// BenchmarkExchangeThroughput compares the rates that the exchange reports for a million orders. Both programs
+// must end with the same fingerprint, which covers every byte of the fills.
+func BenchmarkExchangeThroughput(b *testing.B) {
+	programs := [2]string{exchangeBuild(b, exchangeBaseline), exchangeBuild(b, "")}
+	report := regexp.MustCompile(`(?s)([\d,]+) orders/s.*fingerprint (\w+)`)
+	var rates [2]measure.Series
+	for b.Loop() {
+		var fingerprints [2]string
+		for i, program := range programs {
+			dir := b.TempDir()
+			found := report.FindStringSubmatch(string(exchangeCommand(b, dir, program, "--dir", dir, "-n", "1000000")))
+			if found == nil {
+				b.Fatal("the report has no throughput or no fingerprint")
+			}
+			rate, err := strconv.ParseFloat(strings.ReplaceAll(found[1], ",", ""), 64)
+			if err == nil {
+				err = os.RemoveAll(dir)
+			}
+			if err != nil {
+				b.Fatal(err)
+			}
+			rates[i], fingerprints[i] = append(rates[i], rate), found[2]
+		}
+		if fingerprints[0] != fingerprints[1] {
+			b.Fatalf("the end states differ: %v", fingerprints)
+		}
+	}
+	b.ReportMetric(rates[1].Median(), "orders/s")
+	b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), "replay/baseline")
+}
