@@ -2,6 +2,7 @@ package embedding
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -57,25 +58,24 @@ func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int) flo
 // BenchmarkExchangeRestart times whole processes, from their start until they acknowledge a new order, on days that
 // were killed after 100,000 and after 10 million orders. The generator keeps the books at a steady size.
 //
-// Both kills come just before a snapshot is due, so a restart matches 100,000 orders again. The second case
-// starts from a fresh snapshot, and so shows the fixed costs alone.
+// Both kills come just after a snapshot, which is the worst case for the ratio: only the fixed costs remain. The
+// second case removes that snapshot, so that a restart matches 100,000 orders again.
 func BenchmarkExchangeRestart(b *testing.B) {
 	program := exchangeBuild(b, "")
-	var days, snapshots [2]string
-	for i, orders := range []int{100_000, 10_000_000} {
-		days[i], snapshots[i] = b.TempDir(), b.TempDir()
-		exchangeUntilKilled(b, program, days[i], 256, orders)
-		exchangeCommand(b, days[i], "cp", "-R", "snapshots", snapshots[i])
+	orders := [2]int{100_000, 10_000_000}
+	var days [2]string
+	for i := range days {
+		days[i] = b.TempDir()
+		exchangeUntilKilled(b, program, days[i], 256, orders[i]+1)
 		exchangeUntilKilled(b, program, days[i], 256, 8*256+1) // acknowledges what was in flight
 	}
-	for _, since := range []string{"100000", "0"} {
+	for _, since := range []string{"0", "100000"} {
 		b.Run("since-snapshot="+since, func(b *testing.B) {
 			var times [2]measure.Series
 			for b.Loop() {
 				for i, day := range days {
 					if since != "0" {
-						exchangeCommand(b, day, "rm", "-r", "snapshots")
-						exchangeCommand(b, snapshots[i], "cp", "-R", "snapshots", day)
+						exchangeCommand(b, day, "rm", fmt.Sprintf("snapshots/%020d.snapshot", orders[i]))
 					}
 					// At most 8 batches are in flight, so the last of these orders is a new one.
 					times[i] = append(times[i], exchangeUntilKilled(b, program, day, 16, 8*16+1))

@@ -20,7 +20,7 @@ const (
 	// window is how many batches may be in the journal and not yet acknowledged.
 	window = 8
 	// bookmarkEvery is the number of orders between bookmarks.
-	bookmarkEvery = snapshotEvery / 4
+	bookmarkEvery = snapshotEvery / 5
 	// latencyMax is the longest latency that is told apart; what takes longer counts as this.
 	latencyMax = time.Minute
 )
@@ -31,7 +31,6 @@ type gateway struct {
 	source    flow.Source
 	generator *flow.Generator // inside source; nil for a file
 	next      stream.Seq      // of the source's next order
-	marked    stream.Seq      // at the newest bookmark
 
 	acknowledged chan stream.Seq          // holds the newest end, if the gateway has not seen it
 	bookmark     atomic.Pointer[bookmark] // within the journal; it goes into the next snapshot
@@ -108,7 +107,7 @@ func (g *gateway) resume(ctx context.Context, orders store.Typed[shapes.Order], 
 		if err := g.generator.UnmarshalBinary(b.Generator); err != nil {
 			return err
 		}
-		g.next, g.marked = b.Next, b.Next
+		g.next = b.Next
 	}
 	return read(ctx, orders, g.next, func(o *shapes.Order) error {
 		var want shapes.Order
@@ -142,8 +141,7 @@ func (g *gateway) send(ctx context.Context, p *store.Producer[shapes.Order], buf
 	if g.next > book.SeqMax+1 {
 		return b, fmt.Errorf("fills name no orders above %d: begin a new day", uint64(book.SeqMax))
 	}
-	if g.generator != nil && g.next >= g.marked+bookmarkEvery {
-		g.marked = g.next
+	if g.generator != nil && g.next%bookmarkEvery < stream.Seq(b.orders) {
 		b.bookmark = &bookmark{Settings: g.settings.flowKey(), Next: g.next}
 		if b.bookmark.Generator, err = g.generator.MarshalBinary(); err != nil {
 			return b, err
@@ -171,7 +169,8 @@ func (g *gateway) await(ctx context.Context, flying []batch) ([]batch, error) {
 			g.bookmark.Store(b.bookmark)
 		}
 		g.speed.orders += b.orders
-		if err := g.speed.latency.RecordValues(int64(min(time.Since(b.sent), latencyMax)), int64(b.orders)); err != nil {
+		waited := min(time.Since(b.sent), latencyMax)
+		if err := g.speed.latency.RecordValues(int64(waited), int64(b.orders)); err != nil {
 			return nil, err
 		}
 	}
