@@ -2,8 +2,10 @@ package replay
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"os"
@@ -14,6 +16,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -81,8 +84,8 @@ func check(err error) {
 func newWorld(t *testing.T, in, out store.Config) *world {
 	w := &world{t: t, root: t.TempDir(), first: out.FirstSeq, random: rand.New(rand.NewPCG(1, 2))}
 	db := store.New(host.New(w.root, noBuckets{}, host.Options{}))
-	in.Schema, in.Capacity = must(shapes.Scaled("order", 2, 0)), 64
-	out.Schema, out.Capacity = must(shapes.Scaled("fill", 2, 0)), 64
+	in.Schema, in.Capacity = shapes.OrderSchema(), cmp.Or(in.Capacity, 64)
+	out.Schema, out.Capacity = shapes.FillSchema(), cmp.Or(out.Capacity, 64)
 	check(db.Create(t.Context(), "orders", in))
 	check(db.Create(t.Context(), "fills", out))
 	check(db.Close())
@@ -201,4 +204,77 @@ func (w *world) logged(parts ...string) {
 		}
 	}
 	w.log.Reset()
+}
+
+func wantError(t *testing.T, err, want error, parts ...string) {
+	t.Helper()
+	if err == nil || want != nil && !errors.Is(err, want) {
+		t.Fatalf("got error %v, want %v", err, want)
+	}
+	for _, part := range parts {
+		if !strings.Contains(err.Error(), part) {
+			t.Fatalf("the error lacks %q: %v", part, err)
+		}
+	}
+}
+
+func failure[T any](_ T, err error) error { return err }
+
+// A spy runs each operation that changes a stream.
+type spy func(operation string, do func() error) error
+
+func (w *world) spy(s spy) {
+	check(w.db.Close())
+	w.wrap = func(b store.Backend) store.Backend { return spiedBackend{b, s} }
+	w.open()
+}
+
+type (
+	spiedBackend struct {
+		store.Backend
+		spy
+	}
+	spiedDriver struct {
+		store.Driver
+		spy
+	}
+	spiedLog struct {
+		store.Log
+		spy
+	}
+	spiedConsumer struct {
+		store.Consumer
+		spy
+	}
+)
+
+func (b spiedBackend) Open(ctx context.Context, name string, o store.OpenOptions) (store.Driver, error) {
+	d, err := b.Backend.Open(ctx, name, o)
+	return spiedDriver{d, b.spy}, err
+}
+
+func (d spiedDriver) WithSchema(h *schema.History, s *schema.Schema) store.Driver {
+	return spiedDriver{d.Driver.WithSchema(h, s), d.spy}
+}
+
+func (d spiedDriver) Log(index int) store.Log { return spiedLog{d.Driver.Log(index), d.spy} }
+
+func (l spiedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+	err = l.spy("append", func() (err error) {
+		a, err = l.Log.Append(ctx, rows, o)
+		return err
+	})
+	return a, err
+}
+
+func (l spiedLog) Sync(ctx context.Context) error {
+	return l.spy("sync", func() error { return l.Log.Sync(ctx) })
+}
+
+func (l spiedLog) Consumer(name string) store.Consumer {
+	return spiedConsumer{l.Log.Consumer(name), l.spy}
+}
+
+func (c spiedConsumer) Reset(ctx context.Context, next stream.Seq) error {
+	return c.spy("reset", func() error { return c.Consumer.Reset(ctx, next) })
 }
