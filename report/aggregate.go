@@ -70,7 +70,6 @@ compare dictionary codes. --raw-values prints the stored integers.
 		}
 		return cmp.Or(checkAsOf(a), checkIntervals(a))
 	},
-	run: aggregate,
 }
 
 // parseAggregates reads the arguments select and having.

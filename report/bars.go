@@ -40,7 +40,6 @@ last bar has not reached the size.
 		}
 		return nil
 	},
-	run: bars,
 }
 
 func (c *candleRun) barOptions() (o query.BarOptions, err error) {

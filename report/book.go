@@ -68,7 +68,6 @@ need the same stream, --where, --records and --ignore-venue.`,
 		}
 		return nil
 	},
-	run: book,
 }
 
 var recordKinds = map[string]query.Records{"requests": query.Requests, "events": query.Events}

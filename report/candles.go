@@ -75,7 +75,6 @@ from open to close, the wick from low to high, the volume below.
 		}
 		return checkIntervals(a)
 	},
-	run: candles,
 }
 
 // A candleRun is an execution with its arguments bound to the schema.

@@ -35,7 +35,6 @@ Records that --where excludes count as missing.
 		choice("resets", "auto, never or always: `when` a lower number is a reset (auto)", "auto", "never", "always"),
 		rawParam,
 	}, RangeParams()...),
-	run: sequenceGaps,
 }
 
 var resetRules = map[string]query.Resets{"never": query.ResetsNever, "always": query.ResetsAlways}

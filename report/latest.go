@@ -52,7 +52,6 @@ Partitions are ordered by ts unless the key includes the partition key.
 		}
 		return nil
 	},
-	run: latest,
 }
 
 // fieldNames returns the items of a list without surrounding spaces.

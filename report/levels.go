@@ -34,7 +34,6 @@ adds the volumes of buying and selling takers.
 		{Name: "sides", Type: Bool, Help: "separate buying and selling takers, by the field side"},
 		byParam, amendmentsParam,
 	}, RangeParams(), []Param{rawParam}),
-	run: levels,
 }
 
 func levels(ctx context.Context, x *execution) error {

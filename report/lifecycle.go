@@ -49,7 +49,6 @@ venues use the same id.
 		}
 		return nil
 	},
-	run: lifecycle,
 }
 
 // usualFillFields are those that package query looks for in a stream of fills.

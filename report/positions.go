@@ -59,7 +59,6 @@ record busts or corrects a trade that the file includes.`,
 		}
 		return nil
 	},
-	run: positions,
 }
 
 func computePositions(ctx context.Context, x *execution, names accountNames) (iter.Seq[query.Position], error) {

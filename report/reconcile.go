@@ -53,7 +53,6 @@ counterparts appear as missing or extra unless --since excludes them.`,
 		}
 		return nil
 	},
-	run: reconcile,
 }
 
 func (a Args) fieldPairs(name string) (pairs []query.FieldPair) {

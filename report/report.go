@@ -27,12 +27,26 @@ type Definition struct {
 
 // Definitions returns all queries, in the order of the help.
 func Definitions() []Definition {
-	all := []Definition{aggregateQuery, candlesQuery, barsQuery, levelsQuery, positionsQuery, bookQuery, lifecycleQuery,
-		latestQuery, gapsQuery, reconcileQuery}
-	for i := range all {
-		all[i].Params = append(slices.Clip(all[i].Params), memoryParam)
+	return []Definition{
+		aggregateQuery.with(aggregate),
+		candlesQuery.with(candles),
+		barsQuery.with(bars),
+		levelsQuery.with(levels),
+		positionsQuery.with(positions),
+		bookQuery.with(book),
+		lifecycleQuery.with(lifecycle),
+		latestQuery.with(latest),
+		gapsQuery.with(sequenceGaps),
+		reconcileQuery.with(reconcile),
 	}
-	return all
+}
+
+// with completes a definition. Its variable does not name the function that runs it, because the linker would then
+// keep every query in a program that runs none.
+func (d Definition) with(run func(context.Context, *execution) error) Definition {
+	d.Params = append(slices.Clip(d.Params), memoryParam)
+	d.run = run
+	return d
 }
 
 // A Request names a query and gives its arguments.
