@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
+	"example.com/ledger/store/local"
 )
 
 // Order IDs are stored in the record, so that retention frees them.
@@ -27,7 +27,7 @@ func Example_ids() {
 	dir, err := os.MkdirTemp("", "ledger-example")
 	check(err)
 	defer func() { check(os.RemoveAll(dir)) }()
-	db, err := connect.Open(ctx, dir, connect.Options{})
+	db, err := local.Open(dir, local.Options{})
 	check(err)
 	defer func() { check(db.Close()) }()
 

@@ -24,13 +24,22 @@ import (
 type Options struct {
 	// Stream configures writers. Control defaults to control.Serve, and Tier to Tiering.Serve.
 	Stream stream.OpenOptions
-	// Evidence has the keys and anchors for streams with tamper evidence. With a key, Stream.Evidence
-	// defaults to evidence.Serve.
+	// Evidence has the keys and anchors for streams with tamper evidence. Set it with Sign.
 	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition has been opened for writing.
 	OnRecovery func(stream.OpenReport)
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)
+}
+
+// Sign sets Evidence. With a key, Stream.Evidence defaults to evidence.Serve. New does not do that, so that only
+// programs that sign link the cryptography.
+func (o *Options) Sign(e evidence.Options) error {
+	o.Evidence = e
+	if o.Stream.Evidence == nil && len(e.Keys) > 0 {
+		o.Stream.Evidence = evidence.Serve(e)
+	}
+	return e.Validate()
 }
 
 // A Directory is the store.Backend of an embedded program. All users of a name share one writer.
@@ -51,9 +60,6 @@ func New(root string, t Tiering, o Options) *Directory {
 	}
 	if o.Stream.Tier == nil {
 		o.Stream.Tier = t.Serve(o.Stream.Logger)
-	}
-	if o.Stream.Evidence == nil && len(o.Evidence.Keys) > 0 {
-		o.Stream.Evidence = evidence.Serve(o.Evidence)
 	}
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}

@@ -90,6 +90,9 @@ func (d *held) Refresh(context.Context) (err error) {
 		if err != nil {
 			return err
 		}
+		if err := d.backend.checkTier(dir, info.Tier); err != nil {
+			return err
+		}
 		bucket := d.backend.tiering.Remote(d.life, dir)
 		next.members = append(next.members, &member{d: d, index: i, info: info, bucket: bucket})
 	}

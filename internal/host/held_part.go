@@ -111,7 +111,10 @@ func (l *member) close() (err error) {
 	if l.reader != nil {
 		err = l.reader.Close()
 	}
-	return errors.Join(err, l.bucket.Close())
+	if l.bucket != nil {
+		err = errors.Join(err, l.bucket.Close())
+	}
+	return err
 }
 
 // maintain calls f with this process's writer, another process's, or one that it opens for the call.

@@ -81,10 +81,15 @@ func (d *Driver) AlterSet(ctx context.Context, dir string, c stream.Change) erro
 
 // CheckChange implements Holder. A program may have opened one partition of a set by its path.
 func (d *held) CheckChange(index int, c stream.Change) error {
+	dir := d.members()[index].info.Dir
+	if c.Tier != nil {
+		if err := d.backend.checkTier(dir, *c.Tier); err != nil {
+			return err
+		}
+	}
 	if c.Schema == nil {
 		return nil
 	}
-	dir := d.members()[index].info.Dir
 	path, err := filepath.EvalSymlinks(dir)
 	if err == nil {
 		path, err = filepath.Abs(path)

@@ -61,10 +61,10 @@ func Open(ctx context.Context, location string, o Options) (*store.Store, error)
 		return nil, fmt.Errorf("%w: %s: want a directory, ledger://HOST:PORT or https://HOST:PORT",
 			ErrLocation, location)
 	}
-	if err := o.Evidence.Validate(); err != nil {
+	local := host.Options{Stream: o.Stream, OnRecovery: o.OnRecovery, OnNote: o.OnNote}
+	if err := local.Sign(o.Evidence); err != nil {
 		return nil, err
 	}
-	local := host.Options{Stream: o.Stream, Evidence: o.Evidence, OnRecovery: o.OnRecovery, OnNote: o.OnNote}
 	return store.New(host.New(location, tiering.Buckets{}, local)), nil
 }
 
