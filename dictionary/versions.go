@@ -95,3 +95,9 @@ func (d *Dictionary) defaultCode(field string) uint64 {
 
 // DefaultCode returns the code of the records that omit a field.
 func (internalAPI) DefaultCode(d *Dictionary, field string) uint64 { return d.defaultCode(field) }
+
+// CheckText returns the error with which Assign would refuse a new string.
+func (internalAPI) CheckText(text string) error {
+	text, _ = Composed(text)
+	return check(text)
+}

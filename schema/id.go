@@ -82,6 +82,9 @@ func firstInvalid(text []byte) int {
 	for at+wordSize <= len(text) && printableASCII(le.Uint64(text[at:])) {
 		at += wordSize
 	}
+	if last := len(text) - wordSize; 0 <= last && last < at && printableASCII(le.Uint64(text[last:])) {
+		return -1 // the last word overlaps those that have passed
+	}
 	for at < len(text) {
 		r, size := utf8.DecodeRune(text[at:])
 		if r < ' ' || r == 0x7f || r == utf8.RuneError && size == 1 {

@@ -3,9 +3,13 @@ package store
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"reflect"
 	"slices"
+	"strconv"
 
 	"example.com/ledger/report"
+	"example.com/ledger/store/internal/structs"
 )
 
 // QueryOptions are rarely needed settings of QueryWith.
@@ -29,6 +33,50 @@ func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*rep
 		return nil, err
 	}
 	return table, nil
+}
+
+// Query is Stream.Query with each row in a struct T, whose fields name columns as they name fields for Ensure. Other
+// columns are left out.
+//
+//	type Volume struct {
+//		Sym string
+//		Qty int64 `ledger:"sum(qty),scale=8"`
+//	}
+//	volumes, err := store.Query[Volume](ctx, fills, "query", report.Args{"select": "sum(qty)", "by": "sym"})
+//
+// A string or a type with UnmarshalText takes any column. An integer takes a number only if it fits exactly at the
+// tag's scale, and a float64 takes the nearest value. A null needs a pointer, except for text and times.
+//
+// If records in the range were dropped, the rows come with a *stream.DroppedError, unless args has "partial" or the
+// records precede the oldest. Notes go to the store's OnNote.
+func Query[T any](ctx context.Context, s *Stream, name string, args report.Args) ([]T, error) {
+	fields, err := structs.Of(reflect.TypeFor[T]())
+	if err != nil {
+		return nil, err
+	}
+	if raw, _ := strconv.ParseBool(args["raw"]); raw {
+		return nil, &report.ArgumentError{Message: "raw values have no scales or strings: use Stream.Query"}
+	}
+	table, err := s.Query(ctx, name, args)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]T, len(table.Rows))
+	if err := fields.Results(ctx, structs.ValuesOf(rows), table, s, s.Schema()); err != nil {
+		return nil, fmt.Errorf("%s: %w", s.Name(), err)
+	}
+	if w, canWarn := s.store.backend.(warner); canWarn {
+		for _, note := range table.Notes {
+			w.Warn(s.Name() + ": " + note)
+		}
+	}
+	partial, _ := strconv.ParseBool(args["partial"])
+	for _, gap := range table.Gaps {
+		if !gap.Prefix && !partial {
+			return rows, &gap.DroppedError
+		}
+	}
+	return rows, nil
 }
 
 // QueryWith is Query with the result streamed to w. The errors are those of report.Run.

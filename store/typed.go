@@ -5,13 +5,19 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"sync"
 	"unsafe"
 
+	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
 
-// Typed appends and reads a stream's records as values of the struct T. Create it with Bind.
-type Typed[T any] struct{ s *Stream }
+// Typed appends and reads a stream's records as values of the struct T. Create it with Ensure, BindByName or Bind.
+// It is safe for concurrent use.
+type Typed[T any] struct {
+	s     *Stream
+	codec *structs.Codec // nil if the memory of T is the record
+}
 
 // Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
 // is stream.ErrSchemaMismatch. OpenOptions.Schema also checks scales and the time unit.
@@ -24,60 +30,120 @@ func Bind[T any](s *Stream) (Typed[T], error) {
 		return Typed[T]{}, fmt.Errorf("%s: %w", s.Name(), err)
 	}
 	s, err = s.WithSchema(version)
-	return Typed[T]{s}, err
+	return Typed[T]{s: s}, err
 }
 
 // Stream returns the handle in the version of T.
 func (t Typed[T]) Stream() *Stream { return t.s }
 
+// Partition is Stream.Partition.
+func (t Typed[T]) Partition(index int) (Typed[T], error) {
+	part, err := t.s.Partition(index)
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	return Typed[T]{s: part, codec: t.codec}, nil
+}
+
 func (t Typed[T]) bytes(values []T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*t.s.Schema().Width())
 }
 
-// Append is Stream.Append. Take sequence numbers from the result, not from values.
+// Append is Stream.Append. Take sequence numbers from the result, not from values. If a value does not fit its field,
+// nothing is appended, and the error names the record and the field.
 func (t Typed[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
-	return t.s.Append(ctx, t.bytes(values))
+	return t.AppendWith(ctx, values, stream.AppendOptions{})
 }
 
 // AppendWith is Stream.AppendWith.
 func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOptions) ([]Appended, error) {
-	return t.s.AppendWith(ctx, t.bytes(values), o)
+	if t.codec == nil {
+		return t.s.AppendWith(ctx, t.bytes(values), o)
+	}
+	buffer := rowBuffers.Get().(*[]byte)
+	defer rowBuffers.Put(buffer)
+	rows, err := t.Encode(ctx, (*buffer)[:0], values)
+	if err != nil {
+		return nil, err
+	}
+	*buffer = rows
+	return t.s.AppendWith(ctx, rows, o)
 }
 
-// Encode appends values to dst in row format, and gives new dictionary strings their codes.
-func (t Typed[T]) Encode(_ context.Context, dst []byte, values []T) ([]byte, error) {
-	return append(dst, t.bytes(values)...), nil
+// rowBuffers hold a batch between its two forms.
+var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// Encode appends values to dst in row format, and gives new dictionary strings their codes. With an error, the
+// result is dst.
+func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, error) {
+	if t.codec == nil {
+		rows := append(dst, t.bytes(values)...)
+		t.s.Schema().ClearPadding(rows[len(dst):])
+		return rows, nil
+	}
+	rows, err := t.codec.Encode(ctx, dst, structs.ValuesOf(values))
+	if err != nil {
+		return dst, fmt.Errorf("%s: %w", t.s.Name(), err)
+	}
+	return rows, nil
 }
 
-// Decode returns a copy of the records of one step of Scan or Consume of t.Stream.
+// Decode returns a copy of the records of one step of Scan or Consume of t.Stream. It makes no request, so it fails
+// with report.ErrDictionary on a dictionary string that t has not met yet. DecodeContext loads those.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
+	return t.decode(r, func([]byte) error { return nil })
+}
+
+// DecodeContext is Decode that first loads the dictionary strings that the records need.
+func (t Typed[T]) DecodeContext(ctx context.Context, r Records) ([]T, error) {
+	return t.decode(r, func(rows []byte) error { return t.codec.Load(ctx, rows) })
+}
+
+func (t Typed[T]) decode(r Records, load func(rows []byte) error) ([]T, error) {
 	if r.Len() > 0 && !r.Segment.Schema().Equal(t.s.Schema()) {
 		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound",
 			stream.ErrSchemaMismatch, t.s.Name())
 	}
 	values := make([]T, r.Len())
-	rows, err := r.AppendRows(t.bytes(values)[:0])
+	if t.codec == nil {
+		rows, err := r.AppendRows(t.bytes(values)[:0])
+		if err != nil {
+			return nil, err
+		}
+		copy(t.bytes(values), rows)
+		return values, nil
+	}
+	buffer := rowBuffers.Get().(*[]byte)
+	defer rowBuffers.Put(buffer)
+	rows, err := r.AppendRows((*buffer)[:0])
 	if err != nil {
 		return nil, err
 	}
-	copy(t.bytes(values), rows)
+	*buffer = rows
+	err = load(rows)
+	if err == nil {
+		err = t.codec.Decode(structs.ValuesOf(values), rows)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", t.s.Name(), err)
+	}
 	return values, nil
 }
 
 // Scan is Stream.Scan with decoded records, which the caller may keep.
 func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
-	return t.decoded(t.s.Scan(ctx, r))
+	return t.decoded(ctx, t.s.Scan(ctx, r))
 }
 
 // Consume is Stream.Consume with decoded records, which the caller may keep.
 func (t Typed[T]) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
-	return t.decoded(t.s.Consume(ctx, name, o))
+	return t.decoded(ctx, t.s.Consume(ctx, name, o))
 }
 
-func (t Typed[T]) decoded(steps iter.Seq2[Records, error]) iter.Seq2[[]T, error] {
+func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error]) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		for records, err := range steps {
-			values, unreadable := t.Decode(records)
+			values, unreadable := t.DecodeContext(ctx, records)
 			if !yield(values, cmp.Or(err, unreadable)) || unreadable != nil {
 				return
 			}

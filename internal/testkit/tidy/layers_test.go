@@ -23,9 +23,9 @@ var layers = []struct{ name, packages string }{
 	{"engine", `. stream partition query migrate dictionary internal/reading/... internal/text/codetext`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control
 		internal/listing`},
-	{"store", `store store/audit internal/remote/... internal/text/retry`},
+	{"store", `store store/audit store/internal/... internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
-	{"locations", `cluster/... server client/... store/connect internal/remote/address`},
+	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
 	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
 		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance

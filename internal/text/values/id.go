@@ -30,11 +30,15 @@ func ParseID(f schema.Field, dst []byte, text string, from Origin) error {
 
 func isASCII(text []byte) bool {
 	var all uint64
-	for ; len(text) >= 8; text = text[8:] {
-		all |= binary.LittleEndian.Uint64(text)
+	if len(text) < 8 {
+		for _, c := range text {
+			all |= uint64(c)
+		}
+		return all < utf8.RuneSelf
 	}
-	for _, c := range text {
-		all |= uint64(c)
+	all = binary.LittleEndian.Uint64(text[len(text)-8:])
+	for ; len(text) > 8; text = text[8:] {
+		all |= binary.LittleEndian.Uint64(text)
 	}
 	return all&0x8080808080808080 == 0
 }

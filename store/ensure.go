@@ -1,0 +1,167 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/store/internal/structs"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// Ensure opens a stream whose records are the struct T, and creates it first if it does not exist.
+//
+//	type Fill struct {
+//		Seq     uint64
+//		TS      time.Time
+//		Px      int64  `ledger:"px,scale=8"`
+//		ClOrdID string `ledger:"client_order_id,char24"`
+//		Sym     string `ledger:"sym,dict=u16"`
+//	}
+//
+// Each exported field is a field of the record, whose name is the tag's or the snake case of its own. TS is
+// required, and Seq is optional. The tag "-" leaves a field out, and an embedded struct adds its fields.
+//
+//	Go type                 option         stored as
+//	integer, bool           none, or i32   the type's own kind, or the given one
+//	integer                 scale=8        the same; it counts steps of 0.00000001
+//	text                    scale=8        an i64, or the given kind; the text is a decimal number
+//	text                    char24, uuid   an ID; "" is no ID
+//	text                    dict=u16       a code in the dictionary, u32 by default; "" is code 0
+//	[16]byte, [24]byte      uuid, char24   the bytes, unchecked
+//	time.Time               none           ts, or a field whose name ends in _ts, where the zero Time is none
+//	time.Time, int64 as TS  unit=us        the unit of all times; ns by default
+//
+// Text is a string, or any type with MarshalText and UnmarshalText. A value is stored exactly or refused.
+//
+// An existing stream must have a version of its schema with the same names, kinds and scales, in any order.
+// Otherwise the error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. An
+// invalid struct is schema.ErrSchema.
+//
+// c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
+// out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
+// but must have c.Key and c.AppendTime if they are set.
+func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
+	fields, err := structs.Of(reflect.TypeFor[T]())
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	if c.Schema == nil {
+		c.Schema = shapeOf[T]()
+	}
+	o := OpenOptions{Schema: c.Schema}
+	if c.Schema == nil {
+		c.Schema, err = fields.Schema()
+	} else {
+		err = fields.Check(name, c.Schema, true)
+	}
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	s, err := db.openOrCreate(ctx, name, o, c)
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	typed, err := bindByName[T](s, fields, o.Schema != nil, c.AppendTime)
+	if err == nil {
+		err = s.checkFixed(ctx, c)
+	}
+	if err != nil {
+		return Typed[T]{}, errors.Join(err, s.Close())
+	}
+	return typed, nil
+}
+
+// BindByName is Ensure for an open stream or partition, such as one that a reader must not create. It selects the
+// newest version of the schema that T matches, unless the handle names one. T's time must be set in each append.
+func BindByName[T any](s *Stream) (Typed[T], error) {
+	fields, err := structs.Of(reflect.TypeFor[T]())
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	return bindByName[T](s, fields, shapeOf[T]() != nil, false)
+}
+
+// bindByName takes the scales that the tags leave out from the handle's schema, if that is trusted.
+func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
+	versions := []*schema.Schema{s.Schema()}
+	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
+		versions = append(versions, s.Versions().Version(n).Schema)
+	}
+	for _, version := range versions {
+		if fields.Check(s.name, version, trusted) != nil {
+			continue
+		}
+		view, err := s.WithSchema(version)
+		if err != nil {
+			return Typed[T]{}, err
+		}
+		return Typed[T]{s: view, codec: fields.Codec(version, view, stamped)}, nil
+	}
+	return Typed[T]{}, fields.Check(s.name, s.Schema(), trusted)
+}
+
+// shapeOf returns the schema of a struct of package shapes, which has no tags, or nil.
+func shapeOf[T any]() *schema.Schema {
+	switch any((*T)(nil)).(type) {
+	case *shapes.Fill:
+		return shapes.FillSchema()
+	case *shapes.Order:
+		return shapes.OrderSchema()
+	case *shapes.Trade:
+		return shapes.TradeSchema()
+	case *shapes.OrderEvent:
+		return shapes.OrderEventSchema()
+	case *shapes.Quote:
+		return shapes.QuoteSchema()
+	}
+	return nil
+}
+
+// openOrCreate waits for a while if another program is creating the same stream.
+func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config) (*Stream, error) {
+	const tries, pause = 100, 20 * time.Millisecond
+	for try := 1; ; try++ {
+		opened, err := s.Open(ctx, name, o)
+		if _, _, member := s.backend.Split(name); member || !errors.Is(err, stream.ErrNotFound) {
+			return opened, err
+		}
+		err = s.Create(ctx, name, c)
+		raced := errors.Is(err, stream.ErrExists) || errors.Is(err, stream.ErrLocked)
+		switch {
+		case err == nil:
+			return s.Open(ctx, name, o)
+		case !raced || try == tries:
+			return nil, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// checkFixed compares the settings that a program relies on and that no alter can change.
+func (s *Stream) checkFixed(ctx context.Context, c Config) error {
+	h := s.Versions()
+	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {
+		return fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
+	}
+	if !c.AppendTime {
+		return nil
+	}
+	d, err := s.log().Describe(ctx)
+	switch {
+	case errors.Is(err, wire.ErrAccess): // a gateway may have only the right to append
+		return nil
+	case err == nil && !d.Config.AppendTime:
+		return fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
+	}
+	return err
+}

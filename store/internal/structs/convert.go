@@ -1,0 +1,167 @@
+package structs
+
+import (
+	"encoding"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"reflect"
+	"strings"
+	"time"
+	"unsafe"
+
+	"example.com/ledger/schema"
+)
+
+// putInteger stores the low bytes of v in dst, which has 1, 2, 4 or 8.
+func putInteger(dst []byte, v int64) {
+	switch len(dst) {
+	case 1:
+		dst[0] = byte(v)
+	case 2:
+		binary.LittleEndian.PutUint16(dst, uint16(v))
+	case 4:
+		binary.LittleEndian.PutUint32(dst, uint32(v))
+	default:
+		binary.LittleEndian.PutUint64(dst, uint64(v))
+	}
+}
+
+func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) error {
+	v := from.Int(src)
+	if !to.Fits(v, from) {
+		return errRange(v, from, to)
+	}
+	putInteger(dst, v)
+	return nil
+}
+
+// setInteger sets a Go integer or bool to a value of the kind from.
+func setInteger(t reflect.Type, value unsafe.Pointer, v int64, from schema.Kind) error {
+	own := integerKind(t)
+	if !own.Fits(v, from) || t.Kind() == reflect.Bool && v > 1 {
+		return errRange(v, from, t)
+	}
+	putInteger(unsafe.Slice((*byte)(value), own.Size()), v)
+	return nil
+}
+
+func errRange(v int64, from schema.Kind, to fmt.Stringer) error {
+	return fmt.Errorf("%w: %s does not fit %v", schema.ErrRange, schema.Field{Kind: from}.AppendValue(nil, v), to)
+}
+
+// parseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,
+// exponents and fractions. It never rounds.
+func parseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
+	v, err := schema.ParseDecimal(schema.TrimZeros(text), kind, scale)
+	if !errors.Is(err, schema.ErrDecimal) {
+		return v, err
+	}
+	const exponentMax = len("+999") // a longer one could take a second to expand
+	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
+	// In a fraction, SetString would read a leading zero as octal.
+	numerator, denominator, isFraction := strings.Cut(strings.TrimLeft(text, "+-"), "/")
+	octal := isFraction && (strings.HasPrefix(numerator, "0") || strings.HasPrefix(denominator, "0"))
+	if len(exponent) > exponentMax || octal || strings.Trim(text, "0123456789+-./eE") != "" {
+		return 0, err
+	}
+	exact, ok := new(big.Rat).SetString(text)
+	if !ok {
+		return 0, err
+	}
+	digits, finite := exact.FloatPrec()
+	if !finite {
+		return 0, &schema.RangeError{Kind: kind, Scale: scale, Value: fmt.Sprintf("%.40s", text), TooFine: true}
+	}
+	return schema.ParseDecimal(exact.FloatString(digits), kind, scale)
+}
+
+// countOf returns a time in a unit since 1970, if that is exact and fits. Otherwise, and for the zero Time, it
+// returns 0 and false.
+func countOf(t time.Time, unit schema.Unit) (int64, bool) {
+	const secondsMax = math.MaxInt64/int64(time.Second) - 1
+	if seconds := t.Unix(); unit == schema.Nanosecond && -secondsMax <= seconds && seconds <= secondsMax {
+		return t.UnixNano(), true
+	}
+	v := t.Unix()*unit.PerSecond() + int64(t.Nanosecond())/(int64(time.Second)/unit.PerSecond())
+	if t.IsZero() || !timeOf(v, unit, false).Equal(t) {
+		return 0, false
+	}
+	return v, true
+}
+
+// timeOf is the inverse of countOf. In an optional field, 0 is the zero Time.
+func timeOf(v int64, unit schema.Unit, optional bool) time.Time {
+	switch {
+	case v == 0 && optional:
+		return time.Time{}
+	case unit == schema.Millisecond:
+		return time.UnixMilli(v).UTC()
+	case unit == schema.Microsecond:
+		return time.UnixMicro(v).UTC()
+	}
+	return time.Unix(0, v).UTC()
+}
+
+func errTime(t time.Time, unit schema.Unit) error {
+	text := t.UTC().Format(time.RFC3339Nano)
+	if int64(t.Nanosecond())%(int64(time.Second)/unit.PerSecond()) != 0 {
+		return fmt.Errorf("%w: %s is finer than the stream's unit, %v; truncate it", schema.ErrRange, text, unit)
+	}
+	return fmt.Errorf("%w: %s is too far from 1970 for the unit %v", schema.ErrRange, text, unit)
+}
+
+// texts reads and sets values of one type as text: a string, or a type with methods for that, which have priority.
+type texts struct {
+	typ     reflect.Type
+	methods bool
+	scratch []byte
+}
+
+func newTexts(t reflect.Type) texts { return texts{typ: t, methods: hasText(t)} }
+
+// get returns the text of a value, which is valid until the next call.
+func (t *texts) get(value unsafe.Pointer) (string, error) {
+	if !t.methods {
+		return *(*string)(value), nil
+	}
+	return t.marshal(value)
+}
+
+func (t *texts) marshal(value unsafe.Pointer) (string, error) {
+	v := reflect.NewAt(t.typ, value)
+	if t.typ.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	if v.IsNil() {
+		return "", fmt.Errorf("%w: it is nil, and a record has no null", schema.ErrRange)
+	}
+	var text []byte
+	var err error
+	if appender, ok := v.Interface().(encoding.TextAppender); ok {
+		t.scratch, err = appender.AppendText(t.scratch[:0])
+		text = t.scratch
+	} else {
+		text, err = v.Interface().(textual).MarshalText()
+	}
+	return unsafe.String(unsafe.SliceData(text), len(text)), err
+}
+
+// set gives a zero value its text. Empty text leaves it zero, because few types parse that.
+func (t *texts) set(value unsafe.Pointer, text string) error {
+	if !t.methods {
+		*(*string)(value) = text
+		return nil
+	}
+	if text == "" {
+		return nil
+	}
+	v := reflect.NewAt(t.typ, value)
+	if t.typ.Kind() == reflect.Pointer {
+		v = v.Elem()
+		v.Set(reflect.New(t.typ.Elem()))
+	}
+	return v.Interface().(textual).UnmarshalText([]byte(text))
+}
