@@ -23,7 +23,7 @@ var layers = []struct{ name, packages string }{
 	{"engine", `. stream partition query migrate dictionary internal/reading/... internal/text/codetext`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control
 		internal/listing`},
-	{"store", `store store/audit store/internal/... internal/remote/... internal/text/retry`},
+	{"store", `store store/audit store/internal/... replay internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
