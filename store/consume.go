@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -16,6 +17,36 @@ import (
 type Start struct {
 	End   bool   // the next record to be appended
 	Since *int64 // the first record with at least this ts, or the end if there is none
+
+	seq    *stream.Seq
+	cursor *Cursor // a pointer keeps Start comparable
+}
+
+// FromSeq starts at a sequence number of a plain stream or one partition. Beyond the end, a loop waits for
+// that record. In a dropped range it gets a *stream.DroppedError first. In a compacted range it gets
+// stream.ErrCompacted if it may have missed a deletion.
+func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
+
+// FromCursor continues after the step that had this Records.Cursor. Unlike FromSeq, it also works on a set and
+// within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor
+// starts at the oldest record.
+func FromCursor(c Cursor) Start {
+	if len(c) == 0 {
+		return Start{}
+	}
+	return Start{cursor: new(slices.Clone(c))}
+}
+
+// check returns stream.ErrOption unless the start has one meaning in s.
+func (start Start) check(ctx context.Context, s *Stream) error {
+	if (start.seq != nil || start.cursor != nil) && (start.End || start.Since != nil) {
+		return fmt.Errorf("%w: a start at a sequence number or cursor cannot also have End or Since", stream.ErrOption)
+	}
+	if start.seq == nil {
+		return nil
+	}
+	_, err := s.Log(ctx, "a sequence number")
+	return err
 }
 
 // Locate returns the sequence number of a start in a plain stream or one partition.
@@ -28,6 +59,16 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
 	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return 0, 0, err
+	}
+	if err := start.check(ctx, s); err != nil {
+		return 0, 0, err
+	}
+	if start.seq != nil {
+		return *start.seq, 0, nil
+	}
+	if start.cursor != nil {
+		span, err := s.firstSpan(ctx, ScanRequest{Resume: *start.cursor, Follow: true})
+		return span.Next.Seq, span.Horizon, err
 	}
 	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true}
 	if start.End {
@@ -61,6 +102,8 @@ func (s *Stream) Consumer(ctx context.Context, name string) (Consumer, error) {
 type ConsumeOptions struct {
 	Start Start  // for a consumer that does not exist yet
 	Where string // records that do not match are committed without being yielded
+	// Restart begins at Start even if the consumer has a position. It applies once, when the loop begins.
+	Restart bool
 }
 
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
@@ -74,14 +117,8 @@ func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) ite
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	ctx = follow.Patient(ctx)
 	return func(yield func(Records, error) bool) {
-		err := stream.ErrConsumerMoved
-		for errors.Is(err, stream.ErrConsumerMoved) {
-			c := &consumption{stream: s, name: name}
-			if err = c.load(ctx, &o.Start); err == nil {
-				err = c.run(ctx, o.Where, yield)
-			}
-		}
-		if err != nil {
+		c := &consumption{stream: s, name: name, options: o, yield: yield}
+		if err := c.loop(ctx); err != nil && !errors.Is(err, errStopped) {
 			yield(Records{}, err)
 		}
 	}
@@ -90,29 +127,45 @@ func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) ite
 type consumption struct {
 	stream    *Stream
 	name      string
+	options   ConsumeOptions
+	yield     func(Records, error) bool
 	consumers []Consumer
 	committed Cursor
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
 }
 
+func (c *consumption) loop(ctx context.Context) error {
+	if err := c.options.Start.check(ctx, c.stream); err != nil {
+		return err
+	}
+	for {
+		err := c.load(ctx)
+		if err == nil {
+			err = c.run(ctx)
+		}
+		if !errors.Is(err, stream.ErrConsumerMoved) {
+			return err
+		}
+	}
+}
+
 // load reads the position in each partition, and stores one where there is none. An existing
 // consumer starts at 0 in a partition that was added later, so that it sees any gap there.
 // Partition 0 is stored last, so that it shows whether the consumer exists.
-func (c *consumption) load(ctx context.Context, start *Start) error {
+func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.stream.Parts(ctx)
 	if err != nil {
 		return err
 	}
-	if _, exists, err := parts[0].log().Consumer(c.name).Position(ctx); err != nil {
+	starts, err := c.starts(ctx, parts)
+	if err != nil {
 		return err
-	} else if exists {
-		start = nil
 	}
 	c.consumers, c.committed = make([]Consumer, len(parts)), make(Cursor, len(parts))
 	c.guards = make([]*tombstoneGuard, len(parts))
 	for i, part := range slices.Backward(parts) {
 		c.consumers[i] = part.log().Consumer(c.name)
-		if c.committed[i].Next, err = positionOf(ctx, part, c.consumers[i], start); err != nil {
+		if c.committed[i].Next, err = c.positionOf(ctx, part, c.consumers[i], starts[i]); err != nil {
 			return c.stream.inPartition(i, err)
 		}
 		c.guards[i], err = newTombstoneGuard(ctx, part, c.consumers[i], c.committed[i].Next.Horizon)
@@ -120,33 +173,62 @@ func (c *consumption) load(ctx context.Context, start *Start) error {
 			return c.stream.inPartition(i, err)
 		}
 	}
+	c.options.Restart = false
 	return nil
 }
 
-func positionOf(ctx context.Context, part *Stream, c Consumer, start *Start) (stream.Position, error) {
-	p, exists, err := c.Position(ctx)
-	if err != nil || exists {
+// starts returns where each partition begins if its position has to be stored.
+func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, error) {
+	_, exists, err := parts[0].log().Consumer(c.name).Position(ctx)
+	if err != nil {
+		return nil, err
+	}
+	start := c.options.Start
+	if exists && !c.options.Restart {
+		start = FromSeq(0)
+	}
+	if start.cursor == nil {
+		return slices.Repeat([]Start{start}, len(parts)), nil
+	}
+	// A stored position forgets the cursor's history, so a scan checks it first. It also adds new partitions.
+	starts := slices.Repeat([]Start{FromSeq(0)}, len(parts))
+	for step, err := range c.stream.Scan(ctx, ScanRequest{Resume: *start.cursor, Follow: true, Checkpoints: true}) {
+		if errors.Is(err, stream.ErrRewound) {
+			if !c.yield(step, err) {
+				return nil, errStopped
+			}
+			continue
+		}
+		for i := range min(len(starts), len(step.Cursor)) {
+			starts[i] = FromCursor(step.Cursor[i : i+1])
+		}
+		return starts, err
+	}
+	return starts, nil
+}
+
+func (c *consumption) positionOf(ctx context.Context, part *Stream, consumer Consumer,
+	start Start) (stream.Position, error) {
+	p, exists, err := consumer.Position(ctx)
+	if err != nil || exists && !c.options.Restart {
 		return p, err
 	}
-	var seq, horizon stream.Seq
-	if start != nil {
-		seq, horizon, err = part.locate(ctx, *start)
+	seq, horizon, err := part.locate(ctx, start)
+	if err == nil {
+		err = consumer.Reset(ctx, seq)
 	}
 	if err == nil {
-		err = c.Reset(ctx, seq)
-	}
-	if err == nil {
-		p, _, err = c.Position(ctx)
+		p, _, err = consumer.Position(ctx)
 	}
 	if err == nil && horizon > p.Seq {
 		p.Horizon = horizon
-		err = c.Commit(ctx, p)
+		err = consumer.Commit(ctx, p)
 	}
 	return p, err
 }
 
-func (c *consumption) run(ctx context.Context, where string, yield func(Records, error) bool) error {
-	r := ScanRequest{Resume: slices.Clone(c.committed), Where: where, Follow: true, Checkpoints: true}
+func (c *consumption) run(ctx context.Context) error {
+	r := ScanRequest{Resume: slices.Clone(c.committed), Where: c.options.Where, Follow: true, Checkpoints: true}
 	for records, err := range c.stream.Scan(ctx, r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
 			return err // never commit past corruption
@@ -159,7 +241,7 @@ func (c *consumption) run(ctx context.Context, where string, yield func(Records,
 				return c.stream.inPartition(i, err)
 			}
 		}
-		if (err != nil || records.Len() > 0) && !yield(records, err) {
+		if (err != nil || records.Len() > 0) && !c.yield(records, err) {
 			return nil
 		}
 		if err := c.commit(ctx, records.Cursor); err != nil {
