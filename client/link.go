@@ -30,6 +30,8 @@ type link struct {
 
 	abandoned atomic.Int32 // see abandonHandle
 
+	noteUnlocked sync.Once // that the server does not lock consumer names
+
 	ctx    context.Context // ends when the link breaks
 	cancel context.CancelCauseFunc
 

@@ -10,10 +10,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -99,27 +97,6 @@ func (p *part) Imports(ctx context.Context) ([]byte, error) {
 		return nil, nil
 	}
 	return file, err
-}
-
-// Consumer implements store.Log.
-func (p *part) Consumer(name string) store.Consumer {
-	return wireconsumer.New(p.id, name, func(ctx context.Context, m *wire.Commit) (now wire.End, err error) {
-		if err := metafile.CheckName(name); err != nil {
-			return now, fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
-		}
-		s, err := p.handle(ctx)
-		if err != nil {
-			return now, err
-		}
-		err = p.d.attempt(ctx, func(l *link) (err error) {
-			if m.Handle, err = s.handle(ctx, l); err != nil {
-				return err
-			}
-			m.HasHorizon = l.welcome.Horizons
-			return l.call(ctx, m, &now)
-		})
-		return now, err
-	})
 }
 
 // Seal implements store.Log.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -21,6 +22,7 @@ import (
 type Consumer struct {
 	n            *Node
 	stream, name string
+	term         uint64 // if not 0, the only one in which it makes changes
 
 	mu    sync.Mutex
 	id    [16]byte // of the stream, from the first call that finds it
@@ -140,7 +142,7 @@ func (c *Consumer) change(ctx context.Context, x state.ConsumerChange) error {
 	}
 	var o state.Outcome
 	err = c.n.withName(ctx, consumerNames(c.stream), c.name, func() (err error) {
-		o, err = e.executeJSON(ctx, c.stream, command.Command{Kind: command.Consumer, Stream: l.number}, x)
+		o, err = c.execute(ctx, e, l.number, x)
 		return err
 	})
 	for is, as := range map[error]error{state.ErrBelow: stream.ErrRange, state.ErrGone: stream.ErrConsumerRemoved,
@@ -158,6 +160,22 @@ func (c *Consumer) change(ctx context.Context, x state.ConsumerChange) error {
 		c.heard(o.Moves)
 	}
 	return nil
+}
+
+// execute logs a change. In a term, it waits for the outcome or the term's end even if ctx ends: the caller holds
+// the consumer's name, and the next holder must not find a change arriving after it has read the position.
+func (c *Consumer) execute(ctx context.Context, e *engine, number uint32,
+	x state.ConsumerChange) (state.Outcome, error) {
+	body, err := json.Marshal(x)
+	if err != nil {
+		return state.Outcome{}, err
+	}
+	if c.term != 0 {
+		var stop context.CancelFunc
+		ctx, stop = c.n.roles.whileLeading(c.n.ctx, c.term)
+		defer stop()
+	}
+	return e.execute(ctx, c.term, c.stream, command.Command{Kind: command.Consumer, Stream: number, Body: body})
 }
 
 // shown are consumers whose files are to be written, for whoever lists them in a node's directory.

@@ -20,3 +20,6 @@ func (internalAPI) Create(fsys disk.FS, root string, o Options) (*Node, error) {
 func (internalAPI) OpenLog(dir string) (*raftlog.Log, error) {
 	return raftlog.Open(disk.OS(), dir, raftlog.Options{})
 }
+
+// RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.
+func (internalAPI) RestrictToTerm(c *Consumer, term uint64) { c.term = term }

@@ -34,6 +34,7 @@ type conn struct {
 
 	records chan struct{} // taken by the one read that copies records, or looks for times
 	queries atomic.Int32  // that are running and do not follow
+	names   atomic.Int32  // of consumers, locked by handles that do not count toward handlesMax
 	tags    dictionaryTags
 	pages   chan struct{} // taken by scans that hold a large page
 
@@ -134,7 +135,7 @@ func (c *conn) welcome() error {
 	c.out.Put(0, &wire.Welcome{
 		Version: wire.Version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
 		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
-		Horizons: true, Sessions: true, IDFields: true,
+		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true,
 	})
 	c.granted.Store(appendsBytes - wire.CreditDefault)
 	c.out.Put(0, &wire.Grant{Bytes: appendsBytes - wire.CreditDefault})

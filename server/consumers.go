@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -21,18 +22,30 @@ var (
 // consumers whose names begin with his own and a point. Errors: ErrAccess, ErrReadOnly, those of
 // package stream.
 func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (now wire.End, err error) {
+	if err := h.mayUseConsumer(who, m); err != nil {
+		return now, err
+	}
+	return h.consumer(ctx, m, 0)
+}
+
+func (h *Handle) mayUseConsumer(who *Principal, m *wire.Commit) error {
 	own := who.May(RoleRead, h.Name()) && who.ownsConsumer(m.Name)
 	if !who.May(RoleAdmin, h.Name()) && (!own || m.Action == wire.ActionHold) {
-		return now, fmt.Errorf("%w: %s on consumer %s of %s", ErrAccess, who.Name(), m.Name, h.Name())
+		return fmt.Errorf("%w: %s on consumer %s of %s", ErrAccess, who.Name(), m.Name, h.Name())
 	}
 	if m.Action != wire.ActionPosition && h.registry.ReadOnly() {
-		return now, ErrReadOnly
+		return ErrReadOnly
 	}
+	return nil
+}
+
+// consumer is Consumer after the check of roles. term is that of the caller's lock on the name, or 0.
+func (h *Handle) consumer(ctx context.Context, m *wire.Commit, term uint64) (now wire.End, err error) {
 	heard := uint64(wire.AnyMoves)
 	if m.HasMoves && m.Action != wire.ActionPosition { // which is as it is now
 		heard = m.Moves
 	}
-	p, moves, err := h.registry.mode.consumer(ctx, h, m, heard)
+	p, moves, err := h.registry.mode.consumer(ctx, h, m, heard, term)
 	at := h.Cursors()
 	now.Next, now.Lineage, now.Moves, now.HasMoves = uint64(p.Seq), p.Lineage, moves, m.HasMoves
 	if m.HasHorizon {
@@ -43,7 +56,7 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (
 }
 
 func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
-	heard uint64) (p stream.Position, moves uint64, err error) {
+	heard, _ uint64) (p stream.Position, moves uint64, err error) {
 	if err := h.registry.checkIdentity(h.entry); err != nil {
 		return p, 0, err
 	}
@@ -68,8 +81,9 @@ func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
 }
 
 func (n clustered) consumer(ctx context.Context, h *Handle, m *wire.Commit,
-	heard uint64) (p stream.Position, moves uint64, err error) {
+	heard, term uint64) (p stream.Position, moves uint64, err error) {
 	c := n.pinned(h).Consumer(m.Name, heard)
+	cluster.Internal(access.Key{}).RestrictToTerm(c, term)
 	if m.Action == wire.ActionPosition {
 		err = n.throughLeader(ctx, func(ctx context.Context) (err error) {
 			p, err = c.Position(ctx)

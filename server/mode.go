@@ -26,7 +26,13 @@ type mode interface {
 	intern(ctx context.Context, s *served, field string, entries []dictionary.Entry) ([]uint64, error)
 	grow(ctx context.Context, s *served, d *host.Driver, partitions int) error
 	alterSchema(ctx context.Context, s *served, d *host.Driver, c stream.Change) error
-	consumer(ctx context.Context, h *Handle, m *wire.Commit, heard uint64) (p stream.Position, moves uint64, err error)
+	// consumer makes a change only in the given term, unless that is 0.
+	consumer(ctx context.Context, h *Handle, m *wire.Commit,
+		heard, term uint64) (p stream.Position, moves uint64, err error)
+	// lockConsumer returns stream.ErrConsumerBusy if the name is locked in that term.
+	lockConsumer(h *Handle, name string, term uint64) (free func(), err error)
+	// leaderTerm returns the term in which this node leads, and 0 outside a cluster.
+	leaderTerm() (uint64, error)
 	// evidenceLog returns the Log that signs the stream, or else one that the stream's users share.
 	evidenceLog(ctx context.Context, h *Handle) (*evidence.Log, error)
 	enableEvidence(ctx context.Context, p *servedPart, wholeSet bool) (evidencecall.Response, error)

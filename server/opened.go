@@ -30,6 +30,8 @@ type opened struct {
 
 	unseated error // why the handle named a producer and got no seat
 
+	consumer consumerLock
+
 	checked time.Time // when moved last looked at the directory; guarded by mu
 
 	bounded bool // its reads lack nothing that was acknowledged longer ago than stale
@@ -90,6 +92,7 @@ func (o *opened) with(ctx context.Context, f func(*Handle) error) error {
 }
 
 func (o *opened) close() {
+	o.consumer.release()
 	o.running.Wait()
 	for len(o.queue) > 0 { // appends that were still queued when the connection ended
 		(<-o.queue).body.release()
@@ -116,6 +119,7 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	}
 	o := &opened{conn: c, name: m.Name, id: m.Stream, bounded: m.Bounded, stale: m.Stale,
 		queue: make(chan *request, c.server.o.Limits.Pending)}
+	o.consumer.count = &c.names
 	h, err := o.handle(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -147,7 +151,7 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	answer.ReadOnly = answer.ReadOnly || !o.mayAppend()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.handles) == handlesMax || c.ctx.Err() != nil {
+	if len(c.handles) >= handlesMax+int(c.names.Load()) || c.ctx.Err() != nil {
 		o.close()
 		return nil, fmt.Errorf("%w: %d handles on one connection", wire.ErrOverloaded, handlesMax)
 	}

@@ -93,6 +93,8 @@ type Registry struct {
 
 	leaderTimeout time.Duration // shorter in tests
 
+	lockedNames sync.Map // has a lockedName for each consumer that is locked at this node of a cluster
+
 	producers producers
 	families  sync.Map // a *family per stream or set
 	scans     *jobs

@@ -192,7 +192,7 @@ func (c *conn) consumer(ctx context.Context, m *wire.Commit) (wire.Message, erro
 	}
 	now := &wire.End{}
 	err = o.with(ctx, func(h *Handle) (err error) {
-		*now, err = h.Consumer(ctx, c.who, m)
+		*now, err = o.consumer.do(ctx, h, c.who, m)
 		return err
 	})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/dictionary"
@@ -160,14 +161,19 @@ func (s *served) Acquire(ctx context.Context, index int, version *schema.Schema,
 }
 
 func (s *served) Consumer(index int, version *schema.Schema, name string) store.Consumer {
+	lock := &consumerLock{count: new(atomic.Int32)}
+	unlock := func() {
+		lock.release()
+		lock = &consumerLock{count: lock.count}
+	}
 	return wireconsumer.New(s.ID(index), name, func(ctx context.Context, m *wire.Commit) (wire.End, error) {
 		h, err := s.handle(ctx, index, version, host.NeedRead)
 		if err != nil {
 			return wire.End{}, err
 		}
 		defer h.Release()
-		return h.Consumer(ctx, s.who, m) // it works by path, so a closing of the stream does not disturb it
-	})
+		return lock.do(ctx, h, s.who, m) // it works by path, so a closing of the stream does not disturb it
+	}, unlock)
 }
 
 // withFiles calls f with the partitions' directories, while the registry has them all open.

@@ -104,4 +104,10 @@ type Consumer interface {
 	Hold(ctx context.Context, records uint64) error
 	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
 	Remove(ctx context.Context) error
+	// Lock takes the name as Stream.Consume does, or confirms that this Consumer still holds it. The error is
+	// stream.ErrConsumerBusy if another holds it. Once a lock is lost, every call fails with that error until
+	// Unlock. Lock and Unlock must not run concurrently with other methods.
+	Lock(ctx context.Context) error
+	// Unlock frees the name. Call it after Lock, even if that failed.
+	Unlock()
 }

@@ -102,14 +102,18 @@ func (s *Stream) Consumer(ctx context.Context, name string) (Consumer, error) {
 type ConsumeOptions struct {
 	Start Start  // for a consumer that does not exist yet
 	Where string // records that do not match are committed without being yielded
-	// Restart begins at Start even if the consumer has a position. It applies once, when the loop begins.
+	// Restart begins at Start even if the consumer has a position. It applies once, when the loop first
+	// holds the name. Another loop may have passed Start by then.
 	Restart bool
 }
 
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
 // loop's body returns to ask for the next, so every record is delivered at least once. If someone
-// resets the consumer, the loop continues there. The name is not locked: run one loop per name.
-// While a cluster has no leader, the loop waits for one.
+// resets the consumer, the loop continues there. While a cluster has no leader, the loop waits for one.
+//
+// The name is exclusive. While another loop holds it, in any partition, this one waits as a standby, and then
+// continues from the committed position. A loop loses the name with its connection or the cluster's leader. It
+// then cannot commit, and is a standby again. The step that it was handling may also go to its successor.
 //
 // On a compacted stream, a consumer that may have missed a deletion, also of a record that it has not
 // committed, gets stream.ErrCompacted. Discard its state, and reset it to 0.
@@ -138,22 +142,23 @@ func (c *consumption) loop(ctx context.Context) error {
 	if err := c.options.Start.check(ctx, c.stream); err != nil {
 		return err
 	}
+	defer c.unlock()
 	for {
 		err := c.load(ctx)
 		if err == nil {
 			err = c.run(ctx)
 		}
-		if !errors.Is(err, stream.ErrConsumerMoved) {
+		if !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy) {
 			return err
 		}
 	}
 }
 
-// load reads the position in each partition, and stores one where there is none. An existing
+// load locks the name, reads the position in each partition, and stores one where there is none. An existing
 // consumer starts at 0 in a partition that was added later, so that it sees any gap there.
 // Partition 0 is stored last, so that it shows whether the consumer exists.
 func (c *consumption) load(ctx context.Context) error {
-	parts, err := c.stream.Parts(ctx)
+	parts, err := c.lock(ctx)
 	if err != nil {
 		return err
 	}
@@ -161,10 +166,9 @@ func (c *consumption) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.consumers, c.committed = make([]Consumer, len(parts)), make(Cursor, len(parts))
+	c.committed = make(Cursor, len(parts))
 	c.guards = make([]*tombstoneGuard, len(parts))
 	for i, part := range slices.Backward(parts) {
-		c.consumers[i] = part.log().Consumer(c.name)
 		if c.committed[i].Next, err = c.positionOf(ctx, part, c.consumers[i], starts[i]); err != nil {
 			return c.stream.inPartition(i, err)
 		}
@@ -179,7 +183,7 @@ func (c *consumption) load(ctx context.Context) error {
 
 // starts returns where each partition begins if its position has to be stored.
 func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, error) {
-	_, exists, err := parts[0].log().Consumer(c.name).Position(ctx)
+	_, exists, err := c.consumers[0].Position(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -233,19 +237,36 @@ func (c *consumption) run(ctx context.Context) error {
 		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
 			return err // never commit past corruption
 		}
-		if len(records.Cursor) > len(c.consumers) {
+		if len(records.Cursor) > len(c.committed) {
 			return stream.ErrConsumerMoved // the set has grown: load the positions again
 		}
-		for i, span := range records.Cursor {
-			if err := c.guards[i].beforeStep(ctx, c.committed[i].Next, span); err != nil {
+		deliver := err != nil || records.Len() > 0
+		prepare := func() error { return c.beforeStep(ctx, records.Cursor, deliver) }
+		if err := c.holding(ctx, c.committed, prepare); err != nil {
+			return err
+		}
+		if deliver && !c.yield(records, err) {
+			return nil
+		}
+		commit := func() error { return c.commit(ctx, records.Cursor) }
+		if err := c.holding(ctx, records.Cursor, commit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// beforeStep prepares the step that leads to cursor. If the body will get it, it confirms the name first: a scan
+// outlives a failover, so a loop that was replaced while it was idle would receive its successor's records.
+func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
+	for i, span := range cursor {
+		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
+			if err := c.consumers[i].Lock(ctx); err != nil {
 				return c.stream.inPartition(i, err)
 			}
 		}
-		if (err != nil || records.Len() > 0) && !c.yield(records, err) {
-			return nil
-		}
-		if err := c.commit(ctx, records.Cursor); err != nil {
-			return err
+		if err := c.guards[i].beforeStep(ctx, c.committed[i].Next, span); err != nil {
+			return c.stream.inPartition(i, err)
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"example.com/ledger/internal/access"
@@ -66,6 +67,10 @@ func (internalAPI) ConsumerMoves(c *Consumer) uint64 {
 
 func (internalAPI) ConsumerCommit(c *Consumer, p Position) error {
 	return c.commit(p)
+}
+
+func (internalAPI) LockConsumer(c *Consumer) (io.Closer, error) {
+	return c.lock()
 }
 
 func (internalAPI) StartPosition(s Start, snap *Snapshot) (Position, error) {

@@ -267,6 +267,10 @@ const (
 	ActionReset    Action = 2 // go on at the number, back too
 	ActionHold     Action = 3 // let retention keep at most so many records for it
 	ActionRemove   Action = 4 // forget the consumer
+
+	// ActionLock makes the name exclusive to the handle until that ends, or confirms that it still is. Its
+	// answer is empty. It goes only to a server whose Welcome allows it.
+	ActionLock Action = 5
 )
 
 // Commit is about a consumer of a stream. One with moves is refused where somebody has removed

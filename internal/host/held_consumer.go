@@ -2,8 +2,10 @@ package host
 
 import (
 	"context"
+	"io"
 	"sync"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -16,6 +18,8 @@ type consumer struct {
 
 	mu   sync.Mutex
 	open *stream.Consumer // nil until needed
+
+	lock io.Closer // nil unless the name is locked
 }
 
 // Consumer implements Holder.
@@ -68,4 +72,23 @@ func (c *consumer) Remove(context.Context) error {
 		return err
 	}
 	return stream.RemoveConsumer(c.log.info.Dir, c.name)
+}
+
+// Lock implements store.Consumer with the lock of stream.Consume, which lasts as long as the process.
+func (c *consumer) Lock(context.Context) error {
+	if c.lock != nil {
+		return nil
+	}
+	return c.with(true, func(open *stream.Consumer) (err error) {
+		c.lock, err = stream.Internal(access.Key{}).LockConsumer(open)
+		return err
+	})
+}
+
+// Unlock implements store.Consumer.
+func (c *consumer) Unlock() {
+	if c.lock != nil {
+		_ = c.lock.Close() // nothing was written to it
+		c.lock = nil
+	}
 }

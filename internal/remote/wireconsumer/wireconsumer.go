@@ -20,12 +20,13 @@ type consumer struct {
 	stream [16]byte
 	name   string
 	send   SendFunc
+	unlock func()
 	moves  atomic.Uint64 // from the last response
 }
 
-// New returns a consumer of the stream with the given ID.
-func New(id [16]byte, name string, send SendFunc) store.Consumer {
-	c := &consumer{stream: id, name: name, send: send}
+// New returns a consumer of the stream with the given ID. unlock ends what wire.ActionLock began.
+func New(id [16]byte, name string, send SendFunc, unlock func()) store.Consumer {
+	c := &consumer{stream: id, name: name, send: send, unlock: unlock}
 	c.moves.Store(wire.AnyMoves)
 	return c
 }
@@ -79,3 +80,12 @@ func (c *consumer) Remove(ctx context.Context) error {
 	}
 	return err
 }
+
+// Lock implements store.Consumer. It leaves the moves as they are, so that a commit still notices a reset.
+func (c *consumer) Lock(ctx context.Context) error {
+	_, err := c.send(ctx, &wire.Commit{Action: wire.ActionLock, Name: c.name, HasMoves: true})
+	return err
+}
+
+// Unlock implements store.Consumer.
+func (c *consumer) Unlock() { c.unlock() }

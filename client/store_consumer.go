@@ -1,0 +1,89 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/remote/wireconsumer"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// Consumer implements store.Log.
+func (p *part) Consumer(name string) store.Consumer {
+	c := &consumerSender{part: p}
+	return wireconsumer.New(p.id, name, c.send, c.unlock)
+}
+
+// A consumerSender sends the requests of one store.Consumer. A lock belongs to a handle, so after
+// wire.ActionLock the requests stay on that handle, and fail once its link is gone.
+type consumerSender struct {
+	part *part
+	own  *Stream // the handle for the lock; nil if none was asked for
+	link *link   // nil unless the name is locked
+}
+
+func (c *consumerSender) send(ctx context.Context, m *wire.Commit) (now wire.End, err error) {
+	if err := metafile.CheckName(m.Name); err != nil {
+		return now, fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
+	}
+	shared, err := c.part.handle(ctx)
+	if err != nil {
+		return now, err
+	}
+	err = c.part.d.attempt(ctx, func(l *link) error {
+		switch {
+		case c.link != nil && c.link != l:
+			return fmt.Errorf("%w: the lock on %s ended with its connection", stream.ErrConsumerBusy, m.Name)
+		case m.Action == wire.ActionLock:
+			return c.lock(ctx, l, m)
+		case c.own != nil:
+			return c.own.sendCommit(ctx, l, m, &now)
+		}
+		return shared.sendCommit(ctx, l, m, &now)
+	})
+	return now, err
+}
+
+func (c *consumerSender) lock(ctx context.Context, l *link, m *wire.Commit) (err error) {
+	p := c.part
+	if !l.welcome.ConsumerLocks {
+		l.noteUnlocked.Do(func() {
+			p.d.note("the consumer name %s is not locked: upgrade the server, or run one loop per name", m.Name)
+		})
+		c.link = l // the next node may have locks
+		return nil
+	}
+	if c.own == nil {
+		c.own, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
+	}
+	if err == nil {
+		err = c.own.sendCommit(ctx, l, m, &wire.End{})
+	}
+	if errors.Is(err, wire.ErrOverloaded) {
+		return finalError{err} // waiting for the connection's limit would look like standing by
+	}
+	if err == nil {
+		c.link = l
+	}
+	return err
+}
+
+// unlock releases the handle. That also frees a name whose request was cancelled before the response.
+func (c *consumerSender) unlock() {
+	if c.own != nil {
+		c.own.release()
+	}
+	c.own, c.link = nil, nil
+}
+
+func (s *Stream) sendCommit(ctx context.Context, l *link, m *wire.Commit, now *wire.End) (err error) {
+	if m.Handle, err = s.handle(ctx, l); err != nil {
+		return err
+	}
+	m.HasHorizon = l.welcome.Horizons
+	return l.call(ctx, m, now)
+}

@@ -1,0 +1,90 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/stream"
+)
+
+// A standby asks for the name at growing intervals, because nothing signals that a file lock is free.
+const (
+	standbyPollMin = 2 * time.Millisecond
+	standbyPollMax = 200 * time.Millisecond
+)
+
+// lock waits until the loop holds the name in every partition, and returns the partitions. A standby
+// holds none of them, so it cannot deadlock, or block a loop on a single partition.
+func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
+	for pause := standbyPollMin; ; pause = min(2*pause, standbyPollMax) {
+		parts, err := c.tryLock(ctx)
+		if !errors.Is(err, stream.ErrConsumerBusy) {
+			return parts, err
+		}
+		c.unlock()
+		if err := follow.Sleep(ctx, pause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// tryLock locks in ascending order, so that of two loops on a set the one with partition 0 wins.
+func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
+	parts, err := c.stream.Parts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, part := range parts {
+		if i == len(c.consumers) {
+			c.consumers = append(c.consumers, part.log().Consumer(c.name))
+		}
+		if err := c.consumers[i].Lock(ctx); err != nil {
+			return nil, c.stream.inPartition(i, err)
+		}
+	}
+	return parts, nil
+}
+
+func (c *consumption) unlock() {
+	for _, consumer := range c.consumers {
+		consumer.Unlock()
+	}
+}
+
+// holding calls f, and repeats it if the name was lost and has been locked again. reached is how far the
+// loop's body has got. If no other loop has passed that, the scan continues: a failover then repeats no
+// record, and the scan still reports a rewind.
+func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
+	for {
+		err := f()
+		if !errors.Is(err, stream.ErrConsumerBusy) {
+			return err
+		}
+		c.unlock()
+		parts, err := c.lock(ctx)
+		if err != nil {
+			return err
+		}
+		for i, span := range reached {
+			if err := c.checkUnmoved(ctx, parts[i], c.committed[i].Next, span.Next.Seq); err != nil {
+				return c.stream.inPartition(i, err)
+			}
+		}
+	}
+}
+
+// checkUnmoved returns stream.ErrConsumerMoved if the stored position is outside the loop's uncommitted step.
+// It asks through a new Consumer, because Position would make the loop's own accept a reset or removal.
+func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
+	p, exists, err := part.log().Consumer(c.name).Position(ctx)
+	if err != nil || !exists {
+		return err
+	}
+	if p.Seq > to || p.Seq < from.Seq && p.Lineage == from.Lineage {
+		return fmt.Errorf("%w: consumer %s is at %d now", stream.ErrConsumerMoved, c.name, p.Seq)
+	}
+	return nil
+}
