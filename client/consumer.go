@@ -12,7 +12,7 @@ import (
 // A Consumer is a named reader's durable position in a stream, kept by the server. See
 // stream.Consumer. Without the admin role its name begins with that of the credential's
 // principal and a point. Its methods may be called from any number of goroutines. With several
-// addresses they wait while the cluster has no leader.
+// addresses they wait while the cluster has no leader. It does not lock the name; store.Stream.Consume does.
 type Consumer struct {
 	stream *Stream
 	name   string

@@ -191,7 +191,7 @@ func TestPipelinedRequests(t *testing.T) {
 		var all sync.WaitGroup
 		for i, c := range conns {
 			u, random := users[i%len(users)], rand.New(rand.NewPCG(seed, uint64(i)))
-			var probes []probe
+			probes := lockProbes(u, i)
 			for round := range rounds {
 				probes = append(probes, m.probes(u, i*rounds+round, random)...)
 			}

@@ -31,7 +31,10 @@ class _Action(IntEnum):
 
 
 class Consumer:
-    """A durable position in one stream or partition. Create it with Stream.consumer. It is thread safe."""
+    """A durable position in one stream or partition. Create it with Stream.consumer. It is thread safe.
+
+    It does not lock the name: run one reader per consumer.
+    """
 
     def __init__(self, stream: "Stream", nodes: Nodes, target: Target, name: str) -> None:
         self.name = name

@@ -92,7 +92,8 @@ func (s *consumerSite) startCluster() {
 	var addresses []string
 	for i := range 3 {
 		root, l := s.t.TempDir(), must(net.Listen("tcp", "127.0.0.1:0"))
-		o := cluster.Options{Listen: "127.0.0.1:0", Service: l.Addr().String(), Logger: slog.New(slog.DiscardHandler)}
+		o := cluster.Options{Listener: must(net.Listen("tcp", "127.0.0.1:0")), Service: l.Addr().String(),
+			Logger: slog.New(slog.DiscardHandler)}
 		var node *cluster.Node
 		if i == 0 {
 			node = must(cluster.Create(root, o))

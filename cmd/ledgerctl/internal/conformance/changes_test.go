@@ -26,6 +26,8 @@ var changes = []operation{
 	{name: "consume", group: consumerGroup, changes: true, api: inGo(program.consume),
 		python: inPython("consume_twice(stream())"),
 		check:  everything},
+	{name: "consume-exclusive", group: consumerGroup, changes: true, api: inGo(program.consumeExclusively),
+		check: everything},
 	{name: "append", group: appendGroup, changes: true,
 		api:    inGo(func(p program) result { return p.append(p.model.upcoming(4)) }),
 		python: func(c *cell) result { return c.appendInPython(c.model.upcoming(4)) },

@@ -1,0 +1,67 @@
+package server
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// lockProbes is for one connection: a handle locks a single name, and no other connection may ask for it.
+func lockProbes(u user, connection int) []probe {
+	lock := func(needs string, handle uint32, owner string) probe {
+		m := &wire.Commit{Handle: handle, Action: wire.ActionLock, Name: fmt.Sprint(owner, ".locked", connection)}
+		return probe{needs, m, &wire.End{}, func() bool { return true }, nil}
+	}
+	return []probe{lock("r", handleA, u.name), lock("r", handleA, u.name), lock("a", handleB, "other")}
+}
+
+func TestConsumerLockOfHandle(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		s.grant("ops admin *")
+		r := s.raw("ops")
+		do := func(handle uint32, a wire.Action, name string) error {
+			return r.want(r.ask(&wire.Commit{Handle: handle, Action: a, Name: name, Value: 1}), &wire.End{})
+		}
+		holder, other := r.open(&wire.Open{Name: "a"}).Handle, r.open(&wire.Open{Name: "a"}).Handle
+		check(t, do(holder, wire.ActionLock, "c"))
+		check(t, do(holder, wire.ActionLock, "c"))
+		wantError(t, "a second name", do(holder, wire.ActionLock, "d"), stream.ErrOption)
+		wantError(t, "a second handle", do(other, wire.ActionLock, "c"), stream.ErrConsumerBusy)
+		check(t, do(other, wire.ActionCommit, "c"))
+
+		// Handles that hold a name leave the connection its limit of others.
+		for range handlesMax - 1 {
+			r.open(&wire.Open{Name: "a"})
+		}
+		wantError(t, "one handle more", r.want(r.ask(&wire.Open{Name: "a"}), &wire.Opened{}), wire.ErrOverloaded)
+	})
+}
+
+// A request may have found its handle just before that was released.
+func TestConsumerLockRefusesLateRequests(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		h, err := s.server.registry.Acquire(bounded(t), "a")
+		check(t, err)
+		defer h.Release()
+		who, _ := TokenAccess("secret").Token("secret")
+		var count atomic.Int32
+		do := func(l *consumerLock, a wire.Action) error {
+			_, err := l.do(bounded(t), h, who, &wire.Commit{Action: a, Name: "c", Value: 1})
+			return err
+		}
+		l := &consumerLock{count: &count}
+		check(t, do(l, wire.ActionLock))
+		l.release()
+		wantError(t, "a late commit", do(l, wire.ActionCommit), stream.ErrConsumerBusy)
+		wantError(t, "a late lock", do(l, wire.ActionLock), wire.ErrNoHandle)
+
+		count.Add(consumerLocksMax)
+		wantError(t, "a name too many", do(&consumerLock{count: &count}, wire.ActionLock), wire.ErrOverloaded)
+		if n := count.Load(); n != consumerLocksMax {
+			t.Errorf("%d names are counted, want %d", n, consumerLocksMax)
+		}
+	})
+}
