@@ -91,6 +91,9 @@ func (d *held) Refresh(context.Context) (err error) {
 		if err != nil {
 			return err
 		}
+		if err := d.backend.checkTier(dir, info.Tier); err != nil {
+			return err
+		}
 		bucket := d.backend.tiering.Remote(d.life, dir)
 		m := &member{d: d, index: i, info: info, bucket: bucket}
 		m.owners.Name, m.owners.Log = dir, cmp.Or(d.backend.o.Stream.Logger, slog.New(slog.DiscardHandler))
