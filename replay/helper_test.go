@@ -46,16 +46,6 @@ func (m *mixer) Apply(o *shapes.Order, out []shapes.Fill) []shapes.Fill {
 func (m *mixer) MarshalBinary() ([]byte, error) { return json.Marshal(m) }
 func (m *mixer) UnmarshalBinary(b []byte) error { return json.Unmarshal(b, m) }
 
-type noBuckets struct{ host.Tiering }
-
-func (noBuckets) Serve(*slog.Logger) func(*stream.Stream) (stream.Tier, error) { return nil }
-func (noBuckets) Attend() func(*stream.Stream) (stream.Tier, error)            { return nil }
-func (noBuckets) Remote(context.Context, string) host.Remote                   { return noBucket{} }
-
-type noBucket struct{ stream.Remote }
-
-func (noBucket) Close() error { return nil }
-
 // A world is two streams, a directory for snapshots, and the model: the orders in a slice.
 type world struct {
 	t      *testing.T
@@ -83,7 +73,7 @@ func check(err error) {
 
 func newWorld(t *testing.T, in, out store.Config) *world {
 	w := &world{t: t, root: t.TempDir(), first: out.FirstSeq, random: rand.New(rand.NewPCG(1, 2))}
-	db := store.New(host.New(w.root, noBuckets{}, host.Options{}))
+	db := store.New(host.New(w.root, host.NoBuckets{}, host.Options{}))
 	in.Schema, in.Capacity = shapes.OrderSchema(), cmp.Or(in.Capacity, 64)
 	out.Schema, out.Capacity = shapes.FillSchema(), cmp.Or(out.Capacity, 64)
 	check(db.Create(t.Context(), "orders", in))
@@ -95,7 +85,7 @@ func newWorld(t *testing.T, in, out store.Config) *world {
 }
 
 func (w *world) open() {
-	var backend store.Backend = host.New(w.root, noBuckets{}, host.Options{})
+	var backend store.Backend = host.New(w.root, host.NoBuckets{}, host.Options{})
 	if w.wrap != nil {
 		backend = w.wrap(backend)
 	}

@@ -19,8 +19,8 @@ import (
 
 // A State is a deterministic state machine. Run calls its methods from the goroutine that called Run.
 type State[In, Out any] interface {
-	// Apply changes the state by one input, appends the resulting outputs to out, and returns it. It must depend only
-	// on the state and the input: no clocks, no random numbers and no order of a map. It must not keep out.
+	// Apply changes the state by one input, appends its outputs to the empty slice out, and returns that. It must
+	// depend only on the state and the input: no clocks, random numbers or map order. It must not keep the result.
 	Apply(in *In, out []Out) []Out
 	// MarshalBinary returns all that Apply depends on.
 	encoding.BinaryMarshaler

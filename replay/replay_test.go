@@ -172,10 +172,12 @@ func TestOutputSettings(t *testing.T) {
 	})
 	t.Run("compacted", func(t *testing.T) {
 		w := finished(t, store.Config{Compaction: stream.Compaction{Key: "qty", Manual: true}})
-		must(w.out.Stream().Seal(t.Context()))
-		must(w.out.Stream().Compact(t.Context()))
-		w.add(1)
-		must(w.run(Options{}))
+		for range 2 { // compaction leaves the newest sealed segment
+			must(w.out.Stream().Seal(t.Context()))
+			must(w.out.Stream().Compact(t.Context()))
+			w.add(1)
+			must(w.run(Options{}))
+		}
 		_, want := w.model()
 		if got := w.fills(); !slices.Equal(got, want[46:]) {
 			t.Fatalf("%v, want %v", got, want[46:])
@@ -237,13 +239,26 @@ func TestPartitionsReplayOneByOne(t *testing.T) {
 	w := newWorld(t, store.Config{Partitions: 2, Key: "sym"}, store.Config{Partitions: 2, Key: "sym"})
 	w.add(1, 2, 3)
 	for i := range 2 {
-		in := must(store.Bind[shapes.Order](must(w.in.Stream().Partition(i))))
-		out := must(store.Bind[shapes.Fill](must(w.out.Stream().Partition(i))))
+		in := must(w.in.Partition(i))
+		out := must(w.out.Partition(i))
 		check(Run(t.Context(), in, out, new(mixer), Options{Dir: t.TempDir()}))
 	}
 	if _, want := w.model(); !slices.Equal(w.fills(), want) {
 		t.Fatal(w.fills())
 	}
+}
+
+func TestApplyMayIgnoreItsSlice(t *testing.T) {
+	w := newWorld(t, store.Config{}, store.Config{})
+	w.add(2, 0, 1)
+	m := &mixer{tamper: func(o *shapes.Order, fills []shapes.Fill) []shapes.Fill {
+		if o.Qty == 0 {
+			return nil
+		}
+		return fills
+	}}
+	check(Run(t.Context(), w.in, w.out, m, Options{}))
+	w.verify(m)
 }
 
 func TestStateWithoutOutputs(t *testing.T) {

@@ -32,8 +32,10 @@ type runner[In, Out any] struct {
 	next  stream.Position // of the input
 	end   stream.Seq      // of the input, at the start
 	saved stream.Seq      // where the state was at its last snapshot, or at the start
-	made  []Out
-	rows  []byte
+
+	scratch []Out // of one input
+	made    []Out // of one step
+	rows    []byte
 }
 
 func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], out store.Typed[Out],
@@ -74,7 +76,7 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 	for records, err := range r.in.Stream().Scan(ctx, request) {
 		var inputs []In
 		if err == nil {
-			inputs, err = r.decode(ctx, records)
+			inputs, err = r.in.DecodeContext(ctx, records)
 		}
 		if ctx.Err() != nil {
 			break
@@ -97,20 +99,6 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 		return err
 	}
 	return ctx.Err()
-}
-
-// decode is Typed.Decode that loads unknown dictionary strings. Typed.Scan does so too, but hides the cursor.
-func (r *runner[In, Out]) decode(ctx context.Context, records store.Records) ([]In, error) {
-	inputs, err := r.in.Decode(records)
-	if err == nil {
-		return inputs, nil
-	}
-	for _, err := range r.in.Scan(ctx, store.ScanRequest{From: new(r.next.Seq), Limit: uint64(records.Len())}) {
-		if err != nil {
-			return nil, err
-		}
-	}
-	return r.in.Decode(records)
 }
 
 // step applies inputs and stores their outputs. The snapshot comes last, so that a crash cannot skip OnStep.
@@ -144,7 +132,9 @@ func (r *runner[In, Out]) apply(inputs []In) (err error) {
 	}()
 	r.made = r.made[:0]
 	for i := range inputs {
-		r.made = r.state.Apply(&inputs[i], r.made)
+		// Apply never sees earlier outputs, so its result cannot depend on where a step begins.
+		r.scratch = r.state.Apply(&inputs[i], r.scratch[:0])
+		r.made = append(r.made, r.scratch...)
 		r.next.Seq++
 	}
 	return nil

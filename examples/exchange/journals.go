@@ -11,7 +11,7 @@ import (
 
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
+	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 )
 
@@ -38,7 +38,7 @@ type journals struct {
 
 // openJournals opens the day in dir, or begins it. Prices have scale decimal digits.
 func openJournals(ctx context.Context, dir string, scale uint8) (*journals, error) {
-	db, err := connect.Open(ctx, dir, connect.Options{})
+	db, err := local.Open(dir, local.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,8 @@ func openOrCreate[T any](ctx context.Context, db *store.Store, shape string, sca
 	name, o := shape+"s", store.OpenOptions{Schema: schema, Write: true}
 	s, err := db.Open(ctx, name, o)
 	if errors.Is(err, stream.ErrNotFound) {
-		if err = db.Create(ctx, name, store.Config{Schema: schema, Capacity: capacity, Durability: durability}); err == nil {
+		err = db.Create(ctx, name, store.Config{Schema: schema, Capacity: capacity, Durability: durability})
+		if err == nil {
 			s, err = db.Open(ctx, name, o)
 		}
 	}

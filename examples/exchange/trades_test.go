@@ -8,12 +8,12 @@ import (
 
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
+	"example.com/ledger/store/local"
 )
 
 func allRecords[T any](t *testing.T, dir string) (all []T) {
 	t.Helper()
-	db, err := connect.Open(t.Context(), "", connect.Options{})
+	db, err := local.Open("", local.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
