@@ -3,6 +3,9 @@
 // reads several of them as one tape in the order of time.
 //
 // The engine is package stream; a program that has one stream needs no Ledger.
+//
+// New programs should use package store, opened with store/local or store/connect. It does the same with their own
+// structs, and also on a server or cluster. Use this package for Tape, which merges snapshots of the engine.
 package ledger
 
 import (
@@ -43,6 +46,8 @@ type Ledger struct {
 
 // Open opens a root directory, which is made if it is not there. o is used for
 // every stream that is opened through it; no stream is opened yet.
+//
+// Deprecated: Use local.Open of package store/local.
 func Open(root string, o stream.OpenOptions) (*Ledger, error) {
 	if err := os.MkdirAll(root, 0o750); err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)

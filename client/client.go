@@ -5,6 +5,10 @@
 // when it breaks. What was under way then goes on: batches are numbered, so that one
 // that is sent again is appended once, and reads go on where they were. Every call
 // has a context, which bounds how long it waits for the server.
+//
+// Programs should use package store, opened with store/connect or Client.Store. It has the same pipelined appends and
+// takeover, and adds structs, partitions, queries and exclusive consumers. Use this package for its Options, and to
+// manage a cluster.
 package client
 
 import (

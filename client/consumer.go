@@ -22,6 +22,8 @@ type Consumer struct {
 }
 
 // Consumer returns the consumer of that name. It asks the server nothing yet.
+//
+// Deprecated: Use store.Typed.Consume, which holds the name, or store.Stream.Consumer.
 func (s *Stream) Consumer(name string) *Consumer {
 	return &Consumer{stream: s, name: name, moves: wire.AnyMoves}
 }

@@ -18,6 +18,8 @@ import (
 //
 // Errors: wire.ErrAccess without the role append, stream.ErrOption for what can't be a text of
 // the field.
+//
+// Deprecated: Use a struct with dictionary strings (see store.Ensure), or store.Stream.Intern.
 func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]uint64, error) {
 	for _, text := range texts {
 		if err := checkUTF8(field, text); err != nil {

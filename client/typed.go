@@ -19,6 +19,8 @@ type Typed[T any] struct {
 // is stream.ErrSchemaMismatch. A struct has no scales or time unit: set StreamOptions.Schema to check
 // those too. The result stays valid across reconnects, because a Stream never moves to another stream.
 // A Stream has one schema version, so a struct for another one needs StreamOptions.Schema.
+//
+// Deprecated: Use store.Ensure or store.Bind, and store.Producer for pipelined appends.
 func Bind[T any](s *Stream) (Typed[T], error) {
 	version, err := stream.SchemaFor[T](s.history, s.wanted)
 	if err != nil {

@@ -7,6 +7,9 @@
 // folder, with all that package stream has for it: see Stream.Partition.
 //
 // docs/partitions.md explains it, docs/format.md has the bytes of partitions.json.
+//
+// Programs should append and read through package store, with Config.Partitions and Config.Key. It routes records
+// in the same way at every location. Use this package to back up or migrate a set, or to reach its engines.
 package partition
 
 import (

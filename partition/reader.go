@@ -116,6 +116,8 @@ func (s Snapshot) Records() iter.Seq2[Entry, error] {
 }
 
 // Consume is Stream.Consume of the partitions in dir, alongside their writer.
+//
+// Deprecated: Use store.Typed.Consume.
 func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		r, err := OpenReaderWith(dir, o.Read)

@@ -13,6 +13,8 @@ type Typed[T any] struct{ s *Stream }
 
 // Bind checks once that T's memory is the partitions' record: see stream.Bind. The error is
 // stream.ErrSchemaMismatch, naming every difference.
+//
+// Deprecated: Use store.Ensure with Config.Partitions, or store.Bind.
 func Bind[T any](s *Stream) (Typed[T], error) {
 	named := s.schema
 	if s.assumed {

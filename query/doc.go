@@ -18,4 +18,7 @@
 //
 // A damaged or unreadable file is an error, never a wrong number: disk.ErrCorrupt
 // or disk.ErrFault with the file's name.
+//
+// Most programs should use store.Query, which takes and returns strings, scans into structs, and runs where the data
+// is. Use this package to build a query in Go over snapshots in the same process.
 package query

@@ -93,11 +93,15 @@ func TestKills(t *testing.T) {
 	host := start(t, "server "+socket)
 	t.Cleanup(func() { kill(host) })
 
-	s, c, err := connect(t.Context(), "unix:"+socket, "orders", gateways) // a reader, which sends nothing
+	c, err := dial(t.Context(), "unix:"+socket)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
+	s, err := c.Open(t.Context(), "orders")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var all sync.WaitGroup
 	restart := make([]chan struct{}, gateways) // kills the gateway, which starts again
 	for id := range restart {

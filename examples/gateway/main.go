@@ -11,6 +11,7 @@ package main
 import (
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -20,6 +21,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -64,33 +66,25 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	s, c, err := connect(ctx, args[0], args[1], uint32(id))
+	c, err := dial(ctx, args[0])
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	db := c.Store()
+	defer db.Close()
+	s, err := db.Open(ctx, args[1], store.OpenOptions{Schema: Orders()})
+	if err != nil {
+		return err
+	}
 	return send(ctx, s, uint32(id), count)
 }
 
-// connect opens the stream as the gateway's own producer, however long the server is
-// away. The gateway that was killed may still be counted as connected: this one is its
-// successor, so it takes the id over.
-func connect(ctx context.Context, address, name string, id uint32) (*client.Stream, *client.Client, error) {
-	var producer stream.ProducerID
-	copy(producer[:], "gateway")
-	binary.LittleEndian.PutUint32(producer[12:], id)
+// dial connects, however long the server is away.
+func dial(ctx context.Context, address string) (*client.Client, error) {
 	for {
 		c, err := client.Dial(ctx, address, client.Options{Token: os.Getenv("LEDGER_TOKEN")})
-		if err == nil {
-			s, err := c.OpenWith(ctx, name, client.StreamOptions{Schema: Orders(), Producer: producer, Takeover: true,
-				StopOnError: true}) // so that order n is always batch n
-			if err != nil {
-				_ = c.Close()
-			}
-			return s, c, err
-		}
-		if errors.Is(err, wire.ErrUnauthorized) || ctx.Err() != nil {
-			return nil, nil, err
+		if err == nil || errors.Is(err, wire.ErrUnauthorized) || ctx.Err() != nil {
+			return c, err
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):
@@ -101,24 +95,23 @@ func connect(ctx context.Context, address, name string, id uint32) (*client.Stre
 
 // send appends the orders from the one after the newest to count, and returns when all
 // are as durable as the stream promises.
-func send(ctx context.Context, s *client.Stream, id uint32, count uint64) error {
-	orders, err := client.Bind[order](s)
+func send(ctx context.Context, s *store.Stream, id uint32, count uint64) error {
+	orders, err := store.BindByName[order](s)
 	if err != nil {
 		return err
 	}
-	var sent []*client.Pending
-	for n := s.Newest() + 1; n <= count; n++ {
-		batch := []order{{TS: time.Now().UnixNano(), Gateway: id, Order: n}}
-		p, err := orders.AppendAsync(ctx, batch) // sent again, if need be, with this very time
-		if err != nil {
+	var name stream.ProducerID
+	copy(name[:], "gateway")
+	binary.LittleEndian.PutUint32(name[12:], id)
+	// The gateway that was killed may still be counted as connected, so its successor takes the name over.
+	producer, err := orders.OpenProducer(ctx, hex.EncodeToString(name[:]), store.ProducerOptions{Takeover: true})
+	if err != nil {
+		return err
+	}
+	for n := producer.Newest() + 1; n <= count; n++ {
+		if _, err := producer.Send(ctx, []order{{TS: time.Now().UnixNano(), Gateway: id, Order: n}}); err != nil {
 			return err
 		}
-		sent = append(sent, p)
 	}
-	for _, p := range sent {
-		if _, _, err := p.Wait(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return producer.Flush(ctx)
 }
