@@ -1,13 +1,14 @@
 package ledger_test
 
 import (
+	"context"
 	"fmt"
 	"log"
 	"os"
 	"time"
 
-	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
+	"example.com/ledger/store/local"
 )
 
 // Example_embed is the README's example: internal/testkit/tidy compares the two.
@@ -19,20 +20,28 @@ func Example_embed() {
 	defer os.RemoveAll(dir)
 	defer chdir(dir)()
 
-	s, err := stream.Create("fills", stream.Options{Schema: shapes.FillSchema()})
+	ctx := context.Background()
+	type Fill struct {
+		TS      time.Time
+		ClOrdID string `ledger:"client_order_id,char24"`
+		Sym     string `ledger:"sym,dict=u16"`
+		Px      int64  `ledger:"px,scale=2"`
+		Qty     int64
+	}
+	db, err := local.Open("data", local.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer s.Close()
-	fills, err := stream.Bind[shapes.Fill](s) // a fill's memory is the record: nothing is encoded
+	defer db.Close()
+	fills, err := store.Ensure[Fill](ctx, db, "fills", store.Config{}) // creates or checks the stream
 	if err != nil {
 		log.Fatal(err)
 	}
-	first, end, err := fills.Append([]shapes.Fill{{TS: time.Now().UnixNano(), Px: 6412350, Qty: 3}})
+	done, err := fills.Append(ctx, []Fill{{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}})
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Printf("records [%d, %d) are on disk\n", first, end)
+	fmt.Printf("records [%d, %d) are on disk\n", done[0].First, done[0].End)
 	// Output: records [0, 1) are on disk
 }
 

@@ -46,6 +46,8 @@ import (
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
 // but must have c.Key and c.AppendTime if they are set.
+//
+// The handle reads all that was acknowledged, also in a cluster: it has an OpenOptions.MaxStaleness of 0.
 func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
 	if err != nil {
@@ -54,7 +56,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if c.Schema == nil {
 		c.Schema = shapeOf[T]()
 	}
-	o := OpenOptions{Schema: c.Schema}
+	o := OpenOptions{Schema: c.Schema, MaxStaleness: new(time.Duration)}
 	if c.Schema == nil {
 		c.Schema, err = fields.Schema()
 	} else {
@@ -77,8 +79,8 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	return typed, nil
 }
 
-// BindByName is Ensure for an open stream or partition, such as one that a reader must not create. It selects the
-// newest version of the schema that T matches, unless the handle names one. T's time must be set in each append.
+// BindByName is Ensure for an open stream: one that a reader must not create, or that needs OpenOptions. It selects
+// the newest version of the schema that T matches, unless the handle names one. Each append must set the time.
 func BindByName[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
 	if err != nil {

@@ -74,6 +74,9 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 }
 
 func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) (rows []byte, err error) {
+	if t.codec == nil {
+		return t.bytes(values), nil
+	}
 	*buffer, err = t.Encode(ctx, (*buffer)[:0], values)
 	return *buffer, err
 }

@@ -1,8 +1,19 @@
-// Package store is one API for streams at every location: a directory, a server or a cluster, with
-// or without partitions and a bucket. Package store/connect opens a Store from a location string.
+// Package store is Ledger's API for applications. It works at every location: a directory, a server or a cluster,
+// with or without partitions and a bucket.
 //
-//	db, err := connect.Open(ctx, "data", connect.Options{}) // or "ledger://host:7481"
-//	fills, err := db.Open(ctx, "fills", store.OpenOptions{})
+//	db, err := connect.Open(ctx, location, connect.Options{}) // "data" or "ledger://host:7481"
+//	fills, err := store.Ensure[Fill](ctx, db, "fills", store.Config{})
+//	_, err = fills.Append(ctx, []Fill{{TS: time.Now(), Sym: "BTC-USD", Px: 64123_50, Qty: 3}})
+//
+// Package store/connect opens any location, and store/local opens directories with far fewer modules.
+//
+//   - [Ensure] creates or checks a stream for your own struct, and returns a [Typed].
+//   - [Typed.Append] appends a batch and waits. A [Producer] pipelines batches, and stores each exactly once.
+//   - [Typed.Scan] reads a range. [Typed.Consume] follows the stream from a stored position.
+//   - [Query] runs a query, and returns its rows as structs.
+//   - Package replay runs a state machine from one stream to another.
+//
+// A [Stream] has the same operations for records as bytes, and those that maintain a stream.
 //
 // Scans and queries run where the data is. Errors are those of package stream at every location;
 // an operation that a location does not support fails with the reason. docs/locations.md lists them.

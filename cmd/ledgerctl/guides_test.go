@@ -81,3 +81,30 @@ func TestGuides(t *testing.T) {
 		})
 	}
 }
+
+// TestGuidePrograms runs each whole program of a page that is followed by its output.
+func TestGuidePrograms(t *testing.T) {
+	for _, page := range []string{"embedding.md", "exactly-once.md"} {
+		ran := false
+		blocks := strings.Split(readPage(t, "docs/"+page), "```")
+		for i := 1; i+2 < len(blocks); i += 2 {
+			program, isGo := strings.CutPrefix(blocks[i], "go\n")
+			want, isOutput := strings.CutPrefix(blocks[i+2], "text\n")
+			if !isGo || !isOutput || !strings.HasPrefix(program, "package main") {
+				continue
+			}
+			dir := t.TempDir()
+			if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(program), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			goBuild(t, filepath.Join(dir, "program"), filepath.Join(dir, "main.go"))
+			if got := runPageCommand(t, dir, "./program"); got != want {
+				t.Errorf("the program of %s prints\n%s", page, got)
+			}
+			ran = true
+		}
+		if !ran {
+			t.Errorf("%s has no program", page)
+		}
+	}
+}

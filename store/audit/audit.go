@@ -1,7 +1,8 @@
 // Package audit gives access to a stream's tamper evidence at every location. Package evidence documents the
 // operations. It is separate from package store so that only programs that use it link the cryptography.
 //
-// In a directory, connect.Options.Evidence has the keys and anchors. A server or cluster signs with its own.
+// In a directory, connect.Options.Evidence or local.OpenSigning has the keys and anchors. A server or cluster signs
+// with its own.
 // A server without tamper evidence fails with errors.ErrUnsupported.
 package audit
 

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
-	"example.com/ledger/store/connect"
+	"example.com/ledger/store/local"
 )
 
 // A lenientBackend acts like a server that ignores the caller's checkpoints when it verifies.
@@ -50,7 +50,7 @@ func TestClientChecksTheServersReport(t *testing.T) {
 	private, public, err := evidence.GenerateKey("venue")
 	key := must(evidence.ParseKey([]byte(must(private, err)(t))))(t)
 	open := func(root string) *store.Store {
-		db := must(connect.Open(ctx, root, connect.Options{Evidence: evidence.Options{Keys: []evidence.Key{key}}}))(t)
+		db := must(local.OpenSigning(root, local.Options{}, evidence.Options{Keys: []evidence.Key{key}}))(t)
 		t.Cleanup(func() { must(0, db.Close())(t) })
 		return store.New(lenientBackend{db.Backend()})
 	}

@@ -1,0 +1,89 @@
+// Command broker journals the orders on its standard input, fills each exactly once, and prints the positions.
+// Kill it at any time, and run it again with the same input or a longer one:
+//
+//	broker LOCATION SNAPSHOTS < orders.jsonl
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	"example.com/ledger/replay"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+)
+
+type Order struct {
+	TS      time.Time
+	ClOrdID string      `ledger:"client_order_id,char24"`
+	Account string      `ledger:"account,dict=u32"`
+	Sym     string      `ledger:"sym,dict=u16"`
+	Px      json.Number `ledger:"px,scale=4"`
+	Qty     int64       // negative for a sale
+}
+
+type Fill struct {
+	Order
+	ExecID   string `ledger:"exec_id,char32"`
+	Position int64  // of the account in the symbol, after this fill
+}
+
+// Positions is the state. It is keyed by account and symbol.
+type Positions map[string]int64
+
+func (p Positions) Apply(o *Order, out []Fill) []Fill {
+	key := o.Account + " " + o.Sym
+	p[key] += o.Qty
+	return append(out, Fill{Order: *o, ExecID: "X-" + o.ClOrdID, Position: p[key]})
+}
+
+func (p Positions) MarshalBinary() ([]byte, error) { return json.Marshal(p) }
+
+func (p Positions) UnmarshalBinary(b []byte) error { return json.Unmarshal(b, &p) }
+
+func main() {
+	if len(os.Args) != 3 {
+		log.Fatal("usage: broker LOCATION SNAPSHOTS < orders.jsonl")
+	}
+	ctx := context.Background()
+	db := must(connect.Open(ctx, os.Args[1], connect.Options{}))
+	orders := must(store.Ensure[Order](ctx, db, "orders", store.Config{}))
+	fills := must(store.Ensure[Fill](ctx, db, "fills", store.Config{}))
+
+	// Each order is one batch, so the gateway knows how many it has stored in earlier runs.
+	gateway := must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{Takeover: true}))
+	input := json.NewDecoder(os.Stdin)
+	for n := uint64(1); ; n++ {
+		var o Order
+		err := input.Decode(&o)
+		if err == io.EOF {
+			break
+		}
+		check(err)
+		if n > gateway.Newest() {
+			must(gateway.Send(ctx, []Order{o}))
+		}
+	}
+	check(gateway.Flush(ctx))
+
+	positions := Positions{}
+	check(replay.Run(ctx, orders, fills, positions, replay.Options{Dir: os.Args[2]}))
+	check(db.Close())
+	fmt.Println(positions)
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

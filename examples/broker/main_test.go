@@ -1,0 +1,123 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/server"
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+)
+
+// The test binary is also the broker, so that it can be killed.
+func TestMain(m *testing.M) {
+	if os.Getenv("BE_THE_BROKER") != "" {
+		main()
+		return
+	}
+	m.Run()
+}
+
+// startCluster returns the location of three nodes.
+func startCluster(t *testing.T) string {
+	var addresses, members []string
+	for i := range 3 {
+		root, l := t.TempDir(), must(net.Listen("tcp", "127.0.0.1:0"))
+		o := cluster.Options{Listener: must(net.Listen("tcp", "127.0.0.1:0")), Service: l.Addr().String(),
+			Logger: slog.New(slog.DiscardHandler)}
+		var node *cluster.Node
+		if i == 0 {
+			node = must(cluster.Create(root, o))
+			must(node.Lead(t.Context()))
+		} else {
+			node = must(cluster.Join(t.Context(), root, cluster.JoinOptions{Members: members}, o))
+		}
+		registry := must(server.OpenRegistry(root, server.RegistryOptions{Node: node}))
+		s := server.New(registry, server.Options{Access: server.TokenAccess("secret")})
+		go func() { _ = s.Serve(l) }() // a failure shows in the requests
+		t.Cleanup(func() {
+			check(s.Shutdown(context.Background()))
+			check(registry.Close())
+			check(node.Close())
+		})
+		addresses, members = append(addresses, o.Service), append(members, o.Listener.Addr().String())
+	}
+	return "ledger://" + strings.Join(addresses, ",")
+}
+
+// day returns orders, and the fills that a broker that is never killed would make.
+func day(n int) (input []byte, fills []Fill, positions map[string]int64) {
+	rng, positions := rand.New(rand.NewPCG(1, 2)), map[string]int64{}
+	for i := range n {
+		o := Order{TS: time.Unix(1_790_000_000, int64(i)).UTC(), ClOrdID: fmt.Sprintf("DESK-%06d", i),
+			Account: fmt.Sprint("acct-", rng.IntN(5)), Sym: fmt.Sprint("SYM", rng.IntN(4)),
+			Px: json.Number(fmt.Sprintf("%d.%04d", rng.IntN(500), rng.IntN(10000))), Qty: rng.Int64N(200) - 100}
+		input = append(append(input, must(json.Marshal(o))...), '\n')
+		positions[o.Account+" "+o.Sym] += o.Qty
+		fills = append(fills, Fill{o, "X-" + o.ClOrdID, positions[o.Account+" "+o.Sym]})
+	}
+	return input, fills, positions
+}
+
+func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
+	token := filepath.Join(t.TempDir(), "token")
+	check(server.SaveToken(token, "secret"))
+	t.Setenv("LEDGER_TOKEN_FILE", token)
+	input, want, positions := day(3000)
+	lines := bytes.SplitAfter(input, []byte("\n"))
+	for kind, location := range map[string]string{"directory": t.TempDir(), "cluster": startCluster(t)} {
+		t.Run(kind, func(t *testing.T) {
+			snapshots := t.TempDir()
+			run := func(orders int, limit time.Duration) (string, error) {
+				ctx, cancel := context.WithTimeout(t.Context(), limit)
+				defer cancel()
+				cmd := exec.CommandContext(ctx, os.Args[0], location, snapshots)
+				cmd.Env = append(os.Environ(), "BE_THE_BROKER=1")
+				cmd.Stdin = bytes.NewReader(bytes.Join(lines[:orders], nil))
+				out, err := cmd.CombinedOutput()
+				return string(out), err
+			}
+			for i := range 20 { // wherever a kill strikes, the result must be the same
+				if out, err := run(140*(i+1), time.Duration(10+7*i)*time.Millisecond); strings.Contains(out, "ledger: ") {
+					t.Fatalf("run %d: %v: %s", i, err, out)
+				}
+			}
+			for range 2 {
+				if out, err := run(len(want), time.Minute); err != nil || out != fmt.Sprintln(positions) {
+					t.Fatalf("%v: %s", err, out)
+				}
+			}
+			expectFills(t, location, want)
+		})
+	}
+}
+
+func expectFills(t *testing.T, location string, want []Fill) {
+	db := must(connect.Open(t.Context(), location, connect.Options{}))
+	defer func() { check(db.Close()) }()
+	var got []Fill
+	for batch, err := range must(store.Ensure[Fill](t.Context(), db, "fills", store.Config{})).Scan(t.Context(),
+		store.ScanRequest{}) {
+		got = append(got, must(batch, err)...)
+	}
+	if len(got) != len(want) {
+		t.Fatalf("%d fills, want %d", len(got), len(want))
+	}
+	for i := range want {
+		if got[i] != want[i] {
+			t.Fatalf("fill %d is %v, want %v", i, got[i], want[i])
+		}
+	}
+}
