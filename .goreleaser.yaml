@@ -50,6 +50,7 @@ archives:
       - cmd/ledgerctl/internal/querydriver/main.go
       - examples/**/*
       - importer/example_test.go
+      - replay/example_test.go
       - store/example_ids_test.go
       - wire/testdata/frames.golden
       - python/pyproject.toml # pip install ./python works in the unpacked archive

@@ -44,7 +44,8 @@ RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat exa
 	internal/text/textio internal/text/values internal/text/walltime
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
-	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure
+	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure \
+	TestReplayCrashImages TestReplayKilledAtEveryStep
 # race-quick also omits query models, and variants of concurrent tests that it runs.
 RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
 	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
@@ -56,7 +57,7 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestIDJoinMatchesModel TestIDReconcileMatchesModel TestDamageInEachOf62Columns TestImportsAreWarnedOfUniqueStrings \
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
-WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire \
+WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire ./replay \
 	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal \
 	./internal/kernel ./internal/keytable ./internal/metafile ./internal/packed ./internal/format/producer \
 	./internal/text/units ./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog \
