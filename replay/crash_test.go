@@ -18,11 +18,11 @@ import (
 	"example.com/ledger/stream"
 )
 
-// capture reads the files of a stream that has no work in the background.
+// capture reads the files of a stream that is not sealing. Its writer may be preparing a journal.
 func capture(dir string) map[string][]byte {
 	files := map[string][]byte{}
 	check(fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && e.Type().IsRegular() {
+		if err == nil && e.Type().IsRegular() && filepath.Ext(name) != disk.TempSuffix {
 			files[name], err = os.ReadFile(filepath.Join(dir, name))
 		}
 		return err

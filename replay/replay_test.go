@@ -44,6 +44,7 @@ func TestCorruptSnapshotsAreSkippedAndReported(t *testing.T) {
 	w.wantApplied(w.options(), 35)
 	w.logged(filepath.Base(files[0]), "not its name", filepath.Base(files[1]))
 
+	w.add(1, 1) // so that retention could take the segment that ends at the newer snapshot
 	dropAll(t.Context(), w.in.Stream())
 	if first := must(w.in.Stream().Locate(t.Context(), store.Start{})); first != 30 {
 		t.Fatalf("retention kept the inputs from %d, and the older snapshot is at 30", first)
@@ -228,7 +229,7 @@ func TestRefusals(t *testing.T) {
 	wantError(t, failure(w.run(Options{Every: -1})), stream.ErrOption)
 	wantError(t, Run(ctx, w.in, w.in, new(echo), Options{}), stream.ErrOption, "both")
 	w.add(1)
-	wantError(t, Run(ctx, w.in, store.Typed[shapes.Fill]{}, new(mixer), Options{}), stream.ErrOption, "no output stream")
+	wantError(t, Run(ctx, w.in, store.Typed[shapes.Fill]{}, new(mixer), Options{}), stream.ErrOption, "no output")
 }
 
 type echo struct{ mixer }
@@ -272,7 +273,8 @@ func TestStateWithoutOutputs(t *testing.T) {
 			t.Fatalf("%d inputs were applied", m.applied)
 		}
 	}
-	if c := must(w.in.Stream().Describe(t.Context()))[0].Stats.Consumers; len(c) != 1 || c[0].Name != "replay-snapshots" {
+	c := must(w.in.Stream().Describe(t.Context()))[0].Stats.Consumers
+	if len(c) != 1 || c[0].Name != "replay-snapshots" {
 		t.Fatalf("consumers: %+v", c)
 	}
 }

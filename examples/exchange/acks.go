@@ -56,7 +56,8 @@ func (a *ackLog) witness() func(*shapes.Order) error {
 		}
 		a.buf = appendOrder(a.buf[:0], o)
 		if !bytes.Equal(ack, a.buf) {
-			return fmt.Errorf("%w: order %d was acknowledged as %x, and the journal has %x", errDamage, o.Seq, ack, a.buf)
+			return fmt.Errorf("%w: order %d was acknowledged as %x, and the journal has %x",
+				errDamage, o.Seq, ack, a.buf)
 		}
 		return nil
 	}

@@ -10,12 +10,13 @@ import (
 
 // An engine that is often replaced by its snapshot behaves like one that never is.
 func TestSnapshotKeepsBehaviour(t *testing.T) {
+	sides := []shapes.Side{shapes.Buy, shapes.Sell}
+	kinds := []shapes.Kind{shapes.Limit, shapes.Limit, shapes.IOC, shapes.Reduce, shapes.Cancel}
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		steady, restored := &Engine{RisingIDs: seed%2 == 0}, &Engine{RisingIDs: seed%2 == 0}
 		for seq := range uint64(500) {
-			o := shapes.Order{Seq: seq, Sym: uint16(random.IntN(3)), Side: []shapes.Side{shapes.Buy, shapes.Sell}[seq%2],
-				Kind:  []shapes.Kind{shapes.Limit, shapes.Limit, shapes.IOC, shapes.Reduce, shapes.Cancel}[random.IntN(5)],
+			o := shapes.Order{Seq: seq, Sym: uint16(random.IntN(3)), Side: sides[seq%2], Kind: kinds[random.IntN(5)],
 				Order: uint32(seq/2) + random.Uint32N(8), Px: 10 + random.Int32N(5), Qty: 1 + random.Int32N(9)}
 			want, wantOutcome := steady.Apply(&o, nil)
 			got, outcome := restored.Apply(&o, nil)

@@ -106,7 +106,9 @@ func TestReplayAtEachLocation(t *testing.T) {
 		// A second instance overtakes the first.
 		j.add(30)
 		first := newReplaySums()
-		overtake := sync.OnceFunc(func() { check(t, replay.Run(s.ctx, j.in, j.out, newReplaySums(), replay.Options{})) })
+		overtake := sync.OnceFunc(func() {
+			check(t, replay.Run(s.ctx, j.in, j.out, newReplaySums(), replay.Options{}))
+		})
 		first.before = func(*replayRecord) { overtake() }
 		wantError(t, replay.Run(s.ctx, j.in, j.out, first, o), stream.ErrSeqMismatch)
 
