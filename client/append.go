@@ -134,7 +134,7 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		return p, nil
 	}
 	s.begun.Do(func() { s.client.work.Go(s.run) })
-	if err := s.room.Acquire(ctx, p.weight); err != nil {
+	if err := s.reserve(ctx, p); err != nil {
 		return nil, err
 	}
 	p.frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // a copy, which make would zero first
@@ -142,7 +142,7 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	a.mu.Lock()
 	if a.fail != nil {
 		a.mu.Unlock()
-		s.room.Release(p.weight)
+		s.free(p)
 		return nil, a.fail
 	}
 	a.queue = append(a.queue, p)
@@ -159,6 +159,25 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		s.awaken()
 	}
 	return p, nil
+}
+
+// reserve waits until one more append may be unanswered.
+func (s *Stream) reserve(ctx context.Context, p *Pending) error {
+	if err := s.room.Acquire(ctx, p.weight); err != nil || s.slots == nil {
+		return err
+	}
+	err := s.slots.Acquire(ctx, 1)
+	if err != nil {
+		s.room.Release(p.weight)
+	}
+	return err
+}
+
+func (s *Stream) free(p *Pending) {
+	s.room.Release(p.weight)
+	if s.slots != nil {
+		s.slots.Release(1)
+	}
 }
 
 func (s *Stream) awaken() {
@@ -233,7 +252,7 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	}
 	p.frame = nil
 	close(p.done)
-	s.room.Release(p.weight)
+	s.free(p)
 }
 
 // answers are a Stream as the receiver of what its appends are answered with.
@@ -292,6 +311,9 @@ func (s *Stream) failed(i int, err error) {
 	a := &s.appends
 	p := a.queue[i]
 	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
+	if s.sole && !p.unknown && errors.Is(err, stream.ErrProducerWindow) {
+		err = fmt.Errorf("%w: another producer has used the name meanwhile", stream.ErrProducer)
+	}
 	elsewhere := errors.Is(err, wire.ErrNotLeader) && len(s.client.endpoints) > 1
 	if elsewhere {
 		a.moved = err

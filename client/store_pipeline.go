@@ -14,24 +14,49 @@ import (
 type pipeline struct {
 	store.Extension
 	*Stream
+	want uint64 // the sequence number that the next batch must get, or wire.AnySeq
 }
 
 // OpenPipeline implements store.Log.
-func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.ProducerOptions) (store.Pipeline, error) {
-	c, anonymous := p.d.client, id == stream.ProducerID{}
-	options := StreamOptions{Producer: id, Takeover: o.Takeover, NewProducer: o.New, StopOnError: true,
-		ID: p.id, Schema: p.d.schema}
+func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID,
+	o store.ProducerOptions) (store.Pipeline, error) {
+	w, err := p.openPipeline(ctx, StreamOptions{Producer: id, Takeover: o.Takeover, NewProducer: o.New})
+	if err != nil {
+		return nil, err
+	}
+	w.sole = true
+	return w, nil
+}
+
+// AppendAhead returns a pipeline whose batches are appended as by calls of Append: the first with o, and the others
+// with the numbers that follow. Unlike a store.Producer it holds no name, so identical imports can run at once.
+func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.Pipeline, error) {
+	w, err := p.openPipeline(ctx, StreamOptions{Producer: o.Producer, shared: o.Number > 0})
+	if err != nil {
+		return nil, err
+	}
+	w.appends.base = max(1, o.Number)
+	if o.At != nil {
+		w.want = uint64(*o.At)
+	}
+	return w, nil
+}
+
+func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, error) {
+	o.StopOnError, o.ID, o.Schema = true, p.id, p.d.schema
+	anonymous := o.Producer == stream.ProducerID{}
 	var s *Stream
 	err := p.d.whileOpen(ctx, func(ctx context.Context) error {
-		l, err := c.live(ctx)
+		l, err := p.d.client.live(ctx)
 		if err != nil {
 			return err
 		}
-		if !anonymous && !l.welcome.Calls { // such a server frees a name only with the connection
-			return fmt.Errorf("a producer with a name: %w", errLegacy)
+		// Without Calls, a server frees a name only when the connection ends.
+		if !anonymous && !l.welcome.Calls || o.shared && !l.welcome.Shared {
+			return fmt.Errorf("pipelined batches of this producer: %w", errLegacy)
 		}
 		for try := 0; ; try++ { // the server frees a name shortly after its producer is closed
-			s, err = c.open(ctx, p.name, options, anonymous)
+			s, err = p.d.client.open(ctx, p.name, o, anonymous)
 			if !errors.Is(err, wire.ErrProducerBusy) || try == uncertainTries || pause(ctx, try) != nil {
 				return err
 			}
@@ -42,48 +67,46 @@ func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.P
 	}
 	if s.ReadOnly() {
 		s.release()
-		if _, err := p.Producer(ctx, id); errors.Is(err, wire.ErrAccess) { // a handle does not give the reason
+		if _, err := p.Producer(ctx, o.Producer); errors.Is(err, wire.ErrAccess) { // a handle gives no reason
 			return nil, err
 		}
 		return nil, wire.ErrReadOnly
 	}
+	s.slots = p.d.pipelined
 	s.opened.BatchMax = rowsMax // the capacity can change while the handle is open
-	return pipeline{Stream: s}, nil
+	return &pipeline{Stream: s, want: wire.AnySeq}, nil
 }
 
 // Send implements store.Pipeline.
-func (p pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
-	pending, err := p.AppendAsync(ctx, rows)
+func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
+	pending, err := p.submit(ctx, p.want, rows)
 	if err != nil {
 		return nil, err
+	}
+	if p.want != wire.AnySeq {
+		p.want += uint64(pending.count)
 	}
 	return (*receipt)(pending), nil
 }
 
 // Close implements store.Pipeline.
-func (p pipeline) Close() { p.release() }
+func (p *pipeline) Close() { p.release() }
 
 // A receipt is a Pending as a store.Receipt. It never withdraws the batch, because that would end the producer.
 type receipt Pending
 
-// Await implements store.Receipt.
-func (r *receipt) Await(ctx context.Context) bool {
+// Wait implements store.Receipt.
+func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
 	select {
-	case <-r.done:
-		return true
+	case <-r.done: // an outcome is preferred to the context's error
 	default:
+		select {
+		case <-r.done:
+		case <-ctx.Done():
+			return a, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+		}
 	}
-	select {
-	case <-r.done:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// Result implements store.Receipt.
-func (r *receipt) Result() (a store.Appended, err error) {
 	a.First, a.End = r.first, r.end
-	a.Repeated = r.repeated && !r.unknown // otherwise an earlier attempt of this producer stored it
+	a.Repeated = r.repeated && !r.s.random // as in part.Append
 	return a, r.err
 }

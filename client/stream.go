@@ -34,6 +34,8 @@ type Stream struct {
 	random   bool // the producer's id was made for this Stream, and may be replaced
 	ordered  bool
 	repeat   bool
+	shared   bool           // other clients may send batches of the producer too: see wire.Open
+	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
 	stale    *time.Duration // as in StreamOptions
 
 	ctx    context.Context // of run; ends with release or with the Client
@@ -41,6 +43,7 @@ type Stream struct {
 
 	opening chan struct{}       // taken by who asks for a handle
 	room    *semaphore.Weighted // bytes of appends that may be unanswered
+	slots   *semaphore.Weighted // unanswered appends of all pipelines of a Store; nil for other streams
 	wake    chan struct{}       // for run
 
 	// Guarded by opening.
@@ -86,6 +89,8 @@ type StreamOptions struct {
 	Schema *schema.Schema
 	// ID, if not zero, is the ID that the stream must have. Otherwise the error is stream.ErrStreamChanged.
 	ID [16]byte
+
+	shared bool
 }
 
 // Open opens a stream of the server. Errors: those of stream.Open, and wire.ErrAccess.
@@ -115,7 +120,7 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 		client: c, name: name, opening: make(chan struct{}, 1),
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
-		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema,
+		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema, shared: o.shared,
 	}
 	_, _ = rand.Read(s.instance[:])
 	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {
@@ -209,7 +214,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	var opened wire.Opened
 	open := &wire.Open{Producer: s.producer, Instance: s.instance,
 		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name,
-		IDFields: l.welcome.IDFields}
+		IDFields: l.welcome.IDFields, Shared: s.shared && l.welcome.Shared}
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}

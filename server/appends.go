@@ -56,7 +56,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		r.err = wire.ErrShutdown
 	case r.m.Number > 0 && o.unseated != nil:
 		r.err = o.unseated
-	case r.m.Number > 0 && o.seat == nil:
+	case r.m.Number > 0 && o.producer == (stream.ProducerID{}):
 		r.err = fmt.Errorf("%w: a batch number without a producer", stream.ErrOption)
 	}
 	if r.m.TimeoutMillis > 0 {
@@ -193,13 +193,19 @@ func (o *opened) submit(h *Handle, rest []*request) error {
 		}
 		defer o.seat.appending.Unlock()
 		session = o.seat.session
+	} else if rest[0].m.Number > 0 {
+		leave, err := h.registry.producers.visit(producerKey{o.name, o.id, o.producer})
+		if err != nil {
+			return err
+		}
+		defer leave()
 	}
 	o.batches = o.batches[:0]
 	for i, r := range rest[:o.chainLength(rest, h.writer.ChainMax())] {
 		// The last of the group waits for the disk itself, because it is then woken soonest.
 		with := stream.AppendOptions{Number: r.m.Number, Async: i < len(rest)-1}
 		if r.m.Number > 0 {
-			with.Producer = o.seat.key.id
+			with.Producer = o.producer
 		}
 		if r.m.Want != wire.AnySeq {
 			with.At = (*stream.Seq)(&r.m.Want)

@@ -58,7 +58,7 @@ func (w nodeWriter) AppendChain(ctx context.Context, s host.Session, chain []hos
 	for i, b := range chain {
 		batches[i] = w.batch(b.Rows, b.Options)
 		batches[i].Count = b.Count
-		if b.Options.Number > 0 {
+		if b.Options.Number > 0 && s != nil {
 			batches[i].Session = s.(*nodeSession).Session
 		}
 	}

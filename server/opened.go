@@ -28,7 +28,8 @@ type opened struct {
 
 	schema *schema.Schema // the version in which it appends and reads; nil only while it is being opened
 
-	unseated error // why the handle named a producer and got no seat
+	producer stream.ProducerID // that numbers appends; without a seat, they are those of a guest
+	unseated error             // why the handle named a producer and got no seat
 
 	checked time.Time // when moved last looked at the directory; guarded by mu
 
@@ -136,7 +137,8 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 		return nil, err
 	}
 	answer, err := describe(h, m.History)
-	if err == nil && m.Producer != (stream.ProducerID{}) {
+	o.producer = m.Producer
+	if err == nil && m.Producer != (stream.ProducerID{}) && !m.Shared {
 		answer.Newest, err = o.takeSeat(ctx, h, m)
 	}
 	if err != nil {

@@ -78,12 +78,10 @@ type Pipeline interface {
 	Close()
 }
 
-// A Receipt is the outcome of a batch that a Pipeline has taken. It is safe for concurrent use.
+// A Receipt stands for a batch that a Pipeline has taken. It is safe for concurrent use.
 type Receipt interface {
-	// Await waits for the outcome. It reports false if ctx ends first.
-	Await(ctx context.Context) bool
-	// Result returns the outcome after Await. It sets no Partition.
-	Result() (Appended, error)
+	// Wait returns the outcome, without a Partition, or ErrFateUnknown with the context's error.
+	Wait(ctx context.Context) (Appended, error)
 }
 
 // A Log is one partition or a plain stream. Stream documents the methods.

@@ -5,7 +5,6 @@ import (
 	"crypto/sha1"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"strings"
 
 	"example.com/ledger/internal/format/producer"
@@ -143,6 +142,8 @@ type Pending struct {
 
 // Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
 // way, and must not be sent again. Wait may be called any number of times, or never.
+//
+// stream.ErrProducerWindow is no failure: the batch was stored before a reconnect, and the stream has forgotten where.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	done := make([]Appended, 0, len(p.receipts))
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
@@ -154,24 +155,27 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 
 // wait reports whether the outcome is known in all partitions, and calls stored for those that accepted records.
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
+	var unplaced error
 	partial := false
 	for i, r := range p.receipts {
 		if r == nil {
 			continue
 		}
-		if !r.Await(ctx) {
-			return false, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
-		}
-		a, err := r.Result()
-		if err != nil {
+		a, err := r.Wait(ctx)
+		switch {
+		case err == nil:
+			a.Partition, partial = i, true
+			stored(a)
+		case errors.Is(err, ctx.Err()):
+			return false, p.sender.named(err)
+		case errors.Is(err, stream.ErrProducerWindow):
+			unplaced, partial = err, true
+		default:
 			failure = errors.Join(failure, p.sender.s.inPartition(i, err))
-			continue
 		}
-		a.Partition, partial = i, true
-		stored(a)
 	}
 	if failure == nil {
-		return true, nil
+		return true, unplaced
 	}
 	if partial {
 		failure = errors.Join(failure, ErrPartial)

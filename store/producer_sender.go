@@ -180,9 +180,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) ([]Receipt, error)
 // refused is the Receipt for records that a partition did not take.
 type refused struct{ err error }
 
-func (refused) Await(context.Context) bool { return true }
-
-func (r refused) Result() (Appended, error) { return Appended{}, r.err }
+func (r refused) Wait(context.Context) (Appended, error) { return Appended{}, r.err }
 
 // fail notes the failure of a batch, and returns it with the producer's name.
 func (p *sender) fail(index uint64, err error) error {
@@ -231,13 +229,16 @@ func (p *sender) shut() error {
 	p.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
 	defer cancel()
-	_ = p.flush(ctx) // the second flush has the result
+	select {
+	case p.turn <- struct{}{}: // a Send that had begun is over
+		p.endTurn()
+	case <-ctx.Done():
+	}
+	err := p.flush(ctx)
 	for _, pipeline := range p.pipelines {
 		pipeline.Close()
 	}
-	p.turn <- struct{}{} // a Send that had begun may have added a batch
-	p.endTurn()
-	return p.flush(context.Background())
+	return err
 }
 
 // closeSenders closes the selected producers, all at once so that their waits overlap.

@@ -68,6 +68,7 @@ func (m *Hello) decode(b []byte) error {
 //	                      32: a Commit may have a horizon
 //	                      64: a Read and the cursor of a scan may have a session
 //	                      128: the server knows ID fields and long field names
+//	                      512: an Open may share its producer
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -86,6 +87,7 @@ type Welcome struct {
 	Horizons  bool
 	Sessions  bool
 	IDFields  bool
+	Shared    bool
 }
 
 // Type returns TypeWelcome.
@@ -94,7 +96,8 @@ func (*Welcome) Type() Type { return TypeWelcome }
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
 	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)|
-		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)|bitIf(m.Sessions, 64)|bitIf(m.IDFields, 128)))
+		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)|bitIf(m.Sessions, 64)|bitIf(m.IDFields, 128)|
+		bitIf(m.Shared, 512)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -107,7 +110,8 @@ func (m *Welcome) decode(b []byte) error {
 	}
 	*m = Welcome{Version: le.Uint16(b), ReadOnly: b[2]&1 != 0, Moves: b[2]&2 != 0, BodyMax: le.Uint32(b[4:]),
 		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0,
-		Versions: b[2]&16 != 0, Horizons: b[2]&32 != 0, Sessions: b[2]&64 != 0, IDFields: b[2]&128 != 0}
+		Versions: b[2]&16 != 0, Horizons: b[2]&32 != 0, Sessions: b[2]&64 != 0, IDFields: b[2]&128 != 0,
+		Shared: b[3]&2 != 0}
 	return nil
 }
 
@@ -131,6 +135,7 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      16: it has a tag; only if the Welcome allows it
 //	                      32: Opened may have the history; the same
 //	                      64: the client knows ID fields and long field names; the same
+//	                      128: the handle does not hold the producer, so others may use it too; the same
 //	    36   16 stream    with flag 8: the ID that the stream must have
 //	          4 tag       with flag 16: of the handle's schema version; without it, version 1
 //	            name      of the stream, 1 to 64 bytes, then "@3" for a partition
@@ -147,6 +152,7 @@ type Open struct {
 	Tag      uint32   // schema.Schema.Tag in the stream
 	History  bool
 	IDFields bool
+	Shared   bool
 }
 
 // StaleMax is the largest Stale of an Open.
@@ -160,7 +166,7 @@ func (m *Open) appendBody(b []byte) []byte {
 	b = append(b, m.Instance[:]...)
 	pinned := m.Stream != [16]byte{}
 	flags := bitIf(m.Takeover, 1) | bitIf(m.Fresh, 2) | bitIf(m.Bounded, 4) | bitIf(pinned, 8) |
-		bitIf(m.Tagged, 16) | bitIf(m.History, 32) | bitIf(m.IDFields, 64)
+		bitIf(m.Tagged, 16) | bitIf(m.History, 32) | bitIf(m.IDFields, 64) | bitIf(m.Shared, 128)
 	b = le.AppendUint32(b, flags|uint32(max(0, min(m.Stale, StaleMax))/time.Millisecond)<<8)
 	if pinned {
 		b = append(b, m.Stream[:]...)
@@ -195,7 +201,7 @@ func (m *Open) decode(b []byte) error {
 	*m = Open{Producer: stream.ProducerID(b[:16]), Instance: [16]byte(b[16:]),
 		Takeover: b[32]&1 != 0, Fresh: b[32]&2 != 0, Bounded: b[32]&4 != 0,
 		Stale: time.Duration(le.Uint32(b[32:])>>8) * time.Millisecond, Name: string(name), Stream: id,
-		Tagged: tagged, Tag: tag, History: b[32]&32 != 0, IDFields: b[32]&64 != 0}
+		Tagged: tagged, Tag: tag, History: b[32]&32 != 0, IDFields: b[32]&64 != 0, Shared: b[32]&128 != 0}
 	return nil
 }
 

@@ -73,7 +73,7 @@ func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
 			stream.ErrBatchSize, b.Count, len(b.Rows), width)
 		return
 	}
-	if b.Options.Number > 0 {
+	if b.Options.Number > 0 && s != nil {
 		b.Err = s.(*dirSession).prepare(w, &b.Options)
 		if b.Err != nil {
 			return

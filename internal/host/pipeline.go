@@ -91,9 +91,7 @@ type receipt struct {
 	err      error
 }
 
-func (*receipt) Await(context.Context) bool { return true }
-
-func (r *receipt) Result() (store.Appended, error) {
+func (r *receipt) Wait(context.Context) (store.Appended, error) {
 	if r.err != nil {
 		return store.Appended{}, r.err
 	}

@@ -15,7 +15,7 @@ type Writer interface {
 	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error)
 	// AppendChain appends the batches of a connection in order, and sets the outcome of each. None counts as
 	// appended after one that failed. A chain has one batch, or up to ChainMax numbered ones. Numbered batches
-	// belong to s, which this kind of writer has opened.
+	// belong to s, which this kind of writer has opened, or to no session if s is nil.
 	AppendChain(ctx context.Context, s Session, chain []Batch)
 	ChainMax() int
 	// Acknowledge returns when asynchronous appends up to end are as durable as the stream promises. It also

@@ -46,6 +46,9 @@ type sender struct {
 
 	// expected, if not nil, is each target's next sequence number. Records of another client might be duplicates.
 	expected []stream.Seq
+	// waits is set if the server pipelines only for a client that holds the producer, which would shut out an
+	// identical import. Batches then go one at a time.
+	waits bool
 }
 
 // progress is a producer with its newest batch number in each target.
@@ -110,7 +113,7 @@ func (s *sender) send(ctx context.Context, in *input) error {
 	if in.plan.repeated {
 		s.im.report.Duplicates += in.there
 	}
-	if err := s.transfer(ctx, in, in.plan.producer, in.plan.extend); err != nil {
+	if err := s.transfer(ctx, in); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
 	return nil
@@ -200,12 +203,17 @@ func (s *sender) append(ctx context.Context, i int, rows []byte, o stream.Append
 	}
 	o.At = new(s.expected[i])
 	done, err := s.targets[i].AppendWith(ctx, rows, o)
-	if err == nil && done[0].First == *o.At {
+	return done, s.advance(i, done, err)
+}
+
+// advance notes the outcome of a batch that was expected at the end of target i.
+func (s *sender) advance(i int, done []store.Appended, err error) error {
+	if err == nil && done[0].First == s.expected[i] {
 		s.expected[i] = done[0].End
 	} else if errors.Is(err, stream.ErrSeqMismatch) {
 		err = fmt.Errorf("another client appended records that --dedupe has not compared; run it again: %w", err)
 	}
-	return done, err
+	return err
 }
 
 // appendAfter is append for a batch that may be partly stored from u on, unless u is zero. That is ruled
@@ -224,53 +232,4 @@ func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable
 		"rows may be appended twice. Record %d would show that, but cannot be read: %v",
 		in.name, len(rows)/s.im.width, u.seq, u.err)
 	return s.append(ctx, i, rows, o)
-}
-
-// transfer appends an input's batches, without numbers if p is nil. With extend, they follow the
-// producer's stored batches. Otherwise the stored ones are the input's first, and are skipped.
-func (s *sender) transfer(ctx context.Context, in *input, p *progress, extend bool) error {
-	report := &s.im.report
-	uncompared := make([]error, len(s.targets)) // if a target has forgotten the checksum of the last batch so far
-	put := func(i int, number uint64, rows []byte) error {
-		o, count := stream.AppendOptions{Async: true}, uint64(len(rows)/s.im.width)
-		var u unreadable
-		if p != nil {
-			if number == p.newest[i]+1 {
-				u = p.unchecked[i]
-			}
-			if o.Producer, o.Number = p.id, number; extend {
-				o.Number += p.newest[i]
-			} else if number <= p.newest[i] {
-				report.There += count
-				return nil
-			}
-		}
-		done, err := s.appendAfter(ctx, i, in, u, rows, o)
-		if errors.Is(err, stream.ErrProducerUnknown) && (s.im.o.Again || s.im.o.Dedupe) && o.Number == 1 {
-			p = nil // neither depends on what the target has forgotten
-			done, err = s.append(ctx, i, rows, stream.AppendOptions{Async: true})
-		}
-		uncompared[i] = nil
-		switch {
-		case errors.Is(err, stream.ErrProducerWindow) && !extend: // the same import is far ahead elsewhere
-			uncompared[i] = err
-			report.There += count
-			return nil
-		case errors.Is(err, stream.ErrProducerUnknown):
-			return fmt.Errorf("%w; it may have been imported long ago; --again appends it once more", err)
-		case err != nil:
-			return err
-		case done[0].Repeated && p != nil: // the same import is running elsewhere
-			report.There += count
-			return nil
-		case report.Appended == 0:
-			report.First = done[0].First
-		}
-		report.Appended += count
-		return nil
-	}
-	if err := s.im.kept(in, func(src source) error { return s.cut(ctx, src, s.layout, s.encode, put) }); err != nil {
-		return err
-	}
-	return errors.Join(uncompared...)
 }
