@@ -47,9 +47,9 @@ type Producer[T any] struct {
 //
 // A name of 32 hexadecimal digits, with or without dashes, is the producer's ID. For any other name, the ID is the
 // version 5 UUID of "ledger:producer:" and the name, in the URL namespace. One producer at a time has a name: the
-// error is ErrProducerBusy, or stream.ErrLocked if another process writes the directory. A name belongs to a plain
-// stream or one partition. If the stream has forgotten it (see stream.ProducersMax), Newest is 0 and the first
-// batch fails with stream.ErrProducerUnknown.
+// error is ErrProducerBusy, for which a server gets about two seconds to free the name, or stream.ErrLocked if another
+// process writes the directory. A name belongs to a plain stream or one partition. If the stream has forgotten it (see
+// stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
 //
 // With the name "", the producer is anonymous and cannot be resumed. It also routes records to the partitions of a
 // set. If the set grows while batches are on their way, or without this handle's knowledge, it may fail with

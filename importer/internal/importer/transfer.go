@@ -13,6 +13,9 @@ import (
 // remembers that many of each, so all of them are recognized when they are sent again after a reconnect.
 const batchesAhead = 16
 
+// lanesMax is the size of the largest set that gets pipelines. Each takes one of a connection's 1,024 handles.
+const lanesMax = 256
+
 // A remoteLog is a store.Log at a server. An append in a directory does not wait, so it needs no pipeline.
 type remoteLog interface {
 	AppendAhead(ctx context.Context, o stream.AppendOptions) (store.Pipeline, error)
@@ -108,7 +111,7 @@ func (t *transfer) prepare(ctx context.Context, i int, o stream.AppendOptions) e
 		return t.drain(ctx, i)
 	}
 	part, ok := t.targets[i].(*store.Stream)
-	if !ok || l.pipeline != nil || t.waits {
+	if !ok || l.pipeline != nil || t.waits || len(t.lanes) > lanesMax {
 		return nil
 	}
 	log, err := part.Log(ctx, "an import's batch")

@@ -32,6 +32,11 @@ var changes = []operation{
 		check:  appended(4),
 		cli:    func(c *cell) result { return c.pipe(input(c.model.upcoming(4)), "append $S") },
 		http:   func(c *cell) result { return c.request(http.MethodPost, "/records", input(c.model.upcoming(4))) }},
+	{name: "append-producer", group: appendGroup, changes: true, check: appended(2),
+		api: inGo(func(p program) result {
+			p.pipelined = true
+			return p.append(p.model.upcoming(2))
+		})},
 	{name: "follow-tail", group: followGroup, changes: true,
 		api:    inGo(program.follow),
 		python: followInPython,

@@ -39,6 +39,8 @@ type program struct {
 	ctx context.Context
 	db  *store.Store
 	s   *store.Stream
+
+	pipelined bool // it appends through a store.Producer
 }
 
 func inGo(f func(p program) result) action {
@@ -52,7 +54,7 @@ func inGo(f func(p program) result) action {
 		defer func() { c.ok(db.Close()) }()
 		s, err := db.Open(ctx, "s", store.OpenOptions{MaxStaleness: new(time.Duration)})
 		c.ok(err)
-		return f(program{c, ctx, db, s})
+		return f(program{cell: c, ctx: ctx, db: db, s: s})
 	}
 }
 
@@ -205,7 +207,26 @@ func (p program) append(rs []record) result {
 	if p.hasIDs {
 		return p.appendWithIDs(orders, rs)
 	}
-	return outcome(p.typed().Append(p.ctx, orders))
+	return appendValues(p, p.typed(), orders)
+}
+
+func appendValues[T any](p program, typed store.Typed[T], values []T) result {
+	if !p.pipelined {
+		return outcome(typed.Append(p.ctx, values))
+	}
+	name := "gateway"
+	if p.s.Partitions() > 0 {
+		name = ""
+	}
+	producer, err := typed.OpenProducer(p.ctx, name, store.ProducerOptions{})
+	if err != nil {
+		return result{err: err}
+	}
+	for i := range values {
+		_, err := producer.Send(p.ctx, values[i:i+1])
+		p.ok(err)
+	}
+	return result{err: producer.Close()}
 }
 
 func (p program) stat() result {

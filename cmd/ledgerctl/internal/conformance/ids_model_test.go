@@ -120,5 +120,5 @@ func (p program) appendWithIDs(orders []order, rs []record) result {
 	}
 	typed, err := store.Bind[orderWithIDs](p.s)
 	p.ok(err)
-	return outcome(typed.Append(p.ctx, wide))
+	return appendValues(p, typed, wide)
 }

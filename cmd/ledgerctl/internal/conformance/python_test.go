@@ -22,6 +22,7 @@ import (
 // reads the stream after such a row if its check calls holdsModel.
 var withoutPython = []struct{ rows, reason string }{
 	{`dump-reverse|follow-candles|consumers-.*`, "the client has no such request"},
+	{`append-producer`, "the client numbers the batches of the row append itself"},
 	{`query-(csv|jsonl|csv-skip)`, "these are formats of HTTP"},
 	{`export|import.*|backup|migrate|repair|inspect|tier`, "these work on files"},
 	{`stat|segments|verify|retain.*|seal|create.*|alter.*|rm`, "the client does not administer streams"},

@@ -1,0 +1,103 @@
+package embedding
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"testing"
+	"time"
+
+	"example.com/ledger/bench/internal/measure"
+	"example.com/ledger/client"
+	"example.com/ledger/server"
+	"example.com/ledger/shapes"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// pipelineBatches is how many batches one run sends.
+const pipelineBatches = 4096
+
+func pipelineMust[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// pipelineServer returns a client of a new server.
+func pipelineServer(b *testing.B) *client.Client {
+	registry := pipelineMust(server.OpenRegistry(b.TempDir(), server.RegistryOptions{}))
+	s := server.New(registry, server.Options{Access: server.TokenAccess("secret")})
+	l := pipelineMust(net.Listen("tcp", "127.0.0.1:0"))
+	go func() { _ = s.Serve(l) }() // a failure shows in the requests
+	c := pipelineMust(client.Dial(b.Context(), l.Addr().String(), client.Options{Token: "secret"}))
+	b.Cleanup(func() { pipelineMust(0, errors.Join(c.Close(), s.Shutdown(context.Background()), registry.Close())) })
+	return c
+}
+
+// BenchmarkPipeline compares the rate of a store.Producer, of rows and of structs, with that of
+// client.Stream.AppendAsync. The runs alternate, and each has a new stream.
+func BenchmarkPipeline(b *testing.B) {
+	for _, durability := range []stream.Durability{stream.Os, stream.Commit} {
+		for _, size := range []int{1, 256} {
+			b.Run(fmt.Sprintf("durability=%v/batch=%d", durability, size), func(b *testing.B) {
+				c, config := pipelineServer(b), store.Config{Schema: shapes.FillSchema(), Durability: durability}
+				var rates [3]measure.Series
+				for turn := 0; b.Loop(); turn++ {
+					for k := range rates {
+						way := (turn + k) % len(rates)
+						rates[way] = append(rates[way], pipelineRate(b.Context(), c, config, way, size))
+					}
+				}
+				b.ReportMetric(rates[0].Median(), "client-records/s")
+				b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), "rows/client")
+				b.ReportMetric(measure.Ratios(rates[2], rates[0]).Median(), "typed/client")
+			})
+		}
+	}
+}
+
+// pipelineRate returns the records a second of the client (way 0), a producer of rows (1) or one of structs (2).
+func pipelineRate(ctx context.Context, c *client.Client, config store.Config, way, size int) float64 {
+	db := c.Store()
+	pipelineMust(0, db.Create(ctx, "fills", config))
+	s := pipelineMust(db.Open(ctx, "fills", store.OpenOptions{}))
+	defer func() { pipelineMust(0, errors.Join(s.Close(), db.Remove(ctx, "fills"))) }()
+	typed, fills := pipelineMust(store.Bind[shapes.Fill](s)), make([]shapes.Fill, size)
+	for i := range fills {
+		fills[i] = shapes.Fill{TS: int64(i), Px: int32(10_000 + i), Qty: int32(1 + i%89)}
+	}
+	rows := pipelineMust(typed.Encode(ctx, nil, fills))
+	var took time.Duration
+	switch way {
+	case 0:
+		options := client.StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true}
+		took = pipelineClient(ctx, pipelineMust(c.OpenWith(ctx, "fills", options)), rows)
+	case 1:
+		took = pipelineProducer(ctx, pipelineMust(s.OpenProducer(ctx, "gateway", store.ProducerOptions{})), rows)
+	default:
+		took = pipelineProducer(ctx, pipelineMust(typed.OpenProducer(ctx, "gateway", store.ProducerOptions{})), fills)
+	}
+	return float64(pipelineBatches*size) / took.Seconds()
+}
+
+func pipelineClient(ctx context.Context, s *client.Stream, rows []byte) time.Duration {
+	began := time.Now()
+	var last *client.Pending
+	for range pipelineBatches {
+		last = pipelineMust(s.AppendAsync(ctx, rows))
+	}
+	_, _, err := last.Wait(ctx)
+	return pipelineMust(time.Since(began), err)
+}
+
+func pipelineProducer[T any](ctx context.Context, p *store.Producer[T], values []T) time.Duration {
+	began := time.Now()
+	for range pipelineBatches {
+		pipelineMust(p.Send(ctx, values))
+	}
+	err := p.Flush(ctx)
+	return pipelineMust(time.Since(began), err)
+}
