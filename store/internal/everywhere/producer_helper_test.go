@@ -41,6 +41,7 @@ type producerNode struct {
 	node     *cluster.Node
 	registry *server.Registry
 	server   *server.Server
+	limits   server.Limits
 }
 
 func producerSites(t *testing.T, test func(*producerSite), kinds ...string) {
@@ -86,7 +87,7 @@ func (s *producerSite) addNode(peers []string) []string {
 
 func (n *producerNode) serve(dir string, l net.Listener) {
 	n.registry = must(server.OpenRegistry(dir, server.RegistryOptions{Node: n.node}))
-	s := server.New(n.registry, server.Options{Access: server.TokenAccess("secret")})
+	s := server.New(n.registry, server.Options{Access: server.TokenAccess("secret"), Limits: n.limits})
 	n.server = s
 	n.address.Store(l.Addr().String())
 	go func() { _ = s.Serve(l) }() // a failure shows in the requests

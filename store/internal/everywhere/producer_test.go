@@ -108,7 +108,6 @@ func TestProducerStopsAtTheFirstFailure(t *testing.T) {
 	})
 }
 
-// Each partition's window alone is below the server's limit on unanswered requests, but their sum is not.
 func TestProducerRoutesToASet(t *testing.T) {
 	producerSites(t, func(s *producerSite) {
 		set := s.create(store.Config{Partitions: 8})
@@ -124,8 +123,8 @@ func TestProducerRoutesToASet(t *testing.T) {
 			must(p.Send(s.ctx, batch(n)))
 		}
 		done := must(p.Append(s.ctx, batch(300)))
-		if len(done) != 8 || done[7].Partition != 7 || len(s.conns) > 1 {
-			s.Errorf("%+v, over %d connections", done, len(s.conns))
+		if len(done) != 8 || done[7].Partition != 7 {
+			s.Errorf("a batch for all partitions: %+v", done)
 		}
 		if s.kind != "cluster" {
 			check(s.T, set.Stream().Grow(s.ctx, 11))
@@ -143,6 +142,44 @@ func TestProducerRoutesToASet(t *testing.T) {
 			s.Errorf("%d records, want %d", count, 40*302)
 		}
 	})
+}
+
+// A server disconnects a client that has too many unanswered requests.
+func TestProducersShareTheLimitOfAConnection(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		s.create(store.Config{Partitions: 8})
+		check(s.T, s.db.Close())
+		s.nodes[0].limits.Pending = 16
+		s.restart()
+		s.breakConnections()
+		p := s.producer(s.open(s.connect(), "s"), "")
+		s.send(p, 1, 1000)
+		check(s.T, p.Close())
+		if len(s.conns) != 1 {
+			s.Errorf("the client connected %d times", len(s.conns))
+		}
+	}, "server")
+}
+
+// The pipeline of an import holds no name, so it must give way to a producer that does.
+func TestProducerKeepsSharedPipelinesOut(t *testing.T) {
+	type remoteLog interface {
+		AppendAhead(context.Context, stream.AppendOptions) (store.Pipeline, error)
+	}
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{})
+		log := must(ticks.Stream().Log(s.ctx, "a test")).(remoteLog)
+		shared := must(log.AppendAhead(s.ctx, stream.AppendOptions{Producer: gatewayID, Number: 1}))
+		defer shared.Close()
+		send := func(number uint64) error {
+			receipt := must(shared.Send(s.ctx, must(ticks.Encode(s.ctx, nil, producerBatch(number)))))
+			return failure(receipt.Wait(s.ctx))
+		}
+		check(s.T, send(1))
+		p := s.producer(ticks, "gateway")
+		wantError(s.T, send(2), store.ErrProducerBusy)
+		s.holds(ticks, p.Newest())
+	}, "server", "cluster")
 }
 
 func TestProducerSendsConcurrently(t *testing.T) {
