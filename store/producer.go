@@ -5,7 +5,6 @@ import (
 	"crypto/sha1"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"strings"
 
 	"example.com/ledger/internal/format/producer"
@@ -48,9 +47,9 @@ type Producer[T any] struct {
 //
 // A name of 32 hexadecimal digits, with or without dashes, is the producer's ID. For any other name, the ID is the
 // version 5 UUID of "ledger:producer:" and the name, in the URL namespace. One producer at a time has a name: the
-// error is ErrProducerBusy, or stream.ErrLocked if another process writes the directory. A name belongs to a plain
-// stream or one partition. If the stream has forgotten it (see stream.ProducersMax), Newest is 0 and the first
-// batch fails with stream.ErrProducerUnknown.
+// error is ErrProducerBusy, for which a server gets about two seconds to free the name, or stream.ErrLocked if another
+// process writes the directory. A name belongs to a plain stream or one partition. If the stream has forgotten it (see
+// stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
 //
 // With the name "", the producer is anonymous and cannot be resumed. It also routes records to the partitions of a
 // set. If the set grows while batches are on their way, or without this handle's knowledge, it may fail with
@@ -146,6 +145,8 @@ type Pending struct {
 
 // Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
 // way, and must not be sent again. Wait may be called any number of times, or never.
+//
+// stream.ErrProducerWindow is no failure: the batch was stored before a reconnect, and the stream has forgotten where.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	done := make([]Appended, 0, len(p.receipts))
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
@@ -157,24 +158,27 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 
 // wait reports whether the outcome is known in all partitions, and calls stored for those that accepted records.
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
+	var unplaced error
 	partial := false
 	for i, r := range p.receipts {
 		if r == nil {
 			continue
 		}
-		if !r.Await(ctx) {
-			return false, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
-		}
-		a, err := r.Result()
-		if err != nil {
+		a, err := r.Wait(ctx)
+		switch {
+		case err == nil:
+			a.Partition, partial = i, true
+			stored(a)
+		case errors.Is(err, ctx.Err()):
+			return false, p.sender.named(err)
+		case errors.Is(err, stream.ErrProducerWindow):
+			unplaced, partial = err, true
+		default:
 			failure = errors.Join(failure, p.sender.s.inPartition(i, err))
-			continue
 		}
-		a.Partition, partial = i, true
-		stored(a)
 	}
 	if failure == nil {
-		return true, nil
+		return true, unplaced
 	}
 	if partial {
 		failure = errors.Join(failure, ErrPartial)
