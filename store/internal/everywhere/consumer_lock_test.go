@@ -3,6 +3,7 @@ package everywhere
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -236,6 +237,7 @@ func afterEachLoss(t *testing.T, test func(*testing.T, *consumerSite, *consumerL
 				s.add(0)
 				p := s.program("s")
 				first := s.loop(p.Typed, store.ConsumeOptions{Restart: true})
+				first.program = p
 				first.wantStep(0)
 				test(t, s, first, func() { loss.lose(s, p) })
 			})
@@ -272,7 +274,11 @@ func TestConsumerReplacedWhileIdleGetsNothing(t *testing.T) {
 		successor := must(s.program("s").Stream().Consumer(s.ctx, "c"))
 		s.until(func() bool {
 			successor.Unlock()
-			return successor.Lock(s.ctx) == nil
+			err := successor.Lock(s.ctx)
+			if errors.Is(err, stream.ErrConsumerBusy) { // the loss hit the commit's response, so the loop locked again
+				first.program.disconnect()
+			}
+			return err == nil
 		})
 		s.add(1)
 		first.wantNothing()

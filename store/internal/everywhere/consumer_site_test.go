@@ -207,6 +207,8 @@ type consumerLoop struct {
 	steps  chan []tick
 	resume chan struct{}
 	stop   func() // leaves the loop without a commit
+
+	program *consumerProgram // set by afterEachLoss
 }
 
 func (s *consumerSite) loop(ticks store.Typed[tick], o store.ConsumeOptions) *consumerLoop {
