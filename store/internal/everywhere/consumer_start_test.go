@@ -69,7 +69,8 @@ func TestConsumeRestartsOnce(t *testing.T) {
 	everywhere(t, 16, []int{0}, func(t *testing.T, f *fixture) {
 		f.fill(0, 10)
 		var firsts []uint64
-		for ticks, err := range f.ticks.Consume(f.ctx, "c", store.ConsumeOptions{Start: store.FromSeq(5), Restart: true}) {
+		o := store.ConsumeOptions{Start: store.FromSeq(5), Restart: true}
+		for ticks, err := range f.ticks.Consume(f.ctx, "c", o) {
 			check(t, err)
 			firsts = append(firsts, ticks[0].Seq)
 			if len(firsts) == 2 {
