@@ -159,7 +159,7 @@ func (c producerConn) Read(b []byte) (int, error) {
 		return n, err
 	}
 	<-deaf
-	if _, closed := c.Conn.Write(nil); closed != nil {
+	if _, closed := c.Write(nil); closed != nil {
 		return 0, closed
 	}
 	return n, err

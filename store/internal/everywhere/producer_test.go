@@ -35,7 +35,8 @@ func TestProducerNameIsExclusive(t *testing.T) {
 			s.Errorf("the first batch: %+v", done)
 		}
 		other := s.open(s.db, "s")
-		wantError(s.T, failure(other.OpenProducer(s.ctx, "4e40124f-efa3-5e69-b08a-cb1633c98eff", store.ProducerOptions{})),
+		const asUUID = "4e40124f-efa3-5e69-b08a-cb1633c98eff"
+		wantError(s.T, failure(other.OpenProducer(s.ctx, asUUID, store.ProducerOptions{})),
 			store.ErrProducerBusy)
 		o := stream.AppendOptions{Producer: gatewayID, Number: 2}
 		wantError(s.T, failure(other.AppendWith(s.ctx, producerBatch(2), o)), store.ErrProducerBusy)
