@@ -23,23 +23,19 @@ const retryPause = 50 * time.Millisecond
 type output struct {
 	*store.Stream
 	log        *slog.Logger
-	appendTime bool       // the stream sets ts, so ts is not compared
+	appendTime bool       // the stream is known to set ts, so ts is not compared
 	next       stream.Seq // the number of the next output that the state makes
 	end        stream.Seq // the outputs below are stored
 	warned     bool       // of outputs that are gone
 }
 
 func openOutput(ctx context.Context, s *store.Stream, log *slog.Logger) (*output, error) {
-	config, err := describe(ctx, s)
-	if err != nil {
-		return nil, err
-	}
 	// Sync reaches the writer, which first recovers the stream. Until then the end is not certain.
 	if err := s.Sync(ctx); err != nil {
 		return nil, fmt.Errorf("replay: %s: %w", s.Name(), err)
 	}
 	span, err := firstSpan(ctx, s, store.ScanRequest{})
-	return &output{Stream: s, log: log, appendTime: config.AppendTime, next: config.FirstSeq, end: span.End}, err
+	return &output{Stream: s, log: log, end: span.End}, err
 }
 
 // check fails with stream.ErrRewound if the stream has lost outputs below p.
@@ -125,7 +121,8 @@ func (o *output) compare(ctx context.Context, rows []byte) error {
 		}
 		for i, at := range records.At {
 			seq := stream.Seq(records.Segment.SeqAt(int(at)))
-			if err := o.compareRecord(seq, stored[i*width:][:width], rows[int(seq-o.next)*width:][:width]); err != nil {
+			made := rows[int(seq-o.next)*width:][:width]
+			if err := o.compareRecord(ctx, seq, stored[i*width:][:width], made); err != nil {
 				return err
 			}
 		}
@@ -147,7 +144,7 @@ func (o *output) warnOnce(gone error) {
 }
 
 // compareRecord ignores what the stream sets: seq, padding, and with AppendTime ts.
-func (o *output) compareRecord(seq stream.Seq, stored, made []byte) error {
+func (o *output) compareRecord(ctx context.Context, seq stream.Seq, stored, made []byte) error {
 	const offTS = 8
 	if bytes.Equal(stored[offTS:], made[offTS:]) {
 		return nil
@@ -155,7 +152,14 @@ func (o *output) compareRecord(seq stream.Seq, stored, made []byte) error {
 	const differs = "%w: record %d of %s has %s %v, and the replay makes %v"
 	storedTS, madeTS := int64(le.Uint64(stored[offTS:])), int64(le.Uint64(made[offTS:]))
 	if storedTS != madeTS && !o.appendTime {
-		return fmt.Errorf(differs, ErrDiverged, seq, o.Name(), "ts", storedTS, madeTS)
+		config, err := describe(ctx, o.Stream)
+		if err != nil {
+			return err
+		}
+		if !config.AppendTime {
+			return fmt.Errorf(differs, ErrDiverged, seq, o.Name(), "ts", storedTS, madeTS)
+		}
+		o.appendTime = true
 	}
 	for _, m := range o.Schema().Members() {
 		if !bytes.Equal(m.Bytes(stored), m.Bytes(made)) {

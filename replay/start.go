@@ -17,15 +17,15 @@ import (
 var errOtherVersion = errors.New("the state has another version")
 
 // start checks the streams, and restores the newest snapshot that fits them.
-func (r *runner[In, Out]) start(ctx context.Context) error {
+func (r *runner[In, Out]) start(ctx context.Context) (err error) {
 	in, out := r.in.Stream(), r.out.Stream()
-	config, err := describe(ctx, in)
-	switch {
-	case err != nil:
-		return err
-	case !config.Compaction.IsZero():
-		return fmt.Errorf("%w: %s is compacted, so a replay would not see the same inputs", stream.ErrOption, in.Name())
-	case out != nil && out.ID() == in.ID():
+	for _, s := range []*store.Stream{in, out} {
+		if s != nil && s.Partitions() > 0 {
+			return fmt.Errorf("%w: %s is a set of partitions, whose records have no reproducible order: "+
+				"replay each partition by itself, as in %[2]s@0", stream.ErrOption, s.Name())
+		}
+	}
+	if out != nil && out.ID() == in.ID() {
 		return fmt.Errorf("%w: %s cannot be both the input and the output", stream.ErrOption, in.Name())
 	}
 	// The output's end is read first, so that the input's end covers all that another instance has applied.
@@ -34,26 +34,45 @@ func (r *runner[In, Out]) start(ctx context.Context) error {
 			return err
 		}
 	}
-	span, err := firstSpan(ctx, in, store.ScanRequest{From: &config.FirstSeq})
+	span, err := firstSpan(ctx, in, store.ScanRequest{})
 	if err != nil {
 		return err
 	}
 	r.next, r.end = span.Next, span.End
-	if r.snapshots != nil {
-		if err := r.restore(ctx); err != nil {
-			return err
-		}
+	restored, older, err := r.restore(ctx)
+	if err == nil && !restored {
+		err = r.begin(ctx)
+	}
+	if err == nil && r.snapshots != nil {
+		err = r.hold(ctx, older)
+	}
+	if err != nil {
+		return err
 	}
 	r.saved = r.next.Seq
 	return r.report()
 }
 
-// describe returns the settings of a plain stream or one partition.
-func describe(ctx context.Context, s *store.Stream) (store.Config, error) {
-	if s.Partitions() > 0 {
-		return store.Config{}, fmt.Errorf("%w: %s is a set of partitions, whose records have no reproducible order: "+
-			"replay each partition by itself, as in %[2]s@0", stream.ErrOption, s.Name())
+// begin moves to the first records that the streams ever had.
+func (r *runner[In, Out]) begin(ctx context.Context) error {
+	in := r.in.Stream()
+	config, err := describe(ctx, in)
+	if err != nil {
+		return err
 	}
+	if !config.Compaction.IsZero() {
+		return fmt.Errorf("%w: %s is compacted, so a replay would not see the same inputs", stream.ErrOption, in.Name())
+	}
+	r.next.Seq = config.FirstSeq
+	if r.output != nil {
+		config, err = describe(ctx, r.output.Stream)
+		r.output.next = config.FirstSeq
+	}
+	return err
+}
+
+// describe returns a stream's settings. It visits every segment, so a start from a snapshot does without it.
+func describe(ctx context.Context, s *store.Stream) (store.Config, error) {
 	all, err := s.Describe(ctx)
 	if err != nil {
 		return store.Config{}, fmt.Errorf("replay: %s: %w", s.Name(), err)
@@ -73,8 +92,11 @@ func firstSpan(ctx context.Context, s *store.Stream, r store.ScanRequest) (span 
 	return span, fmt.Errorf("replay: %s: a scan ended without a checkpoint", s.Name())
 }
 
-func (r *runner[In, Out]) restore(ctx context.Context) error {
-	oldest := r.next.Seq
+// restore loads the newest usable snapshot. It also returns the input at which a fallback would begin.
+func (r *runner[In, Out]) restore(ctx context.Context) (restored bool, older stream.Seq, _ error) {
+	if r.snapshots == nil {
+		return false, 0, nil
+	}
 	for i, seq := range slices.Backward(r.snapshots.found) {
 		path := r.snapshots.path(seq)
 		s, err := r.snapshots.read(seq)
@@ -89,18 +111,18 @@ func (r *runner[In, Out]) restore(ctx context.Context) error {
 			err = r.state.UnmarshalBinary(s.state)
 		}
 		if err != nil {
-			return fmt.Errorf("replay: load %s: %w", path, err)
+			return false, 0, fmt.Errorf("replay: load %s: %w", path, err)
 		}
 		r.next, r.end = s.input, max(r.end, s.input.Seq)
 		if r.output != nil {
 			r.output.next = s.output.Seq
 		}
 		if i > 0 {
-			oldest = r.snapshots.found[i-1]
+			older = r.snapshots.found[i-1]
 		}
-		break
+		return true, older, nil
 	}
-	return r.hold(ctx, oldest)
+	return false, 0, nil
 }
 
 // check returns nil if the streams still have the history that a snapshot was made from.
