@@ -90,7 +90,8 @@ func TestConsumersOfNestedPrincipals(t *testing.T) {
 	s := startSite(t, newRoot(t, "a"), false)
 	s.grant("desk read *", "desk.eu read *")
 	desk, eu := s.open("desk", "a", client.StreamOptions{}), s.open("desk.eu", "a", client.StreamOptions{})
-	check(t, eu.Consumer("desk.eu.risk").Commit(bounded(t), 1))
-	check(t, desk.Consumer("desk.us.risk").Commit(bounded(t), 1))
+	check(t, eu.Consumer("desk.eu.risk").Commit(bounded(t), 1))   //nolint:staticcheck // a released API
+	check(t, desk.Consumer("desk.us.risk").Commit(bounded(t), 1)) //nolint:staticcheck // a released API
+	//nolint:staticcheck // a released API
 	wantError(t, "another principal's consumer", desk.Consumer("desk.eu.risk").Reset(bounded(t), 0), ErrAccess)
 }

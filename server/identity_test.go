@@ -24,9 +24,10 @@ func errorOf[T any](_ T, err error) error { return err }
 
 // everyOperation tries all that a client's handle can do.
 func everyOperation(ctx context.Context, s *client.Stream) map[string]error {
-	c := s.Consumer("risk")
+	c := s.Consumer("risk") //nolint:staticcheck // a released API
 	_, _, span := s.Span(ctx, 0, 3, 0, 3)
 	return map[string]error{
+		//nolint:staticcheck // a released API
 		"span": span, "learn": errorOf(s.Learn(ctx, "sym", "AAPL")), "append": appendRecord(ctx, s),
 		"range": firstError(s.Range(ctx, 0, 3)), "tail": firstError(s.Tail(ctx, 0)), "wait": s.WaitDurable(ctx, 1),
 		"stats": errorOf(s.Stats(ctx)), "cursors": errorOf(s.Cursors(ctx)), "position": errorOf(c.Position(ctx)),
@@ -51,6 +52,7 @@ func TestHandleOfRecreatedStream(t *testing.T) {
 		ctx, as := bounded(t), client.StreamOptions{Producer: gatewayID}
 		old := s.open("ops", "a", as)
 		s.recreate("a")
+		//nolint:staticcheck // a released API
 		wantError(t, "learn, first of all", errorOf(old.Learn(ctx, "sym", "AAPL")), stream.ErrStreamChanged)
 		successor := s.open("ops", "a", as) // the old handle does not occupy its producer
 		for _, when := range []string{"same connection", "after a reconnect"} {

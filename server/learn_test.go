@@ -16,12 +16,13 @@ import (
 func TestLearnAfterDictionaryLoss(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		st, ctx := s.open("ops", "a", client.StreamOptions{}), bounded(t)
-		check(t, errorOf(st.Learn(ctx, "sym", "ETH-USD")))
-		fills, err := client.Bind[shapes.Fill](st)
+		check(t, errorOf(st.Learn(ctx, "sym", "ETH-USD"))) //nolint:staticcheck // a released API
+		fills, err := client.Bind[shapes.Fill](st)         //nolint:staticcheck // a released API
 		check(t, err)
 		_, _, err = fills.Append(ctx, []shapes.Fill{{Sym: 1}})
 		check(t, err)
 		check(t, os.Remove(filepath.Join(s.root, "a", dictionary.File)))
+		//nolint:staticcheck // a released API
 		if codes, err := st.Learn(ctx, "sym", "TSLA"); !slices.Equal(codes, []uint64{2}) {
 			t.Errorf("got codes %v, %v; want 2", codes, err)
 		}
@@ -32,6 +33,7 @@ func TestLearnAfterDictionaryLoss(t *testing.T) {
 func TestLearnInvalidUTF8(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		st, ctx := s.open("ops", "a", client.StreamOptions{}), bounded(t)
+		//nolint:staticcheck // a released API
 		wantError(t, "client", errorOf(st.Learn(ctx, "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
 		if s.node != nil {
 			wantError(t, "node", errorOf(s.node.Learn(ctx, "a", "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)

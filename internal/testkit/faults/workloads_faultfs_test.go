@@ -38,6 +38,7 @@ func learn(d *desk, rng *rand.Rand, codes map[string]uint64) error {
 	for step := 0; err == nil && d.rest(rng, 200*time.Millisecond); step++ {
 		text := fmt.Sprint("SYM", step/2+rng.IntN(4))
 		var got []uint64
+		//nolint:staticcheck // a released API
 		if got, err = s.Learn(d.ctx, "producer", text); err == nil {
 			if old, known := codes[text]; known && old != got[0] {
 				return fmt.Errorf("%s had code %d, and has %d", text, old, got[0])
@@ -91,7 +92,7 @@ func (w *consumer) run(d *desk, rng *rand.Rand) error {
 }
 
 func (w *consumer) step(d *desk, s *client.Stream) error {
-	risk := s.Consumer("risk")
+	risk := s.Consumer("risk") //nolint:staticcheck // a released API
 	at, err := risk.Position(d.ctx)
 	if err != nil {
 		return err

@@ -51,8 +51,8 @@ func (v *versioned) bindNamed() {
 	}
 	s, err := v.dial().OpenWith(ctx, v.expand("s$PART"), client.StreamOptions{Schema: first})
 	v.ok(err)
-	_, err = client.Bind[misleading](s)
+	_, err = client.Bind[misleading](s) //nolint:staticcheck // a released API
 	v.is(err, stream.ErrSchemaMismatch)
-	_, err = client.Bind[neutral](s)
+	_, err = client.Bind[neutral](s) //nolint:staticcheck // a released API
 	v.ok(err)
 }

@@ -366,7 +366,7 @@ func (v *versioned) fieldInPadding() {
 	v.ok(err)
 	_, _, err = s.Append(ctx, v.rowOf(6))
 	v.ok(err)
-	_, err = client.Bind[after](s)
+	_, err = client.Bind[after](s) //nolint:staticcheck // a released API
 	v.is(err, stream.ErrSchemaMismatch)
 	v.holdsFees(7, 7, 7, 9, 7, 7)
 }
@@ -470,7 +470,7 @@ func (v *versioned) dictionary() {
 	}
 	old, err := v.dial().Open(ctx, v.expand("s$PART"))
 	v.ok(err)
-	_, err = old.Learn(ctx, "c", "S127")
+	_, err = old.Learn(ctx, "c", "S127") //nolint:staticcheck // a released API
 	v.is(err, stream.ErrSchemaChanged)
 	if f, err := old.Stats(ctx); err != nil || len(f.Texts) != 1 || len(f.Texts["c"]) < 127 {
 		v.Errorf("version 1 has the strings of %d fields, %v", len(f.Texts), err)
