@@ -62,7 +62,8 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 		return nil, err
 	}
 	rows := make([]T, len(table.Rows))
-	if err := fields.Results(ctx, structs.ValuesOf(rows), table, s, s.Schema()); err != nil {
+	err = fields.Results(ctx, structs.ValuesOf(rows), table, s, report.Request{Name: name, Args: args})
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
 	if w, canWarn := s.store.backend.(warner); canWarn {

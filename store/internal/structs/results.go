@@ -1,10 +1,12 @@
 package structs
 
 import (
+	"cmp"
 	"context"
 	"encoding"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,18 +23,19 @@ import (
 type results struct {
 	stream     Stream
 	schema     *schema.Schema
+	request    report.Request
 	listing    bool                   // see package codetext
 	dictionary *dictionary.Dictionary // nil until a cell needs it
 }
 
-// Results sets zero values from as many rows of a query on a stream with that schema.
-func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, own *schema.Schema) error {
-	r := results{stream: from, schema: own}
+// Results sets zero values from as many rows of a query on a stream.
+func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, of report.Request) error {
+	r := results{stream: from, schema: from.Schema(), request: of}
 	var names []string
 	for _, c := range table.Columns {
 		names = append(names, c.Name)
 	}
-	r.listing = len(names) > 0 && codetext.IsListing(names[0])
+	r.listing = of.Name == "latest" && len(names) > 0 && codetext.IsListing(names[0])
 	for _, f := range s.fields {
 		at := slices.Index(names, f.Name)
 		if at < 0 {
@@ -42,14 +45,40 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 		if err := r.check(&f, table.Columns[at]); err != nil {
 			return fmt.Errorf("%w: %s: %w", stream.ErrSchemaMismatch, f.label, err)
 		}
+		c, source := table.Columns[at], r.sourceOf(f.Name)
 		for i, row := range table.Rows {
-			value := reflect.NewAt(f.typ, to.shifted(f.offset).at(i)).Elem()
-			if err := r.set(ctx, &f, value, table.Columns[at], row[at]); err != nil {
+			var err error
+			cell := row[at]
+			if f.dict || c.Kind == report.TextColumn {
+				other := strings.Contains(source, ".") || of.Name == "reconcile" && row[0] == "extra"
+				cell, err = r.stringOf(ctx, &f, source, other, cell)
+			}
+			if err == nil {
+				err = r.set(&f, reflect.NewAt(f.typ, to.shifted(f.offset).at(i)).Elem(), c, cell)
+			}
+			if err != nil {
 				return fmt.Errorf("row %d: %s: %w", i, f.label, err)
 			}
 		}
 	}
 	return nil
+}
+
+// sourceOf returns the field whose strings a column of text has, as in last(sym) or last(q.sym) as name.
+func (r *results) sourceOf(column string) string {
+	if r.request.Name == "positions" && column == "account" { // of two fields, and never code 0
+		return ""
+	}
+	const argument = `\(\s*([\pL\w.]+)[\s)]+`
+	named := regexp.MustCompile(argument + `(?i:as)\s*["']?` + regexp.QuoteMeta(column) + `["']?\s*(,|$)`)
+	match := named.FindStringSubmatch(r.request.Args["select"])
+	if match == nil {
+		match = regexp.MustCompile(argument).FindStringSubmatch(column)
+	}
+	if match == nil {
+		return column
+	}
+	return match[1]
 }
 
 // parsesText reports whether a field of type t gets a cell through UnmarshalText. A named integer does so only
@@ -81,12 +110,7 @@ func (r *results) check(f *field, c report.Column) error {
 	return nil
 }
 
-func (r *results) set(ctx context.Context, f *field, v reflect.Value, c report.Column, cell string) (err error) {
-	if f.dict || c.Kind == report.TextColumn {
-		if cell, err = r.stringOf(ctx, f, cell); err != nil {
-			return err
-		}
-	}
+func (r *results) set(f *field, v reflect.Value, c report.Column, cell string) error {
 	switch {
 	case cell == "" && (v.Kind() == reflect.Pointer || v.Kind() == reflect.String || v.Type() == timeType):
 		return nil
@@ -111,21 +135,18 @@ func (r *results) set(ctx context.Context, f *field, v reflect.Value, c report.C
 }
 
 func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell string) error {
-	if c.Kind == report.TimeColumn && cell != "0" {
-		t, err := time.Parse(time.RFC3339Nano, cell)
+	if c.Kind == report.TimeColumn || v.Type() == timeType || f.unit != 0 {
+		t, err := r.parseTime(c, cell)
 		if err != nil {
 			return err
 		}
 		if v.Type() == timeType {
-			v.Set(reflect.ValueOf(t.UTC()))
+			v.Set(reflect.ValueOf(t))
 			return nil
 		}
-		unit := r.schema.Unit()
-		if f.unit != 0 {
-			unit = f.unit
-		}
+		unit := cmp.Or(f.unit, r.schema.Unit())
 		count, ok := countOf(t, unit)
-		if !ok {
+		if !ok && !t.IsZero() {
 			return errTime(t, unit)
 		}
 		cell = strconv.FormatInt(count, 10)
@@ -137,10 +158,6 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 			return err
 		}
 		return setInteger(v.Type(), v.Addr().UnsafePointer(), n, kind)
-	case v.Type() == timeType: // an aggregate of a field such as venue_ts is printed as a number
-		n, err := parseNumber(cell, schema.I64, 0)
-		v.Set(reflect.ValueOf(timeOf(n, r.schema.Unit(), true)))
-		return err
 	case v.Kind() == reflect.Float64:
 		n, err := strconv.ParseFloat(cell, 64)
 		v.SetFloat(n)
@@ -149,26 +166,36 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 	return fmt.Errorf("%w: %v does not have the size of %v", stream.ErrSchemaMismatch, v.Type(), f.Kind)
 }
 
-// stringOf undoes the spellings of package codetext, in which a code without a string looks like a string.
-func (r *results) stringOf(ctx context.Context, f *field, cell string) (string, error) {
-	m, isField := r.schema.Member(f.Name)
-	isField = isField && !m.Kind.IsID()
-	if !isField && !f.dict {
+// parseTime also takes a number, which is how no time and an aggregate of a field such as venue_ts are printed.
+func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
+	if c.Kind == report.TimeColumn && cell != "0" {
+		t, err := time.Parse(time.RFC3339Nano, cell)
+		return t.UTC(), err
+	}
+	n, err := parseNumber(cell, schema.I64, 0)
+	return timeOf(n, r.schema.Unit(), true), err
+}
+
+// stringOf undoes the spellings of package codetext, in which a code without a string looks like a string. The cell
+// is a value of the field source, which with other is that of the query's second stream.
+func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
+	m, isField := r.schema.Member(source)
+	if m.Kind.IsID() || !isField && !strings.Contains(source, ".") {
 		return cell, nil
 	}
 	if inner, ok := codetext.Unescape(cell); ok && r.listing {
 		return inner, nil
 	}
 	digits, isCode := codetext.CutCode(cell)
-	if !isCode && !codetext.IsDigits(cell) {
-		return cell, nil
-	}
 	if !isCode {
 		digits = cell
 	}
-	if !isField {
-		return "", fmt.Errorf("%w: %q may be a string or a code; name the column after its field",
+	switch {
+	case other && (isCode || cell == "0"):
+		return "", fmt.Errorf("%w: %q of the other stream may be a string or a code; use Stream.Query",
 			report.ErrDictionary, cell)
+	case other, !isCode && !codetext.IsDigits(cell):
+		return cell, nil
 	}
 	if r.dictionary == nil {
 		var err error
@@ -176,8 +203,8 @@ func (r *results) stringOf(ctx context.Context, f *field, cell string) (string, 
 			return "", err
 		}
 	}
-	_, isString := r.dictionary.Number(f.Name, cell)
-	_, digitsTaken := r.dictionary.Number(f.Name, digits)
+	_, isString := r.dictionary.Number(source, cell)
+	_, digitsTaken := r.dictionary.Number(source, digits)
 	if r.listing && (isCode || cell == "0") { // such a string would be escaped
 		isString = false
 	}
@@ -186,10 +213,10 @@ func (r *results) stringOf(ctx context.Context, f *field, cell string) (string, 
 		return "", r.dictionary.Err()
 	case isString && isCode && digitsTaken:
 		return "", fmt.Errorf("%w: %q may be a string or a code", report.ErrDictionary, cell)
-	case isString, !f.dict && !r.dictionary.Has(f.Name):
+	case isString, !f.dict && !r.dictionary.Has(source):
 		return cell, nil
 	case digits != "0":
-		return "", fmt.Errorf("%w: the code %s of %s has no string", report.ErrDictionary, digits, f.Name)
+		return "", fmt.Errorf("%w: the code %s of %s has no string", report.ErrDictionary, digits, source)
 	}
 	return "", nil
 }
