@@ -45,7 +45,8 @@ import (
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
-// but must have c.Key and c.AppendTime if they are set.
+// but must have c.Key and c.AppendTime if they are set. Checking c.AppendTime needs the right to read; without it,
+// a zero time.Time in TS is still refused.
 //
 // The handle reads all that was acknowledged, also in a cluster: it has an OpenOptions.MaxStaleness of 0.
 func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
@@ -69,9 +70,10 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if err != nil {
 		return Typed[T]{}, err
 	}
-	typed, err := bindByName[T](s, fields, o.Schema != nil, c.AppendTime)
+	stamped, err := s.checkFixed(ctx, c)
+	var typed Typed[T]
 	if err == nil {
-		err = s.checkFixed(ctx, c)
+		typed, err = bindByName[T](s, fields, o.Schema != nil, stamped)
 	}
 	if err != nil {
 		return Typed[T]{}, errors.Join(err, s.Close())
@@ -149,21 +151,22 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 	}
 }
 
-// checkFixed compares the settings that a program relies on and that no alter can change.
-func (s *Stream) checkFixed(ctx context.Context, c Config) error {
+// checkFixed compares the settings that a program relies on and that no alter can change. It reports whether the
+// stream is known to set the time.
+func (s *Stream) checkFixed(ctx context.Context, c Config) (stamped bool, _ error) {
 	h := s.Versions()
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {
-		return fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
+		return false, fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
 	}
 	if !c.AppendTime {
-		return nil
+		return false, nil
 	}
 	d, err := s.log().Describe(ctx)
 	switch {
 	case errors.Is(err, wire.ErrAccess): // a gateway may have only the right to append
-		return nil
+		return false, nil
 	case err == nil && !d.Config.AppendTime:
-		return fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
+		return false, fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
 	}
-	return err
+	return true, err
 }

@@ -163,7 +163,8 @@ func (c *Codec) encodeTimes(column *column, to, from Values) error {
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
-		return fmt.Errorf("%w: the time is not set; set it, or use Config.AppendTime", schema.ErrRange)
+		return fmt.Errorf("%w: the time is not set; set it, or use Config.AppendTime with the right to read",
+			schema.ErrRange)
 	case t.IsZero():
 		return nil
 	case !fits:
