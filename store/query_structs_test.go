@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
 type booking struct {
@@ -89,6 +91,27 @@ func TestQueriesDoNotReadAnotherStreamsStringsInTheOwnDictionary(t *testing.T) {
 	join["asof"] = "q=empty"
 	_, err = store.Query[accountRow](t.Context(), s, "query", join)
 	wantRefusal(t, err, report.ErrDictionary, "other stream")
+}
+
+// A hundredths is a decimal type whose integer is not its value.
+type hundredths int64
+
+func (h *hundredths) UnmarshalText(text []byte) error {
+	n, err := schema.ParseDecimal(string(text), schema.I64, 2)
+	*h = hundredths(n)
+	return err
+}
+
+func TestNamedIntegersNeedAScaleForComputedColumns(t *testing.T) {
+	type scaled struct {
+		Close hundredths `ledger:",scale=2"`
+	}
+	s, args := bookings(t, emptyStore(t), "s", "alice"), report.Args{"every": "1m"}
+	_, err := store.Query[struct{ Close hundredths }](t.Context(), s, "candles", args)
+	wantRefusal(t, err, stream.ErrSchemaMismatch, "needs a scale")
+	if got := must(store.Query[scaled](t.Context(), s, "candles", args)); got[0].Close != 100 {
+		t.Errorf("got %v", got)
+	}
 }
 
 func TestQueriedTimesHaveTheUnitOfTheTag(t *testing.T) {

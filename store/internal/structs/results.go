@@ -84,10 +84,11 @@ func (r *results) sourceOf(column string) string {
 // parsesText reports whether a field of type t gets a cell through UnmarshalText. A named integer does so only
 // for text or a decimal: for a plain number its method would expect a name.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
-	if t == timeType || !reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
-		return false
-	}
-	return integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn
+	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
+}
+
+func unmarshals(t reflect.Type) bool {
+	return t != timeType && reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
 
 // check refuses a type that cannot hold a column, or would misread some of its values.
@@ -97,6 +98,7 @@ func (r *results) check(f *field, c report.Column) error {
 		t = t.Elem()
 	}
 	m, isField := r.schema.Member(c.Name)
+	source, hasSource := r.schema.Member(r.sourceOf(c.Name))
 	isFloat := t.Kind() == reflect.Float64
 	switch {
 	case t.Kind() == reflect.String, isByteArray(t) && f.Kind.IsID(), f.parsesText(t, c):
@@ -106,6 +108,8 @@ func (r *results) check(f *field, c report.Column) error {
 		return fmt.Errorf("the column %s has text, which %v cannot hold", c.Name, f.typ)
 	case integerKind(t) != 0 && isField && m.Scale > 0 && !f.scaled:
 		return fmt.Errorf("%s has %d decimals, so the tag needs a scale", c.Name, m.Scale)
+	case unmarshals(t) && !isFloat && (!hasSource || source.Scale > 0):
+		return fmt.Errorf("%v may be a decimal type, so the tag needs a scale", t)
 	}
 	return nil
 }
