@@ -27,11 +27,13 @@ func TestEnsureWithOnlyTheRightToAppend(t *testing.T) {
 	must(store.Ensure[event](ctx, direct, "s", store.Config{}))
 	check(t, direct.Close())
 
-	check(t, os.WriteFile(rules, fmt.Appendf(nil, "gateway sha256:%x append *\n", sha256.Sum256([]byte("secret"))), 0o600))
+	rule := fmt.Appendf(nil, "gateway sha256:%x append *\n", sha256.Sum256([]byte("secret")))
+	check(t, os.WriteFile(rules, rule, 0o600))
 	registry, l := must(server.OpenRegistry(root, server.RegistryOptions{})), must(net.Listen("tcp", "127.0.0.1:0"))
 	s := server.New(registry, server.Options{Access: must(server.OpenAccess(rules))})
 	go func() { _ = s.Serve(l) }() // a failure shows in the requests
-	db := must(connect.Open(ctx, "ledger://"+l.Addr().String(), connect.Options{Client: client.Options{Token: "secret"}}))
+	gateway := connect.Options{Client: client.Options{Token: "secret"}}
+	db := must(connect.Open(ctx, "ledger://"+l.Addr().String(), gateway))
 
 	events := must(store.Ensure[event](ctx, db, "s", store.Config{AppendTime: true}))
 	wantText(t, failure(events.Append(ctx, []event{{Sym: "A"}})), schema.ErrRange, "the time is not set")
