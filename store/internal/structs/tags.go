@@ -142,14 +142,16 @@ func (s *Struct) field(name string) *field {
 	return nil
 }
 
-// snakeCase turns ClOrdID into cl_ord_id, and HTTPCode into http_code.
+// snakeCase turns ClOrdID into cl_ord_id, HTTPCode into http_code, and NumIDs into num_ids. Streams store the
+// result, so the rule never changes.
 func snakeCase(name string) string {
 	runes := []rune(name)
 	var b strings.Builder
 	for i, r := range runes {
 		if i > 0 && unicode.IsUpper(r) && runes[i-1] != '_' {
 			beforeLower := i+1 < len(runes) && unicode.IsLower(runes[i+1])
-			if beforeLower || !unicode.IsUpper(runes[i-1]) {
+			plural := beforeLower && runes[i+1] == 's' && (i+2 == len(runes) || !unicode.IsLower(runes[i+2]))
+			if beforeLower && !plural || !unicode.IsUpper(runes[i-1]) {
 				b.WriteByte('_')
 			}
 		}
