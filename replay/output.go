@@ -51,7 +51,15 @@ func (o *output) durable(ctx context.Context) (stream.Position, error) {
 	if err := o.Sync(ctx); err != nil {
 		return stream.Position{}, err
 	}
-	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{From: &o.next, To: &o.next})
+	return o.position(ctx, o.next)
+}
+
+// position returns the position after the outputs below end. It fails with stream.ErrRewound if some are missing.
+func (o *output) position(ctx context.Context, end stream.Seq) (stream.Position, error) {
+	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{From: &end, To: &end})
+	if err == nil && span.End < end { // this node may only be behind
+		err = checkPosition(ctx, o.Stream, span.Next)
+	}
 	return span.Next, err
 }
 
@@ -97,15 +105,8 @@ func (o *output) append(ctx context.Context, rows []byte) error {
 func (o *output) compare(ctx context.Context, rows []byte) error {
 	width := o.Schema().Width()
 	end := o.next + stream.Seq(len(rows)/width)
-	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{From: &o.next, To: &end})
-	if err != nil {
+	if _, err := o.position(ctx, end); err != nil { // a scan would silently stop at the end of a node that is behind
 		return err
-	}
-	if span.End < end { // this node is behind
-		span.Next.Seq = end
-		if err := checkPosition(ctx, o.Stream, span.Next); err != nil {
-			return err
-		}
 	}
 	var stored []byte
 	for records, err := range o.Scan(ctx, store.ScanRequest{From: &o.next, To: &end}) {

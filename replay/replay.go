@@ -71,7 +71,7 @@ const everyDefault = 100_000
 //   - ErrDiverged, with the record and the field.
 //   - stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir or out.
 //   - stream.ErrStreamChanged or stream.ErrVersion, for a snapshot of other streams or of a later release.
-//   - stream.ErrDropped, if a necessary input is gone, and stream.ErrRewound, if an applied one is lost meanwhile.
+//   - stream.ErrDropped, if a necessary input is gone, and stream.ErrRewound, if a stream loses records meanwhile.
 func Run[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out], state State[In, Out],
 	o Options) error {
 	return runOn(ctx, disk.OS(), in, out, state, o)

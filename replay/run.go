@@ -30,7 +30,7 @@ type runner[In, Out any] struct {
 	snapshots *snapshots // nil without a Dir
 
 	next  stream.Position // of the input
-	end   stream.Seq      // of the input, at the start
+	end   stream.Seq      // of the input, as far as known
 	saved stream.Seq      // where the state was at its last snapshot, or at the start
 
 	scratch []Out // of one input
@@ -86,7 +86,7 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 		}
 		span := records.Cursor[0]
 		span.Next.Seq -= stream.Seq(len(inputs))
-		r.next, r.end = span.Next, span.End
+		r.next, r.end = span.Next, max(r.end, span.End) // the scan may have moved to a node that is behind
 		for len(inputs) > 0 && ctx.Err() == nil {
 			n := min(len(inputs), stepInputs, r.Every-int(r.next.Seq-r.saved))
 			if err := r.step(work, inputs[:n]); err != nil {

@@ -150,6 +150,9 @@ func (r *runner[In, Out]) check(ctx context.Context, s snapshot) error {
 // checkPosition fails with stream.ErrRewound if records below p were lost. It waits for a node that is behind.
 func checkPosition(ctx context.Context, s *store.Stream, p stream.Position) error {
 	_, err := firstSpan(ctx, s, store.ScanRequest{Resume: store.Cursor{{Next: p, End: p.Seq}}})
+	if errors.Is(err, stream.ErrRange) { // only a writer marks a restored stream as rewound
+		return fmt.Errorf("%w: %s ends before record %d", stream.ErrRewound, s.Name(), p.Seq-1)
+	}
 	return err
 }
 
