@@ -72,7 +72,8 @@ from a LOBSTER message file. A run that was killed goes on when it is run again.
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
 		fmt.Fprintln(stderr, "exchange: stopped cleanly: run it again to resume")
 		return exitFailed
-	case errors.Is(err, errDamage), errors.Is(err, replay.ErrDiverged), errors.Is(err, stream.ErrCorrupt):
+	case errors.Is(err, errDamage), errors.Is(err, stream.ErrCorrupt),
+		errors.Is(err, replay.ErrDiverged), errors.Is(err, stream.ErrStreamChanged):
 		code = exitDamage
 		fallthrough
 	default:

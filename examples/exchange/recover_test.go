@@ -149,6 +149,11 @@ func TestContradictions(t *testing.T) {
 		{"a fill that is there twice", func(t *testing.T, dir string) {
 			rewriteFills(t, dir, func(f []shapes.Fill) []shapes.Fill { return append(f, f[0]) })
 		}, nil, exitDamage, "no input makes records"},
+		{"no journal of orders", func(t *testing.T, dir string) {
+			if err := os.RemoveAll(filepath.Join(dir, "orders")); err != nil {
+				t.Fatal(err)
+			}
+		}, nil, exitDamage, "another input stream"},
 		{"another seed", nil, []string{"--seed", "6"}, exitFailed, "another input or seed"},
 		{"a shorter day", nil, []string{"--orders", "3999"}, exitFailed, "give --orders as before"},
 		{"another kind of input", nil, []string{"--date", "2026-01-06"}, exitFailed, "another input or seed"},
