@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
+	"math"
 	"path/filepath"
 	"regexp"
 	"strconv"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
 )
 
@@ -26,7 +28,11 @@ type snapshots struct {
 
 func openSnapshots(fsys disk.FS, dir string) (*snapshots, error) {
 	dir = filepath.Clean(dir)
-	if err := makeDir(fsys, dir); err != nil {
+	if err := stream.Internal(access.Key{}).MakeDirs(fsys, dir); err != nil {
+		return nil, err
+	}
+	// Retention may soon rely on the snapshots, and whoever made the directory may not have synced its name.
+	if err := fsys.SyncDir(filepath.Dir(dir)); err != nil {
 		return nil, err
 	}
 	lock, err := fsys.Lock(dir)
@@ -48,21 +54,6 @@ func openSnapshots(fsys disk.FS, dir string) (*snapshots, error) {
 	return d, nil
 }
 
-// makeDir makes a directory and its parents durably: retention may soon rely on the snapshots in it.
-func makeDir(fsys disk.FS, dir string) error {
-	parent := filepath.Dir(dir)
-	err := fsys.Mkdir(dir)
-	if errors.Is(err, fs.ErrNotExist) && parent != dir {
-		if err = makeDir(fsys, parent); err == nil {
-			err = fsys.Mkdir(dir)
-		}
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return fsys.SyncDir(parent)
-}
-
 func (d *snapshots) close() { _ = d.lock.Close() } // the lock is released even after an error
 
 func (d *snapshots) path(seq stream.Seq) string {
@@ -70,16 +61,11 @@ func (d *snapshots) path(seq stream.Seq) string {
 }
 
 func (d *snapshots) read(seq stream.Seq) (snapshot, error) {
-	entry, err := d.fsys.Stat(d.path(seq))
+	b, err := streamdir.Read(d.fsys, d.path(seq), math.MaxInt)
 	if err != nil {
 		return snapshot{}, err
 	}
-	b := make([]byte, entry.Size)
-	n, _, err := disk.ReadHead(d.fsys, d.path(seq), b)
-	if err != nil {
-		return snapshot{}, err
-	}
-	s, err := decodeSnapshot(b[:n])
+	s, err := decodeSnapshot(b)
 	if err == nil && s.input.Seq != seq {
 		err = fmt.Errorf("%w: it was made before record %d, which is not its name", errCorrupt, s.input.Seq)
 	}
