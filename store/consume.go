@@ -114,6 +114,8 @@ type ConsumeOptions struct {
 // The name is exclusive. While another loop holds it, in any partition, this one waits as a standby, and then
 // continues from the committed position. A loop loses the name with its connection or the cluster's leader. It
 // then cannot commit, and is a standby again. The step that it was handling may also go to its successor.
+// Where the name cannot be locked, as on a read-only server, the loop runs without it. connect.Options.OnNote is
+// told of that, and of a wait as a standby.
 //
 // On a compacted stream, a consumer that may have missed a deletion, also of a record that it has not
 // committed, gets stream.ErrCompacted. Discard its state, and reset it to 0.
@@ -136,6 +138,8 @@ type consumption struct {
 	consumers []Consumer
 	committed Cursor
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
+
+	warnedStandby, warnedUnlocked bool
 }
 
 func (c *consumption) loop(ctx context.Context) error {
@@ -261,8 +265,8 @@ func (c *consumption) run(ctx context.Context) error {
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
-			if err := c.consumers[i].Lock(ctx); err != nil {
-				return c.stream.inPartition(i, err)
+			if err := c.lockPartition(ctx, i); err != nil {
+				return err
 			}
 		}
 		if err := c.guards[i].beforeStep(ctx, c.committed[i].Next, span); err != nil {

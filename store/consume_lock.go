@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
+	"syscall"
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // A standby asks for the name at growing intervals, because nothing signals that a file lock is free.
@@ -25,6 +29,9 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 			return parts, err
 		}
 		c.unlock()
+		if pause == standbyPollMax { // by then a server has freed the name of a loop that has ended
+			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
+		}
 		if err := follow.Sleep(ctx, pause); err != nil {
 			return nil, err
 		}
@@ -41,11 +48,33 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 		if i == len(c.consumers) {
 			c.consumers = append(c.consumers, part.log().Consumer(c.name))
 		}
-		if err := c.consumers[i].Lock(ctx); err != nil {
-			return nil, c.stream.inPartition(i, err)
+		if err := c.lockPartition(ctx, i); err != nil {
+			return nil, err
 		}
 	}
 	return parts, nil
+}
+
+// lockRefusals are the reasons for which a location gives the name to no loop. It may still have records to read.
+var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission, syscall.EROFS}
+
+// lockPartition takes or confirms the name in one partition. After a refusal the loop continues without it, until
+// a commit is refused too.
+func (c *consumption) lockPartition(ctx context.Context, i int) error {
+	err := c.consumers[i].Lock(ctx)
+	if !slices.ContainsFunc(lockRefusals, func(refusal error) bool { return errors.Is(err, refusal) }) {
+		return c.stream.inPartition(i, err)
+	}
+	c.consumers[i].Unlock()
+	c.warnOnce(&c.warnedUnlocked, "is not locked: "+err.Error())
+	return nil
+}
+
+func (c *consumption) warnOnce(warned *bool, text string) {
+	if w, ok := c.stream.store.backend.(warner); ok && !*warned {
+		*warned = true
+		w.Warn(fmt.Sprintf("%s: the consumer name %s %s", c.stream.Name(), c.name, text))
+	}
 }
 
 func (c *consumption) unlock() {
