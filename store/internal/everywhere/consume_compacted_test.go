@@ -97,6 +97,30 @@ func storeConsumer(start store.Start) func(*table) mirror {
 	}
 }
 
+// savedCursor restarts a consumer from the cursor of the last step that it has applied.
+func savedCursor(x *table) mirror {
+	typed := must(store.Bind[update](x.s))
+	var saved store.Cursor
+	return func(ctx context.Context, restart bool) iter.Seq2[[]update, error] {
+		if restart {
+			saved = nil
+		}
+		return func(yield func([]update, error) bool) {
+			o := store.ConsumeOptions{Start: store.FromCursor(saved), Restart: true}
+			for records, err := range x.s.Consume(ctx, "m", o) {
+				if err != nil {
+					yield(nil, err)
+					return
+				}
+				saved = slices.Clone(records.Cursor)
+				if !yield(must(typed.Decode(records)), nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
 func decoded(batches iter.Seq2[stream.Batch, error], after func(stream.Batch)) iter.Seq2[[]update, error] {
 	return func(yield func([]update, error) bool) {
 		for b, err := range batches {
@@ -167,6 +191,9 @@ func TestRestartsAgainstAMap(t *testing.T) {
 		"store, large base": {1500, 0, storeConsumer(store.Start{})},
 		"store, from time":  {30, 0, storeConsumer(store.Start{Since: new(int64)})},
 		"store, set":        {30, 2, storeConsumer(store.Start{})},
+		"cursor":            {30, 0, savedCursor},
+		"cursor, large":     {1500, 0, savedCursor},
+		"cursor of set":     {30, 2, savedCursor},
 		"stream":            {30, 0, streamConsumer(stream.FromOldest())},
 		"stream, from time": {30, 0, streamConsumer(stream.FromTime(0))},
 		"position":          {30, 0, savedPosition},
