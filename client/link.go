@@ -304,6 +304,9 @@ func (l *link) call(ctx context.Context, m, answer wire.Message) error {
 	case <-ctx.Done():
 		l.out.Put(id, wire.Bare(wire.TypeCancel))
 		l.out.Flush()
+		if m.Type() == wire.TypeOpen {
+			go l.releaseUnclaimed(r)
+		}
 		return ctx.Err()
 	}
 }

@@ -11,13 +11,26 @@ func (s *Stream) release() {
 	s.abandon(ErrClosed)
 	s.opening <- struct{}{}
 	defer func() { <-s.opening }()
-	switch l, handle := s.takeHandle(); {
-	case handle == 0:
-	case l.welcome.Calls:
-		l.out.Put(0, &wire.Release{Handle: handle})
-		l.out.Kick()
-	default:
+	if l, handle := s.takeHandle(); handle != 0 {
+		l.release(handle)
+	}
+}
+
+func (l *link) release(handle uint32) {
+	if !l.welcome.Calls {
 		l.abandonHandle()
+		return
+	}
+	l.out.Put(0, &wire.Release{Handle: handle})
+	l.out.Kick()
+}
+
+// releaseUnclaimed waits for the response to a cancelled Open. If that succeeded, its handle would keep its producer's
+// name, and count toward the connection's limit, until the link ends.
+func (l *link) releaseUnclaimed(r reply) {
+	var opened wire.Opened
+	if a := <-r; a.err == nil && wire.Decode(a.h, a.body, &opened) == nil {
+		l.release(opened.Handle)
 	}
 }
 
