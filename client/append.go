@@ -43,6 +43,10 @@ type appends struct {
 	base uint64 // the producer's number of the first that may not be appended
 	next uint64 // of the next one to be sent
 	fail error  // final
+
+	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
+	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
+	stored uint64
 }
 
 // A Pending is an append under way.
@@ -192,6 +196,9 @@ func (s *Stream) awaken() {
 func (s *Stream) send() {
 	a := &s.appends
 	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
+		if a.base <= a.stored && a.next > a.stored {
+			return // receive continues
+		}
 		p := a.queue[a.sent]
 		if p.given {
 			p.frame = slices.Clone(p.frame)
@@ -286,6 +293,10 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 		a.tries, a.renewals = 0, 0
 		a.queue[i].repeated = appended.Repeated
 		s.finish(i, appended.First, nil)
+		if a.base == a.stored+1 {
+			s.send()
+			l.out.Kick()
+		}
 		return true, nil
 	}
 	if !a.broken && errors.Is(failure, wire.ErrAborted) {
@@ -311,9 +322,6 @@ func (s *Stream) failed(i int, err error) {
 	a := &s.appends
 	p := a.queue[i]
 	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
-	if s.sole && !p.unknown && errors.Is(err, stream.ErrProducerWindow) {
-		err = fmt.Errorf("%w: another producer has used the name meanwhile", stream.ErrProducer)
-	}
 	elsewhere := errors.Is(err, wire.ErrNotLeader) && len(s.client.endpoints) > 1
 	if elsewhere {
 		a.moved = err
@@ -476,12 +484,24 @@ func (s *Stream) restore(ctx context.Context) error {
 			return nil
 		}
 		a.detach() // the old link may not have reported its loss yet
+		if a.overtaken() {
+			return fmt.Errorf("%w: another producer has used the name meanwhile", stream.ErrProducer)
+		}
 		a.link, a.handle, a.next = l, handle, a.base
 		a.chain++
 	}
 	s.send()
 	l.out.Kick()
 	return nil
+}
+
+// overtaken reports whether the stream has a batch number that this producer has never sent. mu must be held.
+func (a *appends) overtaken() bool {
+	if a.stored < a.base {
+		return false
+	}
+	i := a.stored - a.base
+	return i >= uint64(len(a.queue)) || !a.queue[i].given
 }
 
 // abandon ends all appends with an error, and those to come.

@@ -241,6 +241,11 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 			s.appends.base--
 		}
 	}
+	if s.sole {
+		s.appends.mu.Lock()
+		s.appends.stored = opened.Newest
+		s.appends.mu.Unlock()
+	}
 	l.mu.Lock()
 	l.handles[s] = opened.Handle
 	l.mu.Unlock()

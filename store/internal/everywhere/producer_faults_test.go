@@ -1,0 +1,91 @@
+package everywhere
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"testing"
+
+	"example.com/ledger/client"
+	"example.com/ledger/server"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// The server opens a handle, but the context ends before the response arrives. Consume opens handles in the same way.
+func TestProducerCancelledWhileOpeningFreesName(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{})
+		admin, _ := server.TokenAccess("secret").Token("secret")
+		inside := s.open(s.nodes[0].registry.Store(admin), "s")
+		ctx, cancel := context.WithCancel(s.ctx)
+		defer cancel()
+		s.deafen()
+		opened := make(chan error)
+		go func() { opened <- failure(ticks.OpenProducer(ctx, "gateway", store.ProducerOptions{})) }()
+		s.until("the name is held", func() bool { return errors.Is(s.probe(inside), store.ErrProducerBusy) })
+		cancel()
+		wantError(s.T, <-opened, context.Canceled)
+		s.hear()
+		s.producer(ticks, "gateway")
+	}, "server")
+}
+
+// interlope opens a producer that stores one batch and sends the second in vain. While it is disconnected, another
+// instance stores so many batches under its name. It connects again after comeBack.
+func (s *producerSite) interlope(ticks store.Typed[tick], batches int) (old *store.Producer[tick], comeBack func()) {
+	p := &consumerProgram{}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if p.silent.Load() {
+			return nil, net.ErrClosed
+		}
+		return p.dial(ctx, network, address)
+	}
+	db := must(client.Dial(s.ctx, s.nodes[0].first, client.Options{Token: "secret", Dial: dial})).Store()
+	s.Cleanup(func() { _ = db.Close() }) // it may repeat the producer's error
+	old = s.producer(s.open(db, "s"), "gateway")
+	must(old.Append(s.ctx, producerBatch(1)))
+	p.silent.Store(true)
+	s.send(old, 2, 2)
+	p.disconnect()
+
+	interloper := s.producer(ticks, "gateway")
+	for range batches {
+		must(interloper.Send(s.ctx, []tick{{N: 1}}))
+	}
+	check(s.T, interloper.Close())
+	s.until("the name is free", func() bool { return errors.Is(s.probe(ticks), stream.ErrProducerGap) })
+	return old, func() { p.silent.Store(false) }
+}
+
+// probe sends a batch of the gateway that cannot be stored. The error shows whether a producer has the name.
+func (s *producerSite) probe(ticks store.Typed[tick]) error {
+	beyond := stream.AppendOptions{Producer: gatewayID, Number: 1 << 20}
+	return failure(ticks.AppendWith(s.ctx, producerBatch(1), beyond))
+}
+
+// Batch 2 is refused, and batch 3 has the next number.
+func TestProducerStoresNothingBehindAnInterloper(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{})
+		old, comeBack := s.interlope(ticks, 1)
+		want := s.stored(ticks)
+		s.send(old, 3, 200)
+		comeBack()
+		wantError(s.T, old.Close(), stream.ErrProducer)
+		s.producer(ticks, "gateway") // all batches of the old one are decided by then
+		if got := s.stored(ticks); !slices.Equal(got, want) {
+			s.Errorf("the stream has %d records, want %v", len(got), want)
+		}
+	}, "server", "cluster")
+}
+
+// The stream has forgotten the checksum of the interloper's batch 2, so it cannot tell that the lost one differs.
+func TestProducerDoesNotTakeAnInterlopersBatchForItsOwn(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		old, comeBack := s.interlope(s.create(store.Config{}), stream.ProducerWindow+1)
+		comeBack()
+		wantError(s.T, old.Close(), stream.ErrProducer)
+	}, "server", "cluster")
+}
