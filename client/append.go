@@ -463,7 +463,7 @@ func (s *Stream) restore(ctx context.Context) error {
 		}
 		var refused *wire.Error
 		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) ||
-			errors.Is(err, stream.ErrSchemaMismatch) {
+			errors.Is(err, stream.ErrSchemaMismatch) || errors.Is(err, errLegacy) {
 			return err
 		}
 		return nil // the next turn tries again

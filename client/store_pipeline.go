@@ -30,6 +30,7 @@ func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID,
 
 // AppendAhead returns a pipeline whose batches are appended as by calls of Append: the first with o, and the others
 // with the numbers that follow. Unlike a store.Producer it holds no name, so identical imports can run at once.
+// On a server that cannot share a producer, also after a reconnect, it fails with errors.ErrUnsupported.
 func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.Pipeline, error) {
 	w, err := p.openPipeline(ctx, StreamOptions{Producer: o.Producer, shared: o.Number > 0})
 	if err != nil {
@@ -52,7 +53,7 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 			return err
 		}
 		// Without Calls, a server frees a name only when the connection ends.
-		if !anonymous && !l.welcome.Calls || o.shared && !l.welcome.Shared {
+		if !anonymous && !l.welcome.Calls {
 			return fmt.Errorf("pipelined batches of this producer: %w", errLegacy)
 		}
 		for try := 0; ; try++ { // the server frees a name shortly after its producer is closed

@@ -211,10 +211,13 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	if s.ctx.Err() != nil {
 		return 0, ErrClosed
 	}
+	if s.shared && !l.welcome.Shared {
+		return 0, fmt.Errorf("a shared producer: %w", errLegacy)
+	}
 	var opened wire.Opened
 	open := &wire.Open{Producer: s.producer, Instance: s.instance,
 		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name,
-		IDFields: l.welcome.IDFields, Shared: s.shared && l.welcome.Shared}
+		IDFields: l.welcome.IDFields, Shared: s.shared}
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}

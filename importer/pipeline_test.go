@@ -31,6 +31,9 @@ type relay struct {
 	hold     int    // keep heldAnswer back until so many batches are unanswered
 	held     func() // called then; it may be nil
 	cut      bool   // then break the connection, so that the answers are lost
+	older    bool   // from then on it is unshared, as if another node led
+
+	claims atomic.Int64 // of producers, by an Open that does not share them
 
 	mu           sync.Mutex
 	flying, most int
@@ -50,7 +53,7 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 		go forward(near, far, r.request)
 		go forward(far, near, func(h wire.Header, body []byte) (pass bool) {
 			pass = true
-			if h.Type == wire.TypeWelcome && r.unshared {
+			if h.Type == wire.TypeWelcome && (r.unshared || r.older && answers.Load() > 0) {
 				body[3] &^= 2
 			}
 			if h.Type == wire.TypeAppended {
@@ -66,7 +69,11 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 	return db
 }
 
-func (r *relay) request(h wire.Header, _ []byte) bool {
+func (r *relay) request(h wire.Header, body []byte) bool {
+	var open wire.Open
+	if wire.Decode(h, body, &open) == nil && open.Producer != (stream.ProducerID{}) && !open.Shared {
+		r.claims.Add(1)
+	}
 	if h.Type == wire.TypeAppend {
 		r.count(1)
 	}
@@ -190,6 +197,20 @@ func TestPipelinedImportContinuesAfterReconnect(t *testing.T) {
 			report := must(importer.Import(t.Context(), (&relay{hold: 16, cut: true}).connect(t, address), "s", o))
 			if report.Appended+report.Existing != pipelineRecords {
 				t.Errorf("the import: %+v", report)
+			}
+		})
+	}
+}
+
+// A claim on the producer would refuse the batches that follow one at a time, and those of an identical import.
+func TestPipelinedImportContinuesWithoutSharing(t *testing.T) {
+	for _, dedupe := range []bool{false, true} {
+		listening(t, 0, pipelineRecords, func(s site, address string) {
+			r, o := &relay{hold: 16, cut: true, older: true}, s.file(0, pipelineRecords)
+			o.Dedupe = dedupe
+			report := must(importer.Import(t.Context(), r.connect(t, address), "s", o))
+			if report.Appended+report.Existing != pipelineRecords || r.claims.Load() > 0 {
+				t.Errorf("the import claimed its producer %d times: %+v", r.claims.Load(), report)
 			}
 		})
 	}

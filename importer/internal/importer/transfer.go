@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -39,9 +40,11 @@ type lane struct {
 	uncompared error          // if the target has forgotten the checksum of the last batch so far
 }
 
+// A sentBatch keeps its rows, because a cluster's next leader may be unable to continue the pipeline.
 type sentBatch struct {
 	store.Receipt
-	count uint64
+	rows    []byte
+	options stream.AppendOptions
 }
 
 // transfer appends an input's batches according to its plan.
@@ -68,7 +71,7 @@ func (s *sender) transfer(ctx context.Context, in *input) error {
 
 // put sends a batch to target i, unless that is known to have it.
 func (t *transfer) put(ctx context.Context, i int, number uint64, rows []byte) error {
-	o, count := stream.AppendOptions{Async: true}, uint64(len(rows)/t.im.width)
+	o := stream.AppendOptions{Async: true}
 	var u unreadable
 	if p := t.producer; p != nil {
 		if number == p.newest[i]+1 {
@@ -78,7 +81,7 @@ func (t *transfer) put(ctx context.Context, i int, number uint64, rows []byte) e
 		if t.extend {
 			o.Number += p.newest[i]
 		} else if number <= p.newest[i] {
-			t.im.report.There += count
+			t.im.report.There += uint64(len(rows) / t.im.width)
 			return nil
 		}
 	}
@@ -87,18 +90,23 @@ func (t *transfer) put(ctx context.Context, i int, number uint64, rows []byte) e
 	}
 	if l := &t.lanes[i]; l.pipeline != nil {
 		receipt, err := l.pipeline.Send(ctx, rows)
-		if err != nil {
-			return t.firstFailure(ctx, i, err)
+		if err == nil {
+			l.sent = append(l.sent, sentBatch{receipt, slices.Clone(rows), o})
+			return nil
 		}
-		l.sent = append(l.sent, sentBatch{receipt, count})
-		return nil
+		if earlier := t.drain(ctx, i); earlier != nil { // the failure that has ended the pipeline
+			return earlier
+		}
+		if !errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
 	}
 	done, err := t.appendAfter(ctx, i, t.in, u, rows, o)
 	if errors.Is(err, stream.ErrProducerUnknown) && (t.im.o.Again || t.im.o.Dedupe) && o.Number == 1 {
 		t.producer = nil // neither depends on what the target has forgotten
 		done, err = t.append(ctx, i, rows, stream.AppendOptions{Async: true})
 	}
-	return t.count(i, count, done, err)
+	return t.count(i, rows, done, err)
 }
 
 // prepare makes room in target i's pipeline for the batch with the options o, or opens or closes the pipeline.
@@ -137,10 +145,12 @@ func (t *transfer) await(ctx context.Context, i, keep int) error {
 		l.sent = l.sent[1:]
 		appended, err := oldest.Wait(ctx)
 		done := []store.Appended{appended}
-		if t.expected != nil {
+		if errors.Is(err, errors.ErrUnsupported) && oldest.options.Number > 0 {
+			done, err = t.append(ctx, i, oldest.rows, oldest.options)
+		} else if t.expected != nil {
 			err = t.advance(i, done, err)
 		}
-		if err := t.count(i, oldest.count, done, err); err != nil {
+		if err := t.count(i, oldest.rows, done, err); err != nil {
 			l.sent = nil // they fail with it
 			return err
 		}
@@ -158,17 +168,9 @@ func (t *transfer) drain(ctx context.Context, i int) error {
 	return err
 }
 
-// firstFailure returns the error of the batch that has ended target i's pipeline, or else err.
-func (t *transfer) firstFailure(ctx context.Context, i int, err error) error {
-	if earlier := t.drain(ctx, i); earlier != nil {
-		return earlier
-	}
-	return err
-}
-
 // count adds the outcome of a batch to the report.
-func (t *transfer) count(i int, count uint64, done []store.Appended, err error) error {
-	l, report := &t.lanes[i], &t.im.report
+func (t *transfer) count(i int, rows []byte, done []store.Appended, err error) error {
+	l, report, count := &t.lanes[i], &t.im.report, uint64(len(rows)/t.im.width)
 	l.leading, l.uncompared = false, nil
 	switch {
 	case errors.Is(err, stream.ErrProducerWindow) && !t.extend: // the same import is far ahead elsewhere
