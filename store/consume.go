@@ -30,12 +30,7 @@ func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
 // FromCursor continues after the step that had this Records.Cursor. Unlike FromSeq, it also works on a set and
 // within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor
 // starts at the oldest record.
-func FromCursor(c Cursor) Start {
-	if len(c) == 0 {
-		return Start{}
-	}
-	return Start{cursor: new(slices.Clone(c))}
-}
+func FromCursor(c Cursor) Start { return Start{cursor: new(slices.Clone(c))} }
 
 // check returns stream.ErrOption unless the start has one meaning in s.
 func (start Start) check(ctx context.Context, s *Stream) error {
@@ -104,6 +99,9 @@ type ConsumeOptions struct {
 	Where string // records that do not match are committed without being yielded
 	// Restart begins at Start even if the consumer has a position. It applies once, when the loop first
 	// holds the name. Another loop may have passed Start by then.
+	//
+	// With FromCursor, the position is the program's. Each step then follows the one before, even if the consumer
+	// was reset, or another loop has held the name in between.
 	Restart bool
 }
 
@@ -181,7 +179,7 @@ func (c *consumption) load(ctx context.Context) error {
 			return c.stream.inPartition(i, err)
 		}
 	}
-	c.options.Restart = false
+	c.options.Restart = c.options.Restart && c.options.Start.cursor != nil
 	return nil
 }
 
@@ -251,6 +249,9 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 		if deliver && !c.yield(records, err) {
 			return nil
+		}
+		if c.options.Restart {
+			c.options.Start = FromCursor(records.Cursor)
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		if err := c.holding(ctx, records.Cursor, commit); err != nil {

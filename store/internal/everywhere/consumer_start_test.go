@@ -144,3 +144,35 @@ func TestConsumeReportsRewoundCursor(t *testing.T) {
 		}
 	})
 }
+
+// A standby that holds the name for a moment restarts from the cursor that it read long ago. The first loop's
+// program cannot notice that, because the saved cursor is still its own.
+func TestConsumeFromCursorIgnoresOutdatedRestart(t *testing.T) {
+	everywhere(t, 16, []int{0, 2}, func(t *testing.T, f *fixture) {
+		f.fill(0, 10)
+		seen, end := map[uint32]bool{}, 10
+		o := store.ConsumeOptions{Start: store.FromCursor(nil), Restart: true}
+		for ticks, err := range f.ticks.Consume(f.ctx, "c", o) {
+			check(t, err)
+			for _, tick := range ticks {
+				if seen[tick.N] {
+					t.Fatalf("record %d came twice", tick.N)
+				}
+				seen[tick.N] = true
+			}
+			for _, part := range must(f.Parts(f.ctx)) {
+				check(t, must(part.Consumer(f.ctx, "c")).Reset(f.ctx, 0))
+			}
+			if len(seen) == 40 {
+				break
+			}
+			if len(seen) == 20 && f.Partitions() == 2 {
+				check(t, f.Grow(f.ctx, 4))
+			}
+			if len(seen) == end {
+				f.fill(end, end+10)
+				end += 10
+			}
+		}
+	})
+}
