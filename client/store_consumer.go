@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/remote/wireconsumer"
@@ -24,7 +25,13 @@ type consumerSender struct {
 	part *part
 	own  *Stream // the handle for the lock; nil if none was asked for
 	link *link   // nil unless the name is locked
+
+	confirmed time.Time // when the lock was last asked for and given
 }
+
+// confirmationLife is how long a lock on a standalone server needs no new confirmation. It ends only with the
+// connection, so only a program that was frozen can have lost it and still find records to read.
+const confirmationLife = time.Second
 
 func (c *consumerSender) send(ctx context.Context, m *wire.Commit) (now wire.End, err error) {
 	if err := metafile.CheckName(m.Name); err != nil {
@@ -57,6 +64,10 @@ func (c *consumerSender) lock(ctx context.Context, l *link, m *wire.Commit) (err
 		c.link = l // the next node may have locks
 		return nil
 	}
+	asked := time.Now()
+	if c.link == l && asked.Sub(c.confirmed) < confirmationLife && p.d.client.ClusterID() == "" {
+		return nil
+	}
 	if c.own == nil {
 		c.own, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
 	}
@@ -67,7 +78,7 @@ func (c *consumerSender) lock(ctx context.Context, l *link, m *wire.Commit) (err
 		return finalError{err} // waiting for the connection's limit would look like standing by
 	}
 	if err == nil {
-		c.link = l
+		c.link, c.confirmed = l, asked
 	}
 	return err
 }
