@@ -48,7 +48,7 @@ func consumerSites(t *testing.T, kinds string, partitions int, test func(*testin
 }
 
 func newConsumerSite(t *testing.T, kind string, partitions int, limits server.Limits) *consumerSite {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // for the race detector under load
 	t.Cleanup(cancel)
 	s := &consumerSite{fixture: &fixture{root: t.TempDir(), ctx: ctx}, t: t}
 	c := store.Config{Schema: tickSchema, Capacity: 1024, Partitions: partitions}
