@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -88,4 +89,25 @@ func TestProducerDoesNotTakeAnInterlopersBatchForItsOwn(t *testing.T) {
 		comeBack()
 		wantError(s.T, old.Close(), stream.ErrProducer)
 	}, "server", "cluster")
+}
+
+// Each schema version has its own writer of the open stream. A producer that has met two must not stay held.
+func TestProducerIsForgottenAfterSeveralVersions(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{Durability: stream.Os})
+		p := s.producer(ticks, "gateway")
+		must(p.Append(s.ctx, producerBatch(1)))
+		fee := schema.NewField{Field: schema.Field{Name: "fee", Kind: schema.I64}}
+		must(ticks.Stream().Alter(s.ctx, stream.Change{Schema: &schema.Change{Add: []schema.NewField{fee}}}))
+		unnamed := must(s.db.Open(s.ctx, "s", store.OpenOptions{}))
+		newest := must(unnamed.WithSchema(unnamed.Schema()))
+		must(newest.Append(s.ctx, make([]byte, newest.Schema().Width())))
+		must(p.Append(s.ctx, producerBatch(2)))
+		check(s.T, p.Close())
+		for i := range stream.ProducersMax + 10 {
+			id := stream.ProducerID{1, byte(i), byte(i >> 8)}
+			must(ticks.AppendWith(s.ctx, []tick{{}}, stream.AppendOptions{Producer: id, Number: 1, NewProducer: true}))
+		}
+		wantError(s.T, failure(s.producer(ticks, "gateway").Append(s.ctx, []tick{{}})), stream.ErrProducerUnknown)
+	}, "directory")
 }
