@@ -43,6 +43,10 @@ type appends struct {
 	base uint64 // the producer's number of the first that may not be appended
 	next uint64 // of the next one to be sent
 	fail error  // final
+
+	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
+	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
+	stored uint64
 }
 
 // A Pending is an append under way.
@@ -192,6 +196,9 @@ func (s *Stream) awaken() {
 func (s *Stream) send() {
 	a := &s.appends
 	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
+		if a.base <= a.stored && a.next > a.stored {
+			return // receive continues
+		}
 		p := a.queue[a.sent]
 		if p.given {
 			p.frame = slices.Clone(p.frame)
@@ -286,6 +293,10 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 		a.tries, a.renewals = 0, 0
 		a.queue[i].repeated = appended.Repeated
 		s.finish(i, appended.First, nil)
+		if a.base == a.stored+1 {
+			s.send()
+			l.out.Kick()
+		}
 		return true, nil
 	}
 	if !a.broken && errors.Is(failure, wire.ErrAborted) {
@@ -311,9 +322,6 @@ func (s *Stream) failed(i int, err error) {
 	a := &s.appends
 	p := a.queue[i]
 	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
-	if s.sole && !p.unknown && errors.Is(err, stream.ErrProducerWindow) {
-		err = fmt.Errorf("%w: another producer has used the name meanwhile", stream.ErrProducer)
-	}
 	elsewhere := errors.Is(err, wire.ErrNotLeader) && len(s.client.endpoints) > 1
 	if elsewhere {
 		a.moved = err
@@ -387,113 +395,4 @@ func (a *appends) detach() {
 		p.unknown = true
 	}
 	a.link, a.sent, a.kept, a.broken = nil, 0, 0, false
-}
-
-// electionTries bounds the delay before the next node of a cluster is asked: it grows to about
-// 80 ms, as there may be a leader any moment.
-const electionTries = 3
-
-// run brings the appends to the server again after a link broke or the server could not
-// take them, until the Client is closed.
-func (s *Stream) run() {
-	a, ctx := &s.appends, s.ctx
-	for {
-		select {
-		case <-s.wake:
-		case <-ctx.Done():
-			s.abandon(ErrClosed)
-			return
-		}
-		for {
-			a.mu.Lock()
-			if a.fail != nil {
-				a.mu.Unlock()
-				s.abandon(a.fail)
-				break
-			}
-			idle := len(a.queue) == 0 || a.link != nil && !a.pause
-			try, paused := a.tries, a.pause
-			if idle {
-				a.mu.Unlock()
-				break
-			}
-			a.tries++
-			l, moved := a.link, a.moved
-			a.moved = nil
-			a.mu.Unlock()
-			s.renewProducer()
-			if moved != nil && l != nil {
-				s.client.leave(l, moved)
-				paused, try = false, min(try, electionTries) // the first time the leader may be known
-			}
-			if (paused || try > 0) && pause(ctx, try) != nil {
-				break
-			}
-			if err := s.restore(ctx); err != nil {
-				s.abandon(err)
-				break
-			}
-		}
-	}
-}
-
-// restore sends what is unanswered over a link that works. It returns an error where
-// trying again is in vain.
-func (s *Stream) restore(ctx context.Context) error {
-	l, err := s.client.live(ctx)
-	var handle uint32
-	if err == nil {
-		handle, err = s.handle(ctx, l)
-	}
-	if err != nil {
-		if l != nil && s.elsewhere(l, err) {
-			return nil
-		}
-		if l != nil && errors.Is(err, wire.ErrStale) { // reads can't go on there; one that leads takes both
-			l.fail(err)
-			return nil
-		}
-		var refused *wire.Error
-		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) ||
-			errors.Is(err, stream.ErrSchemaMismatch) {
-			return err
-		}
-		return nil // the next turn tries again
-	}
-	s.unfit = 0
-	a := &s.appends
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.pause = false
-	if a.link != l {
-		l.mu.Lock()
-		broken := l.writers == nil
-		if !broken {
-			l.writers[s] = true
-		}
-		l.mu.Unlock()
-		if broken {
-			return nil
-		}
-		a.detach() // the old link may not have reported its loss yet
-		a.link, a.handle, a.next = l, handle, a.base
-		a.chain++
-	}
-	s.send()
-	l.out.Kick()
-	return nil
-}
-
-// abandon ends all appends with an error, and those to come.
-func (s *Stream) abandon(err error) {
-	a := &s.appends
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.fail == nil {
-		a.fail = err
-	}
-	a.detach()
-	for len(a.queue) > 0 {
-		s.finish(0, 0, err)
-	}
 }

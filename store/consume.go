@@ -30,12 +30,7 @@ func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
 // FromCursor continues after the step that had this Records.Cursor. Unlike FromSeq, it also works on a set and
 // within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor
 // starts at the oldest record.
-func FromCursor(c Cursor) Start {
-	if len(c) == 0 {
-		return Start{}
-	}
-	return Start{cursor: new(slices.Clone(c))}
-}
+func FromCursor(c Cursor) Start { return Start{cursor: new(slices.Clone(c))} }
 
 // check returns stream.ErrOption unless the start has one meaning in s.
 func (start Start) check(ctx context.Context, s *Stream) error {
@@ -104,6 +99,9 @@ type ConsumeOptions struct {
 	Where string // records that do not match are committed without being yielded
 	// Restart begins at Start even if the consumer has a position. It applies once, when the loop first
 	// holds the name. Another loop may have passed Start by then.
+	//
+	// With FromCursor, the position is the program's. Each step then follows the one before, even if the consumer
+	// was reset, or another loop has held the name in between.
 	Restart bool
 }
 
@@ -114,6 +112,8 @@ type ConsumeOptions struct {
 // The name is exclusive. While another loop holds it, in any partition, this one waits as a standby, and then
 // continues from the committed position. A loop loses the name with its connection or the cluster's leader. It
 // then cannot commit, and is a standby again. The step that it was handling may also go to its successor.
+// Where the name cannot be locked, as on a read-only server, the loop runs without it. connect.Options.OnNote is
+// told of that, and of a wait as a standby.
 //
 // On a compacted stream, a consumer that may have missed a deletion, also of a record that it has not
 // committed, gets stream.ErrCompacted. Discard its state, and reset it to 0.
@@ -136,6 +136,8 @@ type consumption struct {
 	consumers []Consumer
 	committed Cursor
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
+
+	warnedStandby, warnedUnlocked bool
 }
 
 func (c *consumption) loop(ctx context.Context) error {
@@ -177,7 +179,7 @@ func (c *consumption) load(ctx context.Context) error {
 			return c.stream.inPartition(i, err)
 		}
 	}
-	c.options.Restart = false
+	c.options.Restart = c.options.Restart && c.options.Start.cursor != nil
 	return nil
 }
 
@@ -248,6 +250,9 @@ func (c *consumption) run(ctx context.Context) error {
 		if deliver && !c.yield(records, err) {
 			return nil
 		}
+		if c.options.Restart {
+			c.options.Start = FromCursor(records.Cursor)
+		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		if err := c.holding(ctx, records.Cursor, commit); err != nil {
 			return err
@@ -261,8 +266,8 @@ func (c *consumption) run(ctx context.Context) error {
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
-			if err := c.consumers[i].Lock(ctx); err != nil {
-				return c.stream.inPartition(i, err)
+			if err := c.lockPartition(ctx, i); err != nil {
+				return err
 			}
 		}
 		if err := c.guards[i].beforeStep(ctx, c.committed[i].Next, span); err != nil {
