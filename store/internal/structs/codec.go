@@ -116,9 +116,13 @@ func (c *Codec) encode(ctx context.Context, column *column, to, from Values) err
 	}
 	texts := newTexts(column.typ)
 	own := integerKind(column.typ)
+	plainID := column.form == idText && column.Kind != schema.UUID && !texts.methods
 	for i := range from.n {
 		var err error
 		stored := to.bytes(i, column.Kind.Size())
+		if plainID && putPrintable(stored, *(*string)(from.at(i))) {
+			continue
+		}
 		if column.form == integer {
 			err = convertInteger(stored, column.Kind, from.bytes(i, own.Size()), own)
 		} else {

@@ -2,9 +2,12 @@ package structs
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
+	"math/bits"
 	"strings"
 	"sync"
+	"unsafe"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
@@ -20,6 +23,51 @@ type stringCache struct {
 	mu    sync.RWMutex // taken once for each batch
 	codes map[string]uint64
 	texts map[uint64]string
+
+	// short repeats some of codes. A lookup in the map would take as long as the rest of the append.
+	short [1 << shortBits]shortEntry
+}
+
+const shortBits = 12
+
+// A shortKey is all bytes of a string of up to 16.
+type shortKey struct {
+	head, tail uint64
+	size       uint32
+}
+
+type shortEntry struct {
+	shortKey
+	code uint64
+}
+
+// slot returns the key of a string, and the only entry that can have it. An unused entry has the key of "", whose
+// code is 0.
+func (s *stringCache) slot(text string) (key shortKey, e *shortEntry) {
+	b := unsafe.Slice(unsafe.StringData(text), len(text))
+	key.size = uint32(len(b))
+	switch n := len(b); {
+	case n > 16:
+		return key, nil
+	case n >= 8:
+		key.head, key.tail = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
+	case n >= 4:
+		key.head, key.tail = uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
+	case n > 0:
+		key.head = uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16
+	}
+	const odd = 0x9e3779b97f4a7c15
+	high, low := bits.Mul64(key.head^odd, key.tail+odd)
+	hash := (high ^ low ^ uint64(key.size)) * odd
+	return key, &s.short[hash>>(64-shortBits)]
+}
+
+// add notes a string's code. The caller holds mu.
+func (s *stringCache) add(text string, code uint64) {
+	s.codes[text] = code
+	if key, e := s.slot(text); e != nil {
+		*e = shortEntry{key, code}
+	}
 }
 
 func newStringCache() *stringCache {
@@ -39,7 +87,7 @@ func (c *column) encodeStrings(ctx context.Context, s Stream, to, from Values) e
 		}
 		c.strings.mu.Lock()
 		for i, text := range missing {
-			c.strings.codes[text] = codes[i]
+			c.strings.add(text, codes[i])
 			if _, changed := dictionary.Composed(text); !changed { // otherwise only the stream knows its form
 				c.strings.texts[codes[i]] = text
 			}
@@ -58,6 +106,10 @@ func (c *column) putKnownCodes(to, from Values) (missing []string, err error) {
 		text, err := texts.get(from.at(i))
 		if err != nil {
 			return nil, c.refuse(i, err)
+		}
+		if key, e := c.strings.slot(text); e != nil && e.shortKey == key {
+			putInteger(to.bytes(i, size), int64(e.code))
+			continue
 		}
 		code, ok := c.strings.codes[text]
 		putInteger(to.bytes(i, size), int64(code))
@@ -106,7 +158,8 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	for code, text := range missing {
 		if text != "" {
 			text = strings.Clone(text)
-			c.strings.texts[code], c.strings.codes[text] = text, code
+			c.strings.texts[code] = text
+			c.strings.add(text, code)
 		}
 	}
 	return nil
