@@ -19,6 +19,8 @@ const (
 	// unansweredLeast is what an append counts for at least, so that there are at most
 	// 256 of them: the server must still know each when it comes again.
 	unansweredLeast = unansweredBytes / 256
+	// smallBatchBytes is the size up to which a write costs more than waking the link's writer.
+	smallBatchBytes = 2048
 )
 
 // appends are a stream's unanswered appends. They are answered in order. After a failure
@@ -154,13 +156,17 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	s.send()
 	others := a.sent > 1
 	a.mu.Unlock()
-	if l != nil {
-		if others { // callers that have had their answers together: their next appends go out together
-			runtime.Gosched()
-		}
-		l.out.Flush()
-	} else {
+	switch {
+	case l == nil:
 		s.awaken()
+	case others && s.slots != nil && len(recs) <= smallBatchBytes:
+		// A pipeline's caller does not wait, so its next batches can share this write.
+		l.out.Kick()
+	case others: // callers that have had their answers together: their next appends go out together
+		runtime.Gosched()
+		l.out.Flush()
+	default:
+		l.out.Flush()
 	}
 	return p, nil
 }

@@ -16,24 +16,17 @@ import (
 	"example.com/ledger/stream"
 )
 
-// pipelineBatches is how many batches one run sends.
-const pipelineBatches = 4096
-
-func pipelineMust[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
+// pipelineBatches returns how many batches one run sends. A run of less than 100 ms mostly measures the scheduler.
+func pipelineBatches(size int) int { return max(8192, 65536/size) }
 
 // pipelineServer returns a client of a new server.
 func pipelineServer(b *testing.B) *client.Client {
-	registry := pipelineMust(server.OpenRegistry(b.TempDir(), server.RegistryOptions{}))
+	registry := must(server.OpenRegistry(b.TempDir(), server.RegistryOptions{}))
 	s := server.New(registry, server.Options{Access: server.TokenAccess("secret")})
-	l := pipelineMust(net.Listen("tcp", "127.0.0.1:0"))
+	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	go func() { _ = s.Serve(l) }() // a failure shows in the requests
-	c := pipelineMust(client.Dial(b.Context(), l.Addr().String(), client.Options{Token: "secret"}))
-	b.Cleanup(func() { pipelineMust(0, errors.Join(c.Close(), s.Shutdown(context.Background()), registry.Close())) })
+	c := must(client.Dial(b.Context(), l.Addr().String(), client.Options{Token: "secret"}))
+	b.Cleanup(func() { must(0, errors.Join(c.Close(), s.Shutdown(context.Background()), registry.Close())) })
 	return c
 }
 
@@ -62,42 +55,43 @@ func BenchmarkPipeline(b *testing.B) {
 // pipelineRate returns the records a second of the client (way 0), a producer of rows (1) or one of structs (2).
 func pipelineRate(ctx context.Context, c *client.Client, config store.Config, way, size int) float64 {
 	db := c.Store()
-	pipelineMust(0, db.Create(ctx, "fills", config))
-	s := pipelineMust(db.Open(ctx, "fills", store.OpenOptions{}))
-	defer func() { pipelineMust(0, errors.Join(s.Close(), db.Remove(ctx, "fills"))) }()
-	typed, fills := pipelineMust(store.Bind[shapes.Fill](s)), make([]shapes.Fill, size)
+	must(0, db.Create(ctx, "fills", config))
+	s := must(db.Open(ctx, "fills", store.OpenOptions{}))
+	defer func() { must(0, errors.Join(s.Close(), db.Remove(ctx, "fills"))) }()
+	typed, fills := must(store.Bind[shapes.Fill](s)), make([]shapes.Fill, size)
 	for i := range fills {
 		fills[i] = shapes.Fill{TS: int64(i), Px: int32(10_000 + i), Qty: int32(1 + i%89)}
 	}
-	rows := pipelineMust(typed.Encode(ctx, nil, fills))
+	rows := must(typed.Encode(ctx, nil, fills))
 	var took time.Duration
+	n := pipelineBatches(size)
 	switch way {
 	case 0:
 		options := client.StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true}
-		took = pipelineClient(ctx, pipelineMust(c.OpenWith(ctx, "fills", options)), rows)
+		took = pipelineClient(ctx, must(c.OpenWith(ctx, "fills", options)), rows, n)
 	case 1:
-		took = pipelineProducer(ctx, pipelineMust(s.OpenProducer(ctx, "gateway", store.ProducerOptions{})), rows)
+		took = pipelineProducer(ctx, must(s.OpenProducer(ctx, "gateway", store.ProducerOptions{})), rows, n)
 	default:
-		took = pipelineProducer(ctx, pipelineMust(typed.OpenProducer(ctx, "gateway", store.ProducerOptions{})), fills)
+		took = pipelineProducer(ctx, must(typed.OpenProducer(ctx, "gateway", store.ProducerOptions{})), fills, n)
 	}
-	return float64(pipelineBatches*size) / took.Seconds()
+	return float64(n*size) / took.Seconds()
 }
 
-func pipelineClient(ctx context.Context, s *client.Stream, rows []byte) time.Duration {
+func pipelineClient(ctx context.Context, s *client.Stream, rows []byte, batches int) time.Duration {
 	began := time.Now()
 	var last *client.Pending
-	for range pipelineBatches {
-		last = pipelineMust(s.AppendAsync(ctx, rows))
+	for range batches {
+		last = must(s.AppendAsync(ctx, rows))
 	}
 	_, _, err := last.Wait(ctx)
-	return pipelineMust(time.Since(began), err)
+	return must(time.Since(began), err)
 }
 
-func pipelineProducer[T any](ctx context.Context, p *store.Producer[T], values []T) time.Duration {
+func pipelineProducer[T any](ctx context.Context, p *store.Producer[T], values []T, batches int) time.Duration {
 	began := time.Now()
-	for range pipelineBatches {
-		pipelineMust(p.Send(ctx, values))
+	for range batches {
+		must(p.Send(ctx, values))
 	}
 	err := p.Flush(ctx)
-	return pipelineMust(time.Since(began), err)
+	return must(time.Since(began), err)
 }
