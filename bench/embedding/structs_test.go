@@ -1,6 +1,6 @@
 // Package embedding measures what package store and package replay cost a program, in alternating runs:
 //
-//	go test ./embedding -run - -bench . -benchtime 9x
+//	go test ./embedding -run - -bench . -benchtime 21x
 package embedding
 
 import (
