@@ -31,7 +31,7 @@ func openSnapshots(fsys disk.FS, dir string) (*snapshots, error) {
 	if err := stream.Internal(access.Key{}).MakeDirs(fsys, dir); err != nil {
 		return nil, err
 	}
-	// Retention may soon rely on the snapshots, and whoever made the directory may not have synced its name.
+	// Retention may soon rely on the snapshots, and the creator of the directory may not have synced its name.
 	if err := fsys.SyncDir(filepath.Dir(dir)); err != nil {
 		return nil, err
 	}

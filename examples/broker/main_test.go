@@ -89,9 +89,15 @@ func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
 				out, err := cmd.CombinedOutput()
 				return string(out), err
 			}
-			for i := range 20 { // wherever a kill strikes, the result must be the same
-				if out, err := run(140*(i+1), time.Duration(10+7*i)*time.Millisecond); strings.Contains(out, "ledger: ") {
-					t.Fatalf("run %d: %v: %s", i, err, out)
+			began := time.Now()
+			if out, err := run(100, time.Minute); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			whole := time.Since(began)
+			for i := range 20 { // the kills are spread over a run, and some come too late
+				out, _ := run(140*(i+1), whole*time.Duration(i+2)/12)
+				if out != "" && !strings.HasPrefix(out, "map[") {
+					t.Fatalf("run %d: %s", i, out)
 				}
 			}
 			for range 2 {
