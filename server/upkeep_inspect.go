@@ -52,6 +52,7 @@ func contentStamp(dir string) fileStamp {
 		return b
 	}
 	content := read(dir, metafile.CursorFile)
+	content = content[:min(len(content), metafile.BellAt)] // readers change the bell
 	consumers, _ := os.ReadDir(filepath.Join(dir, metafile.Consumers))
 	for _, c := range consumers {
 		if c.Type().IsRegular() {

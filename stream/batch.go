@@ -17,6 +17,7 @@ type Batch struct {
 	g segment.Segment
 	n *Snapshot
 
+	end     Seq // of the stream when the batch came; a tail's batch can be newer than n
 	horizon Seq // of the tail that yielded the batch: see Position.Horizon
 }
 
@@ -31,7 +32,7 @@ func (b Batch) Len() int { return b.g.Len() }
 
 // Lag is the number of records that were published after those of the batch when it
 // came.
-func (b Batch) Lag() uint64 { return uint64(b.n.End() - b.End()) }
+func (b Batch) Lag() uint64 { return uint64(b.end - b.End()) }
 
 // Segment returns the records for segment.ColumnOf and the like: typed columns,
 // without copying.
@@ -122,7 +123,7 @@ func (p Part) each(yield func(Batch, error) bool) bool {
 		return yield(Batch{}, err) && errors.Is(err, ErrDropped)
 	}
 	defer p.reclaim(l)
-	return yield(Batch{g: g, n: p.n}, nil)
+	return yield(Batch{g: g, n: p.n, end: p.n.End()}, nil)
 }
 
 // TimeRange yields the records whose time is in [from, to), in the stream's
@@ -187,7 +188,7 @@ func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
 			yield(Batch{}, err)
 			return false
 		}
-		return lo == hi || yield(Batch{g: g.Slice(lo, hi), n: p.n}, nil)
+		return lo == hi || yield(Batch{g: g.Slice(lo, hi), n: p.n, end: p.n.End()}, nil)
 	}
 	for i := 0; i < ts.Len(); {
 		var lo, hi int
@@ -200,7 +201,7 @@ func (p Part) times(from, to int64, yield func(Batch, error) bool) bool {
 			yield(Batch{}, err)
 			return false
 		}
-		if lo < hi && !yield(Batch{g: g.Slice(lo, hi), n: p.n}, nil) {
+		if lo < hi && !yield(Batch{g: g.Slice(lo, hi), n: p.n, end: p.n.End()}, nil) {
 			return false
 		}
 		i = hi

@@ -2,15 +2,15 @@ package stream
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/stream/internal/bell"
 )
 
 // Close makes all that was appended durable, in any mode, waits for seals under
@@ -134,17 +134,21 @@ func (s *Stream) hidePage(err error) {
 
 func (s *Stream) usePage(page disk.Mapping) error {
 	s.page = page
-	s.shown = (*uint64)(unsafe.Pointer(&page.Bytes()[metafile.PublishedAt]))
+	s.shown, s.bell = pageWord(page, metafile.PublishedAt), pageBell(page)
 	if s.pageMoves {
-		s.shown = new(uint64) // what is published goes to the page by showMoving
+		s.shown, s.bell = new(uint64), new(bell.Bell) // wakeWatchers uses the page instead
 	}
-	s.changes = (*uint64)(unsafe.Pointer(&page.Bytes()[metafile.ChangesAt]))
 	return disk.Guard(func() error {
 		// First, because a reader that sees the new generation does not read the list again.
 		copy(page.Bytes()[metafile.SessionsAt:], s.sessions.Encode())
 		s.sessionMark().Put(page.Bytes())
-		binary.LittleEndian.PutUint64(page.Bytes()[metafile.PublishedAt:], s.published.Load())
-		return s.showDurable()
+		atomic.StoreUint64(pageWord(page, metafile.PublishedAt), s.published.Load())
+		atomic.SwapUint64(pageWord(page, metafile.RingerAt), s.session) // a swap keeps the stores around it in order
+		if err := s.showDurable(); err != nil {
+			return err
+		}
+		pageBell(page).Ring()
+		return nil
 	})
 }
 
@@ -165,11 +169,6 @@ func (s *Stream) showDurable() error {
 	})
 }
 
-// showPublished stores the published number for other processes. Under mu.
-func (s *engine) showPublished(to uint64) {
-	*s.shown = to // the machine is little-endian (package disk), the page aligned
-}
-
 // notifyReaders makes readers scan the directory again, even if no append follows. The caller holds
 // mu. After a concurrent Close the page is no longer mapped.
 func (s *Stream) notifyReaders() {
@@ -181,12 +180,7 @@ func (s *Stream) notifyReaders() {
 // showChange lets readers in other processes see that drops.json was replaced, also
 // while nothing is appended. It is a hint: one who can't be told finds out at the
 // next segment. Under mu.
-func (s *Stream) showChange() {
-	_ = disk.Guard(func() error {
-		*s.changes++
-		return nil
-	})
-}
+func (s *Stream) showChange() { showChangeIn(s.page) }
 
 // ticks are the syncs of SyncEvery.
 type ticks struct {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/wait"
 )
 
 // A Start is where a consumer begins that has no position yet. The zero value is
@@ -88,7 +89,7 @@ type ConsumeOptions struct {
 	// and the position goes forward only.
 	Shared bool
 	// Read is where the loop waits for more, and how it checks. A Reader that is open has
-	// its own, and takes only Schema from here.
+	// its own, and takes only Schema and Spin from here.
 	Read ReadOptions
 }
 
@@ -158,6 +159,9 @@ func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[
 
 // Consume is the function Consume over a reader that is open, up to where its options say.
 func (r *Reader) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Batch, error] {
+	if o.Read.Spin {
+		ctx = wait.Spinning(ctx)
+	}
 	return func(yield func(Batch, error) bool) {
 		if o.Read.Schema == nil {
 			consume(ctx, r, name, o, yield)

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/stream/internal/bell"
 )
 
 // A cursorPage is the cursors page as a reader polls it. It stays open, as an idle tail
@@ -14,9 +15,68 @@ import (
 type cursorPage struct {
 	f   disk.File
 	id  uint64 // disk.FileID; 0 where the system has none: then it is opened each time
-	buf [metafile.SessionAt + 32]byte
+	buf [metafile.BellAt]byte
 
 	named time.Time // when an idle tail last asked whose the name is
+
+	shared *sharedPage // nil unless a tail has asked for it
+}
+
+// cursorState is what changes when a stream does.
+type cursorState struct {
+	page      uint64 // the file's: a stream that was cut may get the same numbers in another one
+	cursor    metafile.Cursors
+	published uint64
+	changes   uint64 // of drops.json
+	lineage   uint64
+	rings     bool // this session's writer wakes sleepers
+	boot      [16]byte
+}
+
+// decodeState decodes the fields b of the page of the stream id, which is the file with that disk.FileID.
+func decodeState(b []byte, id [16]byte, file uint64) (cursorState, error) {
+	c, ok, err := metafile.DecodeCursors(b)
+	if err != nil {
+		return cursorState{}, err
+	}
+	if !ok || c.ID != id {
+		return cursorState{}, fs.ErrNotExist
+	}
+	session := metafile.DecodeSession(b)
+	return cursorState{page: file, cursor: c, published: metafile.Published(b), changes: metafile.Changes(b),
+		lineage: session.Lineage, rings: metafile.Ringer(b) == c.Generation, boot: session.Boot}, nil
+}
+
+// share returns the mapped page of the session that now describes. It is nil if that writer does not ring, or runs
+// on another machine, whose stores a mapping may never show.
+func (p *cursorPage) share(fsys disk.FS, path string, now cursorState) *sharedPage {
+	if p.shares(now) {
+		return p.shared
+	}
+	p.unshare()
+	local := now.boot != [16]byte{} && now.boot == disk.BootID(fsys)
+	if !bell.Supported || !now.rings || !local || now.page == 0 {
+		return nil
+	}
+	shared := &sharedPage{fsys: fsys, path: path, file: now.page, generation: now.cursor.Generation}
+	if shared.view = shared.mapFile(false); shared.view == nil {
+		return nil
+	}
+	shared.refs.Store(1)
+	p.shared = shared
+	return shared
+}
+
+// shares reports whether the page is mapped for the session that now describes.
+func (p *cursorPage) shares(now cursorState) bool {
+	return p.shared != nil && p.shared.file == now.page && p.shared.generation == now.cursor.Generation
+}
+
+func (p *cursorPage) unshare() {
+	if p.shared != nil {
+		p.shared.retire()
+		p.shared = nil
+	}
 }
 
 // trusted is for how long an idle tail takes the open page for the one that has the name:
@@ -56,6 +116,7 @@ func (p *cursorPage) fields() ([]byte, error) {
 }
 
 func (p *cursorPage) close() {
+	p.unshare()
 	if p.f != nil {
 		_ = p.f.Close()
 		p.f = nil

@@ -46,6 +46,11 @@ type dirState struct {
 	session  *metafile.Session // of the last writer; nil: no page, or another stream's
 	plan     *journal.Plan
 
+	// current: the page's last writer used it here, since the system started, so no power loss or copy lies between
+	// the page and the files. Only readers ask, and published is 0 unless it holds.
+	current   bool
+	published uint64
+
 	alone    bool    // the caller has the stream's lock
 	unread   []error // of files that could not be read, where the caller isn't alone
 	dropsErr error   // of drops.json, in the same case
@@ -152,7 +157,7 @@ func (d *dirState) read(fsys disk.FS, known openFiles) error {
 	if err := d.scan(); err != nil {
 		return err
 	}
-	if err := d.checkUnsynced(); err != nil {
+	if err := d.checkUnsynced(known); err != nil {
 		return err
 	}
 	d.recover()
@@ -228,6 +233,7 @@ func (d *dirState) readCursors(fsys disk.FS) error {
 	d.session = new(metafile.Session) // a power loss may leave a page of zeros
 	if ok && len(b) >= metafile.CursorSize {
 		*d.session = metafile.DecodeSession(b)
+		d.noteCurrent(fsys, b)
 	}
 	return nil
 }
@@ -431,7 +437,7 @@ func (d *dirState) unsynced() (files []*segment.File) {
 			room, _ := journal.Capacity(d.sizes[s.N], int(s.Header.Width))
 			return h.First < s.Header.First+uint64(max(room, d.info.Capacity)) && s.Header.First < h.End()
 		})
-		if held || h.End() > proven {
+		if held || h.End() > max(proven, d.published) {
 			files = append(files, f)
 		}
 	}
@@ -440,10 +446,10 @@ func (d *dirState) unsynced() (files []*segment.File) {
 
 // checkUnsynced reads the files that may not be on disk: after a power loss they may
 // be anything. Those that don't check out are bad.
-func (d *dirState) checkUnsynced() error {
+func (d *dirState) checkUnsynced(known openFiles) error {
 	unsynced := make(map[*segment.File]bool)
 	for _, f := range d.unsynced() {
-		unsynced[f] = true
+		unsynced[f] = !d.current || known[filepath.Base(f.Path())].File != f
 	}
 	var err error
 	d.files = slices.DeleteFunc(d.files, func(f *segment.File) bool {
@@ -457,6 +463,7 @@ func (d *dirState) checkUnsynced() error {
 		case errors.Is(cerr, fs.ErrNotExist): // retention took it meanwhile
 			return true
 		case errors.Is(cerr, ErrCorrupt) || !d.isFatal(cerr):
+			delete(d.open, filepath.Base(f.Path())) // the next scan checks it again
 			d.bad = append(d.bad, badFile{name: filepath.Base(f.Path()), first: f.Header().First,
 				size: f.Size(), err: cerr, layout: f.Layout(), count: f.Header().Count})
 			return true

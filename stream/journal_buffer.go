@@ -7,8 +7,51 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
+
+// noteCurrent finds out whether a reader can rely on the valid cursors page b to know what was written.
+func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
+	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
+		return
+	}
+	d.current, d.published = true, metafile.Published(b)
+	if d.info.Durability == Commit {
+		d.published = d.cursor.Durable
+	}
+}
+
+// writtenSlack is what readWritten reads beyond the published records, for extensions and for newer frames.
+const writtenSlack = 64 << 10
+
+// readWritten reads the newest journal only as far as its writer has come, which saves copying and searching
+// megabytes that were preallocated. It reports false if the whole journal is needed: to find frames beyond a
+// damaged one, say.
+func (d *dirState) readWritten(fsys disk.FS, n int) bool {
+	h := d.journals[n].header
+	if !d.current || n != newestJournal(&d.journals) || !d.owns(&d.journals[n]) {
+		return false
+	}
+	records := min(max(d.published, h.First)-h.First, uint64(d.info.Capacity))
+	size := journal.Size(int(records), int(h.Width)) + writtenSlack
+	if size >= min(d.sizes[n], math.MaxInt) {
+		return false
+	}
+	b := make([]byte, size)
+	disk.Populate(b)
+	got, _, err := disk.ReadHead(fsys, d.journalPath(n), b)
+	f := newJournalFile(b[:got])
+	if err != nil || got < len(b) || f.header != h {
+		return false
+	}
+	f.scan, err = d.scanFrames(n, f.data, h)
+	if err != nil || f.scan.End < d.published || !f.scan.Complete() {
+		return false
+	}
+	d.journals[n] = f
+	return true
+}
 
 // copyJournal reads a whole journal, into the spare buffer if there is one.
 func (d *dirState) copyJournal(fsys disk.FS, n int) ([]byte, error) {
@@ -62,10 +105,11 @@ func (d *dirState) needsRecycled() bool {
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether the cursors page says that a file's records are on disk. Their journal
-// then proves nothing more, and a reader needs it only if checkUnsynced rejects the file.
+// witnessed reports whether the cursors page says that a file's records are on disk, or were published since the
+// system started. Their journal then proves nothing more, and a reader needs it only if checkUnsynced rejects the
+// file.
 func (d *dirState) witnessed(f *segment.File) bool {
-	return !d.keepJournals && f.Header().End() <= d.cursor.Durable
+	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }
 
 // needsSkipped reports whether a journal was skipped because of a file that is corrupt or has disappeared.

@@ -74,6 +74,9 @@ func (d *dirState) readFrames(fsys disk.FS) error {
 		if d.skipped[n] = !need[n]; !need[n] || d.journals[n].scan != nil {
 			continue
 		}
+		if d.readWritten(fsys, n) {
+			continue
+		}
 		if err := d.readWhole(fsys, n); err != nil {
 			return err
 		}
@@ -141,7 +144,7 @@ func (d *dirState) needed() (need [journal.Ring]bool) {
 		}
 		c, ok := journal.Capacity(d.sizes[n], int(f.header.Width))
 		end := f.header.First + uint64(c)
-		split := d.info.Durability == Commit && end == d.sealedEnd()
+		split := d.info.Durability == Commit && end == d.sealedEnd() && end > d.published
 		need[n] = !ok || n == newest || split || !sealedRanges.Covers(f.header.First, end)
 	}
 	return need

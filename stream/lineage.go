@@ -64,16 +64,19 @@ func (s *Stream) Lineage() uint64 { return metafile.Current(s.versions.present.L
 func (r *Reader) Lineage() uint64 { return metafile.Current(r.versions.present.Load().lineages) }
 
 // Position returns the position of a reader of this snapshot that reads seq next.
-func (snap *Snapshot) Position(seq Seq) Position {
+func (snap *Snapshot) Position(seq Seq) Position { return snap.positionBelow(seq, snap.End()) }
+
+// positionBelow is Position for a reader that could see the records below end.
+func (snap *Snapshot) positionBelow(seq, end Seq) Position {
 	p := Position{Stream: snap.gone.id, Lineage: metafile.Current(snap.v.lineages), Seq: seq}
-	if seq <= snap.End() { // a later writer may fill the numbers beyond the end
-		p.Session = snap.v.sessions.Newest(uint64(snap.End()))
+	if seq <= end { // a later writer may fill the numbers beyond the end
+		p.Session = snap.v.sessions.Newest(uint64(end))
 	}
 	return p
 }
 
 // Next returns the position after the batch, to go on from later.
-func (b Batch) Next() Position { return b.n.Position(b.End()).withHorizon(b.horizon) }
+func (b Batch) Next() Position { return b.n.positionBelow(b.End(), b.end).withHorizon(b.horizon) }
 
 // Check returns nil if a reader can go on at p. Errors: ErrStreamChanged for another
 // stream's position, a *RewoundError where numbers below p were given again.

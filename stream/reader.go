@@ -3,9 +3,7 @@ package stream
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -19,9 +17,9 @@ import (
 )
 
 // A Reader reads a stream alongside its writer, from this process or another, or
-// with no writer at all. It takes no lock and writes nothing: read-only media
-// and a full disk are all right. Its methods may be called from any number of
-// goroutines.
+// with no writer at all. It takes no lock, and needs to write nothing: read-only media
+// and a full disk are all right. Only a waiting tail writes, if it may: see Tail. Its methods may be called from any
+// number of goroutines.
 //
 // What it sees are whole batches: on a Commit stream those that are known to be
 // durable, on others all that are in the journal. After a power loss the last
@@ -53,16 +51,9 @@ type readerState struct {
 	seen     bool
 	done     bool
 	ahead    follow
+	buffers  buffers // of segments in memory that roll has replaced
 	page     cursorPage
 	pagePath string
-}
-
-// A follow reads the newest journal on, so that not every new batch needs a look
-// at everything.
-type follow struct {
-	f   *journal.Follower // nil: every refresh is a scan
-	mem *memtable         // shown by the present version; rows beyond the end are added
-	n   int               // bytes of rows that are there
 }
 
 // OpenReader opens a stream for reading. Damage of records does not keep it
@@ -119,6 +110,10 @@ func (r *Reader) Info() Info {
 func (r *Reader) Snapshot() (*Snapshot, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.snapshotLocked()
+}
+
+func (r *Reader) snapshotLocked() (*Snapshot, error) {
 	if r.done {
 		return nil, ErrClosed
 	}
@@ -152,79 +147,22 @@ func (r *Reader) refresh() error {
 	return r.rescan()
 }
 
-// readOn follows the newest journal to where the cursors page says that the
-// writer is. It reports whether that is all: after a roll it is not.
-func (r *Reader) readOn(now cursorState) bool {
-	a := &r.ahead
-	if a.f == nil || now.page != r.state.page || now.cursor.Generation != r.state.cursor.Generation ||
-		now.changes != r.state.changes || now.lineage != r.state.lineage {
-		return false
-	}
-	rows, more, err := a.f.Next(a.mem.rows[:a.n:len(a.mem.rows)])
-	if err != nil || more || len(rows) > len(a.mem.rows) {
-		return false
-	}
-	a.n = len(rows)
-	end, want := a.f.Seq(), now.published
-	if r.info.Durability == Commit {
-		want = now.cursor.Durable
-		end = min(end, want)
-	}
-	if end < want || end > want && !r.sameWriter(now) {
-		return false
-	}
-	r.end, r.reached = max(r.end, end), max(r.reached, a.f.Seq())
-	r.state = now
-	return true
-}
-
-// sameWriter reports whether the stream was not reopened since the page was polled.
-func (r *Reader) sameWriter(polled cursorState) bool {
-	now, err := r.pollCursors()
-	return err == nil && now.cursor.Generation == polled.cursor.Generation
-}
-
-// idle reports whether nothing has changed since the last snapshot.
-func (r *Reader) idle() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.done || !r.seen {
-		return false
-	}
-	b, err := r.page.readIdle(r.fsys, r.pagePath)
-	if err != nil {
-		return false
-	}
-	now, err := r.stateOf(b)
-	return err == nil && now == r.state
-}
-
-// cursorState is what changes when a stream does.
-type cursorState struct {
-	page      uint64 // the file's: a stream that was cut may get the same numbers in another one
-	cursor    metafile.Cursors
-	published uint64
-	changes   uint64 // of drops.json
-	lineage   uint64
-}
+// pageReads bounds how often the cursors page is read while its writer is between a number and its checksum.
+const pageReads = 3
 
 // pollCursors reads the cursors page only. Without a valid one every refresh is a scan.
 // Under mu.
-func (r *Reader) pollCursors() (cursorState, error) {
-	b, err := r.page.read(r.fsys, r.pagePath)
-	if err != nil {
-		return cursorState{}, err
+func (r *Reader) pollCursors() (now cursorState, err error) {
+	for range pageReads {
+		var b []byte
+		if b, err = r.page.read(r.fsys, r.pagePath); err != nil {
+			break
+		}
+		if now, err = decodeState(b, r.gone.id, r.page.id); err == nil {
+			break
+		}
 	}
-	return r.stateOf(b)
-}
-
-func (r *Reader) stateOf(b []byte) (cursorState, error) {
-	c, ok, err := metafile.DecodeCursors(b)
-	if err != nil || !ok || c.ID != r.gone.id {
-		return cursorState{}, errors.Join(err, fs.ErrNotExist)
-	}
-	return cursorState{page: r.page.id, cursor: c, published: metafile.Published(b), changes: metafile.Changes(b),
-		lineage: metafile.DecodeSession(b).Lineage}, nil
+	return now, err
 }
 
 // scansMax bounds how often the directory is read again where what was found is
@@ -415,29 +353,6 @@ func orphanTables(p *journal.Plan) []*memtable {
 	}
 	slices.SortStableFunc(out, func(a, b *memtable) int { return cmp.Compare(a.first, b.first) })
 	return out
-}
-
-// follow prepares to read on in the newest journal, if replay ended in it.
-func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
-	if l.Scan.Header.Generation != d.plan.Generation || l.Scan.End != d.plan.Stop ||
-		d.plan.Next != d.plan.Stop {
-		return
-	}
-	f, err := journal.Follow(r.fsys, r.dir, l.Scan)
-	if err != nil {
-		return // then every refresh is a scan
-	}
-	n := len(m.rows)
-	m.rows = m.rows[:cap(m.rows)]
-	r.ahead = follow{f: f, mem: m, n: n}
-}
-
-// unfollow closes the journal that was read on.
-func (r *Reader) unfollow() {
-	if r.ahead.f != nil {
-		_ = r.ahead.f.Close()
-	}
-	r.ahead = follow{}
 }
 
 // Cursors returns how far the writer is, as its cursors page says: Appended is

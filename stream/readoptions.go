@@ -17,6 +17,9 @@ type ReadOptions struct {
 	Remote Remote
 	// Schema, if not nil, is the version of the stream's schema in which records are read.
 	Schema *schema.Schema
+	// Spin makes tails and consumers wait for records in a busy loop instead of sleeping. They see a record
+	// sooner, and the writer need not wake them, but each keeps a processor core busy until its loop ends.
+	Spin bool
 }
 
 // A Bound is where snapshots and tails end.

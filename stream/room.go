@@ -1,8 +1,8 @@
 package stream
 
 import (
-	"encoding/binary"
 	"errors"
+	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
@@ -57,9 +57,10 @@ func (s *Stream) movesPage(moves bool) {
 func (s *engine) wakeWatchers() {
 	if s.pageMoves {
 		_ = disk.Guard(func() error {
-			binary.LittleEndian.PutUint64(s.page.Bytes()[metafile.PublishedAt:], s.published.Load())
+			atomic.StoreUint64(pageWord(s.page, metafile.PublishedAt), s.published.Load())
 			return nil
 		})
+		ringPage(s.page)
 	}
 	s.wake.all()
 }

@@ -38,5 +38,6 @@ func (s *Stream) abandonLocked(j *journal.Journal) {
 	s.kickMaker()
 	old := s.page
 	s.resetPage()
+	showChangeIn(old) // its readers find the new page
 	_ = old.Unmap()
 }

@@ -7,7 +7,7 @@
 // full segment is sealed, transposed, into an immutable file in the
 // background. A Snapshot is a frozen view that holds no lock of the writer.
 // OpenReader reads a stream alongside its writer, from another process too, and
-// writes nothing.
+// needs no write access.
 //
 // Bind appends and reads records as Go structs. A Consumer is a reader's place
 // in the stream, kept on disk; Backup copies a stream alongside its writer, and
@@ -34,6 +34,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"example.com/ledger/stream/internal/bell"
 )
 
 // A Stream is a stream open for writing: the only writer of its directory.
@@ -111,7 +112,7 @@ type engine struct {
 	page      disk.Mapping // the cursors page
 	pageMoves bool         // stores into it may need room on disk
 	shown     *uint64      // published, in the page
-	changes   *uint64      // of drops.json, in the page
+	bell      *bell.Bell   // in the page
 	session   uint64
 	sessions  metafile.Sessions
 
@@ -184,7 +185,8 @@ func (s *Stream) advance(to uint64) {
 	s.durableNow.Store(to)
 	if s.commit {
 		s.publish(to)
-	} else if s.watchers.Load() != 0 { // tails that end with what is durable
+	} else { // for tails that end with what is durable
+		ringPage(s.page)
 		s.wake.all()
 	}
 	s.group.wake(to)
@@ -194,6 +196,9 @@ func (s *Stream) advance(to uint64) {
 func (s *engine) publish(to uint64) {
 	s.showPublished(to)
 	s.published.Store(to)
+	if s.bell.Awaited() {
+		ringPage(s.page)
+	}
 	if s.watchers.Load() != 0 {
 		s.wakeWatchers()
 	}

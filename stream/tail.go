@@ -5,7 +5,8 @@ import (
 	"errors"
 	"iter"
 	"sync/atomic"
-	"time"
+
+	"example.com/ledger/internal/wait"
 )
 
 // Tail yields the records from number from on, those that are there and then
@@ -68,21 +69,23 @@ func (s *Stream) tail(ctx context.Context, from Position, o ReadOptions, yield f
 	if o.UpTo == Durable {
 		end = &s.durableNow
 	}
+	t := &tailState{ctx: ctx, yield: yield, at: from}
+	spin := o.Spin || wait.Spins(ctx)
 	for {
 		n, err := s.SnapshotWith(o)
 		if err != nil {
 			yield(Batch{}, err)
 			return
 		}
-		n.remote.ctx = ctx
-		next, goOn := n.tail(ctx, from, yield)
-		_ = n.Close()
-		if !goOn {
-			return
+		goOn := t.read(n, false)
+		for recent := true; recent && goOn; {
+			if err := s.awaitEnd(ctx, end, t.at.Seq, spin); err != nil {
+				yield(Batch{}, err)
+				return
+			}
+			recent, goOn = t.readRecent(&s.versions, Seq(min(end.Load(), s.published.Load())))
 		}
-		from = next
-		if err := s.awaitEnd(ctx, end, from.Seq); err != nil {
-			yield(Batch{}, err)
+		if !goOn {
 			return
 		}
 	}
@@ -138,7 +141,10 @@ func (snap *Snapshot) tailFrom(ctx context.Context, from Seq, yield func(Batch, 
 }
 
 // awaitEnd waits until end, which is published or durable, is above from.
-func (s *Stream) awaitEnd(ctx context.Context, end *atomic.Uint64, from Seq) error {
+func (s *Stream) awaitEnd(ctx context.Context, end *atomic.Uint64, from Seq, spin bool) error {
+	if spin {
+		return s.spinToEnd(ctx, end, from)
+	}
 	s.watchers.Add(1)
 	defer s.watchers.Add(-1)
 	for {
@@ -146,16 +152,7 @@ func (s *Stream) awaitEnd(ctx context.Context, end *atomic.Uint64, from Seq) err
 		if end.Load() > uint64(from) {
 			return nil
 		}
-		s.mu.Lock()
-		err := s.fail
-		if err == nil && s.settled { // Close publishes what is left first
-			err = ErrClosed
-		}
-		s.mu.Unlock()
-		if end.Load() > uint64(from) {
-			return nil
-		}
-		if err != nil {
+		if err := s.endsAt(end, from); err != nil || end.Load() > uint64(from) {
 			return err
 		}
 		select {
@@ -166,78 +163,33 @@ func (s *Stream) awaitEnd(ctx context.Context, end *atomic.Uint64, from Seq) err
 	}
 }
 
-// How a reader waits for a writer in another process: there is nobody to wake
-// it, so it polls the cursors page, less and less often. Each poll wakes a processor,
-// which 200 times a second takes some percent of it.
-const (
-	pollMin   = 50 * time.Microsecond
-	pollMax   = 5 * time.Millisecond
-	pollIdle  = 20 * time.Millisecond // after a pause of pollShare times that
-	pollShare = 64
-)
+// spinsPerLock is how long a spinning tail leaves the writer's lock alone: about a millisecond.
+const spinsPerLock = 1 << 20
 
-// nextPoll returns how long to wait after a poll that came after wait and found nothing; quiet is
-// how long nothing has come.
-func nextPoll(wait, quiet time.Duration) time.Duration {
-	return min(2*wait, max(pollMax, min(quiet/pollShare, pollIdle)))
-}
-
-// Tail is Stream.Tail alongside a writer in another process, over its rolls, its
-// restarts and its death. It polls the cursors page: within 50 µs while records
-// arrive, within 5 ms when none do, and after a long pause within a 64th of it, but at
-// most 20 ms.
-//
-// Where numbers that it has passed are given to other records, as after a power loss
-// on a Sealed or Os stream, or a restore, it yields a *RewoundError, after which the
-// loop may go on with the records that are there now.
-func (r *Reader) Tail(ctx context.Context, from Seq) iter.Seq2[Batch, error] {
-	return func(yield func(Batch, error) bool) { r.tail(ctx, Position{Seq: from}, false, yield) }
-}
-
-// Resume is Tail from a position that was kept. If the stream can't go on there, the
-// first pair has the error of Snapshot.Check; after a *RewoundError the loop may go on,
-// at its To.
-func (r *Reader) Resume(ctx context.Context, p Position) iter.Seq2[Batch, error] {
-	return func(yield func(Batch, error) bool) { r.tail(ctx, p, true, yield) }
-}
-
-// tail yields records from at on. Of a position that isn't known to be one of this
-// stream only the number counts.
-func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
-	timer := time.NewTimer(pollMin)
-	defer timer.Stop()
-	wait, last := pollMin, time.Now()
-	for {
-		n, err := r.Snapshot()
-		if err != nil {
-			yield(Batch{}, err)
-			return
+func (s *Stream) spinToEnd(ctx context.Context, end *atomic.Uint64, from Seq) error {
+	for spins := 1; end.Load() <= uint64(from); spins++ {
+		if spins%spinsPerLock != 0 {
+			continue
 		}
-		n.remote.ctx = ctx
-		from, goOn := at, true
-		if known {
-			from, goOn = n.resume(at, yield)
+		if err := s.endsAt(end, from); err != nil {
+			return err
 		}
-		if goOn {
-			at, goOn = n.tail(ctx, from, yield)
-		}
-		known = true
-		_ = n.Close()
-		if !goOn {
-			return
-		}
-		if at.Seq > from.Seq {
-			wait, last = pollMin, time.Now()
-		}
-		for idle := true; idle; idle = r.idle() {
-			timer.Reset(wait)
-			select {
-			case <-ctx.Done():
-				yield(Batch{}, ctx.Err())
-				return
-			case <-timer.C:
-			}
-			wait = nextPoll(wait, time.Since(last))
+		if err := ctx.Err(); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// endsAt returns why end will never be above from, or nil.
+func (s *Stream) endsAt(end *atomic.Uint64, from Seq) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case end.Load() > uint64(from):
+		return nil
+	case s.fail == nil && s.settled: // Close publishes what is left first
+		return ErrClosed
+	}
+	return s.fail
 }

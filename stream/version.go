@@ -112,12 +112,18 @@ func (v *version) release() {
 	}
 }
 
+// clone returns a version that shows the same as v, and holds no reference.
+func (v *version) clone() *version {
+	return &version{number: v.number, files: v.files, mems: v.mems,
+		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
+		sessions: v.sessions, dir: v.dir, unread: v.unread, owner: v.owner, base: v.base}
+}
+
 // unchecked returns the version with files whose columns are checked when they are
 // touched, whatever was checked before. It holds no reference.
 func (v *version) unchecked() *version {
-	out := &version{number: v.number, files: make([]sealed, len(v.files)), mems: v.mems,
-		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
-		sessions: v.sessions, dir: v.dir, unread: v.unread, owner: v.owner, base: v.base.unchecked()}
+	out := v.clone()
+	out.files, out.base = make([]sealed, len(v.files)), v.base.unchecked()
 	for i, f := range v.files {
 		f.File = f.Unchecked()
 		out.files[i] = f

@@ -21,6 +21,9 @@ type Lease struct {
 // End makes Err return *cause, which must wrap ErrStale.
 func (l *Lease) End(cause *error) { l.cause.Store(cause) }
 
+// Renew makes a lease valid again for its next borrower.
+func (l *Lease) Renew() { l.cause.Store(nil) }
+
 // Err returns why the lease ended, or nil while it is valid.
 func (l *Lease) Err() error {
 	for ; l != nil; l = l.Parent {

@@ -24,11 +24,15 @@ import (
 //	    72    8 changes     one aligned store, outside the checksum: how often the
 //	                        session has replaced drops.json
 //	    80   32 session     outside the checksum: see Session
+//	   112    8 ringer      the generation of the last writer that rings the bell
+//	   120    4 bell        readers register here to be woken: see package bell
 //	   256 3840 sessions    with a checksum of their own: see Sessions
 const (
 	CursorSize  = 4096
 	PublishedAt = 64
 	ChangesAt   = 72
+	RingerAt    = 112
+	BellAt      = 120
 	cursorSum   = 40
 )
 
@@ -88,3 +92,6 @@ func Published(b []byte) uint64 { return binary.LittleEndian.Uint64(b[PublishedA
 
 // Changes reads how often drops.json was replaced from the page b.
 func Changes(b []byte) uint64 { return binary.LittleEndian.Uint64(b[ChangesAt:]) }
+
+// Ringer reads from the page b the generation of the last writer that rings the bell.
+func Ringer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[RingerAt:]) }

@@ -151,3 +151,12 @@ func ForClient(ctx context.Context) context.Context { return context.WithValue(c
 
 // IsForClient reports whether ctx comes from ForClient.
 func IsForClient(ctx context.Context) bool { return ctx.Value(clientKey{}) != nil }
+
+type spinKey struct{}
+
+// Spinning marks the context of a tail that waits for records in a busy loop, as with stream.ReadOptions.Spin. It
+// reaches the engine through layers that share one reader among many tails.
+func Spinning(ctx context.Context) context.Context { return context.WithValue(ctx, spinKey{}, true) }
+
+// Spins reports whether ctx comes from Spinning.
+func Spins(ctx context.Context) bool { return ctx.Value(spinKey{}) != nil }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -25,11 +26,11 @@ func follower(t *testing.T, dir string) *Follower {
 }
 
 // step reads on and compares what is new, and how far the follower is then.
-func step(t *testing.T, what string, f *Follower, first uint64, n int, more bool) {
+func step(t *testing.T, what string, f *Follower, first uint64, n int) {
 	t.Helper()
-	rows, goesOn, err := f.Next([]byte("x"))
-	if err != nil || goesOn != more || !bytes.Equal(rows, append([]byte("x"), rowsOf(first, n, testWidth)...)) {
-		t.Fatalf("%s: %x, %v, %v, want %d records from %d, %v", what, rows, goesOn, err, n, first, more)
+	rows, err := f.Next([]byte("x"), math.MaxUint64)
+	if err != nil || !bytes.Equal(rows, append([]byte("x"), rowsOf(first, n, testWidth)...)) {
+		t.Fatalf("%s: %x, %v, want %d records from %d", what, rows, err, n, first)
 	}
 	if f.Seq() != first+uint64(n) {
 		t.Fatalf("%s: the follower is at %d, want %d", what, f.Seq(), first+uint64(n))
@@ -43,25 +44,25 @@ func TestFollow(t *testing.T) {
 		must(t, j.Start(Header{Width: testWidth, First: 3, Salt: 1}),
 			j.Records(rowsOf(3, 2, testWidth), false, 0), j.Flush())
 		f := follower(t, dir)
-		step(t, "nothing new", f, 5, 0, false)
+		step(t, "nothing new", f, 5, 0)
 		must(t, j.Records(rowsOf(5, 1, testWidth), false, 0),
 			j.Records(rowsOf(6, 2, testWidth), false, 0), j.Mark(false, 8), j.Flush())
-		step(t, "two frames and a mark", f, 5, 3, false)
-		step(t, "the mark again", f, 8, 0, false)
+		step(t, "two frames and a mark", f, 5, 3)
+		step(t, "the mark again", f, 8, 0)
 		must(t, j.Extension(make([]byte, 48), 8), j.Flush())
-		step(t, "an extension", f, 8, 0, false)
+		step(t, "an extension", f, 8, 0)
 		must(t, j.Records(rowsOf(8, 1, testWidth), false, 8), j.Flush())
-		step(t, "the frame after it", f, 8, 1, false)
+		step(t, "the frame after it", f, 8, 1)
 		must(t, j.Extension(nil, 8), j.Records(rowsOf(9, 1, testWidth), false, 8),
 			j.Records(rowsOf(10, 4000, testWidth), false, 8),
 			j.Records(rowsOf(4010, 3000, testWidth), false, 8), j.Flush())
-		step(t, "large frames", f, 9, 7001, false)
+		step(t, "large frames", f, 9, 7001)
 		must(t, j.Records(rowsOf(7010, 1, testWidth), true, 8), j.Flush())
-		step(t, "a batch that goes on", f, 7010, 1, true)
+		step(t, "a batch that goes on", f, 7010, 1)
 		must(t, j.Start(Header{Width: testWidth, First: 7011, Salt: 2}), j.Flush())
-		step(t, "another life, and nothing in it", f, 7011, 0, false)
+		step(t, "another life, and nothing in it", f, 7011, 0)
 		must(t, j.Records(rowsOf(7011, 1, testWidth), false, 0), j.Flush())
-		step(t, "another life's frames", f, 7011, 0, false)
+		step(t, "another life's frames", f, 7011, 0)
 	})
 }
 
@@ -82,11 +83,11 @@ func TestFollowTorn(t *testing.T) {
 		if n == whole.pos || bytes.Equal(l.data[at:whole.pos], whole.data[at:whole.pos]) {
 			break
 		}
-		step(t, "torn", f, 4, 0, false)
+		step(t, "torn", f, 4, 0)
 	}
-	step(t, "whole", f, 4, 2, false)
+	step(t, "whole", f, 4, 2)
 	must(t, os.Truncate(path, at))
-	step(t, "cut short by somebody", f, 6, 0, false)
+	step(t, "cut short by somebody", f, 6, 0)
 }
 
 // TestFollowMoved: records that were read while the journal began another life
@@ -101,19 +102,19 @@ func TestFollowMoved(t *testing.T) {
 		l.h = Header{Width: testWidth, First: h.First, Salt: h.Salt, Generation: h.Generation}
 		l.header()
 		must(t, os.WriteFile(filepath.Join(dir, Name(2)), l.data, 0o600))
-		if rows, _, err := f.Next(nil); !errors.Is(err, ErrMoved) || len(rows) > 0 || f.Seq() != 3 {
+		if rows, err := f.Next(nil, math.MaxUint64); !errors.Is(err, ErrMoved) || len(rows) > 0 || f.Seq() != 3 {
 			t.Errorf("under another header: %x, %v, at %d", rows, err, f.Seq())
 		}
 	}
 	clear(l.data[:FramesAt])
 	must(t, os.WriteFile(filepath.Join(dir, Name(2)), l.data, 0o600))
-	if _, _, err := f.Next(nil); !errors.Is(err, ErrMoved) {
+	if _, err := f.Next(nil, math.MaxUint64); !errors.Is(err, ErrMoved) {
 		t.Errorf("without a header: %v", err)
 	}
 	l.h = Header{Width: testWidth, First: 3, Salt: 1}
 	l.header()
 	must(t, os.WriteFile(filepath.Join(dir, Name(2)), l.data, 0o600))
-	step(t, "its own header", f, 3, 2, false)
+	step(t, "its own header", f, 3, 2)
 }
 
 // TestFollowBounds: a few bytes of a packed frame can say that they are very many records. None is
@@ -133,7 +134,7 @@ func TestFollowBounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if rows, _, err := f.Next(nil); err != nil || len(rows) != 1300*testWidth || f.Seq() != 1303 {
+	if rows, err := f.Next(nil, math.MaxUint64); err != nil || len(rows) != 1300*testWidth || f.Seq() != 1303 {
 		t.Errorf("%d records to %d, %v, want 1300 to 1303", len(rows)/testWidth, f.Seq(), err)
 	}
 }

@@ -161,7 +161,7 @@ func FuzzFollow(f *testing.F) {
 			t.Fatal(err)
 		}
 		var rows []byte
-		if n := allocated(func() { rows, _, err = in.Next(nil) }); n > 256<<10+8*uint64(len(data)) {
+		if n := allocated(func() { rows, err = in.Next(nil, math.MaxUint64) }); n > 256<<10+8*uint64(len(data)) {
 			t.Fatalf("%d bytes allocated for %d", n, len(data))
 		}
 		if err != nil || !bytes.HasPrefix(rows, want) || len(rows)%int(width) != 0 ||

@@ -55,6 +55,20 @@ func (s *Scan) TrailingEnd() uint64 {
 	return end
 }
 
+// Complete reports whether a scan of only the beginning of a journal has found the same stop as one of all of it.
+func (s *Scan) Complete() bool {
+	if s.StopKind >= 0 {
+		return true
+	}
+	// A frame that was cut off is an extension, or begins with the number reached.
+	b := s.Data[s.Stop:]
+	if len(b) < FrameSize+8 || len(s.Trailing) > 0 {
+		return false
+	}
+	word := binary.LittleEndian.Uint32(b[4:])
+	return word == 0 || word>>28&7 != KindExtension && binary.LittleEndian.Uint64(b[FrameSize:]) != s.End
+}
+
 // Payload returns the bytes of a frame after its head, in the scanned bytes.
 func (s *Scan) Payload(f Frame) []byte {
 	b := s.Data[f.Offset+FrameSize:]

@@ -1,0 +1,35 @@
+// Package bell lets processes sleep on a word of shared memory until another process rings.
+//
+// The lowest bit of the word says that a process has registered, and the other bits count the rings. A sleeper
+// registers, checks its condition, and sleeps only while the word is what it saw. A ringer changes the condition,
+// and then rings if the bit is set. Each side stores before it loads, so one of them sees the other.
+//
+// A ring clears the bit. A sleeper that dies or is stopped therefore costs one ring, and nothing ever waits for it.
+// Nothing depends on the word's value, so garbage in it is harmless.
+package bell
+
+import "sync/atomic"
+
+// A Bell is an aligned word of memory that several processes have mapped.
+type Bell struct{ word uint32 }
+
+const registered = 1
+
+// Awaited reports whether a process has registered since the last ring.
+func (b *Bell) Awaited() bool { return atomic.LoadUint32(&b.word)&registered != 0 }
+
+// Register asks for the next ring, and returns the ticket for Sleep. If another sleeper has asked, it stores nothing.
+func (b *Bell) Register() (ticket uint32) {
+	if word := atomic.LoadUint32(&b.word); word&registered != 0 {
+		return word
+	}
+	return atomic.OrUint32(&b.word, registered) | registered
+}
+
+// Ring wakes all sleepers, also those that have a ticket and are not asleep yet. It never blocks.
+func (b *Bell) Ring() {
+	// If the swap fails, another process has rung, or has registered and is yet to check its condition.
+	word := atomic.LoadUint32(&b.word)
+	atomic.CompareAndSwapUint32(&b.word, word, (word|registered)+1)
+	wake(&b.word)
+}

@@ -1,0 +1,82 @@
+package stream
+
+import (
+	"context"
+
+	"example.com/ledger/internal/lease"
+	"example.com/ledger/segment"
+)
+
+// A tailState is a tail between two batches. Whatever is unusual goes through a snapshot: rolls, gaps, rewinds and
+// sealed files. Records that were only added to the active segment since then need none, and cost no allocation.
+type tailState struct {
+	ctx   context.Context
+	yield func(Batch, error) bool
+	at    Position
+	last  *Snapshot // closed; it still knows its version and schema
+
+	// Recent batches take turns at these leases, so a batch that is kept too long is detected in all but one of so
+	// many turns. That one reads the right records, because each snapshot gets new leases.
+	leases *[16]lease.Lease
+	turn   int
+}
+
+// read yields what a snapshot has from the tail's position on, and closes it. If check is set, the position is
+// checked first. It reports whether the loop continues.
+func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
+	defer func() { _ = snap.Close() }() // fails only if it is closed
+	snap.remote.ctx = t.ctx
+	t.last, t.leases = snap, nil
+	if check {
+		if t.at, goOn = snap.resume(t.at, t.yield); !goOn {
+			return false
+		}
+	}
+	t.at, goOn = snap.tail(t.ctx, t.at, t.yield)
+	return goOn
+}
+
+// readRecent yields the records below end from the active segment. It reports done unless they need a snapshot.
+// The caller has learned end before the call, so that the present version has those records.
+func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
+	v := vs.acquire()
+	defer v.release()
+	snap := t.last
+	if v != snap.v && v != snap.base || len(v.mems) == 0 || t.ctx.Err() != nil {
+		return false, true
+	}
+	m, width := v.mems[len(v.mems)-1], Seq(v.stored.Width())
+	from, first := t.at.Seq, Seq(m.first)
+	if from < first || from > end || (end-first)*width > Seq(len(m.rows)) {
+		return false, true
+	}
+	if from == end {
+		return true, true
+	}
+	horizon, err := snap.horizonAfter(t.at)
+	if err != nil {
+		return false, true
+	}
+	g := segment.FromRows(v.stored, uint64(from), m.rows[(from-first)*width:(end-first)*width])
+	if v.history != nil {
+		if g, err = snap.projected(g); err != nil {
+			return false, true
+		}
+	}
+	l := t.nextLease()
+	defer l.End(&errBatchEnded)
+	b := Batch{g: g.Leased(l), n: snap, end: end, horizon: horizon}
+	goOn = t.yield(b, nil)
+	t.at = b.Next()
+	return true, goOn
+}
+
+func (t *tailState) nextLease() *lease.Lease {
+	if t.leases == nil {
+		t.leases = new([16]lease.Lease)
+	}
+	t.turn = (t.turn + 1) % len(t.leases)
+	l := &t.leases[t.turn]
+	l.Renew()
+	return l
+}
