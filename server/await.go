@@ -11,7 +11,7 @@ import (
 
 // A watch is how those who wait for records of one stream share a single reader of it:
 // the first one waits on the stream, and wakes the others. The writer has one to wake,
-// however many there are, and alongside another program's writer one polls. The zero
+// however many there are, and alongside another program's writer one sleeps or spins. The zero
 // value is ready.
 type watch struct {
 	mu   sync.Mutex

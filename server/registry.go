@@ -35,8 +35,11 @@ var ErrReadOnly = wire.ErrReadOnly
 // RegistryOptions configure a Registry. The zero value owns the streams.
 type RegistryOptions struct {
 	// ReadOnly opens readers alongside the program that owns the streams, and
-	// writes nothing.
+	// needs no write access.
 	ReadOnly bool
+	// Spin waits for that program's records in a busy loop for each stream that clients follow: see
+	// stream.ReadOptions.Spin. It needs ReadOnly, and no Node.
+	Spin bool
 	// Node, if not nil, is the cluster's node that root is the directory of. It appends, and
 	// is closed after the Registry.
 	Node *cluster.Node
@@ -125,6 +128,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	}
 	if err := errors.Join(o.setQueryMemory(), o.setEvidence()); err != nil {
 		return nil, err
+	}
+	if o.Spin && (!o.ReadOnly || o.Node != nil) {
+		return nil, fmt.Errorf("%w: only a read-only server spins; others are woken by their own appends", stream.ErrOption)
 	}
 	if o.IdleTimeout == 0 {
 		o.IdleTimeout = idleTimeoutDefault

@@ -103,6 +103,8 @@ type ConsumeOptions struct {
 	// With FromCursor, the position is the program's. Each step then follows the one before, even if the consumer
 	// was reset, or another loop has held the name in between.
 	Restart bool
+	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
+	Spin bool
 }
 
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
@@ -143,6 +145,11 @@ type consumption struct {
 func (c *consumption) loop(ctx context.Context) error {
 	if err := c.options.Start.check(ctx, c.stream); err != nil {
 		return err
+	}
+	if c.options.Spin {
+		if err := c.stream.checkSpin(ctx); err != nil { // before a position is stored
+			return err
+		}
 	}
 	defer c.unlock()
 	for {
@@ -234,7 +241,8 @@ func (c *consumption) positionOf(ctx context.Context, part *Stream, consumer Con
 }
 
 func (c *consumption) run(ctx context.Context) error {
-	r := ScanRequest{Resume: slices.Clone(c.committed), Where: c.options.Where, Follow: true, Checkpoints: true}
+	r := ScanRequest{Resume: slices.Clone(c.committed), Where: c.options.Where, Follow: true, Checkpoints: true,
+		Spin: c.options.Spin}
 	for records, err := range c.stream.Scan(ctx, r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
 			return err // never commit past corruption

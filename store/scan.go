@@ -35,6 +35,9 @@ type ScanRequest struct {
 	Reverse bool   `json:"reverse,omitempty"`
 	// Follow continues with new records and new partitions until the context ends.
 	Follow bool `json:"follow,omitempty"`
+	// Spin makes Follow wait in a busy loop: see stream.ReadOptions.Spin. It needs a plain stream or one
+	// partition in a directory. Elsewhere the error is stream.ErrOption.
+	Spin bool `json:"-"`
 	// Checkpoints adds steps without records: the first, the last, and one whenever the scan has
 	// caught up or holds no snapshot. They are the place to flush output or save the cursor.
 	Checkpoints bool `json:"checkpoints,omitempty"`
@@ -71,7 +74,11 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 // On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
 // From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
-	if err := s.usable(ctx); err != nil {
+	err := s.usable(ctx)
+	if err == nil && r.Spin {
+		err = s.checkSpin(ctx)
+	}
+	if err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
 	r.Where = report.ResolveWhere(r.Where, s.Schema().Unit())
@@ -80,6 +87,16 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 		return executor.Scan(ctx, r)
 	}
 	return Scan(ctx, s.Source(), r, nil)
+}
+
+// checkSpin refuses to spin where a record would still wait for something slower than a sleeping tail.
+func (s *Stream) checkSpin(ctx context.Context) error {
+	if _, remote := s.Source().(Executor); remote {
+		return fmt.Errorf("%w: spinning needs the stream's directory; a read-only server spins with serve --spin",
+			stream.ErrOption)
+	}
+	_, err := s.Log(ctx, "a spinning reader")
+	return err
 }
 
 // Get returns one record of a plain stream or partition in row format. Errors: stream.ErrNotFound,

@@ -50,8 +50,13 @@ func (s *scanner) run(ctx context.Context) error {
 	switch r := s.request; {
 	case r.Follow && (r.Reverse || r.To != nil):
 		return &report.ArgumentError{Message: "--follow cannot be combined with --reverse or --to"}
+	case r.Spin && !r.Follow:
+		return &report.ArgumentError{Message: "--spin needs --follow"}
 	case len(r.Resume) > 0 && (r.From != nil || r.To != nil):
 		return &report.ArgumentError{Message: "a cursor has its own range: leave out --from and --to"}
+	}
+	if s.request.Spin {
+		ctx = wait.Spinning(ctx)
 	}
 	err := s.step(ctx, s.resolve)
 	for began := time.Now(); errors.Is(err, errLagging) && time.Since(began) < lagTimeout; {

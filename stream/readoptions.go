@@ -19,6 +19,7 @@ type ReadOptions struct {
 	Schema *schema.Schema
 	// Spin makes tails and consumers wait for records in a busy loop instead of sleeping. They see a record
 	// sooner, and the writer need not wake them, but each keeps a processor core busy until its loop ends.
+	// At most GOMAXPROCS-1 tails of a process spin, but at least one. Those that begin later sleep.
 	Spin bool
 }
 

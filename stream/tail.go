@@ -5,8 +5,6 @@ import (
 	"errors"
 	"iter"
 	"sync/atomic"
-
-	"example.com/ledger/internal/wait"
 )
 
 // Tail yields the records from number from on, those that are there and then
@@ -70,7 +68,10 @@ func (s *Stream) tail(ctx context.Context, from Position, o ReadOptions, yield f
 		end = &s.durableNow
 	}
 	t := &tailState{ctx: ctx, yield: yield, at: from}
-	spin := o.Spin || wait.Spins(ctx)
+	spin := beginSpin(ctx, o)
+	if spin {
+		defer endSpin()
+	}
 	for {
 		n, err := s.SnapshotWith(o)
 		if err != nil {

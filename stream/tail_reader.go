@@ -4,8 +4,6 @@ import (
 	"context"
 	"iter"
 	"time"
-
-	"example.com/ledger/internal/wait"
 )
 
 // How a tail waits that the writer cannot wake: it polls the cursors page, less and less often. Each poll wakes a
@@ -58,8 +56,11 @@ type readerTail struct {
 // tail yields records from at on. Of a position that isn't known to be one of this
 // stream only the number counts.
 func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
-	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: r.o.Spin || wait.Spins(ctx),
+	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: beginSpin(ctx, r.o),
 		probe: pageProbe{ctx: ctx, id: r.gone.id}, pause: pollMin, progress: time.Now()}
+	if t.spin {
+		defer endSpin()
+	}
 	defer t.usePage(nil)
 	stop := context.AfterFunc(ctx, r.interrupt)
 	defer stop()

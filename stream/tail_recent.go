@@ -2,8 +2,11 @@ package stream
 
 import (
 	"context"
+	"runtime"
+	"sync/atomic"
 
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
 )
 
@@ -20,6 +23,23 @@ type tailState struct {
 	leases *[16]lease.Lease
 	turn   int
 }
+
+var spinners atomic.Int32
+
+// beginSpin reports whether a tail spins. If so, it calls endSpin at its end. One processor is left to the
+// program's other goroutines, which would otherwise wait for the scheduler's time slices.
+func beginSpin(ctx context.Context, o ReadOptions) bool {
+	if !o.Spin && !wait.Spins(ctx) {
+		return false
+	}
+	if int(spinners.Add(1)) > max(1, runtime.GOMAXPROCS(0)-1) {
+		endSpin()
+		return false
+	}
+	return true
+}
+
+func endSpin() { spinners.Add(-1) }
 
 // read yields what a snapshot has from the tail's position on, and closes it. If check is set, the position is
 // checked first. It reports whether the loop continues.

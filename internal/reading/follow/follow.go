@@ -22,8 +22,12 @@ func Any(ctx context.Context, wait WaitFunc, next []stream.Seq) error {
 	defer waiting.Wait()
 	defer cancel()
 	results := make(chan error, len(next))
-	for i, seq := range next {
-		waiting.Go(func() { results <- wait(inner, i, seq) })
+	if len(next) == 1 { // another goroutine would have to wake this one
+		results <- wait(inner, 0, next[0])
+	} else {
+		for i, seq := range next {
+			waiting.Go(func() { results <- wait(inner, i, seq) })
+		}
 	}
 	if err := <-results; inner.Err() == nil {
 		return err

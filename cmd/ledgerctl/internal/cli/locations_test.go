@@ -38,7 +38,7 @@ var flagClasses = map[string]string{
 		"columns delimiter skip-lines" + valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "schema-version columns null max-staleness" + listingFlagNames,
-	"tail":      "schema-version lines follow since where columns null max-staleness" + listingFlagNames,
+	"tail":      "schema-version lines follow spin since where columns null max-staleness" + listingFlagNames,
 	"query":     "memory select top having asof on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
 	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
@@ -57,7 +57,7 @@ var flagClasses = map[string]string{
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
 	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes" +
 		signingFlagNames,
-	"serve": "wire http advertise-http host read-only access/ token-file/ no-auth cert/ key/ client-ca/ " +
+	"serve": "wire http advertise-http host read-only spin access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
 		" evidence-interval" + signingFlagNames,

@@ -25,6 +25,7 @@ import (
 type serveFlags struct {
 	wire, http string
 	readOnly   bool
+	spin       bool
 	config     string
 	check      bool
 
@@ -103,6 +104,7 @@ overrides the file.`,
 	flags.StringVar(&f.http, "http", "127.0.0.1:7480", "listen `address` of the HTTP API and web view, or none")
 	flags.StringSliceVar(&f.hosts, "host", nil, "host `names` to accept in HTTP requests, besides localhost")
 	flags.BoolVar(&f.readOnly, "read-only", false, "serve reads only, and take no writer locks")
+	flags.BoolVar(&f.spin, "spin", false, "with --read-only, wait for records in busy loops, which occupy cores")
 	flags.StringVar(&f.access, "access", "", "access control `file`")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with one token that has full access")
 	flags.BoolVar(&f.noAuth, "no-auth", false, "disable authentication; requires --read-only and local addresses")
@@ -189,6 +191,9 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	if f.noAuth && !f.readOnly {
 		return nil, usagef("--no-auth needs --read-only")
 	}
+	if f.spin && !f.readOnly {
+		return nil, usagef("--spin needs --read-only")
+	}
 	if err := s.loadTLS(); err != nil {
 		return nil, err
 	}
@@ -222,7 +227,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 
 func (s *service) registryOptions() server.RegistryOptions {
 	o := server.RegistryOptions{ReadOnly: s.f.readOnly, Node: s.node, Logger: s.log, QueryMemory: s.f.memory.v,
-		TotalQueryMemory: s.f.allMemory.v, Stream: stream.OpenOptions{Control: control.Serve}}
+		TotalQueryMemory: s.f.allMemory.v, Stream: stream.OpenOptions{Control: control.Serve}, Spin: s.f.spin}
 	if s.node == nil {
 		o.Evidence = s.evidenceOptions()
 	}

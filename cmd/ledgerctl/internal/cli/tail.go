@@ -15,6 +15,7 @@ type tailFlags struct {
 	ranges report.Args
 	lines  uint64
 	follow bool
+	spin   bool
 }
 
 func newTail(a *app) *cobra.Command {
@@ -40,6 +41,7 @@ syntax.`,
 			if err != nil {
 				return err
 			}
+			r.Spin = f.spin
 			if r.Follow = f.follow; r.Since == nil || cmd.Flags().Changed("lines") {
 				r.Last = &f.lines
 			}
@@ -48,6 +50,7 @@ syntax.`,
 	})
 	cmd.Flags().Uint64VarP(&f.lines, "lines", "n", 10, "begin with the last `n` records")
 	cmd.Flags().BoolVarP(&f.follow, "follow", "f", false, "continue with new records as they arrive")
+	cmd.Flags().BoolVar(&f.spin, "spin", false, "with --follow, wait in a busy loop, which occupies a core")
 	f.ranges = addParams(cmd, slices.DeleteFunc(report.RangeParams(),
 		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" }))
 	f.addFormat(cmd)
