@@ -85,10 +85,11 @@ func (p *sharedPage) mapFile(writable bool) disk.Mapping {
 // A pageProbe is one tail's use of a sharedPage.
 type pageProbe struct {
 	*sharedPage
-	ctx  context.Context
-	id   [16]byte // of the stream
-	seen cursorState
-	buf  [metafile.BellAt]byte
+	ctx     context.Context
+	id      [16]byte      // of the stream
+	recheck time.Duration // ends a wait, so that the tail can check what the mapping does not show
+	seen    cursorState
+	buf     [metafile.BellAt]byte
 }
 
 // changed loads the page, and reports whether it differs from seen, which it updates. A page with a wrong checksum
@@ -116,7 +117,7 @@ func (p *pageProbe) ended() error {
 	return p.ctx.Err()
 }
 
-// await spins or sleeps until the page has changed, or for the time trusted. After an error the tail has to poll.
+// await spins or sleeps until the page has changed, or for recheck. After an error the tail has to poll.
 func (p *pageProbe) await(spin bool) (changed bool, err error) {
 	err = disk.Guard(func() (err error) { // others can truncate the page, and a store may need room on disk
 		if changed = p.changed(); changed {
@@ -147,7 +148,7 @@ func (p *pageProbe) spin() (changed bool, err error) {
 		if began.IsZero() {
 			began = time.Now()
 		}
-		if err := p.ended(); err != nil || time.Since(began) >= trusted {
+		if err := p.ended(); err != nil || time.Since(began) >= p.recheck {
 			return false, err
 		}
 	}
@@ -167,7 +168,7 @@ func (p *pageProbe) sleep() (changed bool, err error) {
 		if p.changed() {
 			return true, nil
 		}
-		left := trusted - time.Since(began)
+		left := p.recheck - time.Since(began)
 		if err := p.ended(); err != nil || left <= 0 {
 			return false, err
 		}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
@@ -51,9 +52,10 @@ type readerState struct {
 	seen     bool
 	done     bool
 	ahead    follow
-	buffers  buffers // of segments in memory that roll has replaced
+	buffers  buffers // of segments in memory that no version shows any more
 	page     cursorPage
 	pagePath string
+	recheck  time.Duration // the constant trusted; tests that must be woken raise it
 }
 
 // OpenReader opens a stream for reading. Damage of records does not keep it
@@ -83,7 +85,7 @@ func openReaderOn(fsys disk.FS, dir string) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", dir, err)
 	}
-	r := &Reader{readerState: &readerState{fsys: fsys, dir: dir,
+	r := &Reader{readerState: &readerState{fsys: fsys, dir: dir, recheck: trusted,
 		gone: gapLookup{fsys, dir, info.ID, info.compactionKey()}, pagePath: filepath.Join(dir, metafile.CursorFile)}}
 	if err = r.rescan(); err == nil {
 		r.view, err = viewOf(r.info, nil)
@@ -283,6 +285,7 @@ func inconsistencyOf(kind inconsistencyKind, err error) inconsistency {
 // install makes what was seen the present version. Of a damaged stream it shows all
 // that can be had, up to where records are known to have been.
 func (r *Reader) install(d *dirState, damaged bool) {
+	followed := r.ahead.mem
 	r.unfollow()
 	r.info, r.open = d.info, d.open
 	p := d.plan
@@ -314,11 +317,11 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		if i == len(p.Live)-1 && !damaged {
 			room = max(room, d.info.Capacity) // for follow; untouched pages cost no memory
 		}
-		rows, ok := p.Rows(make([]byte, 0, room*n.stored.Width()), l.First, l.End)
+		rows, ok := p.Rows(r.newRows(room * n.stored.Width())[:0], l.First, l.End)
 		if !ok || d.dropsErr != nil && i < len(p.Live)-1 {
 			continue
 		}
-		m := &memtable{first: l.First, rows: rows}
+		m := &memtable{first: l.First, rows: rows, born: r.versions.next()}
 		if i == len(p.Live)-1 && !damaged {
 			r.follow(d, l, m)
 		}
@@ -334,6 +337,9 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	}
 	r.end = end
 	gone := r.switchBase(n, d.drops.Base)
+	if followed != nil {
+		gone = append(gone, r.retireRows(followed))
+	}
 	if old := r.versions.present.Load(); old != nil {
 		for _, f := range old.files {
 			if !kept[f.File] {

@@ -63,10 +63,7 @@ func (r *Reader) roll() bool {
 	if err != nil {
 		return false
 	}
-	m := &memtable{first: f.Seq(), rows: r.buffers.get(), born: r.versions.next()}
-	if size := r.info.Capacity * old.stored.Width(); len(m.rows) != size {
-		m.rows = make([]byte, size)
-	}
+	m := &memtable{first: f.Seq(), rows: r.newRows(r.info.Capacity * old.stored.Width()), born: r.versions.next()}
 	r.unfollow()
 	r.ahead = follow{f: f, mem: m}
 
@@ -80,10 +77,23 @@ func (r *Reader) roll() bool {
 			break
 		}
 		v.files, v.mems = append(v.files, newSealed(file, 0)), v.mems[1:]
-		gone = append(gone, obsolete{born: oldest.born, free: func() { r.buffers.put(oldest.rows) }})
+		gone = append(gone, r.retireRows(oldest))
 	}
 	r.versions.install(v, gone...)
 	return true
+}
+
+// newRows returns memory for a segment. It prefers used memory, because a page fault would delay a record.
+func (r *Reader) newRows(size int) []byte {
+	if rows := r.buffers.get(); len(rows) == size {
+		return rows
+	}
+	return make([]byte, size)
+}
+
+// retireRows lets newRows have the memory of m once no snapshot shows it.
+func (r *Reader) retireRows(m *memtable) obsolete {
+	return obsolete{born: m.born, free: func() { r.buffers.put(m.rows) }}
 }
 
 // sealedFile returns the file with exactly the records [first, end) if it is there and can follow the files of v.

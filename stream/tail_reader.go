@@ -57,7 +57,7 @@ type readerTail struct {
 // stream only the number counts.
 func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
 	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: beginSpin(ctx, r.o),
-		probe: pageProbe{ctx: ctx, id: r.gone.id}, pause: pollMin, progress: time.Now()}
+		probe: pageProbe{ctx: ctx, id: r.gone.id, recheck: r.recheck}, pause: pollMin, progress: time.Now()}
 	if t.spin {
 		defer endSpin()
 	}
