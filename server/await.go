@@ -6,6 +6,7 @@ import (
 	"iter"
 	"sync"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
 
@@ -49,6 +50,9 @@ func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
 		w.mu.Unlock()
 		close(news) // one of the others is the first now, if it has to wait again
 	}()
+	if h.registry.o.Spin {
+		ctx = wait.Spinning(ctx)
+	}
 	return h.registry.mode.await(ctx, h, published)
 }
 

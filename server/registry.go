@@ -38,7 +38,7 @@ type RegistryOptions struct {
 	// needs no write access.
 	ReadOnly bool
 	// Spin waits for that program's records in a busy loop for each stream that clients follow: see
-	// stream.ReadOptions.Spin. It needs ReadOnly, and no Node.
+	// stream.ReadOptions.Spin. It needs ReadOnly.
 	Spin bool
 	// Node, if not nil, is the cluster's node that root is the directory of. It appends, and
 	// is closed after the Registry.
@@ -129,7 +129,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if err := errors.Join(o.setQueryMemory(), o.setEvidence()); err != nil {
 		return nil, err
 	}
-	if o.Spin && (!o.ReadOnly || o.Node != nil) {
+	if o.Spin && !o.ReadOnly {
 		return nil, fmt.Errorf("%w: only a read-only server spins; others are woken by their own appends", stream.ErrOption)
 	}
 	if o.IdleTimeout == 0 {

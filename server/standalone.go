@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -72,10 +71,7 @@ func (standalone) manage(context.Context, wire.Change) error {
 	return fmt.Errorf("%w: this server is not a cluster node", stream.ErrOption)
 }
 
-func (a standalone) await(ctx context.Context, h *Handle, from stream.Seq) error {
-	if a.r.o.Spin {
-		ctx = wait.Spinning(ctx)
-	}
+func (standalone) await(ctx context.Context, h *Handle, from stream.Seq) error {
 	return awaitTail(ctx, h.Tail(ctx, from))
 }
 

@@ -84,7 +84,7 @@ func TestGuides(t *testing.T) {
 
 // TestGuidePrograms runs each whole program of a page that is followed by its output.
 func TestGuidePrograms(t *testing.T) {
-	for _, page := range []string{"embedding.md", "exactly-once.md"} {
+	for _, page := range []string{"embedding.md", "exactly-once.md", "latency.md"} {
 		ran := false
 		blocks := strings.Split(readPage(t, "docs/"+page), "```")
 		for i := 1; i+2 < len(blocks); i += 2 {

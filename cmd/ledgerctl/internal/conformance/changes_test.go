@@ -55,6 +55,8 @@ var changes = []operation{
 			rs := c.model.live()
 			c.equal(r, candles(rs[:len(rs)-1], 1))
 		}},
+	{name: "follow-spin", group: spinGroup, changes: true, check: newest(1),
+		cli: func(c *cell) result { return c.follow("tail $S $FRESH -f --spin -n 0", 0) }},
 	{name: "seal", group: adminGroup, changes: true, cli: command("seal $S"),
 		api: inGo(func(p program) result { return outcome(p.s.Seal(p.ctx)) }),
 		check: func(c *cell, r result) {

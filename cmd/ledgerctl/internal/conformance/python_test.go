@@ -23,6 +23,7 @@ import (
 var withoutPython = []struct{ rows, reason string }{
 	{`dump-reverse|follow-candles|consumers-.*`, "the client has no such request"},
 	{`consume-exclusive`, "the client has no loop that commits, and locks no name"},
+	{`follow-spin`, "the client reads from a server, which can spin itself"},
 	{`append-producer`, "the client numbers the batches of the row append itself"},
 	{`query-(csv|jsonl|csv-skip)`, "these are formats of HTTP"},
 	{`export|import.*|backup|migrate|repair|inspect|tier`, "these work on files"},

@@ -14,6 +14,7 @@ const (
 	queryGroup    = "`query`, `candles`, `bars`, `levels`, `positions`, `book`, `lifecycle`"
 	rangeGroup    = "`--from`, `--to`"
 	followGroup   = "`tail --follow`, `candles --follow`"
+	spinGroup     = "[`tail --follow --spin`](latency.md#sleep-or-spin)"
 	statGroup     = "`stat`, `segments`, `verify`"
 	appendGroup   = "`append`, `import`"
 	consumerGroup = "`consumers --position`"
@@ -40,6 +41,10 @@ var refusals = []struct{ group, location, reason string }{
 	{settingGroup, readOnly, "read-only"},
 	{settingGroup, replicated, "a cluster does not support"},
 	{rangeGroup, anySet, "numbers of one partition"},
+	{spinGroup, served, "directory"},
+	{spinGroup, readOnly, "directory"},
+	{spinGroup, replicated, "directory"},
+	{spinGroup, anySet, "one partition"},
 	{fileGroup, served, "directory"},
 	{fileGroup, readOnly, "directory"},
 	{fileGroup, replicated, "directory"},
