@@ -29,6 +29,7 @@ func init() {
 }
 
 func newRoot(a *app) *cobra.Command {
+	var showVersion bool
 	root := &cobra.Command{
 		Use:   "ledgerctl",
 		Short: "Create, query and operate Ledger streams",
@@ -45,10 +46,13 @@ Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
   ledgerctl append data/fills < fills.csv
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z --limit 10
   ledgerctl verify data/fills`,
-		Version:       version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if showVersion { // not cobra's own, whose words only a template can change
+				_, err := fmt.Fprintln(cmd.OutOrStdout(), cmd.Name(), version())
+				return err
+			}
 			cmd.SetOut(a.errs)
 			if err := cmd.Help(); err != nil {
 				return err
@@ -56,14 +60,13 @@ Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
 			return errUsageShown
 		},
 	}
-	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
-	root.SetUsageTemplate(usageTemplate)
+	root.SetUsageFunc(printUsage)
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false,
 		"print only errors on standard error")
 	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false,
 		"disable colors, like the NO_COLOR variable")
-	root.Flags().Bool("version", false, "print the version")
+	root.Flags().BoolVar(&showVersion, "version", false, "print the version")
 	root.AddGroup(
 		&cobra.Group{ID: groupWrite, Title: "Write:"},
 		&cobra.Group{ID: groupRead, Title: "Read:"},

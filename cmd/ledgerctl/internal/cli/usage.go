@@ -1,29 +1,58 @@
 package cli
 
-// usageTemplate is cobra's, in this tool's words and order: how it is called,
-// examples, then what there is.
-const usageTemplate = `Usage:
-  {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND [flags]{{else}}{{.UseLine}}{{end}}
-{{- if .HasExample}}
+import (
+	"fmt"
+	"io"
+	"strings"
 
-Examples:
-{{.Example}}{{end}}
-{{- if .HasAvailableSubCommands}}{{$verbs := .Commands}}{{range $group := .Groups}}
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
 
-{{.Title}}{{range $verbs}}{{if and (eq .GroupID $group.ID) (or .IsAvailableCommand (eq .Name "help"))}}
-  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}
-{{- if not .AllChildCommandsHaveGroup}}
-{{range $verbs}}{{if and (eq .GroupID "") .IsAvailableCommand}}
-  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}{{end}}
-{{- if .HasAvailableLocalFlags}}
+// printUsage is cobra's usage, in this tool's words and order: how it is called, examples, then what there is.
+//
+// It is not a template, because a program that can execute one keeps every exported method of every type. That would
+// make ledgerctl a sixth larger.
+func printUsage(cmd *cobra.Command) error {
+	line := cmd.UseLine()
+	if cmd.HasAvailableSubCommands() {
+		line = cmd.CommandPath() + " COMMAND [flags]"
+	}
+	sections := []string{"Usage:\n  " + line}
+	if cmd.HasExample() {
+		sections = append(sections, "Examples:\n"+cmd.Example)
+	}
+	if cmd.HasAvailableSubCommands() {
+		for _, group := range cmd.Groups() {
+			sections = append(sections, group.Title+"\n"+listCommands(cmd, group.ID))
+		}
+		if !cmd.AllChildCommandsHaveGroup() {
+			sections = append(sections, listCommands(cmd, ""))
+		}
+	}
+	if cmd.HasAvailableLocalFlags() {
+		sections = append(sections, "Flags:\n"+flagUsages(cmd.LocalFlags()))
+	}
+	if cmd.HasAvailableInheritedFlags() {
+		sections = append(sections, "Global flags:\n"+flagUsages(cmd.InheritedFlags()))
+	}
+	if cmd.HasAvailableSubCommands() {
+		sections = append(sections, cmd.CommandPath()+" COMMAND --help shows the help of a command.")
+	}
+	_, err := io.WriteString(cmd.OutOrStderr(), strings.Join(sections, "\n\n")+"\n")
+	return err
+}
 
-Flags:
-{{.LocalFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
-{{- if .HasAvailableInheritedFlags}}
+func listCommands(cmd *cobra.Command, group string) string {
+	var lines []string
+	for _, c := range cmd.Commands() {
+		if c.GroupID == group && (c.IsAvailableCommand() || group == groupHelp && c.Name() == "help") {
+			lines = append(lines, fmt.Sprintf("  %-*s %s", c.NamePadding(), c.Name(), c.Short))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
 
-Global flags:
-{{.InheritedFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
-{{- if .HasAvailableSubCommands}}
-
-{{.CommandPath}} COMMAND --help shows the help of a command.{{end}}
-`
+func flagUsages(flags *pflag.FlagSet) string {
+	return strings.TrimRight(flags.FlagUsagesWrapped(80), " \n")
+}
