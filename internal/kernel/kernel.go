@@ -3,7 +3,8 @@
 // of one width.
 //
 // Each has a plain Go form, which is the fallback and the oracle, and on amd64
-// with AVX2 an assembly form, chosen when the process starts. Both give the
+// with AVX2 an assembly form, chosen when the process starts. Those for ranges,
+// sums, extremes and dot products have one on arm64, too. All give the
 // same results, bit for bit. Build with the tag purego to leave assembly out.
 //
 // A mask has one bit a value: bit i%64 of word i/64. Masks passed in may have
@@ -11,13 +12,39 @@
 // don't keep their arguments and may be called by any number of goroutines.
 package kernel
 
-import "math/bits"
+import (
+	"math/bits"
+	"sync/atomic"
+	"unsafe"
+)
 
 //go:generate go -C gen run . -out ../kernel_amd64.s -stubs ../stubs_amd64.go -pkg kernel
+//go:generate go -C gen run ./neon ../kernel_arm64.s ../../packed/kernel_arm64.s
 
 // A Word is a column's value as stored: its bits without a sign.
 type Word interface {
 	uint8 | uint16 | uint32 | uint64
+}
+
+// chunk is the number of values that a call of a kernel may have: the lanes of
+// the 16-bit sum hold no more.
+const chunk = 1 << 18
+
+var useSIMD atomic.Bool
+
+func init() { useSIMD.Store(canSIMD) }
+
+// SetFast chooses between assembly and plain Go where the machine has both, and
+// returns whether assembly was in use. It is for tests; what runs meanwhile uses
+// either, with the same result.
+func SetFast(on bool) bool { return useSIMD.Swap(on && canSIMD) }
+
+// fast returns how many of n values the assembly may have.
+func fast(n int) int {
+	if !useSIMD.Load() {
+		return 0
+	}
+	return n &^ 63
 }
 
 // Words returns the length of a mask for n values.
@@ -49,10 +76,7 @@ func Count(m []uint64, n int) int {
 func Select(dst []uint32, m []uint64, n int) []uint32 {
 	dst, done := selectFast(dst, m, n)
 	for i := done / 64; i < Words(n); i++ {
-		w := m[i]
-		if r := n - 64*i; r < 64 {
-			w &= 1<<r - 1
-		}
+		w := selected(m, 64*i, n)
 		for base := uint32(64 * i); w != 0; w &= w - 1 {
 			dst = append(dst, base+uint32(bits.TrailingZeros64(w)))
 		}
@@ -72,6 +96,13 @@ func Top[T Word]() T { return top[T]() }
 
 // signed returns the value of x as a two's complement number.
 func signed[T Word](x T) int64 {
-	t := top[T]()
-	return int64(x^t) - int64(t)
+	switch unsafe.Sizeof(x) { // the compiler keeps one case, and extends the sign as it loads
+	case 1:
+		return int64(int8(x))
+	case 2:
+		return int64(int16(x))
+	case 4:
+		return int64(int32(x))
+	}
+	return int64(x)
 }

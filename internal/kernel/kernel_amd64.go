@@ -4,34 +4,12 @@ package kernel
 
 import (
 	"math"
-	"sync/atomic"
 	"unsafe"
 
 	"golang.org/x/sys/cpu"
 )
 
-// chunk is the number of values that a call of a kernel may have: the lanes of
-// the 16-bit sum hold no more.
-const chunk = 1 << 18
-
-var useAVX2 atomic.Bool
-
-var canAVX2 = cpu.X86.HasAVX2 && cpu.X86.HasBMI2
-
-func init() { useAVX2.Store(canAVX2) }
-
-// SetFast chooses between assembly and plain Go where the machine has both, and
-// returns whether assembly was in use. It is for tests; what runs meanwhile uses
-// either, with the same result.
-func SetFast(on bool) bool { return useAVX2.Swap(on && canAVX2) }
-
-// fast returns how many of n values the assembly may have.
-func fast(n int) int {
-	if !useAVX2.Load() {
-		return 0
-	}
-	return n &^ 63
-}
+var canSIMD = cpu.X86.HasAVX2 && cpu.X86.HasBMI2
 
 func ptr[W, T Word](s []T) *W { return (*W)(unsafe.Pointer(unsafe.SliceData(s))) }
 
@@ -55,9 +33,8 @@ func sumFast[T Word](src []T, mask []uint64, isSigned bool) int64 {
 	var out [4]uint64
 	n := len(src)
 	count := n
-	var m *uint64
+	m := maskFor(mask, n)
 	if mask != nil {
-		m = &mask[:n/64][0]
 		count = Count(mask, n)
 	}
 	var z T
@@ -115,10 +92,7 @@ func add4(v [4]uint64) int64 { return int64(v[0] + v[1] + v[2] + v[3]) }
 func minMaxFast[T Word](src []T, mask []uint64, flip T) (lo, hi T) {
 	var out [8]uint64
 	n, k := len(src), flip^top[T]()
-	var m *uint64
-	if mask != nil {
-		m = &mask[:n/64][0]
-	}
+	m := maskFor(mask, n)
 	switch unsafe.Sizeof(flip) {
 	case 1:
 		if m == nil {
@@ -157,10 +131,7 @@ func minMaxFast[T Word](src []T, mask []uint64, flip T) (lo, hi T) {
 func dotSumFast[T uint32 | uint64](a, b []T, mask []uint64) (dot, sum int64) {
 	var out [8]uint64
 	n := len(a)
-	var m *uint64
-	if mask != nil {
-		m = &mask[:n/64][0]
-	}
+	m := maskFor(mask, n)
 	var z T
 	switch {
 	case unsafe.Sizeof(z) == 4 && m == nil:
@@ -209,7 +180,7 @@ func addCandlesFast[T int32 | int64](prices *[TableSize]Prices, cells *[TableSiz
 
 // directFast returns how many of n records the assembly may have.
 func directFast(n int) int {
-	if !useAVX2.Load() {
+	if !useSIMD.Load() {
 		return 0
 	}
 	return n &^ 15

@@ -35,11 +35,8 @@ func sparse(mask []uint64, n int) bool {
 func sumSparse[T Word](src []T, mask []uint64, isSigned bool) (sum int64) {
 	var at [256]uint32
 	flip, n := flipFor[T](isSigned), 0
-	for i, w := range mask[:Words(len(src))] {
-		if rest := len(src) - 64*i; rest < 64 {
-			w &= 1<<rest - 1
-		}
-		for ; w != 0; w &= w - 1 {
+	for i := range Words(len(src)) {
+		for w := selected(mask, 64*i, len(src)); w != 0; w &= w - 1 {
 			at[n] = uint32(64*i + bits.TrailingZeros64(w))
 			n++
 		}

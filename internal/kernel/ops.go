@@ -88,6 +88,14 @@ func DotSumMasked[T uint32 | uint64](a, b []T, mask []uint64) (dot, sum int64) {
 	return dot + d, sum + s
 }
 
+// maskFor returns the first word of a mask that must have n bits, or nil for nil.
+func maskFor(mask []uint64, n int) *uint64 {
+	if mask == nil {
+		return nil
+	}
+	return &mask[:n/64][0]
+}
+
 // flipFor is what makes unsigned order of T's values: minMaxGo compares
 // unsigned after flipping.
 func flipFor[T Word](isSigned bool) T {

@@ -12,7 +12,7 @@ const (
 
 // rowsFast returns how many of n accesses to a table the assembly may have, and whether it prefetches.
 func rowsFast(n, tableBytes int) (count int, far bool) {
-	if !useAVX2.Load() {
+	if !useSIMD.Load() {
 		return 0, false
 	}
 	if far = tableBytes > CachedBytes && n > 2*rowsAhead; far {

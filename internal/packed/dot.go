@@ -1,5 +1,7 @@
 package packed
 
+import "example.com/ledger/internal/kernel"
+
 // Small reports whether Dot takes values of 32 bits that differ by up to a and b in their
 // blocks: each fits 15 bits, and eight sums of their products 32 bits.
 func Small(a, b uint64) bool { return max(a, b) < 1<<15 && a*b < 1<<25 }
@@ -14,11 +16,13 @@ func Dot(a, b *View, mask *[Block / 64]uint64, scratch *[2]Pairs) (sa, sb, ab in
 	if sa, sb, ab, ok := dotFast(a, b, mask, scratch); ok {
 		return sa, sb, ab
 	}
-	for i := range Block {
-		if mask == nil || mask[i/64]>>(i%64)&1 == 1 {
-			x, y := int64(a.Value(i)), int64(b.Value(i))
-			sa, sb, ab = sa+x, sb+y, ab+x*y
-		}
+	var x, y [Block]uint32
+	a.Unpack(bytesOf(&x), 0)
+	b.Unpack(bytesOf(&y), 0)
+	if mask == nil {
+		ab, sb = kernel.DotSum(x[:], y[:])
+		return kernel.Sum(x[:], false), sb, ab
 	}
-	return sa, sb, ab
+	ab, sb = kernel.DotSumMasked(x[:], y[:], mask[:])
+	return kernel.SumMasked(x[:], mask[:], false), sb, ab
 }

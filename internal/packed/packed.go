@@ -5,7 +5,7 @@
 // Values of T bits stand in 256/T lanes: value i is in lane i mod (256/T), and a lane
 // is one run of bits, low ones first, cut into words of T bits that stand next to the
 // other lanes'. So packing and unpacking are loads, shifts and masks of whole vectors:
-// by assembly on amd64 with AVX2, by plain Go elsewhere, to the same bits.
+// by assembly on amd64 with AVX2 (and on arm64, for unpacking), by plain Go elsewhere, to the same bits.
 //
 // Functions don't keep their arguments and may be called by any number of goroutines.
 // Bytes begin where values of their size may be stored.
@@ -116,23 +116,24 @@ func (v *View) Value(i int) uint64 {
 // in package kernel it counts upwards from lo and wraps round where they are kept as
 // they are; else neither lo nor lo+n may have more than Width bits.
 func (v *View) InRange(mask *[Block / 64]uint64, lo, n uint64) {
-	switch {
-	case v.Width == v.Size && v.Size == 8:
-		kernel.InRange(mask[:], of[uint8](v.Bits), uint8(lo), uint8(n))
-	case v.Width == v.Size && v.Size == 16:
-		kernel.InRange(mask[:], of[uint16](v.Bits), uint16(lo), uint16(n))
-	case v.Width == v.Size && v.Size == 32:
-		kernel.InRange(mask[:], of[uint32](v.Bits), uint32(lo), uint32(n))
-	case v.Width == v.Size:
-		kernel.InRange(mask[:], of[uint64](v.Bits), lo, n)
-	case v.Width > 0 && fast && inRangeFast(mask, v.Bits[:Size(v.Width)], lo, n, v.Width, v.Size):
-	default:
-		clear(mask[:])
-		for i := range Block {
-			if v.Value(i)-lo <= n {
-				mask[i/64] |= 1 << (i % 64)
-			}
+	values := v.Bits[:Size(v.Width)]
+	if v.Width < v.Size {
+		if v.Width > 0 && fast && inRangeFast(mask, values, lo, n, v.Width, v.Size) {
+			return
 		}
+		var room [Block]uint64
+		values = unsafe.Slice((*byte)(unsafe.Pointer(&room)), Size(v.Size))
+		v.Unpack(values, 0)
+	}
+	switch v.Size {
+	case 8:
+		kernel.InRange(mask[:], of[uint8](values), uint8(lo), uint8(n))
+	case 16:
+		kernel.InRange(mask[:], of[uint16](values), uint16(lo), uint16(n))
+	case 32:
+		kernel.InRange(mask[:], of[uint32](values), uint32(lo), uint32(n))
+	default:
+		kernel.InRange(mask[:], of[uint64](values), lo, n)
 	}
 }
 

@@ -26,7 +26,10 @@ func inRangeFast(mask *[Block / 64]uint64, src []byte, lo, n uint64, width, size
 	return inRangeAVX2(&mask[0], &src[0], least-lo, least+n+1, width, size)
 }
 
-func loadFast(w *Words, src *byte, stride, n int) { wordsAVX2(&w[0][0], src, stride, n) }
+func loadFast(w *Words, src *byte, stride, n int) bool {
+	wordsAVX2(&w[0][0], src, stride, n)
+	return true
+}
 
 func narrowFast(dst *byte, src *uint64, shift, size, n int) {
 	switch size {

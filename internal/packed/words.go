@@ -15,8 +15,7 @@ func (w *Words) Load(src []byte, stride, n int) bool {
 		return false
 	}
 	_, _ = w[0][n-1], src[(n-1)*stride+31] // all that is touched below
-	loadFast(w, &src[0], stride, n)
-	return true
+	return loadFast(w, &src[0], stride, n)
 }
 
 // Column copies the field of size bytes at offset at of the n records' words to dst, its

@@ -2,6 +2,7 @@ package packed
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 )
@@ -9,7 +10,7 @@ import (
 // TestWords cuts every field that can be out of records of every width, and leaves alone
 // what follows its values.
 func TestWords(t *testing.T) {
-	if !fast {
+	if !fast || runtime.GOARCH != "amd64" {
 		t.Skip("no vectors")
 	}
 	r := rand.New(rand.NewPCG(1, 2))
