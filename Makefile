@@ -36,6 +36,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
 .PHONY: bench-record mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
+.PHONY: test-arm64 test-arm64-quick
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -62,6 +63,22 @@ WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retenti
 	./internal/kernel ./internal/keytable ./internal/metafile ./internal/packed ./internal/format/producer \
 	./internal/text/units ./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog \
 	./cluster/internal/transport
+# test-arm64 covers the core, and the packages below it that have assembly or map files.
+ARM64 = . ./schema ./shapes ./segment ./retention ./stream ./partition ./query ./verify ./migrate ./dictionary \
+	./internal/dictfile ./internal/disk ./internal/format/... ./internal/kernel ./internal/keytable \
+	./internal/metafile ./internal/packed
+# These tests read a mapping of a truncated file. qemu-user gives its SIGBUS the address 0, which Go takes for a nil
+# pointer, so they would panic.
+ARM64_SIGBUS = TestCheckCut TestDamage TestFault TestTruncatedFileIsNamed TestTruncatedUnderReaders
+# test-arm64-quick also omits the slowest tests, but not the query models that reach the NEON kernels.
+ARM64_SLOW = $(EXHAUSTIVE) TestCrashImages TestCompactionCrashImages TestSchemaChangeCrashImages TestThousandStreams \
+	TestManySegments TestSelfContainedBackupInterrupted TestReadFaultsAreNotCorruption TestBookCheckpoints \
+	TestIDConditionsMatchModel TestIDGroupsMatchModel TestIDJoinMatchesModel TestIDReconcileMatchesModel \
+	TestIDLatestAndGapsMatchModel TestRowsAgainstNaive TestRepairOfPartlyFilledSegments TestInterrupted \
+	TestSpreadInterrupted TestCrashWhileAlteringToIDs TestCrashWhileMigratingToIDs TestDirect \
+	TestExpressionsAgainstModel TestFurtherPassesAgainstModel TestGroupsAgainstNaive TestCompactionAgainstAMap \
+	TestSchemaChangesAgainstModel TestReaderOutrun TestAmendmentsAgainstRewrittenStream
+EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(GO) test -vet=off -exec "'$(CURDIR)/.ci/qemu-arm64'"
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 # A pattern for -skip that matches exactly the given tests.
 exactly = $$(printf '^%s$$\n' $(1) | paste -sd '|' -)
@@ -134,6 +151,12 @@ test-32: ## all tests as 32-bit programs; needs Linux on x86
 
 test-32-quick: ## the same for storage, queries and encodings, in their quick forms, on disk
 	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -vet=off -timeout 20m -skip "$(call exactly,$(EXHAUSTIVE))" $(WORD_SIZE)
+
+test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
+	$(EMULATED) -timeout 60m -skip "$(call exactly,$(ARM64_SIGBUS))" $(ARM64)
+
+test-arm64-quick: ## the same without the slowest tests
+	$(EMULATED) -timeout 10m -skip "$(call exactly,$(ARM64_SIGBUS) $(ARM64_SLOW))" $(ARM64)
 
 test-python: ## the Python package against real servers; all of it needs pyarrow, pandas, polars and pip in PYTHON
 	PYTHON=$(PYTHON) $(GOTEST) -count 1 -v ./python ./examples/python

@@ -126,9 +126,24 @@ func TestMakefileLists(t *testing.T) {
 		}
 		narrow = append(narrow, p)
 	}
+	var emulated []testPackage
+	all = testPackages(t, "arm64")
+	for _, pattern := range makeList(t, "ARM64") {
+		before := len(emulated)
+		for dir, p := range all {
+			if matches(path.Clean(pattern), dir) {
+				emulated = append(emulated, p)
+			}
+		}
+		if len(emulated) == before {
+			t.Errorf("ARM64: there is no package %s", pattern)
+		}
+	}
 	for list, packages := range map[string][]testPackage{
-		"RACE_SKIP":  raced,
-		"EXHAUSTIVE": slices.Concat(raced, narrow),
+		"RACE_SKIP":    raced,
+		"EXHAUSTIVE":   slices.Concat(raced, narrow),
+		"ARM64_SIGBUS": emulated,
+		"ARM64_SLOW":   emulated,
 	} {
 		for _, entry := range makeList(t, list) {
 			if !slices.ContainsFunc(packages, func(p testPackage) bool { return p.has(entry) }) {
