@@ -104,7 +104,8 @@ func askMeanwhile(r *run) (*report.Table, error) {
 		Keys: []string{"what"},
 		Metrics: []report.Metric{{Name: "p50", Unit: report.Nanos}, {Name: "p99", Unit: report.Nanos},
 			{Name: "p99.9", Unit: report.Nanos}, {Name: "bytes/s", Unit: report.Rate},
-			{Name: "times the floor's", Unit: report.Number}, {Name: "bytes sent a byte that was missing", Unit: report.Number}}}
+			{Name: "times the floor's", Unit: report.Number}, {Name: "bytes sent a byte that was missing", Unit: report.Number},
+			{Name: timesQuiet, Unit: report.Number}, {Name: leaderChanges, Unit: report.Number}}}
 	whats := []string{whileFloor, whileNothing, whileSealing, whileLagging, whileJoining, lagging, joining}
 	err := r.rounds(pick(r, 1, 2, 5), len(whats), 1.5, func(round, i int) {
 		what := whats[i]

@@ -186,7 +186,7 @@ func appendAnywhere(ctx context.Context, nodes []*cluster.Node, k int, recs []by
 		switch {
 		case err == nil:
 			return k, uint64(first), nil
-		case errors.Is(err, cluster.ErrNotLeader), errors.Is(err, cluster.ErrUnknown):
+		case errors.Is(err, cluster.ErrNotLeader), errors.Is(err, cluster.ErrUnknown), errors.Is(err, cluster.ErrClosed):
 			k = (k + 1) % len(nodes)
 		default:
 			return k, 0, err

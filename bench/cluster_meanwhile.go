@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +32,12 @@ const (
 	joining      = "a new node fetches the streams, without appends"
 )
 
+// Columns of askMeanwhile's table.
+const (
+	timesQuiet    = "times the quiet p99"
+	leaderChanges = "leader changes"
+)
+
 // samplesMin is how many appends a p99.9 takes at least.
 const samplesMin = 5500
 
@@ -41,14 +48,16 @@ type meanwhile struct {
 	nodes   []*cluster.Node
 	ring    *source.Ring // of single records
 	batches *source.Ring
+	leader  int // the node that took the last append
 	took    *measure.Hist
-	moved   atomic.Int64 // bytes between nodes, in both directions
+	quiet   *measure.Hist // of appends alone, before and after the turns
+	moved   atomic.Int64  // bytes between nodes, in both directions
 	figures map[string]float64
 }
 
 func meanwhileCell(s spec) (o outcome, err error) {
 	m := &meanwhile{spec: s, ring: source.NewRing(1), batches: source.NewRing(1024), took: measure.NewHist(),
-		figures: make(map[string]float64)}
+		quiet: measure.NewHist(), figures: make(map[string]float64)}
 	if s.Engine == whileFloor {
 		s.Goroutines, s.Batch = 1, 1
 		return appendOver(openFloorGroup, s)
@@ -68,10 +77,17 @@ func meanwhileCell(s spec) (o outcome, err error) {
 		return o, err
 	}
 	defer func() { err = errors.Join(err, closeNodes(m.nodes)) }()
+	term := m.nodes[0].Leader().Term
 	if err := m.run(); err != nil {
 		return o, err
 	}
+	m.figures[leaderChanges] = float64(m.nodes[m.leader].Leader().Term - term)
 	m.took.Into(m.figures)
+	if m.quiet.Count() > 0 {
+		quiet := make(map[string]float64)
+		m.quiet.Into(quiet)
+		m.figures[timesQuiet] = m.figures["p99"] / quiet["p99"]
+	}
 	return outcome{Figures: m.figures}, nil
 }
 
@@ -103,14 +119,41 @@ func alone(work func() error) error { return work() }
 
 // turns does something again until there are enough appends for a p99.9, or it has taken too long.
 func (m *meanwhile) turns(do func() error) error {
+	if err := m.appendQuietly(); err != nil {
+		return err
+	}
 	for began := time.Now(); ; {
 		if err := do(); err != nil {
 			return err
 		}
 		if m.took.Count() >= samplesMin || time.Since(began) > 2*m.For {
-			return nil
+			return m.appendQuietly()
 		}
 	}
+}
+
+// appendQuietly measures single appends while the same nodes have nothing else to do.
+func (m *meanwhile) appendQuietly() error {
+	time.Sleep(m.For / 32) // for what the last batches have left to do
+	for end := time.Now().Add(m.For / 16); time.Now().Before(end); {
+		if err := m.appendOne(m.quiet); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// appendOne times an append of one record. If the leader changes, that includes finding the next one.
+func (m *meanwhile) appendOne(took *measure.Hist) error {
+	began := time.Now()
+	err := m.append(m.ring.Next(1))
+	took.Add(time.Since(began))
+	return err
+}
+
+func (m *meanwhile) append(recs []byte) (err error) {
+	m.leader, _, err = appendAnywhere(m.ctx, m.nodes, m.leader, recs)
+	return err
 }
 
 // appendDuring appends single records, one after the other, until work has ended.
@@ -123,18 +166,16 @@ func (m *meanwhile) appendDuring(work func() error) error {
 			return err
 		default:
 		}
-		began := time.Now()
-		if _, _, err := m.nodes[0].Append(m.ctx, "fills", m.ring.Next(1)); err != nil {
+		if err := m.appendOne(m.took); err != nil {
 			return errors.Join(err, <-done)
 		}
-		m.took.Add(time.Since(began))
 	}
 }
 
 // fill appends records in batches of 1,024.
 func (m *meanwhile) fill(records uint64) error {
 	for range records / 1024 {
-		if _, _, err := m.nodes[0].Append(m.ctx, "fills", m.batches.Next(1024)); err != nil {
+		if err := m.append(m.batches.Next(1024)); err != nil {
 			return err
 		}
 	}
@@ -175,11 +216,15 @@ func (m *meanwhile) lag(during func(func() error) error) error {
 	if err = errors.Join(err, lerr); err != nil {
 		return err
 	}
-	return m.catchUp(during, int64(m.Records/1024*1024)*source.Width, func() (*cluster.Node, error) {
-		n, err := cluster.Open(root, cluster.Options{Listener: l, Listen: address})
-		m.nodes[behind] = n
+	n := m.nodes[behind] // it takes its place when the caller, who may look for a leader, has stopped
+	err = m.catchUp(during, int64(m.Records/1024*1024)*source.Width, func() (_ *cluster.Node, err error) {
+		n, err = cluster.Open(root, cluster.Options{Listener: l, Listen: address})
 		return n, err
 	})
+	if n != nil {
+		m.nodes[behind] = n
+	}
+	return err
 }
 
 // join has a fourth node fetch all that there is, and leave.
@@ -203,7 +248,9 @@ func (m *meanwhile) join(during func(func() error) error) error {
 	}
 	id := n.Status().Node
 	err = n.Close()
-	removed := await(m.ctx, func() bool { return m.nodes[0].RemoveMember(m.ctx, id) == nil }) // not during its promotion
+	removed := await(m.ctx, func() bool { // not during its promotion
+		return slices.ContainsFunc(m.nodes, func(at *cluster.Node) bool { return at.RemoveMember(m.ctx, id) == nil })
+	})
 	return errors.Join(err, removed, os.RemoveAll(root))
 }
 

@@ -25,6 +25,7 @@ type applier struct {
 	e     *engine
 	state *state.State
 	bytes int64 // applied since the last checkpoint
+	load  load
 
 	// changing: the last entry changed the members, and who votes follows with the next Apply. A
 	// checkpoint between the two would never hear of it.
@@ -73,6 +74,9 @@ func (e *engine) applyLoop() {
 				return
 			}
 			e.step(core.Input{Applied: batch[i : i+1]}, true)
+		}
+		if e.applier.load.endRound() {
+			disk.Foreground()
 		}
 	}
 }
@@ -264,7 +268,9 @@ func (a *applier) create(streams []*state.Stream) error {
 }
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
-	a.e.n.tiers.pacer.appended(int64(o.End-o.First) * int64(o.Stream.Schema.Width()))
+	bytes := int64(o.End-o.First) * int64(o.Stream.Schema.Width())
+	a.load.bytes += bytes
+	a.e.n.tiers.pacer.appended(bytes)
 	return a.e.store.Apply(o.Stream, c, o.First)
 }
 

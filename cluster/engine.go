@@ -145,7 +145,7 @@ func (e *engine) open(s *state.State) error {
 	e.applier.init(e, s)
 	c, err := core.New(core.Config{ID: e.n.id.Node, ElectionTicks: ticksPerElection, HeartbeatTicks: heartbeatTicks,
 		KeepEntries: e.n.o.keepEntries, CutEntries: cmp.Or(e.n.o.keepEntries, cutEntries),
-		Logger: e.n.raftSays}, e.log, checkpointOf(s))
+		MessageBytes: entryBytes, Logger: e.n.raftSays}, e.log, checkpointOf(s))
 	if err != nil {
 		return err
 	}

@@ -94,8 +94,10 @@ func Content(b []byte) func(File) error {
 		if f, ok := f.(*osFile); ok && len(b) >= allocateFrom {
 			f.allocate(int64(len(b)))
 		}
-		_, err := f.WriteAt(b, 0)
-		return err
+		return writePieces(f, int64(len(b)), func(from, to int64) error {
+			_, err := f.WriteAt(b[from:to], from)
+			return err
+		})
 	}
 }
 

@@ -11,10 +11,12 @@ var zeros [zeroPiece]byte
 // pieces, so that the space is there, and a store into a mapping of f neither
 // meets a full disk nor changes the file's map of blocks. It doesn't sync.
 func WriteZeros(f File, size int64) error {
-	for off := int64(0); off < size; off += zeroPiece {
-		if _, err := f.WriteAt(zeros[:min(zeroPiece, size-off)], off); err != nil {
-			return err
+	return writePieces(f, size, func(from, to int64) error {
+		for off := from; off < to; off += zeroPiece {
+			if _, err := f.WriteAt(zeros[:min(zeroPiece, to-off)], off); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -118,6 +118,7 @@ func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string,
 	if err != nil {
 		return err
 	}
+	disk.Pace()
 	err = s.Check(ctx)
 	s.Evict()
 	if err != nil {
@@ -386,6 +387,7 @@ func (w *fileWriter) Write(b []byte) (int, error) {
 		return 0, fmt.Errorf("more than %d bytes arrive", w.limit)
 	}
 	n, err := w.f.WriteAt(b, w.at)
+	disk.StartWriteback(w.f, w.at, int64(n))
 	w.at += int64(n)
 	return n, err
 }

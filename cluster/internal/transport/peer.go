@@ -8,8 +8,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"example.com/ledger/internal/disk"
 )
 
 // What waits for a connection to one node, at most.
@@ -54,6 +57,7 @@ type queue struct {
 	lost   func()
 	filled chan struct{} // holds one: there are frames
 	up     chan struct{} // holds one: the node has just connected to this one
+	behind atomic.Bool   // the node is catching up: see catchesUp
 
 	mu     sync.Mutex
 	frames net.Buffers
@@ -172,6 +176,9 @@ func (t *Transport) write(ctx context.Context, c net.Conn, r *bufio.Reader, q *q
 		for len(frames) > 0 {
 			var piece net.Buffers
 			piece, frames = cut(frames, pieceBytes)
+			if q.behind.Load() {
+				disk.Pace()
+			}
 			_ = c.SetWriteDeadline(time.Now().Add(writeTimeout))
 			if _, err := piece.WriteTo(c); err != nil {
 				return

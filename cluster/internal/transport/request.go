@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"example.com/ledger/internal/disk"
 )
 
 // An answer is frames: data, each with the byte 0 in front, then one with 1 and the text of an
@@ -67,6 +69,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 		k := min(len(b), pieceBytes-len(p.buf))
 		p.buf, b = append(p.buf, b[:k]...), b[k:]
 		if len(p.buf) == pieceBytes {
+			disk.Pace()
 			p.err = p.flush()
 		}
 	}

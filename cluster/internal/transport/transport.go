@@ -175,8 +175,14 @@ func (t *Transport) Send(m *pb.Message) {
 	if err != nil {
 		return // raft's own messages can be encoded
 	}
+	if len(m.GetEntries()) > 0 {
+		p.data.behind.Store(catchesUp(m))
+	}
 	p.queue(urgent(m.GetType())).put(sealFrame(b))
 }
+
+// catchesUp reports whether all entries of a message are committed, so that no append waits for them.
+func catchesUp(m *pb.Message) bool { return m.GetIndex()+uint64(len(m.GetEntries())) <= m.GetCommit() }
 
 // urgent reports whether a message is about who leads, and not data.
 func urgent(t pb.MessageType) bool {

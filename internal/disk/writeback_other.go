@@ -1,0 +1,5 @@
+//go:build !linux
+
+package disk
+
+func (f *osFile) startWriteback(_, _ int64) {}
