@@ -182,16 +182,22 @@ func (m *meanwhile) fill(records uint64) error {
 	return nil
 }
 
-// seal fills the active segment, and has it sealed on all nodes while appends go on.
+// seal fills the active segment, and has it sealed on all nodes while appends go on. Single appends end the
+// segment, so that all of the sealing is measured.
 func (m *meanwhile) seal() error {
-	if err := m.fill(stream.CapacityDefault); err != nil {
-		return err
-	}
-	end, _, err := ends(m.ctx, m.nodes[0])
+	const singles = 32
+	end, _, err := ends(m.ctx, m.nodes[m.leader])
 	if err != nil {
 		return err
 	}
-	full := end - end%stream.CapacityDefault
+	full := end - end%stream.CapacityDefault + stream.CapacityDefault
+	for end < full {
+		n := min(1024, max(1, int(full-end)-singles))
+		if err := m.append(m.batches.Next(1024)[:n*source.Width]); err != nil {
+			return err
+		}
+		end += stream.Seq(n)
+	}
 	return m.appendDuring(func() error {
 		return await(m.ctx, func() bool {
 			for _, n := range m.nodes {

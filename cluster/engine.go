@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
 
@@ -145,7 +146,7 @@ func (e *engine) open(s *state.State) error {
 	e.applier.init(e, s)
 	c, err := core.New(core.Config{ID: e.n.id.Node, ElectionTicks: ticksPerElection, HeartbeatTicks: heartbeatTicks,
 		KeepEntries: e.n.o.keepEntries, CutEntries: cmp.Or(e.n.o.keepEntries, cutEntries),
-		MessageBytes: entryBytes, Logger: e.n.raftSays}, e.log, checkpointOf(s))
+		MessageBytes: disk.PieceBytes, Logger: e.n.raftSays}, e.log, checkpointOf(s))
 	if err != nil {
 		return err
 	}

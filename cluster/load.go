@@ -2,7 +2,7 @@ package cluster
 
 const (
 	// lightBytes is the most that a round of the applier appends under a light load.
-	lightBytes = 8 << 10
+	lightBytes = 4 << 10
 	// lightRounds is how many such rounds in a row make a load light.
 	lightRounds = 2
 )

@@ -86,6 +86,7 @@ func (a *audit) columns() error {
 		if err := a.ctx.Err(); err != nil {
 			return err
 		}
+		disk.PaceMemory(len(v.stored(c)))
 		a.add(a.zeros(end, v.geo.Offset(c)))
 		a.add(a.column(c, foot.Columns[c]))
 		end = v.geo.Offset(c) + int64(len(v.stored(c)))

@@ -3,6 +3,7 @@ package segment
 import (
 	"fmt"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/schema"
 	"github.com/klauspost/crc32"
@@ -140,6 +141,7 @@ func (w *Writer) transpose(s *schema.Schema, geo Geometry, rows []byte, h *heads
 	moves, n := movesOf(&all, s), int(geo.Count)
 	for at := 0; at < n; at += packed.Block {
 		k := min(packed.Block, n-at)
+		disk.PaceMemory(k * geo.Width)
 		for c := range moves {
 			moves[c].to = w.image[int(geo.Offset(c))+at*moves[c].size:]
 		}

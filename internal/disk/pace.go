@@ -10,12 +10,16 @@ import (
 // network is not noticed while all processors are busy. So while callers wait for small appends, bulk work that
 // no caller waits for is done in pieces, with pauses. The pace is the process's, as the processors are.
 const (
-	// PieceBytes is how much bulk work is done between two calls of Pace.
-	PieceBytes = 128 << 10
-	// pieceEvery is the time from one piece to the next.
-	pieceEvery = time.Millisecond
-	// foregroundLasts is how long Foreground has an effect. Appends that come to wait for paced work end the
-	// pacing by their absence, so this is also the most that it can cost them.
+	// PieceBytes is how much paced work writes or sends at once.
+	PieceBytes = 64 << 10
+	// pieceEvery is the time from one such piece to the next.
+	pieceEvery = 500 * time.Microsecond
+	// unpacedBytes is how much is written before looking again whether work is paced.
+	unpacedBytes = 1 << 20
+	// memoryDiscount is how many bytes of work in memory count as one that is written.
+	memoryDiscount = 4
+	// foregroundLasts is how long Foreground has an effect, and the longest wait for a turn. Appends that come to
+	// wait for paced work end the pacing by their absence.
 	foregroundLasts = 10 * time.Millisecond
 )
 
@@ -35,25 +39,29 @@ var (
 // Foreground says that callers are waiting for small appends.
 func Foreground() { processPacer.foreground(time.Since(processStart)) }
 
-// Pace waits until a piece of bulk work may be done, and reports whether such work is being paced.
-func Pace() bool {
-	wait, paced := processPacer.reserve(time.Since(processStart))
-	time.Sleep(wait)
-	return paced
-}
+// Paced reports whether bulk work is being paced.
+func Paced() bool { return processPacer.paces(time.Since(processStart)) }
+
+// Pace waits until so many bytes of bulk work may be written or sent.
+func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart), bytes)) }
+
+// PaceMemory is Pace for bytes that are only encoded or checked.
+func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
+
+func (p *pacer) paces(now time.Duration) bool { return int64(now) < p.until.Load() }
 
 func (p *pacer) foreground(now time.Duration) { p.until.Store(int64(now + foregroundLasts)) }
 
 // reserve returns how long a piece has to wait for its turn.
-func (p *pacer) reserve(now time.Duration) (wait time.Duration, paced bool) {
-	if int64(now) >= p.until.Load() {
-		return 0, false
+func (p *pacer) reserve(now time.Duration, bytes int) time.Duration {
+	if !p.paces(now) {
+		return 0
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	turn := max(now, p.next)
-	p.next = turn + pieceEvery
-	return turn - now, true
+	turn := min(max(now, p.next), now+foregroundLasts)
+	p.next = turn + pieceEvery*time.Duration(bytes)/PieceBytes
+	return turn - now
 }
 
 // writePieces calls write for consecutive ranges of a new file of size bytes. While work is paced, each range
@@ -63,9 +71,13 @@ func writePieces(f File, size int64, write func(from, to int64) error) error {
 	if !ok || size <= PieceBytes || processPacer.until.Load() == 0 {
 		return write(0, size)
 	}
-	for from := int64(0); from < size; from += PieceBytes {
-		to := min(size, from+PieceBytes)
-		paced := Pace()
+	for from, to := int64(0), int64(0); from < size; from = to {
+		paced := Paced()
+		to = min(size, from+unpacedBytes)
+		if paced {
+			to = min(size, from+PieceBytes)
+			Pace(PieceBytes)
+		}
 		if err := write(from, to); err != nil {
 			return err
 		}

@@ -118,7 +118,6 @@ func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string,
 	if err != nil {
 		return err
 	}
-	disk.Pace()
 	err = s.Check(ctx)
 	s.Evict()
 	if err != nil {

@@ -175,16 +175,26 @@ func (t *Transport) write(ctx context.Context, c net.Conn, r *bufio.Reader, q *q
 		}
 		for len(frames) > 0 {
 			var piece net.Buffers
-			piece, frames = cut(frames, pieceBytes)
-			if q.behind.Load() {
-				disk.Pace()
-			}
+			piece, frames = cut(frames, q.awaitTurn(frames))
 			_ = c.SetWriteDeadline(time.Now().Add(writeTimeout))
 			if _, err := piece.WriteTo(c); err != nil {
 				return
 			}
 		}
 	}
+}
+
+// awaitTurn paces a node that catches up, and returns how many bytes to write next.
+func (q *queue) awaitTurn(frames net.Buffers) int {
+	if !q.behind.Load() || !disk.Paced() {
+		return pieceBytes
+	}
+	bytes := 0
+	for i := 0; i < len(frames) && bytes < disk.PieceBytes; i++ {
+		bytes += len(frames[i])
+	}
+	disk.Pace(min(bytes, disk.PieceBytes))
+	return disk.PieceBytes
 }
 
 // cut takes up to size bytes off the front. Each piece has a deadline of its own: a slow line gets

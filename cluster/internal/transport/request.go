@@ -69,7 +69,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 		k := min(len(b), pieceBytes-len(p.buf))
 		p.buf, b = append(p.buf, b[:k]...), b[k:]
 		if len(p.buf) == pieceBytes {
-			disk.Pace()
+			disk.Pace(pieceBytes)
 			p.err = p.flush()
 		}
 	}
