@@ -386,6 +386,7 @@ func (w *fileWriter) Write(b []byte) (int, error) {
 		return 0, fmt.Errorf("more than %d bytes arrive", w.limit)
 	}
 	n, err := w.f.WriteAt(b, w.at)
+	disk.StartWriteback(w.f, w.at, int64(n))
 	w.at += int64(n)
 	return n, err
 }

@@ -8,8 +8,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"example.com/ledger/internal/disk"
 )
 
 // What waits for a connection to one node, at most.
@@ -54,6 +57,7 @@ type queue struct {
 	lost   func()
 	filled chan struct{} // holds one: there are frames
 	up     chan struct{} // holds one: the node has just connected to this one
+	behind atomic.Bool   // the node is catching up: see catchesUp
 
 	mu     sync.Mutex
 	frames net.Buffers
@@ -171,13 +175,26 @@ func (t *Transport) write(ctx context.Context, c net.Conn, r *bufio.Reader, q *q
 		}
 		for len(frames) > 0 {
 			var piece net.Buffers
-			piece, frames = cut(frames, pieceBytes)
+			piece, frames = cut(frames, q.awaitTurn(frames))
 			_ = c.SetWriteDeadline(time.Now().Add(writeTimeout))
 			if _, err := piece.WriteTo(c); err != nil {
 				return
 			}
 		}
 	}
+}
+
+// awaitTurn paces a node that catches up, and returns how many bytes to write next.
+func (q *queue) awaitTurn(frames net.Buffers) int {
+	if !q.behind.Load() || !disk.Paced() {
+		return pieceBytes
+	}
+	bytes := 0
+	for i := 0; i < len(frames) && bytes < disk.PieceBytes; i++ {
+		bytes += len(frames[i])
+	}
+	disk.Pace(min(bytes, disk.PieceBytes))
+	return disk.PieceBytes
 }
 
 // cut takes up to size bytes off the front. Each piece has a deadline of its own: a slow line gets
