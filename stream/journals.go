@@ -144,6 +144,9 @@ func (d *dirState) needed() (need [journal.Ring]bool) {
 		}
 		c, ok := journal.Capacity(d.sizes[n], int(f.header.Width))
 		end := f.header.First + uint64(c)
+		if next := d.journals[newest].header.First; d.current && next > f.header.First {
+			end = min(end, next) // it was sealed early
+		}
 		split := d.info.Durability == Commit && end == d.sealedEnd() && end > d.published
 		need[n] = !ok || n == newest || split || !sealedRanges.Covers(f.header.First, end)
 	}

@@ -313,11 +313,11 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	}
 	for i, l := range p.Live {
 		// Without drops.json an older journal may still have what retention dropped.
-		room := int(l.End - l.First)
-		if i == len(p.Live)-1 && !damaged {
-			room = max(room, d.info.Capacity) // for follow; untouched pages cost no memory
+		size := int(l.End-l.First) * n.stored.Width()
+		if i == len(p.Live)-1 && followed != nil {
+			size = max(size, d.info.Capacity*n.stored.Width()) // see makeRoom
 		}
-		rows, ok := p.Rows(r.newRows(room * n.stored.Width())[:0], l.First, l.End)
+		rows, ok := p.Rows(r.newRows(size)[:0], l.First, l.End)
 		if !ok || d.dropsErr != nil && i < len(p.Live)-1 {
 			continue
 		}

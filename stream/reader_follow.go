@@ -3,6 +3,7 @@ package stream
 import (
 	"math"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
@@ -30,6 +31,7 @@ func (r *Reader) readOn(now cursorState) bool {
 	if r.info.Durability == Commit {
 		want, until = now.cursor.Durable, math.MaxUint64 // Stats counts what is not synced yet
 	}
+	r.makeRoom()
 	live := r.page.shares(now)
 	for {
 		if live {
@@ -50,6 +52,23 @@ func (r *Reader) readOn(now cursorState) bool {
 	r.end, r.reached = max(r.end, want), max(r.reached, a.f.Seq())
 	r.state = now
 	return true
+}
+
+// makeRoom gives the followed segment memory for all its records. The first scan leaves that out, because most
+// readers never read on, and the megabytes would start a garbage collection in a short command.
+func (r *Reader) makeRoom() {
+	a, old := &r.ahead, r.versions.present.Load()
+	size := r.info.Capacity * old.stored.Width()
+	if a.f == nil || len(a.mem.rows) >= size {
+		return
+	}
+	m := &memtable{first: a.mem.first, rows: r.newRows(size), born: r.versions.next()}
+	copy(m.rows, a.mem.rows[:a.n])
+	v := old.clone()
+	v.mems = slices.Clone(old.mems)
+	v.mems[slices.Index(v.mems, a.mem)] = m
+	a.mem = m
+	r.versions.install(v)
 }
 
 // roll continues in the next journal, and replaces segments in memory by the files that have been sealed. It relies

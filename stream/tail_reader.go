@@ -92,6 +92,7 @@ func (t *readerTail) snapshot() (*Snapshot, error) {
 	r := t.r
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.makeRoom() // now, so that the first record does not wait for it
 	snap, err := r.snapshotLocked()
 	if err != nil {
 		return nil, err
