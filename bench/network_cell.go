@@ -20,6 +20,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -39,7 +40,7 @@ type network struct {
 var networks = map[string]func(spec) (network, error){
 	netFloor: pingNetwork, netEmbedded: embeddedNetwork, netNumbered: embeddedNetwork,
 	netLedger: ledgerNetwork, netLedgerN: ledgerNetwork, netNATS: natsNetwork, netGRPC: grpcNetwork,
-	netTail: tailNetwork,
+	netTail: tailNetwork, netStore: storeNetwork,
 }
 
 // appendOver has callers append for a while, each waiting for its answers.
@@ -265,6 +266,29 @@ func ledgerNetwork(s spec) (n network, err error) {
 		}
 	}
 	n.close = func() error { return h.close(clients...) }
+	return n, nil
+}
+
+// storeNetwork is ledgerNetwork with the API of package store.
+func storeNetwork(s spec) (n network, err error) {
+	h, err := newHost(s)
+	if err != nil {
+		return n, err
+	}
+	ctx := context.Background()
+	c, _, err := h.dial(ctx)
+	if err != nil {
+		return n, err
+	}
+	fills, err := c.Store().Open(ctx, "fills", store.OpenOptions{Write: true})
+	if err != nil {
+		return n, err
+	}
+	n.call = func(_ int, recs []byte) error {
+		_, err := fills.Append(ctx, recs)
+		return err
+	}
+	n.close = func() error { return errors.Join(fills.Close(), h.close(c)) }
 	return n, nil
 }
 

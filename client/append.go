@@ -60,6 +60,9 @@ type Pending struct {
 	want   uint64
 	weight int64
 
+	lone        *link // set once, if it was sent at once as the stream's only unanswered append
+	loneRequest uint64
+
 	request uint64
 	unknown bool // it may have been appended
 	shifted bool // an earlier attempt had a different batch number, and may have been appended under it
@@ -103,6 +106,7 @@ func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error)
 
 // Wait returns when the batch is appended, or why it was not. See Append.
 func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
+	p.readResponse(ctx)
 	select {
 	case <-p.done:
 		return p.first, p.end, p.err
@@ -155,6 +159,9 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	l := a.link
 	s.send()
 	others := a.sent > 1
+	if p.given && !others {
+		p.lone, p.loneRequest = l, p.request
+	}
 	a.mu.Unlock()
 	switch {
 	case l == nil:

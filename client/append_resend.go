@@ -104,6 +104,7 @@ func (s *Stream) restore(ctx context.Context) error {
 	}
 	s.send()
 	l.out.Kick()
+	l.relay.Relieve()
 	return nil
 }
 

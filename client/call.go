@@ -67,6 +67,7 @@ func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc)
 		l.out.Put(id, &wire.Grant{Bytes: readBytes - wire.CreditDefault})
 	}
 	l.out.Flush()
+	l.readResponse(ctx, id)
 	var a answer
 	var pending []byte
 	for used := uint32(0); err == nil && !a.last; {

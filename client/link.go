@@ -26,6 +26,9 @@ type link struct {
 	welcome wire.Welcome
 	node    wire.Cluster // what the server said of itself when the link was made
 
+	relay  *framing.Relay // the right to use in
+	resume chan struct{}  // passes that right to the link's own reader; never full
+
 	watchdog watchdog
 
 	abandoned atomic.Int32 // see abandonHandle
@@ -38,6 +41,7 @@ type link struct {
 	mu      sync.Mutex
 	last    uint64 // the newest request
 	waiting map[uint64]receiver
+	lone    int   // requests in a row that found no other waiting, up to loneMin
 	credit  int64 // bytes of appends that may be sent
 	leaving bool  // the server takes nothing more
 	handles map[*Stream]uint32
@@ -88,6 +92,8 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 	}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.out = framing.NewWriter(conn, c.o.DeadTimeout, l.fail)
+	l.resume = make(chan struct{}, 1)
+	l.relay = framing.NewRelay(func() { l.resume <- struct{}{} })
 	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	err = l.introduce()
 	if !unhook() {
@@ -173,12 +179,22 @@ func (l *link) askFrame(frame []byte, t wire.Type, r receiver) (uint64, error) {
 	if l.waiting == nil {
 		return 0, errLost
 	}
-	l.last++
-	l.waiting[l.last] = r
+	l.register(r)
 	l.expect(l.last)
 	wire.Seal(frame, t, l.last)
 	l.out.PutFrame(frame)
 	return l.last, nil
+}
+
+// register makes r the receiver of a new request, which is l.last. mu must be held.
+func (l *link) register(r receiver) {
+	l.lone = min(l.lone+1, loneMin)
+	if len(l.waiting) > 0 {
+		l.lone = 0
+		l.relay.Relieve() // a caller would read only its own response, and may never wait for it
+	}
+	l.last++
+	l.waiting[l.last] = r
 }
 
 func (l *link) broken() bool { return l.ctx.Err() != nil }
@@ -191,28 +207,12 @@ func (l *link) ask(m wire.Message, r receiver) (uint64, error) {
 	if l.waiting == nil {
 		return 0, errLost
 	}
-	l.last++
-	l.waiting[l.last] = r
+	l.register(r)
 	if call, ok := m.(*wire.Call); ok && len(call.Rows) > 0 {
 		l.expect(l.last)
 	}
 	l.out.Put(l.last, m) // under mu: requests rise on the wire
 	return l.last, nil
-}
-
-// read takes the server's frames until the link breaks.
-func (l *link) read() {
-	for {
-		h, body, err := l.in.Frame(wire.BodyMax)
-		if err == nil {
-			err = l.take(h, body)
-		}
-		if err != nil {
-			l.client.log.Info("connection ended", "address", l.at.address, "err", err)
-			l.fail(err)
-			return
-		}
-	}
 }
 
 func (l *link) take(h wire.Header, body []byte) error {
@@ -289,6 +289,7 @@ func (l *link) call(ctx context.Context, m, answer wire.Message) error {
 		return err
 	}
 	l.out.Flush()
+	l.readResponse(ctx, id)
 	select {
 	case a := <-r:
 		if a.err != nil {

@@ -227,6 +227,7 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 	}
 	l.out.Put(id, &wire.Grant{Bytes: readBytes - wire.CreditDefault})
 	l.out.Flush()
+	l.relay.Relieve()
 	ended := false
 	defer func() {
 		if !ended { // the server's last answer is dropped when it comes

@@ -98,6 +98,7 @@ type receipt Pending
 
 // Wait implements store.Receipt.
 func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
+	(*Pending)(r).readResponse(ctx)
 	select {
 	case <-r.done: // an outcome is preferred to the context's error
 	default:

@@ -13,6 +13,7 @@ const (
 	groupRequests = 64      // appends that are answered together at most
 	groupBytes    = 4 << 20 // about as many bytes of them
 	appendsBytes  = 8 << 20 // of appends that a connection may have on their way to the engine
+	aloneBytes    = 8 << 10 // after a larger append, the next one may be arriving though none of it is buffered
 	grantBytes    = wire.CreditDefault / 4
 )
 
@@ -26,7 +27,7 @@ type request struct {
 }
 
 // append takes an append from the socket. It returns an error where the client has
-// broken the protocol; all else is answered. The body is freed in any case.
+// broken the protocol, or errRelieved; all else is answered. The body is freed in any case.
 func (c *conn) append(h wire.Header, body *buffer) error {
 	r := &request{id: h.Request, body: body}
 	credit := wire.CreditDefault + c.granted.Load() - c.taken
@@ -67,9 +68,36 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		o.process(o.one[:])
 		return nil // read flushes when it has nothing left to do
 	}
+	// Appends that come together share a sync in the queue, and those of different handles sync in parallel.
+	alone := c.previous == o && size <= aloneBytes && o.waiting.Load() == 0 && !c.in.Has(1)
+	c.previous = o
+	if alone {
+		return o.appendAlone(r)
+	}
 	o.waiting.Add(1)
 	o.begun.Do(func() { o.running.Go(o.run) })
 	o.queue <- r // has room for all that may be unanswered
+	return nil
+}
+
+// appendAlone appends and answers in the goroutine that reads, although that waits for a disk or a quorum. If it
+// takes long, the relay has another goroutine read, which queues the handle's next appends behind this one.
+func (o *opened) appendAlone(r *request) error {
+	c := o.conn
+	c.out.Flush() // earlier answers must not wait for this sync
+	o.running.Add(1)
+	o.waiting.Add(1)
+	o.appending.Lock()
+	c.relay.Leave()
+	o.one[0] = r
+	o.process(o.one[:])
+	o.appending.Unlock()
+	o.waiting.Add(-1)
+	o.running.Done()
+	c.out.Flush()
+	if !c.relay.Take() {
+		return errRelieved
+	}
 	return nil
 }
 
@@ -94,14 +122,16 @@ func (o *opened) run() {
 		case <-o.conn.ctx.Done():
 			return
 		}
+		o.appending.Lock()
 		for size := len(group[0].body.bytes); len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes; {
 			r := <-o.queue
 			size += len(r.body.bytes)
 			group = append(group, r)
 		}
 		o.process(group)
-		o.conn.out.Flush()
+		o.appending.Unlock()
 		o.waiting.Add(-int64(len(group)))
+		o.conn.out.Flush()
 	}
 }
 

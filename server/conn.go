@@ -17,13 +17,14 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A conn is one connection. One goroutine reads its requests, and waits for no disk:
-// appends that do go to their handle's goroutine, and every other request that may take
-// time has one of its own.
+// A conn is one connection. One goroutine at a time reads its requests. Appends that wait for a disk go to
+// their handle's goroutine, unless one comes alone: see appendAlone. Every other request that may take
+// time has a goroutine of its own.
 type conn struct {
 	server *Server
 	c      net.Conn
 	in     *framing.Reader
+	relay  *framing.Relay // the right to use in
 	out    *framing.Writer
 	log    *slog.Logger
 	who    *Principal // nil until there is a credential
@@ -41,6 +42,8 @@ type conn struct {
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet
 	granted atomic.Int64 // bytes granted in all
 	taken   int64        // bytes of appends received in all; of the goroutine that reads
+
+	previous *opened // the handle of the newest append; of the goroutine that reads
 
 	mu       sync.Mutex
 	handles  map[uint32]*opened
@@ -60,6 +63,7 @@ func newConn(s *Server, c net.Conn) *conn {
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.out = framing.NewWriter(c, s.o.Limits.DeadTimeout, n.end)
+	n.relay = framing.NewRelay(func() { n.work.Go(n.attend) })
 	return n
 }
 
@@ -77,7 +81,8 @@ func (c *conn) serve() {
 	if err == nil {
 		unhook := c.who.AfterRevoked(func() { c.end(fmt.Errorf("%w: revoked", wire.ErrUnauthorized)) })
 		c.work.Go(func() { c.out.Run(c.ctx, c.server.o.Limits.PingInterval) })
-		err = c.read()
+		c.attend()
+		<-c.ctx.Done() // another goroutine may be reading by now
 		unhook()
 	}
 	c.end(err)
@@ -191,6 +196,16 @@ func (c *conn) authenticate(hello *wire.Hello) (*Principal, error) {
 	return nil, wire.ErrUnauthorized
 }
 
+// errRelieved means that another goroutine has taken over reading.
+var errRelieved = errors.New("relieved")
+
+// attend reads until the connection ends or another goroutine takes over.
+func (c *conn) attend() {
+	if err := c.read(); !errors.Is(err, errRelieved) {
+		c.end(err)
+	}
+}
+
 // read takes requests until the connection ends. It sends answers itself when it has
 // nothing more to read: there are at most as many small ones as requests may be
 // unanswered, which the system takes from a client that isn't reading, too.
@@ -211,6 +226,9 @@ func (c *conn) read() error {
 			err = c.append(h, body)
 		} else if err == nil {
 			err = c.request(h, body)
+		}
+		if errors.Is(err, errRelieved) {
+			return err
 		}
 		if err != nil {
 			c.refuse(err) // the last thing that the client hears

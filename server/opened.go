@@ -45,11 +45,13 @@ type opened struct {
 	// Appends that wait for no disk are carried out by the goroutine that reads the
 	// socket, which saves the way through the queue; but not while others are in it.
 	quick   bool
-	waiting atomic.Int64 // appends that were given to the queue and aren't answered
+	waiting atomic.Int64 // appends that were given to the queue or to appendAlone and aren't answered
 	queue   chan *request
 	begun   sync.Once      // the queue's goroutine
-	running sync.WaitGroup // the same
+	running sync.WaitGroup // the same, and appendAlone
 	turn    atomic.Uint64  // grows when the writer gets appends, and when it has answered them
+
+	appending sync.Mutex // keeps the queue's goroutine behind appendAlone
 
 	// Of the one goroutine that appends at the time.
 	broken  chain

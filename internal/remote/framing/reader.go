@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	"example.com/ledger/wire"
@@ -63,6 +64,21 @@ func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 	}
 	body := make([]byte, h.Length)
 	return h, body, r.Body(body)
+}
+
+// Await waits for the next frame's header, at most for the limit. It reports whether the body came with it, so that
+// Frame would not wait. It consumes nothing.
+func (r *Reader) Await(limit time.Duration) (bool, error) {
+	_ = r.c.SetReadDeadline(time.Now().Add(limit))
+	b, err := r.in.Peek(wire.HeaderSize)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	h, err := wire.DecodeHeader(b, wire.BodyMax)
+	return err == nil && r.Has(wire.HeaderSize+int(h.Length)), err
 }
 
 // Raw returns what comes before the first frame.
