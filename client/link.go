@@ -41,7 +41,7 @@ type link struct {
 	mu      sync.Mutex
 	last    uint64 // the newest request
 	waiting map[uint64]receiver
-	lone    int   // requests in a row that found no other waiting, up to loneMin
+	pace    framing.Pace
 	credit  int64 // bytes of appends that may be sent
 	leaving bool  // the server takes nothing more
 	handles map[*Stream]uint32
@@ -188,10 +188,10 @@ func (l *link) askFrame(frame []byte, t wire.Type, r receiver) (uint64, error) {
 
 // register makes r the receiver of a new request, which is l.last. mu must be held.
 func (l *link) register(r receiver) {
-	l.lone = min(l.lone+1, loneMin)
-	if len(l.waiting) > 0 {
-		l.lone = 0
-		l.relay.Relieve() // a caller would read only its own response, and may never wait for it
+	steady := l.pace.Steady()
+	l.pace.Note(len(l.waiting) == 0)
+	if steady && !l.pace.Steady() {
+		l.relay.Relieve()
 	}
 	l.last++
 	l.waiting[l.last] = r

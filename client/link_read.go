@@ -4,15 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"time"
 
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/wire"
 )
-
-// loneMin is how many requests in a row must have been alone before callers read. With concurrent callers, passing
-// the right to read back and forth costs more than it saves.
-const loneMin = 8
 
 // resumable reports whether reading can continue after a deadline has passed. A connection of Options.Dial may
 // ignore deadlines, or close at one.
@@ -30,19 +25,15 @@ func resumable(c net.Conn) bool {
 func (l *link) read() {
 	defer func() { l.client.log.Info("connection ended", "address", l.at.address, "err", context.Cause(l.ctx)) }()
 	callersRead := resumable(l.c)
-	for began := time.Now(); l.readFrame(); {
-		if !callersRead || l.in.Has(1) {
+	for l.readFrame() {
+		if !callersRead || !l.leaveIfIdle() {
 			continue
 		}
-		// After a slow response or a pause, the next caller would only hand the reading back.
-		if time.Since(began) < framing.Patience && l.leaveIfIdle() {
-			select {
-			case <-l.resume:
-			case <-l.ctx.Done():
-				return
-			}
+		select {
+		case <-l.resume:
+		case <-l.ctx.Done():
+			return
 		}
-		began = time.Now()
 	}
 }
 
@@ -58,12 +49,15 @@ func (l *link) readFrame() bool {
 	return err == nil
 }
 
-// leaveIfIdle gives up the right to read, unless a request is unanswered or requests have overlapped lately. It
-// holds mu, so that whoever sends the next request finds the right free.
+// leaveIfIdle gives up the right to read if there is nothing to read, and a single caller is about to continue. It
+// holds mu, so that the next request finds the right free.
 func (l *link) leaveIfIdle() bool {
+	if l.in.Has(1) {
+		return false
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.waiting) > 0 || l.lone < loneMin {
+	if len(l.waiting) > 0 || !l.pace.Steady() {
 		return false
 	}
 	l.relay.Leave()
@@ -89,7 +83,7 @@ func (l *link) readResponse(ctx context.Context, request uint64) {
 	if arrived && !l.readFrame() {
 		return
 	}
-	if l.in.Has(1) || !l.leaveIfIdle() {
+	if !l.leaveIfIdle() {
 		l.resume <- struct{}{}
 	}
 }

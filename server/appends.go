@@ -69,9 +69,9 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		return nil // read flushes when it has nothing left to do
 	}
 	// Appends that come together share a sync in the queue, and those of different handles sync in parallel.
-	alone := c.previous == o && size <= aloneBytes && o.waiting.Load() == 0 && !c.in.Has(1)
+	c.pace.Note(c.previous == o && size <= aloneBytes && o.waiting.Load() == 0 && !c.in.Has(1))
 	c.previous = o
-	if alone {
+	if c.pace.Steady() {
 		return o.appendAlone(r)
 	}
 	o.waiting.Add(1)

@@ -40,7 +40,7 @@ type Writer struct {
 	size  int // of all that waits, in bytes
 	spare []byte
 	ended bool
-	last  time.Time // of the last write
+	last  time.Time // when the last write began
 
 	wake chan struct{} // for the connection's own writer
 }
@@ -121,6 +121,9 @@ func (w *Writer) Flush() {
 		w.mu.Lock()
 		if len(parts) == 1 && size <= copiedMax {
 			w.spare = last[:0]
+			if w.parts == nil {
+				w.parts = parts[:0]
+			}
 		}
 		w.room.Broadcast()
 		w.mu.Unlock()
@@ -165,18 +168,20 @@ func (w *Writer) Finish() {
 
 // write writes to the socket. writing must be held.
 func (w *Writer) write(parts net.Buffers, size int) {
-	_ = w.c.SetWriteDeadline(time.Now().Add(Time(w.dead, size)))
+	now := time.Now()
+	_ = w.c.SetWriteDeadline(now.Add(Time(w.dead, size)))
 	var err error
 	if len(parts) == 1 {
 		_, err = w.c.Write(parts[0])
 	} else {
-		_, err = parts.WriteTo(w.c)
+		several := parts // WriteTo moves its receiver to the heap
+		_, err = several.WriteTo(w.c)
 	}
 	if err != nil {
 		w.fail(err)
 	}
 	w.mu.Lock()
-	w.last = time.Now()
+	w.last = now
 	w.mu.Unlock()
 }
 

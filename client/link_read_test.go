@@ -1,0 +1,218 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/ledger/server"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// A valve forwards connections to a server, and can hold back its bytes. The client needs a plain socket to let its
+// callers read, so this cannot be a wrapper in Options.Dial.
+type valve struct {
+	address string
+	limit   atomic.Int64  // if not negative, the next bytes stop after so many
+	stopped chan struct{} // they have stopped
+	open    chan struct{} // lets them continue
+}
+
+func newValve(t *testing.T, to string) *valve {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	v := &valve{address: l.Addr().String(), stopped: make(chan struct{}, 1), open: make(chan struct{})}
+	v.limit.Store(-1)
+	go func() {
+		for {
+			near, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go v.forward(t.Context(), near, to)
+		}
+	}()
+	return v
+}
+
+func (v *valve) forward(ctx context.Context, near net.Conn, to string) {
+	defer func() { _ = near.Close() }()
+	far, err := net.Dial("tcp", to)
+	if err != nil {
+		return
+	}
+	go func() {
+		_, _ = io.Copy(far, near)
+		_ = far.Close()
+	}()
+	for buffer := make([]byte, 64<<10); ; {
+		n, err := far.Read(buffer)
+		if err != nil {
+			return
+		}
+		rest := buffer[:n]
+		if limit := min(int(v.limit.Swap(-1)), n); limit >= 0 {
+			_, _ = near.Write(rest[:limit])
+			rest = rest[limit:]
+			v.stopped <- struct{}{}
+			select {
+			case <-v.open:
+			case <-ctx.Done():
+			}
+		}
+		_, _ = near.Write(rest)
+	}
+}
+
+// A loneCaller appends one record at a time.
+type loneCaller struct {
+	t     *testing.T
+	host  *host
+	valve *valve
+	s     *Stream
+	next  stream.Seq
+}
+
+func newLoneCaller(t *testing.T, dead time.Duration) *loneCaller {
+	h := newHost(t, newRoot(t, stream.Os, "a"), server.Options{})
+	v := newValve(t, h.address)
+	c, err := Dial(t.Context(), v.address, Options{Token: "secret", DeadTimeout: dead})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return &loneCaller{t: t, host: h, valve: v, s: open(t, c, "a")}
+}
+
+func (c *loneCaller) append() {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	first, _, err := c.s.Append(ctx, rows(c.s.Schema(), int(c.next), 1))
+	if err != nil || first != c.next {
+		c.t.Fatalf("got record %d, %v; want %d", first, err, c.next)
+	}
+	c.next++
+}
+
+// untilCallersRead appends until the link's own reader has stepped aside.
+func (c *loneCaller) untilCallersRead() *link {
+	c.t.Helper()
+	for range 5000 {
+		c.append()
+		l, err := c.s.client.live(c.t.Context())
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if l.relay.Take() {
+			l.relay.Leave()
+			return l
+		}
+	}
+	c.t.Skip("the machine is too slow for the link's own reader to step aside")
+	return nil
+}
+
+// A caller that gives up before or within a frame leaves the connection usable.
+func TestCancelWhileCallerReads(t *testing.T) {
+	c := newLoneCaller(t, patience)
+	for _, limit := range []int64{0, 1, wire.HeaderSize, wire.HeaderSize + 1} {
+		l := c.untilCallersRead()
+		ctx, cancel := context.WithCancel(t.Context())
+		c.valve.limit.Store(limit)
+		go func() {
+			<-c.valve.stopped
+			cancel()
+		}()
+		_, _, err := c.s.Append(ctx, rows(c.s.Schema(), int(c.next), 1))
+		if !errors.Is(err, context.Canceled) || !errors.Is(err, ErrFateUnknown) {
+			t.Fatalf("after %d bytes: got %v", limit, err)
+		}
+		c.next++
+		c.valve.open <- struct{}{}
+		if c.append(); l.broken() {
+			t.Fatalf("after %d bytes: the link broke: %v", limit, context.Cause(l.ctx))
+		}
+	}
+}
+
+func TestSilentServerWhileCallerReads(t *testing.T) {
+	c := newLoneCaller(t, time.Second)
+	l := c.untilCallersRead()
+	c.valve.limit.Store(0)
+	if c.append(); !l.broken() {
+		t.Fatal("the silent connection was kept")
+	}
+	c.append() // its number shows that the repeated batch was appended once
+}
+
+func TestIdleLinkNoticesDisconnect(t *testing.T) {
+	c := newLoneCaller(t, 2*patience)
+	l := c.untilCallersRead()
+	now, cancel := context.WithCancel(t.Context())
+	cancel()
+	c.host.stop(now)
+	select {
+	case <-l.ctx.Done():
+	case <-time.After(patience):
+		t.Fatal("the link has not noticed its end")
+	}
+}
+
+func TestResponseIsReadWithoutWait(t *testing.T) {
+	c := newLoneCaller(t, patience)
+	c.untilCallersRead()
+	p, err := c.s.AppendAsync(t.Context(), rows(c.s.Schema(), 0, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	select {
+	case <-p.done:
+	case <-time.After(patience):
+		t.Fatal("the response was not read")
+	}
+}
+
+// Tails and other requests begin and end at random points of a caller's appends.
+func TestTailSharesLinkWithCaller(t *testing.T) {
+	c := newLoneCaller(t, patience)
+	random := rand.New(rand.NewPCG(51, 2))
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for range 50 {
+		c.untilCallersRead()
+		from, count := c.next, 1+random.IntN(20)
+		var others sync.WaitGroup
+		others.Go(func() {
+			next := from
+			for b, err := range c.s.Tail(ctx, from) {
+				if err != nil || b.First != next || times(c.s.Schema(), b.Rows)[0] != int64(next) {
+					t.Errorf("got record %d, %v; want %d", b.First, err, next)
+					return
+				}
+				if next = b.End(); next == from+stream.Seq(count) {
+					return
+				}
+			}
+		})
+		others.Go(func() {
+			if _, _, err := c.s.Span(ctx, 0, from, 0, 1); err != nil {
+				t.Error(err)
+			}
+		})
+		for range count {
+			c.append()
+		}
+		others.Wait()
+	}
+}

@@ -1,0 +1,167 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// A stallingDisk stalls the first sync that a connection's reading goroutine makes.
+type stallingDisk struct {
+	disk.FS
+	once    atomic.Bool
+	stalled chan struct{}
+	resumed chan struct{}
+}
+
+type stallingFile struct {
+	disk.File
+	d *stallingDisk
+}
+
+func (d *stallingDisk) wrap(f disk.File, err error) (disk.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	return stallingFile{f, d}, nil
+}
+
+func (d *stallingDisk) OpenRW(path string) (disk.File, error) { return d.wrap(d.FS.OpenRW(path)) }
+func (d *stallingDisk) Create(path string) (disk.File, error) { return d.wrap(d.FS.Create(path)) }
+
+// DataSync skips the real sync, because a slow disk would keep appends in the queue.
+func (f stallingFile) DataSync() error {
+	if bytes.Contains(debug.Stack(), []byte("appendAlone")) && f.d.once.CompareAndSwap(false, true) {
+		close(f.d.stalled)
+		<-f.d.resumed
+	}
+	return nil
+}
+
+// A stalledConn is a connection whose reading goroutine is stalled in the sync of an append to the stream "a".
+type stalledConn struct {
+	*raw
+	server  *Server
+	a, b    uint32 // handles
+	request uint64 // of the stalled append
+	first   uint64 // its sequence number
+	resume  func()
+}
+
+func stallReader(t *testing.T) *stalledConn {
+	d := &stallingDisk{FS: disk.OS(), stalled: make(chan struct{}), resumed: make(chan struct{})}
+	registry := newRegistry(t, t.TempDir(), RegistryOptions{})
+	for _, name := range []string{"a", "b"} {
+		s, err := stream.Create(registry.dir(name), stream.Options{Schema: shapes.FillSchema(), Capacity: 1 << 16})
+		check(t, err)
+		check(t, s.Close())
+	}
+	registry.own = func(dir string, o stream.OpenOptions) (*stream.Stream, error) { return openOn(d, dir, o) }
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	limits := Limits{HandshakeTimeout: patience, DeadTimeout: patience}
+	c := &stalledConn{server: New(registry, Options{Access: TokenAccess("secret"), Limits: limits}),
+		resume: sync.OnceFunc(func() { close(d.resumed) })}
+	go func() { _ = c.server.Serve(l) }()
+	t.Cleanup(func() {
+		c.resume()
+		check(t, c.server.Shutdown(context.Background()))
+	})
+	c.raw = dialRaw(t, l.Addr().String())
+	check(t, c.hello("secret"))
+	c.a, c.b = c.open(&wire.Open{Name: "a"}).Handle, c.open(&wire.Open{Name: "b"}).Handle
+	for ; c.first < 5000; c.first++ {
+		c.request = c.ask(oneRecord(c.a, 0))
+		arrived := make(chan error, 1)
+		go func() { arrived <- c.awaitFrame() }()
+		select {
+		case err := <-arrived:
+			check(t, err)
+			c.wantAppended(c.request, c.first)
+		case <-d.stalled:
+			c.send(0, wire.Bare(wire.TypePing))
+			check(t, <-arrived)
+			check(t, c.want(0, wire.Bare(wire.TypePong)))
+			return c
+		}
+	}
+	t.Skip("the machine is too slow for the reading goroutine to sync an append")
+	return nil
+}
+
+// awaitFrame waits until next has something to return.
+func (c *stalledConn) awaitFrame() error {
+	for {
+		b, err := c.in.Peek(wire.HeaderSize)
+		if err != nil {
+			return err
+		}
+		h, err := wire.DecodeHeader(b, wire.BodyMax)
+		if err != nil || h.Type != wire.TypePing && h.Type != wire.TypeGrant {
+			return err
+		}
+		if _, err := c.in.Discard(wire.HeaderSize + int(h.Length)); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *stalledConn) wantAppended(request, first uint64) {
+	c.t.Helper()
+	var got wire.Appended
+	check(c.t, c.want(request, &got))
+	if got.First != first || got.Durable <= first {
+		c.t.Fatalf("request %d: got %+v, want record %d on disk", request, got, first)
+	}
+}
+
+func TestStalledSyncDoesNotStallTheConnection(t *testing.T) {
+	c := stallReader(t)
+	behind := c.ask(oneRecord(c.a, 0))
+	for i := range uint64(20) {
+		c.wantAppended(c.ask(oneRecord(c.b, 0)), i)
+	}
+	tail := c.ask(&wire.Read{Follow: true, Handle: c.b, To: wire.AnySeq, Lineage: wire.AnyLineage})
+	check(t, c.want(tail, &wire.Records{}))
+	c.send(tail, wire.Bare(wire.TypeCancel))
+	wantError(t, "a cancelled tail", c.want(tail, &wire.End{}), context.Canceled)
+	c.resume()
+	c.wantAppended(c.request, c.first)
+	c.wantAppended(behind, c.first+1)
+	c.wantAppended(c.ask(oneRecord(c.a, 0)), c.first+2)
+}
+
+func TestReleaseWaitsForStalledSync(t *testing.T) {
+	c := stallReader(t)
+	c.send(0, &wire.Release{Handle: c.a})
+	wantError(t, "a released handle", c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}), wire.ErrNoHandle)
+	c.resume()
+	c.wantAppended(c.request, c.first)
+}
+
+func TestShutdownAnswersStalledSync(t *testing.T) {
+	c := stallReader(t)
+	ended := make(chan error, 1)
+	go func() { ended <- c.server.Shutdown(bounded(t)) }()
+	check(t, c.want(0, wire.Bare(wire.TypeGoAway)))
+	c.resume()
+	c.wantAppended(c.request, c.first)
+	c.closed("after the last response")
+	check(t, c.Close())
+	check(t, <-ended)
+}
+
+func TestDisconnectIsNoticedDuringStalledSync(t *testing.T) {
+	c := stallReader(t)
+	check(t, c.Conn.(*net.TCPConn).CloseWrite())
+	c.closed("during the sync")
+}
