@@ -16,6 +16,8 @@ type Reader struct {
 	c    net.Conn
 	in   *bufio.Reader
 	dead time.Duration // 0: whoever has the connection sets its deadlines
+
+	deadline deadline
 }
 
 // NewReader returns a Reader of c that reads so many bytes at once.
@@ -69,7 +71,7 @@ func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 // Await waits for the next frame's header, at most for the limit. It reports whether the body came with it, so that
 // Frame would not wait. It consumes nothing.
 func (r *Reader) Await(limit time.Duration) (bool, error) {
-	_ = r.c.SetReadDeadline(time.Now().Add(limit))
+	r.allow(limit)
 	b, err := r.in.Peek(wire.HeaderSize)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return false, nil
@@ -87,6 +89,12 @@ func (r *Reader) Raw() *bufio.Reader { return r.in }
 // extend gives the peer time for n bytes more.
 func (r *Reader) extend(n int) {
 	if r.dead > 0 {
-		_ = r.c.SetReadDeadline(time.Now().Add(Time(r.dead, n)))
+		r.allow(Time(r.dead, n))
+	}
+}
+
+func (r *Reader) allow(limit time.Duration) {
+	if r.deadline.move(time.Now(), limit) {
+		_ = r.c.SetReadDeadline(r.deadline.at)
 	}
 }

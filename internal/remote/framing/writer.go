@@ -31,7 +31,8 @@ type Writer struct {
 	dead time.Duration
 	fail func(error) // ends the connection
 
-	writing sync.Mutex // held by who writes to c
+	writing  sync.Mutex // held by who writes to c
+	deadline deadline   // guarded by writing
 
 	mu    sync.Mutex
 	room  sync.Cond   // answers were written, or the connection has ended
@@ -169,7 +170,9 @@ func (w *Writer) Finish() {
 // write writes to the socket. writing must be held.
 func (w *Writer) write(parts net.Buffers, size int) {
 	now := time.Now()
-	_ = w.c.SetWriteDeadline(now.Add(Time(w.dead, size)))
+	if w.deadline.move(now, Time(w.dead, size)) {
+		_ = w.c.SetWriteDeadline(w.deadline.at)
+	}
 	var err error
 	if len(parts) == 1 {
 		_, err = w.c.Write(parts[0])
