@@ -66,8 +66,8 @@ func (l *link) leaveIfIdle() bool {
 
 // readResponse reads a frame in the caller's goroutine if no other is reading. On an otherwise idle link that is
 // the response to the caller's request, so no goroutine has to be woken for it. All else is left to the link's own
-// reader: further frames, and one that is large or late. The caller therefore notices the end of its context after
-// framing.Patience at the latest.
+// reader: further frames, and one that is large or late. The caller therefore notices the end of its context within
+// about framing.Patience.
 func (l *link) readResponse(ctx context.Context, request uint64) {
 	l.mu.Lock()
 	reads := l.waiting[request] != nil && ctx.Err() == nil && l.relay.Take()

@@ -68,7 +68,7 @@ func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 	return h, body, r.Body(body)
 }
 
-// Await waits for the next frame's header, at most for the limit. It reports whether the body came with it, so that
+// Await waits for the next frame's header, for about the limit. It reports whether the body came with it, so that
 // Frame would not wait. It consumes nothing.
 func (r *Reader) Await(limit time.Duration) (bool, error) {
 	r.allow(limit)
