@@ -2,10 +2,13 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
+	"net/http/httptest"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -84,9 +87,14 @@ type loneCaller struct {
 }
 
 func newLoneCaller(t *testing.T, dead time.Duration) *loneCaller {
-	h := newHost(t, newRoot(t, stream.Os, "a"), server.Options{})
+	return newSecureLoneCaller(t, dead, nil)
+}
+
+// newSecureLoneCaller uses the configuration at both ends.
+func newSecureLoneCaller(t *testing.T, dead time.Duration, secure *tls.Config) *loneCaller {
+	h := newHost(t, newRoot(t, stream.Os, "a"), server.Options{TLS: secure})
 	v := newValve(t, h.address)
-	c, err := Dial(t.Context(), v.address, Options{Token: "secret", DeadTimeout: dead})
+	c, err := Dial(t.Context(), v.address, Options{Token: "secret", DeadTimeout: dead, TLS: secure})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +133,17 @@ func (c *loneCaller) untilCallersRead() *link {
 
 // A caller that gives up before or within a frame leaves the connection usable.
 func TestCancelWhileCallerReads(t *testing.T) {
-	c := newLoneCaller(t, patience)
+	t.Run("plain", func(t *testing.T) { cancelWhileReading(t, newLoneCaller(t, patience)) })
+	t.Run("TLS", func(t *testing.T) {
+		web := httptest.NewTLSServer(nil) // for its certificate
+		web.Close()
+		secure := &tls.Config{Certificates: web.TLS.Certificates, RootCAs: x509.NewCertPool()}
+		secure.RootCAs.AddCert(web.Certificate())
+		cancelWhileReading(t, newSecureLoneCaller(t, patience, secure))
+	})
+}
+
+func cancelWhileReading(t *testing.T, c *loneCaller) {
 	for _, limit := range []int64{0, 1, wire.HeaderSize, wire.HeaderSize + 1} {
 		l := c.untilCallersRead()
 		ctx, cancel := context.WithCancel(t.Context())

@@ -57,11 +57,13 @@ type stalledConn struct {
 	resume  func()
 }
 
-func stallReader(t *testing.T) *stalledConn {
+// dialStalling connects to a server with the Commit streams "a" and "b", and the Os stream "os".
+func dialStalling(t *testing.T) (*stalledConn, *stallingDisk) {
 	d := &stallingDisk{FS: disk.OS(), stalled: make(chan struct{}), resumed: make(chan struct{})}
 	registry := newRegistry(t, t.TempDir(), RegistryOptions{})
-	for _, name := range []string{"a", "b"} {
-		s, err := stream.Create(registry.dir(name), stream.Options{Schema: shapes.FillSchema(), Capacity: 1 << 16})
+	for name, durability := range map[string]stream.Durability{"a": stream.Commit, "b": stream.Commit, "os": stream.Os} {
+		s, err := stream.Create(registry.dir(name),
+			stream.Options{Schema: shapes.FillSchema(), Capacity: 8192, Durability: durability})
 		check(t, err)
 		check(t, s.Close())
 	}
@@ -79,6 +81,11 @@ func stallReader(t *testing.T) *stalledConn {
 	c.raw = dialRaw(t, l.Addr().String())
 	check(t, c.hello("secret"))
 	c.a, c.b = c.open(&wire.Open{Name: "a"}).Handle, c.open(&wire.Open{Name: "b"}).Handle
+	return c, d
+}
+
+func stallReader(t *testing.T) *stalledConn {
+	c, d := dialStalling(t)
 	for ; c.first < 5000; c.first++ {
 		c.request = c.ask(oneRecord(c.a, 0))
 		arrived := make(chan error, 1)
@@ -164,4 +171,24 @@ func TestDisconnectIsNoticedDuringStalledSync(t *testing.T) {
 	c := stallReader(t)
 	check(t, c.Conn.(*net.TCPConn).CloseWrite())
 	c.closed("during the sync")
+}
+
+// Otherwise the other requests would wait for a sync each time.
+func TestSharedConnectionSyncsInTheQueue(t *testing.T) {
+	c, d := dialStalling(t)
+	c.resume()
+	unsynced := c.open(&wire.Open{Name: "os"}).Handle
+	for _, other := range []struct{ request, response wire.Message }{
+		{oneRecord(c.b, 0), &wire.Appended{}},
+		{oneRecord(unsynced, 0), &wire.Appended{}},
+		{&wire.Wait{Handle: c.b}, &wire.End{}},
+	} {
+		for range 100 {
+			check(t, c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}))
+			check(t, c.want(c.ask(other.request), other.response))
+		}
+		if d.once.Load() {
+			t.Fatalf("the reading goroutine synced between requests like %+v", other.request)
+		}
+	}
 }

@@ -63,14 +63,15 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	if r.m.TimeoutMillis > 0 {
 		r.came = time.Now()
 	}
+	previous := c.previous
+	c.previous = o
 	if o.quick && o.waiting.Load() == 0 { // nobody else appends for this handle now
 		o.one[0] = r
 		o.process(o.one[:])
 		return nil // read flushes when it has nothing left to do
 	}
 	// Appends that come together share a sync in the queue, and those of different handles sync in parallel.
-	c.pace.Note(c.previous == o && size <= aloneBytes && o.waiting.Load() == 0 && !c.in.Has(1))
-	c.previous = o
+	c.pace.Note(previous == o && size <= aloneBytes && o.waiting.Load() == 0 && !c.in.Has(1))
 	if c.pace.Steady() {
 		return o.appendAlone(r)
 	}

@@ -43,9 +43,9 @@ type conn struct {
 	granted atomic.Int64 // bytes granted in all
 	taken   int64        // bytes of appends received in all; of the goroutine that reads
 
-	// Of the goroutine that reads, about appends that wait for a disk or a quorum.
-	previous *opened
-	pace     framing.Pace
+	// Of the goroutine that reads.
+	previous *opened      // the handle of the newest request, if that is an append
+	pace     framing.Pace // of appends that wait for a disk or a quorum
 
 	mu       sync.Mutex
 	handles  map[uint32]*opened

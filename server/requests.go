@@ -29,6 +29,7 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 		body.release()
 		return err
 	}
+	c.previous = nil // requests between appends must not wait for their syncs
 	ctx, r := c.newReading(h.Request, h.Type == wire.TypeRead || h.Type == wire.TypeTail)
 	c.work.Go(func() {
 		release := sync.OnceFunc(body.release)
