@@ -7,7 +7,7 @@ const (
 	steadyGap      = Patience / 2
 )
 
-// A Pace tells whether a connection's requests come one at a time and in quick succession. Only then does it pay to
+// A Pace reports whether a connection's requests come one at a time and in quick succession. Only then does it pay to
 // leave a Relay: concurrent requests would wait for each other, and slow or rare ones would each set its timer.
 // One goroutine at a time may use it. The zero value is ready.
 type Pace struct {
