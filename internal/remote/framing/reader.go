@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	"example.com/ledger/wire"
@@ -15,6 +16,8 @@ type Reader struct {
 	c    net.Conn
 	in   *bufio.Reader
 	dead time.Duration // 0: whoever has the connection sets its deadlines
+
+	deadline deadline
 }
 
 // NewReader returns a Reader of c that reads so many bytes at once.
@@ -65,12 +68,33 @@ func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 	return h, body, r.Body(body)
 }
 
+// Await waits for the next frame's header, for about the limit. It reports whether the body came with it, so that
+// Frame would not wait. It consumes nothing.
+func (r *Reader) Await(limit time.Duration) (bool, error) {
+	r.allow(limit)
+	b, err := r.in.Peek(wire.HeaderSize)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	h, err := wire.DecodeHeader(b, wire.BodyMax)
+	return err == nil && r.Has(wire.HeaderSize+int(h.Length)), err
+}
+
 // Raw returns what comes before the first frame.
 func (r *Reader) Raw() *bufio.Reader { return r.in }
 
 // extend gives the peer time for n bytes more.
 func (r *Reader) extend(n int) {
 	if r.dead > 0 {
-		_ = r.c.SetReadDeadline(time.Now().Add(Time(r.dead, n)))
+		r.allow(Time(r.dead, n))
+	}
+}
+
+func (r *Reader) allow(limit time.Duration) {
+	if r.deadline.move(time.Now(), limit) {
+		_ = r.c.SetReadDeadline(r.deadline.at)
 	}
 }
