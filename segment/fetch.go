@@ -82,6 +82,7 @@ func (seg Segment) Ahead(fields []int) {
 	if seg.v == nil || seg.n == 0 || seg.lease.Err() != nil {
 		return
 	}
+	seg.v.f.use.Store(awaited)
 	if _, ok := seg.v.m.(disk.Fetcher); !ok || seg.v.geo.Layout == Rows {
 		for _, field := range fields {
 			seg.WillNeed(field)

@@ -28,7 +28,7 @@ type File struct {
 	offsets   atomic.Pointer[offsets]
 	view      atomic.Pointer[view] // nil: not mapped; changed under mu while refs is 0
 	refs      atomic.Int32         // users, and 1 for the mapping's own wish to stay
-	used      atomic.Bool          // since the list of mappings last checked
+	use       atomic.Int32         // unused, used or awaited, since the list of mappings last checked
 	checked   atomic.Uint64        // bits: checkedFooter, checkedColumn(c)
 	checkedBy atomic.Uint64        // the last reader that CheckCut answered
 

@@ -73,7 +73,7 @@ func (f *File) acquireSlow() (Segment, error) {
 			return Segment{}, err
 		}
 		f.kept = true
-		f.used.Store(true)
+		f.use.Store(used)
 		f.refs.Store(2) // the caller and the mapping itself
 	}
 	return f.view.Load().all, nil
@@ -98,8 +98,8 @@ func (f *File) hold() bool {
 			return false
 		}
 		if f.refs.CompareAndSwap(n, n+1) {
-			if !f.used.Load() {
-				f.used.Store(true)
+			if f.use.Load() != used {
+				f.use.Store(used)
 			}
 			return true
 		}

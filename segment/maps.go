@@ -7,6 +7,17 @@ import "sync"
 // them.
 const mapsMax = 60_000
 
+// What File.use says.
+const (
+	unused = iota
+	used
+	awaited // mapped to be read ahead, and not acquired since
+)
+
+// awaitedMax is how many mappings beyond the limit stay for the scan that asked for them ahead. With a low limit it
+// would otherwise map each file twice. They take no memory before they are read.
+const awaitedMax = 32
+
 // maps is the list of all mapped files of the process, whatever their streams.
 var maps = mapList{max: mapsMax}
 
@@ -22,7 +33,8 @@ type mapList struct {
 
 // LimitMaps sets how many sealed files the process keeps mapped when nobody
 // uses them, over all its streams, and returns what it was. It is 60,000 at
-// first. Files in use are never unmapped, so there may be more. n < 1 means 1.
+// first. Files in use are never unmapped, and up to 32 stay that scans have asked for ahead, so there may be
+// more. n < 1 means 1.
 func LimitMaps(n int) (old int) {
 	maps.mu.Lock()
 	old, maps.max = maps.max, max(n, 1)
@@ -68,20 +80,24 @@ func (l *mapList) remove(f *File) {
 func (l *mapList) evict(n, tries int) (done int) {
 	tries = min(tries, 2*l.count())
 	for ; done < n && tries > 0; tries-- {
-		if f := l.next(); f != nil && !f.used.Swap(false) && f.evictIdle() {
+		f, crowded := l.next()
+		if f == nil || !crowded && f.use.Load() == awaited {
+			continue
+		}
+		if f.use.Swap(unused) == unused && f.evictIdle() {
 			done++
 		}
 	}
 	return done
 }
 
-// next moves the hand by one file.
-func (l *mapList) next() *File {
+// next moves the hand by one file. It also reports whether there is no room for awaited files.
+func (l *mapList) next() (f *File, crowded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.files) == 0 {
-		return nil
+		return nil, false
 	}
 	l.hand = (l.hand + 1) % len(l.files)
-	return l.files[l.hand]
+	return l.files[l.hand], len(l.files)-l.max > awaitedMax
 }
