@@ -66,10 +66,11 @@ WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retenti
 # test-arm64 covers the core, and the packages below it that have assembly or map files.
 ARM64 = . ./schema ./shapes ./segment ./retention ./stream ./partition ./query ./verify ./migrate ./dictionary \
 	./internal/dictfile ./internal/disk ./internal/format/... ./internal/kernel ./internal/keytable \
-	./internal/metafile ./internal/packed
+	./internal/metafile ./internal/packed ./stream/internal/bell
 # These tests read a mapping of a truncated file. qemu-user gives its SIGBUS the address 0, which Go takes for a nil
 # pointer, so they would panic.
-ARM64_SIGBUS = TestCheckCut TestDamage TestFault TestTruncatedFileIsNamed TestTruncatedUnderReaders
+ARM64_SIGBUS = TestCheckCut TestDamage TestFault TestTruncatedFileIsNamed TestTruncatedUnderReaders \
+	TestFollowMappedSurvivesTruncation TestTailSurvivesTruncatedFiles
 # test-arm64-quick also omits the slowest tests, but not the query models that reach the NEON kernels.
 ARM64_SLOW = $(EXHAUSTIVE) TestCrashImages TestCompactionCrashImages TestSchemaChangeCrashImages TestThousandStreams \
 	TestManySegments TestSelfContainedBackupInterrupted TestReadFaultsAreNotCorruption TestBookCheckpoints \

@@ -48,7 +48,8 @@ func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart),
 // PaceMemory is Pace for bytes that are only encoded or checked.
 func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
 
-func (p *pacer) paces(now time.Duration) bool { return int64(now) < p.until.Load() }
+// paces is false for a time before the start of the process, which only a test's clock shows.
+func (p *pacer) paces(now time.Duration) bool { return now >= 0 && int64(now) < p.until.Load() }
 
 func (p *pacer) foreground(now time.Duration) { p.until.Store(int64(now + foregroundLasts)) }
 

@@ -18,8 +18,9 @@ func TestPacerSpacesPiecesOnlyAfterForeground(t *testing.T) {
 			t.Fatalf("a piece at %v waits %v, want %v", at, got, want)
 		}
 	}
-	expect(now, 0)
-	expect(now, 0)
+	for _, at := range []time.Duration{-now, -now, now, now} { // the clock of testing/synctest starts in 2000
+		expect(at, 0)
+	}
 	p.foreground(now)
 	for i := range time.Duration(100) {
 		expect(now, min(i*pieceEvery, foregroundLasts))
