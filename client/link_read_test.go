@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -86,15 +87,13 @@ type loneCaller struct {
 	next  stream.Seq
 }
 
-func newLoneCaller(t *testing.T, dead time.Duration) *loneCaller {
-	return newSecureLoneCaller(t, dead, nil)
-}
+func newLoneCaller(t *testing.T) *loneCaller { return newSecureLoneCaller(t, nil) }
 
 // newSecureLoneCaller uses the configuration at both ends.
-func newSecureLoneCaller(t *testing.T, dead time.Duration, secure *tls.Config) *loneCaller {
+func newSecureLoneCaller(t *testing.T, secure *tls.Config) *loneCaller {
 	h := newHost(t, newRoot(t, stream.Os, "a"), server.Options{TLS: secure})
 	v := newValve(t, h.address)
-	c, err := Dial(t.Context(), v.address, Options{Token: "secret", DeadTimeout: dead, TLS: secure})
+	c, err := Dial(t.Context(), v.address, Options{Token: "secret", DeadTimeout: 2 * patience, TLS: secure})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,33 +112,88 @@ func (c *loneCaller) append() {
 	c.next++
 }
 
-// untilCallersRead appends until the link's own reader has stepped aside.
+// untilCallersRead appends until the link's own reader has stepped aside. On that link all requests count as quick
+// and no timer relieves a caller, so a response that its caller does not read or pass on never arrives.
 func (c *loneCaller) untilCallersRead() *link {
 	c.t.Helper()
-	for range 5000 {
-		c.append()
+	for range 100 {
 		l, err := c.s.client.live(c.t.Context())
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		if l.relay.Take() {
-			l.relay.Leave()
+		l.relay.SetPatience(time.Hour)
+		l.mu.Lock()
+		l.pace.Gap = time.Hour
+		l.mu.Unlock()
+		c.append()
+		if c.settle(l) {
 			return l
 		}
 	}
-	c.t.Skip("the machine is too slow for the link's own reader to step aside")
+	c.t.Fatal("the link's own reader has not stepped aside")
 	return nil
+}
+
+// settle waits until the link has finished with its responses, and reports whether its own reader has stepped aside.
+func (c *loneCaller) settle(l *link) bool {
+	c.t.Helper()
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Microsecond) {
+		l.mu.Lock()
+		idle, steady := len(l.waiting) == 0, l.pace.Steady()
+		l.mu.Unlock()
+		if l.broken() || idle && !steady {
+			return false
+		}
+		if idle && l.relay.Take() {
+			l.relay.Leave()
+			return true
+		}
+	}
+	c.t.Fatal("the link has not become idle")
+	return false
+}
+
+func TestEveryKindOfRequestIsRead(t *testing.T) {
+	c := newLoneCaller(t)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for name, request := range map[string]func() error{
+		"call":   func() error { _, err := c.s.Cursors(ctx); return err },
+		"invoke": func() error { _, err := c.s.client.Streams(ctx); return err },
+		"range": func() error {
+			for _, err := range c.s.Range(ctx, 0, 1) {
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+		"receipt": func() error {
+			p, err := c.s.AppendAsync(ctx, rows(c.s.Schema(), int(c.next), 1))
+			if err != nil {
+				return err
+			}
+			c.next++
+			_, err = (*receipt)(p).Wait(ctx)
+			return err
+		},
+	} {
+		c.untilCallersRead()
+		if err := request(); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+	}
 }
 
 // A caller that gives up before or within a frame leaves the connection usable.
 func TestCancelWhileCallerReads(t *testing.T) {
-	t.Run("plain", func(t *testing.T) { cancelWhileReading(t, newLoneCaller(t, patience)) })
+	t.Run("plain", func(t *testing.T) { cancelWhileReading(t, newLoneCaller(t)) })
 	t.Run("TLS", func(t *testing.T) {
 		web := httptest.NewTLSServer(nil) // for its certificate
 		web.Close()
 		secure := &tls.Config{Certificates: web.TLS.Certificates, RootCAs: x509.NewCertPool()}
 		secure.RootCAs.AddCert(web.Certificate())
-		cancelWhileReading(t, newSecureLoneCaller(t, patience, secure))
+		cancelWhileReading(t, newSecureLoneCaller(t, secure))
 	})
 }
 
@@ -148,11 +202,17 @@ func cancelWhileReading(t *testing.T, c *loneCaller) {
 		l := c.untilCallersRead()
 		ctx, cancel := context.WithCancel(t.Context())
 		c.valve.limit.Store(limit)
-		go func() {
-			<-c.valve.stopped
-			cancel()
-		}()
-		_, _, err := c.s.Append(ctx, rows(c.s.Schema(), int(c.next), 1))
+		p, err := c.s.AppendAsync(ctx, rows(c.s.Schema(), int(c.next), 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-c.valve.stopped
+		p.readResponse(ctx) // as Wait does, which would skip it after the cancellation
+		if l.relay.Take() {
+			t.Fatalf("after %d bytes: the link is left unread", limit)
+		}
+		cancel()
+		_, _, err = p.Wait(ctx)
 		if !errors.Is(err, context.Canceled) || !errors.Is(err, ErrFateUnknown) {
 			t.Fatalf("after %d bytes: got %v", limit, err)
 		}
@@ -165,8 +225,13 @@ func cancelWhileReading(t *testing.T, c *loneCaller) {
 }
 
 func TestSilentServerWhileCallerReads(t *testing.T) {
-	c := newLoneCaller(t, time.Second)
+	c := newLoneCaller(t)
 	l := c.untilCallersRead()
+	if !l.relay.Take() {
+		t.Fatal("the right to read is taken")
+	}
+	l.in.Watch(20 * time.Millisecond) // only here: a busy machine may need long to connect
+	l.relay.Leave()
 	c.valve.limit.Store(0)
 	if c.append(); !l.broken() {
 		t.Fatal("the silent connection was kept")
@@ -175,11 +240,12 @@ func TestSilentServerWhileCallerReads(t *testing.T) {
 }
 
 func TestIdleLinkNoticesDisconnect(t *testing.T) {
-	c := newLoneCaller(t, 2*patience)
+	c := newLoneCaller(t)
 	l := c.untilCallersRead()
 	now, cancel := context.WithCancel(t.Context())
 	cancel()
 	c.host.stop(now)
+	l.relay.SetPatience(framing.Patience)
 	select {
 	case <-l.ctx.Done():
 	case <-time.After(patience):
@@ -188,12 +254,13 @@ func TestIdleLinkNoticesDisconnect(t *testing.T) {
 }
 
 func TestResponseIsReadWithoutWait(t *testing.T) {
-	c := newLoneCaller(t, patience)
-	c.untilCallersRead()
+	c := newLoneCaller(t)
+	l := c.untilCallersRead()
 	p, err := c.s.AppendAsync(t.Context(), rows(c.s.Schema(), 0, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
+	l.relay.SetPatience(framing.Patience)
 	select {
 	case <-p.done:
 	case <-time.After(patience):
@@ -203,7 +270,7 @@ func TestResponseIsReadWithoutWait(t *testing.T) {
 
 // Tails and other requests begin and end at random points of a caller's appends.
 func TestTailSharesLinkWithCaller(t *testing.T) {
-	c := newLoneCaller(t, patience)
+	c := newLoneCaller(t)
 	random := rand.New(rand.NewPCG(51, 2))
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

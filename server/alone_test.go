@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/shapes"
@@ -38,7 +39,7 @@ func (d *stallingDisk) wrap(f disk.File, err error) (disk.File, error) {
 func (d *stallingDisk) OpenRW(path string) (disk.File, error) { return d.wrap(d.FS.OpenRW(path)) }
 func (d *stallingDisk) Create(path string) (disk.File, error) { return d.wrap(d.FS.Create(path)) }
 
-// DataSync skips the real sync, because a slow disk would keep appends in the queue.
+// DataSync skips the real sync, which these tests do not need.
 func (f stallingFile) DataSync() error {
 	if bytes.Contains(debug.Stack(), []byte("appendAlone")) && f.d.once.CompareAndSwap(false, true) {
 		close(f.d.stalled)
@@ -51,9 +52,10 @@ func (f stallingFile) DataSync() error {
 type stalledConn struct {
 	*raw
 	server  *Server
-	a, b    uint32 // handles
-	request uint64 // of the stalled append
-	first   uint64 // its sequence number
+	a, b    uint32  // handles
+	opened  *opened // of a
+	request uint64  // of the stalled append
+	first   uint64  // its sequence number
 	resume  func()
 }
 
@@ -81,12 +83,26 @@ func dialStalling(t *testing.T) (*stalledConn, *stallingDisk) {
 	c.raw = dialRaw(t, l.Addr().String())
 	check(t, c.hello("secret"))
 	c.a, c.b = c.open(&wire.Open{Name: "a"}).Handle, c.open(&wire.Open{Name: "b"}).Handle
+	c.server.mu.Lock()
+	defer c.server.mu.Unlock()
+	for n := range c.server.conns {
+		n.mu.Lock()
+		n.pace.Gap = time.Hour // all appends count as quick
+		c.opened = n.handles[c.a]
+		n.mu.Unlock()
+	}
 	return c, d
+}
+
+// settle waits until the next append to "a" is alone: a response can leave before its append stops counting.
+func (c *stalledConn) settle(t *testing.T) {
+	until(t, "the queue is empty", func() bool { return c.opened.waiting.Load() == 0 })
 }
 
 func stallReader(t *testing.T) *stalledConn {
 	c, d := dialStalling(t)
-	for ; c.first < 5000; c.first++ {
+	for ; c.first < 100; c.first++ {
+		c.settle(t)
 		c.request = c.ask(oneRecord(c.a, 0))
 		arrived := make(chan error, 1)
 		go func() { arrived <- c.awaitFrame() }()
@@ -101,7 +117,7 @@ func stallReader(t *testing.T) *stalledConn {
 			return c
 		}
 	}
-	t.Skip("the machine is too slow for the reading goroutine to sync an append")
+	t.Fatal("the reading goroutine has not synced an append")
 	return nil
 }
 
@@ -147,12 +163,56 @@ func TestStalledSyncDoesNotStallTheConnection(t *testing.T) {
 	c.wantAppended(c.ask(oneRecord(c.a, 0)), c.first+2)
 }
 
-func TestReleaseWaitsForStalledSync(t *testing.T) {
+// appendElsewhere gives the connection's other goroutines time to do what they must not.
+func (c *stalledConn) appendElsewhere() {
+	c.t.Helper()
+	for i := range uint64(50) {
+		c.wantAppended(c.ask(oneRecord(c.b, 0)), i)
+	}
+}
+
+func TestAppendsKeepTheirOrderBehindStalledSync(t *testing.T) {
 	c := stallReader(t)
-	c.send(0, &wire.Release{Handle: c.a})
-	wantError(t, "a released handle", c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}), wire.ErrNoHandle)
+	turn := c.opened.turn.Load()
+	const behind = 2 * groupRequests
+	for range behind {
+		c.ask(oneRecord(c.a, 0))
+		c.send(0, wire.Bare(wire.TypePing)) // so that each append arrives by itself
+		check(t, c.want(0, wire.Bare(wire.TypePong)))
+	}
+	c.appendElsewhere()
+	if c.opened.turn.Load() != turn {
+		t.Error("the queue has begun to append during the stalled sync")
+	}
 	c.resume()
-	c.wantAppended(c.request, c.first)
+	for i := range uint64(1 + behind) {
+		c.wantAppended(c.request+i, c.first+i)
+	}
+}
+
+func TestReleaseWaitsForStalledSync(t *testing.T) {
+	for _, behind := range []uint64{0, 3} {
+		c := stallReader(t)
+		closed := func() bool {
+			c.opened.mu.Lock()
+			defer c.opened.mu.Unlock()
+			return c.opened.closed
+		}
+		for range behind {
+			c.ask(oneRecord(c.a, 0))
+		}
+		c.send(0, &wire.Release{Handle: c.a})
+		wantError(t, "a released handle", c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}), wire.ErrNoHandle)
+		c.appendElsewhere()
+		if closed() {
+			t.Errorf("with %d appends behind it: the handle was closed during the stalled sync", behind)
+		}
+		c.resume()
+		for i := range 1 + behind {
+			c.wantAppended(c.request+i, c.first+i)
+		}
+		until(t, "the handle is closed", closed)
+	}
 }
 
 func TestShutdownAnswersStalledSync(t *testing.T) {
@@ -184,6 +244,7 @@ func TestSharedConnectionSyncsInTheQueue(t *testing.T) {
 		{&wire.Wait{Handle: c.b}, &wire.End{}},
 	} {
 		for range 100 {
+			c.settle(t)
 			check(t, c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}))
 			check(t, c.want(c.ask(other.request), other.response))
 		}

@@ -1,6 +1,9 @@
 package framing
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 const (
 	steadyRequests = 8
@@ -11,6 +14,8 @@ const (
 // leave a Relay: concurrent requests would wait for each other, and slow or rare ones would each set its timer.
 // One goroutine at a time may use it. The zero value is ready.
 type Pace struct {
+	Gap time.Duration // replaces steadyGap in tests, which must not depend on the machine's speed
+
 	run  int // requests in a row that were alone and quick, up to steadyRequests
 	last time.Time
 }
@@ -22,7 +27,7 @@ func (p *Pace) Note(alone bool) {
 		return
 	}
 	now := time.Now()
-	if now.Sub(p.last) < steadyGap {
+	if now.Sub(p.last) < cmp.Or(p.Gap, steadyGap) {
 		p.run = min(p.run+1, steadyRequests)
 	} else {
 		p.run = 0

@@ -19,11 +19,23 @@ type Relay struct {
 	seen  uint64 // left when the timer was set
 	armed bool
 	timer *time.Timer
+
+	patience time.Duration
 }
 
 // NewRelay returns a Relay that calls relieve to have another goroutine read. That goroutine has the right then.
 // relieve runs under the Relay's lock, so it must not wait.
-func NewRelay(relieve func()) *Relay { return &Relay{relieve: relieve} }
+func NewRelay(relieve func()) *Relay { return &Relay{relieve: relieve, patience: Patience} }
+
+// SetPatience replaces Patience in tests, which must not depend on the machine's speed.
+func (r *Relay) SetPatience(d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.patience = d
+	if r.armed {
+		r.timer.Reset(d)
+	}
+}
 
 // Leave gives up the right to read. Unless a goroutine takes it soon, the Relay calls relieve.
 func (r *Relay) Leave() {
@@ -36,9 +48,9 @@ func (r *Relay) Leave() {
 	}
 	r.armed, r.seen = true, r.left
 	if r.timer == nil {
-		r.timer = time.AfterFunc(Patience, r.check)
+		r.timer = time.AfterFunc(r.patience, r.check)
 	} else {
-		r.timer.Reset(Patience)
+		r.timer.Reset(r.patience)
 	}
 }
 
@@ -71,7 +83,7 @@ func (r *Relay) check() {
 	defer r.mu.Unlock()
 	if r.seen != r.left {
 		r.seen = r.left
-		r.timer.Reset(Patience)
+		r.timer.Reset(r.patience)
 		return
 	}
 	r.armed = false

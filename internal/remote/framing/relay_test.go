@@ -3,7 +3,9 @@ package framing
 import (
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -57,4 +59,29 @@ func TestRelayKeepsOneReader(t *testing.T) {
 			t.Fatal("the connection stays unread")
 		}
 	}
+}
+
+func TestRelayRelievesWithinTwiceItsPatience(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var relieved atomic.Int64
+		r := NewRelay(func() { relieved.Add(1) })
+		for turns := range int64(10) {
+			for range turns {
+				r.Leave()
+				time.Sleep(Patience - 1)
+				if !r.Take() {
+					t.Fatal("relieved too early")
+				}
+			}
+			r.Leave()
+			time.Sleep(2 * Patience)
+			synctest.Wait()
+			if relieved.Load() != turns+1 || r.Take() {
+				t.Fatalf("not relieved after %d turns", turns)
+			}
+			if r.timer.Stop() {
+				t.Fatal("an idle relay has a timer")
+			}
+		}
+	})
 }
