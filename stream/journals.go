@@ -138,13 +138,17 @@ func (d *dirState) needed() (need [journal.Ring]bool) {
 	}
 	sealedRanges := journal.Union(known)
 	newest := newestJournal(&d.journals)
+	var next uint64 // where the newest journal begins, if older ones are known to end there
+	if d.current && newest >= 0 {
+		next = d.journals[newest].header.First
+	}
 	for n, f := range d.journals {
 		if !f.valid || f.err != nil {
 			continue
 		}
 		c, ok := journal.Capacity(d.sizes[n], int(f.header.Width))
 		end := f.header.First + uint64(c)
-		if next := d.journals[newest].header.First; d.current && next > f.header.First {
+		if next > f.header.First {
 			end = min(end, next) // it was sealed early
 		}
 		split := d.info.Durability == Commit && end == d.sealedEnd() && end > d.published
