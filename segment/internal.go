@@ -20,6 +20,9 @@ func (internalAPI) OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
 	return openSelfOn(fsys, path)
 }
 
+// InMemory reports whether the records are rows in memory, and not those of a file.
+func (internalAPI) InMemory(seg Segment) bool { return seg.v == nil }
+
 func (internalAPI) WatchDamage(root string, f func(path string)) (stop func()) {
 	return watchDamage(root, f)
 }

@@ -27,7 +27,7 @@ func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 // followCompaction checks a span against the passes that ran since its last page.
 func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	switch r := s.request; {
-	case snap.CompactionKey() == nil && snap.Horizon() == 0:
+	case !isCompacted(snap):
 		return nil
 	case r.Reverse || r.To != nil || span.Horizon == fixedRange && !r.Follow:
 		span.Horizon = fixedRange
@@ -48,6 +48,10 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	span.End = max(span.End, min(compacted.To, snap.End()))
 	// The records that came from a base are the newest below its horizon, so only later tombstones matter.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
+}
+
+func isCompacted(snap *stream.Snapshot) bool {
+	return snap.CompactionKey() != nil || snap.Horizon() != 0
 }
 
 // withSpanHorizons returns a copy of the cursor in which the horizon of a position, such as a consumer's, is

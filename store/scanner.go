@@ -39,11 +39,15 @@ type scanner struct {
 	left   uint64 // until the limit
 	filter *query.Filter
 	rebind bool // the condition has a string that is not in the dictionary yet
+	plain  bool // the last view had a single stream that is not compacted
 	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
 	// when it reaches them, so that newer records can still be overtaken.
 	due []stream.Seq
 
 	examined, total int64
+
+	all      positions // these two are reused by the steps of followRecent
+	selected []uint32
 }
 
 func (s *scanner) run(ctx context.Context) error {
@@ -186,6 +190,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 	if len(s.cursor) > len(v.Snapshots) {
 		return cmp.Or(v.Snapshots[0].Check(s.cursor[0].Next), errLagging)
 	}
+	s.plain = !v.Partitioned && !isCompacted(v.Snapshots[0])
 	for i := len(s.cursor); i < len(v.Snapshots) && s.request.Follow; i++ {
 		s.cursor = append(s.cursor, Span{Next: v.Snapshots[i].Position(origin(v.Snapshots[i]))})
 	}
@@ -253,11 +258,7 @@ func (s *scanner) page(ctx context.Context, v *report.View) error {
 // await waits for new records. For a plain stream it also reads them.
 func (s *scanner) await(ctx context.Context) error {
 	if s.cursor.Remaining() == 0 {
-		next := make([]stream.Seq, len(s.cursor))
-		for i, span := range s.cursor {
-			next[i] = span.Next.Seq
-		}
-		if err := follow.Any(ctx, s.source.Wait, next); err != nil {
+		if err := s.awaitAny(ctx); err != nil {
 			return err
 		}
 		if len(s.cursor) == 1 {
@@ -272,4 +273,16 @@ func (s *scanner) await(ctx context.Context) error {
 		s.due[i] = span.End
 	}
 	return follow.Sleep(ctx, partition.DelayDefault)
+}
+
+// awaitAny returns when a page may find something.
+func (s *scanner) awaitAny(ctx context.Context) error {
+	if followed, err := s.followRecent(ctx); followed {
+		return err
+	}
+	next := make([]stream.Seq, len(s.cursor))
+	for i, span := range s.cursor {
+		next[i] = span.Next.Seq
+	}
+	return follow.Any(ctx, s.source.Wait, next)
 }

@@ -87,7 +87,17 @@ type walker struct {
 	index int
 	out   func(piece, error) bool
 	gap   *stream.DroppedError // not yet sent, because an adjacent one may follow
-	all   []uint32
+	all   positions
+}
+
+// positions holds 0, 1, 2 and so on, for steps in which every record matches.
+type positions []uint32
+
+func (p *positions) first(n int) []uint32 {
+	for i := len(*p); i < n; i++ {
+		*p = append(*p, uint32(i))
+	}
+	return (*p)[:n]
 }
 
 func (w *walker) bound(from, to stream.Seq) stream.Seq {
@@ -150,10 +160,7 @@ func (w *walker) scan(from, to stream.Seq) error {
 		}
 		r := Records{Segment: found.Segment, At: found.At}
 		if r.At == nil {
-			for i := len(w.all); i < found.Len(); i++ {
-				w.all = append(w.all, uint32(i))
-			}
-			r.At = w.all[:found.Len()]
+			r.At = w.all.first(found.Len())
 		}
 		if err := w.send(piece{records: r}); err != nil {
 			return err

@@ -9,15 +9,15 @@ import (
 	"example.com/ledger/stream"
 )
 
-// recheck bounds a wait, so that a follower notices added partitions and a restored stream.
-const recheck = time.Second
+// Recheck bounds a wait, so that a follower notices added partitions and a restored stream.
+const Recheck = time.Second
 
 // A WaitFunc returns when a partition may have a record at or after next.
 type WaitFunc func(ctx context.Context, partition int, next stream.Seq) error
 
 // Any returns when wait returns for one partition, and after a second at the latest.
 func Any(ctx context.Context, wait WaitFunc, next []stream.Seq) error {
-	inner, cancel := context.WithTimeout(ctx, recheck)
+	inner, cancel := context.WithTimeout(ctx, Recheck)
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
 	defer cancel()
