@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -123,6 +126,46 @@ func dropTwoSegments(t *testing.T, f *fixture) {
 	t.Helper()
 	must(f.Seal(f.ctx))
 	must(f.Retain(f.ctx, retention.Policy{BeforeSeq: 32}, false))
+}
+
+// The restored stream has more records than the scan has read, so only its history shows the rewind.
+func TestFollowingCloselyReportsARestore(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("a directory in use cannot be renamed")
+	}
+	f := newFixture(t, false, 0, 64)
+	dir, backup := filepath.Join(f.root, "s"), filepath.Join(f.root, "backup")
+	w := must(stream.Open(dir, stream.OpenOptions{}))
+	appendTicks := func(n int) {
+		_, _, err := must(stream.Bind[tick](w)).Append(make([]tick, n))
+		check(t, err)
+	}
+	appendTicks(3)
+	check(t, w.Sync())
+	must(stream.Backup(f.ctx, dir, backup))
+	var got []uint64
+	var rewinds []stream.RewoundError
+	for step, err := range f.Scan(f.ctx, store.ScanRequest{Follow: true}) {
+		if rewound, ok := errors.AsType[*stream.RewoundError](err); ok {
+			rewinds = append(rewinds, *rewound)
+			continue
+		}
+		check(t, err)
+		got = append(got, sequenceNumbers(step)...)
+		if len(got) == 3 {
+			appendTicks(2)
+		} else if len(got) == 5 {
+			check(t, errors.Join(w.Close(), os.Rename(dir, dir+".old"), os.Rename(backup, dir)))
+			w = must(stream.Open(dir, stream.OpenOptions{}))
+			appendTicks(4)
+		} else if slices.Contains(got, 6) {
+			break
+		}
+	}
+	check(t, w.Close())
+	if want := []uint64{0, 1, 2, 3, 4, 3, 4, 5, 6}; !slices.Equal(got, want) || len(rewinds) != 1 || rewinds[0].To != 3 {
+		t.Errorf("got %v with the rewinds %v, want %v with one", got, rewinds, want)
+	}
 }
 
 func TestFollowingCloselyAllocatesLittle(t *testing.T) {
