@@ -296,7 +296,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		n.unread = append(n.unread, d.dropsErr)
 	}
 	end := d.end()
-	r.durable, r.reached = d.proven(), p.Stop
+	r.durable, r.reached = d.provenToReader(r.fsys), p.Stop
 	if damaged && d.dropsErr == nil { // without drops.json nobody knows what must be there
 		n.start = new(streamdir.Dropped(d.drops).Skip(0))
 	}
@@ -348,6 +348,25 @@ func (r *Reader) install(d *dirState, damaged bool) {
 		}
 	}
 	r.versions.install(n, gone...)
+}
+
+// provenToReader is the number below which a power loss would take nothing now. A sealed file has its name before
+// the directory is synced, so until the system restarts, it proves only the records before it. On a Commit stream
+// its own were durable in the journal, and a backup has no writer.
+func (d *dirState) provenToReader(fsys disk.FS) uint64 {
+	if d.info.Durability == Commit || d.session == nil || d.session.Boot != disk.BootID(fsys) {
+		return d.proven()
+	}
+	proven := d.cursor.Durable
+	for _, f := range d.files {
+		if f.Header().Flags&segment.FlagDurable != 0 {
+			proven = max(proven, f.Header().First)
+		}
+	}
+	for _, s := range d.scans {
+		proven = max(proven, s.Durable)
+	}
+	return proven
 }
 
 // orphanTables are the good frames after the stop, which a hole keeps from being
