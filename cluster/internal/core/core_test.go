@@ -174,6 +174,36 @@ func TestStalledLeader(t *testing.T) {
 	}
 }
 
+// TestStalledTogether: a leader stays while no follower's disk does better, as where nodes share one.
+// It hands over when theirs go on and its own does not.
+func TestStalledTogether(t *testing.T) {
+	g := newGroup(t, 5, 3)
+	g.join()
+	g.settle()
+	old := g.leader()
+	term := old.core.lead.Term
+	if err := g.propose(old, Proposal{Data: []byte("stuck")}); err != nil {
+		t.Fatal(err)
+	}
+	for tick := range 10 * old.core.config.ElectionTicks { // nobody writes
+		for _, m := range g.nodes {
+			g.step(m, Input{Ticks: 1})
+		}
+		for len(g.wire) > 0 {
+			g.deliver()
+		}
+		if l := old.core.lead; !l.Leads || l.Term != term || old.core.HandingOver() {
+			t.Fatalf("the leader gives up in tick %d", tick)
+		}
+	}
+	g.stalled = old
+	g.until(func() bool {
+		return slices.ContainsFunc(g.nodes, func(m *member) bool { return m != old && m.core.Ready() })
+	})
+	g.stalled = nil
+	g.settle()
+}
+
 // TestDamagedLeader: a leader whose log has a damaged entry that isn't applied ends. It would never be
 // able to give it to the others.
 func TestDamagedLeader(t *testing.T) {
