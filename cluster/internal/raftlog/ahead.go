@@ -72,7 +72,7 @@ func (l *Log) freeNumber() (n int) {
 
 func (l *Log) newFile(n, sectors int) (*file, error) {
 	path := filepath.Join(l.dir, Name(n))
-	if err := disk.Replace(l.fs, path, disk.Zeros(int64(sectors)*sectorSize)); err != nil {
+	if err := disk.Replace(l.fs, path, disk.ZerosInSteps(int64(sectors)*sectorSize)); err != nil {
 		return nil, err
 	}
 	f, err := l.fs.OpenRW(path)

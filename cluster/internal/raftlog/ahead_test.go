@@ -22,6 +22,51 @@ func (g gate) Create(path string) (disk.File, error) {
 	return g.FS.Create(path)
 }
 
+// A burstFS records the most that one sync had to write.
+type burstFS struct {
+	disk.FS
+	most *int
+}
+
+func (b burstFS) Create(path string) (disk.File, error) {
+	f, err := b.FS.Create(path)
+	return &burstFile{File: f, most: b.most}, err
+}
+
+type burstFile struct {
+	disk.File
+	most  *int
+	dirty int
+}
+
+func (f *burstFile) WriteAt(p []byte, off int64) (int, error) {
+	f.dirty += len(p)
+	*f.most = max(*f.most, f.dirty)
+	return f.File.WriteAt(p, off)
+}
+
+func (f *burstFile) DataSync() error {
+	f.dirty = 0
+	return f.File.DataSync()
+}
+
+// TestNewFileIsSyncedInSteps: the logs on a disk never wait behind a whole file of zeros.
+func TestNewFileIsSyncedInSteps(t *testing.T) {
+	const size, limit = 9 << 20, 4 << 20
+	most, dir := 0, t.TempDir()
+	l, err := Open(burstFS{FS: disk.OS(), most: &most}, dir, Options{FileBytes: size})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if most == 0 || most > limit {
+		t.Errorf("%d bytes were written without a sync, want at most %d", most, limit)
+	}
+	if got, err := l.live[0].Size(); got != size || err != nil {
+		t.Errorf("the file has %d bytes, want %d: %v", got, size, err)
+	}
+}
+
 // TestAhead: the next file is made while entries go into the current one.
 func TestAhead(t *testing.T) {
 	g := gate{FS: disk.OS(), asked: make(chan string, 100), open: make(chan struct{}, 100)}
