@@ -86,7 +86,9 @@ func meanwhileCell(s spec) (o outcome, err error) {
 	if m.quiet.Count() > 0 {
 		quiet := make(map[string]float64)
 		m.quiet.Into(quiet)
-		m.figures[timesQuiet] = m.figures["p99"] / quiet["p99"]
+		if quiet["p99"] > 0 && m.figures["p99"] > 0 { // a short run has too few appends for it
+			m.figures[timesQuiet] = m.figures["p99"] / quiet["p99"]
+		}
 	}
 	return outcome{Figures: m.figures}, nil
 }

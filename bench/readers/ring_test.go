@@ -51,16 +51,19 @@ func (r *ring) put(f shapes.Fill) {
 	r.count.Store(n + 1)
 	if r.waiting.Load() != 0 {
 		r.waiting.Store(0)
-		_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&r.count)), futexWake, math.MaxInt32)
+		_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&r.waiting)), futexWake, math.MaxInt32)
 	}
 }
 
-// get waits for record n.
+// get waits for record n. It sleeps on the word that put clears, so that it never sleeps while that word is 0.
 func (r *ring) get(n uint32, spin bool) shapes.Fill {
 	for r.count.Load() == n {
-		if !spin {
-			r.waiting.Store(1)
-			_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&r.count)), futexWait, uintptr(n), 0, 0, 0)
+		if spin {
+			continue
+		}
+		r.waiting.Store(1)
+		if r.count.Load() == n {
+			_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&r.waiting)), futexWait, 1, 0, 0, 0)
 		}
 	}
 	return r.slots[n%ringSlots]
