@@ -175,7 +175,7 @@ func TestStalledLeader(t *testing.T) {
 }
 
 // TestStalledTogether: a leader stays while no follower's disk does better, as where nodes share one.
-// It hands over when theirs go on and its own does not.
+// It hands over when theirs recover and its own does not.
 func TestStalledTogether(t *testing.T) {
 	g := newGroup(t, 5, 3)
 	g.join()
