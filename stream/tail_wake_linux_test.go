@@ -231,6 +231,9 @@ func TestTailsThatDoNotRegister(t *testing.T) {
 }
 
 func TestTailSurvivesTruncatedFiles(t *testing.T) {
+	if eager {
+		t.Skip("race builds run atomic operations in C, where Go cannot recover from the fault of a truncated page")
+	}
 	for _, spin := range []bool{false, true} {
 		s := onRealDisk(t, Os, 1000)
 		r := must[*Reader](t)(OpenReaderWith(s.dir, ReadOptions{Spin: spin}))
