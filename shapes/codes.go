@@ -73,12 +73,25 @@ const (
 	Execute Kind = 12
 	// Clear empties the book of Sym: what follows builds it again.
 	Clear Kind = 13
+
+	// New reports that the Order of an Execution was accepted, whatever its type.
+	New Kind = 14
+	// Reject reports that the Order of an Execution was refused.
+	Reject Kind = 15
+	// Expire reports that the Order of an Execution ran out of time, or is done for the day.
+	Expire Kind = 16
+	// Pending reports that a request to enter, replace or cancel the Order of an Execution awaits its answer.
+	Pending Kind = 17
+	// Memo is any other Execution. It neither trades nor ends the Order: a restatement, a suspension, or the
+	// report of a multileg fill that other records count.
+	Memo Kind = 18
 )
 
 var kindNames = [...]string{
 	Limit: "limit", Reduce: "reduce", Cancel: "cancel", IOC: "ioc", Print: "print",
 	Market: "market", Halt: "halt", Resume: "resume", Replace: "replace", FOK: "fok",
 	PostOnly: "post-only", Execute: "execute", Clear: "clear",
+	New: "new", Reject: "reject", Expire: "expire", Pending: "pending", Memo: "memo",
 }
 
 // String returns "limit", "reduce" and so on.

@@ -1,12 +1,13 @@
 // Package shapes has ready-made records of markets: their schemas, the Go
 // structs with the same memory, and the meaning of their codes.
 //
-//	name   struct      bytes  what one record is
-//	fill   Fill           40  two orders matched, in 32-bit numbers
-//	order  Order          40  a request to a matching engine, in 32-bit numbers
-//	trade  Trade          96  a trade of a real venue
-//	mbo    OrderEvent     96  a market-by-order message of a real venue
-//	quote  Quote          88  best bid and offer, or one level of a book
+//	name       struct      bytes  what one record is
+//	fill       Fill           40  two orders matched, in 32-bit numbers
+//	order      Order          40  a request to a matching engine, in 32-bit numbers
+//	trade      Trade          96  a trade of a real venue
+//	mbo        OrderEvent     96  a market-by-order message of a real venue
+//	quote      Quote          88  best bid and offer, or one level of a book
+//	execution  Execution     256  an event or a fill of our own order, with text IDs
 //
 // The structs have their padding written out, so that they have the same size on
 // 32-bit machines. On a little-endian machine their memory is the record.
@@ -37,6 +38,7 @@ var all = []struct {
 	{"trade", TradeSchema},
 	{"mbo", OrderEventSchema},
 	{"quote", QuoteSchema},
+	{"execution", ExecutionSchema},
 }
 
 // Names returns the names of all shapes, as ByName takes them.
@@ -67,7 +69,10 @@ func Scaled(name string, px, qty uint8) (*schema.Schema, error) {
 		return nil, fmt.Errorf("%w: shape %q is none of %s", schema.ErrSchema, name,
 			strings.Join(Names(), ", "))
 	}
-	fields := s.Fields()
+	var fields []schema.Field
+	for _, m := range s.Members() {
+		fields = append(fields, m.Field)
+	}
 	for i := range fields {
 		switch f := &fields[i]; {
 		case f.Name == "px" || strings.HasSuffix(f.Name, "_px"):

@@ -157,7 +157,7 @@ func check[T any](t *testing.T, s *schema.Schema, memory func(*T) []byte) {
 }
 
 func TestByName(t *testing.T) {
-	if want := []string{"fill", "order", "trade", "mbo", "quote"}; !slices.Equal(Names(), want) {
+	if want := []string{"fill", "order", "trade", "mbo", "quote", "execution"}; !slices.Equal(Names(), want) {
 		t.Errorf("Names() = %v, want %v", Names(), want)
 	}
 	for i, s := range []*schema.Schema{FillSchema(), OrderSchema(), TradeSchema(),

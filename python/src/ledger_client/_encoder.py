@@ -21,7 +21,10 @@ Record = Mapping[str, Any] | Sequence[Any]
 _STRING_MAX = 256  # bytes
 
 # The codes of package shapes, which apply unless the field has a dictionary.
-_KINDS = "limit reduce cancel ioc print market halt resume replace fok post-only execute clear"
+_KINDS = (
+    "limit reduce cancel ioc print market halt resume replace fok post-only execute clear "
+    "new reject expire pending memo"
+)
 NAMED_CODES = {
     "side": {"buy": 0, "sell": 1, "none": 2},
     "kind": {name: code for code, name in enumerate(_KINDS.split(), 1)},

@@ -1,7 +1,8 @@
 // The names of the codes in the fields side and kind, as package shapes defines them.
 
 const sides = 'buy,sell,none';
-const kinds = ',limit,reduce,cancel,ioc,print,market,halt,resume,replace,fok,post-only,execute,clear';
+const kinds = ',limit,reduce,cancel,ioc,print,market,halt,resume,replace,fok,post-only,execute,clear' +
+  ',new,reject,expire,pending,memo';
 const names = new Map([
   ['side', sides.split(',')],
   ['kind', kinds.split(',')],
