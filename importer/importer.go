@@ -39,6 +39,11 @@ type Options struct {
 	SignedQty  bool     // take the side from the sign of qty
 	Delimiter  string   // between CSV cells; "" detects it
 	Ticks      []string // SYMBOL=STEP: refuse other prices, now and in later text input
+	Sheet      string   // the name or number of a workbook's sheet; "" if only one has rows
+
+	SkipChecks bool   // FIX: accept messages with a wrong BodyLength or CheckSum
+	DayStart   string // FIX: when a trading day begins in Zone, such as "17:00"; "" is midnight
+	Multileg   string // FIX: the reports of a multileg fill that count, "legs" or "summary"; "" is legs
 
 	Key     []string  // the fields that identify a record; nil is the preset's key
 	Dedupe  bool      // leave out rows that the stream or an earlier file has; see ErrConflict
@@ -97,7 +102,8 @@ func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	s := engine.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
-		NoEscape: o.NoEscape, Flags: f,
+		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, DayStart: o.DayStart, Multileg: o.Multileg,
+		Flags: f,
 	}
 	s.Values = values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,
 		Numbers: values.Numbers{Decimal: o.Decimal, Thousands: o.Thousands, Currency: o.Currency},

@@ -21,6 +21,7 @@ const (
 	DBNTrades             // trades of Databento Binary Encoding, versions 1 to 3
 	DBNOrders             // its market-by-order messages
 	Columnar              // Parquet, Arrow IPC as a file or a stream, and segments
+	Messages              // of a protocol, which a decoder reads
 )
 
 // A Format says how rows are to be cut into cells.
@@ -31,6 +32,7 @@ type Format struct {
 	Columns  []string // names, each with its aliases in headers after bars; none if a header gives them
 	Optional int      // how many of the last columns may be missing
 	Skip     int      // lines before the header, or before the first row
+	Sheet    string   // of a workbook
 }
 
 func (f Format) comma() string {
@@ -69,6 +71,9 @@ type Preset struct {
 	SignedQty   bool              // the sign of qty gives the side
 	Empty       map[string]string // by field: what an empty cell stands for; "" is 0
 	Doc         string            // what a reader of the records should know
+
+	protocol *protocol // nil unless the form is Messages
+	variant  string    // for the fingerprint: the flags that change the records of a protocol
 
 	separators bool     // the user has named a separator of Numbers
 	versions   versions // of the destination
@@ -176,6 +181,9 @@ func FilePattern(pattern string) (string, error) {
 
 // Describe returns the mapping as lines of text: field, column, conversion.
 func (p Preset) Describe() []string {
+	if p.protocol != nil {
+		return p.protocol.mapping
+	}
 	var out []string
 	for _, r := range p.Rules {
 		from := r.From
@@ -205,6 +213,9 @@ func (p Preset) fingerprint(symbol, date, zone string, s *schema.Schema) string 
 	}
 	if p.Numbers != (Numbers{}) {
 		fmt.Fprintf(&b, " numbers=%+v", p.Numbers)
+	}
+	if p.variant != "" {
+		b.WriteString(" " + p.variant)
 	}
 	if p.Round {
 		b.WriteString(" round")

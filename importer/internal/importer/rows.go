@@ -24,7 +24,10 @@ type rowReader struct {
 	src      io.ReadCloser
 	all      io.Reader // src, with hash
 	hash     hash.Hash
-	table    table
+	table    table   // nil if there is a decoder
+	decoder  decoder // nil if there is a table
+	cursor   cursor  // the one that there is
+	protocol *protocol
 	schema   *schema.Schema
 	versions versions
 	keys     *keys  // of the rows so far; may be nil
@@ -86,13 +89,19 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	r.mapping = p.fingerprint(symbol, date, zone.String(), r.versions.first(r.schema))
 	p = r.withWholeUUIDs(r.versions.adapt(p))
 	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)
+	r.steps = dictionary.NewSteps(r.schema, d)
+	if p.protocol != nil {
+		r.decoder, err = p.protocol.open(r, p)
+		r.cursor, r.protocol = r.decoder, p.protocol
+		return err
+	}
 	if r.table, err = newTable(r.all, p, r.schema, r.in); err != nil {
 		return err
 	}
+	r.cursor = r.table
 	if c, ok := r.table.(io.Closer); ok {
 		r.src = closers{r.src, []func() error{c.Close, r.src.Close}}
 	}
-	r.steps = dictionary.NewSteps(r.schema, d)
 	if t, ok := r.table.(*csvTable); ok {
 		r.env.doubt = values.Doubts(t.Detected()) && !p.separators
 	}
@@ -136,6 +145,9 @@ func (r *rowReader) next(rec []byte) error {
 
 // step reads one row into rec. good is false if the row was skipped or set aside.
 func (r *rowReader) step(rec []byte) (good bool, err error) {
+	if r.decoder != nil {
+		return r.decodeStep(rec)
+	}
 	cells, err := r.table.next()
 	if errors.Is(err, io.EOF) && r.raw != nil {
 		if err := r.raw.end(); err != nil {
@@ -188,7 +200,7 @@ func (r *rowReader) failed(err error) error {
 
 // refuse sets the current row aside, or returns its error and ends the reading.
 func (r *rowReader) refuse(wrong *RowError) error {
-	wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.table.row(), r.place(), shorten(wrong.Text)
+	wrong.File, wrong.Row, wrong.Place, wrong.Text = r.in.name, r.cursor.row(), r.place(), shorten(wrong.Text)
 	var err error = wrong
 	_, unreadable := errors.AsType[*values.LookupError](wrong.Err)
 	if r.rejects != nil && !unreadable && !errors.Is(wrong.Err, walltime.ErrOrder) && // which is about all rows
@@ -202,9 +214,12 @@ func (r *rowReader) refuse(wrong *RowError) error {
 }
 
 // ready reports whether next can return a record without waiting for the input.
-func (r *rowReader) ready() bool { return r.table.ready() }
+func (r *rowReader) ready() bool { return r.cursor.ready() }
 
 func (r *rowReader) place() string {
+	if r.protocol != nil {
+		return r.protocol.place
+	}
 	switch r.table.(type) {
 	case *dbnTable:
 		return "record"
@@ -247,7 +262,7 @@ func (r *rowReader) reject(e *RowError) error {
 		Column string `json:"column,omitempty"`
 		Error  string `json:"error"`
 		Text   string `json:"text"`
-	}{e.File, e.Row, e.Column, e.reason(), string(r.table.text())})
+	}{e.File, e.Row, e.Column, e.reason(), string(r.cursor.text())})
 	if err == nil {
 		_, err = r.rejects.Write(append(b, '\n'))
 	}

@@ -24,6 +24,9 @@ type Settings struct {
 	Maps, Sets            []string
 	TimeColumn, Symbol    string
 	NoEscape              bool
+	Sheet                 string
+	SkipChecks            bool
+	DayStart, Multileg    string
 	Values                values.Options
 	importing.Flags
 }
@@ -64,7 +67,12 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if p, err = f.format(p); err != nil {
 		return o, err
 	}
-	p, fields, err := f.rules(p)
+	var fields []schema.Field
+	if p.protocol != nil {
+		err = f.settleProtocol(&p)
+	} else {
+		p, fields, err = f.rules(p)
+	}
 	if err != nil {
 		return o, err
 	}
@@ -90,6 +98,13 @@ func (f *Settings) format(p Preset) (Preset, error) {
 		nameIf(f.SkipLines != nil, "skip-lines"), nameIf(f.NoEscape, "no-escape"))
 	if flag != "" && p.Format.Form != CSV {
 		return p, fmt.Errorf("--%s is for CSV, and --preset %s is not", flag, p.Name)
+	}
+	if p.Name != "fix" {
+		err := refuseFlags(p, nameIf(f.SkipChecks, "skip-checks"), nameIf(f.DayStart != "", "day-start"),
+			nameIf(f.Multileg != "", "multileg"))
+		if err != nil {
+			return p, err
+		}
 	}
 	if len(f.Columns) > 0 && p.Name != "csv" {
 		return p, errors.New("--columns is for --preset csv")

@@ -8,20 +8,25 @@ import (
 	"example.com/ledger/internal/text/textio"
 )
 
+// A cursor is the place in an input.
+type cursor interface {
+	// row is the number of the row that was read last, from 1.
+	row() int
+	// ready reports whether a row can be read without waiting for the input.
+	ready() bool
+	// text is that row as it is in the input; nil if it is no text.
+	text() []byte
+}
+
 // A table reads the rows of an input as texts. After a wrong row it can go on
 // with the next.
 type table interface {
+	cursor
 	// columns are the names of the cells, known before the first row.
 	columns() []string
 	// next returns a row's cells, which are valid until the next call. A
 	// *badRow is an error of this row only. io.EOF comes at the end.
 	next() ([]string, error)
-	// row is the number of the row that next read last, from 1.
-	row() int
-	// ready reports whether next can return a row without waiting for the input.
-	ready() bool
-	// text is that row as it is in the input; nil if it is no text.
-	text() []byte
 }
 
 // A badRow is wrong, but the rows after it can be read.
