@@ -42,7 +42,6 @@ type Options struct {
 	Sheet      string   // the name or number of a workbook's sheet; "" if only one has rows
 
 	SkipChecks bool   // FIX: accept messages with a wrong BodyLength or CheckSum
-	DayStart   string // FIX: when a trading day begins in Zone, such as "17:00"; "" is midnight
 	Multileg   string // FIX: the reports of a multileg fill that count, "legs" or "summary"; "" is legs
 
 	Key     []string  // the fields that identify a record; nil is the preset's key
@@ -102,7 +101,7 @@ func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	s := engine.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
-		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, DayStart: o.DayStart, Multileg: o.Multileg,
+		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, Multileg: o.Multileg,
 		Flags: f,
 	}
 	s.Values = values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,

@@ -20,7 +20,8 @@ func TestCodes(t *testing.T) {
 		{Print, 5, "print"}, {Market, 6, "market"}, {Halt, 7, "halt"}, {Resume, 8, "resume"},
 		{Replace, 9, "replace"},
 		{FOK, 10, "fok"}, {PostOnly, 11, "post-only"}, {Execute, 12, "execute"}, {Clear, 13, "clear"},
-		{Kind(14), 14, "kind(14)"}, {Kind(255), 255, "kind(255)"},
+		{New, 14, "new"}, {Reject, 15, "reject"}, {Expire, 16, "expire"}, {Pending, 17, "pending"}, {Memo, 18, "memo"},
+		{Kind(19), 19, "kind(19)"}, {Kind(255), 255, "kind(255)"},
 	} {
 		var n uint8
 		switch code := c.code.(type) {

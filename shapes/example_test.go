@@ -43,7 +43,7 @@ func ExampleByName() {
 	if _, ok := shapes.ByName("trades"); !ok {
 		fmt.Println("shapes are", shapes.Names())
 	}
-	// Output: shapes are [fill order trade mbo quote]
+	// Output: shapes are [fill order trade mbo quote execution]
 }
 
 // An order that takes 100 pieces at 64123.50 or better, and leaves nothing in the book.

@@ -22,12 +22,14 @@ var structs = map[string]any{
 	"trade": Trade{},
 	"mbo":   OrderEvent{},
 	"quote": Quote{},
+
+	"execution": Execution{},
 }
 
 var goKinds = map[schema.Kind]reflect.Kind{
 	schema.I8: reflect.Int8, schema.U8: reflect.Uint8, schema.I16: reflect.Int16, schema.U16: reflect.Uint16,
 	schema.I32: reflect.Int32, schema.U32: reflect.Uint32, schema.I64: reflect.Int64,
-	schema.U64: reflect.Uint64,
+	schema.U64: reflect.Uint64, schema.Char40: reflect.Array,
 }
 
 // TestOffsets pins the bytes of every shape. The first two are docs/format.md's.
@@ -44,6 +46,8 @@ func TestOffsets(t *testing.T) {
 			"venue_seq@64:u64 venue_ts@72:i64 account@80:u32 flags@84:u32 sym@88:u32 venue@92:u16 kind@94:u8 side@95:u8",
 		"quote": "88 ns bid_px@16:i64:8 ask_px@24:i64:8 bid_qty@32:i64:8 ask_qty@40:i64:8 venue_seq@48:u64 " +
 			"venue_ts@56:i64 bid_orders@64:u32 ask_orders@68:u32 flags@72:u32 sym@76:u32 venue@80:u16 level@82:u8",
+		"execution": "256 ns px@16:i64:8 qty@24:i64:8 exec@32:char40 ref@72:char40 order@112:char40 client@152:char40 " +
+			"prior@192:char40 account@232:u32 sym@236:u32 session@240:u32 day@244:u32 flags@248:u32 kind@252:u8 side@253:u8",
 	}
 	if len(want) != len(Names()) {
 		t.Fatalf("%d shapes, this table has %d", len(Names()), len(want))
@@ -51,8 +55,8 @@ func TestOffsets(t *testing.T) {
 	for _, name := range Names() {
 		s, _ := ByName(name)
 		got := fmt.Sprintf("%d %v", s.Width(), s.Unit())
-		for i, f := range s.Fields() {
-			got += " " + strings.Replace(f.String(), ":", fmt.Sprintf("@%d:", s.Offset(i)), 1)
+		for _, f := range s.Members() {
+			got += " " + strings.Replace(f.String(), ":", fmt.Sprintf("@%d:", f.Offset), 1)
 		}
 		if got != want[name] {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, want[name])
@@ -71,9 +75,9 @@ func TestStructs(t *testing.T) {
 			t.Errorf("%s: %v has %d bytes, a record %d", name, typ, typ.Size(), s.Width())
 		}
 		want := []string{"seq@0 uint64", "ts@8 int64"}
-		for i, f := range s.Fields() {
+		for _, f := range s.Members() {
 			want = append(want, fmt.Sprintf("%s@%d %v", strings.ReplaceAll(f.Name, "_", ""),
-				s.Offset(i), goKinds[f.Kind]))
+				f.Offset, goKinds[f.Kind]))
 		}
 		var got []string
 		end := uintptr(0)

@@ -29,7 +29,11 @@ func (im *importer) withoutForeign(inputs []input) []input {
 	var kept []input
 	var passed []string
 	for _, in := range inputs {
-		if in.member != "" && isForeign(in.member, im.o.Preset.Member) {
+		name := in.member
+		if im.o.Preset.fix != nil { // its data files are logs
+			name = strings.TrimSuffix(strings.TrimSuffix(name, ".log"), ".LOG")
+		}
+		if name != "" && isForeign(name, im.o.Preset.Member) {
 			passed = append(passed, in.name)
 			continue
 		}

@@ -22,6 +22,10 @@ type decoder interface {
 	finish(r *rowReader)
 }
 
+// errNoRecord is what a decoder may return for a message that it skips. The reader of a pipe can then append the
+// records that it has before it waits for the next message.
+var errNoRecord = errors.New("the message gives no record")
+
 // A protocol is what a preset with a decoder has instead of rules.
 type protocol struct {
 	// place is what the decoder's row counts, such as "line".
@@ -44,6 +48,10 @@ func (r *rowReader) decodeStep(rec []byte) (good bool, err error) {
 	}
 	if err == nil {
 		return true, nil
+	}
+	if errors.Is(err, errNoRecord) {
+		r.skipped++
+		return false, nil
 	}
 	if wrong, ok := errors.AsType[*RowError](err); ok {
 		return false, r.refuse(wrong)

@@ -30,6 +30,9 @@ type tally struct {
 
 // admit takes a record into the report, and reports whether it is to be appended.
 func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep bool, err error) {
+	if d, ok := r.decoder.(*fixDecoder); ok {
+		return im.admitExecution(ctx, r, d, rec)
+	}
 	in := r.in
 	there, err := im.known.has(rec)
 	if err != nil {
@@ -76,12 +79,17 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 			im.deduper.keyed.put(hash)
 		}
 	}
+	im.count(in, rec)
+	return true, nil
+}
+
+// count takes a record that is to be appended into the report.
+func (im *importer) count(in *input, rec []byte) {
 	im.stats.add(rec)
 	if im.stats.r.Records%growthInterval == 0 {
 		im.watchGrowth()
 	}
 	im.cover(&in.extent, rec)
-	return true, nil
 }
 
 // sameValues reports whether a record that equals rec is stored or was kept. Call it after stats.duplicate.

@@ -14,12 +14,16 @@ type RowError struct {
 	Column string // "" where it is the row as a whole
 	Text   string // of the value, shortened
 	Err    error
+
+	isTag bool // Column is a tag of FIX
 }
 
 func (e *RowError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s %d", e.File, e.Place, e.Row)
-	if e.Column != "" {
+	if e.Column != "" && e.isTag {
+		fmt.Fprintf(&b, ", tag %s", e.Column)
+	} else if e.Column != "" {
 		fmt.Fprintf(&b, ", column %s", e.Column)
 	}
 	text := e.reason()

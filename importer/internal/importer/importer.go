@@ -99,6 +99,7 @@ type importer struct {
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper
 	removed  removals
+	fix      fixChecks
 
 	appendTime bool // the stream replaces the time of each record
 	planned    bool // the inputs were checked for overlaps
@@ -119,6 +120,11 @@ func Into(ctx context.Context, db *store.Store, name string, o Options) (Report,
 		o.twice = true
 		r, err = run(ctx, db, name, o)
 	}
+	for attempt := 1; attempt < attemptsMax && o.mayRepeat(r, err); attempt++ {
+		earlier := r
+		r, err = run(ctx, db, name, o)
+		r.Continue(earlier)
+	}
 	return r, err
 }
 
@@ -138,11 +144,16 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 	if err == nil && im.direct {
 		im.reviewGrowth()
 	}
+	if err == nil {
+		for _, note := range im.fix.notes() {
+			im.o.Note("%s", note)
+		}
+	}
 	if im.dest != nil {
 		err = cmp.Or(err, im.dest.Close())
 	}
 	im.stats.into(&im.report)
-	return im.report, errors.Join(err, im.spool.close(), im.known.close())
+	return im.report, errors.Join(err, im.spool.close(), im.known.close(), im.fix.close())
 }
 
 func (im *importer) run(ctx context.Context) error {

@@ -33,6 +33,7 @@ func Presets() []Preset {
 		lobster(), binanceTrades(), binanceAggTrades(), bitstamp(),
 		kraken(), coinbase(), freqtrade(),
 		dbnTrades(), dbnOrders(),
+		fixPreset(),
 	}
 	return append(all, byName()...)
 }

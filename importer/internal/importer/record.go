@@ -8,6 +8,19 @@ import (
 
 // record fills rec from a row's cells.
 func (r *rowReader) record(rec []byte, cells []string) *RowError {
+	if wrong := r.convert(rec, cells); wrong != nil {
+		return wrong
+	}
+	if r.steps != nil {
+		if err := r.steps.See(rec); err != nil {
+			return &RowError{Column: r.columnOf("px"), Err: err}
+		}
+	}
+	return nil
+}
+
+// convert gives each field of rec the value of its binding, or else its default.
+func (r *rowReader) convert(rec []byte, cells []string) *RowError {
 	copy(rec, r.blank)
 	typed, _ := r.table.(*columnarTable)
 	json, _ := r.table.(*jsonTable)
@@ -63,11 +76,6 @@ func (r *rowReader) record(rec []byte, cells []string) *RowError {
 				err = typed.inputs[i].advise(err, b.rule.To)
 			}
 			return &RowError{Column: b.rule.From, Text: text, Err: err}
-		}
-	}
-	if r.steps != nil {
-		if err := r.steps.See(rec); err != nil {
-			return &RowError{Column: r.columnOf("px"), Err: err}
 		}
 	}
 	return nil

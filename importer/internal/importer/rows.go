@@ -70,6 +70,7 @@ func (im *importer) open(in *input, d *dictionary.Dictionary) (*rowReader, error
 		r.src.Close()
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}
+	im.watchFIX(r)
 	return r, nil
 }
 

@@ -26,7 +26,7 @@ type Settings struct {
 	NoEscape              bool
 	Sheet                 string
 	SkipChecks            bool
-	DayStart, Multileg    string
+	Multileg              string
 	Values                values.Options
 	importing.Flags
 }
@@ -79,6 +79,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if len(f.Key) > 0 {
 		p.Key = f.Key
 	}
+	o.Dedupe = o.Dedupe || p.fix != nil
 	o.Preset, o.overrides = p, overrides{f.Flags}
 	o.Schema, err = f.schema(p, fields)
 	return o, err
@@ -99,9 +100,8 @@ func (f *Settings) format(p Preset) (Preset, error) {
 	if flag != "" && p.Format.Form != CSV {
 		return p, fmt.Errorf("--%s is for CSV, and --preset %s is not", flag, p.Name)
 	}
-	if p.Name != "fix" {
-		err := refuseFlags(p, nameIf(f.SkipChecks, "skip-checks"), nameIf(f.DayStart != "", "day-start"),
-			nameIf(f.Multileg != "", "multileg"))
+	if p.fix == nil {
+		err := refuseFlags(p, nameIf(f.SkipChecks, "skip-checks"), nameIf(f.Multileg != "", "multileg"))
 		if err != nil {
 			return p, err
 		}

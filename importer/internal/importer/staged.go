@@ -126,6 +126,10 @@ func (im *importer) sameWay(in *input, old *position) error {
 	if old.Mapping == in.mapping && (old.Records == in.records || im.o.Dedupe) {
 		return nil
 	}
+	if im.o.Preset.fix != nil {
+		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
+			"lacks", in.name, old.Mapping)
+	}
 	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
 		"it is appended once more", in.name, old.Mapping)
 }
@@ -137,5 +141,9 @@ func (im *importer) alreadyThere(in *input, count uint64) {
 		place = "partitions"
 	}
 	im.report.There += count
-	im.o.Note("%s is in the %s already: %d records; --again appends them once more", in.name, place, count)
+	again := "--again appends them once more"
+	if im.o.Preset.fix != nil {
+		again = "--again appends those that have since been removed"
+	}
+	im.o.Note("%s is in the %s already: %d records; %s", in.name, place, count, again)
 }

@@ -55,6 +55,16 @@ func (im *importer) stored(ctx context.Context, e extent) iter.Seq2[[]byte, erro
 				r.Where = im.versions.current(dictionary.SymbolField) + ` == "` + text + `"`
 			}
 		}
+		im.scanStored(ctx, r)(yield)
+	}
+}
+
+// scanStored yields the destination's records that a request selects, as stored does.
+func (im *importer) scanStored(ctx context.Context, r store.ScanRequest) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		if im.dest == nil {
+			return
+		}
 		parts, err := im.dest.Parts(ctx)
 		if err != nil {
 			yield(nil, err)

@@ -23,6 +23,9 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 	if err := im.lockedDictionary(s.Info().ID, s.Cursors().Published, inputs); err != nil {
 		return err
 	}
+	if err := im.refuseOvertaken(s, inputs); err != nil {
+		return err
+	}
 	p, err := loadPositions(im.o.Dir, s.Info().ID)
 	if err != nil {
 		return err

@@ -77,3 +77,14 @@ type Report struct {
 	Unfilled []string // fields that nothing fills: 0, but not those that have another default
 	Composed bool     // a text was in decomposed Unicode, and is kept in the composed form
 }
+
+// Continue adds to r what an earlier attempt at the same import has appended, which r has counted as duplicates.
+func (r *Report) Continue(earlier Report) {
+	if earlier.Appended == 0 {
+		return
+	}
+	r.First = earlier.First
+	r.Records += earlier.Appended
+	r.Appended += earlier.Appended
+	r.Duplicates -= min(r.Duplicates, earlier.Appended)
+}

@@ -70,6 +70,7 @@ count at 0, all of its complete records are imported.`,
     --preset lobster
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip \
     --preset binance-trades --rejects bad.jsonl
+  ledgerctl import data/executions drop.log --preset fix
   ledgerctl import data/mine trades.csv.gz --preset csv --time-column time \
     --map px=price:2 --map qty=size --map sym=ticker:text
   ledgerctl import data/ws messages.jsonl --preset jsonl --only type=trade \
@@ -124,7 +125,8 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column", "time-format",
 	"date-column", "date", "tz", "fold",
 	"symbol", "file-name", "columns", "delimiter", "skip-lines", "decimal", "thousands", "currency", "tick",
-	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values"}
+	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values",
+	"sheet", "skip-checks", "multileg"}
 
 // originalSchema is what segments of the original engine hold, by the flags.
 func (f *importFlags) originalSchema() (*schema.Schema, error) {

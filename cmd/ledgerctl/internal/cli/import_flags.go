@@ -73,7 +73,6 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	f.more.SkipLines = flags.Int("skip-lines", 0, "csv: skip `n` lines before the header")
 	flags.StringVar(&f.Sheet, "sheet", "", "xlsx: `name` or number of the sheet to read")
 	flags.BoolVar(&f.SkipChecks, "skip-checks", false, "fix: accept a wrong BodyLength or CheckSum")
-	flags.StringVar(&f.DayStart, "day-start", "", "fix: `time` in --tz at which a trading day begins, as in 17:00")
 	flags.StringVar(&f.Multileg, "multileg", "", "fix: `reports` that count as fills: legs or summary (legs)")
 	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "time-unit" { // what a format was called when it was a unit only

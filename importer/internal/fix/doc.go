@@ -1,0 +1,34 @@
+// Package fix turns the execution reports of FIX 4.0 to 5.0 into records of the shape execution.
+//
+// The work has two halves. The first depends only on the input, because an import may read a file twice:
+//
+//   - a Scanner finds the messages in a log and checks their length and checksum;
+//   - a Mapper makes a record of each execution report.
+//
+// The second remembers what came before, also in other files and in the stream:
+//
+//   - a History admits each execution once, and compares the fills with the sender's CumQty;
+//   - Sequences finds the messages that the logs lack.
+//
+// The package knows no data dictionary. None of the tags that it reads is part of a repeating group in the standard
+// execution report, so groups need no special treatment. No type is safe for concurrent use.
+package fix
+
+import "fmt"
+
+// An Error says what is wrong with one message. The messages after it can be read.
+type Error struct {
+	Tag  int    // 0 if it is the message as a whole
+	Text string // the tag's value
+	Err  error
+}
+
+func (e *Error) Error() string {
+	if e.Tag == 0 {
+		return e.Err.Error()
+	}
+	return fmt.Sprintf("tag %d: %v", e.Tag, e.Err)
+}
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
