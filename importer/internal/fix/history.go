@@ -67,8 +67,8 @@ type execution struct {
 	Stored bool
 }
 
-// NewHistory returns a history that begins with the records of a stream. If live, the caller appends each admitted
-// record before it passes the next, and stream yields those too.
+// NewHistory returns a history that begins with the records of a stream. If live, the caller admits only records that
+// it has appended, and stream yields those too.
 func NewHistory(l *Layout, stream Stream, live bool) *History {
 	h := &History{Layout: l, stream: stream, seed: maphash.MakeSeed(), daysMax: 2, evicted: map[Day]bool{}}
 	h.orders.Layout = l
@@ -87,7 +87,12 @@ func (h *History) Close() error {
 }
 
 // Admit decides about a record that a Mapper has made with r. After ErrOtherValues it can be called again.
-func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
+func (h *History) Admit(rec []byte, r *Report) (Verdict, error) { return h.decide(rec, r, true) }
+
+// Check is Admit for a caller that does not know yet whether it can store the record. It remembers nothing.
+func (h *History) Check(rec []byte, r *Report) (Verdict, error) { return h.decide(rec, r, false) }
+
+func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) {
 	day, ts := Day(h.get(rec, &h.day)), schema.Time(rec)
 	order := h.hashOrder(rec)
 	identity, values := h.hashExecution(rec, order)
@@ -104,16 +109,45 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	if err != nil {
 		return 0, err
 	}
-	e, there := today.executions.put(identity)
-	if !there {
+	e := today.executions.find(identity)
+	switch {
+	case e != nil && e.Values != values:
+		return 0, ErrOtherValues
+	case e != nil:
+		return e.verdict(), nil
+	case remember:
+		e, _ = today.executions.put(identity)
 		e.Values = values
 		h.orders.add(rec, r, order, today)
-		return First, nil
 	}
-	if e.Values != values {
-		return 0, ErrOtherValues
+	return First, nil
+}
+
+// AddStored adds a record that someone else has appended to the stream of a live History.
+func (h *History) AddStored(rec []byte) {
+	day := Day(h.get(rec, &h.day))
+	i := slices.IndexFunc(h.days, func(d *tradingDay) bool { return d.day == day })
+	if i < 0 { // load will find it
+		return
 	}
-	return e.verdict(), nil
+	order := h.addStored(h.days[i], rec)
+	if total := h.orders.totals.find(order); total != nil {
+		total.ignored = true // the record has no CumQty, and the day's load may have counted it
+	}
+}
+
+// addStored adds a record of the stream to its day, unless that has it, and returns the hash of its order.
+func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
+	order = h.hashOrder(rec)
+	identity, values := h.hashExecution(rec, order)
+	e, there := d.executions.put(identity)
+	if there {
+		return order
+	}
+	*e = execution{Values: values, Stored: true}
+	stored, _ := d.stored.put(order)
+	stored.add(h.Layout, rec)
+	return order
 }
 
 func (e *execution) verdict() Verdict {
@@ -202,12 +236,7 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 		if err != nil {
 			return nil, err
 		}
-		order := h.hashOrder(rec)
-		identity, values := h.hashExecution(rec, order)
-		e, _ := d.executions.put(identity)
-		*e = execution{Values: values, Stored: true}
-		stored, _ := d.stored.put(order)
-		stored.add(h.Layout, rec)
+		h.addStored(d, rec)
 	}
 	var err error
 	d.hasOlder, err = h.stream.HasBefore(day)

@@ -44,6 +44,12 @@ func NewScanner(r io.Reader, skipChecks bool) *Scanner {
 	return &Scanner{r: r, skipChecks: skipChecks, line: 1}
 }
 
+// Reset makes the scanner read only text, which it does not change, and which begins at that line.
+func (s *Scanner) Reset(text []byte, line int) {
+	s.buffer, s.readErr = text, io.EOF
+	s.start, s.next, s.line = 0, 0, line
+}
+
 // Next returns the next message. After an *Error it can be called again. At the end it returns io.EOF.
 func (s *Scanner) Next() (*Message, error) {
 	for {

@@ -132,7 +132,10 @@ type fixDecoder struct {
 	r       *rowReader
 	scanner *fix.Scanner
 	mapper  *fix.Mapper
-	checks  *fixChecks // nil if the input has been read before
+
+	// These are nil if the input has been read before.
+	sequences *fix.Sequences
+	doubts    *fix.Doubts
 
 	names    []string
 	tags     []fix.Column
@@ -205,12 +208,12 @@ func (d *fixDecoder) decode(rec []byte) error {
 
 // decodeMessage fills rec from a message, or returns errNoRecord.
 func (d *fixDecoder) decodeMessage(rec []byte, m *fix.Message) error {
-	if d.checks != nil {
-		d.checks.sequences.See(m, d.r.in.name, d.scanner.Line())
+	if d.sequences != nil {
+		d.sequences.See(m, d.r.in.name, d.scanner.Line())
 	}
 	if !m.IsExecution() {
-		if d.checks != nil {
-			d.checks.doubts.Skip(m)
+		if d.doubts != nil {
+			d.doubts.Skip(m)
 		}
 		return errNoRecord
 	}
@@ -232,8 +235,8 @@ func (d *fixDecoder) decodeMessage(rec []byte, m *fix.Message) error {
 	if err := d.mapper.Map(rec, m, &d.report); err != nil {
 		return asRowError(err)
 	}
-	if d.checks != nil {
-		d.checks.doubts.See(d.mapper.Layout, rec, m, &d.report)
+	if d.doubts != nil {
+		d.doubts.See(d.mapper.Layout, rec, m, &d.report)
 	}
 	return nil
 }

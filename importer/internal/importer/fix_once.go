@@ -25,6 +25,9 @@ const attemptsMax = 5
 // errOvertaken means that the stream has records that the import has not compared its own with.
 var errOvertaken = errors.New("another client appended records that the import has not compared; run it again")
 
+var errAppendTime = fmt.Errorf("%w: the stream replaces the times of records, and FIX reports need their own",
+	stream.ErrOption)
+
 // fixChecks is what a FIX import remembers across its inputs.
 type fixChecks struct {
 	history   *fix.History // nil before the first record
@@ -39,7 +42,7 @@ func (im *importer) watchFIX(r *rowReader) {
 		return
 	}
 	r.in.watched = true
-	d.checks = &im.fix
+	d.sequences, d.doubts = &im.fix.sequences, &im.fix.doubts
 	im.fix.sequences.BeginFile()
 }
 
@@ -47,7 +50,7 @@ func (im *importer) watchFIX(r *rowReader) {
 func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDecoder, rec []byte) (bool, error) {
 	if im.fix.history == nil {
 		if im.appendTime {
-			return false, errors.New("the stream replaces the times of records, and FIX reports need their own")
+			return false, errAppendTime
 		}
 		stored := storedDays{ctx: ctx, im: im, field: d.mapper.DayField()}
 		im.fix.history = fix.NewHistory(d.mapper.Layout, stored, false)
@@ -55,7 +58,7 @@ func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDeco
 	verdict, err := im.fix.history.Admit(rec, &d.report)
 	switch {
 	case errors.Is(err, fix.ErrOtherValues):
-		return false, r.refuse(&RowError{Column: "17", isTag: true, Err: fmt.Errorf("%w: %w", ErrConflict, err)})
+		return false, r.refuseConflict(err)
 	case err != nil:
 		return false, err
 	case verdict == fix.Stored:
@@ -70,6 +73,11 @@ func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDeco
 	}
 	im.count(r.in, rec)
 	return true, nil
+}
+
+// refuseConflict refuses the current report for fix.ErrOtherValues.
+func (r *rowReader) refuseConflict(err error) error {
+	return r.refuse(&RowError{Column: "17", isTag: true, Err: fmt.Errorf("%w: %w", ErrConflict, err)})
 }
 
 // refuseOvertaken refuses a stream in a directory that has grown between the check of FIX logs and the lock.
@@ -119,7 +127,7 @@ func (c *fixChecks) close() error {
 
 // storedDays is the destination as a fix.Stream.
 type storedDays struct {
-	ctx   context.Context // of the import, which the History does not outlive
+	ctx   context.Context // of the call that uses the History
 	im    *importer
 	field string
 }
