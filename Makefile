@@ -33,7 +33,7 @@ KILL   ?= $(if $(INPUT),40000,200000)
 NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT))))),ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO)
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
-.PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dist clean
+.PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: test-arm64 test-arm64-quick
@@ -259,6 +259,12 @@ iceberg: ## bin/ledger-iceberg, which keeps Iceberg tables of tiered streams
 
 test-iceberg: ## its tests, a module of their own; they ask DuckDB, too, if it is on the PATH
 	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(GO) test ./...
+
+dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
+	cd importer/dropcopy && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-dropcopy
+
+test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
+	cd importer/dropcopy && $(GO) vet ./... && $(GO) test -parallel 4 ./...
 
 dist: ## archives for six systems and their checksums, of the present commit, in dist/
 	$(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0 release --snapshot --clean --skip=publish

@@ -15,6 +15,8 @@ func TestMigrationPage(t *testing.T) { checkPageOutput(t, "migration.md") }
 
 func TestIdentifiersPage(t *testing.T) { checkPageOutput(t, "identifiers.md") }
 
+func TestFIXPage(t *testing.T) { checkPageOutput(t, "fix.md") }
+
 func TestSchemaChangesPage(t *testing.T) { checkPageOutput(t, "schema-changes.md") }
 
 // checkPageOutput runs the commands of a page in docs, and compares their output with the page.

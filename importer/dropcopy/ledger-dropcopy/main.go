@@ -1,0 +1,149 @@
+// Command ledger-dropcopy receives a FIX drop copy, and appends its execution reports to a stream at any location.
+// docs/drop-copy.md is its manual. It is a module of its own so that ledgerctl does not link a FIX engine.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"example.com/ledger/importer/internal/importer"
+	"example.com/ledger/store/connect"
+)
+
+const usage = `usage: ledger-dropcopy [flags] SETTINGS STREAM
+
+Run the FIX sessions of a QuickFIX settings file, and append their execution
+reports to STREAM, a directory or a URL, as "ledgerctl import --preset fix" does.
+A session advances only after its report is durable. If a report cannot be
+stored, the program exits with 1, and the sender repeats the report next time.
+
+`
+
+// notesInterval is how often the program looks for new notes, such as fills that disagree with CumQty.
+const notesInterval = 10 * time.Second
+
+type arguments struct {
+	settingsFile, location string
+	mapping                importer.Settings
+	rejects                string
+	retry                  time.Duration
+}
+
+func main() {
+	log.SetFlags(log.LstdFlags | log.LUTC)
+	args, options, err := parseArguments(os.Args[1:])
+	if errors.Is(err, pflag.ErrHelp) {
+		return
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "ledger-dropcopy:", err)
+		os.Exit(2)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err = run(ctx, args, options)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "ledger-dropcopy:", err)
+		os.Exit(1)
+	}
+}
+
+func parseArguments(words []string) (arguments, importer.Options, error) {
+	args := arguments{mapping: importer.Settings{Preset: "fix"}}
+	flags := pflag.NewFlagSet("ledger-dropcopy", pflag.ContinueOnError)
+	flags.Usage = func() { fmt.Print(usage, flags.FlagUsagesWrapped(80)) }
+	flags.StringArrayVar(&args.mapping.Maps, "map", nil, "map `FIELD=TAG`, as in market=30:text; repeatable")
+	flags.StringArrayVar(&args.mapping.Sets, "set", nil, "set `FIELD=VALUE` in all records")
+	flags.StringVar(&args.mapping.Multileg, "multileg", "", "`reports` that count as fills: legs or summary (legs)")
+	flags.BoolVar(&args.mapping.Values.Round, "round", false, "round values that have too many decimals")
+	flags.StringVar(&args.rejects, "rejects", "", "append bad reports to this `file` as JSON lines, and continue")
+	flags.DurationVar(&args.retry, "retry", 30*time.Second, "how long to try to store one report")
+	if err := flags.Parse(words); err != nil {
+		return args, importer.Options{}, err
+	}
+	if flags.NArg() != 2 {
+		return args, importer.Options{}, errors.New("expected a settings file and a stream; --help says more")
+	}
+	if args.retry <= 0 {
+		return args, importer.Options{}, errors.New("--retry must be above 0")
+	}
+	args.settingsFile, args.location = flags.Arg(0), flags.Arg(1)
+	options, err := args.mapping.Options([]string{args.settingsFile}, nil)
+	options.Note = log.Printf
+	return args, options, err
+}
+
+func run(ctx context.Context, args arguments, options importer.Options) (err error) {
+	settings, err := readSettings(args.settingsFile)
+	if err != nil {
+		return fmt.Errorf("%s: %w", args.settingsFile, err)
+	}
+	if args.rejects != "" {
+		// A session advances past a rejected report too, so the line must be durable.
+		file, err := os.OpenFile(args.rejects, os.O_WRONLY|os.O_CREATE|os.O_APPEND|os.O_SYNC, 0o600)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = file.Close() }() // every write was synced
+		options.Rejects = file
+	}
+	parent, name, err := connect.Split(args.location)
+	if err != nil {
+		return err
+	}
+	db, err := connect.Open(ctx, parent, connect.Options{OnNote: func(text string) { log.Print(text) }})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	live, err := importer.OpenLive(ctx, db, name, options)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, live.Close()) }()
+	return receive(ctx, settings, newReceiver(settings, live, args.retry))
+}
+
+// receive runs the sessions until ctx ends or a report cannot be stored.
+func receive(ctx context.Context, settings *settings, r *receiver) error {
+	e, err := newEngine(settings, r)
+	if err != nil {
+		return err
+	}
+	if err := e.Start(); err != nil {
+		return err
+	}
+	log.Print("started")
+	var printed []string
+	printNotes := func() {
+		notes := r.notes()
+		for _, note := range notes {
+			if !slices.Contains(printed, note) {
+				log.Print(note)
+			}
+		}
+		printed = notes
+	}
+	defer printNotes()
+	for ticks := time.Tick(notesInterval); ; {
+		select {
+		case <-ticks:
+			printNotes()
+		case <-r.failed.Done():
+			// The exit closes the connections. The stores refuse the Logout that an orderly stop would wait for.
+			return context.Cause(r.failed)
+		case <-ctx.Done():
+			e.Stop()
+			return context.Cause(r.failed)
+		}
+	}
+}
