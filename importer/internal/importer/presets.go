@@ -34,6 +34,7 @@ func Presets() []Preset {
 		kraken(), coinbase(), freqtrade(),
 		dbnTrades(), dbnOrders(),
 		fixPreset(),
+		itchPreset(),
 	}
 	return append(all, byName()...)
 }
