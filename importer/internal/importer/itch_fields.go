@@ -15,9 +15,8 @@ import (
 // itchNames are the fields that an event fills besides its times, in the order of the values in fill.
 var itchNames = [...]string{"px", "qty", "order", "prior", "trade", "flags", "sym", "kind", "side"}
 
-// itchFields puts events into the records of a stream. Where the stream has the protocol's unit and scales,
-// it stores the numbers as they are. Otherwise they pass as text through the conversions of the other presets,
-// which are exact, or round with --round.
+// itchFields puts events into the records of a stream. Numbers that may lose digits in the stream's unit or
+// scales pass as text through the conversions of the other presets, which refuse them, or round with --round.
 type itchFields struct {
 	schema    *schema.Schema
 	blank     []byte
@@ -37,8 +36,9 @@ type itchFields struct {
 type itchField struct {
 	index, offset int
 	size          int     // in bytes
-	max           uint64  // of its kind
-	rescale       convert // nil if the field has the protocol's scale
+	factor        uint64  // from the protocol's scale to the field's; 0 if the field's is coarser
+	max           uint64  // the largest value that fits after the factor
+	rescale       convert // nil unless the field is a decimal
 }
 
 func bindITCH(r *rowReader, p Preset, symbolOf func(uint16) string) (_ *itchFields, err error) {
@@ -81,20 +81,32 @@ func (f *itchFields) bindField(r *rowReader, name string) (_ itchField, err erro
 	if m.Kind.IsID() || !decimal && m.Scale != 0 || name != "sym" && r.env.dict.Has(m.Name) {
 		return itchField{}, fmt.Errorf("ITCH needs numbers in the field %v, as in the shape mbo", m.Field)
 	}
-	field := itchField{index: m.Index, offset: m.Offset, size: m.Kind.Size()}
+	field := itchField{index: m.Index, offset: m.Offset, size: m.Kind.Size(), factor: 1}
 	field.max = ^uint64(0) >> (64 - 8*field.size)
 	if m.Kind.Signed() {
 		field.max >>= 1
 	}
-	switch {
-	case name == "sym":
+	switch name {
+	case "sym":
 		f.intern, err = Text().bind(&r.env, r.spelled(m.Field))
-	case name == "px" && m.Scale != itch.PriceScale:
-		field.rescale, err = Scaled(itch.PriceScale).bind(&r.env, r.spelled(m.Field))
-	case name == "qty" && m.Scale != 0:
-		field.rescale, err = Scaled(0).bind(&r.env, r.spelled(m.Field))
+	case "px":
+		err = field.bindScale(&r.env, r.spelled(m.Field), itch.PriceScale)
+	case "qty":
+		err = field.bindScale(&r.env, r.spelled(m.Field), 0)
 	}
 	return field, err
+}
+
+func (field *itchField) bindScale(e *env, to schema.Field, scale uint8) (err error) {
+	if to.Scale < scale {
+		field.factor = 0
+	}
+	for digits := scale; digits < to.Scale; digits++ {
+		field.factor *= 10
+		field.max /= 10
+	}
+	field.rescale, err = Scaled(scale).bind(e, to)
+	return err
 }
 
 // fill makes a record of an event. Its error is a *RowError.
@@ -120,16 +132,16 @@ func (f *itchFields) fill(rec []byte, e *itch.Event) error {
 	for i := range values {
 		field, v := &f.fields[i], values[i]
 		switch {
-		case field.rescale != nil || v > field.max || field.size == 2:
+		case field.factor == 0 || v > field.max || field.size == 2:
 			if err := f.convert(rec, field, v); err != nil {
 				return &RowError{Err: fmt.Errorf("%s: %w", itchNames[i], err)}
 			}
 		case field.size == 8:
-			binary.LittleEndian.PutUint64(rec[field.offset:], v)
+			binary.LittleEndian.PutUint64(rec[field.offset:], v*field.factor)
 		case field.size == 4:
-			binary.LittleEndian.PutUint32(rec[field.offset:], uint32(v))
+			binary.LittleEndian.PutUint32(rec[field.offset:], uint32(v*field.factor))
 		default:
-			rec[field.offset] = byte(v)
+			rec[field.offset] = byte(v * field.factor)
 		}
 	}
 	return nil

@@ -250,6 +250,7 @@ func TestITCHRefusals(t *testing.T) {
 		"select symbols":           flags(importing.Flags{Only: []string{"kind=limit"}}),
 		`no field "order"`:         flags(importing.Flags{Shape: "trade"}),
 		"message 1: px:":           flags(importing.Flags{PxScale: new(uint8(2))}),
+		"message 1: qty:":          flags(importing.Flags{QtyScale: new(uint8(18))}),
 		"message 1: ts:":           flags(importing.Flags{Unit: new(schema.Microsecond)}),
 		"message 2: type A: order": {},
 	} {
