@@ -148,6 +148,9 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 	if takes("partial") {
 		return d, nil // the result depends on all earlier records
 	}
+	if takes("amendments") && query.HoldsExecutions(s.d.history, s.d.schema) {
+		return d, nil // an amendment can be stored anywhere, also before its fill
+	}
 	h, err := s.openHandle(ctx)
 	if err != nil {
 		return d, err

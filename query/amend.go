@@ -3,9 +3,11 @@ package query
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -17,8 +19,8 @@ import (
 type AmendmentMode uint8
 
 const (
-	// AmendmentsBySchema applies them if the schema has flags:u32 and trade:u64, like the shapes
-	// trade and mbo. If trade, sym or venue is an ID, a query that meets one is ErrInvalid.
+	// AmendmentsBySchema applies them if the schema has flags:u32 and a trade that is u64 or an ID, like the
+	// shapes trade and mbo, or if the stream holds executions.
 	AmendmentsBySchema AmendmentMode = iota
 	// ApplyAmendments accepts the fields flags and trade with other types. It is ErrInvalid without them.
 	ApplyAmendments
@@ -28,6 +30,9 @@ const (
 
 // Applies reports whether busts and corrections take effect in a stream with schema s.
 func (m AmendmentMode) Applies(s *schema.Schema) bool {
+	if hasExecutionRoles(s) {
+		return m != IgnoreAmendments
+	}
 	flags, ok := amendmentFlags(s)
 	trade, hasTrade := s.Member("trade")
 	return ok && hasTrade && (m == ApplyAmendments ||
@@ -55,6 +60,11 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 // venue. A bust voids that trade. A correction replaces all its fields except seq and ts. The last
 // amendment of a trade decides. The query's condition applies to the amended trades, so an
 // amendment need not satisfy it. The exception is an upper bound on seq, which hides later amendments.
+//
+// In executions (see HoldsExecutions), an amendment has the kind shapes.Execute. It refers to a fill or an
+// amendment with the same session and sym, whose exec is its ref and whose ts is not later. Among several it
+// prefers the same order, then the same day, then the latest. Amendments count by ts, wherever they are stored.
+// A correction also keeps the fill's IDs and day, and its account if it has none.
 type AmendmentOptions struct {
 	Mode AmendmentMode
 	// OnAmendment, if not nil, is called for each amendment that the query examines.
@@ -66,11 +76,13 @@ type Amendment struct {
 	Stream int // index of the snapshot
 	Seq    stream.Seq
 	Time   int64
-	Trade  uint64 // the trade's id
+	Trade  uint64 // the trade's id, if that is a number
+	ID     string // otherwise its text; in executions, the amendment's ref
 	Bust   bool
 	// Matched means that the trade was found. Otherwise the amendment has no effect.
 	Matched bool
 	// Ambiguous means that several earlier trades have the id. The id 0 matches none of them.
+	// In executions it means that order and day did not single out the fill.
 	Ambiguous bool
 	// Selected means that the condition holds for the trade before or after the amendment. If the
 	// trade was not found, it holds for the amendment itself.
@@ -86,23 +98,31 @@ type amender struct {
 	filter   *Filter
 	from, to uint64 // the query's sequence numbers
 	flags    int
-	identity []int // the fields trade, sym and venue, as far as they exist
-	needed   []int // the fields to read
+	trade    schema.Member   // holds a trade's id
+	roles    *executionRoles // nil unless the stream holds executions
+	identity []int           // the columns that all records of a trade agree in
+	needed   []int           // the fields to read
 
 	groups    map[tradeKey]int // indexes in histories
 	histories [][]tradeRecord  // all records of an amended id, by snapshot and sequence number
 	edits     *tradeEdits
 }
 
-type tradeKey [3]int64
+// A tradeKey has the values of the columns of amender.identity, in 8 bytes each.
+type tradeKey string
+
+func (k tradeKey) word(i int) uint64 {
+	return binary.LittleEndian.Uint64([]byte(k[wordSize*i:][:wordSize]))
+}
 
 // A tradeRecord is a trade or an amendment. Only the needed fields are set.
 type tradeRecord struct {
-	rec     []byte
-	stream  int
-	seq     stream.Seq
-	flags   int64 // the amendment bits
-	arrival int64 // orders the records of different snapshots
+	rec       []byte
+	stream    int
+	seq       stream.Seq
+	flags     int64 // the amendment bits
+	arrival   int64 // orders the records of different snapshots
+	ambiguous bool  // of an amendment of executions
 }
 
 // amend returns the changes that amendments make to the records of q, of which the caller needs the
@@ -115,25 +135,18 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	if o != nil {
 		a.o = *o
 	}
-	if err := q.checkAmendments(a.o.Mode); err != nil || !a.o.Mode.Applies(q.s) {
-		return a.edits, err
-	}
-	for _, name := range tradeIdentity {
-		if m, _ := q.snapshots()[0].Versions().Member(q.s, name); m.Kind.IsID() {
-			return a.edits, q.refuseAmendments(ctx, m)
-		}
-	}
-	if err := a.bind(fields); err != nil {
+	if err := q.checkAmendments(a.o.Mode); err != nil {
 		return nil, err
 	}
-	if err := a.search(ctx); err != nil || len(a.histories) == 0 {
-		return a.edits, err
+	find := a.amendTrades
+	if q.holdsExecutions() && a.o.Mode != IgnoreAmendments {
+		find = a.amendExecutions
+	} else if !a.o.Mode.Applies(q.s) {
+		return a.edits, nil
 	}
 	a.edits.lists = make([][]tradeEdit, len(q.snapshots()))
-	for _, history := range a.histories {
-		if err := a.resolve(history); err != nil {
-			return nil, err
-		}
+	if err := find(ctx, fields); err != nil {
+		return nil, err
 	}
 	a.edits.filter = a.filter
 	for _, list := range a.edits.lists {
@@ -142,18 +155,21 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	return a.edits, nil
 }
 
-// tradeIdentity are the fields by which an amendment refers to its trade.
-var tradeIdentity = []string{"trade", "sym", "venue"}
-
-// refuseAmendments returns ErrInvalid if an amendment may concern the query. It could not be matched with
-// its trade, because a tradeKey has no room for the ID.
-func (q *Query) refuseAmendments(ctx context.Context, id schema.Member) error {
-	found, err := q.HasAmendments(ctx)
-	if found {
-		return fmt.Errorf("%w: there are busts or corrections, which cannot be applied because %s is an ID (%v); "+
-			"--amendments ignore takes all records as they are stored", ErrInvalid, id.Name, id.Kind)
+// amendTrades records the edits for a stream whose amendments have the id of their trade.
+func (a *amender) amendTrades(ctx context.Context, fields []string) error {
+	a.trade = a.q.role("trade")
+	if err := a.bind(fields, "trade", "sym", "venue"); err != nil {
+		return err
 	}
-	return err
+	if err := a.search(ctx); err != nil {
+		return err
+	}
+	for _, history := range a.histories {
+		if err := a.resolve(history); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // recordPlan binds only the query's condition.
@@ -166,7 +182,7 @@ func (q *Query) recordPlan() (*plan, error) {
 	return plain.plan(nil)
 }
 
-func (a *amender) bind(fields []string) error {
+func (a *amender) bind(fields []string, identity ...string) error {
 	p, err := a.q.recordPlan()
 	if err != nil {
 		return err
@@ -175,12 +191,11 @@ func (a *amender) bind(fields []string) error {
 	a.filter, a.groups = &Filter{s: s, t: p.where}, map[tradeKey]int{}
 	a.from, a.to = p.seqs()
 	a.flags, _ = amendmentFlags(s)
-	for _, name := range tradeIdentity {
-		if id, ok := a.q.snapshots()[0].Versions().Index(s, name); ok {
-			a.identity = append(a.identity, id)
-		} else if err := a.q.checkRoles(name); err != nil {
-			return err
-		}
+	if err := a.q.checkRetired(identity...); err != nil {
+		return err
+	}
+	for _, name := range identity {
+		a.identity = append(a.identity, a.q.columnsOf(a.q.role(name))...)
 	}
 	used := p.where.columns(append([]int{a.flags}, a.identity...))
 	for id := range s.NumFields() {
@@ -206,7 +221,7 @@ func (a *amender) resolve(history []tradeRecord) error {
 		var trade *tradeRecord
 		if isTrade(history[0]) {
 			trade, history = &history[0], history[1:]
-			if trades++; trades > 1 && a.tradeID(trade) == 0 {
+			if trades++; trades > 1 && a.lacksID(trade) {
 				trade = nil
 			}
 		}
@@ -222,9 +237,23 @@ func (a *amender) resolve(history []tradeRecord) error {
 	return nil
 }
 
-func (a *amender) tradeID(r *tradeRecord) uint64 {
-	return uint64(storedBits(a.q.s, r.rec, a.identity[0]))
+func (a *amender) lacksID(r *tradeRecord) bool { return isZeroBytes(a.trade.Bytes(r.rec)) }
+
+// describe returns what an amendment's own record says.
+func (a *amender) describe(r *tradeRecord) Amendment {
+	m := Amendment{Stream: r.stream, Seq: r.seq, Time: schema.Time(r.rec), Bust: r.flags&shapes.FlagBust != 0}
+	switch {
+	case a.roles != nil:
+		m.ID = textOf(a.roles.ref, r.rec)
+	case a.trade.Kind.IsID():
+		m.ID = textOf(a.trade, r.rec)
+	default:
+		m.Trade = uint64(storedBits(a.q.s, r.rec, a.identity[0]))
+	}
+	return m
 }
+
+func (m Amendment) tradeName() string { return cmp.Or(m.ID, strconv.FormatUint(m.Trade, 10)) }
 
 func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(r.stream) }
 
@@ -237,8 +266,8 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 	selected, current := stored, []byte(nil)
 	for i := range amendments {
 		r := &amendments[i]
-		m := Amendment{Stream: r.stream, Seq: r.seq, Time: schema.Time(r.rec), Trade: a.tradeID(r),
-			Bust: r.flags&shapes.FlagBust != 0, Matched: trade != nil, Ambiguous: ambiguous}
+		m := a.describe(r)
+		m.Matched, m.Ambiguous = trade != nil, ambiguous || r.ambiguous
 		if m.Selected = a.filter.selects(r.rec); m.Selected {
 			a.edits.add(r.stream, tradeEdit{seq: r.seq})
 		}
@@ -247,6 +276,9 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 			schema.PutSeq(r.rec, uint64(trade.seq))
 			schema.PutTime(r.rec, m.TradeTime)
 			r.rec[a.q.s.Offset(a.flags)+1] &^= amendmentBits >> 8
+			if a.roles != nil {
+				a.roles.inherit(r.rec, trade.rec)
+			}
 			if !m.Bust && a.filter.selects(r.rec) {
 				current = r.rec
 			}
@@ -271,20 +303,21 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 // checkOpening fails if an amendment after the opening invalidates it.
 func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
 	if trade != nil && m.Selected && a.inOpening(trade) {
-		return fmt.Errorf("%w: record %d amends trade %d of record %d", ErrOpeningAmended, m.Seq, m.Trade, trade.seq)
+		return fmt.Errorf("%w: record %d amends trade %s of record %d",
+			ErrOpeningAmended, m.Seq, m.tradeName(), trade.seq)
 	}
 	if trade != nil || a.opening == nil {
 		return nil
 	}
 	for i, v := range a.q.snapshots() {
 		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
-			return fmt.Errorf("%w: record %d amends trade %d, which compaction may have removed",
-				ErrOpeningAmended, m.Seq, m.Trade)
+			return fmt.Errorf("%w: record %d amends trade %s, which compaction may have removed",
+				ErrOpeningAmended, m.Seq, m.tradeName())
 		}
 		for _, err := range v.Parts(0, a.opening.end(i)) {
 			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
-				return fmt.Errorf("%w: record %d amends trade %d, which may be among the missing records [%d, %d)",
-					ErrOpeningAmended, m.Seq, m.Trade, gap.From, gap.To)
+				return fmt.Errorf("%w: record %d amends trade %s, which may be among the missing records [%d, %d)",
+					ErrOpeningAmended, m.Seq, m.tradeName(), gap.From, gap.To)
 			}
 		}
 	}

@@ -32,6 +32,21 @@ func (e *tradeEdits) add(snapshot int, edit tradeEdit) {
 	}
 }
 
+// find returns the record that replaces a stored one, which is nil if it is removed, and whether there is an edit.
+func (e *tradeEdits) find(snapshot int, seq stream.Seq) ([]byte, bool) {
+	if e.count == 0 {
+		return nil, false
+	}
+	list := e.lists[snapshot]
+	i, ok := slices.BinarySearchFunc(list, seq, func(x tradeEdit, seq stream.Seq) int {
+		return cmp.Compare(x.seq, seq)
+	})
+	if !ok {
+		return nil, false
+	}
+	return list[i].rec, true
+}
+
 // A tradeRun is consecutive records of a Rows, or one corrected trade.
 type tradeRun struct {
 	q         *Query

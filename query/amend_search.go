@@ -50,15 +50,15 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// eachWindow calls visit for each window of one column. It skips gaps, which the query itself reports.
-func eachWindow(ctx context.Context, s *schema.Schema, list []part, field int, visit func(*block) error) error {
+// eachWindow calls visit for each window of some columns. It skips gaps, which the query itself reports.
+func eachWindow(ctx context.Context, s *schema.Schema, list []part, fields []int, visit func(*block) error) error {
 	if len(list) == 0 {
 		return nil
 	}
 	var c cursor
 	c.init()
 	c.reset(ctx, s, always)
-	w := &walk{parts: list, window: 4096, cols: []int{field}, ahead: true,
+	w := &walk{parts: list, window: 4096, cols: fields, ahead: true,
 		missing: func(*stream.DroppedError) error { return nil }}
 	var failed error
 	err := c.each(w, func([]uint32, int) { failed = visit(c.b) }, func() bool { return failed == nil })
@@ -66,9 +66,9 @@ func eachWindow(ctx context.Context, s *schema.Schema, list []part, field int, v
 }
 
 // firstAmendment returns the lowest sequence number of an amendment to a trade numbered from or
-// higher. In another snapshot it can have any number.
+// higher. In another snapshot, and in executions, it can have any number.
 func (q *Query) firstAmendment(from uint64) uint64 {
-	if len(q.several) > 1 {
+	if len(q.several) > 1 || q.holdsExecutions() {
 		return 0
 	}
 	return from
@@ -81,11 +81,11 @@ func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree
 	s := v.Schema()
 	flags, _ := amendmentFlags(s)
 	var list []part
-	begun := false
+	begun, anywhere := false, len(q.several) > 1 || q.holdsExecutions()
 	for _, p := range parts(nil, v, max(from, uint64(v.Oldest())), to) {
 		if p.err == nil {
 			begun = begun || never != where.under(func(id int) (span, bool) {
-				if id != colTime && (id != colSeq || len(q.several) > 1) {
+				if id != colTime && (id != colSeq || anywhere) {
 					return span{}, false
 				}
 				bounds, ok := p.bounds(id, columnAt(s, id).kind)
@@ -100,7 +100,7 @@ func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree
 		}
 		list = append(list, p)
 	}
-	return eachWindow(ctx, s, list, flags, func(b *block) error {
+	return eachWindow(ctx, s, list, []int{flags}, func(b *block) error {
 		if values := b.values(flags); values.kind.Size() == 4 && unionOf(words[uint32](values))&amendmentBits == 0 {
 			return nil
 		}
@@ -127,16 +127,17 @@ func unionOf(v []uint32) (union uint32) {
 
 // search finds the amended ids, and then all records with these ids.
 func (a *amender) search(ctx context.Context) error {
-	var ids []uint64
+	var ids []tradeKey
 	for i, v := range a.q.snapshots() {
 		from, reader := max(a.q.firstAmendment(a.from), uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
 		err := a.q.eachFlagged(ctx, v, a.filter.t, from, a.to, func(b *block, row int) error {
 			key, err := reader.key(b, row)
-			if _, known := a.groups[key]; err != nil || known || a.excludes(key) {
+			if _, known := a.groups[tradeKey(key)]; err != nil || known || a.excludes(key) {
 				return err
 			}
-			a.groups[key], ids = len(ids), append(ids, uint64(key[0]))
-			return a.q.budget.Reserve(amendedBytes)
+			id := tradeKey(key)
+			a.groups[id], ids = len(ids), append(ids, id)
+			return a.q.budget.Reserve(amendedBytes + int64(len(id)))
 		})
 		if err != nil {
 			return err
@@ -146,7 +147,7 @@ func (a *amender) search(ctx context.Context) error {
 		return nil
 	}
 	a.histories = make([][]tradeRecord, len(ids))
-	sieve := newIDSieve(ids)
+	sieve := newIDSieve(ids, wordCount(a.trade.Kind))
 	for i := range a.q.snapshots() {
 		if err := a.findRecords(ctx, i, sieve); err != nil {
 			return err
@@ -160,35 +161,59 @@ func (a *amender) search(ctx context.Context) error {
 const amendedBytes = 256
 
 // excludes reports whether the condition rules out every version of a trade.
-func (a *amender) excludes(key tradeKey) bool {
+func (a *amender) excludes(key []byte) bool {
 	return never == a.filter.t.under(func(id int) (span, bool) {
 		i := slices.Index(a.identity, id)
 		if i < 0 {
 			return span{}, false
 		}
-		v := order(uint64(key[i]), a.q.s.Field(id).Kind.Signed())
+		v := order(binary.LittleEndian.Uint64(key[wordSize*i:]), a.q.s.Field(id).Kind.Signed())
 		return span{v, v}, true
 	})
 }
 
+func (a *amender) recordReader() *fieldReader {
+	return &fieldReader{fields: append([]int{colTime}, a.needed...)}
+}
+
 func (a *amender) findRecords(ctx context.Context, snapshot int, sieve *idSieve) error {
-	v, trade := a.q.snapshots()[snapshot], a.identity[0]
+	keys, records := &fieldReader{fields: a.identity}, a.recordReader()
+	rec := make([]byte, a.q.s.Width())
+	return a.eachCandidate(ctx, a.q.snapshots()[snapshot], sieve, func(b *block, row int) error {
+		key, err := keys.key(b, row)
+		group, ok := a.groups[tradeKey(key)]
+		if err != nil || !ok {
+			return err
+		}
+		if err := records.record(rec, b, row); err != nil {
+			return err
+		}
+		return a.keep(group, tradeRecord{rec: rec, stream: snapshot, seq: stream.Seq(b.g.SeqAt(row))})
+	})
+}
+
+// eachCandidate visits the records whose id passes the sieve. row is a position in the block's segment.
+func (a *amender) eachCandidate(ctx context.Context, v *stream.Snapshot, sieve *idSieve,
+	visit func(b *block, row int) error) error {
+	words := a.q.columnsOf(a.trade)[:sieve.words]
 	list := slices.DeleteFunc(parts(nil, v, uint64(v.Oldest()), a.to), func(p part) bool {
-		lo, hi, ok := p.Bounds(trade)
+		lo, hi, ok := p.Bounds(words[0])
 		return ok && !sieve.overlaps(uint64(lo), uint64(hi))
 	})
-	keys, records := &fieldReader{fields: a.identity}, &fieldReader{fields: append([]int{colTime}, a.needed...)}
-	rec := make([]byte, a.q.s.Width())
-	return eachWindow(ctx, a.q.s, list, trade, func(b *block) error {
-		ids := b.values64(trade)
-		for i := sieve.next(ids, 0); i < len(ids); i = sieve.next(ids, i+1) {
-			key, err := keys.key(b, b.lo+i)
-			if group, ok := a.groups[key]; ok && err == nil {
-				if err = records.record(rec, b, b.lo+i); err == nil {
-					err = a.keep(group, tradeRecord{rec: rec, stream: snapshot, seq: stream.Seq(b.g.SeqAt(b.lo + i))})
-				}
+	var folded []uint64
+	return eachWindow(ctx, a.q.s, list, words, func(b *block) error {
+		ids := b.values64(words[0])
+		if len(words) > 1 {
+			folded = append(folded[:0], ids...)
+			ids = folded
+		}
+		for _, word := range words[1:] {
+			for i, value := range b.values64(word) {
+				ids[i] = foldWord(ids[i], value)
 			}
-			if err != nil {
+		}
+		for i := sieve.next(ids, 0); i < len(ids); i = sieve.next(ids, i+1) {
+			if err := visit(b, b.lo+i); err != nil {
 				return err
 			}
 		}
@@ -206,7 +231,7 @@ func (a *amender) keep(group int, r tradeRecord) error {
 	}
 	// In a stream without ids every trade has the id 0. Two in a row show that it is ambiguous.
 	if n > 1 && history[n-2].stream == r.stream && r.flags|history[n-1].flags|history[n-2].flags == 0 &&
-		a.tradeID(&r) == 0 {
+		a.lacksID(&r) {
 		return nil
 	}
 	r.rec = slices.Clone(r.rec)
@@ -214,23 +239,36 @@ func (a *amender) keep(group int, r tradeRecord) error {
 	return a.q.budget.Reserve(amendedBytes + int64(len(r.rec)))
 }
 
-// An idSieve rejects most ids that are not in a list.
+// An idSieve rejects most ids that are not in a list. It tests the words of a wide id folded into one, because
+// each alone may be the same in all ids.
 type idSieve struct {
-	sorted []uint64
+	sorted []uint64 // the first words
+	words  int      // that are folded; the others are padding in all listed ids
 	bits   []uint64 // indexed by a hash
 	shift  int
 }
 
-func newIDSieve(ids []uint64) *idSieve {
-	slices.Sort(ids)
-	log := max(10, bits.Len(uint(len(ids)))+1)
-	s := &idSieve{sorted: ids, bits: make([]uint64, 1<<log), shift: 64 - 6 - log}
-	for _, id := range ids {
+// newIDSieve returns a sieve of the ids that the keys begin with, which have a number of words.
+func newIDSieve(keys []tradeKey, words int) *idSieve {
+	for words > 1 && !slices.ContainsFunc(keys, func(k tradeKey) bool { return k.word(words-1) != 0 }) {
+		words--
+	}
+	log := max(10, bits.Len(uint(len(keys)))+1)
+	s := &idSieve{words: words, bits: make([]uint64, 1<<log), shift: 64 - 6 - log}
+	for _, key := range keys {
+		id := key.word(0)
+		s.sorted = append(s.sorted, id)
+		for i := 1; i < words; i++ {
+			id = foldWord(id, key.word(i))
+		}
 		h := id * idMultiplier >> s.shift
 		s.bits[h/64] |= 1 << (h % 64)
 	}
+	slices.Sort(s.sorted)
 	return s
 }
+
+func foldWord(folded, word uint64) uint64 { return bits.RotateLeft64(folded*idMultiplier, 32) ^ word }
 
 // overlaps reports whether an id may be within a segment's bounds. Signed bounds can wrap around.
 func (s *idSieve) overlaps(lo, hi uint64) bool {
@@ -253,6 +291,7 @@ type fieldReader struct {
 	fields []int
 	first  uint64 // of the segment that values belongs to
 	values []segment.Values
+	buf    []byte
 }
 
 func (r *fieldReader) open(g *segment.Segment) error {
@@ -270,12 +309,14 @@ func (r *fieldReader) open(g *segment.Segment) error {
 	return nil
 }
 
-func (r *fieldReader) key(b *block, row int) (key tradeKey, err error) {
-	err = r.open(&b.g)
+// key returns the bytes of a tradeKey, which are valid until the next call.
+func (r *fieldReader) key(b *block, row int) ([]byte, error) {
+	err := r.open(&b.g)
+	r.buf = r.buf[:0]
 	for i := range r.values {
-		key[i] = r.values[i].At(row)
+		r.buf = binary.LittleEndian.AppendUint64(r.buf, uint64(r.values[i].At(row)))
 	}
-	return key, err
+	return r.buf, err
 }
 
 // record stores the fields in rec. The first one must be ts.

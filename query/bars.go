@@ -49,7 +49,7 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 		return nil, err
 	}
 	fields := append([]string{"ts", defaultTo(o.Price, "px")}, words...)
-	b := &barBuilder{q: q.oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(words))}
+	b := &barBuilder{q: q.trades().oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(words))}
 	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
 	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, "qty")); err != nil {
 		return nil, err

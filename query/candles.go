@@ -91,7 +91,7 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 	if err := q.refuseIDs(o.Price, o.Other, o.Quantity); err != nil {
 		return nil, err
 	}
-	q = q.oneBudget().priced(o.Price, o.Other)
+	q = q.trades().oneBudget().priced(o.Price, o.Other)
 	edits, err := q.amend(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
 	if err != nil {
 		return nil, err

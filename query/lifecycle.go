@@ -44,6 +44,7 @@ type Event struct {
 	Quantity Value
 	Filled   Value // quantity of the fills up to here
 	Record   []byte
+	Order    int // in executions, tells apart the orders that share the ID
 }
 
 // eventsMax bounds the events of one order.
@@ -58,12 +59,21 @@ const eventsMax = 1 << 20
 //
 // If fills has nothing about the order, Filled counts the executions in the stream of orders,
 // hidden ones included. Busts and corrections apply: see AmendmentOptions.
+//
+// If orders holds executions (see HoldsExecutions), fills must be nil, and Name is any ID that the order has had in
+// order, client or prior. The result includes its replacements. Several orders with the ID follow one another.
 func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o LifecycleOptions) ([]Event, error) {
 	if orders.err != nil {
 		return nil, orders.err
 	}
 	if fills != nil && fills.err != nil {
 		return nil, fills.err
+	}
+	if orders.holdsExecutions() {
+		if fills != nil {
+			return nil, fmt.Errorf("%w: a stream of executions has its own fills", ErrInvalid)
+		}
+		return orders.executionLifecycle(ctx, o)
 	}
 	if fills != nil && orders.s.Unit() != fills.s.Unit() {
 		return nil, fmt.Errorf("%w: orders in %v, fills in %v", ErrInvalid, orders.s.Unit(), fills.s.Unit())
@@ -104,7 +114,7 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	}
 	var done []Event
 	if fills != nil {
-		if done, err = events(ctx, fills, id.in(o.FillDictionary, ff), o, true); err != nil {
+		if done, err = events(ctx, fills.trades(), id.in(o.FillDictionary, ff), o, true); err != nil {
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}

@@ -33,7 +33,7 @@ type PositionOptions struct {
 	Quantity   string // "" is "qty"; negative only in a sale
 	Side       string // of the taker, 0 for buy and 1 for sell; "" is "side", or without that field the quantity's sign
 	Instrument string // "" is "sym" if there is such a field, else all are one
-	Taker      string // the account that came in; "" is "taker_acct"
+	Taker      string // the account that came in; "" is "taker_acct", or in executions "account"
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
 	Method     CostMethod
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
@@ -73,7 +73,7 @@ type Position struct {
 
 // Positions returns each account's position and realised P&L in each instrument,
 // by account and instrument. It goes through the records by number, or ByTime. Account 0
-// means one that isn't known, and has no position; records whose side is
+// means one that isn't known, and has no position except in executions; records whose side is
 // neither 0 nor 1 are left out. A price or a quantity of 2^63 and more, a negative
 // quantity outside a sale, and a Dictionary with strings for sides, is ErrInvalid.
 //
@@ -98,7 +98,10 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if q.err != nil {
 		return nil, q.err
 	}
-	p, err := q.oneBudget().newPositionRun(o)
+	if o.Taker == "" && q.holdsExecutions() {
+		o.Taker = cmp.Or(q.role("account").Name, "account")
+	}
+	p, err := q.trades().oneBudget().newPositionRun(o)
 	if err != nil {
 		return nil, err
 	}
@@ -158,6 +161,7 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
 	a.maker = q.optional(&p.fields, o.Maker, "maker_acct")
+	a.legs.own = a.maker < 0 && q.holdsExecutions()
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
@@ -216,6 +220,7 @@ const legsMax = 512
 
 // A legBatch holds trades from the view of one party each.
 type legBatch struct {
+	own                 bool // all trades are ours, so account 0 has a position too
 	n                   int
 	account, instrument [legsMax]uint64
 	px, qty             [legsMax]int64 // qty is negative for a sale
@@ -272,7 +277,7 @@ func (a *accounts) signedQuantity(r *tradeRun, i int) (int64, error) {
 }
 
 func (b *legBatch) add(account, instrument, px, qty int64) {
-	if n := b.n; account != 0 {
+	if n := b.n; account != 0 || b.own {
 		b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
 		b.n++
 	}

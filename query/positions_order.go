@@ -228,7 +228,7 @@ func (a *accounts) timedLegs(r *tradeRun, falling func(snapshot int) bool, count
 		if l.qty, err = a.signedQuantity(r, i); l.qty == 0 {
 			continue
 		}
-		if l.account != 0 {
+		if l.account != 0 || a.legs.own {
 			err = visit(r.seq(i), l)
 		}
 		if err == nil && makers != nil && makers[i] != 0 {

@@ -18,6 +18,7 @@ type LevelOptions struct {
 	// Side is the field with the taker's side, 0 for buy and 1 for sell, such as
 	// "side"; "" doesn't separate them. In order events (fields kind and order), the
 	// field side of an execution is the resting order's, and the taker has the other one.
+	// In executions it is the side of our own order.
 	Side string
 	// Tick joins prices into steps of that many of the field's own units, each
 	// named by its lowest price; 0 and 1 join none.
@@ -73,14 +74,14 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 		}
 		by = append(by, o.Side)
 	}
-	events := o.Side == "side" && hasOrderEvents(q.s)
+	events := o.Side == "side" && hasOrderEvents(q.s) && !q.holdsExecutions()
 	if events {
 		by = append(by, "kind")
 	}
 	if err := q.refuseIDs(append([]string{qty}, by[len(q.by):]...)...); err != nil {
 		return nil, err
 	}
-	sub, keys, tick := q.oneBudget(), len(q.by), max(1, o.Tick)
+	sub, keys, tick := q.trades().oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
 	edits, err := sub.amend(ctx, o.Amendments, append([]string{qty}, by...), nil)
 	if err != nil {

@@ -16,7 +16,8 @@ type FieldPair struct{ Left, Right string }
 
 // ReconcileOptions say how the records of two streams are matched and compared.
 type ReconcileOptions struct {
-	// Keys identify a record. There must be at least one.
+	// Keys identify a record. There must be at least one, unless a stream holds executions: the default is then
+	// exec, with day and session if both streams have them and they are not ignored.
 	Keys []FieldPair
 	// Fields are compared between records with equal keys. If it is nil, they are all other fields
 	// whose names both streams have, which excludes seq and ts.
@@ -25,6 +26,8 @@ type ReconcileOptions struct {
 	Ignore []string
 	// Left and Right are the streams' dictionaries. Without them, codes are compared as numbers.
 	Left, Right Vocabulary
+	// OnAmendment, if not nil, is called for the busts and corrections of a stream of executions.
+	OnAmendment func(Amendment)
 }
 
 // pairsMax is the number of bits in a tuple's last word.
@@ -37,9 +40,19 @@ const pairsMax = 64
 // If the key has IDs, a record that lacks all of them matches nothing: it is missing or extra.
 // Dropped records are ErrIncomplete unless their query has OnMissing. The memory budget is that of
 // left. It must hold the differences, and the records whose counterparts have not been read yet.
+//
+// Of a stream of executions (see HoldsExecutions), only the amended fills are compared. Its IDs match
+// fields of any kind that print as the same text.
 func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Reconciliation, error) {
 	if err := cmp.Or(left.wholeRange("reconciliation"), right.wholeRange("reconciliation")); err != nil {
 		return nil, err
+	}
+	if len(o.Keys) == 0 {
+		keys, err := o.defaultKeys(left, right)
+		if err != nil {
+			return nil, err
+		}
+		o.Keys = keys
 	}
 	pairs, err := o.pairs(left, right)
 	if err != nil {
@@ -58,6 +71,11 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 	if len(c.left.fields) > pairsMax {
 		return nil, fmt.Errorf("%w: reconciliation takes at most %d fields, and an ID counts once per 8 bytes",
 			ErrInvalid, pairsMax)
+	}
+	for _, s := range []*reconcileSide{c.left, c.right} {
+		if err := s.amendFills(ctx, c.mem, o.OnAmendment); err != nil {
+			return nil, err
+		}
 	}
 	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
 	c.counts = keytable.New(len(c.left.fields)+1, []uint64{0}, c.mem)
@@ -118,6 +136,8 @@ type reconciler struct {
 // A reconcileSide is one of the two streams.
 type reconcileSide struct {
 	q          *Query
+	edits      *tradeEdits
+	recodings  []recoding
 	sign       int64
 	place      string   // added to the reason of a dropped range
 	columns    []column // one for each pair
@@ -134,7 +154,8 @@ type reconcileSide struct {
 }
 
 func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
-	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1)}
+	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1),
+		edits: new(tradeEdits)}
 	if q.missing != nil {
 		reported := map[stream.DroppedError]bool{} // both passes find them
 		s.q.missing = func(d *stream.DroppedError) {
@@ -169,6 +190,11 @@ func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
 	right, err := lookupAny(c.right.q.s, pair.Right, 0)
 	if err != nil {
 		return fmt.Errorf("right stream: %w", err)
+	}
+	if kind, ok := c.commonID(left, right); ok {
+		c.left.addID(left, kind, o.Left)
+		c.right.addID(right, kind, o.Right)
+		return nil
 	}
 	if err := checkSameKind(left, right, 0); err != nil {
 		return err

@@ -69,9 +69,9 @@ func (r tupleReader) distance(o tupleReader) int {
 // balance is the first pass. It reads the streams in step, so that most counts soon return to 0.
 // Runs that are equal on both sides would cancel out, so they are not counted at all.
 func (c *reconciler) balance(ctx context.Context) error {
-	nextLeft, stopLeft := iter.Pull2(c.left.q.storedRows(ctx, c.left.names...))
+	nextLeft, stopLeft := iter.Pull2(c.left.rows(ctx, c.left.q))
 	defer stopLeft()
-	nextRight, stopRight := iter.Pull2(c.right.q.storedRows(ctx, c.right.names...))
+	nextRight, stopRight := iter.Pull2(c.right.rows(ctx, c.right.q))
 	defer stopRight()
 	left, right := tupleReader{c.left, nextLeft}, tupleReader{c.right, nextRight}
 	for step := 1; ; {

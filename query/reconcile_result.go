@@ -154,7 +154,7 @@ func (c *reconciler) collect(ctx context.Context, s *reconcileSide, queues *keyt
 	if wanted == 0 {
 		return nil
 	}
-	for rows, err := range s.q.Reverse().storedRows(ctx, s.names...) {
+	for rows, err := range s.rows(ctx, s.q.Reverse()) {
 		before := s.surplusLen()
 		if err == nil {
 			err = c.keepSurplus(s, rows)

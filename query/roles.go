@@ -51,6 +51,9 @@ func (q *Query) checkDefault(option, byDefault string) error {
 // checkAmendments validates m. It also refuses the query if busts and corrections applied in an earlier
 // version, and would now count as trades.
 func (q *Query) checkAmendments(m AmendmentMode) error {
+	if m < IgnoreAmendments && q.holdsExecutions() {
+		return q.checkRoles("flags")
+	}
 	if err := m.check(q.s); err != nil || m.Applies(q.s) {
 		return err
 	}
@@ -63,6 +66,10 @@ func (q *Query) checkAmendments(m AmendmentMode) error {
 
 // checkBookRoles is checkRoles for the optional fields of a book.
 func (q *Query) checkBookRoles(o *BookOptions) error {
+	if q.holdsExecutions() {
+		return fmt.Errorf("%w: a stream of executions has only our own orders, not a venue's book; "+
+			"lifecycle shows one of them", ErrInvalid)
+	}
 	names := []string{"prior"}
 	if o.Instrument == "" {
 		names = append(names, "sym")
@@ -78,7 +85,7 @@ func (q *Query) checkBookRoles(o *BookOptions) error {
 
 // checkEventRoles is checkRoles for the fields that tell whether the field side is that of a resting order.
 func (q *Query) checkEventRoles(side string) error {
-	if !hasOrderEvents(q.s) && q.lastVersionWith(hasOrderEvents) == 0 {
+	if q.holdsExecutions() || !hasOrderEvents(q.s) && q.lastVersionWith(hasOrderEvents) == 0 {
 		return nil
 	}
 	names := []string{"kind", "order", "venue_seq"}

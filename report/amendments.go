@@ -1,16 +1,19 @@
 package report
 
 import (
+	"cmp"
 	"context"
+	"strconv"
 
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 const amendmentsHelp = `In the shapes trade and mbo, a bust (flag 512) voids the trade with the same
 trade, sym and venue, and a correction (flag 256) replaces it at its original
 time. --where, --since and --until select among the amended trades. --to hides
-later amendments. --amendments ignore takes all records as they are stored.`
+later amendments. --amendments ignore takes all records as they are stored.
+In the shape execution, they refer to their fill by ref.`
 
 var (
 	amendmentsParam = choice("amendments",
@@ -22,6 +25,7 @@ var (
 type amendmentLog struct {
 	query.AmendmentOptions
 	x                                   *execution
+	executions                          bool
 	applied, unmatched, ambiguous, late amendmentCount
 }
 
@@ -37,7 +41,7 @@ func (c *amendmentCount) add(a query.Amendment) {
 }
 
 func (x *execution) newAmendmentLog() *amendmentLog {
-	l := &amendmentLog{x: x}
+	l := &amendmentLog{x: x, executions: x.holdsExecutions()}
 	l.Mode, l.OnAmendment = amendmentModes[x.args["amendments"]], l.add
 	return l
 }
@@ -55,7 +59,7 @@ func (l *amendmentLog) add(a query.Amendment) {
 
 // note reports what q did with amendments.
 func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
-	l.noteUnapplied(ctx, l.x.schema, q)
+	l.noteUnapplied(ctx, l.x.view.Snapshots[0], q)
 	l.noteCounts()
 }
 
@@ -63,21 +67,25 @@ func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
 func (l *amendmentLog) noteCounts() {
 	note := func(c *amendmentCount, what string) {
 		if c.n > 0 {
-			l.x.note("busts and corrections: %d %s (see record %d, trade %d)",
-				c.n, what, c.example.Seq, c.example.Trade)
+			l.x.note("busts and corrections: %d %s (see record %d, trade %s)",
+				c.n, what, c.example.Seq, cmp.Or(c.example.ID, strconv.FormatUint(c.example.Trade, 10)))
 		}
 		c.n = 0
 	}
 	note(&l.applied, "applied")
-	note(&l.ambiguous, "applied to the latest of several trades with the same id")
+	ambiguous := "applied to the latest of several trades with the same id"
+	if l.executions {
+		ambiguous = "ambiguous, because order and day do not single out a fill; applied to the latest with the id"
+	}
+	note(&l.ambiguous, ambiguous)
 	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
 	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 
 // noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
-// a stream with the schema s. The result reports whether there was a warning.
-func (l *amendmentLog) noteUnapplied(ctx context.Context, s *schema.Schema, q *query.Query) bool {
-	if l.Mode != query.AmendmentsBySchema || l.Mode.Applies(s) {
+// the stream of snap. The result reports whether there was a warning.
+func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot, q *query.Query) bool {
+	if l.Mode != query.AmendmentsBySchema || amends(l.Mode, snap) {
 		return false
 	}
 	// An error here concerns values that the result does not depend on.
@@ -90,9 +98,10 @@ func (l *amendmentLog) noteUnapplied(ctx context.Context, s *schema.Schema, q *q
 }
 
 // noteStored warns that a query takes the busts and corrections of a stream as ordinary records. q reads
-// that stream, which has the schema s. effect says what the query does with them.
-func (x *execution) noteStored(ctx context.Context, name string, s *schema.Schema, q *query.Query, effect string) {
-	if !query.AmendmentsBySchema.Applies(s) {
+// that stream, of which snap is a snapshot. effect says what the query does with them.
+func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
+	effect string) {
+	if !amends(query.AmendmentsBySchema, snap) {
 		return
 	}
 	// An error here concerns values that the result does not depend on.
@@ -106,7 +115,9 @@ func (x *execution) noteAmendments(ctx context.Context) {
 	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
 	if j := x.joined; j != nil {
 		q.AsOf(j.Join) // the condition may name its fields
-		x.noteStored(ctx, "the joined stream "+j.Name, j.schema, j.Right, "the join matches all records as stored")
+		x.noteStored(ctx, "the joined stream "+j.Name, j.snapshot, j.Right, "the join matches all records as stored")
+		x.noteOrderEvents("the joined stream "+j.Name, j.snapshot, "asof-where", x.args["asof_where"])
 	}
-	x.noteStored(ctx, "the stream", x.schema, q, "aggregates count all records as stored")
+	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored")
+	x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", x.args["where"]+" "+x.args["by"])
 }

@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 const asOfHelp = `--asof q=STREAM pairs each record with the last record of that stream at or
@@ -75,6 +76,7 @@ func checkAsOf(a Args) error {
 // A joined is the right side of an as-of join.
 type joined struct {
 	query.Join
+	snapshot   *stream.Snapshot // the first
 	schema     *schema.Schema
 	dictionary *dictionary.Dictionary
 	trimmed    bool // its oldest records were dropped
@@ -104,7 +106,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if err = cmp.Or(errLeft, err); err != nil {
 		return fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
-	j := &joined{schema: view.Snapshots[0].Schema(), dictionary: right}
+	j := &joined{snapshot: view.Snapshots[0], schema: view.Snapshots[0].Schema(), dictionary: right}
 	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], composing{Dictionary: right})
 	if err != nil {
 		return inParam("asof-where", err)

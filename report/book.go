@@ -124,7 +124,7 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 	if err != nil {
 		return err
 	}
-	x.newAmendmentLog().noteUnapplied(ctx, x.schema, q)
+	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)
 	unknown, venues := uint64(0), 0
 	for _, b := range books {
 		unknown, venues = unknown+uint64(b.Unknown), max(venues, b.Venues)

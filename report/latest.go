@@ -97,7 +97,7 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	x.noteStored(ctx, "the stream", x.schema, q, "the latest records are printed as stored")
+	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored")
 	if !x.args.has("order") {
 		x.noteNewestFirst()
 	}

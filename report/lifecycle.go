@@ -20,6 +20,9 @@ field order is the id ORDER, and those of the stream FILLS that name it as
 taker or maker. filled is the quantity of its fills up to there. If FILLS has
 none, it counts the executions in ORDERS, hidden ones included.
 
+In the shape execution, ORDER is the venue's id or any client id of the order,
+and the order is followed through its replacements. There is no FILLS.
+
 --order-field and --fill-field name other fields that hold the id.
 
 --where selects among the records of ORDERS, as in 'venue == 2' if several
@@ -137,7 +140,17 @@ func lifecycle(ctx context.Context, x *execution) error {
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
 	}
+	if x.holdsExecutions() {
+		return executionLifecycle(ctx, x, columns, o, amendments)
+	}
+	return orderLifecycle(ctx, x, columns, o, amendments)
+}
+
+// orderLifecycle prints an order's records from a stream of orders, and perhaps one of fills.
+func orderLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
+	o query.LifecycleOptions, amendments *amendmentLog) (err error) {
 	var fills *query.Query
+	var fillSnapshot *stream.Snapshot
 	var fillSchema *schema.Schema
 	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
 	if x.args.has("fills") {
@@ -149,7 +162,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 			return err
 		}
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
-		fillSchema = v.Snapshots[0].Schema()
+		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
 	}
 	if err := x.setIDFields(&o, fillSchema); err != nil {
 		return err
@@ -169,9 +182,9 @@ func lifecycle(ctx context.Context, x *execution) error {
 		return err
 	}
 	x.noteVenues(events)
-	warned := amendments.noteUnapplied(ctx, x.schema, x.from(x.view))
+	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
 	if fills != nil && !warned {
-		amendments.noteUnapplied(ctx, fillSchema, fills)
+		amendments.noteUnapplied(ctx, fillSnapshot, fills)
 	}
 	amendments.noteCounts()
 	if ordersSplit || fillsSplit {

@@ -21,7 +21,8 @@ var positionsQuery = Definition{
 	Summary: "Print each account's position and realised profit",
 	Help: `Print each account's position and realised profit or loss per symbol, from a
 stream of fills. Positive is long and negative is short. The fills need the
-fields px, qty, side and an account.
+fields px, qty, side and an account. In the shape execution, that is the field
+account, and fills without one count for account 0.
 
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
@@ -87,7 +88,7 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 		return nil, err
 	}
 	amendments := x.newAmendmentLog()
-	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amendments.Mode.Applies(x.schema)
+	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amends(amendments.Mode, x.view.Snapshots[0])
 	if x.args.has("opening") {
 		opening, err := loadOpening(x, saved)
 		if err == nil {
@@ -118,6 +119,9 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 }
 
 func positions(ctx context.Context, x *execution) error {
+	if x.holdsExecutions() {
+		x.preparePositions(ctx)
+	}
 	columns, err := x.columns([]string{"account", x.args["taker"]}, []string{"quantity", "qty"},
 		[]string{"cost", "px", "qty"}, []string{"realised", "px", "qty"},
 		[]string{"bought", "qty"}, []string{"sold", "qty"})
@@ -146,7 +150,7 @@ func positions(ctx context.Context, x *execution) error {
 		empty = false
 		break
 	}
-	if empty {
+	if empty && !x.holdsExecutions() {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
 	}
 	p, err := x.begin(append(slices.Insert(columns, 1, symbol...), countColumn("trades")), keys)

@@ -149,7 +149,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	}
 	was.ByTime, was.Tolerance = s.ByTime, time.Duration(s.Tolerance)
 	otherOrder := was.ByTime != o.ByTime || was.Tolerance != o.Tolerance
-	if otherOrder && s.Amended == o.Amendments.Mode.Applies(x.schema) {
+	if otherOrder && s.Amended == amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 		problem = "counts fills in another order; change --order, or"
 		if !s.ByTime {
 			problem = "counts fills in another order, as they are stored; give --order seq, or"
@@ -165,7 +165,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		q := query.From(snap).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
 		differ, err := byCode, error(nil)
-		if !differ && s.Amended != o.Amendments.Mode.Applies(x.schema) {
+		if !differ && s.Amended != amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 			differ, err = q.HasAmendments(ctx)
 		}
 		if differ || err == nil && o.ByTime && otherOrder && unsorted(snap) {

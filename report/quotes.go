@@ -30,7 +30,7 @@ func quotes(ctx context.Context, x *execution, o query.BookOptions) error {
 			x.knownGaps(i, 0, to, true)
 		}
 	}
-	x.newAmendmentLog().noteUnapplied(ctx, x.schema, q)
+	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)
 	w, err := newQuoteWriter(x)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 var reconcileQuery = Definition{
@@ -27,6 +28,10 @@ and ts. Write LEFT=RIGHT for a field that has two names. Strings are compared by
 name, and decimals and times by value. If a key occurs several times, equal
 records are paired first, and the others in their order. If the key has IDs
 (uuid, charN), a record that lacks all of them is always missing or extra.
+
+Of a stream of the shape execution, only the fills are compared, after busts and
+corrections. --key is then optional: it is exec, with day and session if both
+streams have them and --ignore does not name them.
 
 The exit code is 0 if the streams agree, and 4 if they differ.
 
@@ -45,11 +50,8 @@ counterparts appear as missing or extra unless --since excludes them.`,
 		partialParam, rawParam,
 	}, slices.DeleteFunc(RangeParams(), func(p Param) bool { return p.Name == "from" || p.Name == "to" })...),
 	check: func(a Args) error {
-		switch {
-		case !a.has("right"):
+		if !a.has("right") {
 			return invalid("the right stream is missing: name two streams to compare")
-		case !a.has("key"):
-			return invalid("--key is required: name the fields that identify a record")
 		}
 		return nil
 	},
@@ -67,6 +69,7 @@ func (a Args) fieldPairs(name string) (pairs []query.FieldPair) {
 type comparedStream struct {
 	side        string // "left" or "right"
 	partitioned bool
+	snapshot    *stream.Snapshot // the first
 	schema      *schema.Schema
 	dictionary  *dictionary.Dictionary
 	query       *query.Query
@@ -77,7 +80,8 @@ type comparedStream struct {
 // compared prepares one side, whose condition is c with the argument's range of time.
 func (x *execution) compared(ctx context.Context, side string, source Source, v *View,
 	c Condition) (*comparedStream, error) {
-	s := &comparedStream{side: side, partitioned: v.Partitioned, schema: v.Snapshots[0].Schema()}
+	s := &comparedStream{side: side, partitioned: v.Partitioned, snapshot: v.Snapshots[0],
+		schema: v.Snapshots[0].Schema()}
 	times, err := x.args.Condition(s.schema.Unit())
 	if err != nil {
 		return nil, err
@@ -127,9 +131,14 @@ func reconcile(ctx context.Context, x *execution) error {
 	if err = cmp.Or(err, checkKeyNames(x.args.fieldPairs("key"))); err != nil {
 		return err
 	}
+	amendments := x.newAmendmentLog()
+	amendments.executions = holdsExecutions(left.snapshot) || holdsExecutions(right.snapshot)
+	if !x.args.has("key") && !amendments.executions {
+		return invalid("--key is required: name the fields that identify a record")
+	}
 	r, err := query.Reconcile(ctx, left.query, right.query, query.ReconcileOptions{
 		Keys: x.args.fieldPairs("key"), Fields: x.args.fieldPairs("compare"), Ignore: x.args.fieldNames("ignore"),
-		Left: left.dictionary, Right: right.dictionary,
+		Left: left.dictionary, Right: right.dictionary, OnAmendment: amendments.add,
 	})
 	if err != nil {
 		return err
@@ -143,8 +152,12 @@ func reconcile(ctx context.Context, x *execution) error {
 		return err
 	}
 	for _, s := range []*comparedStream{left, right} {
-		x.noteStored(ctx, "the "+s.side+" stream", s.schema, s.query, "all records are compared as stored")
+		if !holdsExecutions(s.snapshot) {
+			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored")
+		}
 	}
+	amendments.noteCounts()
+	x.noteExecutionScope(ctx, r, left, right)
 	x.note("%d equal, %d differing, %d missing, %d extra; compared: %s", r.Equal, r.Differing, r.Missing, r.Extra,
 		cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
 	w := &differenceWriter{result: r, left: left, right: right, w: x.w}

@@ -40,7 +40,8 @@ class Screen {
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
     const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
-    const events = has('order') && ['px', 'qty', 'kind', 'venue_seq'].every(hasNumber);
+    const reports = ids.includes('exec') && ids.includes('ref'); // the shape execution
+    const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
     const names = new Set(market ? [...marketNames, 'kind', ...ids] : [...(has('order') ? orderNames : []), ...all]);
     this.tape = new Tape([...(facts.partitions && !market ? ['partition'] : []), ...[...names].filter(has)], fields);
     this.columns = facts.partitions ? '' : all.filter((n) => n === 'flags' || this.tape.names.includes(n)).join();

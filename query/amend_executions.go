@@ -1,0 +1,267 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// An amendment of an execution has an ID of its own, and names its target in ref. The target may be another
+// amendment, and may be stored anywhere, because logs are imported in any order. So all amendments are read first,
+// then all records that they may refer to, and each chain is followed to its fill in memory.
+
+// A recordPlace identifies a record among several snapshots.
+type recordPlace struct {
+	stream int
+	seq    stream.Seq
+}
+
+func (r *tradeRecord) place() recordPlace { return recordPlace{r.stream, r.seq} }
+
+// compareByTime orders records as a merge of their snapshots would if each were sorted.
+func compareByTime(x, y *tradeRecord) int {
+	return cmp.Or(cmp.Compare(schema.Time(x.rec), schema.Time(y.rec)), cmp.Compare(x.stream, y.stream),
+		cmp.Compare(x.seq, y.seq))
+}
+
+// An executionKey is what a reference must agree in with its target.
+type executionKey struct {
+	exec         string
+	session, sym uint64
+}
+
+// A chainLink is a fill or an amendment.
+type chainLink struct {
+	tradeRecord
+	order string
+	day   uint64
+}
+
+// executionChains finds the fills of amendments.
+type executionChains struct {
+	*amender
+	amendments []*chainLink // by time
+	byPlace    map[recordPlace]*chainLink
+	targets    map[executionKey][]*chainLink // for each key that an amendment refers to
+}
+
+// A chainEnd is where an amendment's chain leads. fill is nil if the chain breaks off or is a cycle.
+type chainEnd struct {
+	fill      *chainLink
+	ambiguous bool
+}
+
+// amendExecutions records the edits for a stream of executions.
+func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
+	if err := a.q.checkRetired("exec", "ref", "kind", "session", "day", "sym", "order"); err != nil {
+		return err
+	}
+	r := a.q.executionRoles()
+	if err := a.q.refuseIDs(r.sym.Name); err != nil {
+		return err
+	}
+	a.roles, a.trade = r, r.exec
+	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name)
+	if err := a.bind(fields, "session", "sym"); err != nil {
+		return err
+	}
+	c := &executionChains{amender: a, byPlace: map[recordPlace]*chainLink{}, targets: map[executionKey][]*chainLink{}}
+	if err := c.findAmendments(ctx); err != nil || len(c.amendments) == 0 {
+		return err
+	}
+	if err := c.findTargets(ctx); err != nil {
+		return err
+	}
+	ends, err := c.follow(ctx, func(*tradeRecord) bool { return true })
+	if err != nil {
+		return err
+	}
+	if err := c.checkOpened(ctx, ends); err != nil {
+		return err
+	}
+	return c.applyAll(ends)
+}
+
+func (c *executionChains) key(id schema.Member, rec []byte) executionKey {
+	return executionKey{textOf(id, rec), numberOf(c.roles.session, rec), numberOf(c.roles.sym, rec)}
+}
+
+// link returns a copy of a record.
+func (c *executionChains) link(at recordPlace, rec []byte) (*chainLink, error) {
+	r := tradeRecord{rec: slices.Clone(rec), stream: at.stream, seq: at.seq,
+		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
+	l := &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec)}
+	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(rec)))
+}
+
+func (c *executionChains) findAmendments(ctx context.Context) error {
+	rec := make([]byte, c.q.s.Width())
+	for i, v := range c.q.snapshots() {
+		keys, records := &fieldReader{fields: c.identity}, c.recordReader()
+		err := c.q.eachFlagged(ctx, v, always, 0, c.to, func(b *block, row int) error {
+			key, err := keys.key(b, row)
+			if err != nil || c.excludes(key) {
+				return err
+			}
+			if err := records.record(rec, b, row); err != nil || !c.roles.amends(rec) {
+				return err
+			}
+			l, err := c.link(recordPlace{i, stream.Seq(b.g.SeqAt(row))}, rec)
+			c.amendments, c.byPlace[l.place()] = append(c.amendments, l), l
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(c.amendments, func(x, y *chainLink) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
+	return nil
+}
+
+func (c *executionChains) findTargets(ctx context.Context) error {
+	var ids []tradeKey
+	stored := make([]byte, c.trade.Kind.Size())
+	for _, l := range c.amendments {
+		key := c.key(c.roles.ref, l.rec)
+		// A reference that does not fit the field exec has no target.
+		if key.exec != "" && c.trade.PutID(stored, []byte(key.exec)) == nil {
+			c.targets[key], ids = nil, append(ids, tradeKey(stored))
+		}
+	}
+	sieve, rec := newIDSieve(ids, wordCount(c.trade.Kind)), make([]byte, c.q.s.Width())
+	for i, v := range c.q.snapshots() {
+		records := c.recordReader()
+		err := c.eachCandidate(ctx, v, sieve, func(b *block, row int) error {
+			if err := records.record(rec, b, row); err != nil {
+				return err
+			}
+			return c.keepTarget(recordPlace{i, stream.Seq(b.g.SeqAt(row))}, rec)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *executionChains) keepTarget(at recordPlace, rec []byte) (err error) {
+	key := c.key(c.trade, rec)
+	list, wanted := c.targets[key]
+	if !wanted || c.roles.kindOf(rec) != shapes.Execute {
+		return nil
+	}
+	l := c.byPlace[at]
+	if l == nil {
+		l, err = c.link(at, rec)
+	} else if key == c.key(c.roles.ref, rec) {
+		return nil // it repeats the ID of its target, which a reference to that ID finds directly
+	}
+	c.targets[key] = append(list, l)
+	return err
+}
+
+// target returns the visible record that an amendment refers to, or nil. The choice is ambiguous if only time
+// decided it, or if the record is of another order and another day.
+func (c *executionChains) target(l *chainLink, visible func(*tradeRecord) bool) (best *chainLink, ambiguous bool) {
+	rank := func(t *chainLink) int { return int(2*bit(t.order == l.order) + bit(t.day == l.day)) }
+	for _, t := range c.targets[c.key(c.roles.ref, l.rec)] {
+		switch {
+		case schema.Time(t.rec) > schema.Time(l.rec) || !visible(&t.tradeRecord):
+		case best == nil || rank(t) > rank(best):
+			best, ambiguous = t, rank(t) == 0 && t.order != "" && l.order != ""
+		case rank(t) == rank(best):
+			ambiguous = true
+			if compareByTime(&t.tradeRecord, &best.tradeRecord) > 0 {
+				best = t
+			}
+		}
+	}
+	return best, ambiguous
+}
+
+// follow returns the end of each amendment's chain among the visible records. It visits each link once.
+func (c *executionChains) follow(ctx context.Context,
+	visible func(*tradeRecord) bool) (map[*chainLink]chainEnd, error) {
+	ends := make(map[*chainLink]chainEnd, len(c.amendments))
+	var path []*chainLink
+	for _, l := range c.amendments {
+		var end chainEnd
+		for path = path[:0]; l != nil && l.flags != 0; {
+			if known, ok := ends[l]; ok { // within the path it has no fill yet, which ends a cycle
+				end = known
+				break
+			}
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			next, ambiguous := c.target(l, visible)
+			ends[l], path = chainEnd{ambiguous: ambiguous}, append(path, l)
+			l = next
+		}
+		if l != nil && l.flags == 0 {
+			end.fill = l
+		}
+		for _, step := range slices.Backward(path) {
+			end.ambiguous = end.ambiguous || ends[step].ambiguous
+			ends[step] = end
+		}
+	}
+	return ends, nil
+}
+
+// checkOpened fails if a record after the opening changes which of its fills one of its amendments applies to.
+func (c *executionChains) checkOpened(ctx context.Context, ends map[*chainLink]chainEnd) error {
+	if c.opening == nil {
+		return nil
+	}
+	before, err := c.follow(ctx, c.inOpening)
+	if err != nil {
+		return err
+	}
+	for _, l := range c.amendments {
+		was, now := before[l].fill, ends[l].fill
+		if c.inOpening(&l.tradeRecord) && was != now && (was != nil || c.inOpening(&now.tradeRecord)) {
+			return fmt.Errorf("%w: newer records change the fill that record %d amends", ErrOpeningAmended, l.seq)
+		}
+	}
+	return nil
+}
+
+// applyAll passes each fill to apply with its amendments, and those without a fill together.
+func (c *executionChains) applyAll(ends map[*chainLink]chainEnd) error {
+	var fills []*chainLink
+	histories := map[*chainLink][]tradeRecord{}
+	for _, l := range c.amendments {
+		end := ends[l]
+		if histories[end.fill] == nil {
+			fills = append(fills, end.fill)
+		}
+		l.ambiguous = end.ambiguous
+		histories[end.fill] = append(histories[end.fill], l.tradeRecord)
+	}
+	for _, fill := range fills {
+		var trade *tradeRecord
+		if fill != nil {
+			trade = &fill.tradeRecord
+		}
+		if err := c.apply(trade, histories[fill], false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inherit gives a correction the fields that identify its fill, and the fill's account if it has none.
+func (r *executionRoles) inherit(correction, fill []byte) {
+	for _, m := range []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day} {
+		copy(roleBytes(m, correction), roleBytes(m, fill))
+	}
+	if textOf(r.account, correction) == "" {
+		copy(roleBytes(r.account, correction), roleBytes(r.account, fill))
+	}
+}

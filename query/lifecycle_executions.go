@@ -1,0 +1,277 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// An order in a stream of executions has several IDs, which other orders may use on other days. The search reads the
+// records with the IDs that it knows, groups them into orders, and repeats that with the new IDs of the wanted ones.
+// It ignores the query's condition, which would cut the chain of replacements.
+
+// An orderName is an ID of an order: the sender's, or ours.
+type orderName struct {
+	id   string
+	ours bool
+}
+
+// An orderReport is a record that the search has read.
+type orderReport struct {
+	tradeRecord
+	session, day uint64
+	names        []orderName  // from prior, order and client, as far as they are set
+	opens        bool         // it is the first record of an order, unless its day has an earlier one
+	amends       bool         // it may be days late, when its IDs belong to others
+	asked        bool         // it has the ID that the caller gave
+	parent       *orderReport // of the same order; nil in the record that stands for it
+}
+
+func (r *orderReport) root() *orderReport {
+	for r.parent != nil {
+		if r.parent.parent != nil {
+			r.parent = r.parent.parent
+		}
+		r = r.parent
+	}
+	return r
+}
+
+func (r *orderReport) join(other *orderReport) {
+	if own, root := r.root(), other.root(); own != root {
+		own.parent = root
+	}
+}
+
+type orderSearch struct {
+	q        *Query
+	roles    *executionRoles
+	name     string
+	fields   []schema.Member // that may hold name
+	records  []*orderReport
+	read     map[recordPlace]bool
+	searched map[orderName]bool
+}
+
+// executionLifecycle is Lifecycle for a stream of executions.
+func (q *Query) executionLifecycle(ctx context.Context, o LifecycleOptions) ([]Event, error) {
+	s, err := q.oneBudget().newOrderSearch(o)
+	if err != nil {
+		return nil, err
+	}
+	asked := s.holding(s.fields, []string{s.name})
+	wanted, err := s.run(ctx, asked)
+	if err != nil {
+		return nil, err
+	}
+	orders, numbers := map[recordPlace]int{}, map[*orderReport]int{}
+	var sessions, days []uint64
+	for _, r := range wanted {
+		if _, ok := numbers[r.root()]; !ok {
+			numbers[r.root()] = len(numbers)
+		}
+		orders[r.place()] = numbers[r.root()]
+		sessions, days = append(sessions, r.session), append(days, r.day)
+	}
+	// The condition has no sequence numbers, because they would hide dropped records and later amendments.
+	named := Or(asked, s.naming(slices.Collect(maps.Keys(s.searched))))
+	if len(wanted) > 0 {
+		named = And(named, In(s.roles.session.Name, sessions...), In(s.roles.day.Name, days...))
+	}
+	list, err := events(ctx, s.q, named, o, false)
+	if err != nil {
+		return nil, err
+	}
+	return s.arrange(list, orders), nil
+}
+
+func (q *Query) newOrderSearch(o LifecycleOptions) (*orderSearch, error) {
+	if err := q.checkRetired("kind", "session", "day", "order", "client", "prior"); err != nil {
+		return nil, err
+	}
+	r := q.executionRoles()
+	s := &orderSearch{q: q, roles: r, name: o.Name, read: map[recordPlace]bool{}, searched: map[orderName]bool{}}
+	for _, m := range []schema.Member{r.order, r.client, r.prior} {
+		if m.Name != "" && !m.Kind.IsID() {
+			return nil, fmt.Errorf("%w: in executions, %s must be an ID, not %v", ErrInvalid, m.Name, m.Kind)
+		}
+		if len(o.OrderFields) == 0 {
+			s.fields = append(s.fields, m)
+		}
+	}
+	for _, name := range o.OrderFields {
+		m, _ := q.s.Member(name)
+		if !m.Kind.IsID() {
+			return nil, fmt.Errorf("%w: in executions, an order is found by an ID, and %.70q is none", ErrInvalid, name)
+		}
+		s.fields = append(s.fields, m)
+	}
+	if o.Name == "" || o.Name == "NONE" {
+		return nil, fmt.Errorf("%w: %q stands for no ID: name an order", ErrInvalid, o.Name)
+	}
+	if !slices.ContainsFunc(s.fields, func(m schema.Member) bool { return fitsID(m, o.Name) }) {
+		return nil, fmt.Errorf("%w: %.70q fits none of the fields that hold the IDs of orders", ErrInvalid, o.Name)
+	}
+	return s, nil
+}
+
+func fitsID(m schema.Member, id string) bool {
+	var stored [idSizeMax]byte
+	return m.Name != "" && m.PutID(stored[:m.Kind.Size()], []byte(id)) == nil
+}
+
+// holding returns the condition that one of the fields has one of the IDs.
+func (*orderSearch) holding(fields []schema.Member, ids []string) Pred {
+	var terms []Pred
+	for _, m := range fields {
+		fitting := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !fitsID(m, id) })
+		if len(fitting) > 0 {
+			terms = append(terms, In(m.Name, fitting...))
+		}
+	}
+	return Or(terms...)
+}
+
+// naming returns the condition that a record has one of the names.
+func (s *orderSearch) naming(names []orderName) Pred {
+	ids := map[bool][]string{}
+	for _, n := range names {
+		ids[n.ours] = append(ids[n.ours], n.id)
+	}
+	return Or(s.holding([]schema.Member{s.roles.order}, ids[false]),
+		s.holding([]schema.Member{s.roles.client, s.roles.prior}, ids[true]))
+}
+
+// run returns the records of the orders that have a record for which asked holds, by time.
+func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, error) {
+	if err := s.fetch(ctx, asked, true); err != nil {
+		return nil, err
+	}
+	for {
+		wanted := s.group()
+		var fresh []orderName
+		for _, r := range wanted {
+			for _, name := range r.names {
+				if !s.searched[name] {
+					s.searched[name], fresh = true, append(fresh, name)
+				}
+			}
+		}
+		if len(fresh) == 0 {
+			return wanted, nil
+		}
+		if err := s.fetch(ctx, s.naming(fresh), false); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// fetch adds the records for which p holds. The last scan, in events, reports what is missing.
+func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
+	q := From(s.q.snapshots()...).Within(s.q.budget).Where(p).OnMissing(func(*stream.DroppedError) {})
+	for rows, err := range q.storedRows(ctx, "ts") {
+		for i := 0; err == nil && i < rows.Len(); i++ {
+			err = s.add(rows, i, asked)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *orderSearch) add(rows *Rows, i int, asked bool) error {
+	at := recordPlace{rows.Stream(i), rows.Seq(i)}
+	if s.read[at] {
+		return nil
+	}
+	if len(s.records) == eventsMax {
+		return fmt.Errorf("%w: more than %d records with the IDs of the order", ErrTooMany, eventsMax)
+	}
+	rec, err := rows.Record(nil, i)
+	if err != nil {
+		return err
+	}
+	roles := s.roles
+	kind, prior := roles.kindOf(rec), textOf(roles.prior, rec)
+	names := []orderName{{prior, true}, {roles.orderOf(rec), false}, {textOf(roles.client, rec), true}}
+	s.read[at] = true
+	s.records = append(s.records, &orderReport{
+		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq},
+		session:     numberOf(roles.session, rec), day: numberOf(roles.day, rec),
+		names:  slices.DeleteFunc(names, func(n orderName) bool { return n.id == "" }),
+		opens:  prior == "" && (kind == shapes.New || kind == shapes.Pending || kind == shapes.Reject),
+		amends: roles.amends(rec), asked: asked,
+	})
+	return s.q.budget.Reserve(3*amendedBytes + int64(len(rec)))
+}
+
+// group joins the records into orders, and returns those of the wanted orders by time. Within a session and day,
+// records that share an ID are of one order. Otherwise a record continues the last order that had its first known
+// ID, unless it opens one.
+func (s *orderSearch) group() []*orderReport {
+	type scopedName struct {
+		orderName
+		session uint64
+	}
+	slices.SortFunc(s.records, func(x, y *orderReport) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
+	last := make(map[scopedName]*orderReport, len(s.records))
+	for _, r := range s.records {
+		r.parent = nil
+		var earlier *orderReport
+		for _, name := range r.names {
+			key := scopedName{name, r.session}
+			other := last[key]
+			earlier = cmp.Or(earlier, other)
+			if r.amends {
+				continue
+			}
+			if other != nil && other.day == r.day {
+				r.join(other)
+			}
+			last[key] = r
+		}
+		if r.parent == nil && earlier != nil && !r.opens {
+			r.join(earlier)
+		}
+	}
+	wanted := map[*orderReport]bool{}
+	for _, r := range s.records {
+		if r.asked && (!r.amends || r.parent == nil) {
+			wanted[r.root()] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.records), func(r *orderReport) bool { return !wanted[r.root()] })
+}
+
+// arrange keeps the events of the numbered orders, sorts them by order and time, and sets Order and Filled.
+func (s *orderSearch) arrange(list []Event, orders map[recordPlace]int) []Event {
+	kept := list[:0]
+	for _, e := range list {
+		if number, ok := orders[recordPlace{e.Stream, e.Seq}]; ok {
+			e.Order = number
+			kept = append(kept, e)
+		}
+	}
+	slices.SortStableFunc(kept, func(x, y Event) int {
+		return cmp.Or(cmp.Compare(x.Order, y.Order), cmp.Compare(x.Time, y.Time))
+	})
+	var filled Value
+	for i := range kept {
+		e := &kept[i]
+		if i == 0 || e.Order != kept[i-1].Order {
+			filled = intValue(int192{}, e.Quantity.scale)
+		}
+		if s.roles.kindOf(e.Record) == shapes.Execute {
+			filled.num.add(e.Quantity.num)
+		}
+		e.Filled = filled
+	}
+	return kept
+}

@@ -1,0 +1,153 @@
+package report
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/query"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// This file has what the queries add for a stream of the shape execution. Package query selects and amends its fills.
+
+func holdsExecutions(snap *stream.Snapshot) bool {
+	return query.HoldsExecutions(snap.Versions(), snap.Schema())
+}
+
+func (x *execution) holdsExecutions() bool { return holdsExecutions(x.view.Snapshots[0]) }
+
+// roleName returns the present name of a field that may have been renamed, or "".
+func roleName(snap *stream.Snapshot, name string) string {
+	m, _ := snap.Versions().Member(snap.Schema(), name)
+	return m.Name
+}
+
+// amends is AmendmentMode.Applies, which cannot recognize executions whose fields were renamed.
+func amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
+	return m.Applies(snap.Schema()) || m != query.IgnoreAmendments && holdsExecutions(snap)
+}
+
+// noteOrderEvents warns that a query takes the order events of executions too, unless its condition names the kind.
+func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, condition string) {
+	kind := roleName(snap, "kind")
+	if holdsExecutions(snap) && !strings.Contains(condition, kind) {
+		x.note(`%s holds order events as well as fills, and all of them count; --%s '%s == "execute"' takes the fills`,
+			name, flag, kind)
+	}
+}
+
+// preparePositions selects the account of executions, and warns of fills that change no position.
+func (x *execution) preparePositions(ctx context.Context) {
+	snap := x.view.Snapshots[0]
+	if account := roleName(snap, "account"); account != "" && x.args["taker"] == "taker_acct" &&
+		!x.hasField("taker_acct") {
+		x.args["taker"] = account
+	}
+	sideless := query.And(query.Eq(roleName(snap, "kind"), int(shapes.Execute)), query.Gt("side", int(shapes.Sell)))
+	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
+		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
+	}
+}
+
+// executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.
+func executionLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
+	o query.LifecycleOptions, amendments *amendmentLog) error {
+	if x.args.has("fills") || x.args.has("fill_field") {
+		return invalid("a stream of executions has its own fills: leave out FILLS and --fill-field")
+	}
+	o.Name, o.OrderFields = composer{}.Composed(x.args["order"]), x.args.fieldNames("order_field")
+	q, err := x.selection(ctx)
+	if err != nil {
+		return err
+	}
+	events, err := query.Lifecycle(ctx, q, nil, 0, o)
+	if err != nil {
+		return err
+	}
+	x.noteOrders(events)
+	amendments.noteCounts()
+	snap, split := x.view.Snapshots[0], len(x.view.Snapshots) > 1
+	if split {
+		columns = slices.Insert(columns, 0, countColumn("partition"))
+	}
+	var ids []func(rec []byte) string
+	for _, name := range []string{"order", "client", "exec"} {
+		if m, ok := snap.Versions().Member(x.schema, name); ok {
+			ids = append(ids, func(rec []byte) string { return string(m.AppendID(nil, m.Bytes(rec))) })
+			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: true})
+		}
+	}
+	kind, _ := snap.Versions().Index(x.schema, "kind")
+	p, err := x.begin(columns, nil)
+	if err != nil {
+		return err
+	}
+	for _, e := range events {
+		if split {
+			p.Row.Int(int64(e.Stream))
+		}
+		p.Time(e.Time)
+		p.Row.Text(shapes.Kind(x.schema.Uint(e.Record, kind)).String())
+		p.Row.Uint(uint64(e.Seq))
+		p.Cells(e.Price, e.Quantity, e.Filled)
+		for _, id := range ids {
+			p.Row.Text(id(e.Record))
+		}
+		if err := p.End(x.w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteOrders warns if the events are those of several orders, or may be.
+func (x *execution) noteOrders(events []query.Event) {
+	snap := x.view.Snapshots[0]
+	day, _ := snap.Versions().Member(x.schema, "day")
+	orders, spansDays := min(1, len(events)), false
+	for i := 1; i < len(events); i++ {
+		if events[i].Order != events[i-1].Order {
+			orders++
+		} else if !slices.Equal(day.Bytes(events[i].Record), day.Bytes(events[i-1].Record)) {
+			spansDays = true
+		}
+	}
+	if orders == 0 {
+		x.note("no selected record has the id %.70q", x.args["order"])
+	}
+	if orders > 1 {
+		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s or %s",
+			orders, day.Name, roleName(snap, "session"))
+	}
+	if spansDays {
+		x.note("records of several days count as one order; if the id was reused, --where %s==N shows one day",
+			day.Name)
+	}
+}
+
+// noteExecutionScope warns if a reconciliation can have paired equal ExecIDs of different days or sessions.
+func (x *execution) noteExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) {
+	for _, role := range []string{"day", "session"} {
+		for _, s := range []*comparedStream{left, right} {
+			name := roleName(s.snapshot, role)
+			uses := func(p query.FieldPair) bool { return s == left && p.Left == name || s == right && p.Right == name }
+			if !holdsExecutions(s.snapshot) || slices.ContainsFunc(r.Fields, uses) {
+				continue
+			}
+			if holdsExecutions(left.snapshot) && holdsExecutions(right.snapshot) || s.varies(ctx, name) {
+				x.note("%s is not compared, so fills of different %ss that share an id can be paired; "+
+					"add it to --key, or select one with --where", name, role)
+				break
+			}
+		}
+	}
+}
+
+// varies reports whether the selected records may have several values in a field.
+func (s *comparedStream) varies(ctx context.Context, field string) bool {
+	r, err := s.query.Run(ctx, query.Min(field), query.Max(field))
+	return err != nil || r.Len() > 0 && r.At(0, 0).Cmp(r.At(0, 1)) != 0
+}
