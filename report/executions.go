@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -130,24 +131,45 @@ func (x *execution) noteOrders(events []query.Event) {
 
 // noteExecutionScope warns if a reconciliation can have paired equal ExecIDs of different days or sessions.
 func (x *execution) noteExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) {
+	s, other, used := left, right, func(p query.FieldPair) string { return p.Left }
+	if !holdsExecutions(left.snapshot) {
+		s, other, used = right, left, func(p query.FieldPair) string { return p.Right }
+	}
+	if !holdsExecutions(s.snapshot) {
+		return
+	}
 	for _, role := range []string{"day", "session"} {
-		for _, s := range []*comparedStream{left, right} {
-			name := roleName(s.snapshot, role)
-			uses := func(p query.FieldPair) bool { return s == left && p.Left == name || s == right && p.Right == name }
-			if !holdsExecutions(s.snapshot) || slices.ContainsFunc(r.Fields, uses) {
-				continue
-			}
-			if holdsExecutions(left.snapshot) && holdsExecutions(right.snapshot) || s.varies(ctx, name) {
-				x.note("%s is not compared, so fills of different %ss that share an id can be paired; "+
-					"add it to --key, or select one with --where", name, role)
-				break
-			}
+		name := roleName(s.snapshot, role)
+		if slices.ContainsFunc(r.Fields, func(p query.FieldPair) bool { return used(p) == name }) {
+			continue
+		}
+		lowest, highest := s.span(ctx, name)
+		if holdsExecutions(other.snapshot) || lowest != highest || role == "day" && exceedOneDay(ctx, s, other) {
+			x.note("the %s is not compared, so fills of different %[1]ss that share an id can be paired; "+
+				"add it to --key, or select one with --where, --since or --until", role)
 		}
 	}
 }
 
-// varies reports whether the selected records may have several values in a field.
-func (s *comparedStream) varies(ctx context.Context, field string) bool {
-	r, err := s.query.Run(ctx, query.Min(field), query.Max(field))
-	return err != nil || r.Len() > 0 && r.At(0, 0).Cmp(r.At(0, 1)) != 0
+// span returns the lowest and the highest value of a field among the selected records. If they
+// cannot be read, it returns a wide range, so that the caller warns.
+func (s *comparedStream) span(ctx context.Context, field string) (lowest, highest int64) {
+	r, err := s.query.OnMissing(nil).Run(ctx, query.Min(field), query.Max(field))
+	if err != nil || r.Len() == 0 {
+		return 0, math.MaxInt64
+	}
+	lowest, _ = r.At(0, 0).Int64()
+	highest, _ = r.At(0, 1).Int64()
+	return lowest, highest
+}
+
+// exceedOneDay reports whether the selected records of the streams span 24 hours or more.
+func exceedOneDay(ctx context.Context, streams ...*comparedStream) bool {
+	var seconds []int64
+	for _, s := range streams {
+		first, last := s.span(ctx, "ts")
+		perSecond := s.schema.Unit().PerSecond()
+		seconds = append(seconds, first/perSecond, last/perSecond)
+	}
+	return slices.Max(seconds)-slices.Min(seconds) >= 24*60*60
 }

@@ -17,6 +17,11 @@ const (
 		printf 'ts,client_order_id,px,qty\n1s,DESK-1,10,5\n' | ledgerctl append data/requests &&
 		ledgerctl create data/executions --field order_id:char24 --field exec_id:char8 --field px:i32 --field qty:i32 &&
 		printf 'ts,order_id,exec_id,px,qty\n2s,DESK-1,EX-7,10,5\n' | ledgerctl append data/executions`
+	makeReports = ` && ledgerctl create data/reports --shape execution &&
+		printf '%s\n' ts,px,qty,exec,ref,order,client,prior,account,sym,session,day,flags,kind,side \
+			1s,10,5,E1,,O1,C2,C1,1,1,1,20261012,0,replace,buy 2s,10,5,E2,,O1,C2,,1,1,1,20261012,0,execute,buy |
+		ledgerctl append data/reports && ledgerctl create data/broker --field exec_id:char8 --field qty:i32 &&
+		printf 'ts,exec_id,qty\n2s,E2,5\n' | ledgerctl append data/broker`
 	exportFills = `ledgerctl export data/fills -o fills.parquet && ledgerctl dump data/fills > fills.csv`
 	// The columns have the names that binary-formats.md maps.
 	exportTicks = `ledgerctl create venue --field time:i64 --field price:i64:2 --field ticker:u16 &&
@@ -34,9 +39,10 @@ var guides = []struct {
 	{"queries.md", makeQuotes + makeIDs, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO",
 		"ledgerctl query data/executions": "DESK-1,5,10.0000,EX-7"}},
 	{"records.md", makeQuotes, nil, map[string]string{"ledgerctl dump data/quotes": "ACME"}},
-	{"trading.md", makeQuotes + makeIDs + " && cp -R data/orders data/aapl",
+	{"trading.md", makeQuotes + makeIDs + makeReports + " && cp -R data/orders data/aapl",
 		[]string{" --follow", "", "19169737", "4711"},
-		map[string]string{"ledgerctl bars data/fills --ticks": "HALO", "ledgerctl book data/aapl --levels": "ACME"}},
+		map[string]string{"ledgerctl bars data/fills --ticks": "HALO", "ledgerctl book data/aapl --levels": "ACME",
+			"ledgerctl lifecycle data/reports": "O1,C2,E2"}},
 	{"partitions.md", exportFills + " && rm -r data/fills", []string{"3:1042", "3:104"},
 		map[string]string{"ledgerctl candles": "HALO"}},
 	{"compaction.md", "true", nil, map[string]string{"ledgerctl dump": "seq,ts"}},

@@ -52,7 +52,7 @@ var frontEnds = []struct {
 
 func operations() []operation {
 	return slices.Concat(reads, queries, expressions, trading, recordQueries, idReads, idQueries, fileCommands, changes,
-		settings, schemaChanges, compactions, imports, idChanges, idStreams, evidenceOperations, removal)
+		settings, schemaChanges, compactions, imports, idChanges, idStreams, executions, evidenceOperations, removal)
 }
 
 func TestConformance(t *testing.T) {

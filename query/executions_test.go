@@ -1,0 +1,265 @@
+package query
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"unsafe"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+func id40(format string, args ...any) (id [40]byte) {
+	copy(id[:], fmt.Sprintf(format, args...))
+	return id
+}
+
+// executionsOf stores each list as a snapshot.
+func executionsOf(t *testing.T, lists ...[]shapes.Execution) func() *Query {
+	var all []*stream.Snapshot
+	for _, list := range lists {
+		rows := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(list))), len(list)*256)
+		v, done := snapshot(t, shapes.ExecutionSchema(), slices.Clone(rows), stream.Options{Capacity: 128}, false)
+		t.Cleanup(done)
+		all = append(all, v)
+	}
+	return func() *Query { return From(all...) }
+}
+
+// randomExecutions draws from few IDs and times, so that there are reused IDs, chains, cycles and ties. The records
+// are not in the order of time.
+func randomExecutions(r *rand.Rand, n int) []shapes.Execution {
+	list := make([]shapes.Execution, n)
+	for i := range list {
+		e := shapes.Execution{TS: r.Int64N(60), Px: 1 + r.Int64N(5), Qty: 1 + r.Int64N(9), Kind: shapes.Execute,
+			Exec: id40("EXECUTION-%d", r.IntN(8)), Order: id40("O%d", r.IntN(3)), Client: id40("C%d", i),
+			Account: r.Uint32N(3), Sym: r.Uint32N(2), Session: r.Uint32N(2), Side: shapes.Side(r.IntN(2))}
+		e.Day = uint32(e.TS / 20)
+		if r.IntN(3) == 0 {
+			e.Ref = id40("EXECUTION-%d", r.IntN(9))
+			e.Flags = pickOne[uint32](r, shapes.FlagBust, shapes.FlagCorrect, shapes.FlagCorrect)
+		}
+		if r.IntN(4) == 0 {
+			e.Kind = pickOne(r, shapes.New, shapes.Replace, shapes.Cancel, shapes.Memo)
+		}
+		list[i] = e
+	}
+	return list
+}
+
+// naiveFill returns the index of the fill that an amendment leads to, or -1.
+func naiveFill(all []shapes.Execution, at int) int {
+	for range all {
+		a, best := all[at], -1
+		rank := func(i int) []int64 {
+			return []int64{int64(bit(all[i].Order == a.Order)), int64(bit(all[i].Day == a.Day)), all[i].TS, int64(i)}
+		}
+		for i, e := range all {
+			if e.Kind == shapes.Execute && e.Exec == a.Ref && e.Session == a.Session && e.Sym == a.Sym &&
+				e.TS <= a.TS && (e.Flags == 0 || e.Exec != e.Ref) &&
+				(best < 0 || slices.Compare(rank(i), rank(best)) > 0) {
+				best = i
+			}
+		}
+		if best < 0 || all[best].Flags == 0 {
+			return best
+		}
+		at = best
+	}
+	return -1
+}
+
+// naiveFills returns the amended fills of each list.
+func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
+	all, last := slices.Concat(lists...), map[int]shapes.Execution{}
+	for i, e := range all {
+		if e.Kind == shapes.Execute && e.Flags != 0 {
+			if fill := naiveFill(all, i); e.TS >= last[fill].TS {
+				last[fill] = e
+			}
+		}
+	}
+	at := 0
+	for _, list := range lists {
+		var fills []shapes.Execution
+		for _, e := range list {
+			a, amended := last[at]
+			at++
+			if amended {
+				e.Px, e.Qty, e.Side, e.Account = a.Px, a.Qty, a.Side, cmp.Or(a.Account, e.Account)
+			}
+			if e.Kind == shapes.Execute && e.Flags == 0 && a.Flags != shapes.FlagBust {
+				fills = append(fills, e)
+			}
+		}
+		out = append(out, fills)
+	}
+	return out
+}
+
+func TestExecutionsMatchNaiveFills(t *testing.T) {
+	for seed := range uint64(12) {
+		r := rand.New(rand.NewPCG(seed, 52))
+		lists := [][]shapes.Execution{randomExecutions(r, 150)}
+		if seed%2 == 1 {
+			lists = append(lists, randomExecutions(r, 40))
+			for _, list := range lists { // a merge of unsorted snapshots depends on the records that are left out
+				slices.SortStableFunc(list, func(a, b shapes.Execution) int { return cmp.Compare(a.TS, b.TS) })
+			}
+		}
+		fills := naiveFills(lists...)
+		stored, model := executionsOf(t, lists...), executionsOf(t, fills...)
+		ctx := t.Context()
+		for _, where := range []Pred{{}, Eq("account", 1), Ge("ts", 30), And(Eq("sym", 1), Eq("side", 0))} {
+			results := func(from func() *Query) []any {
+				q := func() *Query { return from().Where(where) }
+				return []any{
+					orPanic(q().By("sym", "order").Every(20).Candles(ctx, CandleOptions{})),
+					slices.Collect(orPanic(q().By("day").Bars(ctx, BarOptions{Ticks: 3}))),
+					orPanic(q().VolumeAtPrice(ctx, LevelOptions{Side: "side"})),
+					orPanic(q().Positions(ctx, PositionOptions{})),
+				}
+			}
+			if got, want := fmt.Sprint(results(stored)), fmt.Sprint(results(model)); got != want {
+				t.Fatalf("seed %d, where %v:\n got %s\nwant %s", seed, where, got, want)
+			}
+			d := orPanic(Reconcile(ctx, stored().Where(where), model().Where(where), ReconcileOptions{}))
+			if d.Len() > 0 || d.Equal == 0 {
+				t.Fatalf("seed %d, where %v: %d equal, %d differences", seed, where, d.Equal, d.Len())
+			}
+		}
+		var bought, booked int64
+		for _, e := range slices.Concat(fills...) {
+			bought += e.Qty * int64(1-e.Side)
+		}
+		for _, l := range orPanic(stored().VolumeAtPrice(ctx, LevelOptions{Side: "side"})) {
+			booked += int64(l.Buy.num[0])
+		}
+		for _, p := range orPanic(stored().Positions(ctx, PositionOptions{ByTime: true})) {
+			booked += int64(p.Bought.num[0])
+		}
+		d := orPanic(Reconcile(ctx, stored(), model().Where(Ne("sym", 1)), ReconcileOptions{}))
+		sym1 := slices.DeleteFunc(slices.Concat(fills...), func(e shapes.Execution) bool { return e.Sym != 1 })
+		if booked != 2*bought || d.Missing != int64(len(sym1)) || d.Len() != len(sym1) {
+			t.Fatalf("seed %d: booked %d of 2 × %d; %d missing of %d", seed, booked, bought, d.Missing, len(sym1))
+		}
+	}
+}
+
+// An opening is either refused or gives the result of a full replay, wherever it ends.
+func TestOpeningsOfExecutions(t *testing.T) {
+	accepted := 0
+	for seed := range uint64(12) {
+		stored := executionsOf(t, randomExecutions(rand.New(rand.NewPCG(seed, 53)), 60))
+		o := PositionOptions{Lots: true}
+		want := orPanic(stored().Positions(t.Context(), o))
+		for end := range stream.Seq(60) {
+			next := o
+			next.Opening = &Opening{Seq: end, Positions: orPanic(stored().Seqs(0, end).Positions(t.Context(), o))}
+			got, err := stored().Positions(t.Context(), next)
+			if !errors.Is(err, ErrOpeningAmended) && !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d, opening at %d: %v\n got %v\nwant %v", seed, end, err, got, want)
+			}
+			accepted += int(bit(err == nil))
+		}
+	}
+	if accepted < 80 {
+		t.Errorf("only %d openings were accepted", accepted)
+	}
+}
+
+// randomOrders returns orders whose IDs are counters that restart in each session on each day.
+func randomOrders(r *rand.Rand) (orders [][]shapes.Execution) {
+	for scope := range uint32(6) {
+		next := 0
+		fresh := func(prefix string) [40]byte { next++; return id40("%s%d", prefix, next) }
+		for range 4 {
+			e := shapes.Execution{Session: scope % 2, Day: scope / 2, TS: int64(scope/2)*1000 + r.Int64N(100),
+				Kind: shapes.New, Qty: 100, Order: fresh("O"), Client: fresh("C")}
+			list := []shapes.Execution{e}
+			for range r.IntN(6) {
+				e.TS, e.Kind, e.Prior, e.Qty = e.TS+1+r.Int64N(9), shapes.Execute, [40]byte{}, 1+r.Int64N(9)
+				if r.IntN(2) == 0 {
+					e.Kind, e.Prior, e.Client = shapes.Replace, e.Client, fresh("C")
+					e.Order = pickOne(r, e.Order, fresh("O"))
+				}
+				list = append(list, e)
+			}
+			orders = append(orders, list)
+		}
+	}
+	return orders
+}
+
+func TestLifecyclesOfExecutions(t *testing.T) {
+	for seed := range uint64(6) {
+		r := rand.New(rand.NewPCG(seed, 54))
+		orders := randomOrders(r)
+		all := slices.Concat(orders...)
+		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		stored := executionsOf(t, all[:30], all[30:])
+		for n := range 40 {
+			name := fmt.Sprintf("%c%d", "OC"[n%2], n/2)
+			var got, want []string
+			for _, order := range orders {
+				if !slices.ContainsFunc(order, func(e shapes.Execution) bool {
+					return e.Order == id40("%s", name) || e.Client == id40("%s", name)
+				}) {
+					continue
+				}
+				line, filled := "", int64(0)
+				for _, e := range order {
+					filled += e.Qty * int64(bit(e.Kind == shapes.Execute))
+					line += fmt.Sprint(e.TS, filled, " ")
+				}
+				want = append(want, line)
+			}
+			for _, e := range orPanic(Lifecycle(t.Context(), stored(), nil, 0, LifecycleOptions{Name: name})) {
+				if e.Order == len(got) {
+					got = append(got, "")
+				}
+				got[e.Order] += fmt.Sprint(e.Time, e.Filled.num[0], " ")
+			}
+			slices.Sort(got)
+			slices.Sort(want)
+			if !slices.Equal(got, want) {
+				t.Fatalf("seed %d, %s:\n got %q\nwant %q", seed, name, got, want)
+			}
+		}
+	}
+}
+
+// The model is the same trades with numbers in place of the IDs.
+func TestAmendmentsOfWideIDsMatchIntegers(t *testing.T) {
+	candles := func(kind schema.Kind, seed uint64) string {
+		s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "px", Kind: schema.I64},
+			schema.Field{Name: "flags", Kind: schema.U32}, schema.Field{Name: "trade", Kind: kind},
+			schema.Field{Name: "sym", Kind: kind}))
+		r, rows := rand.New(rand.NewPCG(seed, 55)), make([]byte, 300*s.Width())
+		for row := range slices.Chunk(rows, s.Width()) {
+			orPanic(0, s.PutBits(row, 0, r.Int64N(100)))
+			orPanic(0, s.PutBits(row, 1, pickOne[int64](r, 0, 0, shapes.FlagBust, shapes.FlagCorrect)))
+			for i, name := range []string{"trade", "sym"} {
+				m, _ := s.Member(name)
+				id := m.Bytes(row)
+				id[len(id)-1] = byte(r.IntN([]int{40, 2}[i]))
+			}
+		}
+		v, done := snapshot(t, s, rows, stream.Options{Capacity: 128}, false)
+		defer done()
+		return fmt.Sprint(slices.Collect(orPanic(From(v).Bars(t.Context(), BarOptions{Ticks: 2}))))
+	}
+	for seed := range uint64(4) {
+		for _, kind := range []schema.Kind{schema.Char8, schema.UUID, schema.Char64} {
+			if got, want := candles(kind, seed), candles(schema.U64, seed); got != want {
+				t.Fatalf("seed %d, %v:\n got %s\nwant %s", seed, kind, got, want)
+			}
+		}
+	}
+}
