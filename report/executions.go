@@ -1,9 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/text/printing"
@@ -33,11 +35,15 @@ func amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
 
 // noteOrderEvents warns that a query takes the order events of executions too, unless its condition names the kind.
 func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, condition string) {
-	kind := roleName(snap, "kind")
-	if holdsExecutions(snap) && !strings.Contains(condition, kind) {
-		x.note(`%s holds order events as well as fills, and all of them count; --%s '%s == "execute"' takes the fills`,
-			name, flag, kind)
+	kind, execute := roleName(snap, "kind"), `"execute"`
+	if !holdsExecutions(snap) || kind != "" && strings.Contains(condition, kind) {
+		return
 	}
+	if kind != "kind" { // only that field has names for its numbers
+		execute = strconv.Itoa(int(shapes.Execute))
+	}
+	x.note("%s holds order events as well as fills, and all of them count; --%s '%s == %s' takes the fills",
+		name, flag, cmp.Or(kind, "kind"), execute)
 }
 
 // preparePositions selects the account of executions, and warns of fills that change no position.

@@ -68,13 +68,15 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 	feed := newExecutionFeed(t)
 	feed.next = []shapes.Execution{
 		reported(0, shapes.New, "1", "A", 100), reported(0, shapes.Execute, "2", "A", 10),
-		reported(0, shapes.Execute, "3", "A", 3), reported(1e9, shapes.Memo, "4", "A", 100), busting(1e9, "5", "2", "A"),
-		reported(1e9, shapes.Execute, "6", "A", 5), busting(1e9, "7", "3", "A"), reported(2e9, shapes.Execute, "8", "A", 1),
+		reported(0, shapes.Execute, "3", "A", 3), reported(1e9, shapes.Memo, "4", "A", 100),
+		busting(1e9, "5", "2", "A"),
+		reported(1e9, shapes.Execute, "6", "A", 5), busting(1e9, "7", "3", "A"),
+		reported(2e9, shapes.Execute, "8", "A", 1),
 	}
 	var got Table
 	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "raw": "1"}}, &got, Options{})
-	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "3.00000000" ||
-		got.Rows[1][5] != "5.00000000" || len(got.Notes) != 2 || !strings.Contains(got.Notes[1], "1 too late") {
+	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "300000000" ||
+		got.Rows[1][5] != "500000000" || len(got.Notes) != 2 || !strings.Contains(got.Notes[1], "1 too late") {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
 	}
 }
@@ -85,7 +87,8 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		"monday":  newExecutionFeed(t, reported(0, shapes.New, "6", "A", 9), monday),
 		"tuesday": newExecutionFeed(t, tuesday),
 		"both":    newExecutionFeed(t, monday, reported(oneDay, shapes.New, "6", "A", 9), tuesday),
-		"busted":  newExecutionFeed(t, monday, tuesday, busting(2*oneDay, "8", "7", "A"), busting(2*oneDay, "9", "1", "A")),
+		"busted": newExecutionFeed(t, monday, tuesday, busting(2*oneDay, "8", "7", "A"),
+			busting(2*oneDay, "9", "1", "A")),
 		"numbers": fill(t, "exec:u32 qty:i32", []int64{7, 5}),
 		"text":    fill(t, "exec:char8 qty:i32", []int64{'7', 6}),
 		"trades":  fill(t, "trade:u64 qty:i32", []int64{7, 5}),
@@ -93,10 +96,15 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 	renamed := newExecutionFeed(t, reported(0, shapes.New, "6", "A", 9), monday, busting(2, "8", "7", "A"), tuesday)
 	change := schema.Change{Rename: []schema.Rename{{From: "ref", To: "target"}, {From: "kind", To: "type"}},
 		Retire: []string{"prior"}}
-	if _, err := renamed.Alter(stream.Change{Schema: change}); err != nil {
+	info, err := renamed.Alter(stream.Change{Schema: &change})
+	if err != nil {
 		t.Fatal(err)
 	}
-	streams["renamed"] = renamed
+	newest, err := renamed.WithSchema(info.Schema)
+	if err != nil {
+		t.Fatal(err)
+	}
+	streams["renamed"] = &journal{Stream: newest}
 	o := Options{Open: func(_ context.Context, name string) (Source, error) { return streams[name], nil }}
 	for _, c := range []struct {
 		stream, query string
