@@ -100,7 +100,7 @@ func (p *Parser) word(text string) (int64, error) {
 	switch {
 	case p.named:
 		return 0, p.unknownName(text)
-	case p.amount:
+	case p.amount, p.plain && isPlaceholder(text):
 		return 0, p.rules.Numbers.notNumber(text, p.field)
 	case !p.plain:
 	case strings.EqualFold(text, "true"):
@@ -109,6 +109,12 @@ func (p *Parser) word(text string) (int64, error) {
 		return 0, nil
 	}
 	return 0, p.notString(text)
+}
+
+// isPlaceholder reports whether a word stands for a missing number. The hint to store strings would turn the numbers
+// around it into codes.
+func isPlaceholder(text string) bool {
+	return slices.Contains([]string{"nan", "na", "n/a", "null", "none", "inf", "infinity"}, strings.ToLower(text))
 }
 
 // numericSymbol converts a symbol in a stream without strings. 0700 must not become 700.

@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/internal/text/codetext"
-	"example.com/ledger/schema"
 )
 
 // Numbers describe how the input writes numbers. The zero value is 1234.5.
@@ -127,26 +126,6 @@ func (n Numbers) joinGroups(whole string) (string, bool) {
 // mayBeGrouped reports whether the point of d would also fit as a separator of thousands.
 func (d numeral) mayBeGrouped() bool {
 	return len(d.fraction) == 3 && d.mark == "" && d.whole != "" && len(d.whole) <= 3 && d.whole[0] != '0'
-}
-
-// notNumber returns the error for a text that split refuses, with the flag that might settle it.
-func (n Numbers) notNumber(text string, f schema.Field) error {
-	hint := ""
-	switch {
-	case !strings.ContainsAny(text, "0123456789"):
-	case !n.Currency && strings.ContainsFunc(text, isCurrency):
-		hint = "; --currency allows a currency symbol"
-	case n.Thousands != "" && strings.Contains(text, n.Thousands):
-		hint = "; its groups of digits are not thousands"
-	case n.Decimal != "" && strings.Contains(text, "."):
-		hint = "; the decimal separator is " + strconv.Quote(n.Decimal) +
-			": if the point separates thousands, add --thousands ."
-	case n.Decimal == "" && strings.Contains(text, ","):
-		hint = "; say what the comma is with --decimal , or --thousands ,"
-	case n.Thousands == "" && strings.ContainsAny(text, "' \u00a0\u202f\u2019"):
-		hint = "; --thousands names a separator of thousands"
-	}
-	return fmt.Errorf("%w: %.40q, for %s%s", schema.ErrDecimal, text, f.Name, hint)
 }
 
 // positional applies the exponent. The results have no leading and no trailing zeros, respectively.
