@@ -111,7 +111,11 @@ func scalarField(kind int64, t flatTable) arrowField {
 			return fixedField(Column{Type: Timestamp, PerSecond: per, Zoned: t.text(1) != ""}, 8)
 		}
 	case arrowFixedBinary:
-		if width := t.number(0, 4, 0); width > 0 && width <= valueMax {
+		width := t.number(0, 4, 0)
+		if width > valueMax {
+			return opaqueField(fmt.Sprintf("binary of %d bytes (the limit is %d MiB)", width, valueMax>>20), 2)
+		}
+		if width > 0 {
 			return fixedField(Column{Type: String, wide: true}, width)
 		}
 	}

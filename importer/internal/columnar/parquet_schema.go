@@ -168,7 +168,7 @@ func (e *schemaElement) column() Column {
 	case !known:
 		return unsupported(fmt.Sprintf("physical type %d", e.physical))
 	case fixed && (e.length < 1 || e.length > valueMax):
-		return unsupported(fmt.Sprintf("binary of %d bytes", e.length))
+		return unsupported(fmt.Sprintf("binary of %d bytes (the limit is %d MiB)", e.length, valueMax>>20))
 	case e.annotation == nil:
 		return stored
 	}

@@ -26,7 +26,7 @@ const (
 
 func decimalColumn(precision, scale int64) Column {
 	if scale < -scaleMax || scale > scaleMax {
-		return unsupported(fmt.Sprintf("decimal with scale %d", scale))
+		return unsupported(fmt.Sprintf("decimal with scale %d (the limit is %d in either direction)", scale, scaleMax))
 	}
 	return Column{Type: Decimal, Precision: int(precision), Scale: int(scale)}
 }

@@ -72,7 +72,10 @@ func newDBN(r io.Reader, kind byte) (*dbnTable, error) {
 	if version < 1 || version > 3 {
 		return nil, fmt.Errorf("DBN of version %d: 1 to 3 are known", version)
 	}
-	if size < dbnFixed || size > dbnMetaMax {
+	if size > dbnMetaMax {
+		return nil, fmt.Errorf("DBN whose metadata has %d bytes; the limit is %d MiB", size, dbnMetaMax>>20)
+	}
+	if size < dbnFixed {
 		return nil, fmt.Errorf("DBN whose metadata has %d bytes", size)
 	}
 	if err := t.metadata(&dbnCursor{r: t.r, left: int(size)}, version); err != nil {
