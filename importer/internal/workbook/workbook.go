@@ -1,0 +1,323 @@
+// Package workbook reads the rows of one sheet of an xlsx file, as the values that the cells hold and not as their
+// formats display them.
+//
+// Excelize reads the list of sheets, the date system and the styles. The cells are read here, because its row iterator
+// tells neither a cell's type nor its style and takes a damaged sheet for a short one, and its other calls load the
+// whole sheet into memory.
+package workbook
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/xuri/excelize/v2"
+
+	"example.com/ledger/importer/internal/columnar"
+)
+
+// The limits of docs/limits.md.
+const (
+	fileMax     = 1 << 30
+	partMax     = 2 << 30  // a sheet or the shared strings, unpacked
+	metadataMax = 16 << 20 // each part that excelize gets, unpacked
+)
+
+const rootRelations = "_rels/.rels"
+
+// ErrArchive means that a zip file is not a workbook.
+var ErrArchive = errors.New("a zip archive can't be read as a stream: give it as a file")
+
+var errOpenDocument = errors.New("it is an OpenDocument spreadsheet (.ods): save it as .xlsx or CSV")
+
+// A Book is an open workbook. One goroutine at a time may use it.
+type Book struct {
+	file    *columnar.TempFile
+	parts   map[string]*zip.File // by name in lower case
+	tabs    []tab
+	strings stringTable
+	styles  []style // by the index that cells have
+
+	date1904 bool
+	// uncomputed is set by programs that write formulas without evaluating them. Some write 0 as the result.
+	uncomputed bool
+}
+
+// A tab is a sheet as the workbook lists it.
+type tab struct {
+	name string
+	part string // "" for a chart or anything else that has no cells
+}
+
+// IsDocument reports whether a zip file is one office document, as opposed to an archive of files.
+func IsDocument(z *zip.Reader) bool {
+	has := func(name string) bool {
+		return slices.ContainsFunc(z.File, func(f *zip.File) bool { return partName(f.Name) == name })
+	}
+	return has(rootRelations) && has("[content_types].xml") || has("mimetype") && has("content.xml")
+}
+
+func partName(name string) string {
+	return strings.ToLower(strings.TrimPrefix(strings.ReplaceAll(name, `\`, "/"), "/"))
+}
+
+// Open reads r to its end. It keeps a copy in a temporary file, because a zip file has its directory last.
+func Open(r io.Reader) (*Book, error) {
+	file, err := columnar.NewTempFile()
+	if err != nil {
+		return nil, err
+	}
+	b := &Book{file: file, parts: map[string]*zip.File{}}
+	if err := b.load(r); err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+// Close removes the temporary files.
+func (b *Book) Close() error { return errors.Join(b.file.Close(), b.strings.close()) }
+
+func (b *Book) load(r io.Reader) error {
+	size, err := io.Copy(b.file, io.LimitReader(r, fileMax+1))
+	if err != nil {
+		return err
+	}
+	if size > fileMax {
+		return overLimit("the file is larger than %d GiB", fileMax>>30)
+	}
+	z, err := zip.NewReader(b.file, size)
+	if err != nil {
+		return fmt.Errorf("a damaged workbook or zip archive: %w", err)
+	}
+	if !IsDocument(z) {
+		return ErrArchive
+	}
+	for _, f := range z.File {
+		b.parts[partName(f.Name)] = f
+	}
+	if b.parts[rootRelations] == nil {
+		return errOpenDocument
+	}
+	root, err := b.relationsOf("")
+	if err != nil {
+		return err
+	}
+	main := targetOf(root, "officeDocument")
+	if path.Ext(main) == ".bin" {
+		return errors.New("it is a binary workbook (.xlsb): save it as .xlsx or CSV")
+	}
+	related, err := b.relationsOf(main)
+	if err != nil {
+		return err
+	}
+	if err := b.readMetadata(main, related); err != nil {
+		return err
+	}
+	if part := targetOf(related, "sharedStrings"); part != "" {
+		return b.readStrings(part)
+	}
+	return nil
+}
+
+func overLimit(format string, args ...any) error {
+	return fmt.Errorf("%s, the limit for workbooks: save the sheet as CSV", fmt.Sprintf(format, args...))
+}
+
+func damaged(part string, cause error) error {
+	return fmt.Errorf("a damaged workbook: %.100s: %w", part, cause)
+}
+
+// openPart refuses a zip bomb by its declared size, which package zip holds it to.
+func (b *Book) openPart(name string, limit uint64) (io.ReadCloser, error) {
+	f := b.parts[partName(name)]
+	if f == nil {
+		return nil, damaged(name, errors.New("it is missing"))
+	}
+	if f.UncompressedSize64 > limit {
+		return nil, overLimit("%.100s unpacks to more than %d MiB", name, limit>>20)
+	}
+	r, err := f.Open()
+	if err != nil {
+		return nil, damaged(name, err)
+	}
+	return r, nil
+}
+
+func (b *Book) readPart(name string) ([]byte, error) {
+	r, err := b.openPart(name, metadataMax)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	content, err := io.ReadAll(r)
+	if err != nil {
+		return nil, damaged(name, err)
+	}
+	return content, nil
+}
+
+// A relation leads from one part of the file to another.
+type relation struct {
+	ID     string `xml:"Id,attr"`
+	Type   string `xml:"Type,attr"`
+	Target string `xml:"Target,attr"`
+}
+
+// relationsOf returns the relations of a part, or of the file for "", with the names of parts as targets.
+func (b *Book) relationsOf(part string) ([]relation, error) {
+	dir, base := path.Split(part)
+	name := dir + "_rels/" + base + ".rels"
+	content, err := b.readPart(name)
+	if err != nil {
+		return nil, err
+	}
+	var list struct {
+		Relations []relation `xml:"Relationship"`
+	}
+	if err := xml.Unmarshal(content, &list); err != nil {
+		return nil, damaged(name, err)
+	}
+	for i, r := range list.Relations {
+		if !path.IsAbs(r.Target) {
+			r.Target = path.Join(dir, r.Target)
+		}
+		list.Relations[i].Target = strings.TrimPrefix(r.Target, "/")
+	}
+	return list.Relations, nil
+}
+
+func targetOf(relations []relation, kind string) string {
+	for _, r := range relations {
+		if path.Base(r.Type) == kind {
+			return r.Target
+		}
+	}
+	return ""
+}
+
+// outline returns a workbook with only the parts that describe the others. Given the whole file, excelize would unpack
+// every sheet and picture, into memory or into named files that outlive a killed process.
+func (b *Book) outline(main, styles string) (*bytes.Buffer, error) {
+	sources := map[string]string{rootRelations: rootRelations, main: main}
+	if styles != "" {
+		sources["xl/styles.xml"] = styles
+	}
+	outline := new(bytes.Buffer)
+	z := zip.NewWriter(outline)
+	for name, source := range sources {
+		content, err := b.readPart(source)
+		if err != nil {
+			return nil, err
+		}
+		w, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store})
+		if err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(content); err != nil {
+			return nil, err
+		}
+	}
+	return outline, z.Close()
+}
+
+func (b *Book) readMetadata(main string, related []relation) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil { // excelize trusts some of what it reads
+			err = damaged(main, fmt.Errorf("%v", cause))
+		}
+	}()
+	outline, err := b.outline(main, targetOf(related, "styles"))
+	if err != nil {
+		return err
+	}
+	f, err := excelize.OpenReader(outline)
+	if err != nil {
+		return fmt.Errorf("not a workbook, or a damaged one: %w", err)
+	}
+	defer f.Close()
+	book := f.WorkBook
+	b.date1904 = book.WorkbookPr != nil && book.WorkbookPr.Date1904
+	b.uncomputed = book.CalcPr != nil && book.CalcPr.FullCalcOnLoad != nil && *book.CalcPr.FullCalcOnLoad
+	b.styles = stylesOf(f)
+	byID := map[string]relation{}
+	for _, r := range related {
+		byID[r.ID] = r
+	}
+	for _, sheet := range book.Sheets.Sheet {
+		r, found := byID[sheet.ID]
+		if !found && sheet.ID != "" { // a module of macros has no ID
+			return damaged(main, fmt.Errorf("the sheet %.40q has no part", sheet.Name))
+		}
+		b.tabs = append(b.tabs, tab{name: sheet.Name, part: targetOf([]relation{r}, "worksheet")})
+	}
+	return nil
+}
+
+// Sheet opens the sheet of a name or, if none has that name, of a number from 1. "" chooses the only one with rows.
+func (b *Book) Sheet(choice string) (*Sheet, error) {
+	if choice == "" {
+		return b.onlySheet()
+	}
+	i := slices.IndexFunc(b.tabs, func(t tab) bool { return strings.EqualFold(t.name, choice) })
+	if n, err := strconv.Atoi(choice); i < 0 && err == nil {
+		i = n - 1
+	}
+	if i < 0 || i >= len(b.tabs) {
+		var all []string
+		for i := range b.tabs {
+			all = append(all, b.label(i))
+		}
+		return nil, fmt.Errorf("no sheet %.40q; it has %.2000s", choice, strings.Join(all, ", "))
+	}
+	if b.tabs[i].part == "" {
+		return nil, fmt.Errorf("the sheet %s has no cells", b.label(i))
+	}
+	return b.openSheet(b.tabs[i])
+}
+
+func (b *Book) label(i int) string { return fmt.Sprintf("%d %.40q", i+1, b.tabs[i].name) }
+
+func (b *Book) onlySheet() (*Sheet, error) {
+	var labels []string
+	var only tab
+	for i, t := range b.tabs {
+		filled, err := b.hasRows(t)
+		if err != nil {
+			return nil, err
+		}
+		if filled {
+			labels, only = append(labels, b.label(i)), t
+		}
+	}
+	switch len(labels) {
+	case 0:
+		return nil, errors.New("no sheet of the workbook has rows")
+	case 1:
+		return b.openSheet(only)
+	}
+	return nil, fmt.Errorf("several sheets have rows: choose one with --sheet, by its number or name: %.2000s",
+		strings.Join(labels, ", "))
+}
+
+func (b *Book) hasRows(t tab) (bool, error) {
+	if t.part == "" {
+		return false, nil
+	}
+	s, err := b.openSheet(t)
+	if err != nil {
+		return false, err
+	}
+	defer s.Close()
+	_, _, err = s.Next()
+	if errors.Is(err, io.EOF) {
+		return false, nil
+	}
+	return err == nil, err
+}
