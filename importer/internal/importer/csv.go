@@ -21,6 +21,9 @@ type csvTable struct {
 	decoded []boundFilter // those that compare with more than ASCII
 	names   []string
 	folded  []string // fields whose column has their name in another letter case, or with blanks
+
+	sheet bool   // the text is that of a sheetText
+	marks []byte // of the cells of its current row
 }
 
 // newCSV reads far enough to know the columns.
@@ -39,6 +42,9 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, from *input) (*csvTable, er
 	}
 	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, NoEscape: f.NoEscape, Match: t.match,
 		Least: len(f.Columns) - f.Optional, Width: len(f.Columns), Time: t.timeIn(t.names)}
+	if _, t.sheet = r.(*sheetText); t.sheet {
+		o.Delimiter, o.NoEscape, o.Grid = ",", true, true
+	}
 	if len(p.Filters) > 0 {
 		o.Unwanted = func(header, cells []string) bool {
 			if len(f.Columns) > 0 {
@@ -60,7 +66,7 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, from *input) (*csvTable, er
 		t.names, _ = canonical(header, f.Columns)
 	}
 	if !found {
-		return nil, t.noHeader()
+		return nil, t.WithSearchLimit(t.noHeader())
 	}
 	return t, t.foldFields(p, s)
 }
@@ -116,7 +122,7 @@ func (t *csvTable) match(cells []string) (m textio.Match) {
 func (t *csvTable) noHeader() error {
 	b := binder{columns: t.names, used: map[int]bool{}}
 	for _, name := range t.needed {
-		if _, err := b.column(name); err != nil && len(t.names) == 1 {
+		if _, err := b.column(name); err != nil && len(t.names) == 1 && !t.sheet {
 			return fmt.Errorf("%w; set it with --delimiter", err)
 		} else if err != nil {
 			return err
@@ -184,11 +190,28 @@ func unwanted(filters []Filter, header, cells []string) bool {
 func (t *csvTable) columns() []string { return t.names }
 func (t *csvTable) row() int          { return t.Line() }
 func (t *csvTable) ready() bool       { return t.Ready() }
-func (t *csvTable) text() []byte      { return []byte(t.Text()) }
+
+func (t *csvTable) text() []byte {
+	if t.sheet {
+		return slices.DeleteFunc([]byte(t.Text()), isMark)
+	}
+	return []byte(t.Text())
+}
+
+// place is what row counts.
+func (t *csvTable) place() string {
+	if t.sheet {
+		return "row"
+	}
+	return "line"
+}
 
 func (t *csvTable) next() ([]string, error) {
 	cells, err := t.Next()
 	if err == nil {
+		if t.sheet {
+			t.unmark(cells)
+		}
 		for _, f := range t.decoded {
 			if cell := textio.Comparable(cells[f.column]); slices.Contains(f.values, cell) {
 				cells[f.column] = cell // as the user typed it
@@ -208,9 +231,9 @@ func (t *csvTable) atLine(err error) error {
 	case err == io.EOF, t.ReadFailed(err):
 		return err
 	case errors.Is(err, textio.ErrTooLong):
-		return fmt.Errorf("line %d is %w", t.Line(), err)
+		return fmt.Errorf("%s %d is %w", t.place(), t.Line(), err)
 	}
-	return fmt.Errorf("line %d: %w", t.Line(), err)
+	return fmt.Errorf("%s %d: %w", t.place(), t.Line(), err)
 }
 
 // notes returns what the user should know about the form of the input.

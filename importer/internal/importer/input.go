@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"example.com/ledger/importer/internal/workbook"
 	"example.com/ledger/internal/text/ctxio"
 )
 
@@ -33,6 +34,8 @@ type input struct {
 	member string // its path in an archive, "" if it is in none
 	open   func() (io.ReadCloser, error)
 	free   func() // ends the use of what open needs; may be nil
+
+	needsSheet bool // --sheet applies to no other input
 
 	// What the check found out.
 	records uint64           // to be appended
@@ -165,7 +168,10 @@ func openZip(path string, progress func(int64)) ([]input, error) {
 	f.Close()
 	z, err := zip.OpenReader(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s: a damaged workbook or zip archive: %w", path, err)
+	}
+	if workbook.IsDocument(&z.Reader) {
+		return nil, z.Close()
 	}
 	var inputs []input
 	for _, m := range z.File {
@@ -195,7 +201,7 @@ func plainName(path string) string {
 	name := filepath.Base(filepath.ToSlash(path))
 	for {
 		switch ext := filepath.Ext(name); ext {
-		case ".gz", ".zst", ".xz", ".zip", ".csv", ".txt", ".json", ".jsonl", ".ndjson", ".dbn":
+		case ".gz", ".zst", ".xz", ".zip", ".csv", ".txt", ".json", ".jsonl", ".ndjson", ".dbn", ".xlsx", ".xlsm":
 			name = name[:len(name)-len(ext)]
 		default:
 			return name
@@ -224,8 +230,6 @@ func decompress(r io.ReadCloser) (io.ReadCloser, error) {
 		}
 	case bytes.HasPrefix(mark, []byte{0xfd, '7', 'z', 'X', 'Z', 0}):
 		d, err = xz.NewReader(newXZGuard(br))
-	case bytes.HasPrefix(mark, []byte("PK\x03\x04")):
-		err = errors.New("a zip archive can't be read as a stream: give it as a file")
 	}
 	if err != nil {
 		r.Close()

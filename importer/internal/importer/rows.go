@@ -44,6 +44,9 @@ type rowReader struct {
 	cells       []string  // of the current row, with the folders
 	raw         *rawWatch // nil once the input cannot be the output of --raw-values
 
+	// vet, if not nil, finds what is wrong with a row apart from its texts. wanted says that the filters keep it.
+	vet func(cells []string, wanted bool) *RowError
+
 	rejects  io.Writer
 	rejected uint64
 	skipped  uint64
@@ -91,12 +94,16 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	p = r.withWholeUUIDs(r.versions.adapt(p))
 	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)
 	r.steps = dictionary.NewSteps(r.schema, d)
+	sheet, err := r.openWorkbook(p)
+	if err != nil {
+		return err
+	}
 	if p.protocol != nil {
 		r.decoder, err = p.protocol.open(r, p)
 		r.cursor, r.protocol = r.decoder, p.protocol
 		return err
 	}
-	if r.table, err = newTable(r.all, p, r.schema, r.in); err != nil {
+	if r.table, p, err = r.newTable(p, sheet); err != nil {
 		return err
 	}
 	r.cursor = r.table
@@ -109,6 +116,10 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	err = r.bind(p)
 	if t, ok := r.table.(*csvTable); ok {
 		t.bound(r.bindings, r.filters)
+		if t.sheet && err == nil {
+			r.vetSheet(t)
+			err = r.bindSheetTimes(t)
+		}
 		if len(t.folded) > 0 { // earlier releases left these fields 0
 			r.mapping += fmt.Sprintf(" folded=%q", t.folded)
 		}
@@ -121,18 +132,23 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 	return r.bindTypes()
 }
 
-func newTable(in io.Reader, p Preset, s *schema.Schema, from *input) (table, error) {
-	switch p.Format.Form {
-	case JSON:
-		return newJSON(in, p.wanted(s))
-	case DBNTrades:
-		return newDBN(in, dbnTradeType)
-	case DBNOrders:
-		return newDBN(in, dbnOrderType)
-	case Columnar:
-		return newColumnar(in)
+// newTable returns the table of the input or of its sheet, and the preset as it applies to that.
+func (r *rowReader) newTable(p Preset, sheet *sheetText) (t table, _ Preset, err error) {
+	switch form := p.Format.Form; {
+	case sheet != nil:
+		t, err = newCSV(sheet, p, r.schema, r.in)
+	case form == JSON:
+		return r.openJSON(p)
+	case form == DBNTrades:
+		t, err = newDBN(r.all, dbnTradeType)
+	case form == DBNOrders:
+		t, err = newDBN(r.all, dbnOrderType)
+	case form == Columnar:
+		t, err = newColumnar(r.all)
+	default:
+		t, err = newCSV(r.all, p, r.schema, r.in)
 	}
-	return newCSV(in, p, s, from)
+	return t, p, err
 }
 
 // next fills rec with the next good row. io.EOF says that there is none.
@@ -159,7 +175,13 @@ func (r *rowReader) step(rec []byte) (good bool, err error) {
 		return false, r.failed(err)
 	}
 	cells = r.withFolders(cells)
-	if !r.wanted(cells) {
+	wanted := r.wanted(cells)
+	if r.vet != nil {
+		if wrong := r.vet(cells, wanted); wrong != nil {
+			return false, r.refuse(wrong)
+		}
+	}
+	if !wanted {
 		r.skipped++
 		return false, nil
 	}
@@ -221,7 +243,9 @@ func (r *rowReader) place() string {
 	if r.protocol != nil {
 		return r.protocol.place
 	}
-	switch r.table.(type) {
+	switch t := r.table.(type) {
+	case *csvTable:
+		return t.place()
 	case *dbnTable:
 		return "record"
 	case *columnarTable:

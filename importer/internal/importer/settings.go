@@ -100,6 +100,10 @@ func (f *Settings) format(p Preset) (Preset, error) {
 	if flag != "" && p.Format.Form != CSV {
 		return p, fmt.Errorf("--%s is for CSV, and --preset %s is not", flag, p.Name)
 	}
+	if f.Sheet != "" && p.Format.Form != CSV {
+		return p, refuseFlags(p, "sheet")
+	}
+	p.Format.Sheet = f.Sheet
 	if p.fix == nil {
 		err := refuseFlags(p, nameIf(f.SkipChecks, "skip-checks"), nameIf(f.Multileg != "", "multileg"))
 		if err != nil {

@@ -72,7 +72,12 @@ func newJSON(r io.Reader, wanted []string) (*jsonTable, error) {
 func (t *jsonTable) columns() []string { return t.names }
 func (t *jsonTable) row() int          { return t.Number() }
 func (t *jsonTable) ready() bool       { return t.pending || t.Ready() }
-func (t *jsonTable) text() []byte      { return []byte(t.Text()) }
+
+// text is cut to the size of a line, because each rejected row of a large value repeats it.
+func (t *jsonTable) text() []byte {
+	text := t.Text()
+	return []byte(text[:min(len(text), textio.LineMax)])
+}
 
 func (t *jsonTable) next() ([]string, error) {
 	for {
@@ -87,8 +92,8 @@ func (t *jsonTable) next() ([]string, error) {
 			t.pending = false
 		}
 		value, err := t.Next()
-		if errors.Is(err, textio.ErrTooLong) {
-			err = fmt.Errorf("line %d is %w", t.Number(), err)
+		if errors.Is(err, textio.ErrDocument) {
+			err = fmt.Errorf("line %d: %w", t.Number(), err)
 		}
 		if err != nil {
 			return nil, err

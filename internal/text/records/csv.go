@@ -86,6 +86,10 @@ func (c *csvSource) header() error {
 	if err != nil {
 		return err
 	}
+	return c.in.WithSearchLimit(c.useHeader(cells, found))
+}
+
+func (c *csvSource) useHeader(cells []string, found bool) (err error) {
 	for len(cells) > 0 && cells[len(cells)-1] == "" {
 		cells = cells[:len(cells)-1]
 	}

@@ -171,7 +171,7 @@ func fill(c *Chunk, src Source, width, size int) error {
 func nextLine(in *textio.Lines) (string, error) {
 	line, err := in.Next()
 	if errors.Is(err, textio.ErrTooLong) {
-		err = badLine(in, err)
+		err = badLine(in, fmt.Errorf("%w: write one object per line, or use ledgerctl import", err))
 	}
 	return line, err
 }

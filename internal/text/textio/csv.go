@@ -45,6 +45,7 @@ type CSV struct {
 	header     []string // nil if the input has none
 	titles     []row    // above the header
 	held       []row    // read while looking for a header, and still to be returned
+	gaveUp     bool     // the search for a header ended at its limit
 
 	least, width int    // cells in a row
 	time         int    // the column of the time
@@ -141,7 +142,7 @@ func (c *CSV) advance(wait bool) error {
 		} else if skip {
 			continue
 		}
-		if len(c.cells) == c.width || c.o.Unwanted == nil || !c.o.Unwanted(c.header, c.reorder()) {
+		if c.o.Grid || len(c.cells) == c.width || c.o.Unwanted == nil || !c.o.Unwanted(c.header, c.reorder()) {
 			return c.fit()
 		}
 		c.unwanted++
@@ -197,7 +198,7 @@ func (c *CSV) readRow(wait bool) error {
 		case c.open && err == io.EOF:
 			return fmt.Errorf("%w before the end of the input", ErrQuote)
 		case c.open && (err == ErrTooLong || len(c.partial)+len(b) > LineMax):
-			return fmt.Errorf("%w within %d bytes", ErrQuote, LineMax)
+			return fmt.Errorf("%w within %d bytes, the limit for a row", ErrQuote, LineMax)
 		case err != nil:
 			return err
 		}
@@ -252,12 +253,15 @@ func (c *CSV) decoration() (bool, error) {
 
 // fit checks the number of cells, and makes it that of the columns.
 func (c *CSV) fit() error {
+	if c.o.Grid && (c.header != nil || len(c.cells) < c.width) {
+		c.cells = resized(c.cells, c.width)
+	}
 	n := len(c.cells)
 	if n >= c.least && filled(c.cells) <= c.width {
 		if err := c.checkExtra(); err != nil {
 			return err
 		}
-		c.cells = append(c.cells, make([]string, max(0, c.width-n))...)[:c.width]
+		c.cells = resized(c.cells, c.width)
 		return nil
 	}
 	switch {
@@ -267,6 +271,11 @@ func (c *CSV) fit() error {
 		return c.wrongWidth(fmt.Errorf("%d cells, where there should be %d to %d", n, c.least, c.width))
 	}
 	return c.wrongWidth(fmt.Errorf("%d cells, where there should be %d", n, c.width))
+}
+
+// resized cuts cells to a width, or adds empty ones.
+func resized(cells []string, width int) []string {
+	return append(cells, make([]string, max(0, width-len(cells)))...)[:width]
 }
 
 // checkExtra accepts empty cells beyond the last column only if all rows have them alike. In a single row

@@ -126,7 +126,7 @@ func (e endless) Read(p []byte) (int, error) {
 }
 
 func TestJSONLimits(t *testing.T) {
-	for want, rest := range map[string]endless{"64 MiB": '\n', "max depth": '['} {
+	for want, rest := range map[string]endless{"64 MiB": '\n', "limit of 10000 levels": '['} {
 		_, err := NewDocuments(NewLines(io.MultiReader(strings.NewReader("[{\"a\":\n"), rest)), false).Next()
 		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
 			t.Errorf("%.500v, want %s", err, want)

@@ -14,8 +14,8 @@ import (
 const DocumentMax = 64 << 20
 
 // ErrDocument means that a JSON value is larger than DocumentMax.
-var ErrDocument = fmt.Errorf("a JSON value is larger than %d MiB: write one row a line, or a list of rows",
-	DocumentMax>>20)
+var ErrDocument = fmt.Errorf("a JSON value is larger than %d MiB, the limit: "+
+	"write one row a line, or a list of rows", DocumentMax>>20)
 
 // Documents cuts a reader into JSON values: one a line or, where the first line isn't
 // one, whatever white space, line ends and the brackets of one large list are between
@@ -32,7 +32,10 @@ type Documents struct {
 
 // NewDocuments returns the values of lines. With lists those are values, too, and not
 // what has the values in it.
-func NewDocuments(lines *Lines, lists bool) *Documents { return &Documents{lines: lines, list: lists} }
+func NewDocuments(lines *Lines, lists bool) *Documents {
+	lines.documents = true
+	return &Documents{lines: lines, list: lists}
+}
 
 // Number returns the line on which the value that Next returned last ends.
 func (d *Documents) Number() int {

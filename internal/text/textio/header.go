@@ -26,6 +26,9 @@ type CSVOptions struct {
 	Delimiter string // "" detects a comma, semicolon, tab or bar
 	Skip      int    // lines to skip before anything else
 	NoEscape  bool   // keep the apostrophe before a string that a spreadsheet would evaluate
+	// Grid means that the rows are those of a sheet, in which no cell can have moved. A row ends at its last value, and
+	// cells to the right of the header belong to no column.
+	Grid bool
 	// Match judges whether cells are the header.
 	Match func(cells []string) Match
 	// Width, if not 0, makes the header optional. Rows without one have Least to Width cells, and their
@@ -97,7 +100,10 @@ func (c *CSV) ReadHeader() (header []string, found bool, err error) {
 		return nil, false, err
 	}
 	var best reading
-	for size := 0; len(c.held) <= TitlesMax && size <= titleBytesMax; size += len(c.held[len(c.held)-1].text) {
+	for size := 0; ; size += len(c.held[len(c.held)-1].text) {
+		if c.gaveUp = len(c.held) > TitlesMax || size > titleBytesMax; c.gaveUp {
+			break
+		}
 		if err := c.holdRow(); err == io.EOF && len(c.held) > 0 {
 			break
 		} else if err != nil {
@@ -126,6 +132,15 @@ func (c *CSV) ReadHeader() (header []string, found bool, err error) {
 	return best.cells, false, nil
 }
 
+// WithSearchLimit adds to the error for a missing header that ReadHeader stopped at its limit, if it did.
+func (c *CSV) WithSearchLimit(err error) error {
+	if !c.gaveUp {
+		return err
+	}
+	return fmt.Errorf("%w (the limit above a header is %d rows or %d MiB; import --skip-lines skips more)",
+		err, TitlesMax, titleBytesMax>>20)
+}
+
 // holdRow adds the next row that is not empty to c.held. It obeys a first line such as "sep=;".
 func (c *CSV) holdRow() error {
 	for {
@@ -152,10 +167,13 @@ func (c *CSV) interpret() (best reading, fits bool, err error) {
 		cells, open, err := split(nil, c.row.text, d, false)
 		r := reading{row: c.row, delimiter: d, cells: cells}
 		if len(cells) > ColumnsMax {
-			return best, false, fmt.Errorf("more than %d columns", ColumnsMax)
+			return best, false, fmt.Errorf("more than %d columns, the limit for CSV", ColumnsMax)
 		}
 		if err == nil && !open {
 			r.Match = c.o.Match(cells)
+		}
+		if c.o.Grid && len(cells) < c.o.Least && Numeric(cells) {
+			cells = resized(cells, c.o.Least)
 		}
 		switch {
 		case r.Header:
@@ -207,6 +225,9 @@ func (c *CSV) useHeader(r reading) error {
 	c.setColumns(r.cells, r.Time)
 	for _, title := range c.titles {
 		cells, _, _ := split(nil, title.text, r.delimiter, false)
+		if c.o.Grid {
+			cells = resized(cells, c.width)
+		}
 		if len(cells) < c.least || filled(cells) > c.width || filled(cells)*2 <= c.least ||
 			!hasDigit(cells[c.time]) || c.o.Unwanted != nil && c.o.Unwanted(c.header, cells) {
 			continue

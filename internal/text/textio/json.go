@@ -123,10 +123,20 @@ func plainError(err error) error {
 		return nil
 	case errors.Is(err, ErrDocument):
 		return ErrDocument
+	case strings.HasSuffix(cause(err).Error(), "exceeded max depth"): // jsontext exports no error for it
+		return errors.New("JSON is nested deeper than the limit of 10000 levels")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("bad JSON: it ends within a value")
 	}
 	return fmt.Errorf("bad JSON: %.300s", strings.TrimPrefix(err.Error(), "jsontext: "))
+}
+
+// cause returns an error of jsontext without its position.
+func cause(err error) error {
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok && syntax.Err != nil {
+		return syntax.Err
+	}
+	return err
 }
 
 // Quoted reports whether the current member's value is a string. Call it from the callback of Members.

@@ -22,7 +22,7 @@ var (
 	// ErrNotText: the input is something else than text.
 	ErrNotText = errors.New("not text in UTF-8")
 	// ErrTooLong: a line has more than LineMax bytes. What follows is not a line.
-	ErrTooLong = fmt.Errorf("longer than %d bytes", LineMax)
+	ErrTooLong = fmt.Errorf("longer than %d bytes, the limit for a line", LineMax)
 )
 
 // Lines cuts a reader into lines and counts them.
@@ -31,6 +31,9 @@ type Lines struct {
 	text *decoder
 	n    int
 	line []byte
+
+	documents bool   // a line is a JSON value, and may have up to DocumentMax bytes
+	long      []byte // such a line, if it does not fit the buffer
 }
 
 // NewLines returns the lines of r, which is UTF-8 or UTF-16. Lines end with LF, CRLF or CR.
@@ -72,6 +75,12 @@ func (l *Lines) First() (byte, error) {
 // binary refuses input with a NUL in the first line that is buffered: no text has one.
 func (l *Lines) binary() error {
 	b, _ := l.r.Peek(l.r.Buffered())
+	switch {
+	case IsZip(b):
+		return errZip
+	case IsOldWorkbook(b):
+		return ErrOldWorkbook
+	}
 	if b, _, _ = bytes.Cut(b, []byte("\n")); bytes.IndexByte(b, 0) >= 0 {
 		return fmt.Errorf("%w or UTF-16: it is binary", ErrNotText)
 	}
@@ -95,6 +104,9 @@ func (l *Lines) Next() (string, error) {
 // read returns the next line with its end.
 func (l *Lines) read() ([]byte, error) {
 	line, err := l.r.ReadSlice('\n')
+	if err == bufio.ErrBufferFull && l.documents {
+		line, err = l.readLong(line)
+	}
 	if err == bufio.ErrBufferFull {
 		l.n++
 		return nil, ErrTooLong
@@ -104,6 +116,22 @@ func (l *Lines) read() ([]byte, error) {
 	}
 	l.n++
 	return line, nil
+}
+
+// readLong returns the whole of a line whose start has filled the buffer.
+func (l *Lines) readLong(start []byte) ([]byte, error) {
+	l.long = append(l.long[:0], start...)
+	for {
+		more, err := l.r.ReadSlice('\n')
+		if len(l.long)+len(trimLineEnd(more)) > DocumentMax {
+			l.n++
+			return nil, ErrDocument
+		}
+		l.long = append(l.long, more...)
+		if err != bufio.ErrBufferFull {
+			return l.long, err
+		}
+	}
 }
 
 func trimLineEnd(line []byte) []byte {

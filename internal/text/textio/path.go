@@ -1,7 +1,9 @@
 package textio
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +29,9 @@ func parsePath(s string) (path, error) {
 		if inner, ok := strings.CutPrefix(rest, "["); ok {
 			number, after, ok := strings.Cut(inner, "]")
 			n, err := strconv.ParseUint(number, 10, 16)
+			if errors.Is(err, strconv.ErrRange) {
+				return nil, fmt.Errorf("%q has an index above the limit of %d", s, math.MaxUint16)
+			}
 			if !ok || number != "" && err != nil {
 				return bad()
 			}

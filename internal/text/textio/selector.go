@@ -22,6 +22,9 @@ type Selector struct {
 	numbers []bool   // by cell: it is an unquoted number
 	rows    []jsontext.Value
 	pending bool // the value is a row that Next has not returned yet
+
+	keepKeys bool
+	keys     []string // of the value
 }
 
 // NewSelector returns a Selector of the values at paths. Where some lead through the
@@ -66,10 +69,17 @@ func NewSelector(paths []string) (*Selector, error) {
 // Lists reports whether rows are lists: a path begins with the number of an element.
 func (s *Selector) Lists() bool { return s.outer.list != nil && !s.unwrap }
 
+// KeepKeys makes Select note the names of a value's members.
+func (s *Selector) KeepKeys() { s.keepKeys = true }
+
+// Keys returns the names of the current value's own members, after KeepKeys.
+func (s *Selector) Keys() []string { return s.keys }
+
 // Select begins with a value, of which Next returns the rows.
 func (s *Selector) Select(value []byte) error {
 	clear(s.cells)
 	s.rows, s.json.plain = s.rows[:0], s.json.plain[:0]
+	s.keys = s.keys[:0]
 	s.pending = s.inner == nil
 	return s.walk(value, s.outer, s.cells)
 }
@@ -116,7 +126,7 @@ func (s *Selector) value(b *branch, cells []string) (err error) {
 		s.numbers[b.cell] = kind == '0'
 		cells[b.cell], err = s.json.scalar()
 		return err
-	case kind == '{' && b.members != nil:
+	case kind == '{' && (b.members != nil || b == s.outer && s.keepKeys):
 		return s.object(b, cells)
 	case kind == '[' && b.list != nil:
 		return s.array(b, cells)
@@ -136,6 +146,9 @@ func (s *Selector) object(b *branch, cells []string) error {
 		name, err := s.json.unquote(quoted)
 		if err != nil {
 			return err
+		}
+		if s.keepKeys && b == s.outer {
+			s.keys = append(s.keys, name)
 		}
 		if err := s.value(b.members[name], cells); err != nil {
 			return fmt.Errorf("%.40s: %w", name, err)
@@ -179,7 +192,7 @@ func (s *Selector) elements(kind jsontext.Kind) error {
 			return err
 		}
 		if len(s.rows) == elementsMax {
-			return fmt.Errorf("a list has more than %d rows", elementsMax)
+			return fmt.Errorf("a list has more than %d rows, the limit for one JSON value: write one row a line", elementsMax)
 		}
 		s.rows = append(s.rows, v)
 	}

@@ -37,7 +37,7 @@ func newImport(a *app) *cobra.Command {
 		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
 --preset names the input format. --list-presets lists the presets, or describes
 the one given with --preset. Files may be compressed (gz, zst, xz, zip), and "-"
-is standard input.
+is standard input. The presets for CSV also read xlsx workbooks; see --sheet.
 
 Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
 are rejected. Files are validated before anything is appended: one bad row stops
