@@ -171,6 +171,9 @@ func (im *importer) run(ctx context.Context) error {
 		}
 	}(inputs)
 	inputs = im.withoutForeign(inputs)
+	if err := checkSheet(inputs, im.o.Preset.Format.Sheet); err != nil {
+		return err
+	}
 	for i := range inputs {
 		inputs[i].index = i
 	}
