@@ -23,7 +23,7 @@ type Stream interface {
 	HasBefore(day Day) (bool, error)
 }
 
-// A Verdict says whether a report is the first of its execution.
+// A Verdict reports whether a report is the first of its execution.
 type Verdict uint8
 
 // The verdicts.

@@ -71,7 +71,7 @@ var scannerCases = []struct {
 	{name: "masked", log: masked + "\n" + heartbeat,
 		want:    []string{"1: tag 9: BodyLength is wrong: the body has 21 bytes; if", "2: 35=0"},
 		skipped: []string{"1: 35=A 95=6 96=* 554=*", "2: 35=0"}},
-	{name: "no length", log: "8=FIX.4.4|35=0|10=XXX|",
+	{name: "no length", log: "8=FIX.4.4|35=0|10=???|",
 		want: []string{"1: tag 9: the message has no BodyLength"}, skipped: []string{"1: 35=0"}},
 	{name: "cut off", log: heartbeat[:23] + "\n" + heartbeat + "\n" + heartbeat[:23] + heartbeat + heartbeat[:23],
 		want: []string{"1: tag 10: the message is cut off", "2: 35=0 34=2", "3: tag 10: the message is cut off",
