@@ -121,6 +121,7 @@ func (s *Scanner) parse(text []byte, more bool) (length int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	s.plain = nil
 	if len(delimiter) == 1 {
 		p := parser{m: &s.message, text: text, more: more, delimiter: delimiter[0], skipChecks: s.skipChecks}
 		return p.parse(begin + 1)
@@ -177,13 +178,16 @@ func (s *Scanner) Line() int { return s.line }
 // Text returns the current message as the log has it, or its first line if its end is unknown.
 func (s *Scanner) Text() []byte {
 	const shown = 4 << 10
-	if s.next-s.start > len(beginMark) && len(s.plain) == 0 {
+	if s.next-s.start > len(beginMark) && s.verbatim() {
 		return s.buffer[s.start:s.next]
 	}
 	text := s.buffer[s.start:min(len(s.buffer), s.start+shown)]
 	line, _, _ := bytes.Cut(text, []byte{'\n'})
 	return line
 }
+
+// verbatim reports whether the current message was parsed as the log has it.
+func (s *Scanner) verbatim() bool { return s.plain == nil }
 
 // Ready reports whether Next is likely to return without reading.
 func (s *Scanner) Ready() bool {

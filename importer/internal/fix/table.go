@@ -53,6 +53,7 @@ func (t *table[V]) put(hash uint64) (value *V, there bool) {
 func (t *table[V]) grow() {
 	old := t.entries
 	t.entries = make([]entry[V], max(64, 2*len(old)))
+	preferHugePages(t.entries)
 	for i := range old {
 		if old[i].Hash != 0 {
 			*t.place(old[i].Hash) = old[i]

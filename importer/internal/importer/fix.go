@@ -130,7 +130,7 @@ func addFields(p *Preset, mapped []schema.Field) error {
 // also a table whose columns are tags, so that they get the same conversions as the cells of any file.
 type fixDecoder struct {
 	r       *rowReader
-	scanner *fix.Scanner
+	scanner fixScanner
 	mapper  *fix.Mapper
 
 	// These are nil if the input has been read before.
@@ -145,14 +145,28 @@ type fixDecoder struct {
 	messages uint64
 }
 
+// A fixScanner is a *fix.Scanner or a *fix.Ahead.
+type fixScanner interface {
+	Next() (*fix.Message, error)
+	Line() int
+	Text() []byte
+	Ready() bool
+}
+
 func openFIX(r *rowReader, p Preset) (decoder, error) {
 	layout, err := fix.NewLayout(r.schema, r.versions.current)
 	if err != nil {
 		return nil, err
 	}
-	d := &fixDecoder{r: r, names: p.wantedTags(), scanner: fix.NewScanner(textio.FromUTF16(r.all), p.fix.skipChecks)}
+	scanner := fix.NewScanner(textio.FromUTF16(r.all), p.fix.skipChecks)
+	d := &fixDecoder{r: r, names: p.wantedTags(), scanner: scanner}
 	if err := d.bind(p); err != nil {
 		return nil, err
+	}
+	if !r.in.once {
+		ahead := fix.ScanAhead(scanner, len(d.tags) > 0)
+		d.scanner = ahead
+		r.src = closers{r.src, []func() error{ahead.Close, r.src.Close}}
 	}
 	d.mapper = fix.NewMapper(layout, fix.MapperOptions{
 		Parser: r.env.parser,

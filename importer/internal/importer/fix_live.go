@@ -34,6 +34,7 @@ type liveHandle struct {
 	im      *importer
 	reader  *rowReader
 	decoder *fixDecoder
+	scanner *fix.Scanner // of the decoder
 	stored  *storedDays
 	parts   []*store.Stream
 	ends    []stream.Seq // by partition: the History knows the records below
@@ -95,12 +96,13 @@ func (h *liveHandle) open(ctx context.Context) (err error) {
 		}
 	}
 	nothing := io.NopCloser(strings.NewReader(""))
-	h.reader = &rowReader{in: &input{}, schema: im.schema, versions: im.versions, src: nothing, all: nothing,
+	h.reader = &rowReader{in: &input{once: true}, schema: im.schema, versions: im.versions, src: nothing, all: nothing,
 		rejects: im.o.Rejects}
 	if err := h.reader.begin(im.o, im.dict); err != nil {
 		return err
 	}
 	h.decoder = h.reader.decoder.(*fixDecoder)
+	h.scanner = h.decoder.scanner.(*fix.Scanner)
 	h.decoder.doubts = &im.fix.doubts // the engine deals with gaps
 	h.reader.protocol = &protocol{place: "message"}
 	h.rec = make([]byte, im.width)
@@ -158,7 +160,7 @@ func (h *liveHandle) append(ctx context.Context, source string, number int, mess
 	im, history := h.im, h.im.fix.history
 	h.stored.ctx = ctx
 	h.reader.in.name = source
-	h.decoder.scanner.Reset(message, number)
+	h.scanner.Reset(message, number)
 	if good, err := h.reader.decodeStep(h.rec); !good {
 		return err
 	}

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package fix
+
+func preferHugePages[E any]([]E) {}
