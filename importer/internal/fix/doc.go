@@ -2,7 +2,8 @@
 //
 // The work has two halves. The first depends only on the input, because an import may read a file twice:
 //
-//   - a Scanner finds the messages in a log and checks their length and checksum;
+//   - a Scanner finds the messages in a log and checks their length and checksum, in another goroutine if it is
+//     behind an Ahead;
 //   - a Mapper makes a record of each execution report.
 //
 // The second remembers what came before, also in other files and in the stream:

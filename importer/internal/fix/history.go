@@ -96,6 +96,7 @@ func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) 
 	day, ts := Day(h.get(rec, &h.day)), schema.Time(rec)
 	order := h.hashOrder(rec)
 	identity, values := h.hashExecution(rec, order)
+	h.orders.totals.prefetch(order)
 	if r.MayBeOld {
 		before, err := h.use(day.previous(), ts)
 		if err != nil {

@@ -2,10 +2,11 @@ package fix
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/bits"
+
+	"example.com/ledger/internal/kernel"
 )
 
 const (
@@ -32,6 +33,8 @@ type parser struct {
 
 	trailer    int // where BodyLength puts CheckSum, if it is there; otherwise 0
 	delimiters int // passed so far
+
+	marks [16]uint64 // a bit for each delimiter, for as much of the text as markDelimiters has compared
 }
 
 // parse reads the fields from the offset at, which follows BeginString, and returns the length of the message. With an
@@ -43,6 +46,7 @@ func (p *parser) parse(at int) (length int, err error) {
 	if err := p.findTrailer(at); err != nil {
 		return 0, err
 	}
+	p.markDelimiters()
 	trailer, err := p.readFields(at)
 	if err != nil {
 		return 0, err
@@ -101,7 +105,10 @@ func (p *parser) readFields(at int) (int, error) {
 		if isField && tag == checkSumTag && start >= p.trailer {
 			return start, nil
 		}
-		end := indexFrom(text, at, p.delimiter)
+		end := at + p.nextMark(at)
+		if end == at+64 {
+			end = p.nextDelimiter(at)
+		}
 		if isField && tag == dataTag && tag != 0 {
 			end = p.endOfData(at+1+dataLength, end)
 		}
@@ -165,20 +172,28 @@ func (p *parser) continueValue(start, end int) {
 	}
 }
 
-// indexFrom returns the index of the first c in text from the offset at on, or -1. Most values are so short that
-// testing eight bytes at a time is faster than a call of bytes.IndexByte.
-func indexFrom(text []byte, at int, c byte) int {
-	const ones = 0x0101010101010101
-	for ; at+8 <= len(text); at += 8 {
-		word := binary.LittleEndian.Uint64(text[at:]) ^ ones*uint64(c)
-		if zeros := (word - ones) &^ word & (ones << 7); zeros != 0 {
-			return at + bits.TrailingZeros64(zeros)/8
-		}
-	}
-	if i := bytes.IndexByte(text[at:], c); i >= 0 {
+// markDelimiters sets p.marks. Most values are so short that a call of bytes.IndexByte for each costs more than
+// comparing the whole message at once.
+func (p *parser) markDelimiters() {
+	size := min(p.trailer+63, len(p.text), 64*len(p.marks)) &^ 63
+	kernel.InRange(p.marks[:], p.text[:size], p.delimiter, 0)
+}
+
+// nextDelimiter returns the offset of the first delimiter from at on, or -1.
+func (p *parser) nextDelimiter(at int) int {
+	if i := bytes.IndexByte(p.text[at:], p.delimiter); i >= 0 {
 		return at + i
 	}
 	return -1
+}
+
+// nextMark returns the distance from at to the next delimiter in the same word of p.marks, or 64 if there is none.
+func (p *parser) nextMark(at int) int {
+	word := uint(at) / 64
+	if word >= uint(len(p.marks)) {
+		return 64
+	}
+	return bits.TrailingZeros64(p.marks[word] >> (uint(at) % 64))
 }
 
 // check examines a message whose CheckSum is at the offset trailer.
@@ -224,7 +239,7 @@ func (p *parser) checkSum(trailer int) error {
 	text := p.m.raw[trailer+len("10="):]
 	stated, ok := wholeNumber(text)
 	replaced := p.delimiter - soh
-	actual := sumOfBytes(p.text[:trailer]) - byte(p.delimiters)*replaced
+	actual := byte(kernel.Sum(p.text[:trailer], false)) - byte(p.delimiters)*replaced
 	if ok && stated == int64(actual) {
 		return nil
 	}
@@ -237,19 +252,4 @@ func (p *parser) checkSum(trailer int) error {
 	}
 	err := fmt.Errorf("CheckSum is wrong: the message gives %03d%s", actual, skipHint)
 	return &Error{Tag: checkSumTag, Text: string(text), Err: err}
-}
-
-// sumOfBytes returns the sum of all bytes modulo 256. It adds eight at a time, in lanes that drop their carry.
-func sumOfBytes(text []byte) byte {
-	const lanes = 0x00ff00ff00ff00ff
-	var sum uint64
-	for ; len(text) >= 8; text = text[8:] {
-		word := binary.LittleEndian.Uint64(text)
-		sum = (sum + word&lanes + word>>8&lanes) & lanes
-	}
-	total := byte(sum) + byte(sum>>16) + byte(sum>>32) + byte(sum>>48)
-	for _, c := range text {
-		total += c
-	}
-	return total
 }

@@ -12,16 +12,29 @@ import (
 	"example.com/ledger/internal/testkit/fixlog"
 )
 
+// A source is a Scanner or an Ahead.
+type source interface {
+	Next() (*Message, error)
+	Line() int
+	Text() []byte
+}
+
 // scanAll returns a line for each message or error of a log.
 func scanAll(t testing.TB, r io.Reader, skipChecks bool) []string {
+	return describeAll(t, NewScanner(r, skipChecks), false)
+}
+
+func describeAll(t testing.TB, s source, withText bool) []string {
 	var lines []string
-	s := NewScanner(r, skipChecks)
 	for range 1 << 20 {
 		m, err := s.Next()
 		if errors.Is(err, io.EOF) {
 			return lines
 		}
 		line := fmt.Sprint(s.Line(), ":")
+		if withText {
+			line += string(s.Text())
+		}
 		if wrong, ok := errors.AsType[*Error](err); ok {
 			lines = append(lines, line+" "+wrong.Error())
 			continue
@@ -109,6 +122,27 @@ func TestReadErrorIsNotACutMessage(t *testing.T) {
 	s := NewScanner(io.MultiReader(strings.NewReader(heartbeat[:23]), iotest.ErrReader(io.ErrClosedPipe)), false)
 	if _, err := s.Next(); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAheadAgreesWithItsScanner(t *testing.T) {
+	var log strings.Builder
+	for range 3 * batchCount * batchMessages / len(scannerCases) { // each batch is used several times
+		for _, c := range scannerCases {
+			log.WriteString(c.log + "\n")
+		}
+	}
+	want := describeAll(t, NewScanner(strings.NewReader(log.String()), false), true)
+	ahead := ScanAhead(NewScanner(strings.NewReader(log.String()), false), true)
+	if got := describeAll(t, ahead, true); !slices.Equal(got, want) {
+		t.Errorf("got %d results that differ from the scanner's %d", len(got), len(want))
+	}
+	if _, err := ahead.Next(); !errors.Is(err, io.EOF) {
+		t.Errorf("after the end: %v", err)
+	}
+	unread := ScanAhead(NewScanner(strings.NewReader(log.String()), false), false)
+	if err := errors.Join(ahead.Close(), unread.Close(), unread.Close()); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -7,6 +7,7 @@ import "iter"
 type table[V any] struct {
 	entries []entry[V]
 	used    int
+	touched uint64 // keeps prefetching loads from being optimised away
 }
 
 type entry[V any] struct {
@@ -21,6 +22,13 @@ func (t *table[V]) place(hash uint64) *entry[V] {
 		i = (i + 1) & mask
 	}
 	return &t.entries[i]
+}
+
+// prefetch reads the place of a hash, so that its cache miss overlaps with the work that follows.
+func (t *table[V]) prefetch(hash uint64) {
+	if t.used > 0 {
+		t.touched = t.entries[hash&uint64(len(t.entries)-1)].Hash
+	}
 }
 
 // find returns the value of a hash, or nil.
