@@ -59,7 +59,7 @@ func TestAssets(t *testing.T) {
 
 // TestCodeNames checks that the page names codes as package shapes does.
 func TestCodeNames(t *testing.T) {
-	script := string(load()["codes.js"].content)
+	script := strings.ReplaceAll(string(load()["codes.js"].content), "' +\n  '", "") // joins continued strings
 	for _, field := range []string{"side", "kind"} {
 		want := "const " + field + "s = '" + strings.Join(shapes.NamesOf(field), ",") + "';"
 		if !strings.Contains(script, want) {
