@@ -63,8 +63,9 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 //
 // In executions (see HoldsExecutions), an amendment has the kind shapes.Execute. It refers to a fill or an
 // amendment with the same session and sym, whose exec is its ref and whose ts is not later. Among several it
-// prefers the same order, then the same day, then the latest. Amendments count by ts, wherever they are stored.
-// A correction also keeps the fill's IDs and day, and its account if it has none.
+// prefers the same order, then the same day, then the latest. Within its order, it can also refer to a bust, or to
+// a record with a later ts or another sym. Amendments count by ts wherever they are stored, but after their target.
+// A correction also keeps the fill's IDs, sym and day, and its account if it has none.
 type AmendmentOptions struct {
 	Mode AmendmentMode
 	// OnAmendment, if not nil, is called for each amendment that the query examines.
@@ -82,7 +83,7 @@ type Amendment struct {
 	// Matched means that the trade was found. Otherwise the amendment has no effect.
 	Matched bool
 	// Ambiguous means that several earlier trades have the id. The id 0 matches none of them.
-	// In executions it means that order and day did not single out the fill.
+	// In executions it means that the records do not single out the fill, or the last of its corrections.
 	Ambiguous bool
 	// Selected means that the condition holds for the trade before or after the amendment. If the
 	// trade was not found, it holds for the amendment itself.

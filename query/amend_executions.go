@@ -31,15 +31,15 @@ func compareByTime(x, y *tradeRecord) int {
 
 // An executionKey is what a reference must agree in with its target.
 type executionKey struct {
-	exec         string
-	session, sym uint64
+	exec    string
+	session uint64
 }
 
 // A chainLink is a fill or an amendment.
 type chainLink struct {
 	tradeRecord
-	order string
-	day   uint64
+	order    string
+	day, sym uint64
 }
 
 // executionChains finds the fills of amendments.
@@ -54,6 +54,21 @@ type executionChains struct {
 type chainEnd struct {
 	fill      *chainLink
 	ambiguous bool
+	parent    *chainLink // what the amendment refers to
+	latest    *chainLink // among the amendment and those between it and the fill
+	length    int
+}
+
+// compareAmendments orders amendments by their own records. Nothing amends a busted fill, so a bust wins a tie.
+func compareAmendments(x, y *chainLink) int {
+	return cmp.Or(cmp.Compare(schema.Time(x.rec), schema.Time(y.rec)),
+		cmp.Compare(x.flags&shapes.FlagBust, y.flags&shapes.FlagBust), compareByTime(&x.tradeRecord, &y.tradeRecord))
+}
+
+// compareEnds orders the amendments of a fill. Each follows the one that it refers to, whatever their times: many
+// senders give an amendment the time of the trade.
+func compareEnds(x, y chainEnd) int {
+	return cmp.Or(compareAmendments(x.latest, y.latest), cmp.Compare(x.length, y.length))
 }
 
 // amendExecutions records the edits for a stream of executions.
@@ -66,8 +81,8 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 		return err
 	}
 	a.roles, a.trade = r, r.exec
-	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name)
-	if err := a.bind(fields, "session", "sym"); err != nil {
+	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name, r.sym.Name)
+	if err := a.bind(fields, "session"); err != nil {
 		return err
 	}
 	c := &executionChains{amender: a, byPlace: map[recordPlace]*chainLink{}, targets: map[executionKey][]*chainLink{}}
@@ -88,14 +103,15 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 }
 
 func (c *executionChains) key(id schema.Member, rec []byte) executionKey {
-	return executionKey{textOf(id, rec), numberOf(c.roles.session, rec), numberOf(c.roles.sym, rec)}
+	return executionKey{textOf(id, rec), numberOf(c.roles.session, rec)}
 }
 
 // link returns a copy of a record.
 func (c *executionChains) link(at recordPlace, rec []byte) (*chainLink, error) {
 	r := tradeRecord{rec: slices.Clone(rec), stream: at.stream, seq: at.seq,
 		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
-	l := &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec)}
+	l := &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec),
+		sym: numberOf(c.roles.sym, rec)}
 	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(rec)))
 }
 
@@ -119,7 +135,7 @@ func (c *executionChains) findAmendments(ctx context.Context) error {
 			return err
 		}
 	}
-	slices.SortFunc(c.amendments, func(x, y *chainLink) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
+	slices.SortFunc(c.amendments, compareAmendments)
 	return nil
 }
 
@@ -165,16 +181,47 @@ func (c *executionChains) keepTarget(at recordPlace, rec []byte) (err error) {
 	return err
 }
 
+// How well a record with the right ID fits an amendment, from worst to best.
+const (
+	fitsNot = iota
+	fitsOnlyID
+	fitsDespiteRecord // the order is the same, but the record is later, of another symbol, or a bust
+	fitsDay
+	fitsOrder
+	fitsOrderAndDay
+)
+
+func (l *chainLink) fit(t *chainLink) int {
+	order, day := t.order == l.order, t.day == l.day
+	if schema.Time(t.rec) > schema.Time(l.rec) || t.sym != l.sym || t.flags&shapes.FlagBust != 0 {
+		if order && l.order != "" && (day || t.day < l.day && t.sym == l.sym) {
+			return fitsDespiteRecord
+		}
+		return fitsNot
+	}
+	switch {
+	case order && day:
+		return fitsOrderAndDay
+	case order:
+		return fitsOrder
+	case day:
+		return fitsDay
+	}
+	return fitsOnlyID
+}
+
 // target returns the visible record that an amendment refers to, or nil. The choice is ambiguous if only time
-// decided it, or if the record is of another order and another day.
+// decided it, or if the record contradicts the amendment. Another order may be the one that was replaced, but also a
+// stranger with the ID of a fill from a day that the stream lacks.
 func (c *executionChains) target(l *chainLink, visible func(*tradeRecord) bool) (best *chainLink, ambiguous bool) {
-	rank := func(t *chainLink) int { return int(2*bit(t.order == l.order) + bit(t.day == l.day)) }
+	bestFit := fitsNot
 	for _, t := range c.targets[c.key(c.roles.ref, l.rec)] {
-		switch {
-		case schema.Time(t.rec) > schema.Time(l.rec) || !visible(&t.tradeRecord):
-		case best == nil || rank(t) > rank(best):
-			best, ambiguous = t, rank(t) == 0 && t.order != "" && l.order != ""
-		case rank(t) == rank(best):
+		switch fit := l.fit(t); {
+		case fit == fitsNot || !visible(&t.tradeRecord):
+		case fit > bestFit:
+			best, bestFit = t, fit
+			ambiguous = fit == fitsDespiteRecord || t.order != l.order && t.order != "" && l.order != ""
+		case fit == bestFit:
 			ambiguous = true
 			if compareByTime(&t.tradeRecord, &best.tradeRecord) > 0 {
 				best = t
@@ -200,7 +247,7 @@ func (c *executionChains) follow(ctx context.Context,
 				return nil, err
 			}
 			next, ambiguous := c.target(l, visible)
-			ends[l], path = chainEnd{ambiguous: ambiguous}, append(path, l)
+			ends[l], path = chainEnd{ambiguous: ambiguous, parent: next}, append(path, l)
 			l = next
 		}
 		if l != nil && l.flags == 0 {
@@ -208,6 +255,10 @@ func (c *executionChains) follow(ctx context.Context,
 		}
 		for _, step := range slices.Backward(path) {
 			end.ambiguous = end.ambiguous || ends[step].ambiguous
+			end.parent, end.length = ends[step].parent, end.length+1
+			if end.latest == nil || compareAmendments(step, end.latest) > 0 {
+				end.latest = step
+			}
 			ends[step] = end
 		}
 	}
@@ -235,13 +286,18 @@ func (c *executionChains) checkOpened(ctx context.Context, ends map[*chainLink]c
 // applyAll passes each fill to apply with its amendments, and those without a fill together.
 func (c *executionChains) applyAll(ends map[*chainLink]chainEnd) error {
 	var fills []*chainLink
-	histories := map[*chainLink][]tradeRecord{}
+	histories, previous := map[*chainLink][]tradeRecord{}, map[*chainLink]*chainLink{}
+	slices.SortStableFunc(c.amendments, func(x, y *chainLink) int { return compareEnds(ends[x], ends[y]) })
 	for _, l := range c.amendments {
 		end := ends[l]
-		if histories[end.fill] == nil {
+		before := previous[end.fill]
+		if before == nil {
 			fills = append(fills, end.fill)
 		}
-		l.ambiguous = end.ambiguous
+		// Only the order of import decides between two corrections that have one time and are not chained.
+		tied := before != nil && before != end.parent && l.flags&shapes.FlagBust == 0 &&
+			schema.Time(ends[before].latest.rec) == schema.Time(end.latest.rec)
+		l.ambiguous, previous[end.fill] = end.ambiguous || tied, l
 		histories[end.fill] = append(histories[end.fill], l.tradeRecord)
 	}
 	for _, fill := range fills {
@@ -258,7 +314,7 @@ func (c *executionChains) applyAll(ends map[*chainLink]chainEnd) error {
 
 // inherit gives a correction the fields that identify its fill, and the fill's account if it has none.
 func (r *executionRoles) inherit(correction, fill []byte) {
-	for _, m := range []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day} {
+	for _, m := range []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day, r.sym} {
 		copy(roleBytes(m, correction), roleBytes(m, fill))
 	}
 	if textOf(r.account, correction) == "" {

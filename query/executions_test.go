@@ -53,35 +53,50 @@ func randomExecutions(r *rand.Rand, n int) []shapes.Execution {
 	return list
 }
 
-// naiveFill returns the index of the fill that an amendment leads to, or -1.
-func naiveFill(all []shapes.Execution, at int) int {
-	for range all {
-		a, best := all[at], -1
-		rank := func(i int) []int64 {
-			return []int64{int64(bit(all[i].Order == a.Order)), int64(bit(all[i].Day == a.Day)), all[i].TS, int64(i)}
+// naiveTarget returns the index of the record that an amendment refers to, or -1.
+func naiveTarget(all []shapes.Execution, a shapes.Execution) int {
+	best, bestRank := -1, []int64(nil)
+	for i, e := range all {
+		if e.Kind != shapes.Execute || e.Exec != a.Ref || e.Session != a.Session || e.Flags != 0 && e.Exec == e.Ref {
+			continue
 		}
-		for i, e := range all {
-			if e.Kind == shapes.Execute && e.Exec == a.Ref && e.Session == a.Session && e.Sym == a.Sym &&
-				e.TS <= a.TS && (e.Flags == 0 || e.Exec != e.Ref) &&
-				(best < 0 || slices.Compare(rank(i), rank(best)) > 0) {
-				best = i
+		rank := []int64{int64(4*bit(e.Order == a.Order) + 2*bit(e.Day == a.Day)), e.TS, int64(i)}
+		if e.Sym != a.Sym || e.TS > a.TS || e.Flags == shapes.FlagBust {
+			if e.Order != a.Order || e.Day > a.Day || e.Day < a.Day && e.Sym != a.Sym {
+				continue
 			}
+			rank[0] = 1
 		}
-		if best < 0 || all[best].Flags == 0 {
-			return best
+		if slices.Compare(rank, bestRank) > 0 {
+			best, bestRank = i, rank
 		}
-		at = best
 	}
-	return -1
+	return best
+}
+
+// naiveFill returns the index of the fill that an amendment leads to, or -1, and the amendment's rank among those
+// of the fill.
+func naiveFill(all []shapes.Execution, at int) (fill int, rank []int64) {
+	own := func(i int) []int64 { return []int64{all[i].TS, int64(all[i].Flags), int64(i)} }
+	var latest []int64
+	for length, i := 0, at; length < len(all) && i >= 0; length, i = length+1, naiveTarget(all, all[i]) {
+		if all[i].Flags == 0 {
+			return i, slices.Concat(latest, []int64{int64(length)}, own(at))
+		}
+		if slices.Compare(own(i), latest) > 0 {
+			latest = own(i)
+		}
+	}
+	return -1, nil
 }
 
 // naiveFills returns the amended fills of each list.
 func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
-	all, last := slices.Concat(lists...), map[int]shapes.Execution{}
+	all, last, ranks := slices.Concat(lists...), map[int]shapes.Execution{}, map[int][]int64{}
 	for i, e := range all {
 		if e.Kind == shapes.Execute && e.Flags != 0 {
-			if fill := naiveFill(all, i); e.TS >= last[fill].TS {
-				last[fill] = e
+			if fill, rank := naiveFill(all, i); slices.Compare(rank, ranks[fill]) > 0 {
+				last[fill], ranks[fill] = e, rank
 			}
 		}
 	}
@@ -148,6 +163,48 @@ func TestExecutionsMatchNaiveFills(t *testing.T) {
 		sym1 := slices.DeleteFunc(slices.Concat(fills...), func(e shapes.Execution) bool { return e.Sym != 1 })
 		if booked != 2*bought || d.Missing != int64(len(sym1)) || d.Len() != len(sym1) {
 			t.Fatalf("seed %d: booked %d of 2 × %d; %d missing of %d", seed, booked, bought, d.Missing, len(sym1))
+		}
+	}
+}
+
+func TestAmendmentsWithTheTimeOfTheirTrade(t *testing.T) {
+	report := func(ts int64, exec, ref string, flags uint32, qty int64) shapes.Execution {
+		return shapes.Execution{TS: ts, Kind: shapes.Execute, Order: id40("O"), Exec: id40("%s", exec),
+			Ref: id40("%s", ref), Flags: flags, Px: 1, Qty: qty}
+	}
+	const bust, correct = shapes.FlagBust, shapes.FlagCorrect
+	fill, first := report(5, "F", "", 0, 100), report(5, "A", "F", correct, 70)
+	otherSymbol := report(6, "A", "F", correct, 40)
+	otherOrder, nextDay, namesake := otherSymbol, otherSymbol, report(6, "F", "X", bust, 0)
+	nextDay.Day, namesake.Day = 1, 1
+	otherSymbol.Sym, otherOrder.Order = 1, id40("P")
+	for name, c := range map[string]struct {
+		amendments []shapes.Execution
+		bought     int64 // -1 if it depends on the stored order
+		ambiguous  bool
+	}{
+		"a chain":             {[]shapes.Execution{first, report(5, "B", "A", correct, 30)}, 30, false},
+		"a busted correction": {[]shapes.Execution{first, report(5, "B", "A", bust, 0)}, 0, false},
+		"a busted fill":       {[]shapes.Execution{first, report(5, "B", "F", bust, 0)}, 0, false},
+		"two corrections":     {[]shapes.Execution{first, report(5, "B", "F", correct, 30)}, -1, true},
+		"an earlier time":     {[]shapes.Execution{first, report(4, "B", "A", correct, 30)}, 30, true},
+		"another symbol":      {[]shapes.Execution{otherSymbol}, 40, true},
+		"another order":       {[]shapes.Execution{otherOrder}, 40, true},
+		"a bust's ID reused":  {[]shapes.Execution{namesake, nextDay}, 40, false},
+	} {
+		list := append(c.amendments, fill)
+		for range 2 {
+			slices.Reverse(list)
+			var bought int64
+			ambiguous := false
+			o := AmendmentOptions{OnAmendment: func(a Amendment) { ambiguous = ambiguous || a.Ambiguous }}
+			q := executionsOf(t, list)().Where(And(Eq("sym", 0), Ge("ts", 5)))
+			for _, p := range orPanic(q.Positions(t.Context(), PositionOptions{Amendments: &o})) {
+				bought += int64(p.Bought.num[0])
+			}
+			if c.bought >= 0 && bought != c.bought || ambiguous != c.ambiguous {
+				t.Errorf("%s: bought %d, ambiguous: %v", name, bought, ambiguous)
+			}
 		}
 	}
 }
@@ -231,6 +288,36 @@ func TestLifecyclesOfExecutions(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("seed %d, %s:\n got %q\nwant %q", seed, name, got, want)
 			}
+		}
+	}
+}
+
+func TestOrdersThatShareAnIDStayApart(t *testing.T) {
+	var list []shapes.Execution
+	add := func(kind shapes.Kind, order, client, prior string) {
+		list = append(list, shapes.Execution{TS: int64(len(list)), Kind: kind, Order: id40("%s", order),
+			Client: id40("%s", client), Prior: id40("%s", prior)})
+	}
+	add(shapes.New, "O1", "1", "0")
+	add(shapes.New, "O2", "1", "0")
+	add(shapes.Replace, "O1", "2", "1")
+	add(shapes.Execute, "O2", "1", "")
+	add(shapes.Reject, "0", "R1", "")
+	add(shapes.Reject, "0", "R2", "")
+	add(shapes.Execute, "O3", "NONE", "")
+	add(shapes.Execute, "O4", "NONE", "")
+	add(shapes.Execute, "O5", "5", "0")
+	add(shapes.Execute, "O6", "6", "0")
+	stored := executionsOf(t, list)
+	for name, want := range map[string]string{
+		"O1": "0:0 0:2 ", "O2": "0:1 0:3 ", "1": "0:0 0:2 1:1 1:3 ", "R1": "0:4 ", "O3": "0:6 ", "O5": "0:8 ",
+	} {
+		got := ""
+		for _, e := range orPanic(Lifecycle(t.Context(), stored(), nil, 0, LifecycleOptions{Name: name})) {
+			got += fmt.Sprintf("%d:%d ", e.Order, e.Seq)
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }

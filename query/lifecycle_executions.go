@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -26,6 +27,8 @@ type orderName struct {
 type orderReport struct {
 	tradeRecord
 	session, day uint64
+	order        string       // the sender's ID, or empty
+	accepted     string       // in the record that stands for an order: the sender's ID in the order's record of New
 	names        []orderName  // from prior, order and client, as far as they are set
 	opens        bool         // it is the first record of an order, unless its day has an earlier one
 	amends       bool         // it may be days late, when its IDs belong to others
@@ -43,10 +46,35 @@ func (r *orderReport) root() *orderReport {
 	return r
 }
 
+// join makes two orders one, unless the sender accepted them under different IDs. A drop copy can carry the orders
+// of several clients, who may choose the same ID.
 func (r *orderReport) join(other *orderReport) {
-	if own, root := r.root(), other.root(); own != root {
-		own.parent = root
+	own, root := r.root(), other.root()
+	if own == root || own.accepted != "" && root.accepted != "" && own.accepted != root.accepted {
+		return
 	}
+	own.parent, root.accepted = root, cmp.Or(root.accepted, own.accepted)
+}
+
+// isPlaceholder reports whether senders write id where they have none. "0" can also be a real ID.
+func isPlaceholder(id string) bool {
+	return slices.Contains([]string{"0", "NONE", "N/A", "UNKNOWN"}, strings.ToUpper(id))
+}
+
+// orderIDs returns the IDs that link a record to others. Placeholders would link all orders that have them.
+func (r *executionRoles) orderIDs(rec []byte) (prior, order, client string) {
+	kind := r.kindOf(rec)
+	prior, order, client = textOf(r.prior, rec), r.orderOf(rec), textOf(r.client, rec)
+	if prior == client || isPlaceholder(prior) && kind != shapes.Replace {
+		prior = ""
+	}
+	if isPlaceholder(order) && (kind == shapes.Reject || kind == shapes.Pending) {
+		order = ""
+	}
+	if isPlaceholder(client) && client != "0" {
+		client = ""
+	}
+	return prior, order, client
 }
 
 type orderSearch struct {
@@ -199,12 +227,13 @@ func (s *orderSearch) add(rows *Rows, i int, asked bool) error {
 		return err
 	}
 	roles := s.roles
-	kind, prior := roles.kindOf(rec), textOf(roles.prior, rec)
-	names := []orderName{{prior, true}, {roles.orderOf(rec), false}, {textOf(roles.client, rec), true}}
+	kind := roles.kindOf(rec)
+	prior, order, client := roles.orderIDs(rec)
+	names := []orderName{{prior, true}, {order, false}, {client, true}}
 	s.read[at] = true
 	s.records = append(s.records, &orderReport{
 		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq},
-		session:     numberOf(roles.session, rec), day: numberOf(roles.day, rec),
+		session:     numberOf(roles.session, rec), day: numberOf(roles.day, rec), order: order,
 		names:  slices.DeleteFunc(names, func(n orderName) bool { return n.id == "" }),
 		opens:  prior == "" && (kind == shapes.New || kind == shapes.Pending || kind == shapes.Reject),
 		amends: roles.amends(rec), asked: asked,
@@ -223,7 +252,14 @@ func (s *orderSearch) group() []*orderReport {
 	slices.SortFunc(s.records, func(x, y *orderReport) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
 	last := make(map[scopedName]*orderReport, len(s.records))
 	for _, r := range s.records {
-		r.parent = nil
+		r.parent, r.accepted = nil, ""
+		if r.opens && s.roles.kindOf(r.rec) == shapes.New {
+			r.accepted = r.order
+		}
+		// The sender's ID goes first, because it is the one that other orders do not share.
+		if other := last[scopedName{orderName{id: r.order}, r.session}]; other != nil && other.day == r.day && !r.amends {
+			r.join(other)
+		}
 		var earlier *orderReport
 		for _, name := range r.names {
 			key := scopedName{name, r.session}

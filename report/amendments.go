@@ -75,7 +75,7 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.applied, "applied")
 	ambiguous := "applied to the latest of several trades with the same id"
 	if l.executions {
-		ambiguous = "ambiguous, because order and day do not single out a fill; applied to the latest with the id"
+		ambiguous = "applied to the likeliest fill or in stored order, because IDs, symbols and times are ambiguous"
 	}
 	note(&l.ambiguous, ambiguous)
 	note(&l.unmatched, "left out, because the trade is unknown or was dropped")

@@ -266,6 +266,19 @@ func (x *execution) columns(names ...[]string) ([]printing.ResultColumn, error) 
 	return columns, nil
 }
 
+// checkNamedFields fails if the stream lacks the field that one of the parameters names, perhaps by default.
+func (x *execution) checkNamedFields(params ...string) error {
+	for _, param := range params {
+		if x.args[param] == "" {
+			continue
+		}
+		if _, err := x.columns([]string{"", x.args[param]}); err != nil {
+			return invalid("%v; --%s names another field", err, param)
+		}
+	}
+	return nil
+}
+
 // symbolColumn returns the column and the key of the field sym, or nothing if there is none.
 func (x *execution) symbolColumn() ([]printing.ResultColumn, []printing.Column) {
 	columns, err := x.columns([]string{"sym", "sym"})

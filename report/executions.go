@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -46,14 +47,19 @@ func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, co
 		name, flag, cmp.Or(kind, "kind"), execute)
 }
 
-// preparePositions selects the account of executions, and warns of fills that change no position.
-func (x *execution) preparePositions(ctx context.Context) {
-	snap := x.view.Snapshots[0]
-	if account := roleName(snap, "account"); account != "" && x.args["taker"] == "taker_acct" &&
-		!x.hasField("taker_acct") {
+// useOwnAccount replaces the default of the argument taker by the account of executions.
+func (x *execution) useOwnAccount() {
+	account := roleName(x.view.Snapshots[0], "account")
+	if account != "" && x.args["taker"] == "taker_acct" && !x.hasField("taker_acct") {
 		x.args["taker"] = account
 	}
-	sideless := query.And(query.Eq(roleName(snap, "kind"), int(shapes.Execute)), query.Gt("side", int(shapes.Sell)))
+}
+
+// noteSidelessFills warns of the selected fills that change no position.
+func (x *execution) noteSidelessFills(ctx context.Context) {
+	snap := x.view.Snapshots[0]
+	sideless := query.And(x.holds, query.Eq(roleName(snap, "kind"), int(shapes.Execute)),
+		query.Gt("side", int(shapes.Sell)), query.Gt("qty", 0)) // a bust has no quantity
 	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
 		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
 	}
@@ -114,25 +120,38 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 func (x *execution) noteOrders(events []query.Event) {
 	snap := x.view.Snapshots[0]
 	day, _ := snap.Versions().Member(x.schema, "day")
-	orders, spansDays := min(1, len(events)), false
+	orders := min(1, len(events))
 	for i := 1; i < len(events); i++ {
 		if events[i].Order != events[i-1].Order {
 			orders++
-		} else if !slices.Equal(day.Bytes(events[i].Record), day.Bytes(events[i-1].Record)) {
-			spansDays = true
 		}
 	}
 	if orders == 0 {
 		x.note("no selected record has the id %.70q", x.args["order"])
 	}
 	if orders > 1 {
-		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s or %s",
-			orders, day.Name, roleName(snap, "session"))
+		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s, %s or %s",
+			orders, day.Name, roleName(snap, "session"), cmp.Or(roleName(snap, "order"), "order"))
 	}
-	if spansDays {
+	if sym, ok := snap.Versions().Member(x.schema, "sym"); ok && variesInOrder(events, sym) {
+		x.note("records of several symbols count as one order, and filled adds them up; --where selects one by %s",
+			sym.Name)
+	}
+	if variesInOrder(events, day) {
 		x.note("records of several days count as one order; if the id was reused, --where %s==N shows one day",
 			day.Name)
 	}
+}
+
+// variesInOrder reports whether two events of one order differ in a field.
+func variesInOrder(events []query.Event, m schema.Member) bool {
+	for i := 1; i < len(events); i++ {
+		before, e := events[i-1], events[i]
+		if e.Order == before.Order && !slices.Equal(m.Bytes(e.Record), m.Bytes(before.Record)) {
+			return true
+		}
+	}
+	return false
 }
 
 // noteExecutionScope warns if a reconciliation can have paired equal ExecIDs of different days or sessions.

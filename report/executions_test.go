@@ -83,7 +83,10 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 
 func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 	monday, tuesday := reported(1, shapes.Execute, "7", "A", 5), reported(oneDay+1, shapes.Execute, "7", "A", 5)
+	leg := reported(2, shapes.Execute, "8", "A", 5)
+	leg.Sym, leg.Side = 1, 2
 	streams := map[string]Source{
+		"legs":    newExecutionFeed(t, monday, leg),
 		"monday":  newExecutionFeed(t, reported(0, shapes.New, "6", "A", 9), monday),
 		"tuesday": newExecutionFeed(t, tuesday),
 		"both":    newExecutionFeed(t, monday, reported(oneDay, shapes.New, "6", "A", 9), tuesday),
@@ -121,8 +124,14 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		{"monday", "lifecycle", Args{"order": "NONE"}, 0, "no ID"},
 		{"both", "lifecycle", Args{"order": "A"}, 3, "2 orders"},
 		{"both", "lifecycle", Args{"order": "A", "where": "day == 1"}, 2, "!orders"},
-		{"busted", "levels", nil, 1, "1 ambiguous"},
+		{"busted", "levels", nil, 1, "1 applied to the likeliest"},
 		{"busted", "levels", nil, 1, "1 left out"},
+		{"legs", "lifecycle", Args{"order": "A"}, 2, "several symbols"},
+		{"legs", "positions", nil, 1, "neither buy nor sell"},
+		{"legs", "positions", Args{"where": "sym == 0"}, 1, "!neither"},
+		{"legs", "positions", Args{"maker": "other"}, 0, "--maker names another field"},
+		{"trades", "positions", nil, 0, "--taker names another field"},
+		{"trades", "levels", nil, 0, "--price names another field"},
 		{"monday", "reconcile", Args{"right": "tuesday"}, 2, "1 missing, 1 extra"},
 		{"monday", "reconcile", Args{"right": "tuesday", "ignore": "day"}, 0, "different days"},
 		{"monday", "reconcile", Args{"right": "numbers"}, 0, "!different"},

@@ -42,6 +42,9 @@ func levels(ctx context.Context, x *execution) error {
 	if x.args.flag("sides") {
 		o.Side = "side"
 	}
+	if err := x.checkNamedFields("price", "quantity"); err != nil {
+		return err
+	}
 	columns, keys, err := levelColumns(x, by, o)
 	if err != nil {
 		return err

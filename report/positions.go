@@ -120,7 +120,10 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 
 func positions(ctx context.Context, x *execution) error {
 	if x.holdsExecutions() {
-		x.preparePositions(ctx)
+		x.useOwnAccount()
+	}
+	if err := x.checkNamedFields("taker", "maker"); err != nil {
+		return err
 	}
 	columns, err := x.columns([]string{"account", x.args["taker"]}, []string{"quantity", "qty"},
 		[]string{"cost", "px", "qty"}, []string{"realised", "px", "qty"},
@@ -150,7 +153,9 @@ func positions(ctx context.Context, x *execution) error {
 		empty = false
 		break
 	}
-	if empty && !x.holdsExecutions() {
+	if x.holdsExecutions() {
+		x.noteSidelessFills(ctx)
+	} else if empty {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
 	}
 	p, err := x.begin(append(slices.Insert(columns, 1, symbol...), countColumn("trades")), keys)
