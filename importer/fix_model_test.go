@@ -3,6 +3,7 @@ package importer_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,14 +102,17 @@ func TestFIXCountsEachFillOnce(t *testing.T) {
 	}
 }
 
-// A complete log gives no note, whether it comes at once or in overlapping parts.
+// A complete log gives no note, whether it comes at once or in overlapping parts. The exception is that its few values
+// make some fills look like those of another session or day.
 func TestFIXCompleteLogHasNoNotes(t *testing.T) {
+	twins := regexp.MustCompile("fills with the .* of one .*; both count.*\n")
 	lines, fills := dropCopy(rand.New(rand.NewPCG(1, 1)))
 	for _, size := range []int{len(lines), 25} {
 		s := site{T: t, root: t.TempDir()}
 		for from := 0; from < len(lines); from += size {
 			log := strings.Join(lines[max(from-5, 0):min(from+size, len(lines))], "")
-			if _, notes, err := s.importLogs(direct, importer.Options{}, log, "\n"+log); err != nil || notes != "" {
+			_, notes, err := s.importLogs(direct, importer.Options{}, log, "\n"+log)
+			if err != nil || twins.ReplaceAllString(notes, "") != "" {
 				t.Errorf("from line %d: %q, %v", from, notes, err)
 			}
 		}

@@ -100,7 +100,8 @@ var fixMappings = []fixCase{
 			"expire,0,0,0;expire,0,0,0;pending,0,0,0;memo,0,0,0;memo,0,0,0;memo,0,0,0;execute,0,10,100;cancel,0,0,0"},
 	{name: "amendments", columns: "kind flags ref qty", log: reports("150=H|19=A", "150=G|19=B|32=50",
 		"150=1|20=1|19=C|31=|32=", "150=2|20=2|19=D|32=60", "150=G|19=F|32=0", "150=3|20=2|19=G|32=0"),
-		want: "execute,512,A,100;execute,256,B,50;execute,512,C,0;execute,256,D,60;execute,512,F,0;memo,0,G,0"},
+		want: "execute,512,A,100;execute,256,B,50;execute,512,C,0;execute,256,D,60;execute,512,F,0;memo,0,G,0",
+		note: "corrections with a LastQty of 0: 1"},
 	{name: "status reports and other messages", columns: "exec",
 		log: reports("", "150=I|17=0", "150=1|20=3|17=0", "35=D", "35=9"), want: "E1"},
 	{name: "times", columns: "ts day", log: reports("60=20261012-23:59:59.5", "43=Y|122=20261011-01:00:00.000000001",
@@ -112,6 +113,10 @@ var fixMappings = []fixCase{
 	{name: "instruments", columns: "sym", log: reports("55=0700", "55=[N/A]|48=US123", "55=BRK|65=B", "55=ES|200=202612",
 		"55=ESZ6|200=202612", "55=IBM|541=20261218|201=0|202=150.00"),
 		want: "0700;US123;BRK B;ES 202612;ESZ6;IBM 20261218 P 150"},
+	{name: "roots with digits", columns: "sym", log: reports("55=NK225|200=202612", "55=SR3|200=202703", "55=7203",
+		"55=7203|200=202612|201=1|202=3000", "55=ZN1|200=202612|201=1|202=110", "55=ESZ6 C4500|200=202612|201=1|202=4500",
+		"55=IBM261218C00150000|200=202612|201=1|202=150"),
+		want: "NK225 202612;SR3 202703;7203;7203 202612 C 3000;ZN1 202612 C 110;ESZ6 C4500;IBM261218C00150000"},
 	{name: "groups", columns: "sym px account trader", log: reports("555=2|600=A|637=1|600=B|637=2|"+
 		"453=2|448=007|452=24|448=ANN|452=11", "1=X"),
 		options: importer.Options{Map: []string{"account=448[452=24]", "trader=448[452=11]:char8"}},
@@ -133,14 +138,21 @@ var fixRepeats = []fixCase{
 		log: reports("52=20261012-23:59:59", "17=E1|97=Y|52=20261013-00:00:05"), want: "20261012"},
 	{name: "one ExecID in other sessions, days and orders", columns: "session day order",
 		log:  reports("17=1", "17=1|34=1|49=W", "17=1|34=2|37=P|54=2", "17=1|34=3|75=20261013|43=Y"),
-		want: "V>D,20261012,O;W>D,20261012,O;V>D,20261012,P;V>D,20261013,O"},
+		want: "V>D,20261012,O;W>D,20261012,O;V>D,20261012,P;V>D,20261013,O", note: "in another session or order: at least 1"},
+	{name: "a resend with another ClOrdID", columns: "exec", log: reports("", "17=E1|97=Y|11=C2", "17=E1|97=Y|11="), want: "E1"},
+	{name: "both sides of a cross", columns: "side", log: reports("17=1", "17=1|54=2"), want: "buy;sell"},
+	{name: "orders without an OrderID", columns: "client", log: reports("17=1|37=NONE", "17=1|37=NONE|11=D"), want: "C;D"},
 	{name: "events without ExecIDs", columns: "qty", log: reports("150=D|17=0|38=5", "150=D|17=0|38=4", "150=D|17=0|38=4"),
 		want: "5;4"},
 	{name: "legs", columns: "kind sym", log: reports("442=3|17=1|55=S", "442=2|17=1|55=A|14=7", "442=2|17=1|55=B"),
 		want: "memo,S;execute,A;execute,B"},
 	{name: "summaries", columns: "kind", log: reports("442=3", "442=2"), options: importer.Options{Multileg: "summary"},
 		want: "execute;memo"},
-	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo", note: "only with --multileg summary"},
+	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo", note: "are only memos, and do not count: 1"},
+	{name: "a summary alone beside others", columns: "kind", log: reports("442=3", "442=2", "442=3|37=P"),
+		want: "memo;execute;memo", note: "are only memos, and do not count: 1"},
+	{name: "a bust of the summary alone", columns: "kind", log: reports("442=3", "442=2", "442=3|150=H|19=E1"),
+		want: "memo;execute;memo", note: "are only memos, and do not count: 1"},
 }
 
 var fixNotes = []fixCase{
@@ -154,6 +166,11 @@ var fixNotes = []fixCase{
 	{name: "a bust hides nothing", log: reports("14=200", "150=H|19=E1|14=100"), note: "fills of 100 and CumQty 200"},
 	{name: "a new OrderID", log: reports("14=100", "150=5|37=P|41=C|14=100", "37=P|14=200")},
 	{name: "an OrderID of the day before", log: reports("14=100", "14=100|75=20261013", "14=200|75=20261014")},
+	{name: "a resend before its original", note: "on another day: 1",
+		log: reports("97=Y|60=20261013-00:00:05", "17=E1|60=20261012-23:59:59")},
+	{name: "a replay after midnight", log: reports("52=20261012-23:59:59", "17=E1|52=20261013-00:00:05"), note: "another day: 1"},
+	{name: "a tag that no report has", log: reports(""), options: importer.Options{Map: []string{"market=3000:text"}},
+		note: "no execution report has the tag 3000"},
 	{name: "trade capture", log: reports("", "35=AE"), note: "(35=AE)"},
 	{name: "a clearing hold", log: reports("150=J"), note: "not the ExecType of a trade: 1"},
 	{name: "two instruments", log: reports("48=1", "48=2"), note: "--map sym=55+48"},
@@ -191,6 +208,7 @@ func TestFIXBadReports(t *testing.T) {
 		"31=1.123456789": "31", "32=100000000000": "32", "32=-5": "32", "31=1,5": "31", "20=7": "20", "32=1|32=2": "32",
 		"60=20261012-25:00:00": "60", "60=20260230-10:00:00": "60", "52=": "52", "75=2026-10-12": "75",
 		"60=20261012-10:00:00.0000000001": "60", "37=" + strings.Repeat("x", 41): "37", "17=E1|31=11": "17",
+		"150=D|20=2|19=E1|32=": "32",
 	} {
 		s, log := site{T: t, root: t.TempDir()}, reports("", text, "")
 		report, _, err := s.importLogs(direct, importer.Options{}, log)
@@ -213,7 +231,7 @@ func TestFIXRefusedOptions(t *testing.T) {
 	for _, o := range []importer.Options{
 		{Symbol: "A"}, {Date: "2026-10-12"}, {Zone: "Asia/Tokyo"}, {Key: []string{"exec"}}, {TimeColumn: "52"},
 		{Multileg: "both"}, {Map: []string{"px=44"}}, {Map: []string{"market=LastMkt"}}, {SignedQty: true},
-		{Map: []string{"a=1", "b=2", "c=3"}},
+		{Map: []string{"a=1", "b=2", "c=3"}}, {Map: []string{"exec="}},
 	} {
 		if _, _, err := s.importLogs(direct, o, reports("")); !errors.Is(err, stream.ErrOption) {
 			t.Errorf("%+v: %v", o, err)
@@ -240,6 +258,67 @@ func TestFIXAgain(t *testing.T) {
 				t.Errorf("%s: %+v, %v", r, report, err)
 			}
 		}
+	}
+}
+
+func TestFIXFilesWithoutMessages(t *testing.T) {
+	for _, r := range []route{direct, served} {
+		s := site{T: t, root: t.TempDir()}
+		if _, _, err := s.importLogs(r, importer.Options{}, "", "logon\n"); !strings.Contains(fmt.Sprint(err), "no FIX message") {
+			t.Errorf("%s: %v", r, err)
+		}
+		report, notes, err := s.importLogs(r, importer.Options{}, "", reports(""), "logon\n", "")
+		if err != nil || report.Appended != 1 || !strings.Contains(notes, "it has no FIX message") {
+			t.Errorf("%s: %+v, %q, %v", r, report, notes, err)
+		}
+	}
+}
+
+func TestFIXCountsMultilegInOneWay(t *testing.T) {
+	for first, second := range map[string]string{"legs": "summary", "summary": "legs"} {
+		s, log := site{T: t, root: t.TempDir()}, reports("442=3|55=S", "442=2|55=A")
+		if _, _, err := s.importLogs(direct, importer.Options{Multileg: first}, log); err != nil {
+			t.Fatal(err)
+		}
+		o := importer.Options{Multileg: second, Again: true, Rejects: new(bytes.Buffer)}
+		report, _, err := s.importLogs(direct, o, log)
+		if !strings.Contains(fmt.Sprint(err), "use the same --multileg") || report.Appended > 0 {
+			t.Errorf("%s after %s: %+v, %v", second, first, report, err)
+		}
+	}
+}
+
+// A live feed appends between any two steps of an import, so starting again would never help.
+func TestFIXImportBesideALiveFeed(t *testing.T) {
+	var old []string
+	for range 50 {
+		old = append(old, "37=OLD")
+	}
+	s, fed := site{T: t, root: t.TempDir()}, 0
+	s.with(served, func(db *store.Store) {
+		c := store.Config{Schema: shapes.ExecutionSchema(), Capacity: 4, Durability: stream.Os}
+		must(0, db.Create(t.Context(), "s", c))
+		importLog := func(db *store.Store, log string) importer.Report {
+			o := importer.Options{Preset: "fix", Files: []string{put(t.TempDir(), "drop.log", []byte(log))}}
+			return must(importer.Import(t.Context(), db, "s", o))
+		}
+		feed := func() {
+			fed++
+			importLog(db, reports(fmt.Sprint("17=LIVE", fed)))
+		}
+		feed()
+		steps := 0
+		busy := store.New(hookedBackend{db.Backend(), func() {
+			if steps++; steps%2 == 1 {
+				feed()
+			}
+		}})
+		if report := importLog(busy, reports(old...)); report.Appended != 50 {
+			t.Errorf("%+v", report)
+		}
+	})
+	if stored := s.columns("exec"); fed < 5 || len(stored) != 50+fed {
+		t.Errorf("%d records after %d live ones", len(stored), fed)
 	}
 }
 

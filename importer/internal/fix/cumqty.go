@@ -3,6 +3,7 @@ package fix
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,18 +13,6 @@ import (
 
 // examplesMax is how many cases a note names.
 const examplesMax = 5
-
-// Disagreements are the orders whose fills do not add up to the CumQty of their latest report.
-type Disagreements struct {
-	Count    int
-	Examples []string // the earliest few
-}
-
-// String returns a note for the user.
-func (d Disagreements) String() string {
-	return fmt.Sprintf("orders whose fills do not add up to the sender's CumQty: %d (%s); "+
-		"reports may be missing or counted twice", d.Count, strings.Join(d.Examples, "; "))
-}
 
 // A storedOrder sums up the records that the stream has of one order on one day.
 type storedOrder struct {
@@ -53,6 +42,7 @@ type orderTotal struct {
 	differs  bool // orderTotals.open has the order
 	closed   bool
 	ignored  bool // its CumQty cannot be compared
+	parts    multilegParts
 }
 
 type disagreement struct {
@@ -68,11 +58,12 @@ type orderTotals struct {
 	open     map[uint64]disagreement // by order; a later report may still resolve it
 	settled  int
 	examples []disagreement // of the settled ones
+	lost     int            // multileg orders that have ended with trades that are only memos
 }
 
 // add counts a report that is the first of its execution.
 func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay) {
-	if r.Kind == shapes.Reject || r.Kind == shapes.Pending || isEmpty(t.order.Bytes(rec)) {
+	if r.Kind == shapes.Reject || r.Kind == shapes.Pending || isEmpty(t.order.Bytes(rec)) && !r.Multileg {
 		return // their OrderID and CumQty are often placeholders
 	}
 	ts, qty := schema.Time(rec), int64(0)
@@ -81,7 +72,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	}
 	total, there := t.totals.put(order)
 	if there && t.isAnotherOrder(total, rec, r, today.day, qty) {
-		t.settle(order, total)
+		t.end(order, total)
 		*total, there = orderTotal{}, false
 	}
 	if !there || total.day < today.day {
@@ -89,6 +80,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	}
 	total.filled += qty
 	total.ignored = total.ignored || r.Multileg // legs and summaries count in different units
+	total.parts.add(r)
 	switch {
 	case ts < total.last:
 	case t.isAmendment(rec):
@@ -123,6 +115,7 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 	}
 	total.day, total.compared = today.day, false
 	total.filled += stored.filled
+	total.parts.addStored(stored)
 	total.last = max(total.last, stored.last)
 	replaced := first && r.Kind == shapes.Replace && stored.last == 0
 	older := today.hasOlder && !stored.entered && r.Kind != shapes.New
@@ -167,6 +160,14 @@ func (t *orderTotals) settle(order uint64, total *orderTotal) {
 	delete(t.open, order)
 }
 
+// end takes note of an order that is about to be dropped.
+func (t *orderTotals) end(order uint64, total *orderTotal) {
+	t.settle(order, total)
+	if total.parts.lost() {
+		t.lost++
+	}
+}
+
 func earliest(all []disagreement) []disagreement {
 	slices.SortFunc(all, func(a, b disagreement) int {
 		return cmp.Or(cmp.Compare(a.ts, b.ts), cmp.Compare(a.text, b.text))
@@ -179,7 +180,7 @@ func (t *orderTotals) forget(day Day) {
 	var kept table[orderTotal]
 	for order, total := range t.totals.all() {
 		if total.day == day && (total.closed || total.filled == 0) {
-			t.settle(order, total)
+			t.end(order, total)
 			continue
 		}
 		place, _ := kept.put(order)
@@ -188,14 +189,26 @@ func (t *orderTotals) forget(day Day) {
 	t.totals = kept
 }
 
-func (t *orderTotals) disagreements() Disagreements {
-	all := slices.Clone(t.examples)
-	for _, d := range t.open {
-		all = append(all, d)
+// notes describes the orders whose trades do not add up at present.
+func (t *orderTotals) notes() []string {
+	var notes []string
+	lost := t.lost
+	for _, total := range t.totals.all() {
+		if total.parts.lost() {
+			lost++
+		}
 	}
-	result := Disagreements{Count: t.settled + len(t.open)}
+	if lost > 0 {
+		notes = append(notes, lostNote(lost))
+	}
+	all := slices.AppendSeq(slices.Clone(t.examples), maps.Values(t.open))
+	if len(all) == 0 {
+		return notes
+	}
+	var examples []string
 	for _, d := range earliest(all) {
-		result.Examples = append(result.Examples, d.text)
+		examples = append(examples, d.text)
 	}
-	return result
+	return append(notes, fmt.Sprintf("orders whose fills do not add up to the sender's CumQty: %d (%s); "+
+		"reports may be missing or counted twice", t.settled+len(t.open), strings.Join(examples, "; ")))
 }

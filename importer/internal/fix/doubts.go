@@ -11,17 +11,11 @@ import (
 type Doubts struct {
 	unread  int // messages of other types that may hold trades
 	unclear int // reports with an ExecType that may be a trade
+	emptied int // corrections to a quantity of 0
 
-	// multileg has, by session, whether fills of multileg instruments were counted, and how many were not.
-	multileg map[int64]*multilegFills
 	// securities has the SecurityID of the fills of each symbol.
 	securities map[int64]string
 	shared     string // a symbol that has several
-}
-
-type multilegFills struct {
-	counted         bool
-	legs, summaries int // that are memos
 }
 
 // Skip takes note of a message that gives no record.
@@ -36,8 +30,8 @@ func (d *Doubts) See(l *Layout, rec []byte, m *Message, r *Report) {
 	if r.Unclear {
 		d.unclear++
 	}
-	if r.Leg || r.Summary {
-		d.seeMultileg(l.get(rec, &l.session), r)
+	if r.Emptied {
+		d.emptied++
 	}
 	if r.Kind != shapes.Execute || !m.has(securityID) || d.shared != "" {
 		return
@@ -56,25 +50,6 @@ func (d *Doubts) See(l *Layout, rec []byte, m *Message, r *Report) {
 	d.securities[sym] = string(m.value(securityID))
 }
 
-func (d *Doubts) seeMultileg(session int64, r *Report) {
-	if d.multileg == nil {
-		d.multileg = map[int64]*multilegFills{}
-	}
-	fills := d.multileg[session]
-	if fills == nil {
-		fills = &multilegFills{}
-		d.multileg[session] = fills
-	}
-	switch {
-	case r.Kind == shapes.Execute:
-		fills.counted = true
-	case r.Leg:
-		fills.legs++
-	default:
-		fills.summaries++
-	}
-}
-
 // Notes returns a note for each kind of doubt.
 func (d *Doubts) Notes() []string {
 	var notes []string
@@ -86,20 +61,8 @@ func (d *Doubts) Notes() []string {
 		notes = append(notes, fmt.Sprintf("reports that have a LastQty but not the ExecType of a trade: %d; "+
 			"they are stored as memos", d.unclear))
 	}
-	var legs, summaries int
-	for _, fills := range d.multileg {
-		if !fills.counted {
-			legs += fills.legs
-			summaries += fills.summaries
-		}
-	}
-	if summaries > 0 {
-		notes = append(notes, fmt.Sprintf("multileg summaries in sessions without reports of legs: %d; they are stored "+
-			"as memos, and count as trades only with --multileg summary", summaries))
-	}
-	if legs > 0 {
-		notes = append(notes, fmt.Sprintf("fills of legs in sessions without multileg summaries: %d; they are stored "+
-			"as memos, and count as trades only with --multileg legs", legs))
+	if d.emptied > 0 {
+		notes = append(notes, fmt.Sprintf("corrections with a LastQty of 0: %d; they are stored as busts", d.emptied))
 	}
 	if d.shared != "" {
 		notes = append(notes, "a symbol has several SecurityIDs: "+d.shared+

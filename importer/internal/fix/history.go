@@ -1,7 +1,6 @@
 package fix
 
 import (
-	"encoding/binary"
 	"errors"
 	"hash/maphash"
 	"iter"
@@ -13,7 +12,7 @@ import (
 
 // ErrOtherValues means that a trade has the IDs of an earlier one, and not its values.
 var ErrOtherValues = errors.New("an earlier report of this session, day and order has this ExecID, " +
-	"but another symbol, side, price, quantity or ExecRefID")
+	"but another symbol, price, quantity or ExecRefID")
 
 // A Stream has the records that were stored before a History began.
 type Stream interface {
@@ -36,22 +35,17 @@ const (
 // A History admits each execution once, however it is repeated: by a resend, in another log or in the stream.
 // Sequence numbers and flags cannot decide that, because a resend may be the only copy, and a second log has none.
 //
-// An execution is identified by its session, its trading day and its ExecID. Senders also share an ExecID between the
-// sides of a cross and between legs, or restart their numbers within what looks like one day. So the order's IDs and
-// a leg's symbol are part of the identity too, and it errs towards keeping a fill.
-//
 // Only the days in use are in memory. Others are read again from the stream and from a temporary file.
 type History struct {
-	*Layout
+	hasher
 	stream Stream
-	seed   maphash.Seed
-	key    []byte // scratch
 
 	days    []*tradingDay // the one that was used last is first
 	daysMax int
 	evicted map[Day]bool
 	spill   *spill // nil if the stream yields the admitted records too
 	orders  orderTotals
+	twins   twins
 }
 
 // A tradingDay has the hashes of the executions of one day.
@@ -59,7 +53,9 @@ type tradingDay struct {
 	day        Day
 	executions table[execution]
 	stored     table[storedOrder] // by the hash of the order
+	samples    table[uint64]      // the orders of the first fills
 	hasOlder   bool               // the stream has earlier days
+	hasUnsure  bool               // one of the fills may belong to another day
 }
 
 type execution struct {
@@ -70,7 +66,8 @@ type execution struct {
 // NewHistory returns a history that begins with the records of a stream. If live, the caller admits only records that
 // it has appended, and stream yields those too.
 func NewHistory(l *Layout, stream Stream, live bool) *History {
-	h := &History{Layout: l, stream: stream, seed: maphash.MakeSeed(), daysMax: 2, evicted: map[Day]bool{}}
+	h := &History{stream: stream, daysMax: 2, evicted: map[Day]bool{}}
+	h.hasher = hasher{Layout: l, seed: maphash.MakeSeed()}
 	h.orders.Layout = l
 	if !live {
 		h.spill = &spill{}
@@ -94,15 +91,14 @@ func (h *History) Check(rec []byte, r *Report) (Verdict, error) { return h.decid
 
 func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) {
 	day, ts := Day(h.get(rec, &h.day)), schema.Time(rec)
-	order := h.hashOrder(rec)
-	identity, values := h.hashExecution(rec, order)
-	h.orders.totals.prefetch(order)
+	hashed := h.hash(rec)
+	h.orders.totals.prefetch(hashed.order)
 	if r.MayBeOld {
 		before, err := h.use(day.previous(), ts)
 		if err != nil {
 			return 0, err
 		}
-		if e := before.executions.find(identity); e != nil && e.Values == values {
+		if e := before.executions.find(hashed.identity); e != nil && e.Values == hashed.values {
 			return e.verdict(), nil
 		}
 	}
@@ -110,18 +106,39 @@ func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) 
 	if err != nil {
 		return 0, err
 	}
-	e := today.executions.find(identity)
+	if r.Kind == shapes.Memo && (r.Leg || r.Summary) {
+		asTrade := h.hashAs(rec, shapes.Execute, uint64(r.TradeFlags))
+		if e := today.executions.find(asTrade.identity); e != nil && e.Stored {
+			return 0, ErrOtherMultileg
+		}
+	}
+	e := today.executions.find(hashed.identity)
 	switch {
-	case e != nil && e.Values != values:
+	case e != nil && e.Values != hashed.values:
 		return 0, ErrOtherValues
 	case e != nil:
 		return e.verdict(), nil
 	case remember:
-		e, _ = today.executions.put(identity)
-		e.Values = values
-		h.orders.add(rec, r, order, today)
+		e, _ = today.executions.put(hashed.identity)
+		e.Values = hashed.values
+		h.orders.add(rec, r, hashed.order, today)
+		if r.Kind == shapes.Execute {
+			h.twins.see(hashed, r, h.days)
+		}
 	}
 	return First, nil
+}
+
+// MayHaveAdmitted reports whether a record that someone else has appended may be of an execution that the History
+// has admitted.
+func (h *History) MayHaveAdmitted(rec []byte) bool {
+	identity := h.hash(rec).identity
+	for _, d := range h.days {
+		if e := d.executions.find(identity); e != nil && !e.Stored {
+			return true
+		}
+	}
+	return h.evicted[Day(h.get(rec, &h.day))]
 }
 
 // AddStored adds a record that someone else has appended to the stream of a live History.
@@ -139,16 +156,18 @@ func (h *History) AddStored(rec []byte) {
 
 // addStored adds a record of the stream to its day, unless that has it, and returns the hash of its order.
 func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
-	order = h.hashOrder(rec)
-	identity, values := h.hashExecution(rec, order)
-	e, there := d.executions.put(identity)
+	hashed := h.hash(rec)
+	e, there := d.executions.put(hashed.identity)
 	if there {
-		return order
+		return hashed.order
 	}
-	*e = execution{Values: values, Stored: true}
-	stored, _ := d.stored.put(order)
+	*e = execution{Values: hashed.values, Stored: true}
+	stored, _ := d.stored.put(hashed.order)
 	stored.add(h.Layout, rec)
-	return order
+	if h.isFill(rec) {
+		d.sample(hashed)
+	}
+	return hashed.order
 }
 
 func (e *execution) verdict() Verdict {
@@ -156,39 +175,6 @@ func (e *execution) verdict() Verdict {
 		return Stored
 	}
 	return Repeated
-}
-
-// hashOrder returns the hash of a record's session and OrderID.
-func (h *History) hashOrder(rec []byte) uint64 {
-	h.key = binary.LittleEndian.AppendUint64(h.key[:0], uint64(h.get(rec, &h.session)))
-	h.key = append(h.key, h.order.Bytes(rec)...)
-	return maphash.Bytes(h.seed, h.key)
-}
-
-// hashExecution returns the hashes of what identifies an execution within a day, and of its other values.
-func (h *History) hashExecution(rec []byte, order uint64) (identity uint64, values uint32) {
-	le := binary.LittleEndian
-	kind, flags, sym := h.kindOf(rec), uint64(h.get(rec, &h.flags)), uint64(h.get(rec, &h.sym))
-	key := le.AppendUint64(h.key[:0], uint64(h.get(rec, &h.px)))
-	key = le.AppendUint64(key, uint64(h.get(rec, &h.qty)))
-	key = le.AppendUint64(key, sym<<8|uint64(h.get(rec, &h.side)))
-	key = append(key, h.ref.Bytes(rec)...)
-	all := maphash.Bytes(h.seed, key)
-
-	// Order events often have the ExecID 0, so their values tell them apart. Nothing is counted twice if one repeats.
-	extra := all
-	if kind == shapes.Execute && flags&shapes.FlagImplied != 0 {
-		extra = sym
-	} else if kind == shapes.Execute {
-		extra = 0
-	}
-	key = le.AppendUint64(key[:0], order)
-	key = le.AppendUint64(key, extra)
-	key = le.AppendUint64(key, flags&(shapes.FlagBust|shapes.FlagCorrect)<<8|uint64(kind))
-	key = append(key, h.exec.Bytes(rec)...)
-	key = append(key, h.client.Bytes(rec)...)
-	h.key = key
-	return maphash.Bytes(h.seed, key), uint32(all)
 }
 
 // use returns a day, and reads it if it is not in memory.
@@ -247,5 +233,5 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 	return d, h.spill.read(d)
 }
 
-// Disagreements returns the orders whose fills do not add up to their CumQty at present.
-func (h *History) Disagreements() Disagreements { return h.orders.disagreements() }
+// Notes returns what the user should know about the reports so far.
+func (h *History) Notes() []string { return append(h.twins.notes(), h.orders.notes()...) }

@@ -47,7 +47,7 @@ func (l *Layout) isFill(rec []byte) bool {
 }
 
 func (l *Layout) isAmendment(rec []byte) bool {
-	return l.get(rec, &l.flags)&(shapes.FlagBust|shapes.FlagCorrect) != 0
+	return l.get(rec, &l.flags)&amendmentFlags != 0
 }
 
 func (l *Layout) kindOf(rec []byte) shapes.Kind { return shapes.Kind(l.get(rec, &l.kind)) }

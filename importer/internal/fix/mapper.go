@@ -11,6 +11,8 @@ import (
 	"example.com/ledger/shapes"
 )
 
+var errRepeatedTag = errors.New("it appears with several values, and only one can be the order's")
+
 // MapperOptions configure a Mapper.
 type MapperOptions struct {
 	// Parser returns the parser of a field that holds decimals or, with strings, the codes of a dictionary.
@@ -91,7 +93,7 @@ func (p *Mapper) Rounded() uint64 { return p.clock.rounded }
 func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 	*r = Report{}
 	if several := m.repeated & p.single; several != 0 {
-		return m.wrong(slot(bits.TrailingZeros64(several)), errors.New("it appears with several values"))
+		return m.wrong(slot(bits.TrailingZeros64(several)), errRepeatedTag)
 	}
 	if err := r.describe(m, p.countSummaries); err != nil {
 		return err
@@ -132,6 +134,7 @@ func (p *Mapper) putTime(rec []byte, m *Message, r *Report) error {
 		return m.wrong(from, err)
 	}
 	schema.PutTime(rec, ts)
+	r.UnsureDay = r.Resent || from != transactTime
 	day := p.clock.day
 	if m.has(tradeDate) {
 		if err := p.tradeDate.parse(m.value(tradeDate)); err != nil {

@@ -3,6 +3,7 @@ package fix
 import (
 	"bytes"
 	"errors"
+	"strings"
 
 	"example.com/ledger/shapes"
 )
@@ -13,17 +14,21 @@ var errMissing = errors.New("the message lacks this tag")
 type Report struct {
 	Kind  shapes.Kind
 	Flags uint32
+	// TradeFlags are the flags that the memo of a leg or a summary would have if it counted.
+	TradeFlags uint32
 
 	CumQty    int64 // in the steps of the field qty
 	HasCumQty bool
 	Closed    bool // the order is no longer working
 
-	Resent   bool // PossDupFlag or PossResend is set
-	MayBeOld bool // it may repeat a report of the day before under a new time
-	Multileg bool // it is about a multileg instrument or one of its legs
-	Leg      bool // it is the fill of one leg, whether or not that counts
-	Summary  bool // it is the fill of a multileg instrument as a whole, whether or not that counts
-	Unclear  bool // it has a LastQty, and an ExecType that may or may not be a trade
+	Resent    bool // PossDupFlag or PossResend is set
+	MayBeOld  bool // it may repeat a report of the day before under a new time
+	UnsureDay bool // it is resent or lacks a TransactTime, so another copy may have another day
+	Multileg  bool // it is about a multileg instrument or one of its legs
+	Leg       bool // it is the fill of one leg, whether or not that counts
+	Summary   bool // it is the fill of a multileg instrument as a whole, whether or not that counts
+	Unclear   bool // it has a LastQty, and an ExecType that may or may not be a trade
+	Emptied   bool // it corrects a fill to a quantity of 0
 }
 
 // orderEvents are the kinds by ExecType, or by OrdStatus in FIX 4.0, which shares its codes.
@@ -59,10 +64,10 @@ func (r *Report) classify(m *Message) error {
 		r.Flags = shapes.FlagBust
 	case (event == 'G' || transaction == '2') && traded:
 		r.Flags = shapes.FlagCorrect
-	case (event == 'G' || isFill) && !m.has(lastQty):
+	case (event == 'G' || isFill || transaction == '2' && !isZero(m.value(lastPx))) && !m.has(lastQty):
 		return m.wrong(lastQty, errMissing)
-	case event == 'G' || isFill && transaction == '2': // the fill is corrected to nothing
-		r.Flags = shapes.FlagBust
+	case event == 'G' || isFill && transaction == '2':
+		r.Flags, r.Emptied = shapes.FlagBust, true
 	case isFill && traded:
 	case event == 0:
 		return m.wrong(execType, errMissing)
@@ -89,11 +94,13 @@ func (r *Report) describe(m *Message, countSummaries bool) error {
 	r.Multileg = part == '2' || part == '3'
 	r.Leg = part == '2' && r.Kind == shapes.Execute
 	r.Summary = part == '3' && r.Kind == shapes.Execute
-	if r.Leg && countSummaries || r.Summary && !countSummaries {
-		r.Kind, r.Flags = shapes.Memo, 0
-	}
 	if part == '2' {
 		r.Flags |= shapes.FlagImplied
+	}
+	r.TradeFlags = r.Flags
+	if r.Leg && countSummaries || r.Summary && !countSummaries {
+		r.Kind = shapes.Memo
+		r.Flags &^= amendmentFlags
 	}
 	r.Resent = m.char(possDupFlag) == 'Y' || m.char(possResend) == 'Y'
 	switch m.char(ordStatus) {
@@ -117,8 +124,7 @@ func sideOf(m *Message) (shapes.Side, error) {
 }
 
 // appendSymbol appends the name of a report's instrument. Many senders give only the root of a future or an option as
-// its Symbol, so the terms of the contract are added, as in "IBM 202403 C 150". A Symbol that ends with a digit, such
-// as ESH4, names its contract already.
+// its Symbol, so the terms of the contract are added, as in "IBM 202403 C 150".
 func appendSymbol(b []byte, m *Message) []byte {
 	root := m.value(symbol)
 	if len(root) == 0 || string(root) == "[N/A]" {
@@ -126,7 +132,8 @@ func appendSymbol(b []byte, m *Message) []byte {
 	}
 	b = append(b, root...)
 	b = appendWord(b, m.value(symbolSfx))
-	if root[len(root)-1]-'0' <= 9 {
+	strike := m.value(strikePrice)
+	if namesContract(root, !isZero(strike)) {
 		return b
 	}
 	if m.has(maturityMonthYear) {
@@ -135,7 +142,6 @@ func appendSymbol(b []byte, m *Message) []byte {
 	} else {
 		b = appendWord(b, m.value(maturityDate))
 	}
-	strike := m.value(strikePrice)
 	if isZero(strike) {
 		return b
 	}
@@ -149,6 +155,24 @@ func appendSymbol(b []byte, m *Message) []byte {
 		strike = bytes.TrimSuffix(bytes.TrimRight(strike, "0"), []byte("."))
 	}
 	return appendWord(b, strike)
+}
+
+// namesContract reports whether a Symbol has the terms of its contract already, as ESH4, ESH24, ESH4 C4500 and
+// IBM240315C00150000 do. Roots end with digits too: NK225, SR3, 7203, and ZN1 of weekly options.
+func namesContract(symbol []byte, isOption bool) bool {
+	const monthCodes, rootMax = "FGHJKMNQUVXZ", 12
+	end := len(symbol)
+	for end > 0 && symbol[end-1]-'0' <= 9 {
+		end--
+	}
+	switch digits := len(symbol) - end; {
+	case digits == 0 || end == 0:
+		return false
+	case len(symbol) > rootMax || bytes.IndexByte(symbol, ' ') >= 0:
+		return true
+	default:
+		return !isOption && digits <= 2 && strings.IndexByte(monthCodes, symbol[end-1]) >= 0
+	}
 }
 
 func appendWord(b, word []byte) []byte {

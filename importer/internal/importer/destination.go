@@ -50,12 +50,12 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		im.known = &known{keys: k}
 	} else if im.o.Dedupe {
 		if err := im.findEnds(ctx); err != nil {
-			return fmt.Errorf("--dedupe reads the stream: %w", err)
+			return fmt.Errorf("%s reads the stream: %w", im.o.comparer(), err)
 		}
 	}
 	if im.o.Dedupe { // for admit
 		if err := im.findRemovals(ctx); err != nil {
-			return fmt.Errorf("--dedupe reads the stream: %w", err)
+			return fmt.Errorf("%s reads the stream: %w", im.o.comparer(), err)
 		}
 	}
 	if !im.direct {
@@ -117,7 +117,7 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true}) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
 				if errors.Is(err, stream.ErrTiered) {
-					im.o.Note("--dedupe cannot check all of %s, and may append duplicates: %v", part.Name(), err)
+					im.o.Note("%s cannot check all of %s, and may append duplicates: %v", im.o.comparer(), part.Name(), err)
 				}
 				continue
 			}

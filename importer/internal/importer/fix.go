@@ -3,7 +3,6 @@ package importer
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -83,6 +82,11 @@ func settleFIXRules(p *Preset) error {
 			return fmt.Errorf("the field %s cannot be mapped or set with --preset fix", field)
 		}
 	}
+	for _, field := range []string{"exec", "sym"} {
+		if slices.Contains(p.Drop, field) {
+			return fmt.Errorf("--preset fix cannot leave out the field %s", field)
+		}
+	}
 	for i, rule := range p.Rules {
 		holdsStrings := slices.Contains([]string{"account", "sym", "session"}, rule.To)
 		if holdsStrings && rule.As.about == Decimal().about {
@@ -136,13 +140,16 @@ type fixDecoder struct {
 	// These are nil if the input has been read before.
 	sequences *fix.Sequences
 	doubts    *fix.Doubts
+	total     *uint64 // of the messages in all inputs
 
 	names    []string
 	tags     []fix.Column
+	found    []bool // by tag: a report has had it
 	cells    []string
 	scratch  []byte
 	report   fix.Report // of the current record
 	messages uint64
+	reports  uint64
 }
 
 // A fixScanner is a *fix.Scanner or a *fix.Ahead.
@@ -186,6 +193,7 @@ func (d *fixDecoder) bind(p Preset) error {
 		d.tags = append(d.tags, column)
 	}
 	d.cells = make([]string, len(d.names))
+	d.found = make([]bool, len(d.names))
 	p.Empty = map[string]string{}
 	for _, rule := range p.Rules {
 		if _, optional := d.r.versions.optional(rule.To); rule.From != "" && !optional {
@@ -210,9 +218,6 @@ func (d *fixDecoder) text() []byte { return d.scanner.Text() }
 
 func (d *fixDecoder) decode(rec []byte) error {
 	m, err := d.scanner.Next()
-	if errors.Is(err, io.EOF) && d.messages == 0 && d.r.rejected == 0 {
-		return errors.New("it has no FIX message: none of its text begins with 8=FIX and a version")
-	}
 	if err != nil {
 		return asRowError(err)
 	}
@@ -231,12 +236,14 @@ func (d *fixDecoder) decodeMessage(rec []byte, m *fix.Message) error {
 		}
 		return errNoRecord
 	}
+	d.reports++
 	for i, column := range d.tags {
 		var err error
 		if d.scratch, err = column.Append(d.scratch[:0], m); err != nil {
 			return asRowError(err)
 		}
 		d.cells[i] = string(d.scratch)
+		d.found[i] = d.found[i] || len(d.scratch) > 0
 	}
 	if !d.r.wanted(d.cells) {
 		return errNoRecord
@@ -255,7 +262,21 @@ func (d *fixDecoder) decodeMessage(rec []byte, m *fix.Message) error {
 	return nil
 }
 
-func (d *fixDecoder) finish(r *rowReader) { r.env.tally.Add(d.mapper.Rounded()) }
+// finish accepts a file without messages, because engines leave such files among their logs.
+func (d *fixDecoder) finish(r *rowReader) {
+	r.env.tally.Add(d.mapper.Rounded())
+	if d.total != nil {
+		*d.total += d.messages + r.rejected
+	}
+	if d.messages+r.rejected == 0 {
+		r.env.notes = append(r.env.notes, "it has no FIX message")
+	}
+	for i, name := range d.names {
+		if d.reports > 0 && !d.found[i] {
+			r.env.notes = append(r.env.notes, "no execution report has the tag "+name)
+		}
+	}
+}
 
 // asRowError converts the error of one message, and returns any other as it is.
 func asRowError(err error) error {

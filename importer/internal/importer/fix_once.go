@@ -25,6 +25,8 @@ const attemptsMax = 5
 // errOvertaken means that the stream has records that the import has not compared its own with.
 var errOvertaken = errors.New("another client appended records that the import has not compared; run it again")
 
+var errNoFIX = errors.New("there is no FIX message: no text begins with 8=FIX and a version")
+
 var errAppendTime = fmt.Errorf("%w: the stream replaces the times of records, and FIX reports need their own",
 	stream.ErrOption)
 
@@ -33,6 +35,7 @@ type fixChecks struct {
 	history   *fix.History // nil before the first record
 	sequences fix.Sequences
 	doubts    fix.Doubts
+	messages  uint64 // good and bad ones
 }
 
 // watchFIX lets a reader contribute to the checks, unless its input has done so before.
@@ -42,7 +45,7 @@ func (im *importer) watchFIX(r *rowReader) {
 		return
 	}
 	r.in.watched = true
-	d.sequences, d.doubts = &im.fix.sequences, &im.fix.doubts
+	d.sequences, d.doubts, d.total = &im.fix.sequences, &im.fix.doubts, &im.fix.messages
 	im.fix.sequences.BeginFile()
 }
 
@@ -97,6 +100,48 @@ func (im *importer) refuseOvertaken(s *stream.Stream, inputs []input) error {
 	return nil
 }
 
+// passUnrelated moves the expected end of target i past the records that others have appended, such as a live drop
+// copy. It reports false if there are none, or if one of them may be an execution that this import appends too.
+func (s *sender) passUnrelated(ctx context.Context, i int) bool {
+	part, ok := s.targets[i].(*store.Stream)
+	if !ok || s.im.fix.history == nil {
+		return false
+	}
+	end := s.expected[i]
+	unrelated := scanRows(ctx, part, store.ScanRequest{From: new(end)}, func(rec []byte, err error) bool {
+		if err != nil || s.im.hasNewCodes(rec) || s.im.fix.history.MayHaveAdmitted(rec) {
+			return false
+		}
+		end = stream.Seq(schema.Seq(rec) + 1)
+		return true
+	})
+	if !unrelated || end == s.expected[i] {
+		return false
+	}
+	s.expected[i] = end
+	return true
+}
+
+// hasNewCodes reports whether a stored record has a session or symbol that the stream lacked when the import began.
+// The History knows that one under a provisional code.
+func (im *importer) hasNewCodes(rec []byte) bool {
+	for _, name := range []string{"session", "sym"} {
+		field, _ := im.schema.Member(im.versions.current(name))
+		if im.schema.Uint(rec, field.Index) > uint64(im.texts[im.dict.OriginalName(field.Name)]) {
+			return true
+		}
+	}
+	return false
+}
+
+// comparer names in messages what compares the rows with the stream.
+func (o Options) comparer() string {
+	if o.Preset.fix != nil {
+		return "--preset fix"
+	}
+	return "--dedupe"
+}
+
 // mayRepeat reports whether a FIX import that another client has overtaken can simply be run again.
 func (o Options) mayRepeat(r Report, err error) bool {
 	overtaken := errors.Is(err, errOvertaken) || errors.Is(err, stream.ErrSeqMismatch)
@@ -112,10 +157,7 @@ func (c *fixChecks) notes() []string {
 	if c.history == nil {
 		return notes
 	}
-	if d := c.history.Disagreements(); d.Count > 0 {
-		notes = append(notes, d.String())
-	}
-	return notes
+	return append(notes, c.history.Notes()...)
 }
 
 func (c *fixChecks) close() error {

@@ -356,6 +356,8 @@ func nothingButForeign(name string, r *rowReader, good uint64) error {
 // gave it expects other times than those that come out.
 func (im *importer) useless() error {
 	switch {
+	case im.o.Preset.fix != nil && im.fix.messages == 0:
+		return errNoFIX
 	case im.stats.r.Records == 0:
 	case im.o.Date != "" && !im.usedDate:
 		return errors.New("--date does not apply: all times have a date")

@@ -111,7 +111,7 @@ func (im *importer) checkRemoved(in *input, earliest int64) error {
 // checkRemovals applies checkRemoved to the checked inputs that have rows to append.
 func (im *importer) checkRemovals(ctx context.Context, inputs []input) error {
 	if err := im.findRemovals(ctx); err != nil {
-		return fmt.Errorf("--dedupe reads the stream: %w", err)
+		return fmt.Errorf("%s reads the stream: %w", im.o.comparer(), err)
 	}
 	for i := range inputs {
 		in := &inputs[i]

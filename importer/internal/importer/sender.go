@@ -203,6 +203,11 @@ func (s *sender) append(ctx context.Context, i int, rows []byte, o stream.Append
 	}
 	o.At = new(s.expected[i])
 	done, err := s.targets[i].AppendWith(ctx, rows, o)
+	for errors.Is(err, stream.ErrSeqMismatch) && s.passUnrelated(ctx, i) {
+		s.waits = true // one record of the other client would end a pipeline
+		o.At = new(s.expected[i])
+		done, err = s.targets[i].AppendWith(ctx, rows, o)
+	}
 	return done, s.advance(i, done, err)
 }
 
@@ -211,7 +216,8 @@ func (s *sender) advance(i int, done []store.Appended, err error) error {
 	if err == nil && done[0].First == s.expected[i] {
 		s.expected[i] = done[0].End
 	} else if errors.Is(err, stream.ErrSeqMismatch) {
-		err = fmt.Errorf("another client appended records that --dedupe has not compared; run it again: %w", err)
+		err = fmt.Errorf("another client appended records that %s has not compared; run it again: %w",
+			s.im.o.comparer(), err)
 	}
 	return err
 }

@@ -128,7 +128,7 @@ func (im *importer) sameWay(in *input, old *position) error {
 	}
 	if im.o.Preset.fix != nil {
 		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
-			"lacks", in.name, old.Mapping)
+			"lacks, but all of them if the IDs or the session are mapped differently", in.name, old.Mapping)
 	}
 	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
 		"it is appended once more", in.name, old.Mapping)
