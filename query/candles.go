@@ -115,6 +115,9 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 func (q *Query) priced(prices ...string) *Query {
 	priced := *q
 	priced.nulls = maps.Clone(q.nulls)
+	if unpriced, ok := Unpriced(q.s); ok && slices.Contains(prices, "px") {
+		priced.Where(Not(unpriced))
+	}
 	for _, f := range prices {
 		if _, ok := q.nulls[f]; ok {
 			priced.Where(q.notNull(f))

@@ -81,6 +81,7 @@ func bars(ctx context.Context, x *execution) error {
 		return err
 	}
 	c.amendments.note(ctx, q)
+	x.noteUnpriced(ctx, o.Price, unpricedLeftOut)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err

@@ -154,6 +154,7 @@ func candles(ctx context.Context, x *execution) error {
 		return err
 	}
 	c.amendments.note(ctx, q)
+	x.noteUnpriced(ctx, c.options.Price, unpricedLeftOut)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err

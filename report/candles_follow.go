@@ -75,6 +75,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	first, open := f.ends == nil, f.newest
 	if first {
 		f.amendments.noteUnapplied(ctx, f.view.Snapshots[0], q)
+		f.noteUnpriced(ctx, f.options.Price, unpricedLeftOut)
 	}
 	f.amendments.noteCounts()
 	oldest := int64(math.MaxInt64)

@@ -69,6 +69,7 @@ func levels(ctx context.Context, x *execution) error {
 		return err
 	}
 	amendments.note(ctx, q)
+	x.noteUnpriced(ctx, o.Price, unpricedAtZero)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
