@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -88,23 +87,22 @@ func (r *rowReader) bind(p Preset) error {
 			r.unused = append(r.unused, name)
 		}
 	}
-	for _, f := range r.schema.Members() {
-		if value, _ := r.versions.optional(f.Name); !b.filled[f.Name] && value == 0 {
-			r.unfilled = append(r.unfilled, f.Name)
-		}
-	}
+	r.findUnfilled(func(field string) bool { return b.filled[field] })
 	b.settleFolders()
 	return b.check(p)
 }
 
+// findUnfilled lists the fields that stay 0.
+func (r *rowReader) findUnfilled(filled func(field string) bool) {
+	for _, f := range r.schema.Members() {
+		if value, _ := r.versions.optional(f.Name); !filled(f.Name) && value == 0 {
+			r.unfilled = append(r.unfilled, f.Name)
+		}
+	}
+}
+
 // rules binds all rules.
 func (b *binder) rules(rules []Rule, p Preset) (err error) {
-	e := &b.r.env
-	e.round, e.tally = p.Round, new(atomic.Uint64)
-	e.ends = append(e.ends, func() error {
-		e.rounded = e.tally.Load()
-		return nil
-	})
 	if p.SignedQty {
 		if rules, err = b.withSignedSide(rules); err != nil {
 			return err

@@ -68,7 +68,7 @@ func (f *Settings) settleProtocol(p *Preset) error {
 		nameIf(f.TimeColumn != "", "time-column"),
 		nameIf(f.DateColumn != "", "date-column"),
 		nameIf(f.Values.TimeFormat != "", "time-format"),
-		nameIf(f.Values.Fold != "", "fold"),
+		nameIf(f.Values.Fold != "" && p.fix != nil, "fold"), // its times are in UTC
 		nameIf(f.Values.Numbers != values.Numbers{}, "decimal, --thousands or --currency"),
 		nameIf(f.Values.SignedQty, "signed-qty"),
 		nameIf(len(f.Empty) > 0, "empty"),

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/itch"
+	"example.com/ledger/shapes"
 )
 
 // itchFileName matches Nasdaq's names, such as 01302019.NASDAQ_ITCH50. The month comes first.
@@ -19,7 +20,7 @@ func itchPreset() Preset {
 		Format: Format{Form: Messages}, Shape: "mbo", Px: itch.PriceScale, Qty: 0,
 		Zone: "America/New_York", FileName: itchFileName,
 		Doc: "--symbol A,B selects symbols. A non-printable execution is kind 129, whose reduce follows. " +
-			"An execution of an order that the file has not added is kind 131, without a price",
+			"An execution of an order that the file has not added has the price 0 and the flag 16384",
 		protocol: &protocol{place: "message", settle: settleITCH, open: openITCH, mapping: []string{
 			"ts\tTimestamp\tns since midnight",
 			"venue_ts\tTimestamp\tns since midnight",
@@ -75,7 +76,7 @@ func openITCH(r *rowReader, p Preset) (decoder, error) {
 	}
 	d.events = itch.NewReader(r.all, d.selects)
 	var err error
-	d.fields, err = bindITCH(r, p, d.events.Symbol)
+	d.fields, err = bindITCH(r, d.events.Symbol)
 	return d, err
 }
 
@@ -137,8 +138,8 @@ func (d *itchDecoder) finish(r *rowReader) {
 		note("it lacks the end of the day, and may be truncated")
 	}
 	if s.Unpriced > 0 {
-		note("%d executions (%d shares) are of orders that it has not added: they have no price, "+
-			"and are stored as kind %d instead of execute", s.Unpriced, s.UnpricedShares, itch.KindUnpriced)
+		note("%d executions (%d shares) are of orders that it has not added: their price is unknown, "+
+			"so they have px 0 and the flag %d", s.Unpriced, s.UnpricedShares, shapes.FlagGap)
 	}
 	if s.Nameless > 0 {
 		note("%d messages were skipped because no earlier message gives the symbol of their stock", s.Nameless)

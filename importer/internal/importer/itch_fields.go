@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync/atomic"
 
 	"example.com/ledger/importer/internal/itch"
 	"example.com/ledger/internal/text/walltime"
@@ -41,16 +40,10 @@ type itchField struct {
 	rescale       convert // nil unless the field is a decimal
 }
 
-func bindITCH(r *rowReader, p Preset, symbolOf func(uint16) string) (_ *itchFields, err error) {
-	e := &r.env
-	e.round, e.tally = p.Round, new(atomic.Uint64)
-	e.ends = append(e.ends, func() error {
-		e.rounded = e.tally.Load()
-		return nil
-	})
+func bindITCH(r *rowReader, symbolOf func(uint16) string) (_ *itchFields, err error) {
 	f := &itchFields{schema: r.schema, blank: r.blank, venueTime: -1, second: -1,
 		nanoseconds: r.schema.Unit() == schema.Nanosecond, symbolOf: symbolOf, codes: make([]uint64, 1<<16)}
-	f.clock, err = Time(walltime.Must("midnight-ns")).bind(e, schema.Field{Name: "ts", Kind: schema.I64})
+	f.clock, err = Time(walltime.Must("midnight-ns")).bind(&r.env, schema.Field{Name: "ts", Kind: schema.I64})
 	if err != nil {
 		return nil, err
 	}
@@ -63,11 +56,7 @@ func bindITCH(r *rowReader, p Preset, symbolOf func(uint16) string) (_ *itchFiel
 	if m, ok := r.schema.Member(r.versions.current("venue_ts")); ok && m.Kind == schema.I64 && m.Scale == 0 {
 		f.venueTime, filled = m.Index, append(filled, m.Name)
 	}
-	for _, m := range r.schema.Members() {
-		if value, _ := r.versions.optional(m.Name); value == 0 && !slices.Contains(filled, m.Name) {
-			r.unfilled = append(r.unfilled, m.Name)
-		}
-	}
+	r.findUnfilled(func(field string) bool { return slices.Contains(filled, field) })
 	return f, nil
 }
 

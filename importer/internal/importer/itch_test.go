@@ -101,7 +101,7 @@ func TestITCHRecords(t *testing.T) {
 		"px=5.0000 qty=7 trade=76 flags=2 kind=5 side=2",
 		"trade=71 flags=512 kind=5 side=2",
 		"kind=7 side=2", "kind=8 side=2",
-		"qty=3 order=8 trade=77 kind=131 side=2",
+		"qty=3 order=8 trade=77 flags=16384 kind=12 side=2",
 		"px=6.0000 qty=6 order=9 prior=8 kind=9 side=2",
 		"px=6.0000 qty=6 order=9 trade=78 kind=12 side=2")
 	if got != want || r.Skipped != 3 {
@@ -199,7 +199,7 @@ func TestITCHSample(t *testing.T) {
 	itchCheck(t, err)
 	got := map[string]int{}
 	for _, r := range records(t, c.dir) {
-		if kind := r.get("kind"); kind == "5" || kind == "12" || kind == "131" {
+		if kind := r.get("kind"); kind == "5" || kind == "12" {
 			shares, _ := strconv.Atoi(r.get("qty"))
 			got[r.get("sym")] += shares
 		}
@@ -225,6 +225,16 @@ func TestITCHTimes(t *testing.T) {
 			itchfile.Message('D', 1, 34200e9+7, uint64(1)))
 		if got := time.Unix(0, r.MaxTime).UTC().Format(time.RFC3339Nano); got != want || err != nil {
 			t.Errorf("got %s, want %s: %v", got, want, err)
+		}
+	}
+}
+
+func TestITCHInARepeatedHour(t *testing.T) {
+	for fold, want := range map[string]string{"earlier": "05:30", "later": "06:30"} {
+		c := itchImport{Settings: Settings{Values: values.Options{Date: "2019-11-03", Fold: fold}}}
+		r, err := c.run(t, itchAdd(5400e9))
+		if got := time.Unix(0, r.MaxTime).UTC().Format("15:04"); got != want || err != nil {
+			t.Errorf("--fold %s: got %s, want %s: %v", fold, got, want, err)
 		}
 	}
 }

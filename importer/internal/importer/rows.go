@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/dictionary"
@@ -88,8 +89,12 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 			return err
 		}
 	}
-	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol,
+	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol, round: p.Round, tally: new(atomic.Uint64),
 		times: walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
+	r.env.ends = append(r.env.ends, func() error {
+		r.env.rounded = r.env.tally.Load()
+		return nil
+	})
 	r.mapping = p.fingerprint(symbol, date, zone.String(), r.versions.first(r.schema))
 	p = r.withWholeUUIDs(r.versions.adapt(p))
 	r.blank, _ = textinput.DefaultRecord(r.schema, r.versions.h)

@@ -18,9 +18,6 @@ import (
 const (
 	// PriceScale is the number of decimals of a price.
 	PriceScale = 4
-	// KindUnpriced is the execution of an order that the file has not added. Its price is unknown, so it
-	// must not be selected with the trades.
-	KindUnpriced shapes.Kind = 131
 
 	ordersMax = 1 << 25 // open at a time
 )
@@ -53,7 +50,7 @@ type Summary struct {
 	Skipped        uint64 // messages without an event, for any reason
 	UnknownTypes   uint64 // skipped messages whose type is not in the specification
 	Nameless       uint64 // skipped messages about a locate code that had no symbol yet
-	Unpriced       uint64 // events of KindUnpriced
+	Unpriced       uint64 // executions of orders that the file has not added; they have shapes.FlagGap and no price
 	UnpricedShares uint64
 }
 

@@ -144,7 +144,7 @@ func (r *Reader) execute(m []byte, e *Event) error {
 	}
 	e.Kind, e.Match = shapes.Execute, uint64At(m, 23)
 	if !known {
-		e.Kind = KindUnpriced
+		e.Flags = shapes.FlagGap
 		r.Unpriced++
 		r.UnpricedShares += e.Shares
 	}
