@@ -139,6 +139,15 @@ func TestOmittedStringGetsTheDefault(t *testing.T) {
 	}
 }
 
+func TestConstantBeatsTheDefault(t *testing.T) {
+	c := schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.I16}, Default: 7}}}
+	got := importsAfter(t, c, importer.Options{Preset: "csv", Set: []string{"fee=3"}},
+		"ts,qty,side\n2026-01-01T00:00:01Z,1,sell\n")
+	if want := "1 1 3 | "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 type writerFunc func()
 
 func (f writerFunc) Write(b []byte) (int, error) {
