@@ -189,9 +189,12 @@ func (b *binder) check(p Preset) error {
 			return fmt.Errorf("--empty: no column is mapped to a field %q", field)
 		}
 	}
+	_, json := b.r.table.(*jsonTable)
 	switch {
 	case !b.filled["ts"]:
 		return errors.New("no column is mapped to ts: name the time column with --time-column")
+	case len(b.filled) == 1 && s.NumFields() > 0 && json: // whose columns are only the paths that were asked for
+		return fmt.Errorf("no key has the name of a field: name the keys with --map; the stream has %s", s)
 	case len(b.filled) == 1 && s.NumFields() > 0:
 		return fmt.Errorf("no column is mapped to a field; the stream has %s, the file %s", s,
 			strings.Join(b.columns, ", "))

@@ -34,6 +34,14 @@ func TestJSONLeavesAbsentFieldsZero(t *testing.T) {
 	}
 }
 
+func TestJSONWithoutAnyField(t *testing.T) {
+	s := Settings{Preset: "jsonl", TimeColumn: "T", Flags: flags{Shape: "trade"}}
+	_, err := importPiped(t, s, text(`{"T":1700000000,"price":1}`))
+	if err == nil || !strings.Contains(err.Error(), "no key has the name of a field") {
+		t.Error(err)
+	}
+}
+
 func TestJSONOnLongLines(t *testing.T) {
 	s := Settings{Preset: "jsonl", TimeColumn: "r[].t", Maps: []string{"px=r[].p"}}
 	line := func(size int) string {
