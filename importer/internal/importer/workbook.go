@@ -97,6 +97,13 @@ func (r *rowReader) openWorkbook(p Preset) (*sheetText, error) {
 		return nil, err
 	}
 	r.src = closers{r.src, []func() error{sync.OnceValue(sheet.Close), r.src.Close}}
+	r.env.ends = append(r.env.ends, func() error {
+		if sheet.Rounded > 0 {
+			r.env.notes = append(r.env.notes, fmt.Sprintf("date cells rounded to the millisecond: %d; "+
+				"store finer times as text", sheet.Rounded))
+		}
+		return nil
+	})
 	// The hash has all bytes of the file by now. With the name, each sheet is an input of its own.
 	r.hash.Write([]byte("\x00sheet " + sheet.Name))
 	return &sheetText{sheet: sheet, decimal: p.Numbers.Decimal}, nil

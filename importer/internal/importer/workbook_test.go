@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -53,6 +54,18 @@ func TestWorkbookEqualsCSV(t *testing.T) {
 		if len(got) != 2 || !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
+	}
+}
+
+func TestRoundedDateCellsAreNoted(t *testing.T) {
+	at := func(ns int) []any { return []any{time.Date(2024, 3, 4, 10, 0, 0, ns, time.UTC), 1} }
+	book := workbookOf(t, []string{"A"}, []any{"time", "qty"}, at(0), at(123e6), at(123456e3), at(999e6))
+	s := Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
+	o := must(s.Options([]string{"-"}, bytes.NewReader(book)))
+	var notes string
+	o.Dir, o.Note = filepath.Join(t.TempDir(), "s"), func(text string, a ...any) { notes += fmt.Sprintf(text, a...) }
+	if _, err := Import(t.Context(), o); err != nil || !strings.Contains(notes, "to the millisecond: 1;") {
+		t.Errorf("notes %q, %v", notes, err)
 	}
 }
 

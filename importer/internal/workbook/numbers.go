@@ -124,9 +124,17 @@ func decimal(v float64) string {
 	return strconv.FormatFloat(v, 'f', -1, 64)
 }
 
+const perDay = 24 * 60 * 60 * 1000 // milliseconds
+
+// hasMicroseconds reports whether moment drops more from a count of days than the error of writing it with 15 digits.
+func hasMicroseconds(text string) bool {
+	days, _ := strconv.ParseFloat(text, 64) // numberCell has checked it
+	_, fraction := math.Modf(days)
+	return math.Abs(math.Remainder(fraction*perDay, 1)) > 0.01
+}
+
 // moment converts a count of days, to the millisecond. excelize.ExcelDateToTime keeps only seconds.
 func moment(days float64, s style, date1904 bool) string {
-	const perDay = 24 * 60 * 60 * 1000
 	// This epoch makes up for the 29 February that Excel gives to 1900. No earlier date can be imported.
 	epoch := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
 	if date1904 {

@@ -33,7 +33,8 @@ type Cell struct {
 
 // A Sheet reads rows in order.
 type Sheet struct {
-	Name string
+	Name    string
+	Rounded int // the times so far that had digits below a millisecond
 
 	book    *Book
 	xml     *scanner
@@ -194,7 +195,11 @@ func (s *Sheet) value(kind, text, styleIndex string) (Cell, error) {
 		if !ok {
 			return Cell{}, s.damaged("there is no style %.40q", styleIndex)
 		}
-		return numberCell(text, style, s.book.date1904), nil
+		cell := numberCell(text, style, s.book.date1904)
+		if cell.Kind == Time && hasMicroseconds(text) {
+			s.Rounded++
+		}
+		return cell, nil
 	}
 	return Cell{}, s.damaged("a cell has the unknown type %.40q", kind)
 }
