@@ -30,7 +30,7 @@ type Options struct {
 	NoEscape   bool     // keep the apostrophe that protects a CSV string such as =1+1 from a spreadsheet
 	Zone       string   // of times without one, such as "America/New_York"
 	Date       string   // of times of day, such as "2012-06-21"
-	Symbol     string   // of all rows
+	Symbol     string   // of all rows; ITCH: the symbols to import, such as "AAPL,MSFT"
 	Fold       string   // "earlier" or "later" in a repeated hour; "" follows the order of the rows
 	Decimal    string   // the decimal separator; "" is a point
 	Thousands  string   // the separator of thousands; "" is none

@@ -3,11 +3,17 @@
 package main
 
 import (
+	"bytes"
+	"compress/gzip"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/itchfile"
 )
 
 const (
@@ -61,7 +67,21 @@ var guides = []struct {
 		"ledgerctl create layout", "mv data/fills 000 && mkdir data/fills && mv 000 data/fills && ledgerctl create layout",
 	}, map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"}},
 	{"binary-formats.md", exportFills + " && rm -r data/fills && " + exportTicks, nil,
-		map[string]string{"ledgerctl import data/fills": "px:i32:2", "ledgerctl import data/ticks": "2020-01-01"}},
+		map[string]string{"ledgerctl import data/fills": "px:i32:2", "ledgerctl import data/ticks": "2020-01-01",
+			"ledgerctl candles data/nasdaq": "2019-01-31T14:30:00"}},
+}
+
+// writeITCH writes a compressed file with an order and its execution.
+func writeITCH(t *testing.T, path string, shares uint32) {
+	t.Helper()
+	var file bytes.Buffer
+	z := gzip.NewWriter(&file)
+	_, err := z.Write(slices.Concat(
+		itchfile.Message('A', 1, 34200e9, uint64(1), "S", uint32(100), "AAPL    ", uint32(1_632_500)),
+		itchfile.Message('E', 1, 34201e9, uint64(1), shares, uint64(1))))
+	if err := errors.Join(err, z.Close(), os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestGuides(t *testing.T) {
@@ -69,6 +89,8 @@ func TestGuides(t *testing.T) {
 	goBuild(t, filepath.Join(bin, "exchange"), "../../examples/exchange")
 	runPageCommand(t, day, filepath.Join(bin, "exchange")+
 		" --dir data --keep 0 --trades --names ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO --orders 20000")
+	writeITCH(t, filepath.Join(day, "01302019.NASDAQ_ITCH50.gz"), 40)
+	writeITCH(t, filepath.Join(day, "S013119-v50.txt.gz"), 60)
 	// Code blocks, and sessions with their output, are not commands to run.
 	notCommands := regexp.MustCompile("(?s)```.*?```|\n    \\$ .*?\n\n")
 	for _, g := range guides {

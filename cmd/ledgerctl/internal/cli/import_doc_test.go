@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"bytes"
+	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -8,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/itchfile"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
@@ -27,6 +30,11 @@ func manualPage(t *testing.T, name string) string {
 func TestImportPage(t *testing.T) {
 	page := manualPage(t, "import.md")
 	t.Chdir(t.TempDir())
+	var day bytes.Buffer
+	err := (&itchfile.Day{Messages: 100, Stocks: 2, OpenMax: 10}).Write(&day)
+	if err := errors.Join(err, os.WriteFile("day.itch", day.Bytes(), 0o640)); err != nil {
+		t.Fatal(err)
+	}
 	var shown []string // presets
 	for _, block := range strings.Split(page, "```console\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")

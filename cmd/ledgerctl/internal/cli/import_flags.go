@@ -65,7 +65,8 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.more.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
 	flags.StringVar(&f.TimeColumn, "time-column", "", "`column` with the timestamp")
 	flags.StringVar(&f.more.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
-	flags.StringVar(&f.Symbol, "symbol", "", "the `symbol` of all rows (from the file's name)")
+	flags.StringVar(&f.Symbol, "symbol", "",
+		"the `symbol` of all rows (from the file's name); itch: the symbols to import, as in A,B")
 	flags.StringVar(&f.more.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
 	flags.StringSliceVar(&f.more.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
 	f.more.Delimiter = flags.String("delimiter", ",",
