@@ -256,10 +256,12 @@ func (r *rig) awaitStored(count int) {
 func (r *rig) holdsAll() {
 	r.Helper()
 	r.issue(1)
+	waitFor(r.T, "the last fill", func() bool { return slices.Contains(r.stored(), fmt.Sprint("E", r.issued)) })
+	// That scan may have read other partitions before their last fills arrived.
 	var got, want []string
-	waitFor(r.T, "the last fill", func() bool {
+	waitFor(r.T, "a scan", func() bool {
 		got = r.stored()
-		return slices.Contains(got, fmt.Sprint("E", r.issued))
+		return got != nil
 	})
 	for n := 1; n <= r.issued; n++ {
 		want = append(want, fmt.Sprint("E", n))
