@@ -17,14 +17,17 @@ import (
 // Tags and values of the session protocol.
 const (
 	tagMsgSeqNum           quickfix.Tag = 34
+	tagMsgType             quickfix.Tag = 35
 	tagRefSeqNum           quickfix.Tag = 45
 	tagText                quickfix.Tag = 58
+	tagTestReqID           quickfix.Tag = 112
 	tagRefMsgType          quickfix.Tag = 372
 	tagSessionRejectReason quickfix.Tag = 373
 	tagUsername            quickfix.Tag = 553
 	tagPassword            quickfix.Tag = 554
 
 	typeLogon           = "A"
+	typeTestRequest     = "1"
 	typeReject          = "3"
 	typeExecutionReport = "8"
 
@@ -143,7 +146,7 @@ func (r *receiver) refuseReject(reject *quickfix.Message, id quickfix.SessionID)
 	}
 }
 
-// ToApp sees the engine's own BusinessMessageReject, since the program sends nothing.
+// ToApp sees the engine's own BusinessMessageReject, since the program sends no application messages.
 func (r *receiver) ToApp(m *quickfix.Message, id quickfix.SessionID) error {
 	r.refuseReject(m, id)
 	return nil
@@ -151,6 +154,16 @@ func (r *receiver) ToApp(m *quickfix.Message, id quickfix.SessionID) error {
 
 func (*receiver) OnCreate(quickfix.SessionID) {}
 
-func (*receiver) OnLogon(id quickfix.SessionID) { log.Printf("%v: logged on", id) }
+// OnLogon asks for a heartbeat. A sender may only store the reports that arise while it waits for our Logon, and the
+// engine notices that gap with the next message, which could otherwise take a whole heartbeat interval.
+func (*receiver) OnLogon(id quickfix.SessionID) {
+	log.Printf("%v: logged on", id)
+	request := quickfix.NewMessage()
+	request.Header.SetString(tagMsgType, typeTestRequest)
+	request.Body.SetString(tagTestReqID, "logon")
+	if err := quickfix.SendToTarget(request, id); err != nil {
+		log.Printf("%v: %v", id, err)
+	}
+}
 
 func (*receiver) OnLogout(quickfix.SessionID) {}

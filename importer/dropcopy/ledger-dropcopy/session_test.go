@@ -206,7 +206,7 @@ func TestEngineValidation(t *testing.T) {
 func TestPasswords(t *testing.T) {
 	t.Run("acceptor", func(t *testing.T) {
 		r := newRig(t, true)
-		r.startCopy("Password=right")
+		r.startCopy(" Password = right ")
 		r.startVenue("Password=right")
 		r.venue.await("logon")
 		r.holdsAll()
@@ -240,6 +240,16 @@ func TestRefusals(t *testing.T) {
 		{session, "new", "--round", "set ConnectionType"},
 		{session + "ConnectionType=acceptor", "new", "--round", "set FileStorePath"},
 		{good + strings.NewReplacer("=B", "=C", "acceptor", "initiator").Replace(good), "new", "--round", "once for each"},
+		{"A=B\n" + good, "new", "--round", "line 1: a setting needs"},
+		{good + "[DEFAULT]\n" + good, "new", "--round", "line 8: [DEFAULT] belongs"},
+		{strings.Replace(good, "TargetCompID", "TargetComp", 1), "new", "--round", "set SenderCompID and"},
+		{good + "Pasword=x", "lossy", "--round", `"Pasword" is unknown`},
+		{good + "DynamicSessions=Y", "new", "--round", "not supported"},
+		{good + "SSLProtocol=all", "new", "--round", "line 8: SSLProtocol is not a setting"},
+		{good + "SocketCAFile=ca.pem", "new", "--round", "TLS, which is off"},
+		{good + "SocketCAFile=ca.pem\nSocketUseSSL=Y", "new", "--round", "asks for no certificate"},
+		{good + "SocketMinimumTLSVersion=TLS13\nSocketUseSSL=Y", "new", "--round", "must be TLS10"},
+		{good + strings.Replace(good, "=B", "=C\nSocketUseSSL=Y", 1), "new", "--round", "the same for all acceptors"},
 		{good, "lossy", "--round", "needs commit"},
 		{good, "fills", "--round", "shape execution"},
 		{good, "new", "--map=px=44", "cannot be mapped"},

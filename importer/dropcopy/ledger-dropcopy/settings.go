@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"log"
@@ -32,8 +31,11 @@ func readSettings(path string) (*settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	parsed, err := quickfix.ParseSettings(bytes.NewReader(text))
+	tidied, err := tidy(string(text))
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := quickfix.ParseSettings(strings.NewReader(tidied))
 	if err != nil {
 		return nil, err
 	}
@@ -45,18 +47,19 @@ func readSettings(path string) (*settings, error) {
 	}
 	roles := map[string]bool{}
 	for id, session := range parsed.SessionSettings() {
-		role := valueOf(session, connectionType)
-		if role != "acceptor" && role != "initiator" {
-			return nil, fmt.Errorf("%v: set ConnectionType to acceptor or initiator", id)
+		if err := checkSession(id, session); err != nil {
+			return nil, fmt.Errorf("%v: %w", id, err)
 		}
-		roles[role] = true
-		if valueOf(session, config.FileStorePath) == "" {
-			return nil, fmt.Errorf("%v: set FileStorePath, where the session keeps its sequence numbers", id)
-		}
+		roles[valueOf(session, connectionType)] = true
 		warnOfResets(id, session)
 	}
 	if len(roles) > 1 {
 		return nil, errors.New("it has acceptors and initiators: run the program once for each kind")
+	}
+	if roles["acceptor"] {
+		if err := shareListenerSettings(parsed); err != nil {
+			return nil, err
+		}
 	}
 	return &settings{Settings: parsed, accepts: roles["acceptor"]}, nil
 }
@@ -82,7 +85,7 @@ type engine interface {
 }
 
 func newEngine(s *settings, r *receiver) (engine, error) {
-	logs := []quickfix.LogFactory{eventLog{}}
+	logs := []quickfix.LogFactory{eventLog{fail: r.fail}}
 	for _, session := range s.SessionSettings() {
 		if session.HasSetting(config.FileLogPath) && len(logs) == 1 {
 			files, err := filelog.NewLogFactory(s.Settings)
@@ -99,12 +102,15 @@ func newEngine(s *settings, r *receiver) (engine, error) {
 }
 
 // An eventLog prints the engine's events, and not its messages. It is its own factory.
-type eventLog struct{ prefix string }
+type eventLog struct {
+	prefix string
+	fail   func(error)
+}
 
-func (eventLog) Create() (quickfix.Log, error) { return eventLog{}, nil }
+func (l eventLog) Create() (quickfix.Log, error) { return l, nil }
 
-func (eventLog) CreateSessionLog(id quickfix.SessionID) (quickfix.Log, error) {
-	return eventLog{id.String() + ": "}, nil
+func (l eventLog) CreateSessionLog(id quickfix.SessionID) (quickfix.Log, error) {
+	return eventLog{id.String() + ": ", l.fail}, nil
 }
 
 func (eventLog) OnIncoming([]byte) {}
@@ -112,9 +118,16 @@ func (eventLog) OnIncoming([]byte) {}
 func (eventLog) OnOutgoing([]byte) {}
 
 // OnEvent prints text up to its first SOH. Some events quote a whole message, which may have a password.
+//
+// An event is also the only sign of a message that the engine cannot parse. It asks for that message once more, and
+// if it cannot parse the resend either, it stays logged on and delivers nothing more.
 func (l eventLog) OnEvent(text string) {
-	text, _, _ = strings.Cut(text, "\x01")
-	log.Print(l.prefix, text)
+	text = strings.ReplaceAll(text, `\x01`, "\x01")
+	shown, _, _ := strings.Cut(text, "\x01")
+	log.Print(l.prefix, shown)
+	if strings.HasPrefix(text, "Msg Parse Error") && strings.Contains(text, "\x0143=Y\x01") {
+		l.fail(fmt.Errorf("%sthe engine cannot parse a resent message; the session has not advanced past it", l.prefix))
+	}
 }
 
 func (l eventLog) OnEventf(format string, args ...any) { l.OnEvent(fmt.Sprintf(format, args...)) }
