@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -77,10 +77,14 @@ func waitFor(t *testing.T, what string, done func() bool) {
 	}
 }
 
+// freePort reserves a port for a test. A socket that is bound but does not listen keeps the kernel from giving the port
+// to another, and still lets a program with SO_REUSEADDR listen on it, also after a restart.
 func freePort(t *testing.T) int {
-	listener := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
-	defer func() { _ = listener.Close() }()
-	return listener.Addr().(*net.TCPAddr).Port
+	fd := must(syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0))
+	t.Cleanup(func() { _ = syscall.Close(fd) })
+	must(0, syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
+	must(0, syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	return must(syscall.Getsockname(fd)).(*syscall.SockaddrInet4).Port
 }
 
 // A process is a running program, with all that it has printed.
