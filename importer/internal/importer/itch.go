@@ -58,6 +58,9 @@ type itchDecoder struct {
 }
 
 func openITCH(r *rowReader, p Preset) (decoder, error) {
+	if symbol, date := p.fromName(r.in.base); p.FileName != itchFileName && symbol+date == "" {
+		return nil, errors.New("--file-name finds neither a symbol nor a date in its name")
+	}
 	date := r.env.times.Date
 	if date == "" {
 		return nil, errors.New("ITCH has only times of day: give the day with --date, as in --date 2019-01-30")

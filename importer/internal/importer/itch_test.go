@@ -257,6 +257,7 @@ func TestITCHRefusals(t *testing.T) {
 		`no symbol "B,C"`:          {Settings: Settings{Symbol: "B,C"}},
 		"--map does not apply":     {Settings: Settings{Maps: []string{"px=a"}}},
 		"--set does not apply":     {Settings: Settings{Sets: []string{"venue=1"}}},
+		"--file-name finds":        flags(importing.Flags{FileName: "{symbol}.itch"}),
 		"select symbols":           flags(importing.Flags{Only: []string{"kind=limit"}}),
 		`no field "order"`:         flags(importing.Flags{Shape: "trade"}),
 		"message 1: px:":           flags(importing.Flags{PxScale: new(uint8(2))}),

@@ -79,11 +79,20 @@ func TestNamedTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	have := make(map[string]bool)
-	sources(t, func(path string, content []byte) {
+	collect := func(_ string, content []byte) {
 		for _, m := range regexp.MustCompile(`(?m)^func (Test\w+)`).FindAllSubmatch(content, -1) {
 			have[string(m[1])] = true
 		}
-	})
+	}
+	sources(t, collect)
+	otherModule, _ := filepath.Glob(filepath.Join("..", "..", "..", "importer", "dropcopy", "*", "*_test.go"))
+	for _, path := range otherModule {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		collect(path, content)
+	}
 	names := regexp.MustCompile("`(Test\\w+)").FindAllStringSubmatch(string(page), -1)
 	if len(names) < 80 {
 		t.Fatalf("only %d tests are named", len(names))
