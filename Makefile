@@ -42,7 +42,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
 	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
 	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/dictfile \
-	internal/text/textio internal/text/values internal/text/walltime
+	internal/text/textio internal/text/values internal/text/walltime importer/internal/workbook
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure \
@@ -56,6 +56,7 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions TestImportThatIsOvertaken \
 	TestOrdersMatchModel TestRetentionFreesOrderIDs TestIDConditionsMatchModel TestIDGroupsMatchModel \
 	TestIDJoinMatchesModel TestIDReconcileMatchesModel TestDamageInEachOf62Columns TestImportsAreWarnedOfUniqueStrings \
+	TestFIXBadReports TestFIXReports TestOpeningsOfExecutions TestExecutionsMatchNaiveFills TestITCHAgainstModel \
 	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire ./replay \
