@@ -114,8 +114,8 @@ var fixMappings = []fixCase{
 		"55=ESZ6|200=202612", "55=IBM|541=20261218|201=0|202=150.00"),
 		want: "0700;US123;BRK B;ES 202612;ESZ6;IBM 20261218 P 150"},
 	{name: "roots with digits", columns: "sym", log: reports("55=NK225|200=202612", "55=SR3|200=202703", "55=7203",
-		"55=7203|200=202612|201=1|202=3000", "55=ZN1|200=202612|201=1|202=110", "55=ESZ6 C4500|200=202612|201=1|202=4500",
-		"55=IBM261218C00150000|200=202612|201=1|202=150"),
+		"55=7203|200=202612|201=1|202=3000", "55=ZN1|200=202612|201=1|202=110",
+		"55=ESZ6 C4500|200=202612|201=1|202=4500", "55=IBM261218C00150000|200=202612|201=1|202=150"),
 		want: "NK225 202612;SR3 202703;7203;7203 202612 C 3000;ZN1 202612 C 110;ESZ6 C4500;IBM261218C00150000"},
 	{name: "groups", columns: "sym px account trader", log: reports("555=2|600=A|637=1|600=B|637=2|"+
 		"453=2|448=007|452=24|448=ANN|452=11", "1=X"),
@@ -138,17 +138,21 @@ var fixRepeats = []fixCase{
 		log: reports("52=20261012-23:59:59", "17=E1|97=Y|52=20261013-00:00:05"), want: "20261012"},
 	{name: "one ExecID in other sessions, days and orders", columns: "session day order",
 		log:  reports("17=1", "17=1|34=1|49=W", "17=1|34=2|37=P|54=2", "17=1|34=3|75=20261013|43=Y"),
-		want: "V>D,20261012,O;W>D,20261012,O;V>D,20261012,P;V>D,20261013,O", note: "in another session or order: at least 1"},
-	{name: "a resend with another ClOrdID", columns: "exec", log: reports("", "17=E1|97=Y|11=C2", "17=E1|97=Y|11="), want: "E1"},
+		want: "V>D,20261012,O;W>D,20261012,O;V>D,20261012,P;V>D,20261013,O",
+		note: "in another session or order: at least 1"},
+	{name: "a resend with another ClOrdID", columns: "exec",
+		log: reports("", "17=E1|97=Y|11=C2", "17=E1|97=Y|11="), want: "E1"},
 	{name: "both sides of a cross", columns: "side", log: reports("17=1", "17=1|54=2"), want: "buy;sell"},
-	{name: "orders without an OrderID", columns: "client", log: reports("17=1|37=NONE", "17=1|37=NONE|11=D"), want: "C;D"},
+	{name: "orders without an OrderID", columns: "client",
+		log: reports("17=1|37=NONE", "17=1|37=NONE|11=D"), want: "C;D"},
 	{name: "events without ExecIDs", columns: "qty", log: reports("150=D|17=0|38=5", "150=D|17=0|38=4", "150=D|17=0|38=4"),
 		want: "5;4"},
 	{name: "legs", columns: "kind sym", log: reports("442=3|17=1|55=S", "442=2|17=1|55=A|14=7", "442=2|17=1|55=B"),
 		want: "memo,S;execute,A;execute,B"},
 	{name: "summaries", columns: "kind", log: reports("442=3", "442=2"), options: importer.Options{Multileg: "summary"},
 		want: "execute;memo"},
-	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo", note: "are only memos, and do not count: 1"},
+	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo",
+		note: "are only memos, and do not count: 1"},
 	{name: "a summary alone beside others", columns: "kind", log: reports("442=3", "442=2", "442=3|37=P"),
 		want: "memo;execute;memo", note: "are only memos, and do not count: 1"},
 	{name: "a bust of the summary alone", columns: "kind", log: reports("442=3", "442=2", "442=3|150=H|19=E1"),
@@ -168,7 +172,8 @@ var fixNotes = []fixCase{
 	{name: "an OrderID of the day before", log: reports("14=100", "14=100|75=20261013", "14=200|75=20261014")},
 	{name: "a resend before its original", note: "on another day: 1",
 		log: reports("97=Y|60=20261013-00:00:05", "17=E1|60=20261012-23:59:59")},
-	{name: "a replay after midnight", log: reports("52=20261012-23:59:59", "17=E1|52=20261013-00:00:05"), note: "another day: 1"},
+	{name: "a replay after midnight", log: reports("52=20261012-23:59:59", "17=E1|52=20261013-00:00:05"),
+		note: "another day: 1"},
 	{name: "a tag that no report has", log: reports(""), options: importer.Options{Map: []string{"market=3000:text"}},
 		note: "no execution report has the tag 3000"},
 	{name: "trade capture", log: reports("", "35=AE"), note: "(35=AE)"},
@@ -264,7 +269,8 @@ func TestFIXAgain(t *testing.T) {
 func TestFIXFilesWithoutMessages(t *testing.T) {
 	for _, r := range []route{direct, served} {
 		s := site{T: t, root: t.TempDir()}
-		if _, _, err := s.importLogs(r, importer.Options{}, "", "logon\n"); !strings.Contains(fmt.Sprint(err), "no FIX message") {
+		_, _, err := s.importLogs(r, importer.Options{}, "", "logon\n")
+		if !strings.Contains(fmt.Sprint(err), "no FIX message") {
 			t.Errorf("%s: %v", r, err)
 		}
 		report, notes, err := s.importLogs(r, importer.Options{}, "", reports(""), "logon\n", "")

@@ -257,7 +257,8 @@ func (s *orderSearch) group() []*orderReport {
 			r.accepted = r.order
 		}
 		// The sender's ID goes first, because it is the one that other orders do not share.
-		if other := last[scopedName{orderName{id: r.order}, r.session}]; other != nil && other.day == r.day && !r.amends {
+		other := last[scopedName{orderName{id: r.order}, r.session}]
+		if other != nil && other.day == r.day && !r.amends {
 			r.join(other)
 		}
 		var earlier *orderReport

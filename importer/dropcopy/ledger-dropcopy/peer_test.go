@@ -98,7 +98,8 @@ func (r *rig) certify() (settings string, config *tls.Config) {
 	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
 	certificate := must(x509.CreateCertificate(rand.Reader, template, template, public, private))
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
-	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(private))})...)
+	keyBlock := &pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(private))}
+	text = append(text, pem.EncodeToMemory(keyBlock)...)
 	file := filepath.Join(r.dir, "tls.pem")
 	must(0, os.WriteFile(file, text, 0o600))
 	pool := x509.NewCertPool()

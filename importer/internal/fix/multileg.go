@@ -8,7 +8,8 @@ import (
 )
 
 // ErrOtherMultileg means that a multileg fill would count twice, as its legs and as its summary.
-var ErrOtherMultileg = errors.New("the stream counts multileg fills in the other way: use the same --multileg as before")
+var ErrOtherMultileg = errors.New("the stream counts multileg fills in the other way: " +
+	"use the same --multileg as before")
 
 // multilegParts has a bit for each sort of trade report that a multileg order has had.
 type multilegParts struct{ counted, memos uint8 }
@@ -49,7 +50,7 @@ func (p *multilegParts) lost() bool { return p.memos&^p.counted != 0 }
 
 // lostNote describes that many orders of which lost holds.
 func lostNote(orders int) string {
-	return fmt.Sprintf("multileg orders whose fills, busts or corrections are only memos, and do not count: %d; either "+
-		"legs or summaries count, and a sender that reports only summaries needs a new stream and --multileg summary",
-		orders)
+	return fmt.Sprintf("multileg orders whose fills, busts or corrections are only memos, and do not count: %d; "+
+		"either legs or summaries count, and a sender that reports only summaries needs a new stream and "+
+		"--multileg summary", orders)
 }

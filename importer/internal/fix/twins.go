@@ -46,8 +46,9 @@ func (t *twins) see(fill hashes, r *Report, days []*tradingDay) {
 func (t *twins) notes() []string {
 	var notes []string
 	if t.otherOrder > 0 {
-		notes = append(notes, fmt.Sprintf("fills with the ExecID and values of one in another session or order: at least "+
-			"%d; both count, so if one session is a copy of another, import only one, as in --only 49=VENUE", t.otherOrder))
+		notes = append(notes, fmt.Sprintf("fills with the ExecID and values of one in another session or order: "+
+			"at least %d; both count, so if one session is a copy of another, import only one, as in --only 49=VENUE",
+			t.otherOrder))
 	}
 	if t.otherDay > 0 {
 		notes = append(notes, fmt.Sprintf("fills with the IDs and values of one on another day: %d; both count, but "+

@@ -117,7 +117,8 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true}) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
 				if errors.Is(err, stream.ErrTiered) {
-					im.o.Note("%s cannot check all of %s, and may append duplicates: %v", im.o.comparer(), part.Name(), err)
+					im.o.Note("%s cannot check all of %s, and may append duplicates: %v",
+						im.o.comparer(), part.Name(), err)
 				}
 				continue
 			}

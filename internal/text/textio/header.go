@@ -101,7 +101,8 @@ func (c *CSV) ReadHeader() (header []string, found bool, err error) {
 	}
 	var best reading
 	for size := 0; ; size += len(c.held[len(c.held)-1].text) {
-		if c.gaveUp = len(c.held) > TitlesMax || size > titleBytesMax; c.gaveUp {
+		if len(c.held) > TitlesMax || size > titleBytesMax {
+			c.gaveUp = true
 			break
 		}
 		if err := c.holdRow(); err == io.EOF && len(c.held) > 0 {

@@ -192,7 +192,8 @@ func (s *Selector) elements(kind jsontext.Kind) error {
 			return err
 		}
 		if len(s.rows) == elementsMax {
-			return fmt.Errorf("a list has more than %d rows, the limit for one JSON value: write one row a line", elementsMax)
+			return fmt.Errorf("a list has more than %d rows, the limit for one JSON value: write one row a line",
+				elementsMax)
 		}
 		s.rows = append(s.rows, v)
 	}

@@ -71,7 +71,8 @@ func (r *Reader) number(text string) (ts int64, ok bool, err error) {
 		return ts, true, err
 	}
 	return 0, true, fmt.Errorf("%s is not a time between 2000 and 2100 in any unit: say with --time-format what it "+
-		"counts, or give a pattern such as %%Y%%m%%d or %%H%%M%%S if its digits are a date or a time of day", quote(text))
+		"counts, or give a pattern such as %%Y%%m%%d or %%H%%M%%S if its digits are a date or a time of day",
+		quote(text))
 }
 
 // count reads a number since 1970 whose last whole digit counts 10^-digits seconds.

@@ -35,7 +35,8 @@ var flagClasses = map[string]string{
 		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column date-column symbol file-name " +
-		"columns delimiter skip-lines sheet skip-checks multileg" + valueFlagNames + listingFlagNames + signingFlagNames,
+		"columns delimiter skip-lines sheet skip-checks multileg" +
+		valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":       "schema-version columns null max-staleness" + listingFlagNames,
 	"tail":      "schema-version lines follow spin since where columns null max-staleness" + listingFlagNames,
