@@ -98,6 +98,9 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 			return nil, err
 		}
 	}
+	if err := j.narrowKeys(q.s, p.where); err != nil {
+		return nil, err
+	}
 	j.fields = append(j.fields, p.binder.joined...)
 	per := max(q.s.Unit().PerSecond(), j.right.s.Unit().PerSecond())
 	tick := time.Second / time.Duration(per)

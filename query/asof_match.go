@@ -71,21 +71,44 @@ func (m *joiner) refill() error {
 	return nil
 }
 
-// match sets the matches of the block's window.
-func (m *joiner) match(b *block) error {
-	for c, key := range m.joinPlan.keys {
-		m.keys[c] = b.values64(key.left)
+// match sets the matches at the positions sel of the block's window, or at all if that is nil. Those at other
+// positions are undefined.
+func (m *joiner) match(b *block, sel []uint32) error {
+	if 2*len(sel) > b.n { // to gather the records and scatter their matches would take longer
+		sel = nil
 	}
+	for c, key := range m.joinPlan.keys {
+		m.keys[c] = b.packed64(key.left, sel)
+	}
+	times := signed64(b.packed64(colTime, sel))
 	for c := range m.matches.values {
 		m.matches.values[c] = sized(&m.matches.values[c], b.n)
 	}
-	m.ids, m.missing, m.null, b.matches = sized(&m.ids, b.n), sized(&m.missing, b.n), nil, &m.matches
+	m.ids, m.missing, m.null, b.matches = sized(&m.ids, len(times)), sized(&m.missing, b.n), nil, &m.matches
 	clear(m.missing)
-	times := signed64(b.values64(colTime))
 	if m.index != nil {
 		m.search(times)
-		return nil
+	} else if err := m.mergeAll(times); err != nil {
+		return err
 	}
+	for _, column := range m.matches.values {
+		scatter(column, sel)
+	}
+	if m.null != nil {
+		scatter(m.null, sel)
+	}
+	return nil
+}
+
+// scatter moves the first items to the ascending positions sel.
+func scatter[T any](items []T, sel []uint32) {
+	for i, at := range slices.Backward(sel) {
+		items[at] = items[i]
+	}
+}
+
+// mergeAll matches records that are in time order.
+func (m *joiner) mergeAll(times []int64) error {
 	if times[0] < m.lastLeft || !slices.IsSorted(times) {
 		return errUnordered
 	}

@@ -22,6 +22,8 @@ type boundAgg struct {
 	wide    bool   // the value has three words
 	divisor int192 // a constant that the value is divided by; 0 for none
 
+	argument *term // what a record adds to it, before divisor
+
 	formula *formula
 	term    *term    // of an aggregate that needs further passes
 	level   rational // of a quantile
@@ -135,6 +137,7 @@ func (p *plan) bindAgg(a Agg) (b boundAgg, err error) {
 
 // bindFunction adds the accumulators of an aggregate with arguments.
 func (p *plan) bindFunction(b *boundAgg, x, y operand) (err error) {
+	b.argument = product(x.term, y.term)
 	total := accSum
 	if (b.fn == fnSum || b.fn == fnAvg) && x.term.op == '*' {
 		total, x.term, y.term = accDot, x.term.a, x.term.b

@@ -233,13 +233,8 @@ func (c *cursor) width(cols []int) (n int) {
 // pick loads the window [lo, hi) and returns the selected positions in it, nil
 // for all, and their number.
 func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
-	c.b.load(lo, hi)
-	return c.pickLoaded(t)
-}
-
-// pickLoaded is pick for the current window.
-func (c *cursor) pickLoaded(t *tree) (sel []uint32, n int) {
 	b := c.b
+	b.load(lo, hi)
 	if t == always {
 		return nil, b.n
 	}

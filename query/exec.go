@@ -141,6 +141,9 @@ func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 			w.parts = w.parts[:last]
 		}
 	}
+	if e.p.skipsByRank() {
+		e.p.ranking.arrange(&w.cursor, w.parts)
+	}
 	e.parts = w.parts
 	return nil
 }

@@ -35,17 +35,24 @@ func (h *hashAggregation) reset(p *plan) {
 // each record, then adds up accumulator by accumulator. If timed, the interval is that of each
 // record's time, else it is n.
 func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
+	early := t
+	if h.join != nil {
+		early = t.beforeJoin()
+	}
 	for i, end := lo, 0; i < hi; i = end {
 		end = h.c.b.windowEnd(i, min(hi, i+windowComputed))
 		if err := h.c.ctx.Err(); err != nil {
 			return err
 		}
-		if h.c.b.load(i, end); h.join != nil {
-			if err := h.join.match(h.c.b); err != nil {
+		sel, count := h.c.pick(i, end, early)
+		if count > 0 && h.join != nil {
+			if err := h.join.match(h.c.b, sel); err != nil {
 				return err
 			}
 		}
-		sel, count := h.c.pickLoaded(t)
+		if count > 0 && early != t {
+			sel, count = h.c.pick(i, end, t)
+		}
 		if count == 0 {
 			continue
 		}
@@ -58,6 +65,12 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 
 // window adds the selected records of the window.
 func (h *hashAggregation) window(sel []uint32, count int, timed bool, n int64) error {
+	if h.join != nil {
+		h.join.countUnmatched(sel)
+	}
+	if h.p.ranking != nil {
+		return h.p.ranking.add(h.c.b, sel)
+	}
 	all, different := batch{sel: sel, same: len(h.p.keys) == 0 && !timed}, count
 	if all.same {
 		different = 1
@@ -68,9 +81,6 @@ func (h *hashAggregation) window(sel []uint32, count int, timed bool, n int64) e
 	}
 	for _, k := range h.p.keys {
 		h.keys = append(h.keys, h.c.b.packed64(k.id, sel))
-	}
-	if h.join != nil {
-		h.join.countUnmatched(sel)
 	}
 	if !h.p.general && !all.same && len(h.groups.table.Rows()) > cachedWords {
 		return h.inPieces(all, count)

@@ -74,6 +74,8 @@ type plan struct {
 	// In a further pass, visit gets the records with their groups in known.
 	visit visitor
 	known *groups
+	// In the first pass of runRanked, ranking gets the records, and there are no groups.
+	ranking *ranking
 }
 
 // oneValue are the accumulators of functions that return a value of their field.

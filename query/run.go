@@ -31,6 +31,10 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 			run.spread = true
 		case err == errUnordered && !run.indexed:
 			run.indexed = true
+		case errors.Is(err, errManyGroups):
+			run.ranks = rankAlways
+		case errors.Is(err, errUnranked):
+			run.ranks = rankNever
 		case errors.Is(err, errParallel):
 			run.workers = 1
 		case err == errChanged && changes < changesMax:
@@ -52,6 +56,7 @@ type attempt struct {
 	Query
 	spread  bool // a group is in several snapshots, so first and last go by time
 	indexed bool // the joined streams are not in time order
+	ranks   rankingUse
 }
 
 func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, error) {
@@ -64,18 +69,30 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 			return nil, err
 		}
 	}
-	execute := q.execute
-	if q.several != nil {
-		execute = q.executeAll
+	if q.canRank(p) {
+		return q.runTop(ctx, p, len(aggs))
 	}
-	g, stats, err := execute(ctx, p)
+	return q.runPlan(ctx, p, len(aggs))
+}
+
+// executeAny is execute for any number of snapshots.
+func (q *Query) executeAny(ctx context.Context, p *plan) (*groups, Stats, error) {
+	if q.several != nil {
+		return q.executeAll(ctx, p)
+	}
+	return q.execute(ctx, p)
+}
+
+// runPlan aggregates all groups. The plan's first selected aggregates are the result's columns.
+func (q *Query) runPlan(ctx context.Context, p *plan, selected int) (*Result, error) {
+	g, stats, err := q.executeAny(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	if err := q.revisit(ctx, g); err != nil {
 		return nil, err
 	}
-	return q.result(ctx, g, len(aggs), stats)
+	return q.result(ctx, g, selected, stats)
 }
 
 func (q *Query) reportGaps(r *Result) {

@@ -14,6 +14,9 @@ func (w *worker) scan(pt *part) (read bool, err error) {
 	if !w.enter(pt) {
 		return false, nil
 	}
+	if w.p.skipsByRank() && w.p.ranking.excludes(&w.cursor) {
+		return false, nil
+	}
 	if w.p.width == 0 && !w.p.general && w.left == always && pt.whole() {
 		if done, err := w.fromBounds(); done || err != nil {
 			return false, err

@@ -26,6 +26,7 @@ class Query:
     tables: tuple[str, ...] = ("trades",)
     compared: tuple[str, ...] = ()  # Ledger's columns that the peers compute, if not all
     suffix: str = "csv"
+    status: int = 0  # ledgerctl's exit code
 
 
 def aggregate(
@@ -63,7 +64,51 @@ def by_id(name: str, field: str) -> Query:
     return replace(aggregate(name, TOTALS, field, table="reports"), kind="by-id")
 
 
+def on_day(name: str, select: str, by: str = "", where: str = "", *, sql: str = "") -> Query:
+    return replace(aggregate(name, select, by, where, sql=sql, table="day"), kind="day")
+
+
+def rounded(name: str, quotient: str) -> Query:
+    """Describe the average of a rounded quotient by symbol. --raw-values would print it without its point."""
+    query = on_day(name, f"avg(round({quotient}, 4))", "sym")
+    return replace(query, args=tuple(arg for arg in query.args if arg != "--raw-values"))
+
+
+def largest(name: str, n: int, select: str, by: str, where: str = "", *, sql: str) -> Query:
+    """Describe the n records with the largest first value of sql. The peers need no grouping for it."""
+    order = f"ORDER BY {len(by.split(',')) + 1} DESC, {by} LIMIT {n}"
+    text = f"SELECT {by}, {sql} FROM day WHERE {where or 'true'} {order}"
+    return extend(on_day(name, select, by, where), f"--top={n}", sql=text)
+
+
+def listed(name: str, table: str, columns: str, where: str) -> Query:
+    args = ("dump", "{data}/" + table, "--raw-values", f"--columns={columns}", "--where", where)
+    return Query(name, "day", args, f"SELECT {columns} FROM {table} WHERE {where.replace('&&', 'AND')}", (table,))
+
+
+def joined(name: str, where: str, both: str = "true") -> Query:
+    """Describe the slippage of the trades that where selects. both is its consequence for the quotes."""
+    query = on_day(name, "count(), sum(px - q.bid)", where=where)
+    trades = f"(FROM day WHERE {where.replace('&&', 'AND')})"
+    quotes = f"(FROM day_quotes WHERE {both})"
+    sql = f"SELECT count(), sum(px - bid) FROM {trades} ASOF LEFT JOIN {quotes} USING (sym, ts)"
+    return replace(extend(query, "--asof=q={data}/day_quotes", "--on=sym", sql=sql), tables=("day", "day_quotes"))
+
+
+def reconciled(name: str, copy: str) -> Query:
+    args = ("reconcile", "{data}/day", "{data}/" + copy, "--key=trade", "--raw-values", "-q")
+    sql = f"""
+SELECT trade, l.seq, r.seq FROM day l FULL JOIN {copy} r USING (trade)
+WHERE l.seq IS NULL OR r.seq IS NULL OR l.px != r.px OR l.qty != r.qty OR l.sym != r.sym OR l.side != r.side
+ORDER BY l.seq NULLS LAST, r.seq"""
+    return Query(name, "day", args, sql, ("day", copy), ("trade", "left_seq", "right_seq"), status=4)
+
+
 TOTALS = "count(), sum(qty)"
+LATENCIES = "quantile(ts - venue_ts, 0.5), quantile(ts - venue_ts, 0.99), quantile(ts - venue_ts, 0.999)"
+LATENCIES_SQL = """
+SELECT venue, q[1], q[2], q[3]
+FROM (SELECT venue, quantile_cont(ts - venue_ts, [0.5, 0.99, 0.999]) AS q FROM day GROUP BY venue) ORDER BY venue"""
 VWAP = "sum(px*qty)/sum(qty)"
 
 TWAP_SQL = """
@@ -185,4 +230,24 @@ QUERIES = [
     find("id-find-uuid", "exec_uuid", WANTED_UUID),
     by_id("id-by-char24", "order_id"),
     by_id("id-by-uuid", "order_uuid"),
+    largest("day-largest", 10, "max(qty)", "seq", sql="qty"),
+    largest("day-largest-value", 100, "first(px * qty), first(px)", "ts,seq,sym", "side == 0", sql="px * qty, px"),
+    largest("day-largest-by-id", 1000, "max(ts - venue_ts)", "trade", sql="ts - venue_ts"),
+    joined("day-asof-account", "taker_acct == 400"),
+    joined("day-asof-symbol", "sym == 40", "sym == 40"),
+    joined("day-asof-large", "qty > 1000"),
+    joined("day-asof-minutes", f"ts >= {BOOK_TIME}"),
+    listed("day-list-account", "day", "seq,ts,px,qty,sym,side", "taker_acct == 400"),
+    listed("day-list-large", "day", "seq,ts,px,qty,trade,taker_acct,maker_acct,sym,venue,side", "qty > 5000"),
+    listed("day-list-symbol", "day", "ts,px,qty", "sym == 40 && qty >= 300"),
+    on_day("day-self-trades", TOTALS, where="taker_acct == maker_acct"),
+    on_day("day-late", TOTALS, "venue", "ts - venue_ts > 5000000"),
+    listed("day-crossed", "day_quotes", "ts,sym,bid,ask", "bid >= ask"),
+    rounded("day-fee-per-share", "fee / qty"),
+    rounded("day-fee-rate", "10000 * fee / (px * qty)"),
+    reconciled("day-reconcile", "same_copy"),
+    reconciled("day-reconcile-late", "late_copy"),
+    reconciled("day-reconcile-shuffled", "shuffled_copy"),
+    extend(on_day("day-latencies", LATENCIES, "venue"), sql=LATENCIES_SQL),
+    on_day("day-median-latency", "median(ts - venue_ts)", "venue"),
 ]

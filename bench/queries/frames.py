@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 import polars as pl
-from catalog import DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL, WANTED_ID, WANTED_UUID
+from catalog import BOOK_TIME, DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL, WANTED_ID, WANTED_UUID
 from polars import col
 
 Plan = Callable[..., pl.LazyFrame]
@@ -11,6 +11,7 @@ ts, px, qty = col.ts, col.px, col.qty
 TOTALS = pl.len(), qty.sum()
 VWAP = (px * qty).sum() / qty.sum()
 HELD = ts.shift(-1) - ts
+LATENCY = ts - col.venue_ts
 
 
 def aggregate(*values: pl.Expr, by: str = "", where: pl.Expr | None = None, every: int = 0) -> Plan:
@@ -38,6 +39,37 @@ def latest(rows: pl.LazyFrame) -> pl.LazyFrame:
 
 def asof(trades: pl.LazyFrame, quotes: pl.LazyFrame) -> pl.LazyFrame:
     return trades.join_asof(quotes, on="ts", by="sym", check_sortedness=False).select((px - col.bid).sum())
+
+
+def largest(n: int, keys: str, *values: pl.Expr, where: pl.Expr | None = None) -> Plan:
+    def plan(rows: pl.LazyFrame) -> pl.LazyFrame:
+        if where is not None:
+            rows = rows.filter(where)
+        by = keys.split(",")
+        rows = rows.select(*by, **{f"v{i}": value for i, value in enumerate(values)})
+        return rows.sort("v0", *by, descending=[True] + [False] * len(by)).head(n)
+
+    return plan
+
+
+def listed(columns: str, where: pl.Expr) -> Plan:
+    return lambda rows: rows.filter(where).select(columns.split(","))
+
+
+def joined(where: pl.Expr, *, both: bool = False) -> Plan:
+    def plan(trades: pl.LazyFrame, quotes: pl.LazyFrame) -> pl.LazyFrame:
+        if both:
+            quotes = quotes.filter(where)
+        pairs = trades.filter(where).join_asof(quotes, on="ts", by="sym", check_sortedness=False)
+        return pairs.select(pl.len(), (px - col.bid).sum())
+
+    return plan
+
+
+def reconciled(left: pl.LazyFrame, right: pl.LazyFrame) -> pl.LazyFrame:
+    differs = pl.any_horizontal(col(f).ne_missing(col(f + "_right")) for f in ("px", "qty", "sym", "side"))
+    pairs = left.join(right, on="trade", how="full", coalesce=True).filter(differs)
+    return pairs.select("trade", "seq", "seq_right").sort("seq", "seq_right", nulls_last=True)
 
 
 PLANS: dict[str, Plan] = {
@@ -95,4 +127,24 @@ PLANS: dict[str, Plan] = {
     "id-find-uuid": lambda rows: rows.filter(col.exec_uuid == WANTED_UUID).select("seq", "qty"),
     "id-by-char24": aggregate(*TOTALS, by="order_id"),
     "id-by-uuid": aggregate(*TOTALS, by="order_uuid"),
+    "day-largest": largest(10, "seq", qty),
+    "day-largest-value": largest(100, "ts,seq,sym", px * qty, px, where=col.side == 0),
+    "day-largest-by-id": largest(1000, "trade", LATENCY),
+    "day-asof-account": joined(col.taker_acct == 400),
+    "day-asof-symbol": joined(col.sym == 40, both=True),
+    "day-asof-large": joined(qty > 1000),
+    "day-asof-minutes": joined(ts >= BOOK_TIME),
+    "day-list-account": listed("seq,ts,px,qty,sym,side", col.taker_acct == 400),
+    "day-list-large": listed("seq,ts,px,qty,trade,taker_acct,maker_acct,sym,venue,side", qty > 5000),
+    "day-list-symbol": listed("ts,px,qty", (col.sym == 40) & (qty >= 300)),
+    "day-self-trades": aggregate(*TOTALS, where=col.taker_acct == col.maker_acct),
+    "day-late": aggregate(*TOTALS, by="venue", where=LATENCY > 5_000_000),
+    "day-crossed": listed("ts,sym,bid,ask", col.bid >= col.ask),
+    "day-fee-per-share": aggregate((col.fee / qty).round(4).mean(), by="sym"),
+    "day-fee-rate": aggregate((10_000 * col.fee / (px * qty)).round(4).mean(), by="sym"),
+    "day-reconcile": reconciled,
+    "day-reconcile-late": reconciled,
+    "day-reconcile-shuffled": reconciled,
+    "day-latencies": aggregate(*(LATENCY.quantile(q, "linear") for q in (0.5, 0.99, 0.999)), by="venue"),
+    "day-median-latency": aggregate(LATENCY.median(), by="venue"),
 }

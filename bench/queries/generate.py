@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 from uuid import UUID
 
+import day
 import duckdb
 import numpy as np
 import polars as pl
@@ -168,7 +169,18 @@ def store_duckdb(name: str, table: Table, path: Path) -> None:
 def generate(data: Path, records: int, names: list[str], stores: list[str], ledgerctl: str) -> None:
     """Create data/STORE/NAME where it is missing. A store is a peer or a Ledger layout."""
     peers: dict[str, Callable[[str, Table, Path], None]] = {"duckdb": store_duckdb, "polars": store_polars}
-    tables = {"trades": trades, "fills": fills, "quotes": quotes, "orders": orders, "reports": reports}
+    tables: dict[str, Callable[[int], Table]] = {
+        "trades": trades,
+        "fills": fills,
+        "quotes": quotes,
+        "orders": orders,
+        "reports": reports,
+        "day": day.trades,
+        "day_quotes": day.quotes,
+        "same_copy": partial(day.copy, delay=0),
+        "late_copy": partial(day.copy, delay=1000),
+        "shuffled_copy": partial(day.copy, delay=100 * records),
+    }
     for name in names:
         table = cache(tables[name])
         for store in stores:

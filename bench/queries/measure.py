@@ -35,30 +35,34 @@ def command(ledgerctl: str, query: Query, data: Path, out: Path) -> list[str]:
     return [ledgerctl, *(arg.format(data=data, out=out) for arg in query.args)]
 
 
-def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
-    def run() -> Cost:
-        with open(os.devnull if "{out}" in query.args else out, "wb") as stdout, tempfile.TemporaryFile("w+") as log:
-            env = {**os.environ, "GOMAXPROCS": "1"}
-            child = subprocess.Popen(command(ledgerctl, query, data, out), stdout=stdout, stderr=log, env=env)
-            _, status, used = os.wait4(child.pid, 0)
-            child.returncode = os.waitstatus_to_exitcode(status)
-            if child.returncode:
-                log.seek(0)
-                raise RuntimeError(f"exit status {child.returncode}: {log.readline().strip()}")
-        return Cost(1000 * (used.ru_utime + used.ru_stime), used.ru_maxrss / 1024)
+def process(args: list[str], stdout: Path, expected: int = 0) -> Cost:
+    """Return what a new process uses from its start to its end."""
+    with open(stdout, "wb") as out, tempfile.TemporaryFile("w+") as log:
+        env = {**os.environ, "GOMAXPROCS": "1"}
+        child = subprocess.Popen(args, stdin=subprocess.DEVNULL, stdout=out, stderr=log, env=env)
+        _, status, used = os.wait4(child.pid, 0)
+        child.returncode = os.waitstatus_to_exitcode(status)
+        if child.returncode != expected:
+            log.seek(0)
+            raise RuntimeError(f"exit status {child.returncode}: {log.readline().strip()}")
+    return Cost(1000 * (used.ru_utime + used.ru_stime), used.ru_maxrss / 1024)
 
-    return best(runs, out, run)
+
+def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    stdout = Path(os.devnull) if "{out}" in query.args else out
+    return best(runs, out, lambda: process(command(ledgerctl, query, data, out), stdout, query.status))
 
 
 def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
     env = {**os.environ, "GOMAXPROCS": "1"}
     with subprocess.Popen([driver], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as child:
 
-        def execute(args: list[str], stdout: str = os.devnull) -> None:
+        def execute(args: list[str], stdout: str = os.devnull, status: int = 0) -> None:
             assert child.stdin and child.stdout
             print(json.dumps({"args": args, "stdout": stdout}), file=child.stdin, flush=True)
             reply = child.stdout.readline()
-            if error := json.loads(reply) if reply else f"{driver} exited":
+            error = json.loads(reply) if reply else f"{driver} exited"
+            if error and not error.startswith(f"exit status {status}:"):
                 raise RuntimeError(error)
 
         for table in query.tables:
@@ -72,7 +76,7 @@ def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> 
                 execute(["query", str(data / table), "--raw-values", "-s", *read])
         args = command(driver, query, data, out)[1:]
         stdout = os.devnull if "{out}" in query.args else str(out)
-        return best(runs, out, lambda: timed(lambda: execute(args, stdout), 0, child.pid))
+        return best(runs, out, lambda: timed(lambda: execute(args, stdout, query.status), 0, child.pid))
 
 
 def peak_mib(pid: int = 0) -> float:
@@ -93,23 +97,37 @@ def used_columns(query: Query, columns: Iterable[str]) -> list[str]:
     return [c for c in columns if c in words]
 
 
+def literal(path: Path) -> str:
+    return "'" + str(path).replace("'", "''") + "'"
+
+
+def attach(data: Path, table: str) -> str:
+    file = f"ATTACH {literal(data / table)} AS {table}_file (READ_ONLY)"
+    return f"{file}; CREATE VIEW {table} AS FROM {table}_file.{table}"
+
+
+def copy_to(query: Query, out: Path) -> str:
+    options = "FORMAT parquet, COMPRESSION zstd" if query.suffix == "parquet" else "FORMAT csv"
+    return f"COPY ({query.sql}) TO {literal(out)} ({options})"
+
+
+def duckdb_new(client: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    settings = "SET threads = 1; SET autoinstall_known_extensions = false; SET enable_progress_bar = false"
+    script = "; ".join([settings, *(attach(data, table) for table in query.tables), copy_to(query, out)])
+    return best(runs, out, lambda: process([client, "-init", os.devnull, "-bail", "-c", script], Path(os.devnull)))
+
+
 def duckdb(query: Query, data: Path, out: Path, runs: int) -> Cost:
     interpreter = peak_mib()
     from duckdb import connect
 
-    def literal(path: Path) -> str:
-        return "'" + str(path).replace("'", "''") + "'"
-
     with connect(config={"threads": 1, "autoinstall_known_extensions": False}) as db:
         db.execute("SET enable_progress_bar = false")
         for table in query.tables:
-            db.execute(f"ATTACH {literal(data / table)} AS {table}_file (READ_ONLY)")
-            db.execute(f"CREATE VIEW {table} AS FROM {table}_file.{table}")
+            db.execute(attach(data, table))
             for column in used_columns(query, db.view(table).columns):
                 db.execute(f'SELECT max(hash("{column}")) FROM {table}').fetchall()  # fills the buffer pool
-        options = "FORMAT parquet, COMPRESSION zstd" if query.suffix == "parquet" else "FORMAT csv"
-        copy = f"COPY ({query.sql}) TO {literal(out)} ({options})"
-        return best(runs, out, lambda: timed(lambda: db.execute(copy), interpreter))
+        return best(runs, out, lambda: timed(lambda: db.execute(copy_to(query, out)), interpreter))
 
 
 def polars(query: Query, data: Path, out: Path, runs: int, engine: Literal["streaming", "in-memory"]) -> Cost:

@@ -16,7 +16,7 @@ from typing import Any
 import measure
 import summary
 from catalog import QUERIES, Query, aggregate
-from summary import MODES, PEERS
+from summary import DUCKDB_NEW, MODES, OTHERS, PEERS
 
 
 def subset(*allowed: str) -> Callable[[str], list[str]]:
@@ -34,11 +34,12 @@ def options() -> argparse.Namespace:
     add("--only", default=".", help="regular expression that selects queries by name")
     add("--engines", type=subset(*PEERS, "ledger"), default="ledger,duckdb,polars", help="engines to measure")
     add("--layouts", type=subset("columns", "packed", "rows"), default="columns,packed", help="Ledger's layouts")
-    add("--modes", type=subset(*MODES), default="new,warm", help="run Ledger as a new process, a warm one, or both")
+    add("--modes", type=subset(*MODES), default="new,warm", help="compare new processes, warm ones, or both")
     add("--runs", type=int, default=3, help="maximum runs per query and engine; the fastest counts")
     add("--records", type=int, default=10_000_000, help="records per table")
     add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
     add("--driver", default="bin/querydriver", help="the binary to measure in warm mode")
+    add("--duckdb", default="duckdb", help="DuckDB's client, to measure as a new process")
     add("--data", type=Path, help="keep and reuse the generated data in this directory")
     add("--commands", action="store_true", help="print each ledgerctl command instead of running it")
     o = parser.parse_args()
@@ -57,8 +58,11 @@ def options() -> argparse.Namespace:
     elif not o.commands and "warm" in o.modes and not shutil.which(o.driver):
         parser.error(f"{o.driver} is not an executable; build it, or set --driver or --modes new")
     o.peers = [e for e in o.engines if e in PEERS]
+    clients = [DUCKDB_NEW] if "duckdb" in o.peers and "new" in o.modes else []
+    if clients and not o.commands and not shutil.which(o.duckdb):
+        parser.error(f"{o.duckdb} is not an executable; install DuckDB's client, or set --duckdb or --modes warm")
     o.variants = [f"{layout}-{mode}" for mode in o.modes for layout in o.layouts]
-    o.stores = o.peers + o.variants
+    o.stores = (o.peers if "warm" in o.modes else []) + clients + o.variants
     return o
 
 
@@ -78,6 +82,8 @@ def isolated(module: str, function: str, *args: object) -> Any:
 def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> measure.Cost:
     directory, _, mode = store.partition("-")
     args = query, o.data / directory, out, o.runs
+    if store == DUCKDB_NEW:
+        return measure.duckdb_new(o.duckdb, *args)
     if mode == "warm":
         return measure.ledger_warm(o.driver, *args)
     if mode == "new":
@@ -94,9 +100,9 @@ def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> me
 def differences(query: Query, files: dict[str, Path]) -> dict[str, str]:
     """Compare every result with the first. Of Ledger's results, identical files are parsed once."""
     filecmp.clear_cache()
-    own = [s for s in files if s not in PEERS]
+    own = [s for s in files if s not in OTHERS]
     copies = [s for s in own[1:] if filecmp.cmp(files[own[0]], files[s], shallow=False)]
-    parsed = {s: (path, () if s in PEERS else query.compared) for s, path in files.items() if s not in copies}
+    parsed = {s: (path, () if s in OTHERS else query.compared) for s, path in files.items() if s not in copies}
     if len(parsed) < 2:
         return {}
     first, *others = parsed

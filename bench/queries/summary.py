@@ -8,8 +8,10 @@ from catalog import Query
 from measure import Cost
 
 PEERS = ("duckdb", "polars")
+DUCKDB_NEW = "duckdb-new"
+OTHERS = (*PEERS, DUCKDB_NEW)
 MODES = {
-    "new": "a new process per query, including start-up, opening and checksums",
+    "new": "a new process per query, including start-up, opening and checksums, like DuckDB's client",
     "warm": "a running process with the columns loaded, like the peers",
 }
 Results = dict[Query, dict[str, Cost | None]]  # by peer or LAYOUT-MODE; None if it failed or its result differed
@@ -36,34 +38,42 @@ TARGETS = [
     Target("finding one ID 1.5 times as fast as the faster peer", "find", PEERS, 1.5),
     Target("grouping by an ID faster than DuckDB", "by-id", ("duckdb",), 1),
     Target("grouping by an ID in less memory than DuckDB", "by-id", ("duckdb",), 1, lambda c: c.mib),
+    Target("each query of the realistic day 1.2 times as fast as the faster peer", "day", PEERS, 1.2),
     Target("peak memory below DuckDB's", "", ("duckdb",), 1, lambda c: c.mib),
 ]
+
+
+def rival(peer: str, variant: str) -> str:
+    """Return the run of a peer that a variant is compared with. Polars has no client, and so no new process."""
+    return f"{peer}-new" if variant.endswith("-new") else peer
 
 
 def print_header(stores: list[str]) -> None:
     for mode, text in MODES.items():
         print(f"{mode}: Ledger as {text}.")
     print("ms: CPU time. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
-    cells = (f"{s + ' ms':>16}{'MiB':>6}" + ("" if s in PEERS else f"{'xD':>7}{'xP':>7}") for s in stores)
-    print(f"{'query':20}" + "".join(cells), flush=True)
+    cells = (f"{s + ' ms':>16}{'MiB':>6}" + ("" if s in OTHERS else f"{'xD':>7}{'xP':>7}") for s in stores)
+    print(f"{'query':24}" + "".join(cells), flush=True)
 
 
 def print_row(query: Query, stores: list[str], costs: dict[str, Cost | None]) -> None:
-    line = f"{query.name:20}"
+    line = f"{query.name:24}"
     for store in stores:
         cost = costs.get(store)
         line += f"{cost.ms:16.0f}{cost.mib:6.0f}" if cost else f"{'FAILED' if store in costs else '-':>16}{'-':>6}"
-        if store not in PEERS:
-            line += "".join(f"{p.ms / cost.ms:7.2f}" if p and cost else f"{'-':>7}" for p in map(costs.get, PEERS))
+        if store not in OTHERS:
+            rivals = [costs.get(rival(p, store)) for p in PEERS]
+            line += "".join(f"{p.ms / cost.ms:7.2f}" if p and cost else f"{'-':>7}" for p in rivals)
     print(line, flush=True)
 
 
 def ratios(target: Target, variant: str, results: Results) -> dict[str, float]:
     """Return the ratio for each query that the target's peers were given: 0 if any engine failed."""
     found = {}
+    rivals = [rival(p, variant) for p in target.peers]
     for query, costs in results.items():
-        if target.kind in ("", query.kind) and all(p in costs for p in target.peers):
-            own, peers = costs[variant], [costs[p] for p in target.peers]
+        if target.kind in ("", query.kind) and all(p in costs for p in rivals):
+            own, peers = costs[variant], [costs[p] for p in rivals]
             found[query.name] = min(target.cost(p) / target.cost(own) if p and own else 0 for p in peers)
     return found
 
@@ -85,7 +95,10 @@ def print_targets(variant: str, results: Results) -> None:
     print(f"\nLedger, {variant}: {MODES[variant.partition('-')[2]]}")
     for peer in PEERS:
         if found := [r for r in ratios(Target("", "", (peer,), 1), variant, results).values() if r]:
-            print(f"  geometric mean of {len(found)} queries: {geometric_mean(found):.2f} times as fast as {peer}")
+            mean, led = geometric_mean(found), sum(r > 1 for r in found)
+            print(f"  geometric mean of {len(found)} queries: {mean:.2f} times as fast as {peer}; faster in {led}")
     for target in TARGETS:
+        if variant.endswith("-new") and "polars" in target.peers:
+            continue
         state, detail = verdict(target, ratios(target, variant, results))
         print(f"  {state:8}{target.text}" + (f" ({detail})" if detail else ""))

@@ -44,3 +44,9 @@ class Checks(unittest.TestCase):
         for own, want in [(Cost(20, 1), "met"), (Cost(21, 1), "MISSED"), (None, "MISSED")]:
             results = {QUERIES[0]: {"duckdb": Cost(90, 1), "polars": Cost(30, 1), "columns": own}}
             self.assertEqual(verdict(TARGETS[0], ratios(TARGETS[0], "columns", results))[0], want)
+
+    def test_a_process_is_compared_with_a_process(self) -> None:
+        times = {"duckdb": 10, "duckdb-new": 80, "columns-new": 40, "columns-warm": 2}
+        costs = {store: Cost(ms, 1) for store, ms in times.items()}
+        for variant, want in [("columns-new", 2), ("columns-warm", 5)]:
+            self.assertEqual(ratios(TARGETS[1], variant, {QUERIES[0]: costs}), {QUERIES[0].name: want})

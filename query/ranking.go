@@ -1,0 +1,260 @@
+package query
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/keytable"
+)
+
+// A ranking finds the keys of the groups in which a term has its largest values. Its memory depends on the number
+// of keys that it looks for, and not on the number of groups. It can forget a group at any time: if the group
+// returns with a larger value, the smaller ones do not matter.
+//
+// Groups rank by their largest value, and equal ones by their lower key, as in Top.
+type ranking struct {
+	term    *term
+	null    int192   // the value that ranks like null
+	keys    []column // the words of a key
+	idWords []int    // those that are parts of IDs
+	size    int      // the number of groups to find
+	mem     *Budget
+
+	// table has the best groups so far, and up to as many others. Its keys are sort words: see sortWord.
+	table *keytable.Table
+	// last is the group of rank size when the table was last pruned. Its key is nil until then.
+	last rank
+
+	queued  [][]uint64 // the keys of records that rank before last, by word
+	values  []int192   // of the same records
+	columns [][]uint64 // scratch
+	key     []uint64   // scratch
+	mask    []uint64   // scratch
+	at, ids []uint32   // scratch
+}
+
+// A rank is the place of a group in a ranking.
+type rank struct {
+	value int192
+	key   []uint64
+}
+
+// compare is negative if r comes first.
+func (r rank) compare(o rank) int {
+	if c := o.value.cmp(r.value); c != 0 {
+		return c
+	}
+	return slices.Compare(r.key, o.key)
+}
+
+// lowest ranks after every value that a term can have.
+var lowest = int192{0, 0, 1 << 63}
+
+// queuedMin is the least number of records that are added to the table together.
+const queuedMin = 64
+
+func newRanking(p *plan, a *boundAgg, size int) *ranking {
+	r := &ranking{term: a.argument, null: lowest, keys: p.keys, idWords: idWordsOf(p.by), size: size,
+		mem: p.mem.Step()}
+	if a.adds() {
+		r.null = int192{} // the sum of no values
+	}
+	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
+	r.queued = make([][]uint64, len(r.keys))
+	r.columns = make([][]uint64, len(r.keys))
+	r.key = make([]uint64, len(r.keys))
+	return r
+}
+
+// sortWord converts word c of a key so that keys sort like lists of unsigned numbers. It is its own inverse.
+func (r *ranking) sortWord(c int, word uint64) uint64 {
+	if slices.Contains(r.idWords, c) {
+		return bits.ReverseBytes64(word)
+	}
+	return order(word, r.keys[c].kind.Signed())
+}
+
+func (r *ranking) rankOf(id uint32) rank { return rank{int192(r.table.Value(id)), r.table.Key(id)} }
+
+// bound returns the largest value in the cursor's part, if its footer has it.
+func (r *ranking) bound(c *cursor) (int192, bool) {
+	if !r.term.stored() {
+		return int192{}, false
+	}
+	z, ok := c.known(r.term.col)
+	signed := r.term.kind.Signed()
+	return int192Bits(order(z.hi, signed), signed), ok
+}
+
+// excludes reports whether the bounds of the cursor's part show that all its records rank after the last group.
+func (r *ranking) excludes(c *cursor) bool {
+	if r.last.key == nil {
+		return false
+	}
+	largest, ok := r.bound(c)
+	if !ok {
+		return false
+	}
+	if largest != r.last.value {
+		return largest.cmp(r.last.value) < 0
+	}
+	return !slices.Contains(r.idWords, 0) && c.bound(r.keys[0].id).lo > r.last.key[0]
+}
+
+// arrange puts the parts with the largest values first, so that excludes rules out most of the others. Parts in
+// a bucket stay in order, because each of their footers would take a request.
+func (r *ranking) arrange(c *cursor, parts []part) {
+	if !r.term.stored() || slices.ContainsFunc(parts, func(p part) bool { return p.Remote() }) {
+		return
+	}
+	largest := make(map[uint64]int192, len(parts))
+	for i := range parts {
+		c.enter(&parts[i])
+		largest[uint64(parts[i].First)], _ = r.bound(c) // without a bound, any place is right
+	}
+	slices.SortStableFunc(parts, func(a, b part) int { return largest[uint64(b.First)].cmp(largest[uint64(a.First)]) })
+}
+
+// add considers the selected records of the window.
+func (r *ranking) add(b *block, sel []uint32) error {
+	v := b.compute(r.term, sel, 0)
+	contenders := r.contenders(v)
+	if len(contenders) == 0 {
+		return nil
+	}
+	for c, k := range r.keys {
+		r.columns[c] = b.packed64(k.id, sel)
+	}
+	// Where values rise, as times do, the window's last records rule out the others.
+	for _, i := range slices.Backward(contenders) {
+		value := v.at(int(i))
+		if v.null != nil && v.null[i] {
+			value = r.null
+		}
+		if r.last.key != nil && value.cmp(r.last.value) < 0 {
+			continue
+		}
+		if err := r.queue(value, i); err != nil {
+			return err
+		}
+	}
+	return r.flush()
+}
+
+// contenders returns the positions of the values that may reach the last group's.
+func (r *ranking) contenders(v vector) []uint32 {
+	n := v.len()
+	mask := sized(&r.mask, kernel.Words(n))
+	least, fits := r.last.value.int64()
+	nullsCount := v.null != nil && r.null.cmp(r.last.value) >= 0
+	if r.last.key != nil && fits && v.narrow != nil && !nullsCount {
+		kernel.InRange(mask, v.narrow, uint64(least), math.MaxInt64-uint64(least))
+	} else {
+		kernel.FillMask(mask, n)
+	}
+	r.at = kernel.Select(r.at[:0], mask, n)
+	return r.at
+}
+
+// queue keeps selected record i for the table, unless it ranks after the last group.
+func (r *ranking) queue(value int192, i uint32) error {
+	for c, column := range r.columns {
+		r.key[c] = r.sortWord(c, column[i])
+	}
+	if r.last.key != nil && r.last.compare(rank{value, r.key}) <= 0 {
+		return nil
+	}
+	for c, word := range r.key {
+		r.queued[c] = append(r.queued[c], word)
+	}
+	r.values = append(r.values, value)
+	if len(r.values) < max(queuedMin, 2*r.size) {
+		return nil
+	}
+	return r.flush()
+}
+
+// flush adds the queued records to the table, and prunes it once it has twice the groups that are needed.
+func (r *ranking) flush() error {
+	if err := r.insert(); err != nil {
+		return err
+	}
+	if r.table.Len()/2 < r.size {
+		return nil
+	}
+	return r.prune()
+}
+
+func (r *ranking) insert() error {
+	ids := sized(&r.ids, len(r.values))
+	if err := r.table.Insert(r.queued, ids); err != nil {
+		return err
+	}
+	for i, id := range ids {
+		largest := (*int192)(r.table.Value(id))
+		if r.values[i].cmp(*largest) > 0 {
+			*largest = r.values[i]
+		}
+	}
+	r.values = r.values[:0]
+	for c := range r.queued {
+		r.queued[c] = r.queued[c][:0]
+	}
+	return nil
+}
+
+// prune keeps the first size groups of the table, if it has more.
+func (r *ranking) prune() error {
+	if r.table.Len() <= r.size {
+		return nil
+	}
+	ids, err := budget.Make[uint32](r.mem, r.table.Len())
+	if err != nil {
+		return err
+	}
+	defer budget.Free(r.mem, ids)
+	for i := range ids {
+		ids[i] = uint32(i)
+	}
+	slices.SortFunc(ids, func(a, b uint32) int { return r.rankOf(a).compare(r.rankOf(b)) })
+	last := r.rankOf(ids[r.size-1])
+	r.last = rank{last.value, slices.Clone(last.key)}
+	old := r.table
+	defer old.Free()
+	old.FreeIndex()
+	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
+	for batch := range slices.Chunk(ids[:r.size], keytable.Batch) {
+		for _, id := range batch {
+			for c, word := range old.Key(id) {
+				r.queued[c] = append(r.queued[c], word)
+			}
+			r.values = append(r.values, int192(old.Value(id)))
+		}
+		if err := r.insert(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// condition returns one that holds for all records of the groups in the table. It tests only keys, so it selects
+// other groups whole or not at all.
+func (r *ranking) condition() *tree {
+	var leaves []*tree
+	for c, k := range r.keys {
+		var values set
+		for id := range uint32(r.table.Len()) {
+			x := order(r.sortWord(c, r.table.Key(id)[c]), k.kind.Signed())
+			values = append(values, span{x, x})
+		}
+		test := leaf(k.id, k.kind, values.or(nil))
+		if k.id == colSeq {
+			return test // it selects one record of each snapshot, and needs no column
+		}
+		leaves = append(leaves, test)
+	}
+	return combine(opAnd, leaves)
+}
