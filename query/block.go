@@ -37,6 +37,9 @@ type block struct {
 	pairs  [2]packed.Pairs // scratch: two columns' packed values
 	less   [2][]uint64     // scratch: the same with 64 bits each
 
+	among       []uint32 // scratch: the positions that an earlier condition has left
+	amongValues []uint64 // scratch: a column's values there
+
 	most      int         // the limit of size
 	registers []*register // scratch: one for each depth of a term
 	matches   *matches    // of an as-of join

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/kernel"
@@ -25,6 +26,8 @@ type cursor struct {
 	sel   []uint32 // scratch: selected positions
 	long  []uint32 // scratch: the same of a window longer than a block
 	cols  []int    // scratch: columns to open
+
+	sparse bool // few records of the last window were selected
 
 	found Selection // the one that Filter.Scan yields
 
@@ -55,7 +58,7 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.where = ctx, where
+	c.ctx, c.where, c.sparse = ctx, where, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
 	}
@@ -236,10 +239,12 @@ func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
 	b := c.b
 	b.load(lo, hi)
 	if t == always {
+		c.sparse = false
 		return nil, b.n
 	}
 	mask := b.eval(t)
 	n = kernel.Count(mask, b.n)
+	c.sparse = n <= b.n/sparseStride
 	if n == b.n {
 		return nil, n
 	}
@@ -247,11 +252,21 @@ func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
 	return c.sel, n
 }
 
+// windowFor returns how many records to pick next, for a caller that wants up to n at a time. Where few are
+// selected, a longer window lets the cache misses of fetching their values overlap.
+func (c *cursor) windowFor(n int) int {
+	if c.sparse {
+		return max(n, c.b.size)
+	}
+	return n
+}
+
 // A walk is a way through the parts of a snapshot.
 type walk struct {
 	parts   []part
 	reverse bool
 	window  int   // records that are picked at a time, at most
+	stretch bool  // window limits only the selected records
 	cols    []int // that take needs
 	ahead   bool  // ask for the next part's columns while one is read
 	missing func(*stream.DroppedError) error
@@ -265,14 +280,17 @@ type walk struct {
 // since the snapshot are passed to missing.
 func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool) error {
 	asked := 0 // the last part that was
+	slow := 0  // as in an execution
 	for k := range w.parts {
 		i := w.place(k)
-		if k > 0 || w.ahead {
+		if k == 0 && w.ahead || k > 0 && (slow >= slowParts || w.parts[i].Remote()) {
 			asked = c.askAhead(w, k, asked)
 		}
 		more, err := true, w.parts[i].err
 		if err == nil {
+			began := time.Now()
 			more, err = c.windows(&w.parts[i], w, take, give)
+			slow = countSlow(slow, began, &w.parts[i], c.left == never)
 		}
 		if d, ok := errors.AsType[*stream.DroppedError](err); ok && w.missing != nil {
 			more, err = true, w.missing(d)
@@ -285,6 +303,17 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 		}
 	}
 	return nil
+}
+
+// countSlow returns how many parts in a row were slow, after one more that was read or skipped.
+func countSlow(slow int, began time.Time, pt *part, skipped bool) int {
+	switch {
+	case skipped || slow >= slowParts:
+		return slow
+	case pt.wasSlow(began):
+		return slow + 1
+	}
+	return 0
 }
 
 // place returns the index of the kth part of the walk.
@@ -337,21 +366,29 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 		if err := c.ctx.Err(); err != nil {
 			return false, err
 		}
-		i, j := lo, lo+min(w.window, hi-lo)
+		size := w.window
+		if w.stretch {
+			size = c.windowFor(size)
+		}
+		i, j := lo, lo+min(size, hi-lo)
 		if w.reverse {
-			i, j = max(lo, hi-w.window), hi
+			i, j = max(lo, hi-size), hi
 		}
 		n := 0
 		c.from, c.to = i, j
 		err := disk.Guard(func() error {
 			var sel []uint32
-			if sel, n = c.pickLong(i, j); n > 0 {
+			if sel, n = c.pickLong(i, j); n > 0 && n <= w.window {
 				take(sel, n)
 			}
 			return nil
 		})
 		if err != nil {
 			return false, err
+		}
+		if n > w.window {
+			c.sparse = false
+			continue // with a shorter window
 		}
 		if n > 0 {
 			more = give()

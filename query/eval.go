@@ -26,9 +26,10 @@ func (b *block) eval(t *tree) []uint64 {
 func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 	switch t.op {
 	case opIn:
-		if b.blocks == nil || !b.packedInto(t, m, among) {
-			b.leafInto(t, b.values(t.col), m, depth)
+		if b.blocks != nil && b.packedInto(t, m, among) || b.sparseInto(t, m, among, depth) {
+			return
 		}
+		b.leafInto(t, b.values(t.col), m, depth)
 		return
 	case opIDs:
 		b.idsInto(t.ids, m, depth)
@@ -62,6 +63,30 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 			m[j] |= tmp[j]
 		}
 	}
+}
+
+// sparseBytes is the mean distance between values above which it is faster to fetch only those than to scan all.
+const sparseBytes = 256
+
+// sparseInto is leafInto for the few values that have a bit in among. It reports whether they are few.
+func (b *block) sparseInto(t *tree, m, among []uint64, depth int) bool {
+	if among == nil || b.col(t.col).stored == nil || len(t.set) > spansMax {
+		return false
+	}
+	if kernel.Count(among, b.n)*sparseBytes > b.n*t.kind.Size() {
+		return false
+	}
+	b.among = kernel.Select(b.among[:0], among, b.n)
+	clear(m)
+	if len(b.among) == 0 {
+		return true
+	}
+	found := b.maskAt(depth)[:kernel.Words(len(b.among))]
+	b.leafInto(t, take(b.values(t.col), b.among, sized(&b.amongValues, len(b.among))), found, depth+1)
+	for i, at := range b.among {
+		m[at/64] |= found[i/64] >> (i % 64) & 1 << (at % 64)
+	}
+	return true
 }
 
 func isZero(m []uint64) bool {

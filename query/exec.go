@@ -217,7 +217,7 @@ func (e *execution) part(w *worker, i int) error {
 		e.parts[i].Skip()
 		return nil
 	}
-	if timed && time.Since(began) > slowPart+time.Duration(e.parts[i].Len())*slowRecord {
+	if timed && e.parts[i].wasSlow(began) {
 		e.slow.Add(1)
 	} else if e.slow.Load() < slowParts {
 		e.slow.Store(0)
@@ -244,6 +244,11 @@ const (
 	farParts = 256
 	farBytes = 64 << 20
 )
+
+// wasSlow reports whether reading the part took so long that its columns may come from disk.
+func (p *part) wasSlow(began time.Time) bool {
+	return time.Since(began) > slowPart+time.Duration(p.Len())*slowRecord
+}
 
 // askAhead asks for the columns of the parts after part i, and for those of part i, too, where
 // that saves waiting for one after the other.

@@ -40,7 +40,7 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 		early = t.beforeJoin()
 	}
 	for i, end := lo, 0; i < hi; i = end {
-		end = h.c.b.windowEnd(i, min(hi, i+windowComputed))
+		end = h.c.b.windowEnd(i, min(hi, i+h.c.windowFor(windowComputed)))
 		if err := h.c.ctx.Err(); err != nil {
 			return err
 		}

@@ -232,7 +232,7 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 		return nil
 	}
 	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, &walk{
-		reverse: reverse, window: rowsWindow, cols: cols,
+		reverse: reverse, window: rowsWindow, stretch: true, cols: cols,
 		ahead:   s.left < 0, // a short answer is found without more
 		missing: s.missing,
 	}, take, give)

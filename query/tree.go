@@ -141,7 +141,7 @@ func (t *tree) columns(cols []int) []int {
 
 // window returns how many records to evaluate t for at a time.
 func (t *tree) window() int {
-	if t.op == opTest || t.members != nil {
+	if t.op == opTest && !t.test.isDifference() || t.members != nil {
 		return windowComputed
 	}
 	n := blockColumns

@@ -87,7 +87,13 @@ func (b *block) packed(id int, sel []uint32) vec {
 		return out
 	}
 	c.have |= havePacked
-	switch c.kind.Size() {
+	return take(v, sel, w)
+}
+
+// take returns the values of v at the positions sel, in the memory of scratch. Neither is empty.
+func take(v vec, sel []uint32, scratch []uint64) vec {
+	out := vec{p: unsafe.Pointer(&scratch[0]), n: len(sel), kind: v.kind}
+	switch v.kind.Size() {
 	case 1:
 		kernel.Take(words[uint8](out), words[uint8](v), sel)
 	case 2:

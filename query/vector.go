@@ -159,6 +159,9 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 	case t.op == xNumber:
 		return vector{wide: fillWith(sized(&r.wide, n), t.k), max: t.max}
 	}
+	if t.op == '*' && t.b.op == xSign {
+		return b.timesSign(t, sel, depth)
+	}
 	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
 	switch t.op {
 	case xIf:
@@ -199,7 +202,7 @@ func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 
 // testInto sets the bits of the window's records for which t holds.
 func (b *block) testInto(t *test, m []uint64, depth int) {
-	if b.testCompact(t, m, depth) {
+	if b.testDifference(t, m) || b.testCompact(t, m, depth) {
 		return
 	}
 	v := b.compute(t.term, nil, depth)
@@ -218,8 +221,19 @@ func (b *block) testInto(t *test, m []uint64, depth int) {
 	}
 }
 
-// compareSigned uses one range, which wraps around for "not equal". k must not be an extreme of T.
+// compareSigned sets the bits of the values for which t holds with the constant k.
 func compareSigned[T kernel.Word](t *test, m []uint64, values []T, k T) {
+	lo, span, ok := signedRange(t, k)
+	if !ok {
+		clear(m)
+		return
+	}
+	kernel.InRange(m, values, lo, span)
+}
+
+// signedRange returns the values for which t holds, unless there are none, as one range. It wraps around for
+// "not equal". k must not be an extreme of T.
+func signedRange[T kernel.Word](t *test, k T) (lo, span T, ok bool) {
 	starts, ends := [3]T{kernel.Top[T](), k, k + 1}, [3]T{k - 1, k, kernel.Top[T]() - 1}
 	first, last := 0, 2
 	for i, holds := range t.holds {
@@ -230,9 +244,7 @@ func compareSigned[T kernel.Word](t *test, m []uint64, values []T, k T) {
 			last = i
 		}
 	}
-	if clear(m); t.holds[first] {
-		kernel.InRange(m, values, starts[first], ends[last]-starts[first])
-	}
+	return starts[first], ends[last] - starts[first], t.holds[first]
 }
 
 func (t *test) compareWide(m []uint64, values []int192) {

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"unsafe"
 
 	"example.com/ledger/internal/kernel"
@@ -25,6 +26,46 @@ func (b *block) testCompact(t *test, m []uint64, depth int) bool {
 		compareSigned(t, m, computeCompact[uint32](b, t.term, depth), uint32(t.k[0]))
 	}
 	return true
+}
+
+// isDifference reports whether t compares the difference of two fields that have one size of 32 or 64 bits. A
+// comparison of two fields has that form.
+func (t *test) isDifference() bool {
+	x := t.term
+	if x.op != '-' || !x.a.stored() || !x.b.stored() {
+		return false
+	}
+	return x.a.kind.Size() >= 4 && x.a.kind.Size() == x.b.kind.Size()
+}
+
+// testDifference is testInto for a difference that fits its fields' size, which it tests without storing it. It
+// reports whether t is one, in the open segment.
+func (b *block) testDifference(t *test, m []uint64) bool {
+	if !t.isDifference() {
+		return false
+	}
+	x, y := t.term.a, t.term.b
+	largest := min(x.max, b.col(x.col).largest) + min(y.max, b.col(y.col).largest)
+	equality := x.kind == y.kind && t.k == int192{} && t.holds[0] == t.holds[2] // any difference may wrap around
+	limit := math.Ldexp(0.99, 8*x.kind.Size()-1)
+	switch {
+	case !equality && max(largest, t.k.approximate()) >= limit:
+		return false
+	case x.kind.Size() == 4:
+		compareDifference(t, m, words[uint32](b.values(x.col)), words[uint32](b.values(y.col)))
+	default:
+		compareDifference(t, m, words[uint64](b.values(x.col)), words[uint64](b.values(y.col)))
+	}
+	return true
+}
+
+func compareDifference[T uint32 | uint64](t *test, m []uint64, x, y []T) {
+	lo, span, ok := signedRange(t, T(t.k[0]))
+	if !ok {
+		clear(m)
+		return
+	}
+	kernel.DifferenceInRange(m, x, y, lo, span)
 }
 
 // compactBound returns the largest magnitude of t, and sets the size of its fields.

@@ -9,6 +9,9 @@ import (
 // operate applies an operator to x and y, which is empty for an operator with one operand. The
 // result is in r, where x may be too. y may be in other.
 func (r *register) operate(o operator, x, y vector, other *register) vector {
+	if o == xRound {
+		return r.divide(x, y)
+	}
 	narrow := x.wide == nil && y.wide == nil
 	if narrow && o.bound(x.max, y.max) >= narrowMax {
 		x.measure()
@@ -16,7 +19,7 @@ func (r *register) operate(o operator, x, y vector, other *register) vector {
 	}
 	n := x.len()
 	out := vector{null: r.either(x.null, y.null), max: o.bound(x.max, y.max)}
-	if o == '%' || o == xSign || o == xRound {
+	if o == '%' || o == xSign {
 		out.null = r.nulls(out.null, n)
 	}
 	switch {
@@ -69,22 +72,13 @@ func operateNarrow(o operator, v vector, x, y []uint64) {
 		}
 	default:
 		for i, b := range y[:len(x)] {
-			switch {
-			case b == 0:
+			if b == 0 {
 				out[i], v.null[i] = 0, true
-			case o == '%':
+			} else {
 				out[i] = uint64(int64(x[i]) % int64(b))
-			default:
-				out[i] = uint64(roundedQuotient(int64(x[i]), int64(b)))
 			}
 		}
 	}
-}
-
-// roundedQuotient is int192.rounded for 64 bits.
-func roundedQuotient(n, d int64) int64 {
-	q, r := n/d, n%d
-	return q + int64(bit(2*uint64(max(r, -r))+uint64(q&1) > uint64(d)))*(n>>63|1)
 }
 
 // choose takes x where the window's mask is set, and y elsewhere.

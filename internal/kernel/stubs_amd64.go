@@ -24,6 +24,16 @@ func inRange32AVX2(dst *uint64, src *uint32, n int, lo uint32, span uint32)
 //go:noescape
 func inRange64AVX2(dst *uint64, src *uint64, n int, lo uint64, span uint64)
 
+// differenceInRange32AVX2 sets bit i of dst where src[i]-less[i]-lo ≤ span.
+//
+//go:noescape
+func differenceInRange32AVX2(dst *uint64, src *uint32, less *uint32, n int, lo uint32, span uint32)
+
+// differenceInRange64AVX2 sets bit i of dst where src[i]-less[i]-lo ≤ span.
+//
+//go:noescape
+func differenceInRange64AVX2(dst *uint64, src *uint64, less *uint64, n int, lo uint64, span uint64)
+
 // sum8AVX2 adds up src[i]^flip, lane by lane.
 //
 //go:noescape
@@ -233,6 +243,11 @@ func multiplySmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
 //
 //go:noescape
 func absoluteAVX2(dst *uint64, a *uint64, b *uint64, n int)
+
+// divideSmallAVX2 sets dst[i] to a[i]/b[i], rounded half to even.
+//
+//go:noescape
+func divideSmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
 
 // blendAVX2 takes yes where a bit is set, and no elsewhere.
 //

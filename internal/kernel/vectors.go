@@ -1,5 +1,7 @@
 package kernel
 
+import "math"
+
 // Widen extends the values of src to 64 bits.
 func Widen[T uint8 | uint16 | uint32](dst []uint64, src []T, isSigned bool) {
 	n, flip := widenFast(dst[:len(src)], src, isSigned), flipFor[T](isSigned)
@@ -31,6 +33,37 @@ func MultiplySmall(dst, a, b []uint64) {
 	a, b = a[:len(dst)], b[:len(dst)]
 	for i := combineFast('*', dst, a, b); i < len(dst); i++ {
 		dst[i] = a[i] * b[i]
+	}
+}
+
+// DivideSmallMax is the magnitude that the operands of DivideSmall must stay below.
+const DivideSmallMax = 1 << 51
+
+// DivideSmall sets dst[i] to the signed a[i]/b[i], rounded half to even, for b[i] > 0. dst may be a or b.
+//
+// Floating point is exact here. A quotient that is not halfway between two integers is at least 1/(2b) away from
+// there, and the division errs by less than 1/(4b).
+func DivideSmall(dst, a, b []uint64) {
+	a, b = a[:len(dst)], b[:len(dst)]
+	for i := combineFast('/', dst, a, b); i < len(dst); i++ {
+		quotient := float64(int64(a[i])) / float64(int64(b[i]))
+		dst[i] = uint64(int64(math.RoundToEven(quotient)))
+	}
+}
+
+// DifferenceInRange is InRange for the values a[i]-b[i], which wrap around.
+func DifferenceInRange[T uint32 | uint64](dst []uint64, a, b []T, lo, span T) {
+	b = b[:len(a)]
+	for i := differenceInRangeFast(dst, a, b, lo, span); i < len(a); i += 64 {
+		var word uint64
+		for k := min(i+64, len(a)) - 1; k >= i; k-- {
+			var bit uint64
+			if a[k]-b[k]-lo <= span {
+				bit = 1
+			}
+			word = word<<1 | bit
+		}
+		dst[i/64] = word
 	}
 }
 

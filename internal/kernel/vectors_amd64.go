@@ -49,12 +49,26 @@ func combineFast[T Word](op byte, dst, a, b []T) int {
 		subtractKernels[size](to, x, y, n)
 	case '*':
 		multiplySmallAVX2(to, x, y, n)
+	case '/':
+		divideSmallAVX2(to, x, y, n)
 	case '&':
 		andAVX2(to, x, y, n)
 	default:
 		orAVX2(to, x, y, n)
 	}
 	return 8 * n >> size
+}
+
+func differenceInRangeFast[T Word](dst []uint64, a, b []T, lo, span T) int {
+	n := fast(len(a))
+	switch {
+	case n == 0:
+	case unsafe.Sizeof(lo) == 4:
+		differenceInRange32AVX2(&dst[:n/64][0], ptr[uint32](a), ptr[uint32](b), n, uint32(lo), uint32(span))
+	default:
+		differenceInRange64AVX2(&dst[:n/64][0], ptr[uint64](a), ptr[uint64](b), n, uint64(lo), uint64(span))
+	}
+	return n
 }
 
 func appendDigitsFast(dst, src []uint64, radix uint32, base uint64) int {

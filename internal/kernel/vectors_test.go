@@ -119,3 +119,49 @@ func TestCellsOfLargeValues(t *testing.T) {
 		}
 	})
 }
+
+func checkDifferenceInRange[T uint32 | uint64](t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		a, b, lo, span := randomWords[T](r, n), randomWords[T](r, n), T(r.Uint64()), T(r.Uint64())
+		got, want := slices.Repeat([]uint64{7}, Words(n)+1), append(make([]uint64, Words(n)), 7)
+		for i := range n {
+			if edge := r.IntN(8); edge < 4 {
+				a[i] = b[i] + lo + [...]T{^T(0), 0, span, span + 1}[edge]
+			}
+			if a[i]-b[i]-lo <= span {
+				want[i/64] |= 1 << (i % 64)
+			}
+		}
+		DifferenceInRange(got, a, b, lo, span)
+		if !slices.Equal(got, want) {
+			t.Errorf("%d of %T: wrong bits", n, a)
+		}
+	})
+}
+
+func TestDifferenceInRange(t *testing.T) {
+	checkDifferenceInRange[uint32](t)
+	checkDifferenceInRange[uint64](t)
+}
+
+// Most dividends are at or next to a point where the rounding changes.
+func TestDivideSmall(t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		a, b, want := make([]uint64, n), make([]uint64, n), make([]uint64, n)
+		for i := range n {
+			d := 1 + r.Int64N(DivideSmallMax-1)>>r.IntN(52)
+			x := r.Int64N(DivideSmallMax) >> r.IntN(3)
+			x = max(0, min(x/d*d+d/2+r.Int64N(3)-1, DivideSmallMax-1))
+			q := x / d
+			if twice := 2 * (x % d); twice > d || twice == d && q%2 == 1 {
+				q++
+			}
+			sign := 1 - 2*r.Int64N(2)
+			a[i], b[i], want[i] = uint64(sign*x), uint64(d), uint64(sign*q)
+		}
+		DivideSmall(a, a, b)
+		if !slices.Equal(a, want) {
+			t.Errorf("%d quotients: wrong values", n)
+		}
+	})
+}

@@ -164,8 +164,10 @@ func store(vs ...reg.VecVirtual) {
 func main() {
 	ConstraintExpr("!purego")
 	for _, bits := range []int{8, 16, 32, 64} {
-		inRange(bits)
+		inRange(bits, false)
 	}
+	inRange(32, true)
+	inRange(64, true)
 	for _, masked := range []bool{false, true} {
 		for _, bits := range []int{8, 16, 32, 64} {
 			sum(bits, masked)

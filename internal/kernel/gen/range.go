@@ -9,21 +9,28 @@ import (
 )
 
 // inRange sets bit i of dst where src[i]-lo ≤ span, unsigned and wrapping: one
-// kernel for every comparison of signed and unsigned kinds.
-func inRange(bits int) {
+// kernel for every comparison of signed and unsigned kinds. With difference, it
+// compares src[i]-less[i], for 32 or 64 bits.
+func inRange(bits int, difference bool) {
 	width := bits / 8
-	k := begin(fmt.Sprintf("inRange%dAVX2", bits),
-		fmt.Sprintf("dst *uint64, src *uint%d, n int, lo, span uint%d", bits, bits),
-		"sets bit i of dst where src[i]-lo ≤ span.", false)
-	src, dst := pointer("src"), pointer("dst")
+	name, streams, value := "inRange", "src", "src[i]"
+	if difference {
+		name, streams, value = "differenceInRange", "src, less", "src[i]-less[i]"
+	}
+	k := begin(fmt.Sprintf("%s%dAVX2", name, bits),
+		fmt.Sprintf("dst *uint64, %s *uint%d, n int, lo, span uint%d", streams, bits, bits),
+		"sets bit i of dst where "+value+"-lo ≤ span.", false)
+	src, dst := compared{k: k, width: width, values: pointer("src")}, pointer("dst")
+	if difference {
+		src.less = pointer("less")
+	}
 	if bits == 64 {
 		range64(k, src, dst)
 		return
 	}
 	lo, span := broadcast("lo", bits), broadcast("span", bits)
 	load := func(u int) reg.VecVirtual {
-		x, y := YMM(), YMM()
-		VMOVDQU(k.at(src, width, 32*u), x)
+		x, y := src.load(u), YMM()
 		switch bits {
 		case 8:
 			VPSUBB(lo, x, x)
@@ -45,7 +52,7 @@ func inRange(bits int) {
 		order = constant("order32", dwords(0, 4, 1, 5, 2, 6, 3, 7))
 	}
 	k.loop(func() {
-		k.prefetch(src, width)
+		src.prefetch()
 		for h := range 2 { // 32 values each
 			var v reg.VecVirtual
 			switch bits {
@@ -68,6 +75,34 @@ func inRange(bits int) {
 	RET()
 }
 
+// compared are the values that inRange tests: one stream, or the difference of two.
+type compared struct {
+	k            *kernel
+	width        int
+	values, less reg.Register // less may be nil
+}
+
+func (c compared) prefetch() {
+	c.k.prefetch(c.values, c.width)
+	if c.less != nil {
+		c.k.prefetch(c.less, c.width)
+	}
+}
+
+// load returns vector u of the loop's turn.
+func (c compared) load(u int) reg.VecVirtual {
+	x := YMM()
+	VMOVDQU(c.k.at(c.values, c.width, 32*u), x)
+	switch {
+	case c.less == nil:
+	case c.width == 4:
+		VPSUBD(c.k.at(c.less, c.width, 32*u), x, x)
+	default:
+		VPSUBQ(c.k.at(c.less, c.width, 32*u), x, x)
+	}
+	return x
+}
+
 // pack4 narrows four vectors of 32-bit masks to one of bytes, lane by lane.
 func pack4(a, b, c, d reg.VecVirtual) reg.VecVirtual {
 	VPACKSSDW(b, a, a)
@@ -88,7 +123,7 @@ func emit(v reg.VecVirtual, dst reg.Register, disp int, invert bool) {
 
 // range64 compares signed, for want of an unsigned compare: both sides are
 // shifted by 2^63, and what is outside is found.
-func range64(k *kernel, src, dst reg.Register) {
+func range64(k *kernel, src compared, dst reg.Register) {
 	var top, lo, span = YMM(), broadcast("lo", 64), broadcast("span", 64)
 	VPCMPEQQ(top, top, top)
 	VPSLLQ(U8(63), top, top)
@@ -101,8 +136,7 @@ func range64(k *kernel, src, dst reg.Register) {
 	}
 	pairs := constant("pairs64", b)
 	load := func(u int) reg.VecVirtual {
-		x := YMM()
-		VMOVDQU(k.at(src, 8, 32*u), x)
+		x := src.load(u)
 		VPSUBQ(lo, x, x)
 		VPCMPGTQ(span, x, x)
 		return x
@@ -113,7 +147,7 @@ func range64(k *kernel, src, dst reg.Register) {
 		return a
 	}
 	k.loop(func() {
-		k.prefetch(src, 8)
+		src.prefetch()
 		for h := range 2 {
 			u := 8 * h
 			v := pack4(two(u), two(u+2), two(u+4), two(u+6))

@@ -33,6 +33,7 @@ func vectors() {
 		build.VPXOR(sign, a, a)
 		build.VPSUBQ(sign, a, a)
 	})
+	divideSmall()
 	blend()
 	appendDigits()
 	for _, bits := range []int{8, 16, 32, 64} {
@@ -66,6 +67,34 @@ func combine(name string, apply func(b, a operand.Op)) {
 			v := build.YMM()
 			build.VMOVDQU(k.at(a, 8, i*8), v)
 			apply(k.at(b, 8, i*8), v)
+			build.VMOVDQU(v, k.at(dst, 8, i*8))
+		}
+	})
+	build.VZEROUPPER()
+	build.RET()
+}
+
+// divideSmall converts through 1.5×2^52, as AVX2 has no instruction for 64 bits. Near that number, consecutive
+// integers have consecutive bit patterns, so adding it to a quotient also rounds half to even.
+func divideSmall() {
+	k := begin("divideSmallAVX2", "dst, a, b *uint64, n int", "sets dst[i] to a[i]/b[i], rounded half to even.", false)
+	dst, a, b := pointer("dst"), pointer("a"), pointer("b")
+	const upper = 0x43380000
+	magic := constant("integers64", dwords(0, upper, 0, upper, 0, upper, 0, upper))
+	load := func(from operand.Mem) reg.VecVirtual {
+		v := build.YMM()
+		build.VPADDQ(from, magic, v)
+		build.VSUBPD(magic, v, v)
+		return v
+	}
+	k.loop(func() {
+		k.prefetch(a, 8)
+		k.prefetch(b, 8)
+		for i := 0; i < step; i += 4 {
+			v := load(k.at(a, 8, i*8))
+			build.VDIVPD(load(k.at(b, 8, i*8)), v, v)
+			build.VADDPD(magic, v, v)
+			build.VPSUBQ(magic, v, v)
 			build.VMOVDQU(v, k.at(dst, 8, i*8))
 		}
 	})
