@@ -39,8 +39,13 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 	if h.join != nil {
 		early = t.beforeJoin()
 	}
-	for i, end := lo, 0; i < hi; i = end {
-		end = h.c.b.windowEnd(i, min(hi, i+h.c.windowFor(windowComputed)))
+	for i, next := lo, 0; i < hi; i = next {
+		end := h.c.b.windowEnd(i, min(hi, i+h.c.windowFor(windowComputed)))
+		next = end
+		if h.p.stride > 0 {
+			end = min(end, i+sampleRun)
+			next = i + min(h.p.stride, hi-i)
+		}
 		if err := h.c.ctx.Err(); err != nil {
 			return err
 		}

@@ -72,8 +72,9 @@ type plan struct {
 	mem        *Budget
 
 	// In a further pass, visit gets the records with their groups in known.
-	visit visitor
-	known *groups
+	visit  visitor
+	known  *groups
+	stride int // of a pass that takes a sample; else 0
 	// In the first pass of runRanked, ranking gets the records, and there are no groups.
 	ranking *ranking
 }

@@ -27,6 +27,7 @@ const (
 	searchCount              // counts them by bucket
 	searchCollect            // stores them
 	searchSplit              // finds the nearest ones on both sides of the range's empty middle
+	searchMissed             // nothing: its guessed range has more values than cells
 )
 
 // A rankSearch looks for the value of one rank in a group, and for the next value if it is needed.
@@ -41,10 +42,11 @@ type rankSearch struct {
 
 type quantileSearch struct {
 	*revisit
-	agg    *boundAgg
-	groups []rankSearch
-	cells  []uint64
-	open   int // groups that are not done
+	agg     *boundAgg
+	groups  []rankSearch
+	cells   []uint64
+	open    int     // groups that are not done
+	guesses []guess // by group, while their ranges are guesses; else nil
 
 	mask, inside []uint64 // scratch
 	sel, counted []uint32 // scratch
@@ -70,6 +72,9 @@ func (r *revisit) quantiles(aggs []*boundAgg) error {
 			return err
 		}
 		searches = append(searches, s)
+	}
+	if err := r.guess(searches); err != nil {
+		return err
 	}
 	for {
 		searches = slices.DeleteFunc(searches, func(s *quantileSearch) bool { return s.open == 0 })
@@ -101,25 +106,46 @@ func (s *quantileSearch) start() (err error) {
 		return err
 	}
 	for id := range s.g.len() {
-		count, least, spread := s.extent(id)
-		if count == 0 {
+		if s.g.words(id, s.a.count)[0] == 0 {
 			s.agg.values[id] = Value{scale: s.agg.scale, digits: s.agg.digits}
 			continue
 		}
-		rank, weight := s.agg.rank(count)
-		s.groups[id] = rankSearch{base: least[0], spread: spread[0], step: searchCount, both: weight > 0,
-			rank: rank, count: count}
-		if s.open++; spread[0] == 0 {
+		s.groups[id] = s.wholeRange(id)
+		s.open++
+		if s.groups[id].spread == 0 {
 			s.finish(id, 0, 0)
 		}
 	}
 	return nil
 }
 
+// wholeRange returns the start of the search in a group that has values.
+func (s *quantileSearch) wholeRange(id uint32) rankSearch {
+	count, least, spread := s.extent(id)
+	rank, weight := s.agg.rank(count)
+	return rankSearch{base: least[0], spread: spread[0], step: searchCount, both: weight > 0, rank: rank, count: count}
+}
+
+// bucketBits returns the logarithms of the numbers of buckets that fit the budget, and the fastest cache.
+func (s *quantileSearch) bucketBits() (most, cached int) {
+	share := min(histogramCells, s.mem.Limit()/128) / int64(s.open)
+	most = bits.Len64(uint64(min(max(share, bucketsMin), bucketsMax))) - 1
+	return most, bits.Len(uint(max(bucketsCached/s.open, bucketsMin))) - 1
+}
+
+// shiftFor returns the shift of a histogram of the range, given the bucketBits.
+func (g *rankSearch) shiftFor(most, cached int) uint8 {
+	// Beyond the cache, a larger histogram costs more than a second pass.
+	wanted := max(bits.Len64(g.count)/2+1, cached)
+	return uint8(max(0, bits.Len64(g.spread)-min(most, wanted)))
+}
+
 // allocate chooses each group's step and gives it cells.
 func (s *quantileSearch) allocate() (err error) {
-	share := min(histogramCells, s.mem.Limit()/128) / int64(s.open)
-	length := bits.Len64(uint64(min(max(share, bucketsMin), bucketsMax))) - 1
+	if s.guesses != nil {
+		return nil
+	}
+	most, cached := s.bucketBits()
 	total := uint64(0)
 	for i := range s.groups {
 		g := &s.groups[i]
@@ -128,9 +154,7 @@ func (s *quantileSearch) allocate() (err error) {
 		case searchSplit:
 			total += 2
 		case searchCount:
-			// Beyond the cache, a larger histogram costs more than a second pass.
-			wanted := max(bits.Len64(g.count)/2+1, bits.Len(uint(max(bucketsCached/s.open, bucketsMin)))-1)
-			g.shift = uint8(max(0, bits.Len64(g.spread)-min(length, wanted)))
+			g.shift = g.shiftFor(most, cached)
 			if g.count <= g.spread>>g.shift || g.count <= bucketsMin {
 				g.step, total = searchCollect, total+g.count
 			} else {
@@ -147,6 +171,10 @@ func (s *quantileSearch) allocate() (err error) {
 
 // add counts or collects the values that lie in their groups' ranges.
 func (s *quantileSearch) add(ids []uint32, values []uint64) {
+	if s.guesses != nil {
+		s.addGuessed(ids, values)
+		return
+	}
 	g := &s.groups[0]
 	if len(s.groups) == 1 && g.count < s.total/4 {
 		mask := sized(&s.mask, kernel.Words(len(values)))
@@ -199,14 +227,16 @@ func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
 
 // advance reads the cells after a pass.
 func (s *quantileSearch) advance() {
+	if s.guesses != nil {
+		s.settleGuesses()
+		return
+	}
 	for id := range uint32(len(s.groups)) {
 		switch g := &s.groups[id]; g.step {
 		case searchSplit:
 			s.finish(id, s.cells[g.at], ^s.cells[g.at+1])
 		case searchCollect:
-			values := s.cells[uint64(g.at)-g.count : g.at]
-			slices.Sort(values)
-			s.finish(id, values[g.rank], values[g.rank+bit(g.both)])
+			s.finishAmong(id, s.cells[uint64(g.at)-g.count:g.at])
 		case searchCount:
 			if g.narrow(s.cells[g.at:]); g.shift == 0 {
 				s.finish(id, 0, g.spread)
@@ -228,6 +258,17 @@ func (g *rankSearch) narrow(counts []uint64) {
 		last += 1 + uint64(slices.IndexFunc(counts[first+1:], func(n uint64) bool { return n > 0 }))
 	}
 	g.base, g.spread = g.base+first<<g.shift, min(g.spread, (last+1)<<g.shift-1)-first<<g.shift
+}
+
+// finishAmong sets a group's result from the offsets of all values in its range.
+func (s *quantileSearch) finishAmong(id uint32, offsets []uint64) {
+	g := &s.groups[id]
+	lower := nth(offsets, int(g.rank))
+	upper := lower
+	if g.both {
+		upper = slices.Min(offsets[g.rank+1:])
+	}
+	s.finish(id, lower, upper)
 }
 
 // finish sets a group's result from two offsets in its range.

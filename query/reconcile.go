@@ -78,7 +78,7 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 		}
 	}
 	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
-	c.counts = keytable.New(len(c.left.fields)+1, []uint64{0}, c.mem)
+	c.open = keytable.NewCounts(len(c.left.fields)+1, c.mem)
 	if err := c.balance(ctx); err != nil {
 		return nil, err
 	}
@@ -127,9 +127,10 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 type reconciler struct {
 	mem         *Budget
 	left, right *reconcileSide
-	keys        int // words
-	counts      *keytable.Table
-	open        int // tuples whose count is not 0
+	keys        int              // words
+	open        *keytable.Counts // in the first pass: the tuples whose count is not 0
+	counts      *keytable.Table  // the same in the second pass
+	sieve       *tupleSieve      // of counts
 	ids         [rowsWindow]uint32
 }
 
@@ -245,57 +246,11 @@ func (s *reconcileSide) load(rows *Rows) {
 	}
 }
 
-// count moves a reader's next n tuples to the table.
+// count moves a reader's next n tuples to the open ones.
 func (c *reconciler) count(s tupleReader, n int) error {
-	if n == 0 {
-		return nil
-	}
-	ids := c.ids[:n]
-	if err := c.counts.Insert(s.tuples, ids); err != nil {
+	if err := c.open.Add(s.tuples, n, s.sign); err != nil {
 		return err
 	}
 	s.skip(n)
-	counts, stride := c.counts.Rows()[len(s.tuples):], c.counts.Stride()
-	for _, id := range ids {
-		count := &counts[int(id)*stride]
-		if *count == 0 {
-			c.open++
-		}
-		if *count += uint64(s.sign); *count == 0 {
-			c.open--
-		}
-	}
-	if c.counts.Len() >= 4*c.open+rowsWindow {
-		return c.compact()
-	}
-	return nil
-}
-
-// compact removes the tuples whose count is 0, if they are the majority.
-func (c *reconciler) compact() error {
-	old, width := c.counts, len(c.left.tuples)
-	if old.Len() <= 2*c.open {
-		return nil
-	}
-	defer old.Free()
-	old.FreeIndex()
-	c.counts = keytable.New(width, []uint64{0}, c.mem)
-	batch := make([][]uint64, old.Stride())
-	for rows := range slices.Chunk(old.Rows(), rowsWindow*old.Stride()) {
-		for row := range slices.Chunk(rows, old.Stride()) {
-			for i := 0; row[width] != 0 && i < len(row); i++ {
-				batch[i] = append(batch[i], row[i])
-			}
-		}
-		if err := c.counts.Insert(batch[:width], c.ids[:len(batch[width])]); err != nil {
-			return err
-		}
-		for i, count := range batch[width] {
-			c.counts.Value(c.ids[i])[0] = count
-		}
-		for i := range batch {
-			batch[i] = batch[i][:0]
-		}
-	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (c *reconciler) balance(ctx context.Context) error {
 		}
 		a, b := left.len(), right.len()
 		if a+b == 0 {
-			return c.compact()
+			return nil
 		}
 		if equal := left.commonPrefix(right); equal > 0 && equal >= min(alignedRun, a, b) {
 			left.skip(equal)

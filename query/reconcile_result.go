@@ -92,7 +92,12 @@ func (s *reconcileSide) compared(n uint64) *ComparedRecord {
 
 // explain is the second pass.
 func (c *reconciler) explain(ctx context.Context, r *Reconciliation) (err error) {
+	c.counts, err = c.open.Table()
+	if err != nil {
+		return err
+	}
 	defer c.counts.Free()
+	c.sieve = newTupleSieve(c.counts, c.keys, len(c.left.tuples))
 	queues := keytable.New(c.keys+1, []uint64{0}, c.mem) // the first surplus record on the right, by key
 	defer queues.Free()
 	r.Equal = c.left.records - c.unbalanced(c.left)
@@ -171,8 +176,10 @@ func (c *reconciler) collect(ctx context.Context, s *reconcileSide, queues *keyt
 
 func (c *reconciler) keepSurplus(s *reconcileSide, rows *Rows) (err error) {
 	s.load(rows)
-	c.counts.Lookup(s.tuples, c.ids[:rows.n])
-	for i, id := range c.ids[:rows.n] {
+	tuples, at := c.sieve.pass(s.tuples)
+	c.counts.Lookup(tuples, c.ids[:len(at)])
+	for k, id := range c.ids[:len(at)] {
+		i := int(at[k])
 		if id == keytable.Absent || int64(c.counts.Value(id)[0])*s.sign <= 0 {
 			continue
 		}

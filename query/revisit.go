@@ -22,12 +22,13 @@ type visitor func(h *hashAggregation, all batch) error
 
 // A revisit computes aggregates of one term.
 type revisit struct {
-	ctx   context.Context
-	q     *Query
-	g     *groups
-	a     *boundAgg
-	mem   *Budget
-	total uint64 // the number of values
+	ctx    context.Context
+	q      *Query
+	g      *groups
+	a      *boundAgg
+	mem    *Budget
+	total  uint64 // the number of values
+	stride int    // if not 0, passes read only sampleRun of so many records
 }
 
 // sharedPass is the number of quantiles of one term that are searched for together.
@@ -129,7 +130,7 @@ func (r *revisit) scan(t *term, f func(ids []uint32, v vector, times []uint64) e
 // pass reads the records again for visit, which needs cols and returns how many values it has seen.
 func (r *revisit) pass(cols []int, visit func(h *hashAggregation, all batch) (int, error)) error {
 	p, seen := *r.g.p, uint64(0)
-	p.general, p.known, p.cols = true, r.g, p.groupColumns()
+	p.general, p.known, p.cols, p.stride = true, r.g, p.groupColumns(), r.stride
 	for _, id := range cols {
 		p.cols = addColumn(p.cols, id)
 	}
@@ -150,7 +151,7 @@ func (r *revisit) pass(cols []int, visit func(h *hashAggregation, all batch) (in
 		}
 		p.mem.Reset()
 	}
-	if seen != r.total {
+	if seen != r.total && r.stride == 0 {
 		return errChanged
 	}
 	return nil

@@ -56,13 +56,19 @@ func hashCapacity(slots int) int {
 	return slots / 8 * 5
 }
 
-// buildHashed makes a hash table for n keys. Positions are the hash's top bits, so growing reads
-// and writes the slots in order and needs no keys.
-func (t *Table) buildHashed(n int) error {
+// slotsFor returns the size of a hash table for n keys.
+func slotsFor(n int) int {
 	size := 16
 	for hashCapacity(size) < n {
 		size *= 2
 	}
+	return size
+}
+
+// buildHashed makes a hash table for n keys. Positions are the hash's top bits, so growing reads
+// and writes the slots in order and needs no keys.
+func (t *Table) buildHashed(n int) error {
+	size := slotsFor(n)
 	slots, err := budget.Make[uint64](t.mem, size)
 	if err != nil {
 		return err
@@ -88,13 +94,14 @@ func (t *Table) buildHashed(n int) error {
 	return nil
 }
 
-func (t *Table) hashBatch() {
-	hashes, first := t.scratch, seed
-	for i, k := range t.keys[0][:len(hashes)] {
+// hashColumns sets hashes to those of the keys from one on.
+func hashColumns(hashes []uint64, keys [][]uint64, from int) {
+	first := seed
+	for i, k := range keys[0][from:][:len(hashes)] {
 		hashes[i] = mix(first, k)
 	}
-	for _, column := range t.keys[1:] {
-		for i, k := range column[:len(hashes)] {
+	for _, column := range keys[1:] {
+		for i, k := range column[from:][:len(hashes)] {
 			hashes[i] = mix(hashes[i], k)
 		}
 	}
@@ -103,7 +110,7 @@ func (t *Table) hashBatch() {
 // findHashed takes a slot with each key's hash, and then compares the keys in a separate
 // loop, whose loads do not depend on one another.
 func (t *Table) findHashed(ids []uint32, insert bool) {
-	t.hashBatch()
+	hashColumns(t.scratch, t.keys, 0)
 	if len(ids) < shortBatch {
 		for i := range ids {
 			ids[i] = t.probe(i, insert)
