@@ -35,13 +35,15 @@ type boundAgg struct {
 
 // An operand is a bound argument: term / divisor, in steps of 10^-scale.
 type operand struct {
-	term    *term
-	divisor *term  // a constant, or nil
-	field   column // if the operand is just that
+	term       *term
+	divisor    *term  // a constant, or nil
+	field      column // if the operand is just that
+	joinedTime bool   // it is just a time of the joined stream, which term has in this stream's unit
 	precision
 }
 
 func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
+	joinedTime := false
 	if e == nil {
 		f, err := p.binder.scope.field(name, pos)
 		if err != nil {
@@ -50,8 +52,9 @@ func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
 		if f.kind.IsID() {
 			return operand{}, notNumber(name, f.kind, pos)
 		}
+		joinedTime = f.joined && f.unit != 0
 		if !p.binder.otherUnit(f) {
-			return operand{term: p.binder.fieldTerm(f, name), field: f.column, precision: exactly(f.scale)}, nil
+			return operand{p.binder.fieldTerm(f, name), nil, f.column, joinedTime, exactly(f.scale)}, nil
 		}
 		e = fieldExpr(name, pos)
 	}
@@ -59,7 +62,7 @@ func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
 	if err != nil {
 		return operand{}, err
 	}
-	o := operand{precision: x.precision}
+	o := operand{joinedTime: joinedTime, precision: x.precision}
 	o.term, o.divisor = x.inSteps(o.scale)
 	for a.fn == fnStddev && o.divisor != nil && o.scale < o.digits { // its root is rounded, so divide first
 		o.scale++
@@ -77,7 +80,7 @@ func (p *plan) operands(a *Agg) (x, y operand, err error) {
 	if err == nil && a.mid != "" {
 		var sum column
 		if sum, err = p.midOf(x.field, a.mid); err == nil {
-			x = operand{columnTerm(sum), constantTerm(int192{2}), column{}, precision{x.scale, x.scale + 1}}
+			x = operand{columnTerm(sum), constantTerm(int192{2}), column{}, false, precision{x.scale, x.scale + 1}}
 		}
 	}
 	if err == nil && a.fn.fields() == 2 {
@@ -159,7 +162,7 @@ func (p *plan) bindFunction(b *boundAgg, x, y operand) (err error) {
 		b.from[0], b.from[1] = p.accumulator(s.as(accMin, s.a)), p.accumulator(s.as(accMax, s.a))
 		b.level, err = b.quantileLevel()
 	default:
-		b.col.Kind, b.col.Time = x.field.kind, x.field.id == colTime
+		b.col.Kind, b.col.Time = x.field.kind, x.field.id == colTime || x.joinedTime
 		s.wide = b.wide && (b.fn == fnMin || b.fn == fnMax)
 		for ; s.word == 0 || b.wide && !s.wide && s.word < len(b.from); s.word++ {
 			b.from[s.word] = p.accumulator(s.as(oneValue[b.fn], s.a))

@@ -183,7 +183,9 @@ type Column struct {
 	Name  string
 	Kind  schema.Kind // of the field; 0 for what isn't one field's value: a sum, a count, an average
 	Scale uint8       // decimals of the field; of a quotient, those that are printed
-	Time  bool        // a time or the begin of an interval, in the stream's unit
+	// Time marks a time or the begin of an interval, in the stream's unit. A time of a joined stream with a finer
+	// unit has the decimals that it needs: Scale is then 3 or 6.
+	Time bool
 }
 
 // String returns the name.

@@ -156,6 +156,7 @@ func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,
 			}
 			fields[0].Field.Name = name
 			c.Fields = append(c.Fields, fields[0])
+			c.Optional = fields[0].Field.IsTime()
 		}
 	}
 	return columns, nil

@@ -66,8 +66,9 @@ func (r *Results) newSheet(res *query.Result) *sheet {
 		if c.values = make([]int64, rows); r.texts == nil {
 			continue
 		}
-		if c.Field.Scale, c.names = column.Scale, r.names[i]; column.Time {
-			c.Number, c.clock = ColumnTime, new(*r.clock)
+		c.Field.Scale, c.names, c.clock = column.Scale, r.names[i], r.clocks[i]
+		if column.Time && !column.Optional {
+			c.Number = ColumnTime
 		}
 		if c.names != nil {
 			c.spelling = r.texts.spelling(column.Fields[0].Field.Name, false)

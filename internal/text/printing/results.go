@@ -19,6 +19,8 @@ type ResultColumn struct {
 	Fields []Column
 	Count  bool // of records
 	Text   bool // that the caller writes itself
+	// Optional marks times of a field, where 0 means no time and is printed as 0.
+	Optional bool
 }
 
 // CandleColumns returns the columns of candles; those of keys, the columns that
@@ -60,9 +62,10 @@ type Results struct {
 	Row listing.Row // the row at hand
 
 	columns []ResultColumn
-	clock   *units.Clock // nil with raw values
-	texts   *Texts       // nil with raw values
-	names   []names      // by column; nil unless it is named
+	clock   *units.Clock   // nil with raw values
+	clocks  []*units.Clock // by column; nil unless it is printed as times
+	texts   *Texts         // nil with raw values
+	names   []names        // by column; nil unless it is named
 	symbols names
 
 	// Where all records of a row have one symbol, prices and quantities are shown
@@ -80,13 +83,20 @@ func NewResults(u schema.Unit, columns []ResultColumn, texts *Texts) *Results {
 		p.clock = units.NewClock(u)
 	}
 	p.names, p.symbols = make([]names, len(columns)), texts.names(dictionary.SymbolField)
+	p.clocks = make([]*units.Clock, len(columns))
 	for i, c := range columns {
+		if c.Time && texts != nil {
+			p.clocks[i] = units.NewClock(finerUnit(u, c.Scale))
+		}
 		if p.named(c) {
 			p.names[i] = texts.names(c.Fields[0].Field.Name)
 		}
 	}
 	return p
 }
+
+// finerUnit returns the unit that has some more decimals than u.
+func finerUnit(u schema.Unit, decimals uint8) schema.Unit { return u - schema.Unit(decimals/3) }
 
 // Symbols makes known what identifies the symbol of a row: the keys that it is
 // grouped by, or else the condition that holds for all records.
@@ -184,8 +194,10 @@ func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 		return trim(v.Append(b), v.Digits(), r.Decimals(column, v.Digits()))
 	case r.texts == nil:
 		return digits.AppendInt(b, n, 0)
+	case r.columns[column].Time && n == 0 && r.columns[column].Optional:
+		return append(b, '0')
 	case r.columns[column].Time:
-		return r.clock.Append(b, n)
+		return r.clocks[column].Append(b, n)
 	case r.names[column] != nil:
 		if e := r.names[column].entry(uint64(n)); e != nil {
 			return append(b, e.Text...)
