@@ -32,6 +32,9 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	if err := decoder.Decode(&x.Request); err != nil {
 		return nil, fmt.Errorf("%w: the request is malformed or needs a newer server: %w", stream.ErrOption, err)
 	}
+	if x.Arrow != nil && x.Op != wirecall.OpScan {
+		return nil, fmt.Errorf("%w: arrow applies only to scan, not to %.40q", stream.ErrOption, x.Op)
+	}
 	if x.Op == wirecall.OpAppend.Name {
 		x.Rows = m.Rows
 	} else {
@@ -78,7 +81,7 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	switch x.Op {
 	case wirecall.OpScan:
-		return nil, x.scan(s, x.Scan)
+		return nil, x.onScan(ctx, s)
 	case wirecall.OpQuery:
 		return nil, x.query(s, x.Query)
 	case wirecall.OpDictionary:
@@ -97,4 +100,17 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 		return nil, fmt.Errorf("%w: %.40q: upgrade the server", errors.ErrUnsupported, x.Op)
 	}
 	return handler.Serve(ctx, s, wirecall.Call{Request: x.Request, Redact: x.redact, Progress: x.progress()})
+}
+
+func (x *call) onScan(ctx context.Context, s *store.Stream) error {
+	x.Scan.Checkpoints = true
+	steps := s.Scan(ctx, x.Scan)
+	if x.Arrow == nil {
+		return x.scan(s, steps)
+	}
+	steps, err := x.arrowSteps(s, steps)
+	if err != nil {
+		return err
+	}
+	return x.scan(s, steps)
 }

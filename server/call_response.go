@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -121,12 +122,11 @@ func (r *response) redact(message string) string {
 }
 
 // scan sends only at checkpoints, where it holds neither a snapshot nor a scan slot.
-func (r *response) scan(s *store.Stream, request store.ScanRequest) error {
-	request.Checkpoints = true
+func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error]) error {
 	reported := ""
 	var sessions wirecall.Sessions
 	defer r.endPage()
-	for records, err := range s.Scan(r.ctx, request) {
+	for records, err := range steps {
 		if records.Cursor == nil {
 			return err
 		}

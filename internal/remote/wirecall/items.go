@@ -18,15 +18,16 @@ type Kind byte
 
 // The kinds of items. Never renumber one.
 const (
-	KindValue    Kind = 1 // the operation's result
-	KindFailure  Kind = 2 // a Failure that ends the operation
-	KindStep     Kind = 3 // one step of a scan
-	KindProblem  Kind = 4 // a Problem
-	KindColumns  Kind = 5 // []report.Column
-	KindRow      Kind = 6 // one row of a query
-	KindEvent    Kind = 7 // report.Event
-	KindProgress Kind = 8 // [done, total]
-	KindSessions Kind = 9 // the sessions of the cursor in the steps that follow
+	KindValue    Kind = 1  // the operation's result
+	KindFailure  Kind = 2  // a Failure that ends the operation
+	KindStep     Kind = 3  // one step of a scan
+	KindProblem  Kind = 4  // a Problem
+	KindColumns  Kind = 5  // []report.Column
+	KindRow      Kind = 6  // one row of a query
+	KindEvent    Kind = 7  // report.Event
+	KindProgress Kind = 8  // [done, total]
+	KindSessions Kind = 9  // the sessions of the cursor in the steps that follow
+	KindArrow    Kind = 10 // an Arrow IPC stream with the records before the next step or problem
 )
 
 const (
@@ -79,7 +80,7 @@ func Cut(b []byte) (item Item, size int, err error) {
 	return Item{Kind(b[0]), b[itemHeader:size:size]}, size, nil
 }
 
-// AppendJSON appends an item of any kind except KindStep, KindRow and KindSessions.
+// AppendJSON appends an item of any kind except KindStep, KindRow, KindSessions and KindArrow.
 func AppendJSON(b []byte, kind Kind, value any) ([]byte, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -95,6 +96,12 @@ func (i Item) JSON(value any) error {
 	}
 	return nil
 }
+
+// BeginArrow appends the header of an item of KindArrow. Append its content, and then call EndArrow.
+func BeginArrow(b []byte) []byte { return begin(b, KindArrow) }
+
+// EndArrow completes the item that BeginArrow has started at the given offset.
+func EndArrow(b []byte, start int) []byte { return finish(b, start) }
 
 // AppendRow appends a row of a query.
 func AppendRow(b []byte, row *report.Row) []byte {

@@ -46,8 +46,14 @@ type Request struct {
 	Change     stream.Change      `json:"change,omitzero"`
 
 	Evidence *evidencecall.Request `json:"evidence,omitzero"`
+	Arrow    *Arrow                `json:"arrow,omitzero"`
 
 	Rows []byte `json:"-"` // wire.Call.Rows
+}
+
+// Arrow makes OpScan send its records in items of KindArrow.
+type Arrow struct {
+	Columns []string `json:"columns,omitzero"` // none means seq, ts and all fields
 }
 
 // Opened is the value of OpOpen.

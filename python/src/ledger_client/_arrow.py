@@ -51,11 +51,9 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
             continue
         data = rows.cast(_UNSIGNED[field.size])[offset // field.size :: schema.record.size // field.size].tobytes()
         array = pa.Array.from_buffers(_integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
-        if field.name in nulls:
-            is_null = pa.compute.equal(array, pa.scalar(nulls[field.name], array.type))
-            array = pa.compute.if_else(is_null, pa.scalar(None, array.type), array)
+        array = with_nulls(array, nulls.get(field.name))
         if not raw:
-            array = _typed(array, field, schema.unit, dictionary.texts.get(field.name))
+            array = typed(array, field, schema.unit, dictionary.texts.get(field.name))
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
         arrays.append(array)
     return pa.Table.from_arrays(arrays, schema=pa.schema(fields, {"ledger.schema": str(schema)}))
@@ -66,12 +64,20 @@ def _ids(rows: memoryview, field: Field, offset: int, width: int) -> Any:
     return load().array(texts, load().string())
 
 
-def _typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
+def with_nulls(stored: Any, null: int | None) -> Any:
+    if null is None:
+        return stored
+    pa = load()
+    is_null = pa.compute.equal(stored, pa.scalar(null, stored.type))
+    return pa.compute.if_else(is_null, pa.scalar(None, stored.type), stored)
+
+
+def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
     pa = load()
     if field.scale:
         unscaled = stored.cast(pa.decimal128(38, 0))
         return pa.Array.from_buffers(field_type(field, unit), len(stored), unscaled.buffers())
-    if texts:
+    if texts is not None:
         codes = stored.dictionary_encode()
         names = [listed(texts, n) for n in codes.dictionary.to_pylist()]
         return pa.array(names, pa.string()).take(codes.indices)

@@ -22,6 +22,7 @@ class Item(IntEnum):
     ROW = 6
     EVENT = 7
     SESSIONS = 9
+    ARROW = 10
 
 
 def has_calls(c: Connection) -> bool:

@@ -13,6 +13,7 @@ from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
 from ._errors import GapError, ProtocolError
+from ._portable import portable_table
 from ._schema import Field, Schema
 from ._time import Timestamp, epoch_ns, parse_rfc3339
 from ._values import to_integer
@@ -42,13 +43,14 @@ class QueryResult:
     def __iter__(self) -> Iterator[dict[str, Any]]:
         return (dict(zip(self.columns, row, strict=True)) for row in self.rows)
 
-    def to_arrow(self) -> "pyarrow.Table":
-        """Returns the rows as a table, with exact decimals and nulls."""
+    def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
+        """Returns the rows as a table, with exact decimals and nulls. For SQL, set portable: see Reader.to_arrow."""
         arrays = [
             _arrow.result_column([row[i] for row in self.rows], kind, field, self._schema)
             for i, (kind, field) in enumerate(self._types)
         ]
-        return _arrow.load().Table.from_arrays(arrays, names=self.columns)
+        table = _arrow.load().Table.from_arrays(arrays, names=self.columns)
+        return portable_table(table) if portable else table
 
 
 def format_argument(name: str, value: object) -> str:

@@ -9,6 +9,7 @@ from . import _arrow
 from ._cursor import format_cursor
 from ._errors import GapError, LedgerError, UnsupportedError
 from ._ids import from_id
+from ._portable import portable_table
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
 from ._time import from_stored
@@ -72,19 +73,23 @@ class Reader:
             spans[partition] = spans[partition]._replace(next=layout.unpack_from(step.rows, i * layout.size)[0])
         return format_cursor(tuple(spans))
 
-    def to_arrow(self) -> "pyarrow.Table":
-        """Returns the remaining records as a table, with the types of the server's Arrow output."""
+    def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
+        """Returns the remaining records as a table, with the types of the server's Arrow output.
+
+        DuckDB compares times in nanoseconds or milliseconds wrongly, without an error. For SQL, set portable, which
+        gives the types of Stream.dataset.
+        """
         if self._scan.follow and self._idle_timeout is None:
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
-        _arrow.load()
+        self._check_arrow(portable)
         steps = list(self._remaining())
-        return self._table(steps)
+        return self._table(steps, portable)
 
-    def arrow_batches(self) -> Iterator["pyarrow.RecordBatch"]:
-        """Yields the remaining records in batches, as they arrive."""
-        _arrow.load()
+    def arrow_batches(self, *, portable: bool = False) -> Iterator["pyarrow.RecordBatch"]:
+        """Yields the remaining records in batches, as they arrive, with the types of to_arrow."""
+        self._check_arrow(portable)
         for step in self._remaining():
-            yield from self._table([step]).to_batches()
+            yield from self._table([step], portable).to_batches()
 
     def close(self) -> None:
         """Ends the iteration, also in another thread."""
@@ -101,8 +106,14 @@ class Reader:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _table(self, steps: list[Step]) -> "pyarrow.Table":
-        return _arrow.records_table(self._scan.target, steps, self._scan.dictionary, self._nulls, self._raw)
+    def _check_arrow(self, portable: bool) -> None:
+        _arrow.load()
+        if portable and self._raw:
+            raise ValueError("portable and raw choose different types: leave out one")
+
+    def _table(self, steps: list[Step], portable: bool) -> "pyarrow.Table":
+        table = _arrow.records_table(self._scan.target, steps, self._scan.dictionary, self._nulls, self._raw)
+        return portable_table(table) if portable else table
 
     def _remaining(self) -> Iterator[Step]:
         width = self._schema.record.size

@@ -17,7 +17,7 @@ from ._dictionary import Dictionary
 from ._errors import GapError, LedgerError, RewoundError, ServerError, UnsupportedError, code_of, from_failure
 from ._session import Retry, Session
 from ._target import Opened, Target, describe, open_handle, release_handle
-from ._wire import ANY, CREDIT, HAS_SESSIONS, HEADER, Code, Type
+from ._wire import ANY, CREDIT, HAS_ARROW, HAS_SESSIONS, HEADER, Code, Type
 
 _PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
 _WITH_HORIZONS = 1 << 31  # in a step's number of spans
@@ -30,6 +30,7 @@ class Step(NamedTuple):
     rows: bytes = b""
     partitions: tuple[int, ...] = ()  # of each record, for a set
     problem: ServerError | None = None
+    arrow: bytes = b""  # an IPC stream, in place of rows
 
 
 class Pause(Enum):
@@ -52,6 +53,7 @@ class Scan:
     filters: dict[str, Any] = field(default_factory=dict)  # where, since and until
     cursor: Cursor = ()
     by_handle: bool = False  # use Read and Tail even if the server has Call, until compaction requires it
+    columns: list[str] | None = None  # asks for these as Arrow; a server without Arrow sends whole rows
     with_dictionary: bool = False
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
     before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
@@ -91,7 +93,7 @@ class Scan:
                         quiet_since = time.monotonic()
                     yield step
                     continue
-                if self.with_dictionary and (step.rows or first):  # a node stores a string before its records
+                if self.with_dictionary and (step.rows or step.arrow or first):  # a node stores a string before its records
                     deadline = time.monotonic() + nodes.timeout
                     self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
                 if self.before_step and self.cursor:
@@ -116,18 +118,27 @@ class Scan:
         else:
             request |= {"from": self.start, "to": self.end, "last": self.last}
         sessions: tuple[int, ...] = ()
-        with contextlib.closing(_call.items(c, self.target.call("scan", max_staleness, scan=request))) as items:
+        call = self.target.call("scan", max_staleness, scan=request)
+        if self.columns and c.flags & HAS_ARROW:
+            call["arrow"] = {"columns": self.columns}
+        arrow = b""  # held until its cursor arrives, because a retry would repeat it
+        with contextlib.closing(_call.items(c, call)) as items:
             for kind, content in items:
                 if kind == Item.IDLE:
                     yield Pause.IDLE
                 elif kind == Item.SESSIONS:
                     sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
+                elif kind == Item.ARROW:
+                    arrow = content
                 elif kind == Item.STEP:
                     step = _decode_step(content)
-                    yield step._replace(cursor=with_sessions(step.cursor, sessions))
+                    yield step._replace(cursor=with_sessions(step.cursor, sessions), arrow=arrow)
+                    arrow = b""
                 elif kind == Item.PROBLEM:
                     problem = json.loads(content)
-                    yield Step(cursor_from_json(problem["cursor"]), problem=from_failure(problem["failure"]))
+                    cursor = cursor_from_json(problem["cursor"])
+                    yield Step(cursor, problem=from_failure(problem["failure"]), arrow=arrow)
+                    arrow = b""
 
     def _by_handle(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
         """Uses Read and Tail, for servers without Call."""

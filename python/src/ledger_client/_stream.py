@@ -3,9 +3,9 @@
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from . import _query
+from . import _arrow, _query
 from ._consumer import Consumer
 from ._cursor import parse_cursor
 from ._encoder import Encoder, Record
@@ -20,6 +20,9 @@ from ._target import Target, describe
 from ._values import stored_nulls, to_integer
 from ._wire import Code
 from ._writer import Writer
+
+if TYPE_CHECKING:
+    from ._dataset import Dataset
 
 
 class Stream:
@@ -139,6 +142,17 @@ class Stream:
         """
         scan = self._scan(True, start, None, last, resume, raw, since=since, where=where)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, idle_timeout)
+
+    def dataset(self, *, nulls: Mapping[str, Any] | None = None) -> "Dataset":
+        """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
+
+        A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
+        columns such as ts_ns have the nanoseconds. nulls is as for read. See docs/sql.md.
+        """
+        _arrow.load()
+        from ._dataset import open_dataset  # which imports pyarrow
+
+        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False))
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object

@@ -1,0 +1,76 @@
+"""The columns of a dataset, and how they follow from the stored values."""
+
+from collections.abc import Iterable
+from typing import Any, NamedTuple
+
+import pyarrow
+
+from . import _arrow
+from ._dictionary import Dictionary
+from ._errors import LedgerError
+from ._portable import nanos_name, portable_column, portable_table, time_in_microseconds
+from ._schema import Field
+from ._target import Target
+from ._values import to_decimal
+
+PARTITION = Field("partition", "u16")
+
+
+class Column(NamedTuple):
+    name: str
+    field: Field  # that stores it; ts stores both ts and ts_ns
+    type: Any
+    nullable: bool
+
+    @property
+    def is_ordered(self) -> bool:
+        """Whether every record has a value, and a greater stored integer never has a smaller one."""
+        return not self.nullable and self.type != pyarrow.string()
+
+    def value(self, stored: int, unit: str) -> Any:
+        """Returns what an ordered column holds for a stored integer."""
+        if pyarrow.types.is_timestamp(self.type):
+            return pyarrow.scalar(time_in_microseconds(stored, unit), self.type)
+        if pyarrow.types.is_decimal(self.type):
+            return pyarrow.scalar(to_decimal(stored, self.field.scale), self.type)
+        return pyarrow.scalar(stored, self.type)
+
+
+class Columns:
+    """Is immutable, because an engine plans a query with the types before it scans."""
+
+    def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int]) -> None:
+        self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
+        self.schema = portable_table(_arrow.records_table(target, [], dictionary, nulls, raw=False)).schema
+        fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
+        times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
+        self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]
+
+    def check(self, columns: Iterable[Column], dictionary: Dictionary) -> None:
+        """Refuses to show codes as numbers."""
+        for column in columns:
+            field = column.field
+            if column.type != pyarrow.string() and field.name in dictionary.texts and not field.scale:
+                raise LedgerError(
+                    f"{self._stream}: {field.name} had no strings when the dataset was created: call dataset() again"
+                )
+
+    def convert(self, stored: Any, columns: list[Column], dictionary: Dictionary, partition: int) -> Any:
+        """Returns a table of the columns, given one of the stored values."""
+        arrays = []
+        for column in columns:
+            if column.field is PARTITION:
+                arrays.append(pyarrow.repeat(pyarrow.scalar(partition, column.type), stored.num_rows))
+            else:
+                arrays.append(self._convert(stored[column.field.name].combine_chunks(), column, dictionary))
+        return pyarrow.Table.from_arrays(arrays, schema=pyarrow.schema(self.schema.field(c.name) for c in columns))
+
+    def _convert(self, stored: Any, column: Column, dictionary: Dictionary) -> Any:
+        field = column.field
+        if field.is_id:
+            return stored
+        stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
+        if column.name != field.name:
+            return stored
+        texts = dictionary.texts.get(field.name, []) if column.type == pyarrow.string() else None
+        return portable_column(column.name, _arrow.typed(stored, field, self.unit, texts))

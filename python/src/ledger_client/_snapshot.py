@@ -1,0 +1,143 @@
+"""The records that a stream had at one moment, read one partition after the other.
+
+A snapshot is only a set of positions, so it holds nothing on the server and survives a failover. In return its records
+can disappear. Every way in which they can is an error here.
+"""
+
+import contextlib
+import copy
+from collections.abc import Generator
+from typing import Any, NamedTuple
+
+import pyarrow
+
+from . import _arrow, _call, _query
+from ._columns import PARTITION
+from ._cursor import Span
+from ._dictionary import Dictionary
+from ._errors import CompactedError, ProtocolError, UnsupportedError
+from ._pruning import Ranges
+from ._scan import Scan, Step
+from ._session import Nodes
+from ._target import Target, describe
+from ._wire import ANY, Code
+
+_BATCH_RECORDS = 1 << 17  # pages are joined up to about this size, because each batch has a fixed cost in Python
+
+
+class Batch(NamedTuple):
+    partition: int
+    stored: Any  # a table of stored values
+    dictionary: Dictionary  # has their strings
+
+
+class _Pin(NamedTuple):
+    start: int
+    records: int | None  # counted only on a compacted stream
+
+
+class Snapshot:
+    """Is immutable. Unless it is pinned, a partition starts at whatever is oldest when it is read."""
+
+    def __init__(self, nodes: Nodes, target: Target, known: Dictionary) -> None:
+        self._nodes = nodes
+        if not nodes.run(lambda c, _: _call.has_calls(c)):
+            raise UnsupportedError(f"the server of {target.name} is too old for a dataset: upgrade the server")
+        scan = Scan(target, follow=False, last=0, with_dictionary=True, dictionary=known)
+        self._ends = self._resolve(scan)
+        self.dictionary = scan.dictionary  # from the node that had these ends, so it has all their strings
+        if target.parts and len(target.parts) < len(self._ends):
+            opened = target
+            target = nodes.run(lambda c, deadline: describe(c, opened.name, opened, 0, deadline))
+        self._parts = target.parts or (target,)
+        self._pins: list[_Pin] = []
+
+    def pinned(self) -> "Snapshot":
+        """Returns a snapshot of which every read has the same records or fails."""
+        pinned = copy.copy(self)
+        pinned._pins = []
+        for index in range(len(self._ends)):
+            start, compacted = self._oldest(index)
+            pinned._pins.append(_Pin(start, self._count(index) if compacted else None))
+        return pinned
+
+    def read(self, fields: list[str], ranges: Ranges) -> Generator[Batch, None, None]:
+        """Yields at least the records within the ranges."""
+        for index in range(len(self._ends)):
+            if ranges.is_empty or index not in ranges.of(PARTITION):
+                continue
+            self._check_pin(index)
+            yield from self._batches(index, self._scan(index, fields, ranges), fields)
+            self._check_pin(index)
+
+    def _scan(self, index: int, fields: list[str], ranges: Ranges) -> Scan:
+        part, end = self._parts[index], self._ends[index]
+        start, compacted = (self._pins[index].start, False) if self._pins else self._oldest(index)
+        seqs = ranges.of(part.schema.columns[0])
+        stop = min(end.end, seqs.stop)
+        span = end._replace(next=min(max(start, seqs.start), stop), end=stop, horizon=ANY if end.horizon else 0)
+        # If a pass replaces a record by one after the end, the server extends a scan of the whole stream to that one.
+        extends = compacted and (span.next, span.end) == (start, end.end)
+        return Scan(
+            part,
+            follow=False,
+            filters=ranges.filters(),
+            cursor=(span._replace(horizon=0) if extends else span,),
+            columns=fields,
+            with_dictionary=extends,
+            dictionary=self.dictionary,
+        )
+
+    def _batches(self, index: int, scan: Scan, fields: list[str]) -> Generator[Batch, None, None]:
+        pages, records, wanted = [], 0, 1  # the first batches are small, in case the reader needs no more
+        with self._nodes.borrow() as session, contextlib.closing(scan.steps(session)) as steps:
+            for step in steps:
+                if not isinstance(step, Step):
+                    continue
+                if step.problem:
+                    raise step.problem
+                if step.arrow:
+                    pages.append(pyarrow.ipc.open_stream(step.arrow).read_all())
+                elif step.rows:
+                    pages.append(_arrow.records_table(scan.target, [step], scan.dictionary, {}, True).select(fields))
+                else:
+                    continue
+                records += pages[-1].num_rows
+                if records >= wanted:
+                    yield Batch(index, pyarrow.concat_tables(pages), scan.dictionary)
+                    pages, records, wanted = [], 0, min(2 * records, _BATCH_RECORDS)
+        if pages:
+            yield Batch(index, pyarrow.concat_tables(pages), scan.dictionary)
+
+    def _check_pin(self, index: int) -> None:
+        """Finds the changes that a scan does not report. It reports the records that retention has dropped."""
+        if not self._pins:
+            return
+        part, end, pin = self._parts[index], self._ends[index], self._pins[index]
+        self._resolve(Scan(part, follow=False, cursor=(end,)))  # fails if a number below the end was reused
+        if pin.records is not None and self._count(index) != pin.records:  # a pass only ever removes records
+            text = f"{part.name}: compaction has removed records of the snapshot: take a new one"
+            raise CompactedError(Code.DROPPED, text, a=pin.start, b=end.end, kinds=("compacted",))
+
+    def _oldest(self, index: int) -> tuple[int, bool]:
+        """Returns where a partition starts now, and whether it is compacted by key."""
+        (span,) = self._resolve(Scan(self._parts[index], follow=False, end=0))
+        return span.next, span.horizon == ANY
+
+    def _count(self, index: int) -> int:
+        part, end = self._parts[index], self._ends[index].end
+        if not end:
+            return 0
+        query = {"name": "query", "args": {"select": "count()", "to": str(end)}}
+        call = part.call("query", self._nodes.max_staleness, query=query)
+        return int(self._nodes.run(lambda c, _: _query.run(c, call, part.schema, True)).rows[0][0])
+
+    def _resolve(self, scan: Scan) -> tuple[Span, ...]:
+        """Runs a scan that has no records, and returns its cursor."""
+        with self._nodes.borrow() as session, contextlib.closing(scan.steps(session)) as steps:
+            for step in steps:
+                if isinstance(step, Step) and step.problem:
+                    raise step.problem
+        if not scan.cursor:
+            raise ProtocolError(f"{scan.target.name}: a scan ended without a cursor")
+        return scan.cursor
