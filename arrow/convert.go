@@ -148,6 +148,10 @@ func fill[T segment.Int](mem memory.Allocator, col column, g segment.Segment, at
 		return p.buffer(bytesOf(s)), nil
 	}
 	b, to := values[T](mem, n)
+	if s, ok := from.Slice(); ok && at == nil {
+		guarded(b, func() { copy(to, s) })
+		return b, nil
+	}
 	guarded(b, func() { gather(to, from, at, func(v T) T { return v }) })
 	return b, nil
 }

@@ -80,7 +80,7 @@ func copyFiles(t *testing.T, root, name string) {
 func TestPackage(t *testing.T) {
 	require(t)
 	root := t.TempDir()
-	for _, name := range []string{"python/src", "python/tests", "docs/python.md"} {
+	for _, name := range []string{"python/src", "python/tests", "docs/python.md", "docs/sql.md"} {
 		copyFiles(t, root, name)
 	}
 	program := filepath.Join(root, "ledgerctl")
@@ -92,6 +92,7 @@ func TestPackage(t *testing.T) {
 	env := []string{"LEDGERCTL=" + program, "PYTHONPATH=" + filepath.Join(root, "python", "src")}
 	needs := map[string][]string{
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
+		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")
 	check(t, err)

@@ -56,16 +56,22 @@ type arrowPage struct {
 	response  *response
 	items     *bytes.Buffer // the response's items and the unfinished one, which a failure discards
 	writer    *ipc.Writer   // nil before the page's first record
+	lastSize  int           // of the previous page
 }
 
 func (p *arrowPage) add(records store.Records) error {
-	batch, err := p.converter.Copy(records.Segment, records.At)
+	at := records.At
+	if len(at) == records.Segment.Len() && at[0] == 0 { // all of them, and not in reverse
+		at = nil
+	}
+	batch, err := p.converter.Copy(records.Segment, at)
 	if err != nil {
 		return err
 	}
 	defer batch.Release()
 	if p.writer == nil {
 		p.items = bytes.NewBuffer(wirecall.BeginArrow(p.response.items))
+		p.items.Grow(p.lastSize) // a response that waits for credit gives its buffer up
 		p.writer = ipc.NewWriter(p.items, ipc.WithSchema(batch.Schema()))
 	}
 	return p.writer.Write(batch)
@@ -78,7 +84,9 @@ func (p *arrowPage) end() error {
 	if err := p.writer.Close(); err != nil {
 		return err
 	}
-	p.response.items = wirecall.EndArrow(p.items.Bytes(), len(p.response.items))
+	start := len(p.response.items)
+	p.response.items = wirecall.EndArrow(p.items.Bytes(), start)
+	p.lastSize = p.items.Len() - start
 	p.items, p.writer = nil, nil
 	return nil
 }

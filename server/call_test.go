@@ -31,6 +31,8 @@ func callProbes() []probe {
 		call("rw", "entry", `,"field":"sym","text":"absent"`, `"code":0`, nil),
 		call("r", "scan", `,"scan":{"follow":true}`, "\x03\x30", nil),
 		call("r", "query", `,"query":{"name":"candles","args":{"every":"1h","follow":"1"}}`, `"resume"`, nil),
+		call("r", "scan", `,"scan":{"follow":true},"arrow":{}`, "\x03\x30", nil),
+		call("", "list", `,"arrow":{}`, "", stream.ErrOption),
 		call("r", "describe", "", `"NextSeq":3`, nil),
 		call("r", "segments", "", `"Count":3`, nil),
 		call("r", "imports", "", "null", nil),

@@ -62,7 +62,7 @@ def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], N
                 c.grant(request, used)
                 used = 0
             while len(pending) >= 5 and len(pending) >= (end := 5 + int.from_bytes(pending[1:5], "little")):
-                kind, content = pending[0], bytes(pending[5:end])
+                kind, content = pending[0], bytes(memoryview(pending)[5:end])
                 del pending[:end]
                 if kind == Item.FAILURE:
                     raise from_failure(json.loads(content))

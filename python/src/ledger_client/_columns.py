@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 import pyarrow
 
 from . import _arrow
-from ._dictionary import Dictionary
+from ._dictionary import Dictionary, listed
 from ._errors import LedgerError
 from ._portable import nanos_name, portable_column, portable_table, time_in_microseconds
 from ._schema import Field
@@ -37,7 +37,7 @@ class Column(NamedTuple):
 
 
 class Columns:
-    """Is immutable, because an engine plans a query with the types before it scans."""
+    """The types never change, because an engine plans a query with the types before it scans."""
 
     def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int]) -> None:
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
@@ -45,6 +45,7 @@ class Columns:
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
         self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]
+        self._strings: dict[str, tuple[list[str], Any]] = {}  # by field: its texts, and an array of them by code
 
     def check(self, columns: Iterable[Column], dictionary: Dictionary) -> None:
         """Refuses to show codes as numbers."""
@@ -72,5 +73,16 @@ class Columns:
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
         if column.name != field.name:
             return stored
-        texts = dictionary.texts.get(field.name, []) if column.type == pyarrow.string() else None
-        return portable_column(column.name, _arrow.typed(stored, field, self.unit, texts))
+        if column.type == pyarrow.string():
+            return self._decode(stored, field, dictionary.texts.get(field.name, []))
+        return portable_column(column.name, _arrow.typed(stored, field, self.unit, None))
+
+    def _decode(self, codes: Any, field: Field, texts: list[str]) -> Any:
+        known, strings = self._strings.get(field.name, (None, None))
+        if strings is None or known is not texts:
+            strings = pyarrow.array([listed(texts, code) for code in range(len(texts) + 1)], pyarrow.string())
+            self._strings[field.name] = texts, strings
+        try:
+            return strings.take(codes)
+        except IndexError:  # a code has no string
+            return _arrow.typed(codes, field, self.unit, texts)

@@ -193,7 +193,7 @@ class Connection:
             raise self._fail(ProtocolError(f"{self.address} does not speak the wire protocol; check the port"))
         if len(self._buffer) < HEADER.size + length:
             return False
-        body = bytes(self._buffer[HEADER.size : HEADER.size + length])
+        body = bytes(memoryview(self._buffer)[HEADER.size : HEADER.size + length])
         del self._buffer[: HEADER.size + length]
         if kind in CHECKSUMMED:
             crc, body = body[:4], body[4:]
