@@ -4,7 +4,7 @@ import operator
 import pickle
 import random
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from typing import Any
@@ -94,13 +94,16 @@ class DatasetTest(ServerTest):
             (field("ts") >= time, 10, "ts"),
             (field("ts_ns") == 5000, 1, "ts"),
             ((field("seq") > 1020) & (field("seq") < 1030), 9, "seq"),
-            (field("id").isin([7, 8]), 2, "id"),
+            ((field("id") == 7) | (field("id") == 8), 2, "id"),
         ):
             table, records, fields = self.fetched(dataset, columns=["key"], filter=condition)
             self.assertEqual((len(table), records, fields), (count, count, {"key", name}))
         self.assertEqual(self.fetched(dataset, filter=field("seq") < 0)[1], 0)
 
-    def test_a_field_whose_name_is_a_number(self) -> None:
+    def test_misleading_field_names(self) -> None:
+        plain = self.create("partition:u16")
+        plain.append([(1, 3)])
+        self.assertEqual(plain.dataset().count_rows(filter=field("partition") == 3), 1)
         s = self.create("5:u8 z:u8")
         s.append([(1, 9, 5), (1, 0, 4)])
         self.assertEqual(s.dataset().to_table(["z"], field("z") >= 5).to_pylist(), [{"z": 5}])
@@ -171,6 +174,19 @@ class DatasetTest(ServerTest):
         self.assertRaises(lc.CompactedError, pinned.head, 1)
         self.assertEqual(live.to_table()["id"].to_pylist(), [r["id"] for r in s.read()])
 
+    def test_a_pass_between_the_check_and_the_scan(self) -> None:
+        s = self.create("id:u32 key:u8", "--capacity=1024", "--compact-by=id")
+        self.extend(s, range(10))
+        pinned, scan = s.dataset().snapshot(), Snapshot._scan
+
+        def compacting(*args: Any) -> Any:
+            self.extend(s, range(10, 6000))
+            self.ctl("compact", self.url(s.name))
+            return scan(*args)
+
+        with mock.patch.object(Snapshot, "_scan", compacting):
+            self.assertEqual(pinned.to_table()["id"].to_pylist(), list(range(10)))
+
     def test_restore(self) -> None:
         s, server = self.filled(10), self.servers[0]
         directory, backup = server.dir / s.name, self.home / "backup"
@@ -206,7 +222,7 @@ class DatasetTest(ServerTest):
     def test_methods_agree_with_arrow(self) -> None:
         s = self.filled(2500)
         ours, theirs = s.dataset(), pyarrow.dataset.dataset(s.read().to_arrow(portable=True))
-        calls = (
+        calls: tuple[Callable[[Any], object], ...] = (
             lambda d: d.schema,
             lambda d: d.to_table(columns=["key", "id", "key"]),
             lambda d: d.to_table(columns=[]).num_rows,

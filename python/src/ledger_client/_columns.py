@@ -33,7 +33,7 @@ class Column(NamedTuple):
             return pyarrow.scalar(time_in_microseconds(stored, unit), self.type)
         if pyarrow.types.is_decimal(self.type):
             return pyarrow.scalar(to_decimal(stored, self.field.scale), self.type)
-        return pyarrow.scalar(stored, self.type)
+        return pyarrow.scalar(min(stored, 2**63 - 1), self.type)  # seq is stored without a sign
 
 
 class Columns:

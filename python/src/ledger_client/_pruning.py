@@ -37,7 +37,7 @@ class Ranges:
                 self._fields[column.field] = self._narrow(column, self.of(column.field))
 
     def of(self, field: Field) -> range:
-        return self._fields.get(field, range(2**63) if field.name == "seq" else field.limits)
+        return self._fields.get(field, field.limits)
 
     @property
     def is_empty(self) -> bool:

@@ -93,7 +93,8 @@ class Scan:
                         quiet_since = time.monotonic()
                     yield step
                     continue
-                if self.with_dictionary and (step.rows or step.arrow or first):  # a node stores a string before its records
+                has_records = step.rows or step.arrow
+                if self.with_dictionary and (has_records or first):  # a node stores a string before its records
                     deadline = time.monotonic() + nodes.timeout
                     self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
                 if self.before_step and self.cursor:

@@ -49,7 +49,7 @@ class Snapshot:
         if target.parts and len(target.parts) < len(self._ends):
             opened = target
             target = nodes.run(lambda c, deadline: describe(c, opened.name, opened, 0, deadline))
-        self._parts = target.parts or (target,)
+        self._is_set, self._parts = bool(target.parts), target.parts or (target,)
         self._pins: list[_Pin] = []
 
     def pinned(self) -> "Snapshot":
@@ -64,7 +64,7 @@ class Snapshot:
     def read(self, fields: list[str], ranges: Ranges) -> Generator[Batch, None, None]:
         """Yields at least the records within the ranges."""
         for index in range(len(self._ends)):
-            if ranges.is_empty or index not in ranges.of(PARTITION):
+            if ranges.is_empty or (self._is_set and index not in ranges.of(PARTITION)):
                 continue
             self._check_pin(index)
             yield from self._batches(index, self._scan(index, fields, ranges), fields)
@@ -72,17 +72,22 @@ class Snapshot:
 
     def _scan(self, index: int, fields: list[str], ranges: Ranges) -> Scan:
         part, end = self._parts[index], self._ends[index]
-        start, compacted = (self._pins[index].start, False) if self._pins else self._oldest(index)
+        if self._pins:
+            start, compacted = self._pins[index].start, self._pins[index].records is not None
+        else:
+            start, compacted = self._oldest(index)
         seqs = ranges.of(part.schema.columns[0])
         stop = min(end.end, seqs.stop)
-        span = end._replace(next=min(max(start, seqs.start), stop), end=stop, horizon=ANY if end.horizon else 0)
-        # If a pass replaces a record by one after the end, the server extends a scan of the whole stream to that one.
-        extends = compacted and (span.next, span.end) == (start, end.end)
+        first = min(max(start, seqs.start), stop)
+        # A pass may replace a record by one after the end. Unless the horizon marks a fixed range, the server then
+        # extends the scan to that one, so that the key does not go missing.
+        extends = compacted and not self._pins and (first, stop) == (start, end.end)
+        horizon = ANY if compacted and not extends else 0
         return Scan(
             part,
             follow=False,
             filters=ranges.filters(),
-            cursor=(span._replace(horizon=0) if extends else span,),
+            cursor=(end._replace(next=first, end=stop, horizon=horizon),),
             columns=fields,
             with_dictionary=extends,
             dictionary=self.dictionary,

@@ -57,13 +57,14 @@ def generate(path: Path, records: int) -> None:
 @contextlib.contextmanager
 def serve(ledgerctl: str, home: Path) -> Iterator[tuple[str, int]]:
     """Yields the address and the process ID of a server."""
-    for name, text in ("access", f"bench sha256:{hashlib.sha256(TOKEN.encode()).hexdigest()} read *\n"), ("token", TOKEN):
+    access = f"bench sha256:{hashlib.sha256(TOKEN.encode()).hexdigest()} read *\n"
+    for name, text in ("access", access), ("token", TOKEN):
         (home / name).touch(0o600)
         (home / name).write_text(text)
     os.environ["LEDGER_TOKEN_FILE"] = str(home / "token")
     with socket.create_server(("127.0.0.1", 0)) as wire, socket.create_server(("127.0.0.1", 0)) as http:
         address, web = (f"127.0.0.1:{s.getsockname()[1]}" for s in (wire, http))
-    command = [ledgerctl, "-q", "serve", home / "data", "--wire", address, "--http", web, "--access", home / "access"]
+    command = [ledgerctl, "-q", "serve", f"{home}/data", "--wire", address, "--http", web, f"--access={home}/access"]
     with (home / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as server:
         try:
             while True:
