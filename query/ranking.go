@@ -77,8 +77,6 @@ func (r *ranking) sortWord(c int, word uint64) uint64 {
 	return order(word, r.keys[c].kind.Signed())
 }
 
-func (r *ranking) rankOf(id uint32) rank { return rank{int192(r.table.Value(id)), r.table.Key(id)} }
-
 // bound returns the largest value in the cursor's part, if its footer has it.
 func (r *ranking) bound(c *cursor) (int192, bool) {
 	if !r.term.stored() {
@@ -137,7 +135,7 @@ func (r *ranking) add(b *block, sel []uint32) error {
 		if r.last.key != nil && value.cmp(r.last.value) < 0 {
 			continue
 		}
-		if err := r.queue(value, i); err != nil {
+		if err := r.consider(value, i); err != nil {
 			return err
 		}
 	}
@@ -159,22 +157,26 @@ func (r *ranking) contenders(v vector) []uint32 {
 	return r.at
 }
 
-// queue keeps selected record i for the table, unless it ranks after the last group.
-func (r *ranking) queue(value int192, i uint32) error {
+// consider queues selected record i, unless it ranks after the last group.
+func (r *ranking) consider(value int192, i uint32) error {
 	for c, column := range r.columns {
 		r.key[c] = r.sortWord(c, column[i])
 	}
 	if r.last.key != nil && r.last.compare(rank{value, r.key}) <= 0 {
 		return nil
 	}
-	for c, word := range r.key {
-		r.queued[c] = append(r.queued[c], word)
-	}
-	r.values = append(r.values, value)
+	r.queue(rank{value, r.key})
 	if len(r.values) < max(queuedMin, 2*r.size) {
 		return nil
 	}
 	return r.flush()
+}
+
+func (r *ranking) queue(x rank) {
+	for c, word := range x.key {
+		r.queued[c] = append(r.queued[c], word)
+	}
+	r.values = append(r.values, x.value)
 }
 
 // flush adds the queued records to the table, and prunes it once it has twice the groups that are needed.
@@ -211,27 +213,25 @@ func (r *ranking) prune() error {
 	if r.table.Len() <= r.size {
 		return nil
 	}
-	ids, err := budget.Make[uint32](r.mem, r.table.Len())
+	scratch := r.mem.Step()
+	defer scratch.Reset()
+	ranks, err := budget.Make[rank](scratch, r.table.Len())
 	if err != nil {
 		return err
 	}
-	defer budget.Free(r.mem, ids)
-	for i := range ids {
-		ids[i] = uint32(i)
+	for id := range uint32(len(ranks)) {
+		ranks[id] = rank{int192(r.table.Value(id)), r.table.Key(id)}
 	}
-	slices.SortFunc(ids, func(a, b uint32) int { return r.rankOf(a).compare(r.rankOf(b)) })
-	last := r.rankOf(ids[r.size-1])
+	slices.SortFunc(ranks, rank.compare)
+	last := ranks[r.size-1]
 	r.last = rank{last.value, slices.Clone(last.key)}
 	old := r.table
 	defer old.Free()
 	old.FreeIndex()
 	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
-	for batch := range slices.Chunk(ids[:r.size], keytable.Batch) {
-		for _, id := range batch {
-			for c, word := range old.Key(id) {
-				r.queued[c] = append(r.queued[c], word)
-			}
-			r.values = append(r.values, int192(old.Value(id)))
+	for batch := range slices.Chunk(ranks[:r.size], keytable.Batch) {
+		for _, kept := range batch {
+			r.queue(kept)
 		}
 		if err := r.insert(); err != nil {
 			return err

@@ -29,9 +29,28 @@ func selectFast(dst []uint32, m []uint64, n int) ([]uint32, int) {
 	n = fast(n)
 	count := Count(m, n)
 	if count <= n/64 {
-		return dst, 0
+		return selectSparse(dst, m[:n/64]), n
 	}
 	dst = slices.Grow(dst, count+8)
 	selectAVX2(&dst[:cap(dst)][len(dst)], &m[0], n, &bitPositions)
 	return dst[:len(dst)+count], n
+}
+
+// selectSparse lists the words that have bits first, so that no branch depends on whether a word has any.
+func selectSparse(dst []uint32, m []uint64) []uint32 {
+	var listed [256]uint8
+	for from := 0; from < len(m); from += len(listed) {
+		words, n := m[from:min(from+len(listed), len(m))], uint64(0)
+		for i, w := range words {
+			listed[uint8(n)] = uint8(i)
+			n += (w | -w) >> 63
+		}
+		for _, i := range listed[:n] {
+			base := uint32(64 * (from + int(i)))
+			for w := words[i]; w != 0; w &= w - 1 {
+				dst = append(dst, base+uint32(bits.TrailingZeros64(w)))
+			}
+		}
+	}
+	return dst
 }
