@@ -1,6 +1,7 @@
 """Compares SQL on Stream.dataset() with an export that DuckDB then reads. Needs Linux, duckdb, numpy and pyarrow.
 
-Both read from the same server on loopback. Times are wall-clock medians of alternating runs in a warm process.
+Both read from the same server on loopback, unless the export is said to read the directory.
+Times are wall-clock medians of alternating runs in a warm process.
 """
 
 import argparse
@@ -147,12 +148,20 @@ def measure(ledgerctl: str, home: Path, records: int, runs: int) -> None:
         def export(sql: str, *flags: str) -> Callable[[], Any]:
             return lambda: on_export(ledgerctl, f"ledger://{address}/fills", home / "export.parquet", sql, *flags)
 
+        def local(sql: str, *flags: str) -> Callable[[], Any]:
+            return lambda: on_export(ledgerctl, f"{home}/data/fills", home / "export.parquet", sql, *flags)
+
         exports = {
             "export (target: 10)": export(RECENT),
+            "export from the directory": local(RECENT),
             "export of these columns and minutes": export(RECENT, "--columns=seq,ts,sym,px", f"--since={SINCE}"),
         }
         compare("the last five minutes", runs, lambda: on_dataset(address, "fills", RECENT), exports)
-        exports = {"export (target: 1)": export(FULL), "export of these columns": export(FULL, "--columns=sym,px,qty")}
+        exports = {
+            "export (target: 1)": export(FULL),
+            "export from the directory": local(FULL),
+            "export of these columns": export(FULL, "--columns=sym,px,qty"),
+        }
         compare("three columns of all records", runs, lambda: on_dataset(address, "fills", FULL), exports)
     small, large = peaks(ledgerctl, home, "small"), peaks(ledgerctl, home, "fills")
     for who, few, many in zip(("client", "server"), small, large, strict=True):
