@@ -61,6 +61,8 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 		return registry.Store(who).List(ctx)
 	case wirecall.OpCreate:
 		return nil, registry.Store(who).Create(ctx, x.Name, x.Config)
+	case wirecall.OpSchema:
+		return parseSchema(x.Schema)
 	case wirecall.OpRemove:
 		return nil, registry.Store(who).Remove(ctx, x.Name)
 	}

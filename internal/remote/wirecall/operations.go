@@ -15,6 +15,7 @@ const (
 	OpList       = "list"
 	OpCreate     = "create"
 	OpRemove     = "remove"
+	OpSchema     = "schema"
 	OpScan       = "scan"
 	OpQuery      = "query"
 	OpDictionary = "dictionary"

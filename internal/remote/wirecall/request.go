@@ -48,12 +48,21 @@ type Request struct {
 	Evidence *evidencecall.Request `json:"evidence,omitzero"`
 	Arrow    *Arrow                `json:"arrow,omitzero"`
 
+	Schema SchemaText `json:"schema,omitzero"`
+
 	Rows []byte `json:"-"` // wire.Call.Rows
 }
 
 // Arrow makes OpScan send its records in items of KindArrow.
 type Arrow struct {
 	Columns []string `json:"columns,omitzero"` // none means seq, ts and all fields
+}
+
+// SchemaText is the argument of OpSchema: a schema as a person writes it, with either a shape or fields.
+type SchemaText struct {
+	Unit   string   `json:"unit"`
+	Shape  string   `json:"shape,omitzero"`
+	Fields []string `json:"fields,omitzero"` // as in "px:i64:2"
 }
 
 // Opened is the value of OpOpen.
