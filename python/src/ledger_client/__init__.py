@@ -5,6 +5,7 @@ Client, Stream, Producer and Consumer are thread safe. A Reader belongs to one t
 
 from ._client import Client, connect
 from ._consumer import Consumer
+from ._create import ExistsError
 from ._errors import (
     AbortedError,
     AccessError,
@@ -40,6 +41,7 @@ __all__ = [
     "CompactedError",
     "Consumer",
     "ConsumerChangedError",
+    "ExistsError",
     "FencedError",
     "Field",
     "GapError",

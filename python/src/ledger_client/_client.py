@@ -3,8 +3,11 @@
 import json
 import ssl
 from collections.abc import Iterable, Sequence
+from datetime import timedelta
 
+from . import _create
 from ._address import Path, parse_addresses, tls_context
+from ._schema import Field, Schema
 from ._session import Nodes
 from ._stream import Stream
 from ._target import describe
@@ -38,6 +41,66 @@ class Client:
         nodes = self._nodes
         target = nodes.run(lambda c, deadline: describe(c, name, None, nodes.max_staleness, deadline))
         return Stream(nodes, target.with_schema(schema), learn)
+
+    def create(
+        self,
+        name: str,
+        fields: str | Iterable[str | Field] | Schema | None = None,
+        *,
+        shape: str | None = None,
+        unit: str | None = None,
+        learn: Iterable[str] = (),
+        exist_ok: bool = False,
+        partitions: int | None = None,
+        key: str | None = None,
+        durability: str | None = None,
+        sync_every: timedelta | None = None,
+        append_time: bool = False,
+        capacity: int | None = None,
+        layout: str | None = None,
+        journals: int | None = None,
+        first_seq: int | None = None,
+        keep_records: int | None = None,
+        max_bytes: int | None = None,
+        max_age: timedelta | None = None,
+        max_write_age: timedelta | None = None,
+        consumed: bool = False,
+        max_lag: int | None = None,
+        max_lag_wait: timedelta | None = None,
+        compact_by: str | None = None,
+        tombstone: str | None = None,
+        tombstone_lifetime: timedelta | None = None,
+    ) -> Stream:
+        """Creates a stream or a partition set, and opens it. It needs the admin role on all streams.
+
+        Give either a shape, such as "fill", or fields: "px:i64:2 qty:u32", a list, or another stream's schema.
+        learn is as in stream(). The options after exist_ok are the flags of ledgerctl create.
+
+        If the name is in use, ExistsError is raised. With exist_ok, the stream is opened instead, provided that it
+        has the schema in one of its versions, and the settings given. first_seq is not compared.
+        """
+        settings = _create.settings(
+            partitions=partitions,
+            key=key,
+            durability=durability,
+            sync_every=sync_every,
+            append_time=append_time,
+            capacity=capacity,
+            layout=layout,
+            journals=journals,
+            first_seq=first_seq,
+            keep_records=keep_records,
+            max_bytes=max_bytes,
+            max_age=max_age,
+            max_write_age=max_write_age,
+            consumed=consumed,
+            max_lag=max_lag,
+            max_lag_wait=max_lag_wait,
+            compact_by=compact_by,
+            tombstone=tombstone,
+            tombstone_lifetime=tombstone_lifetime,
+        )
+        return _create.create(self._nodes, name, _create.schema_text(fields, shape, unit), settings, learn, exist_ok)
 
     def close(self) -> None:
         """Closes all connections. Calls in other threads fail. Flush producers first."""
