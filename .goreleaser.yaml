@@ -27,6 +27,10 @@ builds:
     id: exchange # generates the README's sample data
     main: ./examples/exchange
     binary: exchange
+    hooks:
+      post: # each platform links other modules
+        - cmd: .ci/notices dist/licenses/{{ .Os }}_{{ .Arch }} ./cmd/ledgerctl ./examples/exchange
+          env: ["GOOS={{ .Os }}", "GOARCH={{ .Arch }}"]
 
 archives:
   - ids: [ledgerctl, exchange]
@@ -56,6 +60,10 @@ archives:
       - python/pyproject.toml # pip install ./python works in the unpacked archive
       - python/src/ledger_client/*.py
       - python/src/ledger_client/py.typed
+
+      # Generated files, which TestArchiveLinks does not look for after the empty line.
+      - src: dist/licenses/{{ .Os }}_{{ .Arch }}
+        dst: licenses
 
 checksum:
   name_template: checksums.txt

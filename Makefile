@@ -21,6 +21,11 @@ TURN ?= $(shell git rev-list --count HEAD)
 # The absolute path of golangci-lint. The default is built on first use.
 LINT_VERSION = 2.12.2
 GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
+# What builds the archives. The default is compiled on first use, which takes minutes.
+GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0
+DIST_SKIP ?= publish
+# goreleaser has no flag that selects the platform of a release, so this edits its settings.
+ONE_PLATFORM = s,goos: \[.*,targets: [$(subst /,_,$(DIST_PLATFORM))],; /goarch: \[/d
 
 # The demo's data: a generated day, or INPUT=file PRESET=lobster DATE=2012-06-21.
 INPUT  ?=
@@ -36,7 +41,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
-.PHONY: test-arm64 test-arm64-quick
+.PHONY: test-arm64 test-arm64-quick test-dist
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -267,8 +272,12 @@ dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
 test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
 	cd importer/dropcopy && $(GO) vet ./... && $(GO) test -parallel 4 ./...
 
-dist: ## archives for six systems and their checksums, of the present commit, in dist/
-	$(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0 release --snapshot --clean --skip=publish
+dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one
+	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' .goreleaser.yaml | \
+		$(GORELEASER) release --config - --snapshot --clean --skip=$(DIST_SKIP)
+
+test-dist: ## the version and licences of an archive and the image, and installing from a git URL; tests HEAD
+	PYTHON=$(PYTHON) .ci/dist-test
 
 clean: ## remove what was built and the demo's data
 	rm -rf bin data dist
