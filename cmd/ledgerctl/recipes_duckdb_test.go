@@ -58,12 +58,12 @@ func TestDuckDBRecipe(t *testing.T) {
 	}
 
 	// No cache hides what is appended between two queries of one session.
-	row := filepath.Join(t.TempDir(), "row.csv")
-	if err := os.WriteFile(row, []byte("ts,id,sym,px,qty\n2026-10-14T13:00:00Z,Y,ACME,1,1\n"), 0o600); err != nil {
+	script := filepath.Join(t.TempDir(), "append.sh")
+	appendOne := `printf 'ts,id,sym,px,qty\n2026-10-14T13:00:00Z,Y,ACME,1,1\n' | ledgerctl append >&2 ` + r.url + "deals"
+	if err := os.WriteFile(script, []byte(appendOne), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	appendOne := fmt.Sprintf(".shell ledgerctl append %sdeals < %s > %s\n", r.url, row, os.DevNull)
-	duck.prints(t, countDeals+"\n"+appendOne+countDeals, "5005\n5006\n")
+	duck.prints(t, countDeals+"\n.shell sh "+script+"\n"+countDeals, "5005\n5006\n")
 
 	// The first response is for the view's definition, and the second for the query.
 	r.cutIn.Store(2)

@@ -138,6 +138,7 @@ func (r *recipeServer) checkRecords(t *testing.T, e engine) {
 
 // makeGap drops a segment between two others.
 func (r *recipeServer) makeGap() {
+	r.run("", "seal", r.url+"deals")
 	r.appendDay("2020-01-01")
 	r.appendDay("2026-10-15")
 	r.run("", "retain", r.url+"deals", "--before", "2021-01-01", "--yes")
