@@ -47,7 +47,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
 	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
 	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/dictfile \
-	internal/text/textio internal/text/values internal/text/walltime importer/internal/workbook
+	internal/text/textio internal/text/values internal/text/walltime importer/internal/workbook examples/java
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure \
