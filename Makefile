@@ -272,9 +272,10 @@ dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
 test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
 	cd importer/dropcopy && $(GO) vet ./... && $(GO) test -parallel 4 ./...
 
+# Builds run in turn, because parallel ones would compile the same packages twice.
 dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one
 	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' .goreleaser.yaml | \
-		$(GORELEASER) release --config - --snapshot --clean --skip=$(DIST_SKIP)
+		$(GORELEASER) release --config - --snapshot --clean --parallelism 1 --skip=$(DIST_SKIP)
 
 test-dist: ## the version and licences of an archive and the image, and installing from a git URL; tests HEAD
 	PYTHON=$(PYTHON) .ci/dist-test
