@@ -41,7 +41,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
-.PHONY: test-arm64 test-arm64-quick test-dist
+.PHONY: test-arm64 test-arm64-quick test-dist test-dist-quick
 
 # race-quick omits packages that have no concurrency of their own or that test other programs.
 RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
@@ -279,6 +279,9 @@ dist: ## archives for six systems and their checksums, of the present commit, in
 
 test-dist: ## the version and licences of an archive and the image, and installing from a git URL; tests HEAD
 	PYTHON=$(PYTHON) .ci/dist-test
+
+test-dist-quick: ## the same without -trimpath and with cgo, so that the packages compiled for tests are used again
+	PYTHON=$(PYTHON) .ci/dist-test quick
 
 clean: ## remove what was built and the demo's data
 	rm -rf bin data dist
