@@ -23,6 +23,7 @@ LINT_VERSION = 2.12.2
 GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
 # What builds the archives. The default is compiled on first use, which takes minutes.
 GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0
+DIST_CONFIG ?= .goreleaser.yaml
 DIST_SKIP ?= publish
 # goreleaser has no flag that selects the platform of a release, so this edits its settings.
 ONE_PLATFORM = s,goos: \[.*,targets: [$(subst /,_,$(DIST_PLATFORM))],; /goarch: \[/d
@@ -274,13 +275,13 @@ test-dropcopy: ## its tests, a module of their own; those of sessions need g++ a
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
 dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one
-	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' .goreleaser.yaml | \
+	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' $(DIST_CONFIG) | \
 		$(GORELEASER) release --config - --snapshot --clean --parallelism 1 --skip=$(DIST_SKIP)
 
 test-dist: ## the version and licences of an archive and the image, and installing from a git URL; tests HEAD
 	PYTHON=$(PYTHON) .ci/dist-test
 
-test-dist-quick: ## the same without -trimpath and with cgo, so that the packages compiled for tests are used again
+test-dist-quick: ## the same in this directory, with the packages that were compiled for the tests
 	PYTHON=$(PYTHON) .ci/dist-test quick
 
 clean: ## remove what was built and the demo's data
