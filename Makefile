@@ -40,7 +40,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
-.PHONY: bench-record mutants-rotating
+.PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: test-arm64 test-arm64-quick test-dist test-dist-quick
 
@@ -166,7 +166,7 @@ test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
 test-arm64-quick: ## the same without the slowest tests
 	$(EMULATED) -timeout 10m -skip "$(call exactly,$(ARM64_SIGBUS) $(ARM64_SLOW))" $(ARM64)
 
-test-python: ## the Python package against real servers; all of it needs pyarrow, pandas, polars and pip in PYTHON
+test-python: ## the Python package against real servers; CONTRIBUTING.md lists what PYTHON needs for all of it
 	PYTHON=$(PYTHON) $(GOTEST) -count 1 -v ./python ./examples/python
 
 docs: ## regenerate docs/cli.md from the help of ledgerctl
@@ -239,6 +239,10 @@ bench-full: ## the same with all peers, DuckDB among them, and more rounds
 
 bench-record: ## the run that docs/internals/performance.md reports; needs an idle machine and PYTHON
 	PYTHON=$(PYTHON) bench/record $(ARGS)
+
+bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
+	$(PYTHON) -B bench/sql/ratios.py $(ARGS)
 
 bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
