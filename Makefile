@@ -37,7 +37,7 @@ DEMO   ?= data/demo
 KILL   ?= $(if $(INPUT),40000,200000)
 # The symbols. A LOBSTER file has one, and its name starts with it.
 NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT))))),ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO)
-FLAGS   = --dir $(DEMO) --keep 0 --trades --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
+FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record bench-sql mutants-rotating
@@ -110,7 +110,7 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	bin/ledgerctl backup $(DEMO)/fills $(DEMO)-retention/fills --quiet
 	bin/ledgerctl retain $(DEMO)-retention/fills --keep-records 10000 --yes --format table | sed -n '1,4p'
 	bin/ledgerctl query $(DEMO)-retention/fills --select 'count(), min(seq)' --format table
-	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills $(DEMO)/trades $(DEMO)-retention/fills --format table
+	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills $(DEMO)/trades $(DEMO)/quotes $(DEMO)-retention/fills --format table
 	@echo "== The day in a browser: bin/ledgerctl serve $(DEMO)"
 
 demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the machine, restore, verify; BUCKET=URL

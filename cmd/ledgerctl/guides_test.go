@@ -17,9 +17,7 @@ import (
 )
 
 const (
-	makeQuotes = `ledgerctl create data/quotes --field bid_px:i32:2 --field ask_px:i32:2 --field sym:u16 &&
-		printf 'ts,bid_px,ask_px,sym\n2020-01-01T00:00:00Z,1,2,ACME\n' | ledgerctl append data/quotes --learn sym`
-	makeIDs = ` && ledgerctl create data/requests --field client_order_id:char24 --field px:i32 --field qty:i32 &&
+	makeIDs = `ledgerctl create data/requests --field client_order_id:char24 --field px:i32 --field qty:i32 &&
 		printf 'ts,client_order_id,px,qty\n1s,DESK-1,10,5\n' | ledgerctl append data/requests &&
 		ledgerctl create data/executions --field order_id:char24 --field exec_id:char8 --field px:i32 --field qty:i32 &&
 		printf 'ts,order_id,exec_id,px,qty\n2s,DESK-1,EX-7,10,5\n' | ledgerctl append data/executions`
@@ -42,10 +40,10 @@ var guides = []struct {
 	replace []string // pairs, for what needs a network or runs until it is stopped
 	want    map[string]string
 }{
-	{"queries.md", makeQuotes + makeIDs, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO",
+	{"queries.md", makeIDs, nil, map[string]string{"ledgerctl query data/fills -s 'sum(px*qty)": "HALO",
 		"ledgerctl query data/executions": "DESK-1,5,10.0000,EX-7"}},
-	{"records.md", makeQuotes, nil, map[string]string{"ledgerctl dump data/quotes": "ACME"}},
-	{"trading.md", makeQuotes + makeIDs + makeReports + " && cp -R data/orders data/aapl",
+	{"records.md", "true", nil, map[string]string{"ledgerctl dump data/quotes": "ACME"}},
+	{"trading.md", makeIDs + makeReports + " && cp -R data/orders data/aapl",
 		[]string{" --follow", "", "19169737", "4711"},
 		map[string]string{"ledgerctl bars data/fills --ticks": "HALO", "ledgerctl book data/aapl --levels": "ACME",
 			"ledgerctl lifecycle data/reports": "O1,C2,E2"}},
@@ -88,7 +86,7 @@ func TestGuides(t *testing.T) {
 	day, bin := t.TempDir(), t.TempDir()
 	goBuild(t, filepath.Join(bin, "exchange"), "../../examples/exchange")
 	runPageCommand(t, day, filepath.Join(bin, "exchange")+
-		" --dir data --keep 0 --trades --names ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO --orders 20000")
+		" --dir data --keep 0 --trades --quotes --names ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO --orders 40000")
 	writeITCH(t, filepath.Join(day, "01302019.NASDAQ_ITCH50.gz"), 40)
 	writeITCH(t, filepath.Join(day, "S013119-v50.txt.gz"), 60)
 	// Code blocks, and sessions with their output, are not commands to run.

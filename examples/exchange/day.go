@@ -47,9 +47,7 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 
 	if x.over {
 		r.section("The day is over", "its audit was done, and retention has taken its first records")
-		if s.trades {
-			err = x.requireTrades()
-		}
+		err = requireDerived(s)
 	} else {
 		err = tradeAndReport(ctx, s, x, r, scale)
 	}
@@ -97,7 +95,12 @@ func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, sc
 		return fmt.Errorf("%w: see the checks", errDamage)
 	}
 	if s.trades {
-		return x.writeTrades(ctx, a.orders, s.names, scale)
+		if err := x.writeTrades(ctx, a.orders, s.names, scale); err != nil {
+			return err
+		}
+	}
+	if s.quotes {
+		return x.writeQuotes(ctx, a.orders, s.names, scale)
 	}
 	return nil
 }

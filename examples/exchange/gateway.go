@@ -29,8 +29,8 @@ const (
 type gateway struct {
 	settings  *settings
 	source    flow.Source
-	generator *flow.Generator // inside source; nil for a file
-	next      stream.Seq      // of the source's next order
+	generator generator  // inside source; nil for a file
+	next      stream.Seq // of the source's next order
 
 	acknowledged chan stream.Seq          // holds the newest end, if the gateway has not seen it
 	bookmark     atomic.Pointer[bookmark] // within the journal; it goes into the next snapshot

@@ -169,6 +169,8 @@ func TestUsage(t *testing.T) {
 		{"--dir D --date 21.6.2012", "YYYY-MM-DD"},
 		{"--dir D --tz Mars/Olympus", "--tz"},
 		{"--dir D --input f --preset lobster --date 2012-06-21 --seed 2", "--seed"},
+		{"--dir D --flow calm", "want market or steady"},
+		{"--dir D --input f --preset lobster --date 2012-06-21 --flow steady", "--flow"},
 		{"--dir D --symbols 0", "--symbols 0: want 1 to 65536"},
 		{"--dir D --batch 0", "--batch"},
 		{"--dir D --orders -1 --kill-after -1 --keep -1", "--kill-after"},

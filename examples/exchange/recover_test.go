@@ -48,7 +48,7 @@ func rewriteFills(t *testing.T, dir string, change func([]shapes.Fill) []shapes.
 // TestFillsLostInTheMiddle: a power loss may leave a hole. All fills are then made again.
 func TestFillsLostInTheMiddle(t *testing.T) {
 	dir := t.TempDir()
-	args := []string{"--dir", dir, "--orders", "60000", "--batch", "2048", "--keep", "0"}
+	args := []string{"--dir", dir, "--orders", "120000", "--batch", "2048", "--keep", "0"}
 	want := endState(t, program(t, exitFine, args...))
 	fills := filepath.Join(dir, "fills")
 	info, err := stream.ReadInfo(fills)
@@ -72,7 +72,7 @@ func TestFillsLostInTheMiddle(t *testing.T) {
 // generator's bookmark, and ends with the fingerprint of a day that was never interrupted.
 func TestRestartFromSnapshot(t *testing.T) {
 	dir := t.TempDir()
-	args := []string{"--dir", dir, "--orders", "130000", "--batch", "1000", "--keep", "0"}
+	args := []string{"--dir", dir, "--orders", "130000", "--batch", "1000", "--keep", "0", "--flow", "steady"}
 	killed(t, append(args, "--kill-after", "110000")...)
 	first, hidden := filepath.Join(dir, "orders", "00000000000000000000.seg"), filepath.Join(t.TempDir(), "seg")
 	content, err := os.ReadFile(first)

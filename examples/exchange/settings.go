@@ -24,10 +24,12 @@ type settings struct {
 	symbols   int
 	names     symbolNames
 	seed      uint64
+	flow      string
 	batch     int
 	killAfter int
 	keep      int
 	trades    bool
+	quotes    bool
 	quiet     bool
 
 	day time.Time // noon of date in tz, because daylight saving can skip midnight
@@ -37,7 +39,7 @@ type settings struct {
 const dateDefault = "2026-01-05"
 
 // ordersDefault is how many orders the generator makes, unless --orders says.
-const ordersDefault = 500_000
+const ordersDefault = flow.SessionRecords
 
 func (s *settings) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
@@ -54,12 +56,15 @@ func (s *settings) flags(cmd *cobra.Command) {
 	f.StringSliceVar((*[]string)(&s.names), "names", nil,
 		"comma-separated symbol names, which also set --symbols; one name with --input")
 	f.Uint64Var(&s.seed, "seed", 1, "generator: another seed is another day")
+	f.StringVar(&s.flow, "flow", "",
+		"generator: market, or steady for an even pace and flat prices (default: as the day began, or market)")
 	f.IntVar(&s.batch, "batch", 256, "orders journaled together")
 	f.IntVar(&s.killAfter, "kill-after", 0,
 		"kill this process (SIGKILL) after so many acknowledged orders; 0: never")
 	f.IntVar(&s.keep, "keep", 2,
 		"retention at the end of the day: full segments to keep of each journal; 0 drops none")
 	f.BoolVar(&s.trades, "trades", false, "also write the stream trades: the fills with their accounts")
+	f.BoolVar(&s.quotes, "quotes", false, "also write the stream quotes: each change of the best bid and ask")
 	f.BoolVarP(&s.quiet, "quiet", "q", false, "print only the end state, and what is wrong")
 	cmd.MarkFlagRequired("dir")
 }
@@ -77,8 +82,11 @@ func (s *settings) check(given func(flag string) bool) error {
 	if s.input != "" && s.date == "" {
 		bad("--date: a LOBSTER file has times of day only: say of which day")
 	}
-	if s.input != "" && (given("symbols") || given("seed")) {
-		bad("--symbols and --seed are the generator's, and --input replaces it")
+	if s.input != "" && (given("symbols") || given("seed") || given("flow")) {
+		bad("--symbols, --seed and --flow are the generator's, and --input replaces it")
+	}
+	if given("flow") && s.flow != marketFlow && s.flow != steadyFlow {
+		bad("--flow %q: want %s or %s", s.flow, marketFlow, steadyFlow)
 	}
 	between := func(flag string, v, low, high int) {
 		if v < low || v > high {
@@ -121,9 +129,9 @@ func (s *settings) check(given func(flag string) bool) error {
 func (s *settings) gateway() (_ *gateway, scale uint8, close func() error, err error) {
 	g := &gateway{settings: s, acknowledged: make(chan stream.Seq, 1)}
 	if s.input == "" {
-		y, m, d := s.day.Date()
-		opening := time.Date(y, m, d, 9, 30, 0, 0, s.day.Location())
-		g.generator = flow.NewGenerator(s.orders, s.symbols, s.seed, opening)
+		if g.generator, err = s.generator(); err != nil {
+			return nil, 0, nil, err
+		}
 		g.source = g.generator
 		return g, flow.GeneratorScale, func() error { return nil }, nil
 	}
@@ -145,6 +153,9 @@ func (s *settings) flowKey() string { return fmt.Sprint(s, s.day.Unix(), len(s.n
 func (s *settings) String() string {
 	if s.input != "" {
 		return fmt.Sprintf("%s, a LOBSTER file of %s", s.input, s.date)
+	}
+	if s.flow == marketFlow {
+		return fmt.Sprintf("generated, %d symbols, seed %d, market flow", s.symbols, s.seed)
 	}
 	return fmt.Sprintf("generated, %d symbols, seed %d", s.symbols, s.seed)
 }

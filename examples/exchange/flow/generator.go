@@ -70,18 +70,21 @@ func NewGenerator(n, symbols int, seed uint64, open time.Time) *Generator {
 }
 
 // Next makes a record. After the last it returns io.EOF, and no other error.
-func (g *Generator) Next(o *shapes.Order) error {
+func (g *Generator) Next(o *shapes.Order) error { return g.next(o, g.tick, g.decide) }
+
+// next makes a record at the time that tick sets, with the request that decide chooses.
+func (g *Generator) next(o *shapes.Order, tick func(), decide func(*shapes.Order)) error {
 	if g.left == 0 {
 		return io.EOF
 	}
 	g.left--
-	g.tick()
+	tick()
 	sym := g.pick()
 	g.walk(&g.symbols[sym])
 	account := uint32(1 + g.random.IntN(200))
 	*o = shapes.Order{TS: g.now, Sym: uint16(sym), Account: account,
 		Client: account<<8 | uint32(g.random.IntN(4))}
-	g.decide(o)
+	decide(o)
 
 	numbered := *o
 	numbered.Seq = g.seq
