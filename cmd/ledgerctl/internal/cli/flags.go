@@ -53,6 +53,7 @@ type listFlags struct {
 	format    flagValue[listing.Format]
 	rawValues bool
 	noEscape  bool
+	names     func(column string) []string // of the codes in a table; may be nil
 }
 
 // addFormat adds --format.
@@ -94,7 +95,8 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 	case f == listing.CSV && a.outFile:
 		return listing.NewCSV(out, columns, formula.All)
 	}
-	return terminal.New(out, f, columns, terminal.Options{Width: a.width, Color: a.color(a.outTerminal)})
+	return terminal.New(out, f, columns, terminal.Options{
+		Width: a.width, Color: a.color(a.outTerminal), Raw: l.rawValues, Names: l.names})
 }
 
 // writeRows writes one row for each item, and ends the listing. fill adds an item's cells to row.

@@ -170,6 +170,7 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 	if w.bar.end(); w.q.plot {
 		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
 	} else {
+		w.q.names, w.q.rawValues = w.q.codeNames, w.q.args["raw"] == "true"
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
 	}
 	if w.q.Name == "reconcile" {

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -42,9 +44,13 @@ type recordPrinter struct {
 func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error) {
 	p, err := printing.NewRecords(s.Schema(), printing.RecordOptions{
 		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0})
+	if err != nil && !strings.HasPrefix(err.Error(), "--null") {
+		return nil, usagef("--columns: %v", err)
+	}
 	if err != nil {
 		return nil, &usageError{err}
 	}
+	f.names = shapes.NamesOf
 	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s}, nil
 }
 

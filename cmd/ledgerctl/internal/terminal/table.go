@@ -26,19 +26,29 @@ type tableWriter struct {
 	widths  []int      // of the columns, of what has been written
 	begun   bool       // something has been written
 	blocks  bool
+
+	names     [][]string // of each column's codes
+	fractions []int      // the widest that each column has had
 }
 
 func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 	if o.Color {
 		text.EnableColors()
 	}
-	return &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns))}
+	t := &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns)),
+		names: make([][]string, len(columns)), fractions: make([]int, len(columns))}
+	if o.Names != nil && !o.Raw {
+		for i, c := range columns {
+			t.names[i] = o.Names(c.Name)
+		}
+	}
+	return t
 }
 
 func (t *tableWriter) Write(r *listing.Row) error {
 	row := make([]string, len(t.columns))
 	for i := range row {
-		row[i] = Printable(string(r.Cell(i)))
+		row[i] = named(Printable(string(r.Cell(i))), t.codeNames(i))
 	}
 	t.rows = append(t.rows, row)
 	if len(t.rows) < pageRows {
@@ -64,6 +74,9 @@ func (t *tableWriter) Close() error {
 }
 
 func (t *tableWriter) page() error {
+	if !t.o.Raw {
+		t.alignDecimals()
+	}
 	limits, ok := t.fit()
 	if !t.begun {
 		t.blocks = !ok && len(t.rows) > 0
@@ -92,7 +105,7 @@ func (t *tableWriter) writePage(limits []int) error {
 		if c.Kind == listing.Time {
 			wrap = wrapTime
 		}
-		if c.Kind == listing.Number || c.Kind == listing.Exact {
+		if (c.Kind == listing.Number || c.Kind == listing.Exact) && t.names[i] == nil {
 			align = text.AlignRight
 		}
 		configs[i] = table.ColumnConfig{
