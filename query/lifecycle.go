@@ -90,7 +90,7 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	}
 	if fills != nil && len(ff) == 0 {
 		for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
-			if err := fills.checkRoles(name); err != nil {
+			if err := fills.checkRole(name, "--fill-field"); err != nil {
 				return nil, fmt.Errorf("fills: %w", err)
 			}
 			if hasField(fills.s, name) {

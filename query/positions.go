@@ -146,8 +146,8 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		defaultTo(o.Side, "side"), defaultTo(o.Taker, "taker_acct"),
 	}}
 	px, err := lookup(q.s, p.fields[0], 0)
-	if err = cmp.Or(err, q.checkDefault(o.Side, "side"), q.checkDefault(o.Instrument, "sym"),
-		q.checkDefault(o.Maker, "maker_acct")); err != nil {
+	if err = cmp.Or(err, q.checkDefault(o.Side, "side", ""), q.checkDefault(o.Instrument, "sym", ""),
+		q.checkDefault(o.Maker, "maker_acct", "--maker")); err != nil {
 		return nil, err
 	}
 	qty, err := lookup(q.s, p.fields[1], 0)

@@ -24,28 +24,40 @@ func (q *Query) lastVersionWith(holds func(*schema.Schema) bool) int {
 // checkRoles returns ErrInvalid if an earlier version had one of the fields and the query's version lacks it.
 func (q *Query) checkRoles(names ...string) error {
 	for _, name := range names {
-		has := func(s *schema.Schema) bool { return hasField(s, name) }
-		if has(q.s) {
-			continue
-		}
-		if n := q.lastVersionWith(has); n > 0 {
-			change := "was retired"
-			if m, ok := q.snapshots()[0].Versions().Member(q.s, name); ok {
-				change = "is now named " + m.Name
-			}
-			return fmt.Errorf("%w: the result depends on the field %s, which %s; use schema version %d "+
-				"(--schema-version %[4]d), or migrate the stream", ErrInvalid, name, change, n)
+		if err := q.checkRole(name, ""); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// checkDefault is checkRoles for a field that an option can replace.
-func (q *Query) checkDefault(option, byDefault string) error {
+// checkRole is checkRoles for one field. flag, unless empty, is the one that selects another field.
+func (q *Query) checkRole(name, flag string) error {
+	has := func(s *schema.Schema) bool { return hasField(s, name) }
+	if has(q.s) {
+		return nil
+	}
+	n := q.lastVersionWith(has)
+	if n == 0 {
+		return nil
+	}
+	change, choice := "was retired", ""
+	if m, ok := q.snapshots()[0].Versions().Member(q.s, name); ok {
+		change = "is now named " + m.Name
+	}
+	if flag != "" {
+		choice = "name the field with " + flag + ", "
+	}
+	return fmt.Errorf("%w: the result depends on the field %s, which %s; %suse schema version %d "+
+		"(--schema-version %[5]d), or migrate the stream", ErrInvalid, name, change, choice, n)
+}
+
+// checkDefault is checkRole for a field that an option can replace.
+func (q *Query) checkDefault(option, byDefault, flag string) error {
 	if option != "" {
 		return nil
 	}
-	return q.checkRoles(byDefault)
+	return q.checkRole(byDefault, flag)
 }
 
 // checkAmendments validates m. It also refuses the query if busts and corrections applied in an earlier

@@ -105,5 +105,5 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	if ctx, err = x.acquire(); err != nil {
 		return err
 	}
-	return x.failure(d.run(ctx, x))
+	return x.nameFieldFlag(d.Params, x.failure(d.run(ctx, x)))
 }

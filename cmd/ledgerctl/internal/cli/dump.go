@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -119,5 +120,9 @@ func (a *app) dumpLatest(ctx context.Context, location string, f *dumpFlags) err
 	maps.Copy(args, f.ranges)
 	maps.Copy(args, f.latest)
 	q := &queryCommand{app: a, Definition: latestDefinition(), listFlags: f.listFlags, args: args}
-	return q.run(ctx, []string{location})
+	err := q.run(ctx, []string{location})
+	if bad, ok := errors.AsType[*report.ArgumentError](err); ok {
+		bad.Message = strings.Replace(bad.Message, "--by:", "--latest-by:", 1)
+	}
+	return err
 }
