@@ -56,7 +56,11 @@ func (n symbolNames) save(ctx context.Context, s *store.Stream) error {
 		}
 		return nil
 	}
-	_, err = s.Intern(ctx, dictionary.SymbolField, n...)
+	entries := make([]dictionary.Entry, len(n))
+	for i, name := range n {
+		entries[i] = dictionary.Entry{Text: name, PxScale: 2} // so that 113.30 is not printed as 113.3
+	}
+	_, err = s.InternEntries(ctx, dictionary.SymbolField, entries)
 	return err
 }
 
