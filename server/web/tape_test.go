@@ -79,7 +79,7 @@ func TestTapeOfOrderEvents(t *testing.T) {
 	for _, width := range []int{1280, 390} {
 		b := open(t, chrome, s, width)
 		b.goTo("#/events", tapeReady)
-		b.shows(".tape td:nth-child(4)", "200|print|execute|limit")
+		b.shows(".tape td:nth-child(6)", "200|print|execute|limit")
 		b.mentions(".legend", "O 100  H 101  L 100  C 101  Vol 37 ")
 		b.check(fmt.Sprint("tape-events-", width))
 		b.goTo("#/events/query?by=kind", formReady)

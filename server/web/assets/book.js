@@ -3,16 +3,17 @@
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
 import { appendCommand, empty, group, h, notice, row, table } from './dom.js';
-import { clock, full } from './time.js';
+import { symbolOptions, warnings, WarningList } from './form.js';
+import { full, timeCell } from './time.js';
 
 const before = 30; // records shown before the number
 const levels = [
-  { name: 'Orders', num: true },
+  { name: 'Orders', num: true, kind: 'fine' },
   { name: 'Quantity', num: true },
   { name: 'Bid', num: true },
   { name: 'Ask', num: true },
   { name: 'Quantity', num: true },
-  { name: 'Orders', num: true },
+  { name: 'Orders', num: true, kind: 'fine' },
 ];
 
 export async function show(main, { name, facts, signal }) {
@@ -42,6 +43,7 @@ export async function show(main, { name, facts, signal }) {
   const symbol = h('select', { id: 'symbol' });
   const time = h('span', { class: 'mono', role: 'status' });
   const book = h('div', { class: 'depth' });
+  const warned = new WarningList();
   const requests = h('div');
   const life = h('div', { 'aria-live': 'polite' });
   main.replaceChildren(
@@ -54,38 +56,34 @@ export async function show(main, { name, facts, signal }) {
       time,
     ),
     slider,
+    warned.box,
     h('div', { class: 'market book' }, book, h('div', {}, requests, life)),
   );
 
-  const { rows: all } = await get(
-    streamPath(name, 'query'),
-    { select: 'count()', by: 'sym', top: 100 },
-    signal,
-  ).catch(() => ({ rows: [] }));
-  symbol.replaceChildren(
-    ...all.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym)}` }, String(r.sym))),
-  );
-  symbol.parentElement.hidden = all.length === 0;
+  symbol.append(...(await symbolOptions(name, signal).catch(() => [])));
+  symbol.parentElement.hidden = symbol.length === 0;
 
   // follow shows what happened to an order.
   const follow = async (order) => {
-    const { rows } = await get(streamPath(name, `orders/${order}`), { partial: 1 }, signal);
+    const response = await get(streamPath(name, `orders/${order}`), { partial: 1 }, signal);
     const columns = [
       { name: 'Time', mono: true },
       { name: 'Event' },
-      { name: 'Record', num: true },
       { name: 'Price', num: true },
       { name: 'Quantity', num: true },
+      { name: 'Record', num: true },
     ];
     life.replaceChildren(
       h('h2', {}, `Order ${order}`),
+      ...warnings(response),
       table(
         `Order ${order}`,
         columns,
-        rows.map((e) => [h('span', { title: full(e.ts) }, clock(e.ts)), e.event, e.seq, e.px, e.qty]),
+        response.rows.map((e) => [timeCell(e.ts), e.event, e.px, e.qty, e.seq]),
       ).box,
     );
   };
+  const failed = (err) => life.replaceChildren(notice(err.message, true));
 
   let latest = 0; // a slider moves faster than books are made: the last one counts
   const draw = async () => {
@@ -98,19 +96,16 @@ export async function show(main, { name, facts, signal }) {
       ]);
       if (turn !== latest) return;
       drawBook(book, b.rows);
-      if (b.gaps.length)
-        book.append(
-          h(
-            'p',
-            { class: 'warn' },
-            'Orders that were sent before the first record that is left are missing.',
-          ),
-        );
+      const lacking = b.gaps.length ? ['The book lacks the orders of the missing records.'] : [];
+      warned.set('book', { gaps: b.gaps, notes: [...lacking, ...b.notes] });
+      warned.set('records', r);
       const newest = r.rows.at(-1);
       time.textContent = newest ? full(newest.ts) : '';
-      drawRequests(requests, r.rows, follow);
+      drawRequests(requests, r.rows, (order) => follow(order).catch(failed));
     } catch (err) {
-      if (turn === latest && !signal.aborted) book.replaceChildren(notice(err.message, true));
+      if (turn !== latest || signal.aborted) return;
+      warned.clear();
+      book.replaceChildren(notice(err.message, true));
     }
   };
   slider.addEventListener('input', () => {
@@ -153,13 +148,13 @@ function drawBook(box, rows) {
 // drawRequests shows the journal's last records; an order's number shows its life.
 function drawRequests(box, rows, follow) {
   const columns = [
-    { name: 'Record', num: true },
     { name: 'Time', mono: true },
-    { name: 'Order', num: true },
-    { name: 'Kind' },
-    { name: 'Side' },
     { name: 'Price', num: true },
     { name: 'Quantity', num: true },
+    { name: 'Side' },
+    { name: 'Kind' },
+    { name: 'Order', num: true },
+    { name: 'Record', num: true },
   ];
   box.replaceChildren(
     h('h2', {}, 'Last records before it'),
@@ -169,17 +164,17 @@ function drawRequests(box, rows, follow) {
       rows
         .toReversed()
         .map((r) => [
-          r.seq,
-          h('span', { title: full(r.ts) }, clock(r.ts)),
+          timeCell(r.ts),
+          r.px,
+          r.qty,
+          named('side', r.side),
+          named('kind', r.kind),
           h(
             'button',
             { type: 'button', class: 'link', title: 'Show its life', onclick: () => follow(r.order) },
             String(r.order),
           ),
-          named('kind', r.kind),
-          named('side', r.side),
-          r.px,
-          r.qty,
+          r.seq,
         ]),
       'short',
     ).box,

@@ -18,7 +18,8 @@ const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
 
 export class Chart {
-  constructor(name, signal) {
+  constructor(name, signal, warnings) {
+    this.warnings = warnings;
     this.name = name;
     this.signal = signal;
     this.legend = h('div', { class: 'legend' });
@@ -56,7 +57,7 @@ export class Chart {
       },
       grid: { vertLines: { color: line }, horzLines: { color: line } },
       timeScale: { borderColor: line, timeVisible: true, rightOffset: 2, tickMarkFormatter: chartTick },
-      rightPriceScale: { borderColor: line },
+      rightPriceScale: { borderColor: line, scaleMargins: { top: 0.15, bottom: 0.2 } },
       localization: { timeFormatter: chartTime },
     });
     this.candles = this.chart.addSeries(CandlestickSeries, {
@@ -101,14 +102,17 @@ export class Chart {
     const step = toSeconds(every) * 1000;
     const edge = (n) => time && new Date((Math.floor(Date.parse(time) / step) + n) * step).toISOString();
     const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
-    const { rows } = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
+    const { rows } = response;
+    this.warnings.set('candles', response);
+    this.warnings.set('new candles', {});
     this.last = undefined;
     this.marked = around && Date.parse(edge(0)) / 1000;
     this.rows.clear();
     this.sum = { day: 0, value: 0, volume: 0 };
     const all = rows.map((r) => this.points(r, true));
-    const digits = rows.length ? (rows[0].close.split('.')[1] ?? '').length : 2;
+    const digits = rows.length ? Math.max(...rows.map((r) => (r.close.split('.')[1] ?? '').length)) : 2;
     const priceFormat = { type: 'price', precision: digits, minMove: 10 ** -digits };
     this.candles.applyOptions({ priceFormat });
     this.vwap.applyOptions({ priceFormat });
@@ -161,9 +165,11 @@ export class Chart {
     if (query.around) return;
     if (!this.last || this.stale) return this.load(query);
     const since = new Date(this.last * 1000).toISOString();
-    const { rows } = await get(streamPath(this.name, 'candles'), { ...query, since }, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { ...query, since }, this.signal);
     if (query !== this.query || this.signal.aborted) return;
-    for (const r of rows) {
+    // A warning about earlier updates still holds.
+    if (response.gaps.length || response.notes.length) this.warnings.set('new candles', response);
+    for (const r of response.rows) {
       if (Date.parse(r.ts) / 1000 === this.last) this.sum = { ...this.before }; // it was counted as it was then
       const p = this.points(r, true);
       this.candles.update(p.candle);

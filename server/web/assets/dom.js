@@ -47,6 +47,8 @@ export function row(columns, cells) {
   );
 }
 
+export const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
+
 export const badge = (text, kind) => h('span', { class: `badge ${kind}` }, text);
 
 // empty is what a screen shows that has no data: what that means, and the command

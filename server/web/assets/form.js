@@ -1,5 +1,6 @@
 // Inputs whose values are kept in the URL, and the errors and warnings that a request returns.
 
+import { get, streamPath } from './api.js';
 import { group, h, notice } from './dom.js';
 import { toUTC } from './time.js';
 
@@ -8,6 +9,16 @@ export const input = (name, params, placeholder) =>
   h('input', { id: name, name, value: params.get(name), placeholder, spellcheck: 'false', autocapitalize: 'off' });
 
 export const field = (label, control, size = '') => h('label', { class: size }, label, control);
+
+// symbolOptions returns the symbols that have most records, as conditions.
+export async function symbolOptions(name, signal) {
+  const params = { select: 'count()', by: 'sym', top: 100 };
+  const { rows } = await get(streamPath(name, 'query'), params, signal).catch((err) => {
+    if (err.code !== 'corrupt') throw err;
+    return { rows: [] }; // the records on the screen may be intact
+  });
+  return rows.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym ?? '')}` }, String(r.sym ?? 'none')));
+}
 
 // values returns the inputs of a form that are not blank.
 export const values = (form) => Object.fromEntries([...new FormData(form)].filter(([, v]) => v.trim()));
@@ -59,4 +70,25 @@ export function warnings({ gaps, notes = [] }) {
     .map((g) => `Records ${group(g.from)} to ${group(BigInt(g.to) - 1n)} are missing: ${g.reason}`);
   if (gaps.length > gapsShown) lines.push(`${group(gaps.length)} ranges are missing in total.`);
   return [...lines, ...notes].map((text) => h('p', { class: 'warn' }, text));
+}
+
+// A WarningList shows the warnings of a screen that makes several requests, each text once.
+export class WarningList {
+  box = h('div', { class: 'warnings', role: 'status' });
+  #responses = new Map();
+
+  // set replaces the warnings of one kind of request.
+  set(request, { gaps = [], notes = [] }) {
+    this.#responses.set(request, { gaps, notes });
+    const all = [...this.#responses.values()];
+    const distinct = new Map(all.flatMap((r) => r.gaps).map((g) => [JSON.stringify(g), g]));
+    const lines = warnings({ gaps: [...distinct.values()], notes: [...new Set(all.flatMap((r) => r.notes))] });
+    // A screen reader would read the same texts again.
+    if (lines.map((line) => line.textContent).join('') !== this.box.textContent) this.box.replaceChildren(...lines);
+  }
+
+  clear() {
+    this.#responses.clear();
+    this.box.replaceChildren();
+  }
 }

@@ -2,13 +2,11 @@
 
 import { named } from './codes.js';
 import { download, isNumber } from './csv.js';
-import { group, h, notice, row, table } from './dom.js';
+import { button, group, h, notice, row, table } from './dom.js';
 import { drawBars, drawLines } from './plot.js';
 import { full } from './time.js';
 
 const pageRows = 200;
-
-const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
 
 // coded returns side or kind if a column holds one value of that field.
 const coded = (column) => column.match(/^(?:first|last|earliest|latest|min|max)\((side|kind)\)$/)?.[1];

@@ -2,27 +2,41 @@
 
 import { get, streamPath, tail } from './api.js';
 import { amends, executions, isID, named } from './codes.js';
-import { appendCommand, empty, h, row, table } from './dom.js';
-import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
-import { clock, full } from './time.js';
+import { appendCommand, button, empty, h, row, table } from './dom.js';
+import { clearError, explain, field, input, remember, symbolOptions, timeOf, values, WarningList } from './form.js';
+import { clock, full, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
 const lengths = ['1s', '10s', '1m', '5m', '1h', '1d']; // of candles
-const marketNames = ['ts', 'px', 'qty', 'sym', 'side'];
-const orderNames = ['seq', 'ts', 'sym', 'kind', 'side']; // the first columns of a journal of orders
+const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
+const lastNames = ['flags', 'venue_seq', 'venue_ts'];
 const burstMax = 10_000; // records that a filter examines per event before the tail skips ahead
 const noMatch = 'No records match';
 
+// No event says that a node has caught up, so the note has its time.
+const staleNote = () =>
+  `At ${clock(new Date().toISOString())} this node was behind its cluster, so the newest records may be missing.`;
+
 const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
+
+// columnsOf returns the names of all columns. Prices come first, where even a phone shows them without scrolling.
+function columnsOf(facts, market) {
+  const fields = (facts.schema.fields ?? []).map((f) => f.name);
+  const place = market ? [] : [...(facts.partitions ? ['partition'] : []), 'seq'];
+  if (!fields.includes('px') && !fields.includes('bid_px')) return [...place, 'ts', ...fields];
+  const own = fields.filter((name) => !firstNames.includes(name) && !lastNames.includes(name));
+  const present = (name) => name === 'ts' || fields.includes(name);
+  return [...firstNames.filter(present), ...own, ...lastNames.filter(present), ...place];
+}
 
 export async function show(main, context) {
   const screen = new Screen(context);
   const { symbol, form } = screen;
   main.replaceChildren(h('h1', {}, screen.chart ? 'Tape and prices' : 'Tape'), form, ...screen.parts);
   if (form.contains(symbol)) {
-    await symbols(context.name, symbol, context.signal);
+    symbol.append(...(await symbolOptions(context.name, context.signal)), h('option', { value: '' }, 'all'));
     const chosen = context.params.get('symbol') ?? (screen.chart && !context.params.size ? symbol.value : '');
     if (![...symbol.options].some((o) => o.value === chosen)) symbol.append(h('option', { value: chosen }, chosen));
     symbol.value = chosen;
@@ -35,18 +49,16 @@ class Screen {
   constructor({ name, facts, params, signal, failed }) {
     Object.assign(this, { name, facts, signal, failed });
     const fields = facts.schema.fields ?? [];
-    const all = ['seq', 'ts', ...fields.map((f) => f.name)];
-    const has = (f) => all.includes(f);
+    const has = (wanted) => fields.some((f) => f.name === wanted);
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
     const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
     const reports = ids.includes('exec') && ids.includes('ref'); // the shape execution
     const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
-    const names = new Set(market ? [...marketNames, 'kind', ...ids] : [...(has('order') ? orderNames : []), ...all]);
-    this.tape = new Tape([...(facts.partitions && !market ? ['partition'] : []), ...[...names].filter(has)], fields);
-    this.columns = facts.partitions ? '' : all.filter((n) => n === 'flags' || this.tape.names.includes(n)).join();
+    this.tape = new Tape(columnsOf(facts, market), fields);
     this.trades = events ? executions : '';
-    this.chart = market || events ? new Chart(name, signal) : null;
+    this.warnings = new WarningList();
+    this.chart = market || events ? new Chart(name, signal, this.warnings) : null;
     this.messages = h('div');
     this.waiting = empty(
       'This stream has no records yet. They show here as they arrive:',
@@ -54,12 +66,11 @@ class Screen {
     );
     this.body = h('div', { class: `market${market ? '' : ' plain'}` }, this.chart?.box, this.tape.table.box);
     this.body.hidden = !facts.records;
-    this.parts = [this.messages, facts.records ? '' : this.waiting, this.body];
+    this.parts = [this.messages, this.warnings.box, facts.records ? '' : this.waiting, this.body];
     this.form = this.controls(params, has('sym'));
   }
 
   controls(params, hasSymbols) {
-    const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
     const onsubmit = (e) => {
       e.preventDefault();
       this.run(true);
@@ -114,6 +125,7 @@ class Screen {
     this.limit = limit;
     this.where = both(args.where, args.symbol);
     this.messages.replaceChildren();
+    this.warnings.clear();
     clearError(this.form);
     this.setPaused(false);
     this.pause.hidden = Boolean(args.at);
@@ -137,7 +149,7 @@ class Screen {
   }
 
   records(params, signal) {
-    return get(streamPath(this.name, 'records'), { columns: this.columns, where: this.where, ...params }, signal);
+    return get(streamPath(this.name, 'records'), { where: this.where, ...params }, signal);
   }
 
   drawCandles() {
@@ -160,8 +172,8 @@ class Screen {
     const after = await this.records({ since: time, limit: this.limit }, signal);
     const before = await this.records({ until: time, last: this.limit }, signal);
     this.replace([...before.rows, ...after.rows]);
-    const gaps = new Map([...before.gaps, ...after.gaps].map((g) => [JSON.stringify(g), g]));
-    this.messages.replaceChildren(...warnings({ gaps: [...gaps.values()] }));
+    this.warnings.set('before', before);
+    this.warnings.set('after', after);
     this.steps[0].disabled = before.rows.length < this.limit;
     this.steps[1].disabled = after.rows.length < this.limit;
     this.around = (after.rows[0] ?? before.rows.at(-1))?.ts;
@@ -179,10 +191,12 @@ class Screen {
     const handle = async (kind, data) => {
       if (this.paused || signal.aborted) return;
       if (kind === 'start') {
-        const { rows } = await this.records({ last: lines, to: partitions ? '' : data.next }, signal);
+        const { rows, gaps, notes } = await this.records({ last: lines, to: partitions ? '' : data.next }, signal);
+        this.warnings.set('records', { gaps, notes });
         if (partitions) loaded = new Map(rows.map((r) => [r.partition, BigInt(r.seq)]));
         this.replace(rows);
       } else if (kind === 'gap') this.tape.gap(data);
+      else if (kind === 'stale') this.warnings.set('stale', { notes: [staleNote()] });
       else if (kind === 'error') this.tape.gap({ reason: data.detail });
       else if (kind === 'records' && data.rows.length) {
         this.arrived();
@@ -196,7 +210,7 @@ class Screen {
         .then(() => handle(kind, data))
         .catch((err) => signal.aborted || this.tape.gap({ reason: err.message }));
     };
-    await tail(this.name, { latest, columns: this.columns, where: this.where }, enqueue, signal);
+    await tail(this.name, { latest, where: this.where }, enqueue, signal);
   }
 }
 
@@ -207,32 +221,14 @@ const length = (facts) =>
     (d) => (Date.parse(facts.max_ts) - Date.parse(facts.min_ts)) / 1000 <= candlesEnough * toSeconds(d),
   ) ?? (facts.records ? '1d' : '1m');
 
-// symbols fills the select with the symbols that have most records, as conditions.
-async function symbols(name, select, signal) {
-  const { rows } = await get(
-    streamPath(name, 'query'),
-    { select: 'count()', by: 'sym', top: 100 },
-    signal,
-  ).catch((err) => {
-    if (err.code !== 'corrupt') throw err;
-    return { rows: [] };
-  }); // the tape may be all right
-  const all = h('option', { value: '' }, 'all');
-  select.replaceChildren(
-    ...rows.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym ?? '')}` }, String(r.sym ?? 'none'))),
-    all,
-  );
-}
-
 // A Tape is a table of the newest records, the newest first.
 class Tape {
   constructor(names, fields) {
     this.names = names;
-    this.sided = names.includes('side');
     this.columns = names.map((n) => ({
       name: { ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side', kind: 'Kind' }[n] ?? n,
       num: !['sym', 'side', 'kind'].includes(n) && (n === 'seq' || fields.some((f) => f.name === n && !isID(f))),
-      mono: n === 'ts',
+      mono: n === 'ts' || fields.some((f) => f.name === n && isID(f)),
       kind: n === 'sym' && n,
     }));
     this.table = table('Records, newest first', this.columns, [], 'tape');
@@ -250,7 +246,7 @@ class Tape {
       this.last.set(r.sym, px);
     }
     const cell = (n) => {
-      if (n === 'ts') return h('span', { title: full(r.ts) }, clock(r.ts));
+      if (n === 'ts') return timeCell(r.ts);
       if (n === 'px') return h('span', { class: kind }, r.px);
       return named(n, r[n]);
     };

@@ -1,6 +1,8 @@
 // Times come from the server as RFC 3339 in UTC with all their digits. The digits
 // below the second are kept as text: a Date has milliseconds only.
 
+import { h } from './dom.js';
+
 const zones = [
   'UTC',
   'America/New_York',
@@ -51,6 +53,12 @@ export function clock(text) {
   if (Number.isNaN(ms)) return text; // outside of what RFC 3339 can write
   const p = parts(ms, 'time');
   return `${p.hour}:${p.minute}:${p.second}${fraction(text)}`;
+}
+
+// timeCell is clock for a table. A phone hides the digits after the millisecond, to have room for the prices.
+export function timeCell(text) {
+  const [, coarse, fine = ''] = clock(text).match(/^(.*?\.\d{3}|.*)(.*)$/);
+  return h('span', { title: full(text) }, coarse, h('span', { class: 'fine' }, fine));
 }
 
 // full shows date and time.

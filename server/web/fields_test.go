@@ -1,0 +1,71 @@
+//go:build browser
+
+package web
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"example.com/ledger/shapes"
+)
+
+// clippedCells counts the cells among the first three of a tape's newest row that need scrolling to be read.
+const clippedCells = `[...document.querySelector('.tape tbody tr').cells].slice(0, 3).filter((cell) =>
+	cell.getBoundingClientRect().right > document.querySelector('.tape').getBoundingClientRect().right).length`
+
+// TestTapeShowsEveryField checks the columns of each kind of tape, and that long prices fit a phone.
+func TestTapeShowsEveryField(t *testing.T) {
+	const ts, px = begin + 123_456_789, 6_412_350_000_001
+	root := t.TempDir()
+	report := shapes.Execution{TS: ts, Px: px, Qty: 1_000_000_001, Account: 4711, Kind: shapes.Execute}
+	copy(report.Order[:], "ORDER-20261012-00000001")
+	create(t, filepath.Join(root, "reports"), "execution", []shapes.Execution{report})
+	create(t, filepath.Join(root, "trades"), "trade", []shapes.Trade{{TS: ts, Px: px, Qty: 1, TakerAcct: 4712}})
+	create(t, filepath.Join(root, "quotes"), "quote", []shapes.Quote{{TS: ts, BidPx: px, AskPx: px + 1}})
+	b := open(t, browser(t), serve(t, root), 390)
+	for _, c := range []struct{ name, columns, value string }{
+		{"reports", "Time|Price|Quantity|Symbol|Side|Kind|order|exec|ref|client|prior|account|session|day|flags|seq",
+			"ORDER-20261012-00000001"},
+		{"trades", "Time|Price|Quantity|Symbol|Side|trade|taker_order|maker_order|taker_acct|maker_acct|venue|flags|" +
+			"venue_seq|venue_ts", "4712"},
+		{"quotes", "Time|bid_px|ask_px|bid_qty|ask_qty|Symbol|bid_orders|ask_orders|venue|level|flags|" +
+			"venue_seq|venue_ts|seq", fmt.Sprint(px + 1)},
+	} {
+		b.goTo("#/"+c.name, "true")
+		b.shows(".tape th", c.columns)
+		b.mentions(".tape tbody", c.value)
+		if n := value(b, chromedp.Evaluate[int](clippedCells)); n > 0 {
+			t.Errorf("%s: %d cells are clipped", c.name, n)
+		}
+		b.check("fields-" + c.name)
+	}
+}
+
+// TestWarningsOfBookAndTape checks that each screen shows the notes of its requests, each one once.
+func TestWarningsOfBookAndTape(t *testing.T) {
+	root := t.TempDir()
+	create(t, filepath.Join(root, "orders"), "order", []shapes.Order{
+		{TS: begin, Kind: shapes.Limit, Order: 1, Px: 100, Qty: 5},
+		{TS: begin + 1, Kind: shapes.Cancel, Order: 9},
+	})
+	create(t, filepath.Join(root, "events"), "mbo", []shapes.OrderEvent{
+		{TS: begin, Kind: shapes.Execute, Order: 1, Qty: 30, Flags: shapes.FlagBust, Trade: 7},
+	})
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/events", tapeReady)
+	b.mentions(".warnings", "busts and corrections")
+	b.goTo("#/orders/book", `document.querySelector('.link')`)
+	b.mentions(".warnings", "1 record about unknown orders")
+	b.check("book-warnings")
+	b.eval(`const at = document.querySelector('#at'); at.value = 1; at.dispatchEvent(new Event('change'))`)
+	b.shows(".warn", "")
+
+	b.site.note.Store("a note")
+	b.do(chromedp.Click(".link"))
+	b.shows("[aria-live] .warn", "a note")
+	b.goTo("#/orders?at=09:00", tapeReady)
+	b.shows(".warn", "a note")
+}
