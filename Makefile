@@ -253,10 +253,13 @@ interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a 
 	cd bench && $(GO) test -tags duckdb,duckdb_arrow ./interop
 	npm install --prefix bench/interop --no-package-lock && cd bench && $(GO) test -tags node ./interop
 
-test-web: ## the web view in Chromium, checked by axe-core from npm; SHOTS=dir keeps screenshots
-	@test -f bin/axe/package/axe.min.js || { mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js; }
+AXE ?= $(CURDIR)/bin/axe/package/axe.min.js
+test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unless AXE=; SHOTS=dir keeps screenshots
 	@$(if $(SHOTS),mkdir -p $(SHOTS))
-	AXE_CORE=$(CURDIR)/bin/axe/package/axe.min.js LEDGER_SHOTS=$(abspath $(SHOTS)) $(GO) test -tags browser -timeout 15m ./server/web
+	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(GOTEST) -vet=off -tags browser -timeout 15m ./server/web
+
+$(CURDIR)/bin/axe/package/axe.min.js:
+	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js
 
 test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
 	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test -count 1 -run TestSpark ./tier/tables

@@ -82,9 +82,25 @@ type tab struct {
 	faults []string
 }
 
-// browser starts a browser for a test.
+// shared is the browser of all tests, because its start costs more than most of them.
+var shared struct {
+	ctx  context.Context
+	stop context.CancelFunc
+}
+
+func TestMain(m *testing.M) {
+	m.Run()
+	if shared.stop != nil {
+		shared.stop()
+	}
+}
+
+// browser returns the browser, which the first test starts.
 func browser(t *testing.T) context.Context {
 	t.Helper()
+	if shared.ctx != nil {
+		return shared.ctx
+	}
 	name := ""
 	for _, n := range []string{"chromium", "chromium-browser", "google-chrome", "chrome"} {
 		if path, err := exec.LookPath(n); err == nil {
@@ -96,8 +112,7 @@ func browser(t *testing.T) context.Context {
 		t.Fatal("this test needs Chromium: apt-get install chromium")
 	}
 	options := []chromedp.ExecAllocatorOption{
-		chromedp.ExecPath(
-			name), chromedp.UserDataDir(t.TempDir()), chromedp.Headless,
+		chromedp.ExecPath(name), chromedp.Headless,
 		chromedp.DisableGPU, chromedp.NoFirstRun,
 		chromedp.StartTimeout(patience),
 	}
@@ -109,12 +124,16 @@ func browser(t *testing.T) context.Context {
 		options = append(options, chromedp.NoSandbox)
 	}
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(), options...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	t.Cleanup(cancel)
+	ctx, closeBrowser := chromedp.NewContext(ctx)
+	stop := func() {
+		closeBrowser()
+		cancel()
+	}
 	if err := chromedp.Do(ctx); err != nil {
+		stop()
 		t.Fatal(err)
 	}
+	shared.ctx, shared.stop = ctx, stop
 	return ctx
 }
 
@@ -155,6 +174,7 @@ func open(t *testing.T, browser context.Context, s *site, width int) *tab {
 	}
 	b.do(chromedp.EmulateViewport(int64(width), 800), chromedp.Navigate(s.URL+"/#token="+token))
 	b.wait(`sessionStorage.getItem('ledger.token') && !location.hash.includes('token')`)
+	t.Cleanup(func() { b.eval(`localStorage.clear()`) }) // a later site may get the same port
 	return b
 }
 
