@@ -18,8 +18,9 @@ const (
 // hours says when each record of a Market is due. That depends only on the record's number, so a longer day begins
 // with the shorter one, and a saved position needs nothing from here.
 type hours struct {
-	open  time.Time
-	first [sessionMinutes + 1]int64 // of each minute, the number of its first record in the session
+	session int                       // counted from 0
+	open    time.Time                 // of that session
+	first   [sessionMinutes + 1]int64 // of each minute, the number of its first record in the session
 }
 
 // newHours shares a session's records among its minutes.
@@ -47,14 +48,13 @@ func (h *hours) due(seq uint64, random *rand.Rand) int64 {
 	return start.UnixNano() + (n-h.first[minute])*share + random.Int64N(share/2)
 }
 
-// opening returns the start of a session: the first at h.open, and each other on the next weekday.
+// opening returns the start of a session, which is not before the last one asked for. Sessions are on weekdays.
 func (h *hours) opening(session int) time.Time {
-	day := h.open
-	for session > 0 {
-		day = day.AddDate(0, 0, 1)
-		if day.Weekday() != time.Saturday && day.Weekday() != time.Sunday {
-			session--
+	for h.session < session {
+		h.open = h.open.AddDate(0, 0, 1)
+		if h.open.Weekday() != time.Saturday && h.open.Weekday() != time.Sunday {
+			h.session++
 		}
 	}
-	return day
+	return h.open
 }
