@@ -80,19 +80,22 @@ func copyFiles(t *testing.T, root, name string) {
 func TestPackage(t *testing.T) {
 	require(t)
 	root := t.TempDir()
-	for _, name := range []string{"python/src", "python/tests", "docs/python.md", "docs/sql.md"} {
+	for _, name := range []string{
+		"python/src", "python/tests", "docs/python.md", "docs/sql.md", "examples/python/slippage.py",
+	} {
 		copyFiles(t, root, name)
 	}
-	program := filepath.Join(root, "ledgerctl")
 	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags=-s -w",
-		"-o", program, "../cmd/ledgerctl")
+		"-o", root, "../cmd/ledgerctl", "../examples/exchange")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	env := []string{"LEDGERCTL=" + program, "PYTHONPATH=" + filepath.Join(root, "python", "src")}
+	env := []string{"LEDGERCTL=" + filepath.Join(root, "ledgerctl"), "EXCHANGE=" + filepath.Join(root, "exchange"),
+		"PYTHONPATH=" + filepath.Join(root, "python", "src")}
 	needs := map[string][]string{
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
 		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_slippage": {"pyarrow", "duckdb", "matplotlib"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")
 	check(t, err)
