@@ -187,6 +187,19 @@ class DatasetTest(ServerTest):
         with mock.patch.object(Snapshot, "_scan", compacting):
             self.assertEqual(pinned.to_table()["id"].to_pylist(), list(range(10)))
 
+    def test_a_pass_loses_no_key_of_a_live_scan(self) -> None:
+        s, scan = self.filled(100, "--compact-by=key"), Snapshot._scan
+
+        def compacting(*args: Any) -> Any:
+            self.extend(s, range(6000))
+            self.ctl("compact", self.url(s.name))
+            return scan(*args)
+
+        for condition in field("seq") >= 1, None:
+            with mock.patch.object(Snapshot, "_scan", compacting):
+                keys = s.dataset().to_table(["key"], condition)["key"]
+            self.assertEqual(set(keys.to_pylist()), set(range(7)))
+
     def test_restore(self) -> None:
         s, server = self.filled(10), self.servers[0]
         directory, backup = server.dir / s.name, self.home / "backup"

@@ -81,8 +81,12 @@ class Snapshot:
         first = min(max(start, seqs.start), stop)
         # A pass may replace a record by one after the end. Unless the horizon marks a fixed range, the server then
         # extends the scan to that one, so that the key does not go missing.
-        extends = compacted and not self._pins and (first, stop) == (start, end.end)
-        horizon = ANY if compacted and not extends else 0
+        extends = compacted and not self._pins and stop == end.end
+        horizon = 0
+        if extends:
+            horizon = end.end  # the scan continues no earlier read, so it need not see earlier tombstones
+        elif compacted:
+            horizon = ANY
         return Scan(
             part,
             follow=False,
