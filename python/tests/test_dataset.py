@@ -4,6 +4,8 @@ import operator
 import pickle
 import random
 import shutil
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
@@ -16,7 +18,7 @@ import pyarrow.parquet
 from pyarrow.dataset import field
 
 import ledger_client as lc
-from harness import ServerTest
+from harness import PATIENCE, ServerTest
 from ledger_client._snapshot import Batch, Snapshot
 
 KINDS = "a:i8 b:u8:5 c:u16 d:u32 e:i64:18 f:u64:1 g:u64 h:i64 i:i32 venue_ts:i64"
@@ -224,6 +226,30 @@ class DatasetTest(ServerTest):
         table = self.connect(proxy.address).stream(s.name).dataset().to_table()
         self.assertTrue(table["id"].to_pylist() == list(range(40_000)))
         self.assertGreater(proxy.connections, 2)
+
+    def test_a_reader_fails_before_python_exits(self) -> None:
+        """DuckDB would wait for ever for its thread, which Python freezes."""
+        program = f"""import threading, time, ledger_client
+scanner = ledger_client.connect({self.addresses()!r}, token="desk").stream({self.filled(1).name!r}).dataset().scanner()
+batch, reading = next(scanner.to_batches()), threading.Event()
+def endless():
+    try:
+        while True:
+            reading.set()
+            time.sleep(0.01)  # as if it waited for the server
+            yield batch
+    except GeneratorExit:
+        print("stopped", flush=True)
+def read():
+    try:
+        scanner.to_reader().read_all()
+    except ledger_client.LedgerError:
+        pass
+scanner.to_batches = endless
+threading.Thread(target=read, daemon=True).start()
+reading.wait()"""
+        done = subprocess.run([sys.executable, "-c", program], capture_output=True, timeout=PATIENCE, check=False)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, b"stopped\n", b""))
 
     def test_roles_and_old_servers(self) -> None:
         s = self.filled(1)

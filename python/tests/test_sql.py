@@ -11,6 +11,7 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 from unittest import mock
+from zoneinfo import ZoneInfo
 
 import duckdb
 import polars
@@ -64,6 +65,8 @@ QUERIES = [
     "select seq from t where note is null and order_id is not null",
     "select seq from t where note not in ('a', 'é')",
     "select seq from t where note is distinct from 'a'",
+    "select seq from t where note is not distinct from null or note < 'b'",
+    "select seq from t where note < 'b' or note is not distinct from null",
     # Windows
     "select seq, px - lag(px) over (partition by sym order by seq), qty - lag(qty) over (order by seq) from t",
     "select seq, round(ln(px / lag(px) over (partition by sym order by seq)), 9) from t where px > 0",
@@ -259,6 +262,36 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, timeout=PATIENCE, check=False)
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, b"64 4\n", b""))
 
+    def test_nulls_first_with_a_limit(self) -> None:
+        s, records = self.filled()
+        queries = [f"select {c} from t where qty > 5 order by {c} desc nulls first limit 900" for c in ("px", "note")]
+        with database() as db, native(records) as reference:
+            db.register("t", s.dataset())
+            for sql in queries:
+                try:
+                    self.assertTrue(rows(db, sql) == rows(reference, sql), sql)
+                except duckdb.Error as e:
+                    self.assertIn("SET disabled_optimizers = 'top_n'", str(e))
+            db.execute("SET disabled_optimizers = 'top_n'")
+            for sql in queries:
+                self.assertTrue(rows(db, sql) == rows(reference, sql), sql)
+        without = s.dataset().filter(pyarrow.dataset.field("note").is_null())
+        self.compare(without, {n: r for n, r in records.items() if r[-1] is None}, WITHOUT_SEQ)
+
+    def test_filters_that_polars_passes_wrongly(self) -> None:
+        s, _ = self.filled()
+        dataset, c = s.dataset(), polars.col
+        live, frame = polars.scan_pyarrow_dataset(dataset), polars.DataFrame(dataset.to_table())
+        listed, local = c("note").is_in(["a"]), frame["ts"][1500].astimezone(ZoneInfo("Asia/Kolkata"))
+        for condition in ~listed, listed.eq(False), listed.is_null(), ~(listed | (c("side") == 1)):
+            self.assertRaisesRegex(Exception, r"col\('note'\).is_not_null", live.filter(condition).collect)
+        for condition in c("ts") > local, c("ts").is_in([local]):
+            self.assertRaisesRegex(Exception, "shifts a time in Asia/Kolkata", live.filter(condition).collect)
+        for condition in listed & c("order_id").is_not_null(), ~listed | c("note").is_null(), ~c("sym").is_in(["7"]):
+            self.assertTrue(live.filter(condition).collect().equals(frame.filter(condition)), condition)
+        arrow = ~pyarrow.dataset.field("note").isin(["a"]) & (pyarrow.dataset.field("ts") > local)
+        self.assertEqual(dataset.to_table(filter=arrow), dataset.to_table().filter(arrow))
+
     def test_an_error_fails_the_query(self) -> None:
         s, _ = self.filled()
         pinned = s.dataset().snapshot()
@@ -283,6 +316,7 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         self.addCleanup(names["client"].close)
         self.assertEqual(names["moves"], [("AAPL", None), ("AAPL", Decimal("0.25"))])
         self.assertEqual((names["newest"], names["pairs"]), ([(2,)], [(2,)]))
+        self.assertEqual(str(names["frame"]["ts_ns"].dtype), "int64[pyarrow]")
         self.assertEqual((names["volume"]["qty"].to_list(), len(names["frame"])), ([300], 2))
 
 

@@ -7,6 +7,7 @@ the stream: it can be read only once, and reads ahead without a limit on threads
 import contextlib
 import operator
 import os
+import sys
 from collections.abc import Generator, Mapping, Sequence
 from typing import Any, NoReturn
 
@@ -16,6 +17,7 @@ import pyarrow.fs
 
 from ._columns import PARTITION, Columns
 from ._dictionary import Dictionary
+from ._engines import check_duckdb_filter, check_polars_filter, until_exit
 from ._errors import UnsupportedError
 from ._pruning import Ranges, mentioned
 from ._session import Nodes
@@ -86,7 +88,10 @@ class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore
         if fragment_scan_options is not None or memory_pool is not None:
             raise UnsupportedError("a Ledger dataset takes neither fragment_scan_options nor memory_pool")
         condition = self._condition if filter is None else self._and(filter)
-        return Scanner(self._source, self._pinned, columns, condition, batch_size)
+        caller = sys._getframe().f_back  # the methods of the base class have no frames
+        if filter is not None and caller and caller.f_globals.get("__name__", "").startswith("polars."):
+            check_polars_filter(filter, self.schema)
+        return Scanner(self._source, self._pinned, columns, condition, batch_size, filter)
 
     def _and(self, expression: Any) -> Any:
         if not isinstance(expression, pyarrow.dataset.Expression):
@@ -116,7 +121,10 @@ class Scanner:
         columns: Sequence[str] | Mapping[str, Any] | None,
         condition: Any | None,
         batch_size: int,
+        own_filter: Any | None = None,
     ) -> None:
+        """own_filter is the part of the condition that was given to scanner()."""
+        self._own_filter = own_filter
         self._source, self._pinned, self._condition, self._batch_size = source, pinned, condition, batch_size
         self.dataset_schema = source.columns.schema
         self._projection = self.dataset_schema.names if columns is None else columns
@@ -153,7 +161,8 @@ class Scanner:
 
     def to_reader(self) -> Any:
         """Returns a reader, which can be read once. Give an engine the dataset instead."""
-        return pyarrow.RecordBatchReader.from_batches(self.projected_schema, self.to_batches())
+        check_duckdb_filter(self._own_filter)  # DuckDB reads through this method
+        return pyarrow.RecordBatchReader.from_batches(self.projected_schema, until_exit(self.to_batches()))
 
     def to_table(self) -> Any:
         return pyarrow.Table.from_batches(self.to_batches(), self.projected_schema)
