@@ -63,7 +63,9 @@ RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAga
 	TestOrdersMatchModel TestRetentionFreesOrderIDs TestIDConditionsMatchModel TestIDGroupsMatchModel \
 	TestIDJoinMatchesModel TestIDReconcileMatchesModel TestDamageInEachOf62Columns TestImportsAreWarnedOfUniqueStrings \
 	TestFIXBadReports TestFIXReports TestOpeningsOfExecutions TestExecutionsMatchNaiveFills TestITCHAgainstModel \
-	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered
+	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered \
+	TestRankingAgainstAllGroups TestConditionsNarrowAJoin TestConditionsOnIDsNarrowAJoin TestRoundedQuotients \
+	TestQuantilesWithASample TestLargestRecordsNeedConstantMemory
 # test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
 WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire ./replay \
 	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal \
@@ -85,7 +87,9 @@ ARM64_SLOW = $(EXHAUSTIVE) TestCrashImages TestCompactionCrashImages TestSchemaC
 	TestIDLatestAndGapsMatchModel TestRowsAgainstNaive TestRepairOfPartlyFilledSegments TestInterrupted \
 	TestSpreadInterrupted TestCrashWhileAlteringToIDs TestCrashWhileMigratingToIDs TestDirect \
 	TestExpressionsAgainstModel TestFurtherPassesAgainstModel TestGroupsAgainstNaive TestCompactionAgainstAMap \
-	TestSchemaChangesAgainstModel TestReaderOutrun TestAmendmentsAgainstRewrittenStream
+	TestSchemaChangesAgainstModel TestReaderOutrun TestAmendmentsAgainstRewrittenStream \
+	TestRankingAgainstAllGroups TestRankingOfIDs TestConditionsNarrowAJoin TestConditionsOnIDsNarrowAJoin \
+	TestQuantilesWithASample TestLargestRecordsNeedConstantMemory
 EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(GO) test -vet=off -exec "'$(CURDIR)/.ci/qemu-arm64'"
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 # A pattern for -skip that matches exactly the given tests.

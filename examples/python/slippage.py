@@ -18,6 +18,7 @@ from matplotlib.figure import Figure
 
 client = ledger_client.connect(os.environ.get("LEDGER_NODES", "127.0.0.1:7481"), token=os.environ["LEDGER_TOKEN"])
 db = duckdb.connect()
+db.sql("set asof_loop_join_threshold = 0")  # or DuckDB takes a dataset for tiny, and compares all pairs
 db.register("fills", client.stream("fills").dataset().snapshot())
 db.register("quotes", client.stream("quotes").dataset().snapshot())
 

@@ -316,6 +316,8 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         self.addCleanup(names["client"].close)
         self.assertEqual(names["moves"], [("AAPL", None), ("AAPL", Decimal("0.25"))])
         self.assertEqual((names["newest"], names["pairs"]), ([(2,)], [(2,)]))
+        self.assertEqual(len(names["previous"].fetchall()), 2)
+        self.assertIn("ASOF_JOIN", names["previous"].explain())  # and no loop over all pairs
         self.assertEqual(str(names["frame"]["ts_ns"].dtype), "int64[pyarrow]")
         self.assertEqual((names["volume"]["qty"].to_list(), len(names["frame"])), ([300], 2))
 
