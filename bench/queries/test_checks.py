@@ -47,6 +47,6 @@ class Checks(unittest.TestCase):
 
     def test_a_process_is_compared_with_a_process(self) -> None:
         times = {"duckdb": 10, "duckdb-new": 80, "columns-new": 40, "columns-warm": 2}
-        costs = {store: Cost(ms, 1) for store, ms in times.items()}
+        costs: dict[str, Cost | None] = {store: Cost(ms, 1) for store, ms in times.items()}
         for variant, want in [("columns-new", 2), ("columns-warm", 5)]:
             self.assertEqual(ratios(TARGETS[1], variant, {QUERIES[0]: costs}), {QUERIES[0].name: want})
