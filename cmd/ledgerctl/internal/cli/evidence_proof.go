@@ -17,7 +17,6 @@ import (
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
 	"example.com/ledger/stream"
@@ -253,7 +252,7 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 		}
 		p.SetDictionary(d)
 	}
-	l.names = shapes.NamesOf
+	l.names = codeNamesIn(r.Schema)
 	w, record := a.listing(l, p.Head()), store.FromRows(r.Schema, r.Row, nil)
 	return cmp.Or(p.Print(record.Segment, record.At, nil, w), w.Close())
 }

@@ -30,6 +30,8 @@ type queryCommand struct {
 
 	stateIn, stateOut string // the files of the Input and Output parameters
 	differs           bool   // reconcile has found a difference
+
+	queried, joined *store.Stream // once they are open; joined is nil without --asof
 }
 
 func newQueries(a *app) (commands []*cobra.Command) {
@@ -122,6 +124,7 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 		}
 	}
 	return q.explain(names, q.withStream(ctx, args[0], func(s *store.Stream) error {
+		q.queried, q.joined = s, o.Streams["asof"]
 		return q.toFile(q.output, &q.listFlags, func(to *app) error {
 			w := &resultWriter{q: q, to: to, bar: q.progress("records", 1, true)}
 			defer w.bar.end()

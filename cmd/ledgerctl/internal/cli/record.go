@@ -13,7 +13,6 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/printing"
-	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -50,7 +49,7 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	f.names = shapes.NamesOf
+	f.names = codeNamesIn(s.Schema())
 	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s}, nil
 }
 

@@ -61,6 +61,7 @@ func (t *tableWriter) Flush() error {
 	if len(t.rows) == 0 {
 		return nil
 	}
+	t.makeRoomForNames()
 	return t.page()
 }
 

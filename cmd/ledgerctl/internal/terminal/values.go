@@ -16,6 +16,15 @@ func (t *tableWriter) codeNames(column int) []string {
 	return t.names[column]
 }
 
+// makeRoomForNames widens each column of codes to its longest name, so that later rows stay below their headings.
+func (t *tableWriter) makeRoomForNames() {
+	for i := range t.columns {
+		for _, name := range t.codeNames(i) {
+			t.widths[i] = max(t.widths[i], len(name))
+		}
+	}
+}
+
 // named replaces a code by its name. Any other cell stays as it is.
 func named(cell string, names []string) string {
 	if len(names) == 0 {
