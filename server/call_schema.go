@@ -36,8 +36,14 @@ func schemaOf(text wirecall.SchemaText) (*schema.Schema, error) {
 		}
 		return s.WithUnit(unit)
 	}
+	if len(text.Fields) > schema.MaxFields { // schema.New would go on to report on each of them
+		return nil, fmt.Errorf("%d fields, at most %d", len(text.Fields), schema.MaxFields)
+	}
 	var fields []schema.Field
 	for _, spelling := range text.Fields {
+		if !strings.Contains(spelling, ":") {
+			return nil, fmt.Errorf("field %.64q has no kind: write NAME:KIND[:SCALE], as in px:i64:2", spelling)
+		}
 		field, err := schema.ParseField(spelling)
 		if err != nil {
 			return nil, err

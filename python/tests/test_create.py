@@ -19,6 +19,7 @@ _names = (f"made{i}" for i in itertools.count())
 EVERYWHERE: list[tuple[dict[str, Any], str]] = [
     ({}, ""),
     ({"unit": "ms", "capacity": 1000, "layout": "packed"}, "--unit ms --capacity 1000 --layout packed"),
+    ({"consumed": False, "append_time": False}, ""),
     ({"layout": "rows", "first_seq": 77, "durability": "commit"}, "--layout rows --first-seq 77"),
     ({"partitions": 2, "key": "sym", "keep_records": 9}, "--partitions 2 --key sym --keep-records 9"),
     ({"max_age": timedelta(days=7, seconds=61.5), "max_bytes": 1 << 30}, "--max-age 7d1m1500ms --max-bytes 1GiB"),
@@ -77,6 +78,12 @@ class CreateTest(ServerTest):
         cases: list[tuple[dict[str, Any], type[Exception], str]] = [
             ({"fields": None}, ValueError, "either fields"),
             ({"fields": []}, ValueError, "either fields"),
+            ({"fields": " "}, ValueError, "either fields"),
+            ({"fields": iter([])}, ValueError, "either fields"),
+            ({"fields": {"px:i64": 2}}, TypeError, "a string or a list"),
+            ({"fields": "ns px:i64"}, ValueError, 'field "ns" has no kind'),
+            ({"fields": "a:u8 " * 1000}, ValueError, "1000 fields, at most 16$"),
+            ({"exist_ok": "no"}, TypeError, "exist_ok"),
             ({"shape": "fill"}, ValueError, "either fields"),
             ({"fields": None, "shape": "fil"}, ValueError, "fil.*one of fill"),
             ({"fields": "px:f64"}, ValueError, "f64"),
@@ -120,7 +127,7 @@ class CreateTest(ServerTest):
         with self.assertRaisesRegex(lc.ExistsError, f"{name} already exists \\("):
             client.create(name, FIELDS)
         client.create(name, FIELDS, exist_ok=True)
-        others = [options for options, _ in EVERYWHERE[1:] + STANDALONE]
+        others = [options for options, flags in EVERYWHERE + STANDALONE if flags]
         for options in [*others, {"fields": "sym:u16 px:i64:4 qty:u32"}, {"keep_records": 10}]:
             with self.subTest(options), self.assertRaisesRegex(lc.ExistsError, "another schema|other settings"):
                 client.create(name, **{"fields": FIELDS, "exist_ok": True, **options})
@@ -134,6 +141,13 @@ class CreateTest(ServerTest):
             name = self.create(FIELDS, *flags.split()).name
             with self.subTest(flags), self.assertRaisesRegex(lc.ExistsError, text):
                 self.connect().create(name, FIELDS, exist_ok=True)
+
+    def test_false_is_compared(self) -> None:
+        client = self.connect()
+        name = client.create(next(_names), FIELDS, consumed=True).name
+        client.create(name, FIELDS, exist_ok=True)
+        with self.assertRaisesRegex(lc.ExistsError, "consumed is True, not False"):
+            client.create(name, FIELDS, exist_ok=True, consumed=False)
 
     def test_existing_versions(self) -> None:
         client = self.connect()

@@ -64,7 +64,7 @@ class Client:
         max_bytes: int | None = None,
         max_age: timedelta | None = None,
         max_write_age: timedelta | None = None,
-        consumed: bool = False,
+        consumed: bool | None = None,
         max_lag: int | None = None,
         max_lag_wait: timedelta | None = None,
         compact_by: str | None = None,

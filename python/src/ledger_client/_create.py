@@ -1,7 +1,7 @@
 """Creating a stream. The server parses the schema and validates the settings; this module only spells them."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from decimal import Decimal
 from typing import Any
@@ -46,8 +46,9 @@ _REPLICATED = 3
 # Options that travel as Go's text for a duration. The other durations travel as nanoseconds.
 _DURATION_TEXTS = ("max_age", "max_write_age")
 _NANOSECONDS = {"ns": 1, "µs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
-# These change what the records mean, so exist_ok compares them even if the caller has left them out.
-_ALWAYS_COMPARED = ("key", "append_time", "compact_by", "tombstone")
+# These change what the records mean, so exist_ok compares them even if the caller has left them out. The values
+# are their defaults.
+_ALWAYS_COMPARED = {"key": None, "append_time": False, "compact_by": None, "tombstone": None}
 
 
 class ExistsError(ServerError):
@@ -64,15 +65,22 @@ def schema_text(
     if shape and fields is None:
         _check_type("shape", shape, str)
         return {"unit": unit, "shape": shape}
-    if not fields or shape is not None:
+    spellings = [] if fields is None else _spellings(fields)
+    if not spellings or shape is not None:
         raise ValueError('give either fields, as in "px:i64:2 qty:u32", or a shape, as in shape="fill"')
+    return {"unit": unit, "fields": spellings}
+
+
+def _spellings(fields: str | Iterable[str | Field] | Schema) -> list[str]:
     if isinstance(fields, Schema):
         fields = fields.fields
     elif isinstance(fields, str):
         fields = fields.split()
     elif isinstance(fields, (set, frozenset)):
         raise TypeError("fields have an order, so they cannot be a set")
-    return {"unit": unit, "fields": [str(f) for f in fields]}
+    elif isinstance(fields, (Mapping, bytes)) or not isinstance(fields, Iterable):
+        raise TypeError(f'fields must be a string or a list, as in ["px:i64:2", "qty:u32"], got {fields!r}')
+    return [str(f) for f in fields]
 
 
 def settings(**options: Any) -> dict[str, Any]:
@@ -92,7 +100,7 @@ def settings(**options: Any) -> dict[str, Any]:
             raise ValueError(f"{option} must be positive and at most 292 years, got {value}")
     if "max_lag_wait" in given and "max_lag" not in given:
         raise ValueError("max_lag_wait needs max_lag")
-    return {option: value for option, value in given.items() if value is not False}
+    return given
 
 
 def create(
@@ -100,6 +108,7 @@ def create(
 ) -> Stream:
     """Creates and opens a stream, given the results of schema_text and settings."""
     _check_type("name", name, str)
+    _check_type("exist_ok", exist_ok, bool)
     try:
         parsed = nodes.run(lambda c, deadline: _parse(c, text, deadline))
         schema = schema_from_json(parsed)
@@ -162,6 +171,8 @@ def _setting(config: dict[str, Any], option: str) -> Any:
     value = (config.get(group, {}) if group else config).get(member)
     if option in _CHOICES:
         return _CHOICES[option][0 if value == _REPLICATED else value or 0]
+    if kind is bool:
+        return bool(value)
     if not value:
         return None
     if option in _DURATION_TEXTS:
@@ -201,7 +212,7 @@ def _compare(nodes: Nodes, target: Target, given: dict[str, Any]) -> None:
         for option in _OPTIONS:
             if option == "first_seq" or option not in (*given, *_ALWAYS_COMPARED):
                 continue
-            found, wanted = _setting(config, option), given.get(option)
+            found, wanted = _setting(config, option), given.get(option, _ALWAYS_COMPARED.get(option))
             if _comparable(target, option, found) != _comparable(target, option, wanted):
                 differences.append(f"{option} is {found}, not {wanted}")
         if differences:
