@@ -119,7 +119,7 @@ func (g *gateway) resume(ctx context.Context, orders store.Typed[shapes.Order], 
 			return fmt.Errorf("the input ends at order %d, before the journal: give --orders as before, or more", o.Seq)
 		case err == nil && want != *o:
 			return fmt.Errorf("order %d in the journal is not that of the input: "+
-				"this directory belongs to another input or seed", o.Seq)
+				"this directory belongs to another input, seed or flow", o.Seq)
 		}
 		return err
 	})

@@ -20,12 +20,13 @@ func (x *exchange) writeQuotes(ctx context.Context, orders []audited, names symb
 }
 
 // quotesOf matches the day's orders again, and yields a quote after each one that changes the top of its book.
-// A symbol's quotes begin when its book has both sides.
+// A symbol's quotes begin when its book has both sides. VenueSeq counts the quotes, so ledgerctl gaps finds no gap.
 func quotesOf(orders []audited, risingIDs bool) iter.Seq2[shapes.Quote, error] {
 	return func(yield func(shapes.Quote, error) bool) {
 		engine := book.Engine{RisingIDs: risingIDs}
 		last := make(map[uint16]shapes.Quote)
 		var fills []shapes.Fill
+		var sent uint64
 		for i := range orders {
 			o := &orders[i].Order
 			fills, _ = engine.Apply(o, fills[:0])
@@ -39,7 +40,8 @@ func quotesOf(orders []audited, risingIDs bool) iter.Seq2[shapes.Quote, error] {
 				continue
 			}
 			last[o.Sym] = q
-			q.Sym, q.TS, q.VenueTS, q.VenueSeq = uint32(o.Sym), o.TS+feedDelay, o.TS, o.Seq+1
+			sent++
+			q.Sym, q.TS, q.VenueTS, q.VenueSeq = uint32(o.Sym), o.TS+feedDelay, o.TS, sent
 			if !yield(q, nil) {
 				return
 			}

@@ -18,7 +18,7 @@ func TestQuotesFitFills(t *testing.T) {
 	program(t, exitFine, "--dir", dir, "--orders", "60000", "--batch", "2048", "--keep", "0", "--quotes", "--names", "A,B")
 	bySym := make(map[uint16][]shapes.Quote)
 	for _, q := range allRecords[shapes.Quote](t, filepath.Join(dir, "quotes")) {
-		if q.BidQty < 1 || q.AskQty < 1 || q.BidPx >= q.AskPx {
+		if q.BidQty < 1 || q.AskQty < 1 || q.BidPx >= q.AskPx || q.VenueSeq != q.Seq+1 {
 			t.Fatalf("quote %+v", q)
 		}
 		bySym[uint16(q.Sym)] = append(bySym[uint16(q.Sym)], q)

@@ -89,7 +89,8 @@ func TestRestartFromSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, other := range [][]string{{"--seed", "2"}, {"--symbols", "7"}, {"--date", "2026-01-06"}} {
-		if out := program(t, exitFailed, append(args, other...)...); !strings.Contains(out, "another input or seed") {
+		out := program(t, exitFailed, append(args, other...)...)
+		if !strings.Contains(out, "another input, seed or flow") {
 			t.Errorf("%v: %s", other, out)
 		}
 	}
@@ -154,9 +155,9 @@ func TestContradictions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}, nil, exitDamage, "another input stream"},
-		{"another seed", nil, []string{"--seed", "6"}, exitFailed, "another input or seed"},
+		{"another seed", nil, []string{"--seed", "6"}, exitFailed, "another input, seed or flow"},
 		{"a shorter day", nil, []string{"--orders", "3999"}, exitFailed, "give --orders as before"},
-		{"another kind of input", nil, []string{"--date", "2026-01-06"}, exitFailed, "another input or seed"},
+		{"another kind of input", nil, []string{"--date", "2026-01-06"}, exitFailed, "another input, seed or flow"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
