@@ -3,14 +3,13 @@
     make demo
     bin/ledgerctl serve data/demo &           # names the file that has its token
     pip install './python[arrow]' duckdb pytz matplotlib
-    LEDGER_TOKEN=$(cat FILE) python examples/python/slippage.py slippage.png
+    LEDGER_TOKEN=$(cat FILE) python examples/python/slippage.py   # writes slippage.png
 
 Each "# %%" starts a cell, for editors and notebooks that run them.
 """
 
 # %% Both streams are pinned, so that the two charts describe the same fills.
 import os
-import sys
 
 import duckdb
 import ledger_client
@@ -56,5 +55,5 @@ left.tick_params(axis="x", rotation=60)
 right.plot([seconds for seconds, _ in markouts], [cents for _, cents in markouts], marker="o")
 right.axhline(0, color="gray", linewidth=0.5)
 right.set(title="The taker's markout", xlabel="seconds after the fill", ylabel="cents per share")
-figure.savefig(sys.argv[1] if len(sys.argv) > 1 else "slippage.png")
+figure.savefig("slippage.png")
 client.close()

@@ -27,9 +27,13 @@ class SlippageTest(ServerTest):
         return [float(row.split(",")[-1]) for row in rows[1:]]
 
     def test_example(self) -> None:
-        program, picture = Path(__file__).parents[2] / "examples" / "python" / "slippage.py", self.home / "day.png"
+        program = Path(__file__).resolve().parents[2] / "examples" / "python" / "slippage.py"
+        picture = self.home / "slippage.png"
+        self.addCleanup(os.chdir, Path.cwd())
+        os.chdir(self.home)
+        notebook = ["ipykernel_launcher.py", "--f=kernel.json"]  # its arguments are not the example's
         environment = {"LEDGER_NODES": self.addresses(), "LEDGER_TOKEN": "desk", "MPLCONFIGDIR": str(self.home)}
-        with mock.patch.dict(os.environ, environment), mock.patch("sys.argv", [str(program), str(picture)]):
+        with mock.patch.dict(os.environ, environment), mock.patch("sys.argv", notebook):
             result = runpy.run_path(str(program))
         self.assertEqual(picture.read_bytes()[:4], b"\x89PNG")
         self.assertEqual(result["slippage"][0][0], "09:30")
