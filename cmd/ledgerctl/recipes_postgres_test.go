@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -123,6 +124,11 @@ func TestPostgresRecipe(t *testing.T) {
 	admin.prints(t, strings.Replace(blocks[1], "/usr/local/bin/ledger-csv", "sh "+script, 1), "")
 	r.checkRecords(t, bi)
 	admin.prints(t, blocks[2], "")
+
+	// The page's condition passes through the shell unchanged.
+	where := regexp.MustCompile("`(where=.+?)`").FindStringSubmatch(readPage(t, "docs/engines.md"))[1]
+	admin.prints(t, `create foreign table one (seq bigint, sym text) server ledger options (format 'csv',
+		header 'match', program 'sh `+script+` deals "columns=seq,sym&`+where+`"'); table one;`, "1|0700\n")
 
 	// BI tools fetch through cursors, for which PostgreSQL looks at the program's exit code only when they are closed.
 	const fetch = "begin; declare c cursor for select seq from deals; fetch all from c;"
