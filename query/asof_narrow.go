@@ -54,10 +54,21 @@ func (j *joinPlan) narrowKeys(s *schema.Schema, where *tree) error {
 	return nil
 }
 
-// values is conjunct that also looks into lists of IDs.
+// values is conjunct that also looks into lists of IDs, and into alternatives that all limit the column.
 func (t *tree) values(col int) (set, bool) {
 	if t.op == opIn {
 		return t.set, t.col == col
+	}
+	if t.op == opOr {
+		var union set
+		for _, k := range t.kids {
+			x, ok := k.values(col)
+			if !ok {
+				return nil, false
+			}
+			union = append(union, x...)
+		}
+		return union.or(nil), true
 	}
 	allHold := t.op == opAnd || t.op == opIDs && !t.ids.opposite
 	if !allHold {

@@ -39,7 +39,8 @@ func TestConditionsNarrowAJoin(t *testing.T) {
 		}
 		joined := func() *Query { return new(*left).AsOf(j) }
 		for range 4 {
-			where := pickOne(r, "sym == 1", "sym in [2, 3, 5]", "sym < 1", "sym > 200", "sym != 2", "n % 61 == 0")
+			where := pickOne(r, "sym == 1", "sym in [2, 3, 5]", "sym < 1", "sym > 200", "sym != 2", "n % 61 == 0",
+				"(sym == 1 && n > 9 || sym > 3 && n < 99)", "(sym == 1 && n > 9 || n < 99)")
 			where += pickOne(r, "", " && n % 3 == 0", " && q.n % 2 == 0", " && if(q.ts is null, 1, n) > 9", " || q.n < 9")
 			checkNarrowing(t, joined, "last(n), last(q.n), sum(q.ts)", where)
 		}
@@ -61,10 +62,12 @@ func TestConditionsOnIDsNarrowAJoin(t *testing.T) {
 func TestAConditionOnTheKeySkipsJoinedSegments(t *testing.T) {
 	left := numbered(t, fillLike, 4, []int64{9, 0, 0, 1})
 	right := numbered(t, fillLike, 2, []int64{1, 5, 0, 1}, []int64{2, 6, 0, 1}, []int64{3, 7, 0, 2}, []int64{4, 8, 0, 2})
-	q := From(left).Where(Eq("sym", 1)).AsOf(Join{Name: "q", Right: From(right), On: []string{"sym"}})
-	p := orPanic(q.bind([]Agg{Max("q.px")}, false))
-	r, err := p.join.right.Run(t.Context(), Count())
-	if got := resultText(r, err); got != "2" {
-		t.Errorf("the join reads %s records, want 2", got)
+	for _, where := range []Pred{Eq("sym", 1), Or(And(Eq("sym", 1), Eq("qty", 0)), Eq("sym", 3))} {
+		q := From(left).Where(where).AsOf(Join{Name: "q", Right: From(right), On: []string{"sym"}})
+		p := orPanic(q.bind([]Agg{Max("q.px")}, false))
+		r, err := p.join.right.Run(t.Context(), Count())
+		if got := resultText(r, err); got != "2" {
+			t.Errorf("%v: the join reads %s records, want 2", where, got)
+		}
 	}
 }

@@ -43,6 +43,8 @@ type block struct {
 	most      int         // the limit of size
 	registers []*register // scratch: one for each depth of a term
 	matches   *matches    // of an as-of join
+
+	wideQuotients map[*term]bool // those whose operands needed more than 64 bits in the last window
 }
 
 // A buffer is one column of a block.

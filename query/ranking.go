@@ -28,12 +28,18 @@ type ranking struct {
 	// last is the group of rank size when the table was last pruned. Its key is nil until then.
 	last rank
 
+	// The values of the window are in vector, or in estimate once some have needed more than 64 bits.
+	wide     bool
+	vector   vector
+	estimate estimate
+
 	queued  [][]uint64 // the keys of records that rank before last, by word
 	values  []int192   // of the same records
 	columns [][]uint64 // scratch
 	key     []uint64   // scratch
-	mask    []uint64   // scratch
 	at, ids []uint32   // scratch
+
+	mask, tied, early []uint64 // scratch
 }
 
 // A rank is the place of a group in a ranking.
@@ -79,12 +85,28 @@ func (r *ranking) sortWord(c int, word uint64) uint64 {
 
 // bound returns the largest value in the cursor's part, if its footer has it.
 func (r *ranking) bound(c *cursor) (int192, bool) {
-	if !r.term.stored() {
+	field := r.boundedField()
+	if field == nil {
 		return int192{}, false
 	}
-	z, ok := c.known(r.term.col)
-	signed := r.term.kind.Signed()
+	z, ok := c.known(field.col)
+	signed := field.kind.Signed()
+	if r.term.op == xNegate {
+		return int192Bits(order(z.lo, signed), signed).neg(), ok
+	}
 	return int192Bits(order(z.hi, signed), signed), ok
+}
+
+// boundedField returns the field without nulls that the term is or negates, or else nil.
+func (r *ranking) boundedField() *term {
+	t := r.term
+	if t.op == xNegate {
+		t = t.a
+	}
+	if !t.stored() {
+		return nil
+	}
+	return t
 }
 
 // excludes reports whether the bounds of the cursor's part show that all its records rank after the last group.
@@ -105,7 +127,7 @@ func (r *ranking) excludes(c *cursor) bool {
 // arrange puts the parts with the largest values first, so that excludes rules out most of the others. Parts in
 // a bucket stay in order, because each of their footers would take a request.
 func (r *ranking) arrange(c *cursor, parts []part) {
-	if !r.term.stored() || slices.ContainsFunc(parts, func(p part) bool { return p.Remote() }) {
+	if r.boundedField() == nil || slices.ContainsFunc(parts, func(p part) bool { return p.Remote() }) {
 		return
 	}
 	largest := make(map[uint64]int192, len(parts))
@@ -118,8 +140,7 @@ func (r *ranking) arrange(c *cursor, parts []part) {
 
 // add considers the selected records of the window.
 func (r *ranking) add(b *block, sel []uint32) error {
-	v := b.compute(r.term, sel, 0)
-	contenders := r.contenders(v)
+	contenders, valueAt := r.contenders(b, sel)
 	if len(contenders) == 0 {
 		return nil
 	}
@@ -128,8 +149,8 @@ func (r *ranking) add(b *block, sel []uint32) error {
 	}
 	// Where values rise, as times do, the window's last records rule out the others.
 	for _, i := range slices.Backward(contenders) {
-		value := v.at(int(i))
-		if v.null != nil && v.null[i] {
+		value, ok := valueAt(int(i))
+		if !ok {
 			value = r.null
 		}
 		if r.last.key != nil && value.cmp(r.last.value) < 0 {
@@ -142,18 +163,58 @@ func (r *ranking) add(b *block, sel []uint32) error {
 	return r.flush()
 }
 
-// contenders returns the positions of the values that may reach the last group's.
-func (r *ranking) contenders(v vector) []uint32 {
+// contenders returns the positions of the values that may rank before the last group's, and a function that
+// returns a value unless it is null.
+func (r *ranking) contenders(b *block, sel []uint32) ([]uint32, func(int) (int192, bool)) {
+	if r.wide && r.last.key != nil {
+		r.estimate = b.estimate(r.term, sel, 0)
+		return r.estimatedContenders(), r.estimate.exact
+	}
+	r.vector = b.compute(r.term, sel, 0)
+	v := &r.vector
+	r.wide = v.wide != nil
 	n := v.len()
 	mask := sized(&r.mask, kernel.Words(n))
 	least, fits := r.last.value.int64()
-	nullsCount := v.null != nil && r.null.cmp(r.last.value) >= 0
-	if r.last.key != nil && fits && v.narrow != nil && !nullsCount {
-		kernel.InRange(mask, v.narrow, uint64(least), math.MaxInt64-uint64(least))
-	} else {
+	if r.last.key == nil || !fits || r.wide || v.null != nil && r.nullContends() {
 		kernel.FillMask(mask, n)
+	} else {
+		kernel.InRange(mask, v.narrow, uint64(least), math.MaxInt64-uint64(least))
+		if kernel.Count(mask, n) > n/sparseStride {
+			r.clearLaterTies(mask, v.narrow, b.packed64(r.keys[0].id, sel))
+		}
 	}
 	r.at = kernel.Select(r.at[:0], mask, n)
+	return r.at, v.exact
+}
+
+// nullContends reports whether a null may rank before the last group.
+func (r *ranking) nullContends() bool { return r.null.cmp(r.last.value) >= 0 }
+
+// clearLaterTies clears the bits of the records that have the last group's value, and a higher first word of the key.
+func (r *ranking) clearLaterTies(mask, values, firstWords []uint64) {
+	if slices.Contains(r.idWords, 0) {
+		return
+	}
+	tied, early := sized(&r.tied, len(mask)), sized(&r.early, len(mask))
+	kernel.InRange(tied, values, r.last.value[0], 0)
+	kernel.InRange(early, firstWords, r.sortWord(0, 0), r.last.key[0])
+	for i := range mask {
+		mask[i] &^= tied[i] &^ early[i]
+	}
+}
+
+// estimatedContenders is contenders for r.estimate.
+func (r *ranking) estimatedContenders() []uint32 {
+	least := r.last.value.float()
+	least -= 2 * r.term.estimateError() * math.Abs(least) // both sides are rounded
+	nulls := r.nullContends()
+	r.at = r.at[:0]
+	for i, x := range r.estimate.values {
+		if x >= least || nulls && math.IsNaN(x) {
+			r.at = append(r.at, uint32(i))
+		}
+	}
 	return r.at
 }
 

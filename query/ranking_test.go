@@ -54,7 +54,7 @@ func TestRankingAgainstAllGroups(t *testing.T) {
 			by := pickOne(r, []string{"seq"}, []string{"ts", "seq"}, []string{"a", "seq"}, []string{"h"},
 				[]string{"e", "b"})
 			q := From(views...).By(by...).Top(pickOne(r, 1, 3, 50), 0).Null("qty", int64(r.IntN(2)))
-			value := pickOne(r, "px", "h", "ts", "qty", "-qty", "a % b", "wpx * wqty", "px / 3", "0 * px")
+			value := pickOne(r, "px", "h", "ts", "qty", "-qty", "-px", "-h", "a % b", "wpx * wqty", "px / 3", "0 * px")
 			if r.IntN(5) == 0 {
 				q.AsOf(Join{Name: "q", Right: From(views[0]), On: []string{"b"}})
 				value = "px - q.e"
@@ -125,7 +125,7 @@ func TestLargestRecordsNeedConstantMemory(t *testing.T) {
 func TestRankingSkipsSegments(t *testing.T) {
 	v, done := snapshot(t, allKinds, makeRows(allKinds, 0, 500, "small", "sorted", 1), stream.Options{Capacity: 100}, true)
 	defer done()
-	for _, selected := range []string{"max(ts)", "max(px)"} { // the last segment has the largest; all have it
+	for _, selected := range []string{"max(ts)", "max(-ts)", "max(px)"} { // every segment has the largest px
 		r, err := runText(From(v).By("seq").Top(2, 0), selected, "", "")
 		if err != nil || r.Stats.Read != 1 || r.Stats.Skipped != 4 {
 			t.Errorf("%s: the bounds should rule out all segments but one: %+v, %v", selected, r, err)

@@ -27,6 +27,7 @@ type register struct {
 	narrow []uint64
 	wide   []int192
 	null   []bool
+	floats []float64
 }
 
 // sized returns n items of a scratch slice, with undefined contents.
@@ -52,6 +53,9 @@ func (v *vector) at(i int) int192 {
 	}
 	return v.wide[i]
 }
+
+// exact returns value i. It is false for null.
+func (v *vector) exact(i int) (int192, bool) { return v.at(i), v.null == nil || !v.null[i] }
 
 // measure lowers max to what the values need.
 func (v *vector) measure() {
@@ -161,6 +165,9 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 	}
 	if t.op == '*' && t.b.op == xSign {
 		return b.timesSign(t, sel, depth)
+	}
+	if t.op == xRound {
+		return b.quotient(t, sel, depth)
 	}
 	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
 	switch t.op {

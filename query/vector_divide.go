@@ -34,6 +34,61 @@ func (b *block) timesSign(t *term, sel []uint32, depth int) vector {
 	return r.operate('*', x, other.operate(xSign, y, vector{}, b.register(depth+2)), other)
 }
 
+// quotient is compute for xRound. It expects the operands to be as wide as in the last window.
+func (b *block) quotient(t *term, sel []uint32, depth int) vector {
+	if b.wideQuotients[t] {
+		if v, ok := b.wideQuotient(t, sel, depth); ok {
+			return v
+		}
+	}
+	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
+	out := b.register(depth).divide(x, y)
+	if x.wide == nil && y.wide == nil || out.wide != nil {
+		delete(b.wideQuotients, t)
+		return out
+	}
+	if b.wideQuotients == nil {
+		b.wideQuotients = map[*term]bool{}
+	}
+	b.wideQuotients[t] = true
+	return out
+}
+
+// wideQuotient is quotient without wide vectors. It gives up if a quotient is wide itself.
+func (b *block) wideQuotient(t *term, sel []uint32, depth int) (vector, bool) {
+	x := b.estimate(t.a, sel, depth+1)
+	y := b.estimate(t.b, sel, depth+1+len(x.factors))
+	r, errorMax := b.register(depth), t.estimateError()
+	out := vector{narrow: sized(&r.narrow, len(x.values))}
+	wide := false
+	for i, dividend := range x.values {
+		divisor := y.values[i]
+		if math.Abs(dividend)+divisor >= narrowMax {
+			wide = true
+		}
+		q := dividend / divisor
+		nearest := math.RoundToEven(q)
+		switch {
+		case math.Abs(q-nearest)+math.Abs(q)*errorMax < 0.5:
+			out.narrow[i] = uint64(int64(nearest))
+		case math.IsNaN(q) || divisor == 0:
+			if out.null == nil {
+				out.null = r.nulls(nil, len(x.values))
+			}
+			out.narrow[i], out.null[i] = 0, true
+		case math.Abs(q) >= narrowMax:
+			return vector{}, false
+		default:
+			n, _ := x.exact(i)
+			d, _ := y.exact(i)
+			out.narrow[i] = n.rounded(d)[0]
+		}
+	}
+	b.wideQuotients[t] = wide
+	out.measure()
+	return out, true
+}
+
 // divide returns x/y, rounded half to even. It is null where y is not above 0. The result is in r, where x may be too.
 func (r *register) divide(x, y vector) vector {
 	out := vector{null: r.either(x.null, y.null), max: x.max}

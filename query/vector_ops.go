@@ -9,9 +9,6 @@ import (
 // operate applies an operator to x and y, which is empty for an operator with one operand. The
 // result is in r, where x may be too. y may be in other.
 func (r *register) operate(o operator, x, y vector, other *register) vector {
-	if o == xRound {
-		return r.divide(x, y)
-	}
 	narrow := x.wide == nil && y.wide == nil
 	if narrow && o.bound(x.max, y.max) >= narrowMax {
 		x.measure()
