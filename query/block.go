@@ -37,14 +37,14 @@ type block struct {
 	pairs  [2]packed.Pairs // scratch: two columns' packed values
 	less   [2][]uint64     // scratch: the same with 64 bits each
 
-	among       []uint32 // scratch: the positions that an earlier condition has left
-	amongValues []uint64 // scratch: a column's values there
+	among       []uint32    // scratch: the positions that an earlier condition has left
+	amongValues [2][]uint64 // scratch: the values of two columns there
 
 	most      int         // the limit of size
 	registers []*register // scratch: one for each depth of a term
 	matches   *matches    // of an as-of join
 
-	wideQuotients map[*term]bool // those whose operands needed more than 64 bits in the last window
+	estimated map[*term]bool // the terms for which an estimate is likely to be faster than a vector
 }
 
 // A buffer is one column of a block.

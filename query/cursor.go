@@ -62,7 +62,7 @@ func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
 	}
-	clear(c.b.wideQuotients)
+	clear(c.b.estimated)
 	c.b.most = where.window()
 	c.zone = slices.Grow(c.zone[:0], len(c.b.cols))[:len(c.b.cols)]
 }

@@ -35,7 +35,9 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 		b.idsInto(t.ids, m, depth)
 		return
 	case opTest:
-		b.testInto(t.test, m, depth)
+		if !b.testDifference(t.test, m, among, depth) {
+			b.testInto(t.test, m, depth)
+		}
 		return
 	case opAnd:
 		kernel.FillMask(m, b.n)
@@ -70,23 +72,37 @@ const sparseBytes = 256
 
 // sparseInto is leafInto for the few values that have a bit in among. It reports whether they are few.
 func (b *block) sparseInto(t *tree, m, among []uint64, depth int) bool {
-	if among == nil || b.col(t.col).stored == nil || len(t.set) > spansMax {
+	if len(t.set) > spansMax || !b.listFew(among, t.col) {
 		return false
 	}
-	if kernel.Count(among, b.n)*sparseBytes > b.n*t.kind.Size() {
+	found := b.maskAt(depth)[:kernel.Words(len(b.among))]
+	b.leafInto(t, b.takeFew(t.col, 0), found, depth+1)
+	b.spreadFew(m, found)
+	return true
+}
+
+// listFew reports whether among has bits, but so few that it is faster to fetch only their values of a column. It
+// then lists their positions in b.among.
+func (b *block) listFew(among []uint64, col int) bool {
+	c := b.col(col)
+	if among == nil || c.stored == nil || kernel.Count(among, b.n)*sparseBytes > b.n*c.kind.Size() {
 		return false
 	}
 	b.among = kernel.Select(b.among[:0], among, b.n)
+	return len(b.among) > 0
+}
+
+// takeFew returns a column's values at b.among, in the scratch memory of the first or the second operand.
+func (b *block) takeFew(col, operand int) vec {
+	return take(b.values(col), b.among, sized(&b.amongValues[operand], len(b.among)))
+}
+
+// spreadFew sets m to found, which has one bit for each position in b.among.
+func (b *block) spreadFew(m, found []uint64) {
 	clear(m)
-	if len(b.among) == 0 {
-		return true
-	}
-	found := b.maskAt(depth)[:kernel.Words(len(b.among))]
-	b.leafInto(t, take(b.values(t.col), b.among, sized(&b.amongValues, len(b.among))), found, depth+1)
 	for i, at := range b.among {
 		m[at/64] |= found[i/64] >> (i % 64) & 1 << (at % 64)
 	}
-	return true
 }
 
 func isZero(m []uint64) bool {

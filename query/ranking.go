@@ -206,8 +206,7 @@ func (r *ranking) clearLaterTies(mask, values, firstWords []uint64) {
 
 // estimatedContenders is contenders for r.estimate.
 func (r *ranking) estimatedContenders() []uint32 {
-	least := r.last.value.float()
-	least -= 2 * r.term.estimateError() * math.Abs(least) // both sides are rounded
+	least, _ := r.term.around(r.last.value)
 	nulls := r.nullContends()
 	r.at = r.at[:0]
 	for i, x := range r.estimate.values {

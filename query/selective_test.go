@@ -24,13 +24,13 @@ func TestSelectiveConditions(t *testing.T) {
 		if i > 40_000 && i < 47_000 {
 			sym = 7
 		}
-		records[i] = []int64{i, 0, qty, sym}
-		if sym == 7 && qty != 0 && qty < 3 {
+		records[i] = []int64{i, i%7 - 3, qty, sym}
+		if sym == 7 && qty != 0 && qty < 3 && i%7-3 >= qty {
 			want = append(want, i)
 		}
 	}
 	v := numbered(t, fillLike, 1<<16, records...)
-	p := orPanic(ParseWhere(fillLike, "sym == 7 && qty != 0 && qty < 3"))
+	p := orPanic(ParseWhere(fillLike, "sym == 7 && qty != 0 && qty < 3 && px >= qty / 100"))
 	counts := resultText(From(v).Where(p).Run(t.Context(), Count(), Distinct("ts")))
 	if counts != fmt.Sprint(len(want), ",", len(want)) {
 		t.Errorf("got %s records, want %d", counts, len(want))

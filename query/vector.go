@@ -209,10 +209,17 @@ func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 
 // testInto sets the bits of the window's records for which t holds.
 func (b *block) testInto(t *test, m []uint64, depth int) {
-	if b.testDifference(t, m) || b.testCompact(t, m, depth) {
+	if b.testCompact(t, m, depth) {
+		return
+	}
+	if b.estimated[t.term] && t.term.op.keepsError() {
+		t.compareEstimate(m, b.estimate(t.term, nil, depth))
 		return
 	}
 	v := b.compute(t.term, nil, depth)
+	if v.wide != nil && t.term.op.keepsError() {
+		b.setEstimated(t.term, true)
+	}
 	k, fits := t.k.int64()
 	if v.narrow != nil && fits && k > math.MinInt64 && k < math.MaxInt64 {
 		compareSigned(t, m, v.narrow, uint64(k))

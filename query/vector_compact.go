@@ -38,9 +38,9 @@ func (t *test) isDifference() bool {
 	return x.a.kind.Size() >= 4 && x.a.kind.Size() == x.b.kind.Size()
 }
 
-// testDifference is testInto for a difference that fits its fields' size, which it tests without storing it. It
+// testDifference is evalInto for a difference that fits its fields' size, which it tests without storing it. It
 // reports whether t is one, in the open segment.
-func (b *block) testDifference(t *test, m []uint64) bool {
+func (b *block) testDifference(t *test, m, among []uint64, depth int) bool {
 	if !t.isDifference() {
 		return false
 	}
@@ -48,18 +48,28 @@ func (b *block) testDifference(t *test, m []uint64) bool {
 	largest := min(x.max, b.col(x.col).largest) + min(y.max, b.col(y.col).largest)
 	equality := x.kind == y.kind && t.k == int192{} && t.holds[0] == t.holds[2] // any difference may wrap around
 	limit := math.Ldexp(0.99, 8*x.kind.Size()-1)
-	switch {
-	case !equality && max(largest, t.k.approximate()) >= limit:
+	if !equality && max(largest, t.k.approximate()) >= limit {
 		return false
-	case x.kind.Size() == 4:
-		compareDifference(t, m, words[uint32](b.values(x.col)), words[uint32](b.values(y.col)))
-	default:
-		compareDifference(t, m, words[uint64](b.values(x.col)), words[uint64](b.values(y.col)))
 	}
+	if !b.listFew(among, x.col) {
+		t.compareDifference(m, b.values(x.col), b.values(y.col))
+		return true
+	}
+	found := b.maskAt(depth)[:kernel.Words(len(b.among))]
+	t.compareDifference(found, b.takeFew(x.col, 0), b.takeFew(y.col, 1))
+	b.spreadFew(m, found)
 	return true
 }
 
-func compareDifference[T uint32 | uint64](t *test, m []uint64, x, y []T) {
+func (t *test) compareDifference(m []uint64, x, y vec) {
+	if x.kind.Size() == 4 {
+		compareDifferenceOf(t, m, words[uint32](x), words[uint32](y))
+	} else {
+		compareDifferenceOf(t, m, words[uint64](x), words[uint64](y))
+	}
+}
+
+func compareDifferenceOf[T uint32 | uint64](t *test, m []uint64, x, y []T) {
 	lo, span, ok := signedRange(t, T(t.k[0]))
 	if !ok {
 		clear(m)

@@ -34,28 +34,60 @@ func (b *block) timesSign(t *term, sel []uint32, depth int) vector {
 	return r.operate('*', x, other.operate(xSign, y, vector{}, b.register(depth+2)), other)
 }
 
-// quotient is compute for xRound. It expects the operands to be as wide as in the last window.
+// quotient is compute for xRound. It starts with the method that the last window needed.
 func (b *block) quotient(t *term, sel []uint32, depth int) vector {
-	if b.wideQuotients[t] {
-		if v, ok := b.wideQuotient(t, sel, depth); ok {
-			return v
+	r := b.register(depth)
+	if !b.estimated[t] {
+		x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
+		if x.narrow != nil && y.narrow != nil {
+			return r.divide(x, b.register(depth+1).asDivisors(y))
 		}
 	}
+	if v, ok := b.estimateQuotient(t, sel, depth); ok {
+		return v
+	}
 	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
-	out := b.register(depth).divide(x, y)
-	if x.wide == nil && y.wide == nil || out.wide != nil {
-		delete(b.wideQuotients, t)
-		return out
+	return r.operate(xRound, x, y, b.register(depth+1))
+}
+
+// asDivisors returns narrow values with a null 1 in place of those that are not above 0. The result may be in r.
+func (r *register) asDivisors(v vector) vector {
+	if v.positive() {
+		return v
 	}
-	if b.wideQuotients == nil {
-		b.wideQuotients = map[*term]bool{}
+	n := len(v.narrow)
+	out := vector{narrow: sized(&r.narrow, n), null: r.nulls(v.null, n)}
+	for i, x := range v.narrow {
+		invalid := bit(int64(x) <= 0) // a branch would often be mispredicted
+		out.narrow[i] = x&(invalid-1) | invalid
+		out.null[i] = bit(out.null[i])|invalid != 0
 	}
-	b.wideQuotients[t] = true
+	out.measure()
 	return out
 }
 
-// wideQuotient is quotient without wide vectors. It gives up if a quotient is wide itself.
-func (b *block) wideQuotient(t *term, sel []uint32, depth int) (vector, bool) {
+// divide returns x/y, rounded half to even, for narrow values and y above 0. The result is in r, where x may be too.
+func (r *register) divide(x, y vector) vector {
+	if x.max >= kernel.DivideSmallMax {
+		x.measure()
+	}
+	out := vector{narrow: sized(&r.narrow, len(x.narrow)), null: r.either(x.null, y.null), max: x.max}
+	if max(x.max, y.max) < kernel.DivideSmallMax {
+		kernel.DivideSmall(out.narrow, x.narrow, y.narrow)
+		return out
+	}
+	for i, d := range y.narrow {
+		out.narrow[i] = uint64(roundedQuotient(int64(x.narrow[i]), int64(d)))
+	}
+	return out
+}
+
+// estimatedMax is the size of quotients from which estimates leave too many roundings undecided.
+const estimatedMax = 1 << 45
+
+// estimateQuotient is quotient for wide operands. It gives up if a quotient reaches estimatedMax.
+func (b *block) estimateQuotient(t *term, sel []uint32, depth int) (vector, bool) {
+	b.setEstimated(t, true)
 	x := b.estimate(t.a, sel, depth+1)
 	y := b.estimate(t.b, sel, depth+1+len(x.factors))
 	r, errorMax := b.register(depth), t.estimateError()
@@ -76,83 +108,20 @@ func (b *block) wideQuotient(t *term, sel []uint32, depth int) (vector, bool) {
 				out.null = r.nulls(nil, len(x.values))
 			}
 			out.narrow[i], out.null[i] = 0, true
-		case math.Abs(q) >= narrowMax:
+		case math.Abs(q) >= estimatedMax:
 			return vector{}, false
 		default:
-			n, _ := x.exact(i)
-			d, _ := y.exact(i)
-			out.narrow[i] = n.rounded(d)[0]
+			out.narrow[i] = exactQuotient(&x, &y, i)
 		}
 	}
-	b.wideQuotients[t] = wide
+	b.setEstimated(t, wide)
 	out.measure()
 	return out, true
 }
 
-// divide returns x/y, rounded half to even. It is null where y is not above 0. The result is in r, where x may be too.
-func (r *register) divide(x, y vector) vector {
-	out := vector{null: r.either(x.null, y.null), max: x.max}
-	if x.narrow == nil || !y.positive() {
-		return r.divideEach(x, y, out)
-	}
-	if x.max >= kernel.DivideSmallMax {
-		x.measure()
-	}
-	out.narrow = sized(&r.narrow, len(x.narrow))
-	if max(x.max, y.max) < kernel.DivideSmallMax {
-		kernel.DivideSmall(out.narrow, x.narrow, y.narrow)
-		return out
-	}
-	for i, d := range y.narrow {
-		out.narrow[i] = uint64(roundedQuotient(int64(x.narrow[i]), int64(d)))
-	}
-	return out
-}
-
-// divideEach is divide for values of any width and sign. The result is narrow if all quotients are.
-func (r *register) divideEach(x, y, out vector) vector {
-	n := x.len()
-	out.null = r.nulls(out.null, n)
-	wide, narrow := sized(&r.wide, n), sized(&r.narrow, n)
-	allFit := true
-	for i := range n {
-		dividend, divisor := x.at(i), y.at(i)
-		if divisor.sign() <= 0 {
-			wide[i], narrow[i], out.null[i] = int192{}, 0, true
-			continue
-		}
-		q, ok := estimatedQuotient(dividend, divisor)
-		if !ok {
-			q = dividend.rounded(divisor)
-		}
-		low, fits := q.int64()
-		wide[i], narrow[i], allFit = q, uint64(low), allFit && fits
-	}
-	if !allFit {
-		out.wide = wide
-		return out
-	}
-	out.narrow = narrow
-	out.measure()
-	return out
-}
-
-// estimatedQuotient returns n/d for d > 0, rounded, unless the error of floating point could change that.
-func estimatedQuotient(n, d int192) (int192, bool) {
-	const errorMax = 0x1p-48 // relative; each of the eleven roundings adds at most 2^-53
-	q := n.approximate() / d.approximate()
-	nearest := math.RoundToEven(q)
-	if math.Abs(q-nearest)+q*errorMax >= 0.5 {
-		return int192{}, false
-	}
-	if n.sign() < 0 {
-		nearest = -nearest
-	}
-	return int192Of(int64(nearest)), true
-}
-
-// roundedQuotient is int192.rounded for 64 bits.
-func roundedQuotient(n, d int64) int64 {
-	q, r := n/d, n%d
-	return q + int64(bit(2*uint64(max(r, -r))+uint64(q&1) > uint64(d)))*(n>>63|1)
+// exactQuotient returns the rounded quotient of value i, which is narrow and not null.
+func exactQuotient(x, y *estimate, i int) uint64 {
+	n, _ := x.exact(i)
+	d, _ := y.exact(i)
+	return n.rounded(d)[0]
 }

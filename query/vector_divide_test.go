@@ -13,40 +13,27 @@ func TestRoundedQuotients(t *testing.T) {
 		x := int192{r.Uint64(), r.Uint64(), r.Uint64() >> 1}.big()
 		return x.Rsh(x, uint(191-length))
 	}
-	asVector := func(values []int192) (v vector) {
-		for _, x := range values {
-			low, fits := x.int64()
-			if !fits {
-				v = vector{wide: values}
-				break
-			}
-			v.narrow = append(v.narrow, uint64(low))
-		}
-		v.measure()
-		return v
-	}
 	for range 1500 {
-		quotientBits, divisorBits, least := r.IntN(70), r.IntN(70), r.Int64N(2)
-		var dividends, divisors []int192
+		divisorBits := r.IntN(62)
+		quotientBits := r.IntN(62 - divisorBits)
+		var x, y vector
+		var want []uint64
 		for range 70 {
 			d := number(divisorBits)
-			d.Add(d, big.NewInt(least))
+			d.Add(d, one)
 			n := new(big.Int).Mul(number(quotientBits), d)
 			n.Add(n, new(big.Int).Rsh(d, 1)).Add(n, big.NewInt(pickOne(r, -1, 0, 1, r.Int64N(1<<20))))
 			n.Mul(n, big.NewInt(pickOne[int64](r, -1, 1)))
-			dividends, divisors = append(dividends, int192Big(n)), append(divisors, int192Big(d))
+			x.narrow, y.narrow = append(x.narrow, uint64(n.Int64())), append(y.narrow, d.Uint64())
+			want = append(want, uint64(ratOf(roundHalfEven(new(big.Rat).SetFrac(n, d), 0)).Num().Int64()))
 		}
-		got := new(register).divide(asVector(dividends), asVector(divisors))
-		for i, d := range divisors {
-			if null := got.null != nil && got.null[i]; null != (d.sign() == 0) {
-				t.Fatalf("a divisor of %v: null is %v", d.big(), null)
-			}
-			if d.sign() == 0 {
-				continue
-			}
-			want := ratOf(roundHalfEven(new(big.Rat).SetFrac(dividends[i].big(), d.big()), 0)).Num()
-			if got.at(i).big().Cmp(want) != 0 || got.at(i).approximate() > got.max {
-				t.Fatalf("%v / %v: got %v within %v, want %v", dividends[i].big(), d.big(), got.at(i).big(), got.max, want)
+		x.measure()
+		y.measure()
+		got := new(register).divide(x, y)
+		for i, q := range got.narrow {
+			if q != want[i] || got.at(i).approximate() > got.max {
+				t.Fatalf("%d / %d: got %d within %v, want %d",
+					int64(x.narrow[i]), y.narrow[i], int64(q), got.max, int64(want[i]))
 			}
 		}
 	}

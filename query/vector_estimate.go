@@ -1,6 +1,10 @@
 package query
 
-import "math"
+import (
+	"math"
+	"math/bits"
+	"slices"
+)
 
 // With eight decimals, a price times a quantity no longer fits 64 bits, and wide arithmetic is slow. Floating point
 // gives a product with a small relative error, which nearly always decides a rounding or a comparison. The factors
@@ -18,6 +22,20 @@ func (o operator) keepsError() bool { return o == '*' || o == xNegate || o == xA
 
 // estimateError bounds the relative error of an estimate of t. It allows eight roundings for each operation.
 func (t *term) estimateError() float64 { return float64(t.size) * 0x1p-50 }
+
+func (b *block) setEstimated(t *term, estimated bool) {
+	if b.estimated == nil {
+		b.estimated = map[*term]bool{}
+	}
+	b.estimated[t] = estimated
+}
+
+// around returns the range in which an estimate of t can lie if the exact value is k.
+func (t *term) around(k int192) (lo, hi float64) {
+	x := k.float()
+	margin := 2 * t.estimateError() * math.Abs(x) // k is rounded too
+	return x - margin, x + margin
+}
 
 // estimate is compute in floating point. Each factor occupies one register from depth on.
 func (b *block) estimate(t *term, sel []uint32, depth int) estimate {
@@ -106,4 +124,22 @@ func productAt(t *term, factors []vector, i int) (int192, []vector) {
 	}
 	x, _ = t.op.apply(x, y)
 	return x, factors
+}
+
+// compareEstimate sets the bits of the values for which t holds.
+func (t *test) compareEstimate(m []uint64, e estimate) {
+	lo, hi := t.term.around(t.k)
+	for word := range m {
+		values := e.values[64*word : min(64*word+64, len(e.values))]
+		var below, above uint64
+		for _, x := range slices.Backward(values) {
+			below, above = 2*below+bit(x < lo), 2*above+bit(x > hi)
+		}
+		m[word] = below*bit(t.holds[0]) | above*bit(t.holds[2])
+		for open := (1<<len(values) - 1) &^ (below | above); open != 0; open &= open - 1 {
+			i := bits.TrailingZeros64(open)
+			x, ok := e.exact(64*word + i)
+			m[word] |= bit(ok && t.holds[1+x.cmp(t.k)] || !ok && t.null) << i
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"fmt"
 	"math/big"
 	"math/rand/v2"
 	"slices"
@@ -48,14 +49,44 @@ func TestQuotientsOfWideProducts(t *testing.T) {
 	}
 }
 
-// The products differ by less than floating point can tell.
-func TestRankingOfWideProducts(t *testing.T) {
+// closeProducts returns records whose products a × b differ by less than floating point can tell.
+func closeProducts() [][]int64 {
 	r := rand.New(rand.NewPCG(6, 9))
 	records := make([][]int64, 3000)
 	for i := range records {
 		records[i] = []int64{0, 1<<60 + r.Int64N(2000), 1<<59 + r.Int64N(2000), int64(min(len(records)-i, 9))}
 	}
+	return records
+}
+
+func TestComparisonsOfWideProducts(t *testing.T) {
+	records := closeProducts()
 	v := numbered(t, threeFactors, 100, records...)
+	productOf := func(x []int64) *big.Int {
+		n := big.NewInt(x[1])
+		return n.Mul(n, big.NewInt(x[2])).Mul(n, big.NewInt(x[3]))
+	}
+	for _, at := range []int{2000, 2995} {
+		x, counts := records[at], map[int]int{}
+		for _, other := range records {
+			if other[3] != 2 {
+				counts[productOf(other).Cmp(productOf(x))]++
+			}
+		}
+		k := fmt.Sprintf("%d * %d * %d", x[1], x[2], x[3])
+		for where, want := range map[string]int{
+			"< " + k: counts[-1], "== " + k: counts[0], ">= " + k: counts[0] + counts[1], "is null": 1,
+		} {
+			got := resultText(runText(From(v).Null("c", 2), "count()", "a * b * c "+where, ""))
+			if got != fmt.Sprint(want) {
+				t.Errorf("%s: %s records, want %d", where, got, want)
+			}
+		}
+	}
+}
+
+func TestRankingOfWideProducts(t *testing.T) {
+	v := numbered(t, threeFactors, 100, closeProducts()...)
 	for _, selected := range []string{"max(a * b)", "max(-a * b)", "sum(-a * b * c)", "max(a * b - c)"} {
 		q := From(v).By("seq").Top(5, 0).Null("c", 2)
 		want, _ := rankedRows(t, q, rankNever, selected, "", "")

@@ -16,7 +16,7 @@ func (r *register) operate(o operator, x, y vector, other *register) vector {
 	}
 	n := x.len()
 	out := vector{null: r.either(x.null, y.null), max: o.bound(x.max, y.max)}
-	if o == '%' || o == xSign {
+	if o == '%' || o == xSign || o == xRound {
 		out.null = r.nulls(out.null, n)
 	}
 	switch {
@@ -69,13 +69,22 @@ func operateNarrow(o operator, v vector, x, y []uint64) {
 		}
 	default:
 		for i, b := range y[:len(x)] {
-			if b == 0 {
+			switch {
+			case b == 0:
 				out[i], v.null[i] = 0, true
-			} else {
+			case o == '%':
 				out[i] = uint64(int64(x[i]) % int64(b))
+			default:
+				out[i] = uint64(roundedQuotient(int64(x[i]), int64(b)))
 			}
 		}
 	}
+}
+
+// roundedQuotient is int192.rounded for 64 bits.
+func roundedQuotient(n, d int64) int64 {
+	q, r := n/d, n%d
+	return q + int64(bit(2*uint64(max(r, -r))+uint64(q&1) > uint64(d)))*(n>>63|1)
 }
 
 // choose takes x where the window's mask is set, and y elsewhere.
