@@ -17,19 +17,25 @@ import (
 func TestSelectiveConditions(t *testing.T) {
 	const n = 70_000
 	r := rand.New(rand.NewPCG(2, 3))
-	records := make([][]int64, n)
+	recs := make([]byte, n*fillLike.Width())
 	var want []int64
 	for i := range int64(n) {
 		sym, qty := r.Int64N(300), r.Int64N(9)-4
 		if i > 40_000 && i < 47_000 {
 			sym = 7
 		}
-		records[i] = []int64{i, i%7 - 3, qty, sym}
-		if sym == 7 && qty != 0 && qty < 3 && i%7-3 >= qty {
+		px, rec := i%7-3, recs[int(i)*fillLike.Width():]
+		schema.PutTime(rec, i)
+		for f, x := range []int64{px, qty, sym} {
+			putBits(fillLike, rec, f, uint64(x))
+		}
+		if sym == 7 && qty != 0 && qty < 3 && px >= qty {
 			want = append(want, i)
 		}
 	}
-	v := numbered(t, fillLike, 1<<16, records...)
+	// Single values are fetched only from the columns of sealed segments.
+	v, done := snapshot(t, fillLike, recs, stream.Options{Capacity: 1 << 16, Layout: segment.Columns}, true)
+	defer done()
 	p := orPanic(ParseWhere(fillLike, "sym == 7 && qty != 0 && qty < 3 && px >= qty / 100"))
 	counts := resultText(From(v).Where(p).Run(t.Context(), Count(), Distinct("ts")))
 	if counts != fmt.Sprint(len(want), ",", len(want)) {

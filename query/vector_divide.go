@@ -103,7 +103,7 @@ func (b *block) estimateQuotient(t *term, sel []uint32, depth int) (vector, bool
 		switch {
 		case math.Abs(q-nearest)+math.Abs(q)*errorMax < 0.5:
 			out.narrow[i] = uint64(int64(nearest))
-		case math.IsNaN(q) || divisor == 0:
+		case math.IsNaN(q): // also for a divisor of 0, whose sign is a factor of the dividend
 			if out.null == nil {
 				out.null = r.nulls(nil, len(x.values))
 			}
