@@ -273,30 +273,42 @@ func (r *ranking) prune() error {
 	if r.table.Len() <= r.size {
 		return nil
 	}
+	if err := r.queueBest(); err != nil {
+		return err
+	}
+	r.table.Free()
+	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
+	return r.insert()
+}
+
+// queueBest queues the first size groups of the table, and sets last. The table is of no use after that.
+func (r *ranking) queueBest() error {
+	type entry struct {
+		value int192
+		id    uint32
+	}
+	t := r.table
+	t.FreeIndex()
 	scratch := r.mem.Step()
 	defer scratch.Reset()
-	ranks, err := budget.Make[rank](scratch, r.table.Len())
+	entries, err := budget.Make[entry](scratch, t.Len())
 	if err != nil {
 		return err
 	}
-	for id := range uint32(len(ranks)) {
-		ranks[id] = rank{int192(r.table.Value(id)), r.table.Key(id)}
+	for id := range uint32(len(entries)) {
+		entries[id] = entry{int192(t.Value(id)), id}
 	}
-	slices.SortFunc(ranks, rank.compare)
-	last := ranks[r.size-1]
-	r.last = rank{last.value, slices.Clone(last.key)}
-	old := r.table
-	defer old.Free()
-	old.FreeIndex()
-	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
-	for batch := range slices.Chunk(ranks[:r.size], keytable.Batch) {
-		for _, kept := range batch {
-			r.queue(kept)
+	slices.SortFunc(entries, func(x, y entry) int {
+		if x.value != y.value {
+			return y.value.cmp(x.value)
 		}
-		if err := r.insert(); err != nil {
-			return err
-		}
+		return slices.Compare(t.Key(x.id), t.Key(y.id))
+	})
+	for _, kept := range entries[:r.size] {
+		r.queue(rank{kept.value, t.Key(kept.id)})
 	}
+	last := entries[r.size-1]
+	r.last = rank{last.value, slices.Clone(t.Key(last.id))}
 	return nil
 }
 
