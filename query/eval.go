@@ -26,6 +26,10 @@ func (b *block) eval(t *tree) []uint64 {
 func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 	switch t.op {
 	case opIn:
+		if t.col == colSeq {
+			b.seqsInto(t.set, m)
+			return
+		}
 		if b.blocks != nil && b.packedInto(t, m, among) || b.sparseInto(t, m, among, depth) {
 			return
 		}
@@ -63,6 +67,25 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 		b.evalInto(k, tmp, among, depth+1)
 		for j := range m {
 			m[j] |= tmp[j]
+		}
+	}
+}
+
+// seqsInto sets the bits of the records whose sequence numbers are in x. They are consecutive in a window.
+func (b *block) seqsInto(x set, m []uint64) {
+	clear(m)
+	if b.n == 0 {
+		return
+	}
+	first := b.g.SeqAt(b.lo)
+	last := first + uint64(b.n-1)
+	for _, s := range x.from(first) {
+		if s.lo > last {
+			return
+		}
+		from, to := max(s.lo, first)-first, min(s.hi, last)-first+1
+		for ; from < to; from = from/64*64 + 64 {
+			m[from/64] |= (1<<(to-from) - 1) << (from % 64)
 		}
 	}
 }

@@ -282,34 +282,53 @@ func (r *ranking) prune() error {
 }
 
 // queueBest queues the first size groups of the table, and sets last. The table is of no use after that.
+//
+// The values, cut off at 64 bits, decide for most groups. Only those at the border have to be sorted.
 func (r *ranking) queueBest() error {
-	type entry struct {
-		value int192
-		id    uint32
-	}
-	t := r.table
-	t.FreeIndex()
-	scratch := r.mem.Step()
-	defer scratch.Reset()
-	entries, err := budget.Make[entry](scratch, t.Len())
+	r.table.FreeIndex()
+	words, err := budget.Make[uint64](r.mem, r.table.Len())
 	if err != nil {
 		return err
 	}
-	for id := range uint32(len(entries)) {
-		entries[id] = entry{int192(t.Value(id)), id}
+	defer budget.Free(r.mem, words)
+	for id := range words {
+		words[id] = saturated(r.rankOf(uint64(id)).value)
 	}
-	slices.SortFunc(entries, func(x, y entry) int {
-		if x.value != y.value {
-			return y.value.cmp(x.value)
+	border := nth(words, len(words)-r.size)
+	tied := words[:0]
+	for id := range uint64(r.table.Len()) {
+		group := r.rankOf(id)
+		switch word := saturated(group.value); {
+		case word > border:
+			r.queue(group)
+		case word == border:
+			tied = append(tied, id)
 		}
-		return slices.Compare(t.Key(x.id), t.Key(y.id))
-	})
-	for _, kept := range entries[:r.size] {
-		r.queue(rank{kept.value, t.Key(kept.id)})
 	}
-	last := entries[r.size-1]
-	r.last = rank{last.value, slices.Clone(t.Key(last.id))}
+	slices.SortFunc(tied, func(a, b uint64) int { return r.rankOf(a).compare(r.rankOf(b)) })
+	var last rank
+	for _, id := range tied[:r.size-len(r.values)] {
+		last = r.rankOf(id)
+		r.queue(last)
+	}
+	r.last = rank{last.value, slices.Clone(last.key)}
 	return nil
+}
+
+func (r *ranking) rankOf(id uint64) rank {
+	return rank{int192(r.table.Value(uint32(id))), r.table.Key(uint32(id))}
+}
+
+// saturated returns the order number of the int64 that is nearest to x.
+func saturated(x int192) uint64 {
+	n, fits := x.int64()
+	switch {
+	case fits:
+		return order(uint64(n), true)
+	case x.sign() < 0:
+		return 0
+	}
+	return math.MaxUint64
 }
 
 // condition returns one that holds for all records of the groups in the table. It tests only keys, so it selects

@@ -94,6 +94,12 @@ func (s set) or(o set) set {
 
 // has reports whether x is in s.
 func (s set) has(x uint64) bool {
+	rest := s.from(x)
+	return len(rest) > 0 && rest[0].lo <= x
+}
+
+// from returns the spans of s that end at x or later.
+func (s set) from(x uint64) set {
 	lo, hi := 0, len(s)
 	for lo < hi {
 		m := (lo + hi) / 2
@@ -103,7 +109,7 @@ func (s set) has(x uint64) bool {
 			hi = m
 		}
 	}
-	return lo < len(s) && s[lo].lo <= x
+	return s[lo:]
 }
 
 // hull returns the smallest span around s, which must not be empty.

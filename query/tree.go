@@ -141,7 +141,7 @@ func (t *tree) columns(cols []int) []int {
 
 // window returns how many records to evaluate t for at a time.
 func (t *tree) window() int {
-	if t.op == opTest && !t.test.isDifference() || t.members != nil {
+	if t.op == opTest && !t.test.isDifference() || t.members != nil && t.col != colSeq {
 		return windowComputed
 	}
 	n := blockColumns
@@ -168,14 +168,15 @@ func (t *tree) under(known func(col int) (span, bool)) *tree {
 		if !ok {
 			return t
 		}
-		switch t.set.against(b) {
+		rest := t.set.from(b.lo)
+		switch rest[:min(1, len(rest))].against(b) {
 		case all:
 			return always
 		case none:
 			return never
 		}
-		if len(t.set) > spansMax { // only a few of many spans are of this part's values
-			if x := t.set.and(set{b}); len(x) <= spansMax || len(x) < len(t.set) && t.members() == nil {
+		if len(t.set) > spansMax && t.col != colSeq { // only a few of many spans are of this part's values
+			if x := rest.and(set{b}); len(x) <= spansMax || len(x) < len(t.set) && t.members() == nil {
 				return leaf(t.col, t.kind, x)
 			}
 		}

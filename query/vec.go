@@ -72,9 +72,8 @@ func (b *block) values64(id int) []uint64 {
 // packed returns the values of a column at the selected positions, or all of
 // them where sel is nil.
 func (b *block) packed(id int, sel []uint32) vec {
-	v := b.values(id)
 	if sel == nil {
-		return v
+		return b.values(id)
 	}
 	c := b.col(id)
 	out := vec{n: len(sel), kind: c.kind}
@@ -87,7 +86,11 @@ func (b *block) packed(id int, sel []uint32) vec {
 		return out
 	}
 	c.have |= havePacked
-	return take(v, sel, w)
+	if id == colSeq {
+		fillSeqs(w, b.g.SeqAt(b.lo), sel)
+		return out
+	}
+	return take(b.values(id), sel, w)
 }
 
 // take returns the values of v at the positions sel, in the memory of scratch. Neither is empty.

@@ -126,3 +126,12 @@ class ReadTest(ServerTest):
         self.assertEqual(next(s.tail(resume=latest.state))["sym"], "C")
         self.assertRaisesRegex(lc.ServerError, "colour", s.query, colour="red")
         self.assertRaises(lc.UnsupportedError, s.query, "candles", follow=True)
+
+    def test_query_of_a_field_without_a_time(self) -> None:
+        s = self.create("sym:u8 venue_ts:i64")
+        noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
+        s.append([(noon, "A", noon), (noon, "B", 0)])
+        stored = [record["venue_ts"] for record in s.read()]
+        self.assertEqual([row[-1] for row in s.query("latest", by="sym").rows], stored)
+        joined = s.query(select="last(q.venue_ts)", by="sym", asof=f"q={s.name}", on="sym")
+        self.assertEqual([row[-1] for row in joined.rows], stored)

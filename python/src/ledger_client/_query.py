@@ -131,7 +131,8 @@ def _parse_column(
     if kind is bool:
         return [cell == "true" if cell else None for cell in cells], kind, None
     if kind is Timestamp:
-        return [parse_rfc3339(cell) if cell else None for cell in cells], kind, None
+        # A field such as venue_ts is printed as 0 where it has no time.
+        return [None if cell in ("", "0") else parse_rfc3339(cell) for cell in cells], kind, None
     numbers = [Decimal(cell) if cell else None for cell in cells]
     field = None if raw else _holding_field(column["Name"], numbers, schema)
     if field:

@@ -76,7 +76,7 @@ func endings() []os.Signal {
 
 func (a *app) run(ctx context.Context, args []string) int {
 	a.ctx, a.errs = ctx, terminal.Escaping(a.errs)
-	root := newRoot(a)
+	root := newRootFor(a, args)
 	root.SetArgs(args)
 	root.SetIn(a.in)
 	root.SetOut(a.out)

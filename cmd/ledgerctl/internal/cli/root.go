@@ -28,7 +28,43 @@ func init() {
 	cobra.EnableCommandSorting = false // verbs stand in the order in which they are used
 }
 
-func newRoot(a *app) *cobra.Command {
+func newRoot(a *app) *cobra.Command { return newRootFor(a, nil) }
+
+// newRootFor returns the commands that args can reach. Building all of them takes as long as a small query, so it
+// leaves the others out if args start with one that reads records.
+func newRootFor(a *app, args []string) *cobra.Command {
+	root := newBareRoot(a)
+	add := func(group string, verbs ...*cobra.Command) {
+		for _, v := range verbs {
+			v.GroupID = group
+			root.AddCommand(v)
+		}
+	}
+	a.stale = durationFlag()
+	a.version = flagValue[int]{name: "n", parse: parseCapacity}
+	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
+		[]*cobra.Command{newExport(a)})
+	a.addSchemaVersion(reads...)
+	a.addStaleness(reads...)
+	named := slices.IndexFunc(reads, func(c *cobra.Command) bool { return len(args) > 0 && c.Name() == args[0] })
+	if named >= 0 {
+		add(groupRead, reads[named])
+		guardPathFlags(root)
+		return root
+	}
+	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
+	listings := []*cobra.Command{newLs(a), newStat(a), newSegments(a), newConsumers(a)}
+	a.addStaleness(listings...)
+	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a)})...)
+	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)),
+		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newRm(a), newServe(a), newCluster(a), newBench(a))
+	add(groupHelp, newCompletion(a), newMan(a))
+	guardPathFlags(root)
+	return root
+}
+
+// newBareRoot returns the root without its commands.
+func newBareRoot(a *app) *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
 		Use:   "ledgerctl",
@@ -73,28 +109,9 @@ Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
 		&cobra.Group{ID: groupKeep, Title: "Operate:"},
 		&cobra.Group{ID: groupHelp, Title: "Help:"},
 	)
-	add := func(group string, verbs ...*cobra.Command) {
-		for _, v := range verbs {
-			v.GroupID = group
-			root.AddCommand(v)
-		}
-	}
-	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
-	a.stale = durationFlag()
-	a.version = flagValue[int]{name: "n", parse: parseCapacity}
-	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
-		[]*cobra.Command{newExport(a)})
-	a.addSchemaVersion(reads...)
-	reads = append(reads, newLs(a), newStat(a), newSegments(a), newConsumers(a))
-	a.addStaleness(reads...)
-	add(groupRead, append(reads, newInspect(a))...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)),
-		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newRm(a), newServe(a), newCluster(a), newBench(a))
-	add(groupHelp, newCompletion(a), newMan(a))
 	root.SetHelpCommand(newHelp())
 	root.SetHelpCommandGroupID(groupHelp)
 	root.CompletionOptions.DisableDefaultCmd = true
-	guardPathFlags(root)
 	return root
 }
 
