@@ -98,11 +98,11 @@ func BenchmarkExchangeThroughput(b *testing.B) {
 		var fingerprints [2]string
 		for i, program := range programs {
 			dir := b.TempDir()
-			args := []string{"--dir", dir, "-n", "1000000"}
+			args := []string{program, "--dir", dir, "-n", "1000000"}
 			if i == 1 {
 				args = append(args, "--flow", "steady") // the baseline's only flow
 			}
-			found := report.FindStringSubmatch(string(exchangeCommand(b, dir, program, args...)))
+			found := report.FindStringSubmatch(string(exchangeCommand(b, dir, args...)))
 			if found == nil {
 				b.Fatal("the report has no throughput or no fingerprint")
 			}
