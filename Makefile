@@ -49,6 +49,9 @@ RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat exa
 	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
 	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/dictfile \
 	internal/text/textio internal/text/values internal/text/walltime importer/internal/workbook examples/java
+# It also omits one of its two slowest packages, by TURN. Both run the same operations on servers and clusters.
+RACE_TURNS = cmd/ledgerctl/internal/conformance store/internal/everywhere
+RACE_RESTING = $(word $(shell expr 0$(TURN) % 2 + 1),$(RACE_TURNS))
 # The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
 EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
 	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure \
@@ -156,7 +159,7 @@ race: ## all tests under the race detector, whose processes sleep for a second a
 race-quick: ## the same without exhaustive and sequential tests
 	GORACE="atexit_sleep_ms=50 $$GORACE" $(FAST) $(GOTEST) -race -vet=off -timeout 30m \
 		-skip "$(call exactly,$(RACE_SKIP))" \
-		$(filter-out $(addprefix example.com/ledger/,$(RACE_OMIT)),$(shell $(GO) list ./...))
+		$(filter-out $(addprefix example.com/ledger/,$(RACE_OMIT) $(RACE_RESTING)),$(shell $(GO) list ./...))
 
 test-32: ## all tests as 32-bit programs; needs Linux on x86
 	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(GOTEST) -timeout 20m ./...
@@ -223,7 +226,7 @@ mutants: ## plant known faults, one at a time, and see each found by its test: O
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
 	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
-mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 10 of changed files; needs git
+mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
 	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 

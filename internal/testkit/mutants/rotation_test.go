@@ -15,7 +15,7 @@ var plantTurn = flag.Int("plant.turn", 0,
 const (
 	commitsPerFault  = 3
 	windowFaults     = 30
-	changedFaultsMax = 10 // bounds the time of a landing that changes many files
+	changedFaultsMax = 5 // bounds the time of a landing that changes many files
 )
 
 // due returns the faults to plant at a commit count: the window, and some changed faults outside it.
