@@ -36,7 +36,7 @@ func schemaOf(text wirecall.SchemaText) (*schema.Schema, error) {
 		}
 		return s.WithUnit(unit)
 	}
-	if len(text.Fields) > schema.MaxFields { // schema.New would go on to report on each of them
+	if len(text.Fields) > schema.MaxFields { // schema.New would also report each of them
 		return nil, fmt.Errorf("%d fields, at most %d", len(text.Fields), schema.MaxFields)
 	}
 	var fields []schema.Field

@@ -67,7 +67,7 @@ def _zones(types: list[Any]) -> Generator[str, None, None]:
         yield from _zones([kind.field(i).type for i in range(kind.num_fields)])
 
 
-# After fetchone(), DuckDB's threads go on reading. Python freezes a thread that runs it during its shutdown, and
+# After fetchone(), DuckDB's threads keep reading. Python freezes a thread that runs it during its shutdown, and
 # DuckDB then waits for that thread for ever. So readers fail just before the shutdown, which ends their queries.
 _readers: "set[threading.Lock]" = set()  # one for each unfinished reader, held while it fetches
 _exiting = threading.Event()

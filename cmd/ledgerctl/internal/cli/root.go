@@ -34,10 +34,10 @@ func newRoot(a *app) *cobra.Command { return newRootFor(a, nil) }
 // leaves the others out if args start with one that reads records.
 func newRootFor(a *app, args []string) *cobra.Command {
 	root := newBareRoot(a)
-	add := func(group string, verbs ...*cobra.Command) {
-		for _, v := range verbs {
-			v.GroupID = group
-			root.AddCommand(v)
+	add := func(group string, commands ...*cobra.Command) {
+		for _, cmd := range commands {
+			cmd.GroupID = group
+			root.AddCommand(cmd)
 		}
 	}
 	a.stale = durationFlag()
