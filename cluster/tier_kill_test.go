@@ -89,7 +89,7 @@ func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil
 // expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 	const lastRequest, expired, sealed, total = 57, 64, 128, 150
-	step := longtest.Pick(3, 1)
+	step := longtest.Pick(3, 3, 1)
 	streams := 2 * (lastRequest/step + 1)
 	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool)}
 	trapped := storetest.Fake(t, func(h http.Handler) http.Handler {

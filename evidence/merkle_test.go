@@ -82,7 +82,7 @@ func TestRootIgnoresLayoutAndSegmentSize(t *testing.T) {
 
 // Whatever retention deletes, every remaining record stays provable and every checkpoint consistent.
 func TestRandomHistories(t *testing.T) {
-	for seed := range uint64(longtest.Pick(12, 200)) {
+	for seed := range uint64(longtest.Pick(12, 12, 200)) {
 		random := rand.New(rand.NewPCG(seed, 35))
 		first := uint64(random.IntN(2) * 77)
 		r := newRig(t, stream.Options{Capacity: []int{40, 255, 256, 257, 600}[seed%5], FirstSeq: stream.Seq(first)})

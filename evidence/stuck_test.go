@@ -128,7 +128,7 @@ func TestBackupWithoutRecords(t *testing.T) {
 // Every call returns, whatever its error, and what remains verifies.
 func TestCloseRacesWithEverything(t *testing.T) {
 	o := Options{Keys: []Key{venue}, Interval: IntervalMin}
-	for i := range longtest.Pick(10, 300) {
+	for i := range longtest.Pick(10, 10, 300) {
 		path := filepath.Join(t.TempDir(), "fills")
 		s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 50, Evidence: Serve(o),
 			Retention: retention.Policy{KeepRecords: 100}}))

@@ -262,7 +262,7 @@ func TestManipulationsAreDetected(t *testing.T) {
 			t.Fatalf("unchanged records, %s: %v", c.name, err)
 		}
 	}
-	for seed := range longtest.Seeds(4*len(manipulations)*len(coverUps), 10_000) {
+	for seed := range longtest.Pick(4*len(manipulations)*len(coverUps), 4*len(manipulations)*len(coverUps), 10_000) {
 		m, c := manipulations[seed%len(manipulations)], seed%len(coverUps)
 		if err := attack(uint64(seed), m.apply, c); !errors.Is(err, ErrTampered) {
 			t.Fatalf("seed %d: %s, %s: %v", seed, m.name, coverUps[c].name, err)

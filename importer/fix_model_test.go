@@ -78,7 +78,7 @@ func (s site) holdsFills(want []string) {
 
 // Overlapping pieces of a log, in any order and by any route, give each fill once.
 func TestFIXCountsEachFillOnce(t *testing.T) {
-	for seed := range longtest.Pick(1, 4) {
+	for seed := range longtest.Pick(1, 1, 4) {
 		executionsEverywhere(t, func(s site) {
 			random := rand.New(rand.NewPCG(uint64(seed), uint64(s.partitions)))
 			lines, fills := dropCopy(random)

@@ -172,7 +172,7 @@ func (p *replayer) catchUp(r *keyedRig) {
 }
 
 func TestCompactionAgainstAMap(t *testing.T) {
-	steps := longtest.Pick(5_000, 25_000) // for each of four streams
+	steps := longtest.Pick(5_000, 5_000, 25_000) // for each of four streams
 	if lease.Strict {
 		steps = 1_000
 	}
@@ -247,7 +247,7 @@ func TestCompactionCrashImages(t *testing.T) {
 				r.disk.SetHook(nil)
 				for i := range len(images) {
 					killed := <-images
-					for _, keep := range longtest.Pick([]float64{float64(i%2) / 2}, []float64{0, 0.5, 0.5}) {
+					for _, keep := range longtest.Pick([]float64{float64(i%2) / 2}, []float64{float64(i%2) / 2}, []float64{0, 0.5, 0.5}) {
 						r.verifyImage(killed.CutRandom(rng, keep).FS())
 					}
 					r.verifyImage(killed.FS())

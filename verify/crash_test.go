@@ -50,7 +50,7 @@ func TestRepairCrashes(t *testing.T) {
 				dir, _ := d.kind.make(t)
 				m := load(dir)
 				d.do(t, m)
-				step := longtest.Pick(2, 1)
+				step := longtest.Pick(2, 2, 1)
 				for n := 1 + i%step; ; n += step {
 					disk := toDisk(m)
 					left := n

@@ -105,7 +105,7 @@ func flipAll(t *testing.T, k kind, m memory, name string) (flips int) {
 	for _, r := range must(verify.InspectOn(m, filepath.Join("s", name))).Ranges {
 		step := int64(1)
 		if r.Length > 4 {
-			step = longtest.Pick[int64](3, 1)
+			step = longtest.Pick[int64](3, 3, 1)
 		}
 		if r.Class == verify.Free {
 			step = max(1, r.Length/5)

@@ -178,7 +178,7 @@ func (w *world) status() (s string) {
 func TestHistories(t *testing.T) {
 	n := *runs
 	if n == 0 {
-		n = longtest.Pick(40, 200)
+		n = longtest.Pick(40, 40, 200)
 	} else { // a history makes little that lives: collecting it seldom saves a quarter of the time
 		defer debug.SetGCPercent(debug.SetGCPercent(2000))
 	}

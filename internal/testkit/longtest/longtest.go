@@ -1,58 +1,83 @@
-// Package longtest chooses between the quick and the long form of a test. The long form has more seeds or
-// cases and the same assertions. It runs if LEDGER_LONG_TESTS is not empty, as in make test-long.
+// Package longtest lets a test declare what it runs in each of the three tiers:
 //
-// Call these functions from a test, not from an initializer, so that Go's test cache sees the variable.
+//	short  go test -short, make test            one case of each model, crash test and location
+//	full   go test, make test-all               every test
+//	long   LEDGER_LONG_TESTS=1, make test-long  more seeds and cases
+//
+// The assertions are the same in every tier. A test that declares nothing runs everywhere, also under the race
+// detector and under emulation, so a new test cannot be left out by accident. Prefer fewer cases to a skip.
+//
+// Call these functions from a test, not from an initializer: flags are not parsed before then.
 package longtest
 
 import (
-	"iter"
 	"os"
-	"strconv"
 	"testing"
 )
 
 const (
-	variable = "LEDGER_LONG_TESTS"
-	// turnVariable has a number that differs from run to run, such as the count of commits. The longest tests then
-	// run only one of their shares.
-	turnVariable = "LEDGER_LONG_TURN"
-	shares       = 3
+	longVariable     = "LEDGER_LONG_TESTS"
+	emulatedVariable = "LEDGER_EMULATED" // set by .ci/qemu-arm64
 )
 
-// Enabled reports whether the long forms run.
-func Enabled() bool { return os.Getenv(variable) != "" }
+// Enabled reports whether the long tier runs. The flag -short takes precedence.
+func Enabled() bool { return !testing.Short() && os.Getenv(longVariable) != "" }
 
-// Pick returns the value for the form that runs.
-func Pick[T any](quick, long T) T {
-	if Enabled() {
+// Pick returns the value for the tier that runs.
+func Pick[T any](short, full, long T) T {
+	switch {
+	case testing.Short():
+		return short
+	case Enabled():
 		return long
 	}
-	return quick
+	return full
 }
 
-// Only skips the test unless the long forms run.
+// Short is Pick for a test to which the long tier adds nothing.
+func Short[T any](short, full T) T { return Pick(short, full, full) }
+
+// Only skips the test outside the long tier.
 func Only(t testing.TB) {
 	t.Helper()
 	if !Enabled() {
-		t.Skip("set " + variable + "=1, or run make test-long")
+		t.Skip("tier: make test-long runs it")
 	}
 }
 
-// Due reports whether the nth of the cases that only the long form has is in this run's share.
-func Due(n int) bool {
-	turn, err := strconv.Atoi(os.Getenv(turnVariable))
-	return err != nil || (n+turn)%shares == 0
-}
-
-// Seeds yields the numbers below quick, and in the long form also those below long that are due. A share has runs of
-// consecutive seeds, because tests choose their cases by remainders.
-func Seeds(quick, long int) iter.Seq[int] {
-	const run = 100
-	return func(yield func(int) bool) {
-		for seed := range Pick(quick, long) {
-			if (seed < quick || Due(seed/run)) && !yield(seed) {
-				return
-			}
-		}
+// Slow leaves a test that has no smaller form out of the short tier. The race detector, which CI uses with -short,
+// still runs it.
+func Slow(t testing.TB) {
+	t.Helper()
+	if !raceDetector {
+		SlowSequential(t)
 	}
 }
+
+// SlowSequential is Slow for a test in which the race detector has nothing to find: it does one thing at a time,
+// or its work is done by other programs, such as a compiler.
+func SlowSequential(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("tier: make test-all runs it")
+	}
+}
+
+// Sequential keeps such a test in the short tier, except under the race detector.
+func Sequential(t testing.TB) {
+	t.Helper()
+	if raceDetector && testing.Short() {
+		t.Skip("tier: sequential, so only make race runs it under the race detector")
+	}
+}
+
+// NotEmulated skips the test under qemu-user, in every tier.
+func NotEmulated(t testing.TB, reason string) {
+	t.Helper()
+	if os.Getenv(emulatedVariable) != "" {
+		t.Skip("not under emulation: " + reason)
+	}
+}
+
+// TruncatesMapping is the reason of tests that read the mapping of a truncated file.
+const TruncatesMapping = "qemu-user reports SIGBUS at address 0, which Go takes for a nil pointer"

@@ -65,16 +65,13 @@ func TestConformance(t *testing.T) {
 	quickSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
 	// It gives IDs to these fixtures, and none to the others.
 	quickIDs := map[string]string{directory: tiered, readOnly: gapped, replicated: plain}
-	for i, location := range locations {
+	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
 				t.Parallel()
-				for j, data := range []string{plain, tiered, gapped} {
-					for k, hasIDs := range []bool{false, true} {
+				for _, data := range []string{plain, tiered, gapped} {
+					for _, hasIDs := range []bool{false, true} {
 						isQuick := s.set == (data == quickSet[location]) && hasIDs == (data == quickIDs[location])
-						if !isQuick && !longtest.Due(i+j+k) {
-							continue
-						}
 						t.Run(data+map[bool]string{true: "-ids"}[hasIDs], func(t *testing.T) {
 							if !isQuick {
 								longtest.Only(t)
