@@ -35,6 +35,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/stream"
 )
 
@@ -187,6 +188,7 @@ func (o Options) withDefaults() Options {
 	}
 	o.tierEvery = cmp.Or(o.tierEvery, min(tierEveryMax, o.ElectionTimeout/2*retainEvery))
 	o.tailUnit = cmp.Or(o.tailUnit, time.Second)
+	o.logBytes = cmp.Or(o.logBytes, raftfiles.Bytes())
 	if o.trust == 0 {
 		o.trust = trustDefault
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
+	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 )
@@ -89,6 +90,7 @@ var shared struct {
 }
 
 func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
 	m.Run()
 	if shared.stop != nil {
 		shared.stop()

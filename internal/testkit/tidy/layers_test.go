@@ -17,7 +17,7 @@ const modulePath = "example.com/ledger"
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors internal/digits internal/disk
-		internal/kernel internal/keytable internal/lease internal/packed internal/wait`},
+		internal/kernel internal/keytable internal/lease internal/packed internal/raftfiles internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext`},
@@ -33,7 +33,9 @@ var layers = []struct{ name, packages string }{
 }
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
-var singleUser = map[string]string{}
+var singleUser = map[string]string{
+	"internal/raftfiles": "the tests of packages outside cluster set it",
+}
 
 // within reports whether a package is dir or below it.
 func within(pkg, dir string) bool { return pkg == dir || strings.HasPrefix(pkg, dir+"/") }

@@ -1,0 +1,12 @@
+package server
+
+import (
+	"testing"
+
+	"example.com/ledger/internal/raftfiles"
+)
+
+func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
+	m.Run()
+}
