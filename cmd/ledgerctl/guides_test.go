@@ -14,8 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/xuri/excelize/v2"
-
 	"example.com/ledger/internal/testkit/itchfile"
 )
 
@@ -184,15 +182,11 @@ func saveITCH(term *terminal, name string, shares uint32) {
 	term.save(name, file.Bytes())
 }
 
+// saveWorkbook saves a workbook whose sheet Fills has the rows "Time", "Price" and "2026-10-12 09:30:00", 12.5.
 func saveWorkbook(term *terminal) {
-	book := excelize.NewFile()
-	err := errors.Join(
-		book.SetSheetName("Sheet1", "Fills"),
-		book.SetSheetRow("Fills", "A1", &[]any{"Time", "Price"}),
-		book.SetSheetRow("Fills", "A2", &[]any{"2026-10-12 09:30:00", 12.5}),
-		book.SaveAs(filepath.Join(term.dir, "statement.xlsx")),
-		book.Close())
+	book, err := os.ReadFile(filepath.Join("testdata", "statement.xlsx"))
 	if err != nil {
 		term.t.Fatal(err)
 	}
+	term.save("statement.xlsx", book)
 }

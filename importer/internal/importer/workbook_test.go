@@ -3,29 +3,17 @@ package importer
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/xuri/excelize/v2"
 )
 
-// workbookOf returns a workbook with the same rows in each of the sheets.
-func workbookOf(t *testing.T, sheets []string, rows ...[]any) []byte {
-	f := excelize.NewFile()
-	defer f.Close()
-	for _, sheet := range sheets {
-		must(f.NewSheet(sheet))
-		for i, row := range rows {
-			if err := f.SetSheetRow(sheet, "B"+strconv.Itoa(i+2), &row); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	return must(f.WriteToBuffer()).Bytes()
+// workbookFile returns one of the workbooks that testdata/README.md describes.
+func workbookFile(name string) []byte {
+	return must(os.ReadFile(filepath.Join("testdata", name+".xlsx")))
 }
 
 func importPiped(t *testing.T, s Settings, content string) (string, error) {
@@ -36,9 +24,7 @@ func importPiped(t *testing.T, s Settings, content string) (string, error) {
 }
 
 func TestWorkbookEqualsCSV(t *testing.T) {
-	at := time.Date(2024, 3, 4, 10, 0, 0, 123e6, time.UTC)
-	book := workbookOf(t, []string{"Fills"}, []any{"Statement"}, []any{"Trade\nTime", "Price", "Symbol", "Fee"},
-		[]any{at, 0.30000000000000004, `A,"B"`, nil, "a remark"}, nil, []any{at, "1.000,5", " C ", 1.125})
+	book := workbookFile("statement")
 	csv := text("Trade Time;Price;Symbol;Fee", `2024-03-04 10:00:00.123;0,3;"A,""B""";`,
 		"2024-03-04 10:00:00.123;1.000,5;C;1,125")
 	s := Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"px=Price:2", "sym=Symbol:text", "fee=Fee:3"},
@@ -58,8 +44,7 @@ func TestWorkbookEqualsCSV(t *testing.T) {
 }
 
 func TestRoundedDateCellsAreNoted(t *testing.T) {
-	at := func(ns int) []any { return []any{time.Date(2024, 3, 4, 10, 0, 0, ns, time.UTC), 1} }
-	book := workbookOf(t, []string{"A"}, []any{"time", "qty"}, at(0), at(123e6), at(123456e3), at(999e6))
+	book := workbookFile("microseconds")
 	s := Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
 	o := must(s.Options([]string{"-"}, bytes.NewReader(book)))
 	var notes string
@@ -70,7 +55,7 @@ func TestRoundedDateCellsAreNoted(t *testing.T) {
 }
 
 func TestSheetsAreSeparateInputs(t *testing.T) {
-	book := workbookOf(t, []string{"A", "B"}, []any{"time", "qty"}, []any{1700000000, 5})
+	book := workbookFile("two-sheets")
 	dir := filepath.Join(t.TempDir(), "s")
 	for i, sheet := range []string{"A", "b", "3"} {
 		s := Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}, Sheet: sheet,
@@ -82,24 +67,19 @@ func TestSheetsAreSeparateInputs(t *testing.T) {
 }
 
 func TestWorkbookRefusals(t *testing.T) {
-	one := func(row ...any) []byte { return workbookOf(t, []string{"A"}, []any{"time", "id"}, row) }
-	formula := must(excelize.OpenReader(bytes.NewReader(one(1700000000))))
-	if err := formula.SetCellFormula("A", "C3", "1+1"); err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct {
 		preset, sheet string
 		content       []byte
 		reason        string
 	}{
-		{"csv", "", workbookOf(t, []string{"A", "B"}, []any{1}), `2 "A", 3 "B"`},
-		{"csv", "C", one(1700000000, 1), `no sheet "C"`},
+		{"csv", "", workbookFile("two-cells"), `2 "A", 3 "B"`},
+		{"csv", "C", workbookFile("one-row"), `no sheet "C"`},
 		{"csv", "A", []byte("time,id\n1700000000,1\n"), "no input is a workbook"},
-		{"csv", "", one(1700000000, 1.23456789012345e18), "a spreadsheet has rounded"},
-		{"csv", "", one(45355.5, 1), "give the column a date format"},
-		{"csv", "", must(formula.WriteToBuffer()).Bytes(), `row 3, column id ("="): the cell has a formula`},
+		{"csv", "", workbookFile("rounded-id"), "a spreadsheet has rounded"},
+		{"csv", "", workbookFile("unformatted-date"), "give the column a date format"},
+		{"csv", "", workbookFile("formula"), `row 3, column id ("="): the cell has a formula`},
 		{"csv", "", []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"), ".xls workbook"},
-		{"jsonl", "", one(1700000000, 1), "use --preset csv"},
+		{"jsonl", "", workbookFile("one-row"), "use --preset csv"},
 	} {
 		s := Settings{Preset: c.preset, Sheet: c.sheet, TimeColumn: "time", Maps: []string{"id=id:char24"}}
 		if _, _, err := importContent(t, "", s, c.content); err == nil || !strings.Contains(err.Error(), c.reason) {

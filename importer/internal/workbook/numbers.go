@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/xuri/excelize/v2"
 )
 
 // A style is what a cell's number format says about the meaning of its number.
@@ -21,24 +19,19 @@ const (
 	duration       // days, shown as hours that may exceed 24
 )
 
-func stylesOf(f *excelize.File) []style {
-	if f.Styles.CellXfs == nil {
-		return nil
-	}
+func stylesOf(part stylesPart) []style {
 	custom := map[int]style{}
-	if f.Styles.NumFmts != nil {
-		for _, format := range f.Styles.NumFmts.NumFmt {
-			custom[format.NumFmtID] = customStyle(format.FormatCode)
-		}
+	for _, format := range part.Formats {
+		custom[format.ID] = customStyle(format.Code)
 	}
-	styles := make([]style, len(f.Styles.CellXfs.Xf))
-	for i, xf := range f.Styles.CellXfs.Xf {
-		if xf.NumFmtID == nil {
+	styles := make([]style, len(part.Styles))
+	for i, xf := range part.Styles {
+		if xf.Format == nil {
 			continue
 		}
-		s, ok := custom[*xf.NumFmtID]
+		s, ok := custom[*xf.Format]
 		if !ok {
-			s = builtInStyle(*xf.NumFmtID)
+			s = builtInStyle(*xf.Format)
 		}
 		styles[i] = s
 	}
@@ -133,7 +126,7 @@ func hasMicroseconds(text string) bool {
 	return math.Abs(math.Remainder(fraction*perDay, 1)) > 0.01
 }
 
-// moment converts a count of days, to the millisecond. excelize.ExcelDateToTime keeps only seconds.
+// moment converts a count of days, to the millisecond.
 func moment(days float64, s style, date1904 bool) string {
 	// This epoch makes up for the 29 February that Excel gives to 1900. No earlier date can be imported.
 	epoch := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)

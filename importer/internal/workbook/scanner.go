@@ -22,6 +22,7 @@ var errToken = overLimit("a tag or a text is longer than %d MiB", tokenMax>>20)
 type scanner struct {
 	name    string
 	part    io.ReadCloser
+	text    io.Reader // the part in UTF-8
 	decoder *xml.Decoder
 	budget  int // bytes that the current token may still read
 	depth   int
@@ -33,7 +34,9 @@ func (b *Book) scan(name string) (*scanner, error) {
 		return nil, err
 	}
 	s := &scanner{name: name, part: part}
+	s.text, _ = fromUTF16(part)
 	s.decoder = xml.NewDecoder(s)
+	s.decoder.CharsetReader = unicodeOnly
 	return s, nil
 }
 
@@ -42,7 +45,7 @@ func (s *scanner) Read(p []byte) (int, error) {
 	if s.budget <= 0 {
 		return 0, errToken
 	}
-	n, err := s.part.Read(p)
+	n, err := s.text.Read(p)
 	s.budget -= n
 	return n, err
 }

@@ -8,9 +8,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/xuri/excelize/v2"
-
 	"example.com/ledger/internal/text/textio"
+)
+
+// The size of a sheet in Excel.
+const (
+	rowsMax    = 1 << 20
+	columnsMax = 1 << 14
 )
 
 // A Kind says what the text of a cell is.
@@ -98,26 +102,26 @@ func (s *Sheet) readRow(element xml.StartElement) (err error) {
 	if err != nil || row <= s.row {
 		return s.damaged("the row %.40q is out of order", attribute(element, "r"))
 	}
-	if row > excelize.TotalRows {
-		return overLimit("there are more than %d rows", excelize.TotalRows)
+	if row > rowsMax {
+		return overLimit("there are more than %d rows", rowsMax)
 	}
 	s.row, s.column, s.size = row, 0, 0
 	return s.xml.children(s.addCell)
 }
 
-func (s *Sheet) addCell(element xml.StartElement) (err error) {
+func (s *Sheet) addCell(element xml.StartElement) error {
 	if element.Name.Local != "c" {
 		return nil
 	}
 	column, row := s.column+1, s.row
 	name := attribute(element, "r")
 	if name != "" {
-		column, row, err = excelize.CellNameToCoordinates(name)
+		column, row = coordinates(name)
 	}
-	if errors.Is(err, excelize.ErrColumnNumber) || column > excelize.MaxColumns {
-		return overLimit("there are more than %d columns", excelize.MaxColumns)
+	if column > columnsMax {
+		return overLimit("there are more than %d columns", columnsMax)
 	}
-	if err != nil || column <= s.column || row != s.row {
+	if column <= s.column || row != s.row {
 		return s.damaged("the cell %.40q is out of order", name)
 	}
 	s.column = column
@@ -132,6 +136,28 @@ func (s *Sheet) addCell(element xml.StartElement) (err error) {
 	s.cells = append(s.cells, make([]Cell, column-len(s.cells))...)
 	s.cells[column-1] = cell
 	return nil
+}
+
+// coordinates returns the column and the row, from 1, of a name such as B7 or $b$7. The column is 0 for a malformed
+// name, and at most columnsMax+1.
+func coordinates(name string) (column, row int) {
+	for i, c := range name {
+		switch {
+		case c == '$':
+		case 'A' <= c && c <= 'Z':
+			column = 26*column + int(c-'A') + 1
+		case 'a' <= c && c <= 'z':
+			column = 26*column + int(c-'a') + 1
+		default:
+			row, err := strconv.Atoi(name[i:])
+			if err != nil {
+				return 0, 0
+			}
+			return column, row
+		}
+		column = min(column, columnsMax+1)
+	}
+	return 0, 0
 }
 
 func (s *Sheet) readCell(element xml.StartElement) (Cell, error) {

@@ -1,15 +1,12 @@
 // Package workbook reads the rows of one sheet of an xlsx file, as the values that the cells hold and not as their
 // formats display them.
 //
-// Excelize reads the list of sheets, the date system and the styles. The cells are read here, because its row iterator
-// tells neither a cell's type nor its style and takes a damaged sheet for a short one, and its other calls load the
-// whole sheet into memory.
+// It needs only a small part of ECMA-376, and reads a sheet in bounded memory. A spreadsheet library would add its
+// initialization to every command of ledgerctl.
 package workbook
 
 import (
 	"archive/zip"
-	"bytes"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -18,8 +15,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/xuri/excelize/v2"
-
 	"example.com/ledger/importer/internal/columnar"
 )
 
@@ -27,7 +22,7 @@ import (
 const (
 	fileMax     = 1 << 30
 	partMax     = 2 << 30  // a sheet or the shared strings, unpacked
-	metadataMax = 16 << 20 // each part that excelize gets, unpacked
+	metadataMax = 16 << 20 // each part that describes others, unpacked
 )
 
 const rootRelations = "_rels/.rels"
@@ -181,7 +176,7 @@ func (b *Book) relationsOf(part string) ([]relation, error) {
 	var list struct {
 		Relations []relation `xml:"Relationship"`
 	}
-	if err := xml.Unmarshal(content, &list); err != nil {
+	if err := unmarshal(content, &list); err != nil {
 		return nil, damaged(name, err)
 	}
 	for i, r := range list.Relations {
@@ -200,64 +195,6 @@ func targetOf(relations []relation, kind string) string {
 		}
 	}
 	return ""
-}
-
-// outline returns a workbook with only the parts that describe the others. Given the whole file, excelize would unpack
-// every sheet and picture, into memory or into named files that outlive a killed process.
-func (b *Book) outline(main, styles string) (*bytes.Buffer, error) {
-	sources := map[string]string{rootRelations: rootRelations, main: main}
-	if styles != "" {
-		sources["xl/styles.xml"] = styles
-	}
-	outline := new(bytes.Buffer)
-	z := zip.NewWriter(outline)
-	for name, source := range sources {
-		content, err := b.readPart(source)
-		if err != nil {
-			return nil, err
-		}
-		w, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store})
-		if err != nil {
-			return nil, err
-		}
-		if _, err := w.Write(content); err != nil {
-			return nil, err
-		}
-	}
-	return outline, z.Close()
-}
-
-func (b *Book) readMetadata(main string, related []relation) (err error) {
-	defer func() {
-		if cause := recover(); cause != nil { // excelize trusts some of what it reads
-			err = damaged(main, fmt.Errorf("%v", cause))
-		}
-	}()
-	outline, err := b.outline(main, targetOf(related, "styles"))
-	if err != nil {
-		return err
-	}
-	f, err := excelize.OpenReader(outline)
-	if err != nil {
-		return fmt.Errorf("not a workbook, or a damaged one: %w", err)
-	}
-	defer f.Close()
-	book := f.WorkBook
-	b.date1904 = book.WorkbookPr != nil && book.WorkbookPr.Date1904
-	b.uncomputed = book.CalcPr != nil && book.CalcPr.FullCalcOnLoad != nil && *book.CalcPr.FullCalcOnLoad
-	b.styles = stylesOf(f)
-	byID := map[string]relation{}
-	for _, r := range related {
-		byID[r.ID] = r
-	}
-	for _, sheet := range book.Sheets.Sheet {
-		r, found := byID[sheet.ID]
-		if !found && sheet.ID != "" { // a module of macros has no ID
-			return damaged(main, fmt.Errorf("the sheet %.40q has no part", sheet.Name))
-		}
-		b.tabs = append(b.tabs, tab{name: sheet.Name, part: targetOf([]relation{r}, "worksheet")})
-	}
-	return nil
 }
 
 // Sheet opens the sheet of a name or, if none has that name, of a number from 1. "" chooses the only one with rows.

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const (
@@ -34,10 +36,10 @@ func worksheet(rows string) string {
 	return "<worksheet><sheetData>" + rows + "</sheetData></worksheet>"
 }
 
-// build returns a workbook with one sheet. Its styles are plain, date, clock, duration and a number with a unit.
-func build(t testing.TB, replaced map[string]string) []byte {
+// baseParts describes a workbook with one sheet. Its styles are plain, date, clock, duration and a number with a unit.
+func baseParts() map[string]string {
 	const namespace = ` xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main" `
-	parts := map[string]string{
+	return map[string]string{
 		"[Content_Types].xml": "<Types/>",
 		rootRelations:         relations("officeDocument", "xl/workbook.xml"),
 		"xl/_rels/workbook.xml.rels": relations("worksheet", "/"+sheetPart, "styles", "styles.xml",
@@ -49,7 +51,15 @@ func build(t testing.TB, replaced map[string]string) []byte {
 			`<xf numFmtId="164"/><xf numFmtId="46"/><xf numFmtId="165"/></cellXfs></styleSheet>`,
 		stringsPart: "<sst><si><r><t>A</t></r><r><rPr/><t>B</t></r><rPh><t>x</t></rPh></si></sst>",
 	}
+}
+
+func build(t testing.TB, replaced map[string]string) []byte {
+	parts := baseParts()
 	maps.Copy(parts, replaced)
+	return zipOf(t, parts)
+}
+
+func zipOf(t testing.TB, parts map[string]string) []byte {
 	var file bytes.Buffer
 	z := zip.NewWriter(&file)
 	for name, content := range parts {
@@ -175,6 +185,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestStringsBeyondMemory(t *testing.T) {
+	longtest.Sequential(t)
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	var table stringTable
