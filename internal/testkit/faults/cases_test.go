@@ -3,6 +3,7 @@ package faults
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -10,10 +11,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -34,15 +35,10 @@ func fill(t testing.TB, s *stream.Stream, sizes ...int) {
 // await waits until a name is there, or is not there.
 func await(t testing.TB, path string, there bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+	poll.Until(t, fmt.Sprintf("%s is there: %t", path, there), func() bool {
 		_, err := os.Stat(path)
-		if there == !errors.Is(err, fs.ErrNotExist) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: there: %t", path, !there)
-		}
-	}
+		return there == !errors.Is(err, fs.ErrNotExist)
+	})
 }
 
 // TestSyncAlongsideRetention: a Sync of an Os stream that finds a file gone which
@@ -65,16 +61,11 @@ func TestSyncAlongsideRetention(t *testing.T) {
 	check(t, err)
 	fill(t, s, 8, 8, 8, 3)
 	// The sealer has ended: retention, within the sync here, would wait for it.
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+	poll.Until(t, "all full segments are sealed", func() bool {
 		st, err := s.Stats()
 		check(t, err)
-		if st.Sealing == 0 {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d segments are not sealed", st.Sealing)
-		}
-	}
+		return st.Sealing == 0
+	})
 	check(t, s.Sync())
 	fill(t, s, 2)
 	if _, err := os.Stat(filepath.Join(dir, "00000000000000000000.seg")); !errors.Is(err, fs.ErrNotExist) {

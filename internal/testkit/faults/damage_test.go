@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/readonlyfs"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -151,6 +152,7 @@ func smalls(t testing.TB, batches int) []*small {
 // meta: verify finds it; in a free byte: no record changes. The reader gives
 // right records, or an error that says where.
 func TestEveryBit(t *testing.T) {
+	longtest.Sequential(t)
 	var flips, free atomic.Int64
 	t.Run("of", func(t *testing.T) {
 		for _, x := range smalls(t, 8) {
@@ -174,9 +176,9 @@ func (x *small) flipAll(t *testing.T, name string, flips, free *atomic.Int64) {
 	m := x.files.Clone()
 	bad := 0
 	for _, r := range l.Ranges {
-		step := int64(sample(37, 1))
+		step := int64(sample(longtest.Short(113, 37), 1))
 		if r.Class == verify.Free {
-			step = int64(sample(2039, 31))
+			step = int64(sample(longtest.Short(16381, 2039), 31))
 		}
 		for bit := r.Offset * 8; bit < (r.Offset+r.Length)*8; bit += step {
 			m[name][bit/8] ^= 1 << (bit % 8)
@@ -202,9 +204,11 @@ func (x *small) flipAll(t *testing.T, name string, flips, free *atomic.Int64) {
 // verify knows of; a writer opens it with all that was acknowledged, or refuses
 // and changes nothing; and nothing allocates much more than the files have.
 func TestRandomDamage(t *testing.T) {
+	longtest.Sequential(t)
 	xs := smalls(t, 40)
 	olds := smalls(t, 30) // of other streams, to take files from
-	n := sample(1_000, 100_000)
+	n := sample(longtest.Short(150, 1_000), 100_000)
+	measured := longtest.Short(100, 300)
 	var mu sync.Mutex
 	kinds := map[string]int{}
 	worst, refused, opened := 0.0, 0, 0
@@ -236,14 +240,14 @@ func TestRandomDamage(t *testing.T) {
 			opened++
 		}
 	}
-	for i := range 300 {
+	for i := range measured {
 		do(t, i, true)
 	}
 	t.Run("two", func(t *testing.T) {
 		for k := range 2 {
 			t.Run("", func(t *testing.T) {
 				t.Parallel()
-				for i := 300 + k; i < n; i += 2 {
+				for i := measured + k; i < n; i += 2 {
 					do(t, i, false)
 				}
 			})

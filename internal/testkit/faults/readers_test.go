@@ -13,7 +13,9 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // readers is how many processes read alongside the writer.
@@ -59,16 +61,17 @@ func startReading(t *testing.T, dir string) *reading {
 // until waits for what a reader does.
 func (r *reading) until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
+	poll.UntilNil(t, "a reader "+what, func() error {
+		if ok() {
+			return nil
+		}
 		select {
 		case <-r.done:
 			t.Fatalf("a reader ended before it %s: %s", what, r.err.String())
 		default:
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("a reader never %s: it has told %d times, and seen %d", what, r.told.Load(), r.seen.Load())
-		}
-	}
+		return fmt.Errorf("it has told %d times, and seen %d", r.told.Load(), r.seen.Load())
+	})
 }
 
 // TestReadersAlongsideWriter: five processes read alongside a writer that is stopped,
@@ -85,7 +88,7 @@ func TestReadersAlongsideWriter(t *testing.T) {
 			}
 			told := &Told{}
 			stops, kills := 0, 0
-			for round := range sample(2, 25) {
+			for round := range sample(longtest.Short(1, 2), 25) {
 				cmd := victim(t, "-run=loop", fmt.Sprint("-seed=", rng.Uint64()), "-appenders=2",
 					"-dir="+dir, "-mode="+mode.String())
 				stopAt, killAt, lines := 15+rng.IntN(60), 0, 0

@@ -3,26 +3,25 @@ package storetest
 import (
 	"fmt"
 	"net/http"
+	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // awaitMinIO waits until MinIO has loaded the settings of its buckets. It accepts requests before that, and the
 // load can then undo a change, such as a default retention. /minio/health/ready does not wait for it.
-func awaitMinIO(address string) error {
+func awaitMinIO(t testing.TB, address string) {
 	client := &http.Client{Timeout: 10 * time.Second}
-	deadline := time.Now().Add(2 * time.Minute)
-	for {
+	poll.UntilNil(t, "MinIO is ready", func() error {
 		response, err := client.Head("http://" + address + "/minio/health/cluster")
-		if err == nil {
-			_ = response.Body.Close() // it is empty
-			if response.StatusCode == http.StatusOK {
-				return nil
-			}
-			err = fmt.Errorf("status %s", response.Status)
+		if err != nil {
+			return err
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("MinIO is not ready: %w", err)
+		_ = response.Body.Close() // it is empty
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("status %s", response.Status)
 		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return nil
+	})
 }

@@ -4,7 +4,6 @@ package storetest
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -12,8 +11,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/tier/bucket"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -23,8 +23,21 @@ import (
 
 const user, password = "ledger-test", "ledger-test-secret"
 
+// SetProcessCredentials is for a TestMain. It lets parallel tests, which cannot change the environment, call Fake.
+func SetProcessCredentials() {
+	if err := os.Setenv("AWS_ACCESS_KEY_ID", user); err != nil {
+		panic(err)
+	}
+	if err := os.Setenv("AWS_SECRET_ACCESS_KEY", password); err != nil {
+		panic(err)
+	}
+}
+
 // setCredentials puts the test servers' credentials where the client looks for them.
 func setCredentials(t testing.TB) {
+	if os.Getenv("AWS_ACCESS_KEY_ID") == user && os.Getenv("AWS_SECRET_ACCESS_KEY") == password {
+		return
+	}
 	t.Setenv("AWS_ACCESS_KEY_ID", user)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", password)
 }
@@ -48,8 +61,9 @@ func Fake(t testing.TB, wrap func(http.Handler) http.Handler) bucket.Options {
 
 // Server starts an S3 server with buckets "ledger" and "locked", whose objects can be locked, and
 // returns its options. It is the versitygw of LEDGER_VERSITYGW (make test-s3 builds one), or the
-// minio of LEDGER_MINIO or the PATH; without both the test is skipped.
+// minio of LEDGER_MINIO or the PATH; without both the test is skipped. So it is in the short tier.
 func Server(t testing.TB) bucket.Options {
+	longtest.SlowSequential(t)
 	versity := os.Getenv("LEDGER_VERSITYGW")
 	program, err := exec.LookPath("minio")
 	if file := os.Getenv("LEDGER_MINIO"); file != "" {
@@ -92,16 +106,16 @@ func Server(t testing.TB) bucket.Options {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		_ = log.Close()
+		if t.Failed() {
+			said, _ := os.ReadFile(log.Name())
+			t.Logf("the S3 server said: %s", said)
+		}
 	})
 	if versity == "" {
-		err = awaitMinIO(address)
+		awaitMinIO(t, address)
 	}
-	if err == nil {
-		err = makeBuckets(t, address)
-	}
-	if err != nil {
-		said, _ := os.ReadFile(log.Name())
-		t.Fatalf("%v; the server said: %s", err, said)
+	if err := makeBuckets(t, address); err != nil {
+		t.Fatal(err)
 	}
 	return bucket.Options{Endpoint: "http://" + address, Region: "us-east-1", PathStyle: true}
 }
@@ -112,14 +126,12 @@ func makeBuckets(t testing.TB, address string) error {
 	if err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		err = c.MakeBucket(t.Context(), "ledger", minio.MakeBucketOptions{})
-		if err == nil || minio.ToErrorResponse(err).Code == "BucketAlreadyOwnedByYou" {
-			break
+	poll.UntilNil(t, "the S3 server answers", func() error {
+		err := c.MakeBucket(t.Context(), "ledger", minio.MakeBucketOptions{})
+		if minio.ToErrorResponse(err).Code == "BucketAlreadyOwnedByYou" {
+			return nil
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("the server doesn't answer: %w", err)
-		}
-	}
+		return err
+	})
 	return c.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true})
 }
