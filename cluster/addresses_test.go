@@ -37,6 +37,7 @@ func (b *bench) awaitAddresses() {
 }
 
 func TestNodesMove(t *testing.T) {
+	t.Parallel()
 	const fresh = "127.0.0.1:0"
 	restart := func(b *bench, which []int, addresses ...string) {
 		for _, i := range which {
@@ -78,6 +79,7 @@ func TestNodesMove(t *testing.T) {
 func (b *bench) aFollower() int { return (slices.Index(b.nodes, b.leader()) + 1) % len(b.nodes) }
 
 func TestAdvertisedNameIsResolvedAgain(t *testing.T) {
+	t.Parallel()
 	var names sync.Map
 	b := newOrdersBench(t, 2, func(o *Options) {
 		o.dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -120,6 +122,7 @@ func (b *bench) image(i int) string {
 }
 
 func TestCloneStops(t *testing.T) {
+	t.Parallel()
 	b := newOrdersBench(t, 3, func(*Options) {})
 	i := b.aFollower()
 	image := b.image(i)
@@ -141,6 +144,7 @@ func TestCloneStops(t *testing.T) {
 }
 
 func TestRestoredNodeCatchesUp(t *testing.T) {
+	t.Parallel()
 	for _, leader := range []bool{false, true} {
 		t.Run(fmt.Sprint("leader=", leader), func(t *testing.T) {
 			t.Parallel()

@@ -15,6 +15,7 @@ import (
 // TestAdoptAgain: a Create that was interrupted after it had changed the streams comes to the same cluster when
 // it is called again, with all that the log has to know of them.
 func TestAdoptAgain(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	for _, d := range []stream.Durability{stream.Commit, stream.Sealed, stream.Os} {
 		dir := filepath.Join(root, d.String())

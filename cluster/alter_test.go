@@ -16,6 +16,7 @@ import (
 
 // TestAlter: a new capacity holds from the same record on at all nodes, also at one that was away.
 func TestAlter(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -40,6 +41,7 @@ func TestAlter(t *testing.T) {
 // TestAdopt: streams that were there become a new cluster's, whole, whatever their durability, and
 // other nodes fetch them.
 func TestAdopt(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join(t.TempDir(), "node0")
 	if err := os.Mkdir(root, 0o750); err != nil {
 		t.Fatal(err)
@@ -92,6 +94,7 @@ func TestAdopt(t *testing.T) {
 
 // TestAdoptRefused: a stream that can't be replicated is refused before others are changed.
 func TestAdoptRefused(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	s, err := schema.New(schema.Nanosecond)
 	if err != nil {
@@ -119,6 +122,7 @@ func TestAdoptRefused(t *testing.T) {
 // TestOldLevel: while older releases may be among the members, nothing is logged that they don't know, or would
 // take for something else.
 func TestOldLevel(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(o *Options) { o.level = 1 })
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
@@ -142,6 +146,7 @@ func TestOldLevel(t *testing.T) {
 
 // TestLevel: the format level rises when all nodes know it, and keeps older releases out.
 func TestLevel(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if _, err := b.leader().RaiseLevel(b.ctx); err != nil {
 		t.Errorf("to the level that it has: %v", err)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestBackupHasEverythingAcknowledged(t *testing.T) {
+	t.Parallel()
 	b := newOrdersBench(t, 3, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 	i := b.aFollower()
 	b.stop(i)
@@ -37,6 +38,7 @@ func TestBackupHasEverythingAcknowledged(t *testing.T) {
 }
 
 func TestBackupOfCrashedNode(t *testing.T) {
+	t.Parallel()
 	for _, nodes := range []int{1, 2} {
 		b := newOrdersBench(t, nodes, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 		_, err := Backup(b.ctx, b.dirs[0], t.TempDir()) // makes a checkpoint that has the stream

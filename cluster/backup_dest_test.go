@@ -10,6 +10,7 @@ import (
 )
 
 func TestBackupRefusesDestinationUnchanged(t *testing.T) {
+	t.Parallel()
 	b := newOrdersBench(t, 2, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 	dest := t.TempDir()
 	_, err := Backup(b.ctx, b.dirs[1], dest)
@@ -38,6 +39,7 @@ func TestBackupRefusesDestinationUnchanged(t *testing.T) {
 }
 
 func TestBackupInterruptedDuringReplay(t *testing.T) {
+	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()
 	b.ok(os.MkdirAll(filepath.Join(dest, replayDir, "orders"), 0o750))

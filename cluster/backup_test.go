@@ -13,6 +13,7 @@ import (
 // TestBackup: copies of two streams that are written in turn, made while they are, belong together;
 // a new cluster goes on with them, and knows the producers and consumers.
 func TestBackup(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	id := stream.ProducerID{3}
 	for _, name := range []string{"orders", "fills"} {
@@ -54,7 +55,7 @@ func TestBackup(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	n, err := Create(dest, Options{Listen: "127.0.0.1:0"})
+	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,6 +77,7 @@ func TestBackup(t *testing.T) {
 // TestBackupInterrupted: after a backup that ended in the middle some streams are newer than others. No
 // cluster is made of them, until another one has ended.
 func TestBackupInterrupted(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	dest := filepath.Join(t.TempDir(), "some", "copy")
 	journal := filepath.Join(dest, "fills", "journal.0")
@@ -118,7 +120,7 @@ func TestBackupInterrupted(t *testing.T) {
 	if _, err := Backup(b.ctx, b.dirs[0], dest); !errors.Is(err, stream.ErrExists) {
 		t.Errorf("another stream has the name of one in the copy: %v", err)
 	}
-	n, err := Create(dest, Options{Listen: "127.0.0.1:0"}) // what was there is as it was
+	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20}) // what was there is as it was
 	if err == nil {
 		err = n.Close()
 	}
@@ -129,6 +131,7 @@ func TestBackupInterrupted(t *testing.T) {
 
 // TestBackupDiverged: nobody backs up records that a majority doesn't have.
 func TestBackupDiverged(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

@@ -16,6 +16,7 @@ import (
 // TestCheckpointAroundChange: a change of the members and who votes then come one after the
 // other, and no checkpoint has the one without the other.
 func TestCheckpointAroundChange(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	a := &n.engine.applier
@@ -59,6 +60,7 @@ func TestCheckpointAroundChange(t *testing.T) {
 // TestCheckpointOfHalf: a node that is closed while its disk is full, in the middle of an entry, saves
 // nothing of that: the entry would be applied a second time.
 func TestCheckpointOfHalf(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
@@ -95,6 +97,7 @@ func TestCheckpointOfHalf(t *testing.T) {
 
 // TestStaleOffer: a checkpoint that isn't newer than a node's own is not taken over.
 func TestStaleOffer(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 2)
 	b.leader()
 	n, from := b.nodes[0], b.nodes[1]

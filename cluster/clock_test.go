@@ -9,6 +9,7 @@ import (
 
 // TestClock: a follower's clock rests while its leader is heard, and is right when that falls silent.
 func TestClock(t *testing.T) {
+	t.Parallel()
 	follows, leads, alone := core.Leadership{Leader: 2}, core.Leadership{Leader: 1, Leads: true}, core.Leadership{}
 	at := time.Now()
 	c := clock{every: time.Second}

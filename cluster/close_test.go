@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"context"
+	"runtime"
+	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -14,9 +16,10 @@ type watchedLog struct {
 	core.Log
 	t               *testing.T
 	writing, closed chan struct{}
+	released        <-chan struct{}
 }
 
-// Append lasts until the log is closed, if anybody does that meanwhile.
+// Append lasts until it is released or the log is closed.
 func (l *watchedLog) Append(*pb.HardState, []*pb.Entry, bool) error {
 	select {
 	case l.writing <- struct{}{}:
@@ -24,8 +27,12 @@ func (l *watchedLog) Append(*pb.HardState, []*pb.Entry, bool) error {
 	}
 	select {
 	case <-l.closed:
+	case <-l.released:
+	}
+	select {
+	case <-l.closed:
 		l.t.Error("the log is closed while a caller writes to it")
-	case <-time.After(50 * time.Millisecond):
+	default:
 	}
 	return nil
 }
@@ -33,6 +40,24 @@ func (l *watchedLog) Append(*pb.HardState, []*pb.Entry, bool) error {
 func (l *watchedLog) Close() error {
 	close(l.closed)
 	return l.Log.Close()
+}
+
+// closeWaitsForWriter reports whether an engine's close is blocked, and only a write to a watchedLog is left for it
+// to wait for. It looks at all goroutines, so its test cannot be parallel.
+func closeWaitsForWriter() bool {
+	stacks := make([]byte, 1<<20)
+	n := runtime.Stack(stacks, true)
+	waits := false
+	for stack := range strings.SplitSeq(string(stacks[:n]), "\n\n") {
+		switch {
+		case strings.Contains(stack, "(*engine).close("):
+			waits = strings.Contains(stack, "[sync.WaitGroup.Wait")
+		case strings.Contains(stack, "(*watchedLog).Append("), strings.Contains(stack, "(*engine).do("):
+		case strings.Contains(stack, "(*engine)."):
+			return false
+		}
+	}
+	return waits
 }
 
 // TestCloseWhileWriting: an engine's log is closed when whoever writes to it is done, and nobody
@@ -44,7 +69,10 @@ func TestCloseWhileWriting(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := n.engine
-	l := &watchedLog{Log: e.log, t: t, writing: make(chan struct{}, 1), closed: make(chan struct{})}
+	held, release := context.WithCancel(t.Context())
+	defer release()
+	l := &watchedLog{Log: e.log, t: t, writing: make(chan struct{}, 1), closed: make(chan struct{}),
+		released: held.Done()}
 	b.await("nobody writes", func() bool {
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -67,7 +95,11 @@ func TestCloseWhileWriting(t *testing.T) {
 	e.mu.Lock()
 	_ = e.stepLocked(core.Input{Proposals: []core.Proposal{{Data: newRequest(c, 0).entry}}})
 	e.mu.Unlock()
-	if err := e.close(false); err != nil {
+	closed := make(chan error, 1)
+	go func() { closed <- e.close(false) }()
+	b.await("close waits or has ended", func() bool { return len(closed) > 0 || closeWaitsForWriter() })
+	release()
+	if err := <-closed; err != nil {
 		t.Error(err)
 	}
 	<-done
@@ -79,6 +111,7 @@ func TestCloseWhileWriting(t *testing.T) {
 
 // TestCloseWhileBeginning: a node that is closed while it begins again closes what it began.
 func TestCloseWhileBeginning(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {

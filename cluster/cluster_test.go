@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -54,12 +55,17 @@ func newBenchWith(t *testing.T, n int, disks []*sim.Disk, set func(*Options)) *b
 	o := Options{Logger: testLogger(t), ElectionTimeout: 150 * time.Millisecond, logBytes: 1 << 20,
 		CheckpointBytes: 8 << 10, keepEntries: 8}
 	set(&o)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Patience)
 	b := &bench{t: t, ctx: ctx, o: o, root: t.TempDir(), disks: disks}
 	if disks != nil {
 		b.root = "/"
 	}
 	t.Cleanup(func() {
+		for i, n := range b.nodes {
+			if n != nil && t.Failed() {
+				t.Logf("node %d: %+v, %v", i, n.Leader(), n.Err())
+			}
+		}
 		for i := range b.nodes {
 			b.stop(i)
 		}
@@ -83,15 +89,11 @@ func newBenchWith(t *testing.T, n int, disks []*sim.Disk, set func(*Options)) *b
 
 func (b *bench) options(i int) Options {
 	o := b.o
-	l, err := net.Listen("tcp", b.addr[i])
-	for try := 0; err != nil && try < 100; try++ { // the port's last user may still be closing
-		time.Sleep(10 * time.Millisecond)
-		l, err = net.Listen("tcp", b.addr[i])
-	}
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	o.Listener, b.addr[i] = l, l.Addr().String()
+	poll.UntilNil(b.t, "the port's last user has closed it", func() (err error) {
+		o.Listener, err = net.Listen("tcp", b.addr[i])
+		return err
+	})
+	b.addr[i] = o.Listener.Addr().String()
 	return o
 }
 
@@ -145,18 +147,7 @@ func (b *bench) start(i int) {
 
 func (b *bench) await(what string, done func() bool) {
 	b.t.Helper()
-	for !done() {
-		select {
-		case <-b.ctx.Done():
-			for i, n := range b.nodes {
-				if n != nil {
-					b.t.Logf("node %d: %+v, %v", i, n.Leader(), n.Err())
-				}
-			}
-			b.t.Fatalf("it takes too long until %s", what)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+	poll.Until(b.t, what, done)
 }
 
 // leader returns a node that leads and is ready.
@@ -192,13 +183,15 @@ func records(v, n int) []byte {
 func (b *bench) append(name string, number uint64, recs []byte) {
 	b.t.Helper()
 	for b.ctx.Err() == nil {
+		leader := b.leader()
 		ctx, cancel := context.WithTimeout(b.ctx, 2*time.Second)
-		_, _, err := b.leader().AppendWith(ctx, name, recs, AppendOptions{Producer: stream.ProducerID{1}, Number: number})
+		_, _, err := leader.AppendWith(ctx, name, recs, AppendOptions{Producer: stream.ProducerID{1}, Number: number})
 		cancel()
 		switch {
 		case err == nil:
 			return
 		case errors.Is(err, ErrNotLeader), errors.Is(err, ErrUnknown), errors.Is(err, ErrClosed), errors.Is(err, ErrBusy):
+		case errors.Is(err, context.DeadlineExceeded): // before the batch was proposed
 		default:
 			b.t.Fatalf("batch %d: %v", number, err)
 		}
@@ -305,6 +298,7 @@ func sealedFiles(t *testing.T, dir string) map[string][]byte {
 // the middle of them, then all at once. Nothing acknowledged is missing or there twice, and
 // all have the same files.
 func TestRestarts(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)

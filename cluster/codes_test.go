@@ -14,6 +14,7 @@ import (
 )
 
 func TestAdoptedCodesAreNotReused(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 0)
 	root := filepath.Join(b.root, "node0")
 	s, err := stream.Create(filepath.Join(root, "orders"), stream.Options{Schema: orders, Capacity: 64})

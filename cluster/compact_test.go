@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -118,6 +119,7 @@ func (c *churn) checkLive() {
 }
 
 func TestCompactedReplicasAreIdentical(t *testing.T) {
+	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(12)
 	c.equal(c.compact().Horizon, stream.Seq(96))
@@ -149,6 +151,7 @@ func TestCompactedReplicasAreIdentical(t *testing.T) {
 }
 
 func TestClusterCompactsInTheBackground(t *testing.T) {
+	t.Parallel()
 	settings := byValue
 	settings.Manual = false
 	c := newChurn(t, settings)
@@ -157,6 +160,7 @@ func TestClusterCompactsInTheBackground(t *testing.T) {
 }
 
 func TestCorruptBaseIsFetchedAgain(t *testing.T) {
+	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(12)
 	c.compact()
@@ -178,6 +182,7 @@ func TestCorruptBaseIsFetchedAgain(t *testing.T) {
 }
 
 func TestClusterCompactionRefusals(t *testing.T) {
+	t.Parallel()
 	c := newChurn(t, byValue)
 	n, o := c.leader(), StreamOptions{Schema: orders, Compaction: byValue}
 	c.is(n.SetRetention(c.ctx, "state", retention.Policy{KeepRecords: 1}), stream.ErrOption)
@@ -191,6 +196,7 @@ func TestClusterCompactionRefusals(t *testing.T) {
 }
 
 func TestAdoptCompactedStream(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	s, err := stream.Create(filepath.Join(root, "state"), stream.Options{Schema: orders, Capacity: 16,
 		Compaction: byValue})
@@ -212,6 +218,7 @@ func TestAdoptCompactedStream(t *testing.T) {
 }
 
 func TestCompactionAcrossASchemaChange(t *testing.T) {
+	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(6)
 	c.compact()
@@ -227,6 +234,7 @@ func TestCompactionAcrossASchemaChange(t *testing.T) {
 }
 
 func TestBackupOfACompactedReplica(t *testing.T) {
+	t.Parallel()
 	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
 	for range 2 {
 		c.append(6)
@@ -242,6 +250,7 @@ func TestBackupOfACompactedReplica(t *testing.T) {
 }
 
 func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
+	t.Parallel()
 	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
 	c.append(3)
 	c.ok(c.nodes[0].Barrier(c.ctx))
@@ -258,10 +267,11 @@ func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
 
 // All nodes lose power at the nth change that one of them makes to a base file, drops.json or a replaced segment.
 func TestPowerCutsDuringAPass(t *testing.T) {
+	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 34))
 	c := &churn{bench: newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})}
 	c.ok(c.leader().Create(c.ctx, "state", StreamOptions{Schema: orders, Capacity: 16, Compaction: byValue}))
-	for n := int32(1); n < 40; n += 5 {
+	for n := int32(1); n < 40; n += longtest.Short[int32](15, 5) {
 		c.append(5)
 		var changes atomic.Int32
 		disks, leader := slices.Clone(c.disks), c.leader()

@@ -7,6 +7,7 @@ import (
 )
 
 func TestConsumerChangesOnlyInItsTerm(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

@@ -15,6 +15,7 @@ import (
 // TestConsumer: a consumer goes on where it committed, whichever node leads; what it holds isn't
 // dropped; and each node's directory lists it.
 func TestConsumer(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -70,6 +71,7 @@ func TestConsumer(t *testing.T) {
 // TestConsumerRemoved: a program that has a consumer learns that somebody removed it or set its
 // position, through whichever node it asks; one that hasn't heard of it begins it.
 func TestConsumerRemoved(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
@@ -103,6 +105,7 @@ func TestConsumerRemoved(t *testing.T) {
 // TestHeldWithoutFile: what a consumer holds isn't dropped where its file can't be written, as on a full
 // disk, nor where the leader chose it before it was held.
 func TestHeldWithoutFile(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

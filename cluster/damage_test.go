@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
 
@@ -34,6 +35,7 @@ type rotting struct {
 // TestDamage: bits flip in files of a node, or old ones are put back, one node after the other, while it runs and
 // while it is stopped. All nodes show all acknowledged records in the end, and no other, to new readers and old.
 func TestDamage(t *testing.T) {
+	t.Parallel()
 	r := &rotting{rng: rand.New(rand.NewPCG(*damageSeed, 1)), did: make(map[string]int)}
 	keeps := r.rng.IntN(2) == 0
 	r.bench = newBenchWith(t, 3, nil, func(o *Options) {
@@ -155,29 +157,24 @@ func (r *rotting) flip(path string) {
 // while, and may be wrong.
 func (r *rotting) right(round, node int, view string, take func() (*stream.Snapshot, error)) {
 	r.t.Helper()
-	var last error
-	for r.ctx.Err() == nil {
+	what := fmt.Sprintf("seed %d, round %d: node %d is right for %s", *damageSeed, round, node, view)
+	poll.UntilNil(r.t, what, func() error {
 		values, err := valuesOf(take)
-		bad := 0
-		for bad < len(values) && values[bad] == bad {
-			bad++
-		}
-		switch {
-		case err != nil:
-			last = err
+		if err != nil {
 			r.did["errors while reading"]++
-		default:
-			if bad == len(values) && bad == r.next {
-				return
-			}
-			if last = fmt.Errorf("%d records", len(values)); bad < len(values) {
-				last = fmt.Errorf("record %d is %d", bad, values[bad])
+			return err
+		}
+		for i, v := range values {
+			if v != i {
 				r.did["wrong for a while in "+view]++
+				return fmt.Errorf("record %d is %d", i, v)
 			}
 		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	r.t.Fatalf("seed %d, round %d: node %d doesn't get right for %s: %v, of %d", *damageSeed, round, node, view, last, r.next)
+		if len(values) != r.next {
+			return fmt.Errorf("%d records of %d", len(values), r.next)
+		}
+		return nil
+	})
 }
 
 func valuesOf(take func() (*stream.Snapshot, error)) (all []int, err error) {
@@ -203,6 +200,7 @@ func valuesOf(take func() (*stream.Snapshot, error)) (all []int, err error) {
 
 // TestOwnFilesRot: a node doesn't start with a damaged checkpoint, or if it isn't certain who it is.
 func TestOwnFilesRot(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	o := Options{Listen: "127.0.0.1:0"}
 	n, err := Create(root, o)

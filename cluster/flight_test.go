@@ -10,6 +10,7 @@ import (
 // TestFlights: whoever proposed an entry hears what became of it, also if the log ends before its
 // index under the next leader, or this node leads again and gives the index to another one.
 func TestFlights(t *testing.T) {
+	t.Parallel()
 	fly := func(f *flights, term, index uint64) *request {
 		r := &request{done: make(chan result, 1)}
 		f.add(core.Position{Term: term, Index: index}, []*request{r})

@@ -59,6 +59,7 @@ func gapBench(t *testing.T) *bench {
 }
 
 func TestInteriorGap(t *testing.T) {
+	t.Parallel()
 	b := gapBench(t)
 	segments := func(root string) (files [][]byte) {
 		for _, first := range []uint64{0, 128, 192} {

@@ -11,6 +11,7 @@ import (
 // TestProducerBehindAppend: a producer whose last batch was under way when it died learns its
 // newest number at another node, and no batch arrives after that.
 func TestProducerBehindAppend(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -34,6 +35,7 @@ func TestProducerBehindAppend(t *testing.T) {
 // TestPackedAppends: large batches are packed in the log; all nodes have the same records of them,
 // also one that reads them from its own log, and a repeated one is known again.
 func TestPackedAppends(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 1000}); err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"os"
@@ -63,6 +62,7 @@ func rot(t *testing.T, path string) {
 // TestScrub: files that have rotted, and one that is gone, are found while nobody reads them, and
 // come from another node.
 func TestScrub(t *testing.T) {
+	t.Parallel()
 	b, files := healBench(t, 20*time.Millisecond, segment.Packed)
 	want := sealedFiles(t, filepath.Join(b.dirs[0], "orders"))
 	rot(t, files[0])
@@ -84,6 +84,7 @@ func TestScrub(t *testing.T) {
 // TestHealAtRead: who reads a damaged file gets an error, in this process by whatever way, and
 // the file comes from another node at once.
 func TestHealAtRead(t *testing.T) {
+	t.Parallel()
 	b, files := healBench(t, time.Hour, segment.Columns)
 	rot(t, files[0])
 	r, err := stream.OpenReader(filepath.Join(b.dirs[1], "orders"))
@@ -120,6 +121,7 @@ func TestHealAtRead(t *testing.T) {
 // TestRotAfterRead: whoever has read a file goes on reading it when it has rotted. It is noticed all the same,
 // long before a scrub comes to it.
 func TestRotAfterRead(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.trust = time.Hour, 20*time.Millisecond })
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -157,6 +159,7 @@ func TestRotAfterRead(t *testing.T) {
 // TestMetaRots: a node that runs writes its streams' small files again when they are damaged or gone, and those who
 // read the directory go on.
 func TestMetaRots(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.trust = time.Hour, 20*time.Millisecond })
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -204,6 +207,7 @@ func forge(t *testing.T, id [16]byte, path string) {
 // TestOtherRecordsThanLog: a node that finds at its start that a stream has other records than the
 // log, or damaged ones, sets them aside and gets the right ones.
 func TestOtherRecordsThanLog(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.keepEntries, o.CheckpointBytes = time.Hour, 1<<20, 1<<20 })
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -240,6 +244,7 @@ func TestOtherRecordsThanLog(t *testing.T) {
 // TestDiverged: a node with a file other than the majority's doesn't serve the stream until it has
 // theirs, and others do.
 func TestDiverged(t *testing.T) {
+	t.Parallel()
 	b, files := healBench(t, time.Hour, segment.Columns)
 	b.stop(1)
 	b.o.ScrubRate = 300 // so that fetching takes a while
@@ -288,6 +293,7 @@ func TestDiverged(t *testing.T) {
 // TestOtherSegments: a node whose segments end elsewhere than the others' can't replace one file by
 // another. It gets all of them from there on.
 func TestOtherSegments(t *testing.T) {
+	t.Parallel()
 	b, files := healBench(t, 20*time.Millisecond, segment.Columns)
 	_, st, err := b.nodes[1].open(b.ctx, "orders")
 	if err != nil {
@@ -320,6 +326,7 @@ func TestOtherSegments(t *testing.T) {
 // TestFindings: a file that a node found to be another than the others' is its finding until it is replaced,
 // whatever the log says of other files and nodes meanwhile.
 func TestFindings(t *testing.T) {
+	t.Parallel()
 	var h health
 	h.init()
 	st := &state.Stream{Number: 1}
@@ -343,6 +350,7 @@ func TestFindings(t *testing.T) {
 // TestHealedBeforeReported: a node that reports a file which it got from another one still has to report those
 // before it.
 func TestHealedBeforeReported(t *testing.T) {
+	t.Parallel()
 	b, _ := healBench(t, time.Hour, segment.Columns)
 	for _, x := range b.nodes { // as if nobody had reported any
 		if err := errors.Join(x.Barrier(b.ctx), x.look(b.ctx, func(s *state.State) error { s.Stream("orders").ForgetSums(); return nil })); err != nil {
@@ -370,6 +378,7 @@ func TestHealedBeforeReported(t *testing.T) {
 // TestTakeOverFromRotten: a new node asks the leader for a file whose corruption nobody has noticed. A node that
 // merely lagged would not do: the messages queued for it can bring it up to date without any file.
 func TestTakeOverFromRotten(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.ElectionTimeout = time.Hour, steadyTimeout })
 	leader := b.leader()
 	requireOK(t, leader.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}))
@@ -387,6 +396,7 @@ func TestTakeOverFromRotten(t *testing.T) {
 
 // TestTailDiverged: a tail ends where the node stops serving the stream, and passes no record over.
 func TestTailDiverged(t *testing.T) {
+	t.Parallel()
 	b, _ := healBench(t, time.Hour, segment.Columns)
 	e, err := b.nodes[1].current(b.ctx)
 	if err != nil {
@@ -394,9 +404,8 @@ func TestTailDiverged(t *testing.T) {
 	}
 	f := damagedFile{1, 1 << 40} // of which the node never hears again
 	next, failed := stream.Seq(0), 0
-	ctx, cancel := context.WithTimeout(b.ctx, time.Second)
-	defer cancel()
-	for batch, err := range b.nodes[1].Tail(ctx, "orders", 0) {
+	end := stream.Seq(len(b.values(b.nodes[1], "orders")))
+	for batch, err := range b.nodes[1].Tail(b.ctx, "orders", 0) {
 		switch {
 		case err != nil: // the loop goes on, as one may that only counts errors
 			failed++
@@ -410,6 +419,9 @@ func TestTailDiverged(t *testing.T) {
 			e.health.add(f, reported)
 		}
 		next = batch.End()
+		if next == end {
+			break
+		}
 	}
 	if next == 0 || failed == 0 {
 		t.Errorf("records up to %d, %d errors", next, failed)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestIDsAndLongNamesNeedLevel(t *testing.T) {
+	t.Parallel()
 	older := func(o *Options) { o.level = state.LevelEvidence }
 	b := newBenchWith(t, 1, nil, older)
 	n := b.leader()
@@ -47,6 +48,7 @@ func TestIDsAndLongNamesNeedLevel(t *testing.T) {
 
 // A node is away while a stream gains IDs, and a new one joins later. They and a restored backup have every record.
 func TestIDsReachEveryNode(t *testing.T) {
+	t.Parallel()
 	b, rng, wide := newBench(t, 3), rand.New(rand.NewPCG(49, 0)), schematest.Widest()
 	first := schematest.Parse("account:u16")
 	change := schema.Change{Rename: []schema.Rename{{From: "account", To: schematest.LongName}}}
@@ -91,7 +93,7 @@ func TestIDsReachEveryNode(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "copy")
 	_, err := Backup(b.ctx, b.dirs[2], dest)
 	b.ok(err)
-	restored, err := Create(dest, Options{Listen: "127.0.0.1:0"})
+	restored, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	b.ok(err)
 	expect(restored)
 	b.ok(restored.Close())

@@ -9,6 +9,7 @@ import (
 )
 
 func TestJoinSaysWhyItWaits(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	down := errors.New("nobody listens")

@@ -1,8 +1,11 @@
 package cluster
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestLoadIsLightOnlyBetweenBulkAppends(t *testing.T) {
+	t.Parallel()
 	var l load
 	for i, round := range []struct {
 		bytes int64

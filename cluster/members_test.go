@@ -14,6 +14,7 @@ import (
 // TestJoinWithStreams: a directory that has streams is no new node's. They would be in the way of the
 // cluster's, and the node would end when it votes already.
 func TestJoinWithStreams(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	dir := filepath.Join(t.TempDir(), "node")
 	s, err := stream.Create(filepath.Join(dir, "orders"), stream.Options{Schema: orders})
@@ -36,6 +37,7 @@ func TestJoinWithStreams(t *testing.T) {
 // TestJoinAgain: a node joined, and never heard that it had; its directory is gone. Another try takes its
 // place. So does one at the address of a node that votes and has lost its disk, but not while that is up.
 func TestJoinAgain(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	i := b.standByGhost()
 	join := func(i int) (err error) {

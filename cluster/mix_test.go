@@ -40,6 +40,7 @@ var mixNames = []string{"orders", "fills"}
 // TestMix: streams come, go, and change while machines lose power, one or all of them. All nodes have the
 // same in the end, file by file, and whatever was acknowledged.
 func TestMix(t *testing.T) {
+	t.Parallel()
 	m := &mix{rng: rand.New(rand.NewPCG(*mixSeed, 1)), acked: make(map[recordKey]int), did: make(map[string]int)}
 	m.bench = newBenchWith(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()}, func(o *Options) { o.scrubRest = 50 * time.Millisecond })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*mixRounds)*10*time.Second)

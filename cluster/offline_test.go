@@ -10,6 +10,7 @@ import (
 )
 
 func TestStoppedNodeRefusesLocalChanges(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	b.ok(b.leader().CreatePartitions(b.ctx, "set", smallOrders, 2, "n"))
 	b.ok(b.leader().Create(b.ctx, "plain", smallOrders))

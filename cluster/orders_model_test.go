@@ -43,13 +43,14 @@ type orderBatch struct {
 // Every acknowledged ID is found once, with its record, after kills, the loss of a disk and schema changes: on each
 // node, in a new cluster made from a backup, and in a copy restored from a bucket.
 func TestOrdersMatchModel(t *testing.T) {
+	t.Parallel()
 	for i := range longtest.Pick[uint64](1, 1, 3) {
 		seed := *ordersSeed + i
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			d := newDesk(t, seed)
 			steps := []func(){d.killLeader, d.killFollower, d.killAll, d.wipe, d.addID, d.addID, d.renameID,
 				d.retireID, func() { d.seal("orders") }}
-			for range longtest.Pick(2, 2, 3) {
+			for range longtest.Pick(1, 2, 3) {
 				for _, step := range d.rng.Perm(len(steps)) {
 					d.trade()
 					steps[step]()

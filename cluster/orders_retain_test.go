@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -25,7 +26,7 @@ var ordersCount = flag.Int("orders.count", 400_000, "orders whose space retentio
 // neither bound below depends on the number of orders.
 func TestRetentionFreesOrderIDs(t *testing.T) {
 	const batch, kept, diskMax, heapGrowthMax = 1000, 10_000, 12 << 20, 16 << 20
-	count := *ordersCount / batch * batch
+	count := longtest.Short(60_000, *ordersCount) / batch * batch
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.CheckpointBytes = 1 << 20 })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(count)*100*time.Microsecond)
 	defer cancel()
@@ -56,6 +57,12 @@ func TestRetentionFreesOrderIDs(t *testing.T) {
 	b.keep("orders", retention.Policy{KeepRecords: kept})
 	for i, n := range b.nodes {
 		b.await("retention frees the disk", func() bool { return b.diskUse(i) < diskMax })
+		b.await("the older half is dropped", func() bool {
+			_, st, err := n.open(b.ctx, "orders")
+			b.ok(err)
+			stats, err := st.Stats()
+			return err == nil && int(stats.FirstSeq) > count/2
+		})
 		b.expectOrders(n, true, count-kept, count-1)
 		b.expectOrders(n, false, 0, count/2)
 		t.Logf("node %d has %d KiB of files afterwards", i, b.diskUse(i)>>10)

@@ -81,6 +81,7 @@ func (b *bench) entry(dir string, code uint64) dictionary.Entry {
 }
 
 func TestSetRouting(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	b.is(n.CreatePartitions(b.ctx, "fills", smallOrders, 2, "none"), partition.ErrKey)
@@ -121,6 +122,7 @@ func TestSetRouting(t *testing.T) {
 }
 
 func TestSetReplicates(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n, policy := b.leader(), retention.Policy{KeepRecords: 1000}
 	b.learner() // applies the log
@@ -170,6 +172,7 @@ func TestSetReplicates(t *testing.T) {
 }
 
 func TestSetHeals(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	b.ok(b.leader().CreatePartitions(b.ctx, "fills", smallOrders, 2, "n"))
 	recs, values := routed(1, 2)
@@ -204,6 +207,7 @@ func TestSetHeals(t *testing.T) {
 }
 
 func TestSetsNeedLevel(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(o *Options) { o.level = state.LevelRows })
 	n := b.leader()
 	b.is(n.CreatePartitions(b.ctx, "fills", smallOrders, 2, "n"), ErrLevel)
@@ -224,6 +228,7 @@ func (b *bench) writeEntry(dir string, e dictionary.Entry) {
 }
 
 func TestAdoptSet(t *testing.T) {
+	t.Parallel()
 	var ignored string
 	b := newBenchWith(t, 0, nil, func(o *Options) { o.OnIgnored = func(s string) { ignored += s } })
 	root := filepath.Join(b.root, "node0")
@@ -258,6 +263,7 @@ func TestAdoptSet(t *testing.T) {
 }
 
 func TestUnreplicatedSetIsKept(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	i := b.learner()
@@ -278,6 +284,7 @@ func TestUnreplicatedSetIsKept(t *testing.T) {
 }
 
 func TestMigrateFromNode(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	b.ok(b.leader().CreatePartitions(b.ctx, "fills", smallOrders, 1, "n"))
 	b.append("fills@0", 1, records(0, 100))
@@ -297,6 +304,7 @@ func TestMigrateFromNode(t *testing.T) {
 
 // A node that was offline while names were reused installs a checkpoint and deletes the old data.
 func TestSetReplacedWhileOffline(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	set := func(name string, count int) error { return n.CreatePartitions(b.ctx, name, smallOrders, count, "") }

@@ -119,6 +119,7 @@ func (b *bench) complete(writers []*writer) {
 // TestPowerCuts: all machines lose power at once, in the middle of appends; each disk keeps
 // any part of what it wasn't told to sync. All that was acknowledged is there.
 func TestPowerCuts(t *testing.T) {
+	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
@@ -153,6 +154,7 @@ func TestPowerCuts(t *testing.T) {
 // TestLeaderKilled: the leader goes again and again while three writers append. It stops without
 // a word to the others, and comes back.
 func TestLeaderKilled(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)

@@ -4,25 +4,24 @@ import (
 	"errors"
 	"sync"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
 
 // holdWrites has a node behave as during a long write of its log, until the function that is returned
 // is called.
-func holdWrites(n *Node) (release func()) {
+func holdWrites(t *testing.T, n *Node) (release func()) {
 	e := n.engine
-	e.mu.Lock()
-	for e.writing {
-		e.mu.Unlock()
-		time.Sleep(time.Millisecond)
+	poll.Until(t, "nobody writes", func() bool {
 		e.mu.Lock()
-	}
-	e.writing = true
-	e.mu.Unlock()
+		defer e.mu.Unlock()
+		idle := !e.writing
+		e.writing = true
+		return idle
+	})
 	return sync.OnceFunc(func() {
 		e.mu.Lock()
 		e.writing = false
@@ -50,6 +49,7 @@ func (b *bench) appendAtOnce(n *Node, callers int) chan error {
 
 // TestGather: appends that come during a write share an entry.
 func TestGather(t *testing.T) {
+	t.Parallel()
 	const callers = 32
 	b := newBench(t, 1)
 	n := b.leader()
@@ -61,7 +61,7 @@ func TestGather(t *testing.T) {
 		defer n.engine.mu.Unlock()
 		return n.engine.core.Status().Last
 	}
-	release := holdWrites(n)
+	release := holdWrites(t, n)
 	defer release()
 	before, errs := last(), b.appendAtOnce(n, callers)
 	release()
@@ -77,12 +77,13 @@ func TestGather(t *testing.T) {
 
 // TestGatheredDeposed: appends that wait for a write that doesn't end hear that another node leads.
 func TestGatheredDeposed(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: stream.CapacityDefault}); err != nil {
 		t.Fatal(err)
 	}
-	release := holdWrites(n)
+	release := holdWrites(t, n)
 	defer release()
 	errs := b.appendAtOnce(n, 4)
 	if err := n.Transfer(b.ctx, 0); err != nil {
@@ -98,6 +99,7 @@ func TestGatheredDeposed(t *testing.T) {
 // TestMoot: while entries are on their way nobody is sent a commit index alone, but for a node that may
 // have lost them.
 func TestMoot(t *testing.T) {
+	t.Parallel()
 	app := func(index, commit uint64, entries int) *pb.Message {
 		return &pb.Message{Type: pb.MsgApp.Enum(), Index: new(index), Commit: new(commit), Entries: make([]*pb.Entry, entries)}
 	}

@@ -9,6 +9,7 @@ import (
 )
 
 func TestDivergedNodeIsNotReady(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(*Options) {})
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/stream"
 )
 
@@ -53,7 +54,7 @@ func recoverNode(fsys disk.FS, root string, id *identity) (err error) {
 		return fmt.Errorf("%w: it never had a checkpoint", ErrNoCluster)
 	}
 	log, err := raftlog.Open(fsys, filepath.Join(root, nodeDir, logDir),
-		raftlog.Options{Checkpoint: raftlog.Position{Term: s.Term, Index: s.Index}})
+		raftlog.Options{FileBytes: raftfiles.Bytes(), Checkpoint: raftlog.Position{Term: s.Term, Index: s.Index}})
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 // had, as another cluster: a node of the old one is refused, and readers hear that numbers may be
 // given again.
 func TestRecoverAlone(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)

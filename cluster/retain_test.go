@@ -13,6 +13,7 @@ import (
 // TestRetain: what a policy drops goes on all nodes, also on one that was away; a policy that
 // nodes wouldn't agree about is refused.
 func TestRetain(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -60,6 +61,7 @@ func TestRetain(t *testing.T) {
 // TestRetainTakenOver: a node that was away while a stream was dropped from, and then takes a checkpoint
 // over, drops the same, though the stream lacks nothing.
 func TestRetainTakenOver(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	number := map[string]*uint64{"orders": new(uint64), "fills": new(uint64)}
 	for name := range number {
@@ -93,6 +95,7 @@ func TestRetainTakenOver(t *testing.T) {
 
 // TestRemove: a stream that is removed goes from all nodes, and another one may have its name.
 func TestRemove(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	var files map[string][]byte
 	for range 3 {

@@ -96,6 +96,7 @@ func (e *evolving) wantIdentical() {
 }
 
 func TestSchemaChangesWhileNodesAreDownOrJoin(t *testing.T) {
+	t.Parallel()
 	e := newSteadyBench(t).evolving(segment.Packed)
 	for i := range 3 {
 		e.write(3)
@@ -112,6 +113,7 @@ func TestSchemaChangesWhileNodesAreDownOrJoin(t *testing.T) {
 }
 
 func TestHealFileOfEarlierVersion(t *testing.T) {
+	t.Parallel()
 	b, files := healBench(t, time.Millisecond, segment.Columns)
 	b.alterSchema("orders", addFee)
 	b.ok(b.nodes[1].Barrier(b.ctx))
@@ -126,6 +128,7 @@ func TestHealFileOfEarlierVersion(t *testing.T) {
 }
 
 func TestRetryAcrossSchemaChangeAndFailover(t *testing.T) {
+	t.Parallel()
 	b := newSteadyBench(t)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.append("orders", 1, records(0, 10))
@@ -152,6 +155,7 @@ func TestRetryAcrossSchemaChangeAndFailover(t *testing.T) {
 }
 
 func TestSchemaChangeRefusals(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	b.ok(errors.Join(n.Create(b.ctx, "orders", smallOrders), n.CreatePartitions(b.ctx, "set", smallOrders, 2, "n")))
@@ -171,6 +175,7 @@ func TestSchemaChangeRefusals(t *testing.T) {
 }
 
 func TestSchemaChangeNeedsLevel(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(o *Options) { o.level = state.LevelTiers })
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.is(b.leader().AlterSchema(b.ctx, "orders", addFee), ErrLevel)
@@ -185,6 +190,7 @@ func TestSchemaChangeNeedsLevel(t *testing.T) {
 }
 
 func TestSchemaChangeOfSet(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	b.ok(n.CreatePartitions(b.ctx, "set", smallOrders, 2, "n"))
@@ -226,6 +232,7 @@ func TestSchemaChangeOfSet(t *testing.T) {
 
 // A backup of a running node and one of a stopped node both make a new cluster with all versions.
 func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
+	t.Parallel()
 	e := newBench(t, 1).evolving(segment.Columns)
 	running, root := t.TempDir(), t.TempDir()
 	for range 3 {
@@ -252,6 +259,7 @@ func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
 }
 
 func TestTierOfAlteredReplica(t *testing.T) {
+	t.Parallel()
 	e := newBenchWith(t, 1, nil, withTier).evolving(segment.Columns)
 	s := tier.Settings{URL: e.dirBucket().URL, TailSeconds: 5}
 	e.ok(e.leader().SetTier(e.ctx, "orders", s.String()))
@@ -271,6 +279,7 @@ func TestTierOfAlteredReplica(t *testing.T) {
 }
 
 func TestSchemaChangeOfCompactedStream(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n, o := b.leader(), smallOrders
 	o.Compaction.Key = "n"

@@ -11,6 +11,7 @@ import (
 
 // TestCount: a batch has as many records as its sender counts.
 func TestCount(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
@@ -24,6 +25,7 @@ func TestCount(t *testing.T) {
 
 // TestQuestionLimits: what another node asks, and what it wants logged, is bounded.
 func TestQuestionLimits(t *testing.T) {
+	t.Parallel()
 	member := state.Member{Address: "127.0.0.1:1", Token: "x"}
 	long := member
 	long.Service = strings.Repeat("x", nameMax+1)

@@ -50,6 +50,7 @@ func (b *bench) appendAs(n *Node, instance byte, number uint64) error {
 }
 
 func TestTakeoverIsFinal(t *testing.T) {
+	t.Parallel()
 	b := sessionBench(t, state.LevelMax)
 	b.untilLeader(func(n *Node) error { return b.appendAs(n, 1, 1) })
 	var old []*Session // the old instance is connected to every node
@@ -94,6 +95,7 @@ func TestTakeoverIsFinal(t *testing.T) {
 }
 
 func TestSessionExcludesOthersOnEveryNode(t *testing.T) {
+	t.Parallel()
 	b := sessionBench(t, state.LevelMax)
 	first, err := b.session(b.nodes[1], 1, false)
 	b.is(err, nil)
@@ -129,6 +131,7 @@ func TestSessionExcludesOthersOnEveryNode(t *testing.T) {
 }
 
 func TestTakeoverBelowSessionLevel(t *testing.T) {
+	t.Parallel()
 	b := sessionBench(t, state.LevelSets)
 	for _, n := range b.nodes {
 		before := n.Leader()
@@ -167,6 +170,7 @@ func TestTakeoverBelowSessionLevel(t *testing.T) {
 }
 
 func TestTakeoverFencesSessionFromBeforeUpgrade(t *testing.T) {
+	t.Parallel()
 	b := sessionBench(t, state.LevelSets)
 	b.o.level = state.LevelMax
 	for i := range b.nodes {
@@ -192,6 +196,7 @@ func TestTakeoverFencesSessionFromBeforeUpgrade(t *testing.T) {
 }
 
 func TestFencedSessionDoesNotExcludeNewProducer(t *testing.T) {
+	t.Parallel()
 	b := sessionBench(t, state.LevelMax)
 	_, err := b.session(b.nodes[0], 1, false)
 	b.is(err, nil)

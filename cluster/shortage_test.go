@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A follower cannot open its evidence while the leader signs. It waits, and neither raises an alarm nor replaces
@@ -85,7 +86,7 @@ func TestChangesWaitForDescriptors(t *testing.T) {
 			t.Parallel()
 			b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
 			const opensMax = 60
-			for allowed := range int64(opensMax) {
+			for allowed := int64(0); allowed < opensMax; allowed += longtest.Short[int64](4, 1) {
 				if opens := changeStarved(b, 0b11<<allowed, change); opens <= allowed {
 					return
 				}

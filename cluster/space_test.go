@@ -17,6 +17,7 @@ import (
 // TestFull: the node that leads runs full, and another one leads; all do, and appends are refused, but
 // not what makes room; then they go on. A disk without any room is no node's end either.
 func TestFull(t *testing.T) {
+	t.Parallel()
 	const reserve, size = 64 << 20, 1 << 30
 	disks := []*sim.Disk{sim.New(), sim.New(), sim.New()}
 	b := newBenchOn(t, 3, disks)
@@ -107,6 +108,7 @@ func (b *bench) outOfSpace(i int, fill func(i int, left int64), room func()) {
 
 // TestFullWhileTakingOver: an engine that ends while its checkpoint waits for room isn't the node's end.
 func TestFullWhileTakingOver(t *testing.T) {
+	t.Parallel()
 	const size = 1 << 30
 	d := sim.New()
 	d.SetCapacity(size)
@@ -138,6 +140,7 @@ func TestFullWhileTakingOver(t *testing.T) {
 
 // TestPersistAlone: RecoverAlone, which has no running node, waits for room, too.
 func TestPersistAlone(t *testing.T) {
+	t.Parallel()
 	d := sim.New()
 	d.SetCapacity(0)
 	e := &engine{n: &Node{fsys: d.FS(), root: "/"}, store: replica.New(d.FS(), "/", stream.OpenOptions{})}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
 
@@ -67,13 +68,7 @@ func speedNodes(b *testing.B) []*Node {
 		b.Cleanup(func() { _ = n.Close() })
 		nodes = append(nodes, n)
 	}
-	for len(nodes[0].members().Conf.Voters) < 3 {
-		select {
-		case <-b.Context().Done():
-			b.Fatal("the nodes don't all vote")
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+	poll.Until(b, "all vote", func() bool { return len(nodes[0].members().Conf.Voters) == 3 })
 	if err := nodes[0].Create(b.Context(), "orders", StreamOptions{Schema: orders, Capacity: stream.CapacityDefault}); err != nil {
 		b.Fatal(err)
 	}

@@ -20,6 +20,7 @@ func skipIfCaseIsIgnored(t *testing.T) {
 
 // Only the third node ignores case. The leader refuses for it, also while it is down.
 func TestNamesThatDifferInCase(t *testing.T) {
+	t.Parallel()
 	skipIfCaseIsIgnored(t)
 	b := newBench(t, 2)
 	b.ignoresCase = map[int]bool{2: true}
@@ -55,6 +56,7 @@ func TestNamesThatDifferInCase(t *testing.T) {
 
 // A node that was down has the files of the old spelling, and gets the new one from a checkpoint.
 func TestNameIsReusedInAnotherCase(t *testing.T) {
+	t.Parallel()
 	skipIfCaseIsIgnored(t)
 	b := newBench(t, 2)
 	b.ignoresCase = map[int]bool{2: true}
@@ -78,6 +80,7 @@ func TestNameIsReusedInAnotherCase(t *testing.T) {
 }
 
 func TestBothSpellingsWhereCaseCounts(t *testing.T) {
+	t.Parallel()
 	skipIfCaseIsIgnored(t)
 	b := newBench(t, 1)
 	n := b.leader()

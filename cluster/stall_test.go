@@ -59,6 +59,7 @@ func TestFullFollowerFailsClientsAndShowsInStatus(t *testing.T) {
 }
 
 func TestAppliedIsUnknownUnlessANodeSaysIt(t *testing.T) {
+	t.Parallel()
 	var a appliedBy
 	a.set(2, 7, new(uint64(40)))
 	if now, later := a.get(2, 7), a.get(2, 8); now == nil || *now != 40 || later != nil {

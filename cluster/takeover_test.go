@@ -26,6 +26,7 @@ func (b *bench) fill(name string, next int, number *uint64, batches int) int {
 // TestTakeOver: a node that was away while the others' logs were cut, and one that is new, fetch
 // the files that they lack, and those only.
 func TestTakeOver(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -55,6 +56,7 @@ func TestTakeOver(t *testing.T) {
 // TestTakeOverRenewed: a stream was removed while a node was away, and another one has its name. One that
 // is older went on, and is to be fetched, too.
 func TestTakeOverRenewed(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	create := func(name string) {
 		t.Helper()
@@ -114,6 +116,7 @@ func modTimes(t *testing.T, dir string) map[string]time.Time {
 
 // TestRepair: a node whose files are gone or damaged gets them from the others when it is opened.
 func TestRepair(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	for _, name := range []string{"one", "two", "three"} {
 		if err := b.leader().Create(b.ctx, name, StreamOptions{Schema: orders, Capacity: 64}); err != nil {
@@ -155,6 +158,7 @@ func TestRepair(t *testing.T) {
 // TestRepairRemoved: a stream is damaged here while it is removed elsewhere, and another one gets its
 // name. No node has what the old one lacks any more.
 func TestRepairRemoved(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	create := func(name string) {
 		t.Helper()
@@ -193,6 +197,7 @@ func TestRepairRemoved(t *testing.T) {
 // TestCuts: a node stops that has to repair the same stream again and again, and not one that finds
 // damage in many streams at once, or now and then over months.
 func TestCuts(t *testing.T) {
+	t.Parallel()
 	var c cuts
 	now := time.Now()
 	for i := range 10 * cutsMax {
@@ -213,6 +218,7 @@ func TestCuts(t *testing.T) {
 // TestOthersStream: somebody made a stream of his own in a node's directory. The cluster's gets the name,
 // also on a node that was away then, and his is kept under another one.
 func TestOthersStream(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	own := func(i int, name string) {
 		t.Helper()

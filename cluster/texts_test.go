@@ -15,6 +15,7 @@ import (
 // TestLearn: a text gets one number, whoever asks for it, at whichever node, and keeps it through a
 // failover, a replay, at a node that begins with a checkpoint, and in a backup.
 func TestLearn(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.CheckpointBytes = 4 << 10 })
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -98,6 +99,7 @@ func TestLearn(t *testing.T) {
 
 // TestLearnRefused: what can't be a text gets no number, nor do those that came with it.
 func TestLearnRefused(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {

@@ -28,6 +28,7 @@ func (b *bench) shippedOrders() tier.Settings {
 }
 
 func TestTierAdoptionKeepsTheRecoveryPoint(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.shippedOrders()
 	b.stop(0)
@@ -42,6 +43,7 @@ func TestTierAdoptionKeepsTheRecoveryPoint(t *testing.T) {
 
 // Retention deletes the records of the bucket's tail while the tier is off.
 func TestTierResumesAfterAGap(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.shippedOrders()
 	b.ok(b.leader().SetTier(b.ctx, "orders", ""))
@@ -81,6 +83,7 @@ func (b unmountedBucket) Check(ctx context.Context, t tierapi.Target) error {
 }
 
 func TestTierKeepsWhatOnlyTheLeaderReaches(t *testing.T) {
+	t.Parallel()
 	u := unmounted{mounted: new(atomic.Bool), empty: tier.Settings{URL: "file://" + t.TempDir()}}
 	b := newBenchWith(t, 3, nil, func(o *Options) {
 		withTier(o)
@@ -118,6 +121,7 @@ func TestTierKeepsWhatOnlyTheLeaderReaches(t *testing.T) {
 
 // The first attempt to take the bucket over from the adopted stream fails after it has read the root.
 func TestTierTakeOverIsRetried(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 0, nil, withTier)
 	dir, s := filepath.Join(b.root, "node0", "orders"), b.dirBucket()
 	st, err := stream.Create(dir, stream.Options{Schema: orders, Capacity: 64, Tier: tier.Attend(tier.Options{})})
@@ -147,6 +151,7 @@ func TestTierTakeOverIsRetried(t *testing.T) {
 }
 
 func TestTierUploadReplacesACorruptFile(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.append("orders", 1, records(0, 100))

@@ -80,20 +80,20 @@ func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
 	if err := j.e.health.diverged(j.l.number); err != nil {
 		return c, fmt.Errorf("%s: %w", j.l.name, err)
 	}
-	c.Agreed = (&poll{j: j}).agreed
+	c.Agreed = (&quorumPoll{j: j}).agreed
 	c.Snapshot, err = st.Snapshot()
 	return c, err
 }
 
-// A poll finds out whether a quorum has this node's sealed files.
-type poll struct {
+// A quorumPoll finds out whether a quorum has this node's sealed files.
+type quorumPoll struct {
 	j         *tierJob
 	manifests map[uint64]replica.Manifest // by voter; fetched at most once
 }
 
 // agreed uses the checksums in the log. The state keeps a bounded number of them, so for a file
 // that a quorum has reported and the state has forgotten, it asks the voters.
-func (p *poll) agreed(ctx context.Context, h segment.Header) bool {
+func (p *quorumPoll) agreed(ctx context.Context, h segment.Header) bool {
 	var (
 		sum      uint64
 		known    bool
@@ -121,7 +121,7 @@ func (p *poll) agreed(ctx context.Context, h segment.Header) bool {
 	return same > len(voters)/2
 }
 
-func (p *poll) has(ctx context.Context, node uint64, h segment.Header) bool {
+func (p *quorumPoll) has(ctx context.Context, node uint64, h segment.Header) bool {
 	n := p.j.owner.node
 	if node == n.ID() {
 		return true

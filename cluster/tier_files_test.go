@@ -10,6 +10,7 @@ import (
 )
 
 func TestTierTailTakesChangesWithoutRecords(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.dirBucket()
 	s.TailSeconds = 5
@@ -46,6 +47,7 @@ func TestTierTailTakesChangesWithoutRecords(t *testing.T) {
 }
 
 func TestTierRequestNeedsNoLocalStream(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[0], "absent"), TierRequest{Action: AdoptTier})
 	b.is(err, stream.ErrNotFound) // the leader's answer

@@ -10,6 +10,7 @@ import (
 )
 
 func TestTierHealStaysBehindTheLog(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	away := b.learner()
 	b.tieredOrders(b.dirBucket())

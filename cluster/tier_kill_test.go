@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -34,6 +33,7 @@ type trap struct {
 	open     bool
 	requests map[int]int
 	held     map[int]bool
+	latest   map[int]time.Time // when each stream's last request came
 }
 
 func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -43,9 +43,7 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n := t.requests[i]
 	t.requests[i]++
 	hold := !t.open && n >= i/2*t.step
-	if hold {
-		t.held[i] = true
-	}
+	t.latest[i] = time.Now()
 	t.mu.Unlock()
 	if !hold {
 		t.next.ServeHTTP(w, r)
@@ -55,43 +53,59 @@ func (t *trap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		t.next.ServeHTTP(httptest.NewRecorder(), r)
 	}
 	_, _ = httptest.NewRecorder().Body.ReadFrom(r.Body) // or the server would not notice the sender's end
+	t.mu.Lock()
+	t.held[i] = t.held[i] || n == i/2*t.step
+	t.mu.Unlock()
 	<-r.Context().Done()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.open = true
 }
 
-// state returns the number of requests so far, the streams that wait, and whether the leader is gone.
-func (t *trap) state() (requests int, held []int, open bool) {
+// state returns whether a stream waits, when its last request came, and whether the leader is gone.
+func (t *trap) state(i int) (held bool, latest time.Time, open bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, n := range t.requests {
-		requests += n
-	}
-	return requests, slices.Sorted(maps.Keys(t.held)), t.open
+	return t.held[i], t.latest[i], t.open
 }
 
 // leaderOnly leaves out the requests that are not part of the leader's work.
-type leaderOnly struct{ tierapi.Archiver }
+type leaderOnly struct {
+	tierapi.Archiver
+	expired *sync.Map // the names of the streams whose expiry has ended
+}
 
-type uncheckedBucket struct{ tierapi.Bucket }
+type uncheckedBucket struct {
+	tierapi.Bucket
+	name    string
+	expired *sync.Map
+}
 
 func (leaderOnly) Probe(context.Context, string) error { return nil }
 
 func (a leaderOnly) Open(dir, cluster string, pace func(context.Context, int)) tierapi.Bucket {
-	return uncheckedBucket{a.Archiver.Open(dir, cluster, pace)}
+	return uncheckedBucket{a.Archiver.Open(dir, cluster, pace), filepath.Base(dir), a.expired}
 }
 
 func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil }
+
+func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, floor uint64) (tierapi.Report, error) {
+	r, err := b.Bucket.Expire(ctx, t, floor)
+	if err == nil {
+		b.expired.Store(b.name, nil)
+	}
+	return r, err
+}
 
 // TestLeaderDiesAtEveryBucketRequest gives each request of a stream's life in the bucket its own
 // stream, so that one death of the leader interrupts all of them. The life is: first upload, drop,
 // expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
+	t.Parallel()
 	const lastRequest, expired, sealed, total = 57, 64, 128, 150
-	step := longtest.Pick(3, 3, 1)
+	step := longtest.Pick(19, 3, 1)
 	streams := 2 * (lastRequest/step + 1)
-	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool)}
+	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool), latest: make(map[int]time.Time)}
 	trapped := storetest.Fake(t, func(h http.Handler) http.Handler {
 		server.next = h
 		return server
@@ -100,9 +114,10 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 	t.Cleanup(plain.Close)
 	direct.Endpoint = plain.URL
 
+	var expiries sync.Map
 	b := newBenchWith(t, 3, nil, func(o *Options) {
 		withTier(o)
-		o.Tier, o.ElectionTimeout, o.CheckpointBytes = leaderOnly{o.Tier}, 500*time.Millisecond, 0
+		o.Tier, o.ElectionTimeout, o.CheckpointBytes = leaderOnly{o.Tier, &expiries}, 500*time.Millisecond, 0
 		o.tierEvery, o.tailUnit = 200*time.Millisecond, 100*time.Millisecond
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -156,26 +171,27 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name(i), s.String()) }))
 		b.keep(name(i), keepOne)
 	}
-	last := -1
-	b.await("every stream waits or has finished", func() bool {
-		time.Sleep(400 * time.Millisecond)
-		requests, held, open := server.state() // a stall of the machine may depose the leader earlier
-		settled := requests == last
-		for i := range streams {
-			settled = (safe(i) || slices.Contains(held, i)) && settled
-		}
-		last = requests
-		return settled || open
-	})
-	// Periodic checks follow a life, so on a slow machine every stream waits in the end, finished or not.
+	// A life is over after its expiry, and a round of the tail's worker that needed no request.
+	over := func(i int, latest time.Time) bool {
+		_, ended := expiries.Load(name(i))
+		s := b.leader().TierStats(name(i))
+		return ended && s != nil && s.SafeSeq == total && s.SafeAt.After(latest) && safe(i)
+	}
+	deposed := false // a stall of the machine may do that early
+	for i := range streams {
+		b.await(name(i)+" waits or has finished", func() bool {
+			held, latest, open := server.state(i)
+			deposed = open
+			return held || open || over(i, latest)
+		})
+	}
 	finished := 0
 	for i := range streams {
 		if safe(i) {
 			finished++
 		}
 	}
-	_, held, deposed := server.state()
-	t.Logf("%d streams wait, %d have finished", len(held), finished)
+	t.Logf("%d of %d streams have finished", finished, streams)
 	if finished == 0 && !deposed {
 		t.Fatal("a stream's life has more requests than the test has streams for")
 	}

@@ -18,6 +18,7 @@ func (b *bench) unmount(dir string) (mount func()) {
 }
 
 func TestTierWaitsForItsShare(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -45,6 +46,7 @@ func TestTierWaitsForItsShare(t *testing.T) {
 }
 
 func TestTierStartsAfreshOnRequest(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -59,6 +61,7 @@ func TestTierStartsAfreshOnRequest(t *testing.T) {
 }
 
 func TestBackupNoticesAnEmptyDestination(t *testing.T) {
+	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()
 	for i, want := range []bool{false, false, true} {

@@ -7,6 +7,7 @@ import (
 )
 
 func TestPacer(t *testing.T) {
+	t.Parallel()
 	const chunk, step = 1 << 16, time.Millisecond
 	for _, c := range []struct {
 		name           string

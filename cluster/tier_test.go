@@ -102,6 +102,7 @@ func (b *bench) restore(s tier.Settings, dir string) tier.RestoreReport {
 }
 
 func TestTierServesHistoryOnEveryNode(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -131,6 +132,7 @@ func TestTierServesHistoryOnEveryNode(t *testing.T) {
 }
 
 func TestTierOutageKeepsRecords(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -157,6 +159,7 @@ func TestTierOutageKeepsRecords(t *testing.T) {
 
 // An empty bucket under the same URL, such as a path that is not mounted on this node, is not started afresh.
 func TestTierRefusesAnEmptyBucket(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -173,6 +176,7 @@ func TestTierRefusesAnEmptyBucket(t *testing.T) {
 }
 
 func TestTierRestoreToNewCluster(t *testing.T) {
+	t.Parallel()
 	old := newBenchWith(t, 1, nil, withTier)
 	s := old.dirBucket()
 	s.TailSeconds = 5
@@ -208,6 +212,7 @@ func TestTierRestoreToNewCluster(t *testing.T) {
 }
 
 func TestTierRecoverAlone(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	b.tieredOrders(b.dirBucket())
 	b.awaitStats(b.nodes[2], "it is uploaded", func(s stream.TierStats) bool { return s.EndSeq == 192 })
@@ -232,6 +237,7 @@ func TestTierRecoverAlone(t *testing.T) {
 }
 
 func TestTierOfAnAdoptedStream(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 0, nil, withTier)
 	dir, s := filepath.Join(b.root, "node0", "orders"), b.dirBucket()
 	st, err := stream.Create(dir, stream.Options{Schema: orders, Capacity: 64, Tier: tier.Attend(tier.Options{})})
@@ -266,6 +272,7 @@ func TestTierOfAnAdoptedStream(t *testing.T) {
 }
 
 func TestTierOfASet(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s, follower := b.dirBucket(), b.learner()
 	n := b.leader()
@@ -307,6 +314,7 @@ func (b *bench) job(n *Node) *tierJob {
 
 // A leader that was paused resumes with the state and the settings that it had before.
 func TestTierIgnoresAPausedLeader(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)
@@ -357,6 +365,7 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 
 // Deleted and archived ranges keep their reasons, whatever the settings are when a node applies them.
 func TestTierDropsKeepTheirReason(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	away := b.learner()
 	n := b.leader()
@@ -393,6 +402,7 @@ func TestTierDropsKeepTheirReason(t *testing.T) {
 }
 
 func TestTierRefusals(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(o *Options) {
 		withTier(o)
 		o.level = state.LevelSessions
@@ -442,6 +452,7 @@ func TestTierRefusals(t *testing.T) {
 }
 
 func TestTierNeedsAQuorumOfChecksums(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	b.tieredOrders(b.dirBucket())
 	for _, n := range b.nodes {
@@ -452,7 +463,7 @@ func TestTierNeedsAQuorumOfChecksums(t *testing.T) {
 	other := h
 	other.CRC++
 	check := func(ctx context.Context) []bool {
-		p := poll{j: j}
+		p := quorumPoll{j: j}
 		return []bool{p.agreed(ctx, h), p.agreed(ctx, other)}
 	}
 	b.equal(check(b.ctx), []bool{true, false})
@@ -473,6 +484,7 @@ func TestTierNeedsAQuorumOfChecksums(t *testing.T) {
 }
 
 func TestTierRepairsALostRoot(t *testing.T) {
+	t.Parallel()
 	for _, lost := range []string{"root/*", "*"} {
 		b := newBenchWith(t, 1, nil, withTier)
 		s, follower := b.dirBucket(), b.learner()
@@ -503,6 +515,7 @@ func TestTierRepairsALostRoot(t *testing.T) {
 
 // A piece of the tail has an older dictionary than the root that was committed after it.
 func TestTierTailKeepsTheNewestDictionary(t *testing.T) {
+	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.dirBucket()
 	b.tieredOrders(s)

@@ -70,6 +70,7 @@ func (l *logText) has(text string) bool {
 func (l *logText) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
 func TestTLSFailuresAreReported(t *testing.T) {
+	t.Parallel()
 	ca := issue(t, nil, nil)
 	good := trusting(issue(t, ca, nil), ca)
 	with := func(change func(*x509.Certificate)) *tls.Config { return trusting(issue(t, ca, change), ca) }
@@ -124,6 +125,7 @@ func TestTLSFailuresAreReported(t *testing.T) {
 }
 
 func TestAuthorityRotates(t *testing.T) {
+	t.Parallel()
 	old := issue(t, nil, nil)
 	next := issue(t, nil, func(c *x509.Certificate) { c.NotAfter = time.Now().Add(30 * time.Minute) })
 	before, after := issue(t, old, nil), issue(t, next, nil)
@@ -145,6 +147,7 @@ func TestAuthorityRotates(t *testing.T) {
 }
 
 func TestLogIsRateLimited(t *testing.T) {
+	t.Parallel()
 	var v events
 	logged := 0
 	for range 3 {
@@ -160,6 +163,7 @@ func TestLogIsRateLimited(t *testing.T) {
 }
 
 func TestJoinWithSeparateServerCertificate(t *testing.T) {
+	t.Parallel()
 	ca := issue(t, nil, nil)
 	server := trusting(issue(t, ca, nil), ca)
 	b := newBenchWith(t, 1, nil, func(o *Options) { o.TLS = server })

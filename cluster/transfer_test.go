@@ -11,6 +11,7 @@ import (
 
 // TestTransferToItself: a node that leads already is no error, as the question may come twice.
 func TestTransferToItself(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()
 	if err := n.Transfer(b.ctx, n.id.Node); err != nil {
@@ -24,6 +25,7 @@ func TestTransferToItself(t *testing.T) {
 // TestTransferPastTheDead: the node that was to lead dies. Whoever asked for it hears so, and one who
 // doesn't mind gets another one.
 func TestTransferPastTheDead(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	first := b.leader()
 	var others []int
@@ -48,6 +50,7 @@ func TestTransferPastTheDead(t *testing.T) {
 // TestTransferHoldsAppends: while one node hands over to the next, appends hear of the new leader,
 // and of no other trouble.
 func TestTransferHoldsAppends(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
 		t.Fatal(err)
@@ -77,6 +80,7 @@ func TestTransferHoldsAppends(t *testing.T) {
 
 // TestHandover: appends that arrive while another node is to lead wait, and hear then which one does.
 func TestHandover(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -112,6 +116,7 @@ func TestHandover(t *testing.T) {
 
 // TestDrain: a node is let go only if the others can do without it, and it doesn't lead then.
 func TestDrain(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	old := b.leader()
 	if err := old.Drain(b.ctx, old.id.Node); err != nil || b.leader() == old {
@@ -133,6 +138,7 @@ func TestDrain(t *testing.T) {
 // TestTransferAlone: the last node that is up hears at once that nobody can take its place, and not when
 // its patience ends.
 func TestTransferAlone(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	last := b.leader()
 	for i, n := range b.nodes {

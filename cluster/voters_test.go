@@ -33,6 +33,7 @@ func (b *bench) voters() []uint64 { return b.leader().members().Conf.Voters }
 // TestSetVoters: three nodes become five, and three others are left of them, each in one step while
 // appends go on. Those that left stop, and say why.
 func TestSetVoters(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -65,6 +66,7 @@ func TestSetVoters(t *testing.T) {
 
 // TestReplace: a node that joins in the place of a lost one votes when that doesn't any more.
 func TestReplace(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -85,6 +87,7 @@ func TestReplace(t *testing.T) {
 // TestVotersInterrupted: all nodes are killed at each point of a change of the voters, or the one that
 // leads is: the change is finished, or has never been, and nothing is lost.
 func TestVotersInterrupted(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)

@@ -8,16 +8,14 @@ import (
 	"testing"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestGroup: three nodes over a bad network, which are cut off from power now and then, apply
 // one sequence of entries, in which is all that was acknowledged.
 func TestGroup(t *testing.T) {
-	seeds := uint64(12)
-	if testing.Short() {
-		seeds = 3
-	}
-	for seed := range seeds {
+	for seed := range longtest.Short[uint64](3, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := newGroup(t, seed, 3)
 			g.join()

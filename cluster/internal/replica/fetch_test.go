@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -153,7 +154,7 @@ func TestFetchInVain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for old := 2; old < len(log); old++ { // entries that the node has carried out
+	for old := 2; old < len(log); old += longtest.Short(4, 1) { // entries that the node has carried out
 		for newer := old + 1; newer <= len(log); newer++ { // and those that the other one had
 			node, checkpoint := newPeer(t, log[:old])
 			other, s := newPeer(t, log[:newer])

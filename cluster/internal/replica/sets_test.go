@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -18,6 +19,7 @@ import (
 // TestSetPowerCuts cuts power at every operation of a set's creation and removal. A layout never
 // lists a missing partition, and repeating the step completes it.
 func TestSetPowerCuts(t *testing.T) {
+	longtest.Sequential(t)
 	sch, err := schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.I64})
 	if err != nil {
 		t.Fatal(err)

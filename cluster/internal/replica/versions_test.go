@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -150,7 +151,7 @@ func TestPowerLossDuringSchemaChange(t *testing.T) {
 
 // The other node may be past the checkpoint, and the node may restart from its old checkpoint or the new one.
 func TestFetchAcrossSchemaChanges(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range longtest.Short[uint64](8, 60) {
 		e := newEvolution(t, seed)
 		old := 1 + e.rng.IntN(len(e.log)-1)
 		counts := old + 1 + e.rng.IntN(len(e.log)-old)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A question is an append of a batch, perhaps at a record's number only, or a read of how many
@@ -67,6 +69,7 @@ var streams = porcupine.NondeterministicModel{
 // TestLinearizable: what clients hear, of appends anywhere, of appends at a number and of reads,
 // is what one machine could have answered in some order that agrees with the clock.
 func TestLinearizable(t *testing.T) {
+	longtest.Sequential(t)
 	calls, refused := 0, 0
 	for seed := *first; seed < *first+uint64(max(12, *runs/10)); seed++ {
 		w := newWorld(t, seed, noBug)

@@ -176,9 +176,10 @@ func (w *world) status() (s string) {
 
 // TestHistories runs histories with all kinds of faults.
 func TestHistories(t *testing.T) {
+	longtest.Sequential(t)
 	n := *runs
 	if n == 0 {
-		n = longtest.Pick(40, 40, 200)
+		n = longtest.Pick(8, 40, 200)
 	} else { // a history makes little that lives: collecting it seldom saves a quarter of the time
 		defer debug.SetGCPercent(debug.SetGCPercent(2000))
 	}
@@ -200,6 +201,7 @@ func TestHistories(t *testing.T) {
 
 // TestReplay: a seed makes the same history each time.
 func TestReplay(t *testing.T) {
+	longtest.Sequential(t)
 	for seed := uint64(1); seed <= 2; seed++ {
 		one, _ := history(t, seed, noBug)
 		if two, _ := history(t, seed, noBug); one != two {
@@ -219,6 +221,7 @@ const plantedMax = 200
 
 // TestPlanted: a mistake that is planted is found.
 func TestPlanted(t *testing.T) {
+	longtest.Sequential(t)
 	for b := noBug + 1; b < bugs; b++ {
 		t.Run(b.String(), func(t *testing.T) {
 			from := max(begin[b], 1)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // An end is a node's transport, and what arrived at it.
@@ -197,18 +199,19 @@ func TestBack(t *testing.T) {
 	}
 	two := start(t, Identity{Cluster: "c", Node: 2}, 0)
 	one.SetPeer(2, two.address)
-	for len(failed) < cap(failed) {
-		time.Sleep(time.Millisecond)
-	}
+	poll.Until(t, "two attempts have failed", func() bool { return len(failed) == cap(failed) })
 	two.SetPeer(1, one.address)
-	for i := uint64(0); ; i++ { // what was sent while it was away may be lost
-		one.Send(message(1, 2, pb.MsgApp, i))
+	index := uint64(0)
+	poll.Until(t, "a message arrives", func() bool { // what was sent while it was away may be lost
+		one.Send(message(1, 2, pb.MsgApp, index))
+		index++
 		select {
 		case <-two.arrived:
-			return
-		case <-time.After(5 * time.Millisecond):
+			return true
+		default:
+			return false
 		}
-	}
+	})
 }
 
 // TestCut: pieces have all frames' bytes in order, and none is longer than it may be.
