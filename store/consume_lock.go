@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -29,6 +30,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 			return parts, err
 		}
 		c.unlock()
+		wait.NoteStandby(ctx)
 		if pause == standbyPollMax { // by then a server has freed the name of a loop that has ended
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}

@@ -160,3 +160,18 @@ func Spinning(ctx context.Context) context.Context { return context.WithValue(ct
 
 // Spins reports whether ctx comes from Spinning.
 func Spins(ctx context.Context) bool { return ctx.Value(spinKey{}) != nil }
+
+type standbyKey struct{}
+
+// OnStandby returns a context under which a consumer's loop calls refused whenever it finds that another loop holds
+// its name. Tests wait for that to know that a standby receives nothing.
+func OnStandby(ctx context.Context, refused func()) context.Context {
+	return context.WithValue(ctx, standbyKey{}, refused)
+}
+
+// NoteStandby calls the function that OnStandby has put in ctx, if any.
+func NoteStandby(ctx context.Context) {
+	if refused, ok := ctx.Value(standbyKey{}).(func()); ok {
+		refused()
+	}
+}

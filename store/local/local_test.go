@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
@@ -33,6 +34,7 @@ func goList(t *testing.T, args ...string) []string {
 
 // go mod tidy downloads what a program's packages import, and what the tests of those packages import.
 func TestLightModules(t *testing.T) {
+	longtest.Sequential(t)
 	allowed := []string{"example.com/ledger", "github.com/edsrzf/mmap-go", "github.com/go-json-experiment/json",
 		"github.com/klauspost/crc32", "golang.org/x/mod", "golang.org/x/sys", "golang.org/x/text",
 		"github.com/transparency-dev/merkle", "pgregory.net/rapid"} // the last two only for tests
@@ -45,6 +47,7 @@ func TestLightModules(t *testing.T) {
 }
 
 func TestLightProgram(t *testing.T) {
+	longtest.SlowSequential(t)
 	program := filepath.Join(t.TempDir(), "program")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./testdata/program")
 	if out, err := build.CombinedOutput(); err != nil {

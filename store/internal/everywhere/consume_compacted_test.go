@@ -214,6 +214,9 @@ func restartAtRandom(x *table, read mirror) {
 	got, restart, fresh := map[uint64]uint64{}, false, true
 	refused, compared := 0, 0
 	for round := range 60 {
+		if testing.Short() && refused > 0 && compared > 0 {
+			break
+		}
 		for range x.rng.IntN(3) {
 			x.churn(x.rng.IntN(2) == 0)
 			purge = x.compact()

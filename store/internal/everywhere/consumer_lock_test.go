@@ -12,9 +12,12 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -24,6 +27,7 @@ import (
 const consumerKinds = "directory server cluster"
 
 func TestConsumerStandbyTakesOver(t *testing.T) {
+	t.Parallel()
 	for _, partitions := range []int{0, 2} {
 		t.Run(fmt.Sprint(partitions), func(t *testing.T) {
 			t.Parallel()
@@ -44,6 +48,7 @@ func TestConsumerStandbyTakesOver(t *testing.T) {
 }
 
 func TestConsumerRestartWaitsForName(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, consumerKinds, 0, func(t *testing.T, s *consumerSite) {
 		s.add(0)
 		s.add(1)
@@ -61,6 +66,7 @@ func TestConsumerRestartWaitsForName(t *testing.T) {
 
 // An operator needs no lock, and a loop that follows a reset does not yield to its standby.
 func TestConsumerKeepsNameAfterReset(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, consumerKinds, 0, func(t *testing.T, s *consumerSite) {
 		s.fill(0, 5)
 		first := s.loop(s.program("s").Typed, store.ConsumeOptions{})
@@ -76,6 +82,7 @@ func TestConsumerKeepsNameAfterReset(t *testing.T) {
 }
 
 func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, consumerKinds, 2, func(t *testing.T, s *consumerSite) {
 		s.add(0)
 		for range 2 { // the first round ends with a break
@@ -90,7 +97,7 @@ func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
 		if _, err := consumerFirst(s.fixture, store.ConsumeOptions{Where: "missing > 1"}); err == nil {
 			t.Error("an unknown field was accepted")
 		}
-		for i := range 100 { // some end while a request for the name is under way
+		for i := 0; i < 100; i += longtest.Short(5, 1) { // some end while a request for the name is under way
 			ctx, cancel := context.WithTimeout(s.ctx, time.Duration(i)*20*time.Microsecond)
 			for range s.Consume(ctx, "c", store.ConsumeOptions{}) {
 				break
@@ -102,6 +109,7 @@ func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
 }
 
 func TestConsumerOfSetExcludesPartition(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, consumerKinds, 2, func(t *testing.T, s *consumerSite) {
 		parts := must(s.Parts(s.ctx))
 		keys := map[int]int{} // a record of each partition
@@ -128,7 +136,7 @@ func TestConsumerOfSetExcludesPartition(t *testing.T) {
 		s.add(100)
 		set.proceed()
 		freed := must(parts[0].Consumer(s.ctx, "c"))
-		s.until(func() bool {
+		poll.Until(s.t, "partition 0 is free", func() bool {
 			defer freed.Unlock()
 			return freed.Lock(s.ctx) == nil
 		})
@@ -141,6 +149,7 @@ func TestConsumerOfSetExcludesPartition(t *testing.T) {
 }
 
 func TestConsumerExcludesPackageStream(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "directory server", 0, func(t *testing.T, s *consumerSite) {
 		s.add(0)
 		dir := filepath.Join(s.root, "s")
@@ -160,6 +169,7 @@ func TestConsumerExcludesPackageStream(t *testing.T) {
 }
 
 func TestConsumerInServersProcess(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "server cluster", 0, func(_ *testing.T, s *consumerSite) {
 		s.add(0)
 		remote := s.loop(s.ticks, store.ConsumeOptions{})
@@ -176,6 +186,7 @@ func TestConsumerInServersProcess(t *testing.T) {
 }
 
 func TestConsumerKilled(t *testing.T) {
+	t.Parallel()
 	if location := os.Getenv("CONSUMER_LOCATION"); location != "" {
 		db := must(connect.Open(t.Context(), location, connect.Options{Client: client.Options{Token: "secret"}}))
 		for _, err := range must(db.Open(t.Context(), "s", store.OpenOptions{})).Consume(t.Context(), "c",
@@ -204,18 +215,19 @@ func TestConsumerKilled(t *testing.T) {
 }
 
 func TestConsumerSlowKeepsNameAndSilentLosesIt(t *testing.T) {
-	t.Parallel()
-	s := newConsumerSite(t, "server", 0, server.Limits{PingInterval: 50 * time.Millisecond, DeadTimeout: time.Second})
-	s.add(0)
-	p := s.program("s")
-	first := s.loop(p.Typed, store.ConsumeOptions{})
-	first.wantStep(0)
-	second := s.loop(s.ticks, store.ConsumeOptions{})
-	for range 5 { // longer than DeadTimeout
+	synctest.Test(t, func(t *testing.T) {
+		limits := server.Limits{PingInterval: 50 * time.Millisecond, DeadTimeout: time.Second}
+		s := newConsumerSite(t, "server in memory", 0, limits)
+		s.add(0)
+		p := s.program("s")
+		first := s.loop(p.Typed, store.ConsumeOptions{})
+		first.wantStep(0)
+		second := s.loop(s.ticks, store.ConsumeOptions{})
+		time.Sleep(3 * limits.DeadTimeout)
 		second.wantNothing()
-	}
-	p.silent.Store(true)
-	second.wantStep(0)
+		p.silent.Store(true)
+		second.wantStep(0)
+	})
 }
 
 // consumerLosses has the ways in which a loop loses its name while it is alive.
@@ -269,10 +281,10 @@ func TestConsumerReplacedCannotCommit(t *testing.T) {
 func TestConsumerReplacedWhileIdleGetsNothing(t *testing.T) {
 	afterEachLoss(t, func(_ *testing.T, s *consumerSite, first *consumerLoop, lose func()) {
 		first.proceed()
-		s.until(func() bool { return s.position() == 1 })
+		poll.Until(s.t, "the step is committed", func() bool { return s.position() == 1 })
 		lose()
 		successor := must(s.program("s").Stream().Consumer(s.ctx, "c"))
-		s.until(func() bool {
+		poll.Until(s.t, "the successor has the name", func() bool {
 			successor.Unlock()
 			err := successor.Lock(s.ctx)
 			if errors.Is(err, stream.ErrConsumerBusy) { // the loss hit the commit's response, so the loop locked again
@@ -329,7 +341,8 @@ func (m *consumerModel) handled() int {
 }
 
 func TestConsumerModel(t *testing.T) {
-	const records = 150
+	t.Parallel()
+	records := longtest.Short(30, 150)
 	for seed, partitions := range []int{0, 2} {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
@@ -356,7 +369,7 @@ func TestConsumerModel(t *testing.T) {
 					case dice < 8:
 						programs[dice%3].disconnect()
 					case dice < 14:
-						s.until(func() bool { return m.handled() > n })
+						poll.Until(s.t, "the record is handled", func() bool { return m.handled() > n })
 					}
 					now := s.position()
 					if now < committed || int(now) > m.handled() {
@@ -365,7 +378,9 @@ func TestConsumerModel(t *testing.T) {
 					}
 					committed = now
 				}
-				s.until(func() bool { return s.position() == records && m.handled() == records })
+				poll.Until(s.t, "all is committed", func() bool {
+					return int(s.position()) == records && m.handled() == records
+				})
 			})
 		})
 	}

@@ -15,6 +15,9 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/wiretest"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -28,6 +31,7 @@ type consumerSite struct {
 	t        *testing.T
 	location string
 	nodes    []*consumerNode
+	pipes    *wiretest.Pipes // nil: TCP
 }
 
 // A consumerNode is a standalone server or a node of a cluster.
@@ -52,19 +56,25 @@ func newConsumerSite(t *testing.T, kind string, partitions int, limits server.Li
 	t.Cleanup(cancel)
 	s := &consumerSite{fixture: &fixture{root: t.TempDir(), ctx: ctx}, t: t}
 	c := store.Config{Schema: tickSchema, Capacity: 1024, Partitions: partitions}
+	var o client.Options
 	switch kind {
 	case "directory":
 		s.location, c.Durability = s.root, stream.Os
 	case "server":
 		s.serve(s.root, must(net.Listen("tcp", "127.0.0.1:0")), nil, limits)
 		s.location = "ledger://" + s.nodes[0].address
+	case "server in memory":
+		s.pipes = wiretest.NewPipes()
+		s.serve(s.root, s.pipes, nil, limits)
+		s.location = "ledger://" + s.nodes[0].address
+		o.Dial = s.pipes.Dial
 	case "cluster":
 		s.startCluster()
 	}
 	if partitions > 0 {
 		c.Key = "key"
 	}
-	s.db = s.connect(client.Options{})
+	s.db = s.connect(o)
 	check(t, s.db.Create(ctx, "s", c))
 	s.Stream = s.open("s")
 	s.ticks = must(store.Bind[tick](s.Stream))
@@ -106,23 +116,15 @@ func (s *consumerSite) startCluster() {
 		addresses = append(addresses, o.Service)
 	}
 	s.location = "ledger://" + strings.Join(addresses, ",")
-	s.until(func() bool {
+	poll.Until(s.t, "all three vote", func() bool {
 		members := s.leader().node.Status().Members
 		return len(members) == 3 && !slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
 	})
 }
 
-func (s *consumerSite) until(done func() bool) {
-	s.t.Helper()
-	for !done() {
-		check(s.t, s.ctx.Err())
-		time.Sleep(time.Millisecond)
-	}
-}
-
 func (s *consumerSite) leader() *consumerNode {
 	at := -1
-	s.until(func() bool {
+	poll.Until(s.t, "a node leads", func() bool {
 		at = slices.IndexFunc(s.nodes, func(n *consumerNode) bool { return n.node == nil || n.node.Leader().Here })
 		return at >= 0
 	})
@@ -143,7 +145,9 @@ func (s *consumerSite) failOver() {
 func (s *consumerSite) handOver() {
 	old := s.leader()
 	next := s.nodes[(slices.Index(s.nodes, old)+1)%len(s.nodes)]
-	s.until(func() bool { return next.node.Leader().Here || s.leader().node.Transfer(s.ctx, next.node.ID()) == nil })
+	poll.Until(s.t, "the next node leads", func() bool {
+		return next.node.Leader().Here || s.leader().node.Transfer(s.ctx, next.node.ID()) == nil
+	})
 }
 
 func (s *consumerSite) connect(o client.Options) *store.Store {
@@ -156,20 +160,25 @@ func (s *consumerSite) connect(o client.Options) *store.Store {
 // A consumerProgram has its own store, and so its own connection.
 type consumerProgram struct {
 	store.Typed[tick]
+	pipes  *wiretest.Pipes // nil: TCP
 	mu     sync.Mutex
 	conns  []net.Conn
 	silent atomic.Bool // nothing that it sends arrives
 }
 
 func (s *consumerSite) program(name string) *consumerProgram {
-	p := &consumerProgram{}
+	p := &consumerProgram{pipes: s.pipes}
 	db := s.connect(client.Options{Dial: p.dial})
 	p.Typed = must(store.Bind[tick](must(db.Open(s.ctx, name, store.OpenOptions{}))))
 	return p
 }
 
 func (p *consumerProgram) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	c, err := new(net.Dialer).DialContext(ctx, network, address)
+	dial := new(net.Dialer).DialContext
+	if p.pipes != nil {
+		dial = p.pipes.Dial
+	}
+	c, err := dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
@@ -208,12 +217,14 @@ type consumerLoop struct {
 	resume chan struct{}
 	stop   func() // leaves the loop without a commit
 
-	program *consumerProgram // set by afterEachLoss
+	refusals atomic.Int64     // of the name
+	program  *consumerProgram // set by afterEachLoss
 }
 
 func (s *consumerSite) loop(ticks store.Typed[tick], o store.ConsumeOptions) *consumerLoop {
 	ctx, cancel := context.WithCancel(s.ctx)
 	l := &consumerLoop{site: s, steps: make(chan []tick, 1), resume: make(chan struct{})}
+	ctx = wait.OnStandby(ctx, func() { l.refusals.Add(1) })
 	var running sync.WaitGroup
 	running.Go(func() {
 		for step, err := range ticks.Consume(ctx, "c", o) {
@@ -255,13 +266,15 @@ func (l *consumerLoop) wantStep(n uint32) {
 	}
 }
 
-// wantNothing gives a wrong step some time to arrive. A slow machine cannot make it fail.
+// wantNothing waits until the loop is refused the name, and checks that it has received no step.
 func (l *consumerLoop) wantNothing() {
-	l.site.t.Helper()
-	select {
-	case step := <-l.steps:
-		l.site.t.Fatalf("a standby received record %d", step[0].N)
-	case <-time.After(300 * time.Millisecond):
+	t := l.site.t
+	t.Helper()
+	enough := l.refusals.Load() + 2 // the first may answer a request from before this call
+	poll.Until(t, "the loop stands by", func() bool { return l.refusals.Load() >= enough || len(l.steps) > 0 })
+	if len(l.steps) > 0 {
+		step := <-l.steps
+		t.Fatalf("a standby received record %d", step[0].N)
 	}
 }
 

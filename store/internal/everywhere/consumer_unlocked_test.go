@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -58,6 +59,7 @@ func (s *consumerSite) wantOneStep(address string, refusal error) {
 }
 
 func TestConsumerReadsOneStepAtFollower(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "cluster", 0, func(_ *testing.T, s *consumerSite) {
 		s.add(0)
 		must(consumerFirst(s.fixture, store.ConsumeOptions{}))
@@ -67,6 +69,7 @@ func TestConsumerReadsOneStepAtFollower(t *testing.T) {
 }
 
 func TestConsumerReadsOneStepAtReadOnlyServer(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "directory", 0, func(t *testing.T, s *consumerSite) {
 		s.add(0)
 		must(consumerFirst(s.fixture, store.ConsumeOptions{}))
@@ -83,6 +86,7 @@ func TestConsumerReadsOneStepAtReadOnlyServer(t *testing.T) {
 }
 
 func TestConsumerRunsBeyondLimitOfNames(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "cluster", 0, func(t *testing.T, s *consumerSite) {
 		s.add(0)
 		ticks, notes := s.noted(s.location)
@@ -98,13 +102,14 @@ func TestConsumerRunsBeyondLimitOfNames(t *testing.T) {
 		loop := s.loop(ticks, store.ConsumeOptions{})
 		loop.wantStep(0)
 		loop.proceed()
-		s.until(func() bool { return s.position() == 1 })
+		poll.Until(s.t, "the step is committed", func() bool { return s.position() == 1 })
 		s.wantNote(notes, "is not locked")
 	})
 }
 
 // A loop within a loop of the same name waits for ever, so its program must learn why.
 func TestConsumerSaysThatItStandsBy(t *testing.T) {
+	t.Parallel()
 	consumerSites(t, "directory server", 0, func(_ *testing.T, s *consumerSite) {
 		s.add(0)
 		s.loop(s.ticks, store.ConsumeOptions{}).wantStep(0)

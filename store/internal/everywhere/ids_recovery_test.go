@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -72,10 +73,11 @@ func flipByte(t *testing.T, path string, at func([]byte) int) {
 }
 
 func TestRepairKeepsIDsAndLongNames(t *testing.T) {
+	longtest.Sequential(t)
 	remove := func(dir, name string) { check(t, os.Remove(filepath.Join(dir, name))) }
 	flip := func(dir, name string, at func([]byte) int) { flipByte(t, filepath.Join(dir, name), at) }
 	inChecksum := func(b []byte) int { return len(b) - 6 }
-	for _, layout := range idLayouts {
+	for _, layout := range longtest.Short([]segment.Layout{segment.Packed}, idLayouts) {
 		w := newWideStream(t, stream.Options{Layout: layout})
 		backup := filepath.Join(t.TempDir(), "s")
 		must(stream.Backup(t.Context(), w.dir, backup))

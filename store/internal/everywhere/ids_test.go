@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -139,13 +140,13 @@ func TestIDsThroughSchemaChanges(t *testing.T) {
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		for i, layout := range append(idLayouts, segment.Packed) {
 			rng, m, name := rand.New(rand.NewPCG(uint64(i), 49)), idModel{}, fmt.Sprint("s", i)
-			c := store.Config{Schema: schematest.Parse("key:u16"), Capacity: 1100, Layout: layout}
+			c := store.Config{Schema: schematest.Parse("key:u16"), Capacity: longtest.Short(110, 1100), Layout: layout}
 			if i == len(idLayouts) {
 				c.Partitions, c.Key = 3, "key"
 			}
 			s := createAndOpen(t, db, name, c)
 			for _, change := range changes {
-				m.fill(t, s, rng, 1+rng.IntN(1500))
+				m.fill(t, s, rng, 1+rng.IntN(longtest.Short(100, 1500)))
 				must(s.Alter(t.Context(), stream.Change{Schema: &change}))
 				for _, r := range change.Rename {
 					m.rename(r.From, r.To)
@@ -153,7 +154,7 @@ func TestIDsThroughSchemaChanges(t *testing.T) {
 				s = must(db.Open(t.Context(), name, store.OpenOptions{}))
 				s = must(s.WithSchema(s.Schema()))
 			}
-			m.fill(t, s, rng, 1200)
+			m.fill(t, s, rng, longtest.Short(120, 1200))
 			m.expect(t, s)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -16,6 +17,7 @@ import (
 
 // The server opens a handle, but the context ends before the response arrives. Consume opens handles in the same way.
 func TestProducerCancelledWhileOpeningFreesName(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		admin, _ := server.TokenAccess("secret").Token("secret")
@@ -25,7 +27,7 @@ func TestProducerCancelledWhileOpeningFreesName(t *testing.T) {
 		s.deafen()
 		opened := make(chan error)
 		go func() { opened <- failure(ticks.OpenProducer(ctx, "gateway", store.ProducerOptions{})) }()
-		s.until("the name is held", func() bool { return errors.Is(s.probe(inside), store.ErrProducerBusy) })
+		poll.Until(s.T, "the name is held", func() bool { return errors.Is(s.probe(inside), store.ErrProducerBusy) })
 		cancel()
 		wantError(s.T, <-opened, context.Canceled)
 		s.hear()
@@ -56,7 +58,7 @@ func (s *producerSite) interlope(ticks store.Typed[tick], batches int) (old *sto
 		must(interloper.Send(s.ctx, []tick{{N: 1}}))
 	}
 	check(s.T, interloper.Close())
-	s.until("the name is free", func() bool { return errors.Is(s.probe(ticks), stream.ErrProducerGap) })
+	poll.Until(s.T, "the name is free", func() bool { return errors.Is(s.probe(ticks), stream.ErrProducerGap) })
 	return old, func() { p.silent.Store(false) }
 }
 
@@ -68,6 +70,7 @@ func (s *producerSite) probe(ticks store.Typed[tick]) error {
 
 // Batch 2 is refused, and batch 3 has the next number.
 func TestProducerStoresNothingBehindAnInterloper(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		old, comeBack := s.interlope(ticks, 1)
@@ -84,6 +87,7 @@ func TestProducerStoresNothingBehindAnInterloper(t *testing.T) {
 
 // The stream has forgotten the checksum of the interloper's batch 2, so it cannot tell that the lost one differs.
 func TestProducerDoesNotTakeAnInterlopersBatchForItsOwn(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		old, comeBack := s.interlope(s.create(store.Config{}), stream.ProducerWindow+1)
 		comeBack()
@@ -93,6 +97,7 @@ func TestProducerDoesNotTakeAnInterlopersBatchForItsOwn(t *testing.T) {
 
 // Each schema version has its own writer of the open stream. A producer that has met two must not stay held.
 func TestProducerIsForgottenAfterSeveralVersions(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Durability: stream.Os})
 		p := s.producer(ticks, "gateway")

@@ -190,16 +190,6 @@ func (s *producerSite) breakConnections() {
 	s.conns = nil
 }
 
-// until waits for a condition that nothing signals.
-func (s *producerSite) until(what string, done func() bool) {
-	s.Helper()
-	for poll := time.Tick(time.Millisecond); !done(); <-poll {
-		if s.ctx.Err() != nil {
-			s.Fatalf("timeout: %s", what)
-		}
-	}
-}
-
 // create makes the stream "s", and opens it.
 func (s *producerSite) create(c store.Config) store.Typed[tick] {
 	c.Schema = tickSchema

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -63,7 +65,8 @@ func (r *producerRun) step(random *rand.Rand) {
 }
 
 func TestProducerAgainstModel(t *testing.T) {
-	for seed := range uint64(2) {
+	t.Parallel()
+	for seed := range longtest.Short[uint64](1, 2) {
 		producerSites(t, func(s *producerSite) {
 			s.Logf("seed %d", seed)
 			r := &producerRun{producerSite: s, ticks: s.create(store.Config{Capacity: 512})}
@@ -79,8 +82,9 @@ func TestProducerAgainstModel(t *testing.T) {
 }
 
 func TestProducerFollowsTheLeader(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
-		s.until("three voters", func() bool {
+		poll.Until(s.T, "three voters", func() bool {
 			members := s.nodes[0].node.Status().Members
 			learner := func(m cluster.MemberStatus) bool { return !m.Voter }
 			return len(members) == 3 && !slices.ContainsFunc(members, learner)
@@ -103,6 +107,7 @@ func TestProducerFollowsTheLeader(t *testing.T) {
 }
 
 func TestProducerStaysFencedAfterRestart(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		old := s.producer(s.open(s.connect(), "s"), "gateway")
@@ -117,6 +122,7 @@ func TestProducerStaysFencedAfterRestart(t *testing.T) {
 
 // With many producers a stream remembers where fewer batches are than may be on their way.
 func TestProducerOutlivesForgottenAnswers(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Durability: stream.Os})
 		for i := range 300 {
@@ -130,7 +136,7 @@ func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 		s.send(p, 3, 200)
 		admin, _ := server.TokenAccess("secret").Token("secret")
 		inside := s.open(s.nodes[0].registry.Store(admin), "s")
-		s.until("all batches are stored", func() bool { return slices.Contains(s.stored(inside), 4*200) })
+		poll.Until(s.T, "all batches are stored", func() bool { return slices.Contains(s.stored(inside), 4*200) })
 		s.breakConnections()
 		s.hear()
 		wantError(s.T, failure(first.Wait(s.ctx)), stream.ErrProducerWindow)
@@ -144,6 +150,7 @@ func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 
 // A producer that was disconnected must notice that another one has used its name meanwhile.
 func TestProducerNoticesAnInterloper(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Durability: stream.Os})
 		old := s.producer(s.open(s.connect(), "s"), "gateway")

@@ -28,6 +28,7 @@ func TestProducerErrorsAreTheReleasedOnes(t *testing.T) {
 }
 
 func TestProducerNameIsExclusive(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		p := s.producer(ticks, "gateway")
@@ -59,6 +60,7 @@ func TestProducerNameIsExclusive(t *testing.T) {
 }
 
 func TestProducerRefusalUsesNoNumber(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Capacity: 64})
 		for _, name := range []string{"", "00000000-0000-0000-0000-000000000000"} {
@@ -84,6 +86,7 @@ func TestProducerRefusalUsesNoNumber(t *testing.T) {
 }
 
 func TestProducerStopsAtTheFirstFailure(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		set := s.create(store.Config{Partitions: 2})
 		wantError(s.T, failure(set.OpenProducer(s.ctx, "gateway", store.ProducerOptions{})), stream.ErrOption)
@@ -110,6 +113,7 @@ func TestProducerStopsAtTheFirstFailure(t *testing.T) {
 }
 
 func TestProducerRoutesToASet(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		set := s.create(store.Config{Partitions: 8})
 		p := s.producer(set, "")
@@ -147,6 +151,7 @@ func TestProducerRoutesToASet(t *testing.T) {
 
 // A server disconnects a client that has too many unanswered requests.
 func TestProducersShareTheLimitOfAConnection(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		s.create(store.Config{Partitions: 8})
 		check(s.T, s.db.Close())
@@ -164,6 +169,7 @@ func TestProducersShareTheLimitOfAConnection(t *testing.T) {
 
 // The pipeline of an import holds no name, so it must give way to a producer that does.
 func TestProducerKeepsSharedPipelinesOut(t *testing.T) {
+	t.Parallel()
 	type remoteLog interface {
 		AppendAhead(context.Context, stream.AppendOptions) (store.Pipeline, error)
 	}
@@ -184,6 +190,7 @@ func TestProducerKeepsSharedPipelinesOut(t *testing.T) {
 }
 
 func TestProducerSendsConcurrently(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{AppendTime: s.kind != "cluster"})
 		p := s.producer(ticks, "gateway")
@@ -211,6 +218,7 @@ func TestProducerSendsConcurrently(t *testing.T) {
 }
 
 func TestProducerWaitsForNoAnswerWithinItsWindow(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		p := s.producer(ticks, "gateway")
@@ -231,6 +239,7 @@ func TestProducerWaitsForNoAnswerWithinItsWindow(t *testing.T) {
 }
 
 func TestProducerCloseReportsUnansweredBatches(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		p := s.producer(s.create(store.Config{}), "gateway")
 		must(p.Append(s.ctx, producerBatch(1)))
@@ -243,6 +252,7 @@ func TestProducerCloseReportsUnansweredBatches(t *testing.T) {
 }
 
 func TestProducerKeepsItsSchemaVersion(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		p := s.producer(ticks, "gateway")
@@ -264,6 +274,7 @@ func TestProducerKeepsItsSchemaVersion(t *testing.T) {
 }
 
 func TestProducerThatWasForgotten(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Durability: stream.Os})
 		must(ticks.AppendWith(s.ctx, []tick{{}}, stream.AppendOptions{Producer: gatewayID, Number: 1}))
@@ -283,6 +294,7 @@ func TestProducerThatWasForgotten(t *testing.T) {
 }
 
 func TestProducerInsideItsServer(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		s.create(store.Config{})
 		admin, _ := server.TokenAccess("secret").Token("secret")
@@ -296,6 +308,7 @@ func TestProducerInsideItsServer(t *testing.T) {
 }
 
 func TestProducerWithoutNumberIsWarnedOnce(t *testing.T) {
+	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
 		must(ticks.Append(s.ctx, producerBatch(1)))

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -77,7 +78,7 @@ func TestScanMatchesModel(t *testing.T) {
 			}
 		}
 		must(f.Retain(f.ctx, retention.Policy{BeforeTime: new(int64)}, false))
-		for range 150 {
+		for range longtest.Short(30, 150) {
 			r, want := randomRequest(random, model, f.Partitions() > 0)
 			r.Limit, r.Checkpoints = 10+random.Uint64N(100), true
 			text, whole := must(json.Marshal(r)), len(want) == len(model) && r.Last == nil
