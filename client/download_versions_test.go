@@ -13,6 +13,7 @@ import (
 
 // Positions that a server saved can be continued on a download, and the other way round, in every version.
 func TestDownloadKeepsVersions(t *testing.T) {
+	t.Parallel()
 	for name, partitions := range map[string]int{"plain": 0, "set": 3} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, partitions, false)

@@ -6,8 +6,8 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
@@ -16,7 +16,7 @@ import (
 )
 
 // patience bounds what these tests wait for: it is reached only by a hang.
-const patience = 2 * time.Minute
+const patience = poll.Patience
 
 func newRoot(t *testing.T, d stream.Durability, names ...string) string {
 	t.Helper()
@@ -65,14 +65,10 @@ func (h *host) start() {
 	h.t.Helper()
 	var l net.Listener
 	var err error
-	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
-		if l, err = net.Listen("tcp", h.address); err == nil || time.Now().After(end) {
-			break
-		}
-	}
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	poll.UntilNil(h.t, "the port is free", func() error {
+		l, err = net.Listen("tcp", h.address)
+		return err
+	})
 	h.address = l.Addr().String()
 	if h.registry, err = server.OpenRegistry(h.root,
 		server.RegistryOptions{LockTimeout: patience}); err != nil {

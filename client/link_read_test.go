@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -137,20 +138,21 @@ func (c *loneCaller) untilCallersRead() *link {
 // settle waits until the link has finished with its responses, and reports whether its own reader has stepped aside.
 func (c *loneCaller) settle(l *link) bool {
 	c.t.Helper()
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Microsecond) {
+	aside := false
+	poll.Until(c.t, "the link is idle", func() bool {
 		l.mu.Lock()
 		idle, steady := len(l.waiting) == 0, l.pace.Steady()
 		l.mu.Unlock()
 		if l.broken() || idle && !steady {
-			return false
-		}
-		if idle && l.relay.Take() {
-			l.relay.Leave()
 			return true
 		}
+		aside = idle && l.relay.Take()
+		return aside
+	})
+	if aside {
+		l.relay.Leave()
 	}
-	c.t.Fatal("the link has not become idle")
-	return false
+	return aside
 }
 
 func TestEveryKindOfRequestIsRead(t *testing.T) {

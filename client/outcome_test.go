@@ -12,6 +12,7 @@ import (
 
 // TestUnknownOutcome: an error lacks ErrFateUnknown only if no attempt can have appended the batch.
 func TestUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	type steps = []wiretest.Step
 	for name, c := range map[string]struct {
 		steps   steps

@@ -15,6 +15,7 @@ import (
 )
 
 func TestForgottenRandomProducerIsReplaced(t *testing.T) {
+	t.Parallel()
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
 	c := h.dial(Options{})
 	random := open(t, c, "a")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -99,7 +100,7 @@ func TestDownloadEqualsServer(t *testing.T) {
 	eachKind(t, func(t *testing.T, f *fixture) {
 		f.makeGaps()
 		random := rand.New(rand.NewPCG(29, 1))
-		for i := range 32 {
+		for i := 0; i < 32; i += longtest.Short(5, 1) {
 			r := store.ScanRequest{Where: "qty > 2", Reverse: i&1 != 0, Limit: uint64(i&2) * random.Uint64N(50)}
 			if i&4 != 0 {
 				r.Last = new(random.Uint64N(150))

@@ -54,6 +54,7 @@ func TestExplicitProducers(t *testing.T) {
 }
 
 func TestClosedStreamsReleaseHandles(t *testing.T) {
+	t.Parallel()
 	for name, legacy := range map[string]bool{"current": false, "legacy": true} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, 0, legacy)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -96,7 +97,7 @@ func dialStalling(t *testing.T) (*stalledConn, *stallingDisk) {
 
 // settle waits until the next append to "a" is alone: a response can leave before its append stops counting.
 func (c *stalledConn) settle(t *testing.T) {
-	until(t, "the queue is empty", func() bool { return c.opened.waiting.Load() == 0 })
+	poll.Until(t, "the queue is empty", func() bool { return c.opened.waiting.Load() == 0 })
 }
 
 func stallReader(t *testing.T) *stalledConn {
@@ -211,7 +212,7 @@ func TestReleaseWaitsForStalledSync(t *testing.T) {
 		for i := range 1 + behind {
 			c.wantAppended(c.request+i, c.first+i)
 		}
-		until(t, "the handle is closed", closed)
+		poll.Until(t, "the handle is closed", closed)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 // A joining node has the files of a stream before it knows the stream. Only a quorum may end a tail there.
 func TestAwaitConfirmsThatAStreamIsGone(t *testing.T) {
+	t.Parallel()
 	ctx := bounded(t)
 	members := startMembers(t, ctx)
 	r := members[0].registry

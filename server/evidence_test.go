@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
 	"example.com/ledger/stream"
@@ -72,7 +73,7 @@ func TestClosedStreamsAreSigned(t *testing.T) {
 	o.Anchors = []evidence.Anchor{evidence.DirAnchor(t.TempDir())}
 	await := func(root, what string, ok func(*stream.EvidenceStats) bool) {
 		r := newRegistry(t, root, RegistryOptions{Evidence: o, BackgroundInterval: time.Millisecond})
-		until(t, what, func() bool {
+		poll.Until(t, what, func() bool {
 			_, closed := r.Monitored(ctx)
 			stats, _ := closed["a"].Stats()
 			return stats.Evidence != nil && ok(stats.Evidence)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -30,7 +31,7 @@ func TestExpiryOfAClosedStreamIsSigned(t *testing.T) {
 	defer func() { check(t, r.Close()) }()
 	log, err := evidence.Open(r, evidence.Options{})
 	check(t, err)
-	until(t, "a signed deletion", func() bool {
+	poll.Until(t, "a signed deletion", func() bool {
 		entries, err := log.Entries(ctx, 0, 100)
 		check(t, err)
 		return slices.ContainsFunc(entries, func(e evidence.Entry) bool { return e.Kind == evidence.KindDelete })

@@ -29,6 +29,7 @@ func (c silentConn) Write(b []byte) (int, error) {
 
 // The client's timeout is longer than the test's, so only asking another node can move it.
 func TestClientLeavesSilentLeader(t *testing.T) {
+	t.Parallel()
 	ctx := bounded(t)
 	members := startMembers(t, ctx)
 	byLeader(t, ctx, members, func(n *cluster.Node) error {

@@ -88,6 +88,7 @@ func TestNodeHandlesOfRecreatedStream(t *testing.T) {
 
 // TestNoFailoverToCopy: a server or cluster made from a backup has the same stream IDs.
 func TestNoFailoverToCopy(t *testing.T) {
+	t.Parallel()
 	for name, clustered := range map[string][2]bool{"servers": {}, "clusters": {true, true}, "mixed": {true, false}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/wire"
 )
 
@@ -27,9 +28,10 @@ func TestIdleConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	most := int(min(uint64(files.Cur), math.MaxInt32))
-	n := min(idleConnections, (most-200)/2)
-	if n < idleConnections {
-		t.Logf("%d connections in place of %d: this process may have %d files", n, idleConnections, most)
+	wanted := longtest.Short(500, idleConnections)
+	n := min(wanted, (most-200)/2)
+	if n < wanted {
+		t.Logf("%d connections in place of %d: this process may have %d files", n, wanted, most)
 	}
 	s, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret"),
 		Limits: Limits{ConnectionsPrincipal: idleConnections}})

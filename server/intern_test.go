@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 // TestInternBeyondOneRequest uses strings that JSON makes six times as long.
 func TestInternBeyondOneRequest(t *testing.T) {
+	longtest.Sequential(t)
 	texts := make([]string, 11_500) // 17 MiB
 	for i := range texts {
 		texts[i] = fmt.Sprint(strings.Repeat("<", 250), i)

@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/testkit/storetest"
 )
 
 func TestMain(m *testing.M) {
 	raftfiles.UseSmall()
+	storetest.SetProcessCredentials()
 	m.Run()
 }

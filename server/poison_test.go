@@ -49,6 +49,7 @@ func (f weakFile) DataSync() error {
 // that was appending goes on as if nothing had happened: nothing is lost, nothing is
 // there twice.
 func TestPoisonedStream(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	st, err := stream.Create(filepath.Join(root, "a"),
 		stream.Options{Schema: shapes.FillSchema(), Capacity: 4096})

@@ -1,56 +1,29 @@
 package server
 
 import (
-	"context"
 	"fmt"
-	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
 
-// A pipeListener accepts in-memory connections, with which a simulated clock can advance.
-type pipeListener struct {
-	conns  chan net.Conn
-	closed context.Context
-	stop   context.CancelFunc
-}
-
-func (l pipeListener) Accept() (net.Conn, error) {
-	select {
-	case c := <-l.conns:
-		return c, nil
-	case <-l.closed.Done():
-		return nil, net.ErrClosed
-	}
-}
-
-func (l pipeListener) Close() error   { l.stop(); return nil }
-func (l pipeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
-
-func (l pipeListener) dial(context.Context, string, string) (net.Conn, error) {
-	near, far := net.Pipe()
-	l.conns <- far
-	return near, nil
-}
-
 func TestQueryWhileMemoryIsBusy(t *testing.T) {
 	root := newRoot(t, "a")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, registry := bounded(t), newRegistry(t, root, RegistryOptions{})
-		l := &pipeListener{conns: make(chan net.Conn)}
-		l.closed, l.stop = context.WithCancel(ctx)
+		l := wiretest.NewPipes()
 		s := New(registry, Options{Access: TokenAccess("secret")})
 		go func() { _ = s.Serve(l) }()
 		defer func() { check(t, s.Shutdown(ctx)) }()
 		downloaded := false
 		c, err := client.Dial(ctx, l.Addr().String(),
-			client.Options{Token: "secret", Dial: l.dial, OnNote: func(string) { downloaded = true }})
+			client.Options{Token: "secret", Dial: l.Dial, OnNote: func(string) { downloaded = true }})
 		check(t, err)
 		defer func() { check(t, c.Close()) }()
 		a, err := c.Store().Open(ctx, "a", store.OpenOptions{})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -17,17 +18,7 @@ import (
 
 // patience bounds every wait of this package's tests: it is reached only by a
 // hang.
-const patience = 2 * time.Minute
-
-// until waits for a condition that another goroutine brings about.
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s: not within %v", what, patience)
-		}
-	}
-}
+const patience = poll.Patience
 
 // newRoot makes a directory with a stream of 3 records for each name.
 func newRoot(t *testing.T, names ...string) string {
@@ -119,7 +110,7 @@ func TestRegistryShares(t *testing.T) {
 		h.Release()
 		h.Release() // does nothing
 	}
-	until(t, "the idle stream is closed", func() bool { return len(r.Open()) == 0 })
+	poll.Until(t, "the idle stream is closed", func() bool { return len(r.Open()) == 0 })
 	if s, err := stream.Open(r.dir("a"), stream.OpenOptions{}); err != nil {
 		t.Fatalf("after the idle close: %v", err)
 	} else if err := s.Close(); err != nil {
@@ -174,7 +165,7 @@ func TestRegistryReadOnly(t *testing.T) {
 	if _, _, err := owner.Append(rows(owner.Schema(), 3, 2)); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the reader sees the append", func() bool {
+	poll.Until(t, "the reader sees the append", func() bool {
 		n, err := h.Snapshot()
 		if err != nil {
 			t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/faults"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -85,34 +86,30 @@ func startMembersOn(t *testing.T, ctx context.Context, fsys disk.FS) []*member {
 			}
 		}
 	})
-	for voters := 0; voters < 3; {
-		voters = 0
+	poll.Until(t, "all three vote", func() bool {
+		voters := 0
 		for _, m := range members[0].node.Status().Members {
 			if m.Voter {
 				voters++
 			}
 		}
-		if ctx.Err() != nil {
-			t.Fatalf("%d of 3 vote", voters)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+		return voters == 3
+	})
 	return members
 }
 
 // byLeader has the node that leads do something, which may be another one each time.
 func byLeader(t *testing.T, ctx context.Context, members []*member, f func(*cluster.Node) error) {
 	t.Helper()
-	for i := 0; ; i++ {
-		err := f(members[i%len(members)].node)
-		if err == nil {
-			return
-		}
-		if !errors.Is(err, cluster.ErrNotLeader) || ctx.Err() != nil {
+	tries := 0
+	poll.UntilNil(t, "a leader responds", func() error {
+		err := f(members[tries%len(members)].node)
+		tries++
+		if err != nil && (!errors.Is(err, cluster.ErrNotLeader) || ctx.Err() != nil) {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Millisecond)
-	}
+		return err
+	})
 }
 
 func listenLocal(t *testing.T) net.Listener {
@@ -129,6 +126,7 @@ const testToken = "0123456789abcdef0123456789abcdef"
 // TestClientFollowsLeader: a client of a cluster appends on while the node that leads dies, each
 // batch once and in order, and reads them at any node.
 func TestClientFollowsLeader(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	members := startMembers(t, ctx)
@@ -252,6 +250,7 @@ func TestClientFindsNewMember(t *testing.T) {
 // TestLeaderStandsStill: when the disk of the node that leads answers nothing any more, its clients
 // hear of it, and append on at another one: they don't wait for the disk.
 func TestLeaderStandsStill(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var still atomic.Bool

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -90,6 +91,8 @@ func TestRefusedZombieDoesNotDisturbOwner(t *testing.T) {
 }
 
 func TestConnectedProducerIsKept(t *testing.T) {
+	longtest.Slow(t) // a smaller crowd displaces nobody
+	t.Parallel()
 	atEachSite(t, func(t *testing.T, s *site) {
 		c := s.raw("ops")
 		named, err := c.openAs(gatewayID, 1, false)
@@ -107,6 +110,8 @@ func TestConnectedProducerIsKept(t *testing.T) {
 }
 
 func TestQuietProducerSurvivesRestart(t *testing.T) {
+	t.Parallel()
+	longtest.SlowSequential(t) // a smaller crowd displaces nobody
 	atEachSite(t, func(t *testing.T, s *site) {
 		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
 		s.crowd()

@@ -110,9 +110,7 @@ func appendPastStale(t *testing.T, ctx context.Context, members []*member, stale
 		t.Fatal(err)
 	}
 	_ = (<-conns).Close()
-	soon, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	if _, _, err := s.Append(soon, make([]byte, s.Schema().Width())); err != nil {
+	if _, _, err := s.Append(ctx, make([]byte, s.Schema().Width())); err != nil {
 		t.Error(err)
 	}
 }

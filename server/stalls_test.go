@@ -8,7 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/report"
@@ -86,6 +88,7 @@ var bucketCalls = map[string]func(context.Context, *store.Stream) error{
 }
 
 func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
+	t.Parallel()
 	old := newOutage(t).store("old")
 	var all sync.WaitGroup
 	for name, call := range bucketCalls {
@@ -99,6 +102,7 @@ func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
 }
 
 func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
+	t.Parallel()
 	o := newOutage(t)
 	old, scans := o.store("old"), o.server.registry.scans
 	ctx, leave := context.WithCancel(bounded(t))
@@ -107,7 +111,7 @@ func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
 	for range waiting {
 		all.Go(func() { wantError(t, "a waiting query", sumOf(ctx, old), context.Canceled) })
 	}
-	until(t, "the queries step aside", func() bool {
+	poll.Until(t, "the queries step aside", func() bool {
 		scans.mu.Lock()
 		defer scans.mu.Unlock()
 		return scans.aside["ops"] == waiting
@@ -125,13 +129,14 @@ func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
 
 // A read of one stream must leave its connection to the others, and a shutdown must end it with a reason.
 func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
+	t.Parallel()
 	o := newOutage(t)
 	c := o.raw("ops")
 	old, live := c.open(&wire.Open{Name: "old"}), c.open(&wire.Open{Name: "live"})
 	c.ask(&wire.Read{Handle: old.Handle, To: 3, Lineage: wire.AnyLineage})
 	c.ask(&wire.Span{Handle: old.Handle, To: 3, Until: 2})
 	c.ask(&wire.Call{JSON: []byte(`{"op":"segments","name":"old"}`)})
-	until(t, "a request to the bucket", func() bool { return o.asked.Load() > 0 })
+	poll.Until(t, "a request to the bucket", func() bool { return o.asked.Load() > 0 })
 	var records wire.Records
 	check(t, c.want(c.ask(&wire.Read{Handle: live.Handle, To: 3, Lineage: wire.AnyLineage}), &records))
 	if records.Count != 3 {
@@ -145,22 +150,24 @@ func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
 }
 
 func TestSlowAnchorLeavesItsSlotToOtherStreams(t *testing.T) {
-	u, slots := &upkeep{ctx: bounded(t)}, make(chan struct{}, 1)
-	var slow, other atomic.Bool
-	began, signed := make(chan struct{}), make(chan struct{})
-	u.startYielding(&slow, slots, func(ctx context.Context) {
-		defer wait.Begin(ctx)()
-		close(began)
-		select {
-		case <-signed:
-		case <-ctx.Done():
-			t.Error("the other stream was not signed")
+	synctest.Test(t, func(t *testing.T) {
+		u, slots := &upkeep{ctx: bounded(t)}, make(chan struct{}, 1)
+		var slow, other atomic.Bool
+		began, signed := make(chan struct{}), make(chan struct{})
+		u.startYielding(&slow, slots, func(ctx context.Context) {
+			defer wait.Begin(ctx)()
+			close(began)
+			select {
+			case <-signed:
+			case <-ctx.Done():
+				t.Error("the other stream was not signed")
+			}
+		})
+		<-began
+		u.startYielding(&other, slots, func(context.Context) { close(signed) })
+		u.jobs.Wait()
+		if len(slots) != 0 {
+			t.Error("the slot is still taken")
 		}
 	})
-	<-began
-	u.startYielding(&other, slots, func(context.Context) { close(signed) })
-	u.jobs.Wait()
-	if len(slots) != 0 {
-		t.Error("the slot is still taken")
-	}
 }

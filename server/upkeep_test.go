@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
@@ -294,7 +295,7 @@ func TestUpkeepWithAStalledBucket(t *testing.T) {
 		u.check(u.write(name, 8, settings, retention.Policy{}).Close())
 	}
 	u.serve(RegistryOptions{BackgroundInterval: time.Millisecond})
-	until(t, "all slots are taken", func() bool {
+	poll.Until(t, "all slots are taken", func() bool {
 		return requests.Load() > 0 && len(u.r.upkeep.uploads) == uploadsTogether
 	})
 	if n := requests.Load(); n != 1 {

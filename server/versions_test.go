@@ -87,6 +87,7 @@ func testCombinedChange(t *testing.T, ctx context.Context, db *store.Store, name
 // Batches are in flight while the schema changes and the leader dies. Then a producer
 // repeats its batch from before the change.
 func TestRetryAcrossChangeAndFailover(t *testing.T) {
+	t.Parallel()
 	ctx := bounded(t)
 	members := startMembers(t, ctx)
 	c := dialMembers(t, ctx, members)

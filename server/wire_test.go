@@ -15,9 +15,13 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -25,14 +29,16 @@ import (
 // serve runs a server of the root's streams until the test ends.
 func serve(t *testing.T, root string, o Options) (s *Server, address string) {
 	t.Helper()
+	l := listenLocal(t)
+	return serveOn(t, l, root, o), l.Addr().String()
+}
+
+func serveOn(t *testing.T, l net.Listener, root string, o Options) *Server {
+	t.Helper()
 	orDefault(&o.Limits.HandshakeTimeout, patience) // a busy machine is no slow client
 	orDefault(&o.Limits.DeadTimeout, patience)
 	r := newRegistry(t, root, RegistryOptions{})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s = New(r, o)
+	s := New(r, o)
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
 	t.Cleanup(func() {
@@ -42,7 +48,7 @@ func serve(t *testing.T, root string, o Options) (s *Server, address string) {
 		_ = s.Shutdown(now) // in no order
 		<-served
 	})
-	return s, l.Addr().String()
+	return s
 }
 
 // A raw is a client that says what the test wants it to.
@@ -283,6 +289,7 @@ func TestRoles(t *testing.T) {
 // TestProtocolViolations: what breaks the protocol ends the connection, and the client
 // is told why where it may be one.
 func TestProtocolViolations(t *testing.T) {
+	t.Parallel()
 	s, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret")})
 	large := dialRaw(t, address)
 	large.send(0, &wire.Hello{Least: 1, Greatest: 1, Token: string(make([]byte, 5000))})
@@ -309,54 +316,74 @@ func TestProtocolViolations(t *testing.T) {
 		}
 		c.closed(name)
 	}
-	until(t, "all connections have ended", func() bool { return s.Connections() == 0 })
+	poll.Until(t, "all connections have ended", func() bool { return s.Connections() == 0 })
+}
+
+// dialSimulated starts a server on the clock of testing/synctest, and connects to it.
+func dialSimulated(t *testing.T, limits Limits) (*Server, *raw) {
+	t.Helper()
+	l := wiretest.NewPipes()
+	s := serveOn(t, l, newRoot(t), Options{Limits: limits})
+	c, err := l.Dial(t.Context(), "", "")
+	check(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	check(t, c.SetDeadline(time.Now().Add(5*time.Second)))
+	return s, &raw{t: t, Conn: c, in: bufio.NewReader(c)}
 }
 
 // TestSlowHandshake: a client without a credential has little time, whatever it sends.
 func TestSlowHandshake(t *testing.T) {
-	_, address := serve(t, newRoot(t), Options{Limits: Limits{HandshakeTimeout: 50 * time.Millisecond}})
-	dialRaw(t, address).closed("a silent client")
-	slow := dialRaw(t, address)
-	if _, err := slow.Write([]byte{9}); err != nil {
-		t.Fatal(err)
-	}
-	slow.closed("a header that never ends")
+	synctest.Test(t, func(t *testing.T) {
+		limits := Limits{HandshakeTimeout: 50 * time.Millisecond}
+		_, silent := dialSimulated(t, limits)
+		silent.closed("a silent client")
+		_, slow := dialSimulated(t, limits)
+		if _, err := slow.Write([]byte{9}); err != nil {
+			t.Fatal(err)
+		}
+		slow.closed("a header that never ends")
+	})
 }
 
 // TestSlowFrame: who has a credential can't hold memory by a frame that never ends, though he
 // sends a byte now and then.
 func TestSlowFrame(t *testing.T) {
-	_, address := serve(t, newRoot(t), Options{Limits: Limits{DeadTimeout: 100 * time.Millisecond}})
-	c := dialRaw(t, address)
-	if err := c.hello(""); err != nil {
-		t.Fatal(err)
-	}
-	frame := wire.Append(nil, 1, &wire.Stats{JSON: make([]byte, 1000)})
-	if _, err := c.Write(frame[:wire.HeaderSize]); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		for err := error(nil); err == nil; time.Sleep(10 * time.Millisecond) { // 10 s for all of it
-			_, err = c.Write([]byte{0})
+	synctest.Test(t, func(t *testing.T) {
+		_, c := dialSimulated(t, Limits{DeadTimeout: 100 * time.Millisecond})
+		if err := c.hello(""); err != nil {
+			t.Fatal(err)
 		}
-	}()
-	c.closed("a frame that never ends")
+		frame := wire.Append(nil, 1, &wire.Stats{JSON: make([]byte, 1000)})
+		if _, err := c.Write(frame[:wire.HeaderSize]); err != nil {
+			t.Fatal(err)
+		}
+		var sending sync.WaitGroup
+		defer sending.Wait()
+		sending.Go(func() {
+			for err := error(nil); err == nil; time.Sleep(10 * time.Millisecond) { // 10 s for all of it
+				_, err = c.Write([]byte{0})
+			}
+		})
+		c.closed("a frame that never ends")
+	})
 }
 
 // TestHalfOpen: a client that has gone without a word is noticed.
 func TestHalfOpen(t *testing.T) {
-	s, address := serve(t, newRoot(t), Options{Limits: Limits{PingInterval: 10 * time.Millisecond,
-		DeadTimeout: 2 * time.Second}})
-	c := dialRaw(t, address)
-	if err := c.hello(""); err != nil {
-		t.Fatal(err)
-	}
-	// The pings go unanswered.
-	until(t, "the connection has ended", func() bool { return s.Connections() == 0 })
+	synctest.Test(t, func(t *testing.T) {
+		s, c := dialSimulated(t, Limits{PingInterval: 10 * time.Millisecond, DeadTimeout: 2 * time.Second})
+		if err := c.hello(""); err != nil {
+			t.Fatal(err)
+		}
+		_, err := io.Copy(io.Discard, c.in) // the pings go unanswered
+		check(t, err)
+		poll.Until(t, "the connection has ended", func() bool { return s.Connections() == 0 })
+	})
 }
 
 // TestManyConnections: idle connections up to the limits, and no more.
 func TestManyConnections(t *testing.T) {
+	t.Parallel()
 	const most = 200
 	s, address := serve(t, newRoot(t, "a"), Options{Limits: Limits{Connections: most,
 		ConnectionsPrincipal: most - 10}})
@@ -368,11 +395,11 @@ func TestManyConnections(t *testing.T) {
 	if err := dialRaw(t, address).hello(""); !errors.Is(err, wire.ErrOverloaded) {
 		t.Fatalf("one more of the principal: %v, want ErrOverloaded", err)
 	}
-	until(t, "it is gone", func() bool { return s.Connections() == most-10 })
+	poll.Until(t, "it is gone", func() bool { return s.Connections() == most-10 })
 	for range 10 {
 		dialRaw(t, address) // without a credential yet
 	}
-	until(t, "the server is full", func() bool { return s.Connections() == most })
+	poll.Until(t, "the server is full", func() bool { return s.Connections() == most })
 	dialRaw(t, address).closed("one too many")
 }
 

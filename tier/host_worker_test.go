@@ -18,11 +18,15 @@ type hosted struct {
 	archive string
 }
 
+func onSimulatedClock(t *testing.T, f func(*testing.T)) {
+	packer.EncodeAll([]byte{0}, nil) // its first use makes a channel, which must not belong to this test
+	synctest.Test(t, f)
+}
+
 func withHosted(t *testing.T, o stream.Options, settings Settings, f func(*hosted)) {
 	dir, archive := t.TempDir(), filepath.Join(t.TempDir(), "bucket")
 	noError(t, os.Mkdir(archive, 0o700))
-	packer.EncodeAll([]byte{0}, nil) // its first use makes a channel, which must not belong to this test
-	synctest.Test(t, func(t *testing.T) {
+	onSimulatedClock(t, func(t *testing.T) {
 		o.Schema, o.Capacity, o.AppendTime, o.Tier = fills, 8, true, Serve(Options{})
 		s, err := stream.Create(dir, o)
 		noError(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"
 )
@@ -57,8 +58,9 @@ var dictionaryLosses = map[string]func(path string) error{
 }
 
 func TestBucketKeepsItsNewestDictionary(t *testing.T) {
+	all := []string{"root", "tail", "root tail", "tail tail", "tail root"}
 	for state, lose := range dictionaryLosses {
-		for _, places := range []string{"root", "tail", "root tail", "tail tail", "tail root"} {
+		for _, places := range longtest.Short([]string{"root tail"}, all) {
 			for _, restart := range []bool{false, true} {
 				t.Run(fmt.Sprint(state, " ", places, " ", restart), func(t *testing.T) {
 					t.Parallel()

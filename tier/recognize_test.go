@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -127,7 +128,7 @@ func (h hooked) Get(ctx context.Context, key string, off, n int64) ([]byte, erro
 
 func TestShareVanishesBeforeEachRequest(t *testing.T) {
 	for _, first := range []bool{true, false} {
-		for at, vanished := 0, true; vanished; at++ {
+		for at, vanished := 0, true; vanished; at += longtest.Short(3, 1) {
 			m, dir := newShare(t), newStream(t, 16)
 			m.attach(dir)
 			noError(t, bucket.Probe(t.Context(), m.open()), Remember(access.Key{}, dir, false))

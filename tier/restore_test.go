@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -328,8 +329,7 @@ func TestServe(t *testing.T) {
 	for range 10 {
 		appendRecords(t, s, 8, 7)
 	}
-	deadline := time.Now().Add(2 * time.Minute)
-	for local := false; !local; time.Sleep(time.Millisecond) {
+	poll.Until(t, "the records before 64 have left the disk", func() bool {
 		snap, err := s.Snapshot()
 		if err != nil {
 			t.Fatal(err)
@@ -338,17 +338,15 @@ func TestServe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		local = list[0].First >= 64
-		if time.Now().After(deadline) {
-			t.Fatalf("the records from %d on are still here", list[0].First)
-		}
+		local := list[0].First >= 64
 		if local {
 			wantRecords(t, snap, 96)
 		}
 		if err := snap.Close(); err != nil {
 			t.Fatal(err)
 		}
-	}
+		return local
+	})
 	st, err := s.Stats()
 	if err != nil || st.Tier == nil || st.Tier.EndSeq < 64 || st.Tier.Uploaded == 0 {
 		t.Errorf("%+v, %v", st.Tier, err)

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
 
 func TestSupersededFilesAreBoundedAndDeleted(t *testing.T) {
+	longtest.Sequential(t)
 	a := newArchive(t, new(storetest.Memory))
 	for i := range supersededMax + 20 { // each root supersedes stream.json
 		_, err := a.s.Alter(stream.Change{Retention: &retention.Policy{KeepRecords: uint64(1000 + i)}})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
@@ -91,7 +92,7 @@ func (e *evolving) wantRestored(end stream.Seq) (dest string) {
 }
 
 func TestSchemaChangesAgainstModel(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range longtest.Short[uint64](1, 6) {
 		e := newEvolving(t, seed)
 		for range 20 {
 			switch e.rng.IntN(6) {

@@ -30,16 +30,24 @@ func (g gated) Get(ctx context.Context, key string, off, n int64) ([]byte, error
 	return g.Bucket.Get(ctx, key, off, n)
 }
 
-func newGatedReader(t *testing.T, before func(context.Context) error) *stream.Reader {
+// withGatedReaders runs test on the clock of package synctest. The upload comes first: it sleeps while it holds
+// a mutex, which would stop that clock.
+func withGatedReaders(t *testing.T, test func(*testing.T, gatedOpener)) {
 	m := new(storetest.Memory)
 	tr, _ := newTiered(t, 3000, 1, m)
-	gatedTier, err := Open(tr.dir, gated{m, before}, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, _ := newReader(t, gatedTier, 0)
-	return r
+	onSimulatedClock(t, func(t *testing.T) {
+		test(t, func(before func(context.Context) error) *stream.Reader {
+			gatedTier, err := Open(tr.dir, gated{m, before}, Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			r, _ := newReader(t, gatedTier, 0)
+			return r
+		})
+	})
 }
+
+type gatedOpener func(before func(context.Context) error) *stream.Reader
 
 // readFirst reads the first batch of a tail.
 func readFirst(ctx context.Context, r *stream.Reader) error {
@@ -53,61 +61,67 @@ func readFirst(ctx context.Context, r *stream.Reader) error {
 }
 
 func TestFetchEndsWithItsLastReader(t *testing.T) {
-	ctx, leave := context.WithCancel(t.Context())
-	defer leave()
-	ended := make(chan struct{}, requestsTogether)
-	r := newGatedReader(t, func(request context.Context) error {
-		leave()
-		<-request.Done()
-		ended <- struct{}{}
-		return request.Err()
+	withGatedReaders(t, func(t *testing.T, newGatedReader gatedOpener) {
+		ctx, leave := context.WithCancel(t.Context())
+		defer leave()
+		ended := make(chan struct{}, requestsTogether)
+		r := newGatedReader(func(request context.Context) error {
+			leave()
+			<-request.Done()
+			ended <- struct{}{}
+			return request.Err()
+		})
+		if err := readFirst(ctx, r); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+		<-ended
 	})
-	if err := readFirst(ctx, r); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want the end of the context", err)
-	}
-	<-ended
 }
 
 func TestSharedFetchSurvivesOneReader(t *testing.T) {
-	open, began := make(chan struct{}), make(chan struct{}, requestsTogether)
-	var cut atomic.Int32
-	r := newGatedReader(t, func(request context.Context) error {
-		began <- struct{}{}
-		select {
-		case <-open:
+	withGatedReaders(t, func(t *testing.T, newGatedReader gatedOpener) {
+		open, began := make(chan struct{}), make(chan struct{}, requestsTogether)
+		var cut atomic.Int32
+		r := newGatedReader(func(request context.Context) error {
+			began <- struct{}{}
+			select {
+			case <-open:
+				return nil
+			case <-request.Done():
+				cut.Add(1)
+				return request.Err()
+			}
+		})
+		impatient, leave := context.WithCancel(t.Context())
+		defer leave()
+		first := make(chan error, 1)
+		go func() { first <- readFirst(impatient, r) }()
+		<-began
+		// The second reader makes the first leave, and stays for longer than an unwanted fetch would.
+		patient := wait.OnStall(t.Context(), linger/10, func() func() {
+			leave()
 			return nil
-		case <-request.Done():
-			cut.Add(1)
-			return request.Err()
+		})
+		patient = wait.OnStall(patient, linger+linger/2, func() func() {
+			close(open)
+			return nil
+		})
+		if err := readFirst(patient, r); err != nil || cut.Load() != 0 {
+			t.Errorf("the reader that stayed: %v, with %d requests cut", err, cut.Load())
+		}
+		if err := <-first; !errors.Is(err, context.Canceled) {
+			t.Errorf("the reader that left: %v", err)
 		}
 	})
-	impatient, leave := context.WithCancel(t.Context())
-	defer leave()
-	first := make(chan error, 1)
-	go func() { first <- readFirst(impatient, r) }()
-	<-began
-	// The second reader makes the first leave, and stays for longer than an unwanted fetch would.
-	patient := wait.OnStall(t.Context(), linger/10, func() func() {
-		leave()
-		return nil
-	})
-	patient = wait.OnStall(patient, linger+linger/2, func() func() {
-		close(open)
-		return nil
-	})
-	if err := readFirst(patient, r); err != nil || cut.Load() != 0 {
-		t.Errorf("the reader that stayed: %v, with %d requests cut", err, cut.Load())
-	}
-	if err := <-first; !errors.Is(err, context.Canceled) {
-		t.Errorf("the reader that left: %v", err)
-	}
 }
 
 func TestReadWithoutDescriptorsFails(t *testing.T) {
-	r := newGatedReader(t, func(context.Context) error { return syscall.EMFILE })
-	if err := readFirst(t.Context(), r); !errors.Is(err, syscall.EMFILE) || errors.Is(err, ErrCorrupt) {
-		t.Errorf("got %v, want EMFILE", err)
-	}
+	withGatedReaders(t, func(t *testing.T, newGatedReader gatedOpener) {
+		r := newGatedReader(func(context.Context) error { return syscall.EMFILE })
+		if err := readFirst(t.Context(), r); !errors.Is(err, syscall.EMFILE) || errors.Is(err, ErrCorrupt) {
+			t.Errorf("got %v, want EMFILE", err)
+		}
+	})
 }
 
 func TestCacheKeepsNoDescriptors(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -23,15 +24,6 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
 	}
 }
 
@@ -95,7 +87,7 @@ func newFleet(t *testing.T, size int) *fleet {
 	for range size {
 		f.add(newGate(t), false)
 	}
-	eventually(t, "all nodes vote", func() bool {
+	poll.Until(t, "all nodes vote", func() bool {
 		members := f.nodes[0].node.Status().Members
 		return len(members) == size &&
 			!slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
@@ -156,7 +148,7 @@ func (a *api) awaitStatus(path string, want int) {
 	a.t.Helper()
 	stranger := *a
 	stranger.token = ""
-	eventually(a.t, fmt.Sprintf("%s is %d", path, want), func() bool {
+	poll.Until(a.t, fmt.Sprintf("%s is %d", path, want), func() bool {
 		var get, head int
 		together(func() { get = stranger.do(http.MethodGet, path, "").StatusCode },
 			func() { head = stranger.do(http.MethodHead, path, "").StatusCode })

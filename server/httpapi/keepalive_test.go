@@ -8,6 +8,7 @@ import (
 )
 
 func TestIdleFollowSendsSpaces(t *testing.T) {
+	t.Parallel()
 	for _, path := range []string{"/records?from=1", "/candles?every=1h"} {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()

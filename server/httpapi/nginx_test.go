@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 )
 
@@ -34,6 +36,7 @@ http {
 // startNginx runs nginx with the given locations, and returns its URL.
 func startNginx(t *testing.T, locations string) string {
 	t.Helper()
+	longtest.SlowSequential(t)
 	program, _ := exec.LookPath("nginx")
 	program, err := exec.LookPath(cmp.Or(program, "/usr/sbin/nginx"))
 	if err != nil {
@@ -53,7 +56,7 @@ func startNginx(t *testing.T, locations string) string {
 			t.Logf("nginx: %s%s", &said, log)
 		}
 	})
-	eventually(t, "nginx listens", func() bool {
+	poll.Until(t, "nginx listens", func() bool {
 		_, err := os.Stat(filepath.Join(prefix, "nginx.pid")) // written after the socket is bound
 		return err == nil
 	})
@@ -105,7 +108,7 @@ func TestNginxShowsTruncation(t *testing.T) {
 			if a.do(http.MethodGet, tradesPath+"/records?limit=1&format=csv", "").Header.Get(headerNext) == "" {
 				t.Errorf("%s is lost", headerNext)
 			}
-			eventually(t, "the temporary files are released", func() bool { return a.h.spooled.Load() == 0 })
+			poll.Until(t, "the temporary files are released", func() bool { return a.h.spooled.Load() == 0 })
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
 )
@@ -54,7 +55,7 @@ func TestProbesOfFullNode(t *testing.T) {
 	must(t, err)
 	t.Cleanup(func() { _ = node.Close() })
 	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{})
-	eventually(t, "the node is full", func() bool { return node.Status().Full })
+	poll.Until(t, "the node is full", func() bool { return node.Status().Full })
 	for _, path := range []string{pathHealth, pathReady, pathLeader} {
 		a.awaitStatus(path, http.StatusOK)
 	}

@@ -34,6 +34,7 @@ func (silentTier) Stats() stream.TierStats { return stream.TierStats{} }
 func (silentTier) Close() error            { return nil }
 
 func TestCloseEndsRequestsThatWaitForABucket(t *testing.T) {
+	t.Parallel()
 	var a *api
 	root := newRoot(t, 3*capacity)
 	o := stream.OpenOptions{Tier: func(*stream.Stream) (stream.Tier, error) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -73,11 +74,10 @@ func TestMetricsOfANodeWithoutItsBucket(t *testing.T) {
 	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{Access: server.TokenAccess(token)})
 	want := regexp.MustCompile(`(?s)ledger_tier_failures_total{stream="cold"} [1-9].*` +
 		`ledger_tier_lag_records{stream="cold"} 9\n.*ledger_tier_lag_seconds{stream="cold"} [\d.]*[1-9]`)
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if got := a.get("/metrics"); want.MatchString(got) {
-			return
-		} else if time.Now().After(deadline) {
-			t.Fatalf("no failure and lag in:\n%s", got)
+	poll.UntilNil(t, "the metrics show a failure and a lag", func() error {
+		if got := a.get("/metrics"); !want.MatchString(got) {
+			return errors.New(got)
 		}
-	}
+		return nil
+	})
 }

@@ -14,6 +14,7 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/chromedp"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -29,14 +30,12 @@ func (b *tab) download(name string) string {
 		cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
 	must(b.t, err)
 	b.do(chromedp.Click("#csv"))
-	for start := time.Now(); time.Since(start) < patience; {
-		if content, err := os.ReadFile(filepath.Join(dir, name)); err == nil && len(content) > 0 {
-			return string(content)
-		}
-		time.Sleep(20 * time.Millisecond) // the browser renames the file when it is complete
-	}
-	b.t.Fatalf("%s was not downloaded", name)
-	return ""
+	var content []byte
+	poll.Until(b.t, name+" is downloaded", func() bool { // the browser renames the file when it is complete
+		content, err = os.ReadFile(filepath.Join(dir, name))
+		return err == nil && len(content) > 0
+	})
+	return string(content)
 }
 
 func TestQueryScreen(t *testing.T) {

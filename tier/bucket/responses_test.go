@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -60,6 +61,8 @@ func everyRequest(t *testing.T, b *bucket.S3) map[string]error {
 
 // TestErrorCodes: the code decides whether a request is retried, and a final error has the server's reason.
 func TestErrorCodes(t *testing.T) {
+	var cases sync.WaitGroup // the client pauses after each error that may be retried
+	defer cases.Wait()
 	for _, c := range []struct {
 		status int
 		code   string
@@ -75,13 +78,15 @@ func TestErrorCodes(t *testing.T) {
 		b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {
 			refuse(w, r, c.status, c.code, "why")
 		}))
-		for op, err := range everyRequest(t, b) {
-			bodyless := op == "head" && c.status != 400 && c.status != 403
-			if err == nil || bucket.Temporary(err) != (c.want == nil) || c.want != nil && !errors.Is(err, c.want) ||
-				errors.Is(err, bucket.ErrLocked) || !bodyless && !strings.Contains(err.Error(), c.code+": why") {
-				t.Errorf("%s, %s: %v, want %v", c.code, op, err, c.want)
+		cases.Go(func() {
+			for op, err := range everyRequest(t, b) {
+				bodyless := op == "head" && c.status != 400 && c.status != 403
+				if err == nil || bucket.Temporary(err) != (c.want == nil) || c.want != nil && !errors.Is(err, c.want) ||
+					errors.Is(err, bucket.ErrLocked) || !bodyless && !strings.Contains(err.Error(), c.code+": why") {
+					t.Errorf("%s, %s: %v, want %v", c.code, op, err, c.want)
+				}
 			}
-		}
+		})
 	}
 }
 

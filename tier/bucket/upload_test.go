@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -21,9 +22,12 @@ type slowContent struct {
 	bucket.Content
 	released atomic.Bool
 	late     atomic.Int64
+	reading  atomic.Int64
 }
 
 func (c *slowContent) ReadAt(b []byte, off int64) (int, error) {
+	c.reading.Add(1)
+	defer c.reading.Add(-1)
 	time.Sleep(5 * time.Millisecond)
 	if c.released.Load() {
 		c.late.Add(1)
@@ -37,7 +41,10 @@ func TestResponseDuringUpload(t *testing.T) {
 	for status, code := range map[int]string{301: "PermanentRedirect", 307: "TemporaryRedirect",
 		403: "AccessDenied", 503: "SlowDown"} {
 		t.Run(code, func(t *testing.T) {
+			var serving atomic.Int64
 			b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {
+				serving.Add(1)
+				defer serving.Add(-1)
 				control := http.NewResponseController(w)
 				_ = control.EnableFullDuplex()
 				text := "<Error><Code>" + code + "</Code><Message>why</Message></Error>"
@@ -55,7 +62,9 @@ func TestResponseDuringUpload(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), code+": why") {
 				t.Errorf("Put returned %v", err)
 			}
-			time.Sleep(20 * time.Millisecond) // lets a read that is still running end
+			poll.Until(t, "the request and its reads have ended", func() bool {
+				return serving.Load() == 0 && body.reading.Load() == 0
+			})
 			if n := body.late.Load(); n > 0 {
 				t.Errorf("%d reads ended after Put had returned", n)
 			}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/tier/bucket"
 )
@@ -61,6 +62,7 @@ func engineQueries(micros, export, folder, names string) []string {
 }
 
 func TestDuckDBReadsTimesAndNames(t *testing.T) {
+	longtest.SlowSequential(t)
 	duckdb, err := exec.LookPath("duckdb")
 	if err != nil {
 		t.Skip("duckdb is not on the PATH")
@@ -84,6 +86,7 @@ spark.stop()
 `
 
 func TestSparkReadsTimesAndNames(t *testing.T) {
+	longtest.SlowSequential(t)
 	python := os.Getenv("LEDGER_SPARK_PYTHON")
 	if python == "" {
 		t.Skip("set LEDGER_SPARK_PYTHON to a Python with pyspark, or run make test-spark")

@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
@@ -47,7 +48,7 @@ func TestRemainder(t *testing.T) {
 
 // An interrupted run may leave a file whose range the next run would not choose.
 func TestInterruptedRemainder(t *testing.T) {
-	for k, done := 0, false; !done; k++ {
+	for k, done := 0, false; !done; k += longtest.Short(5, 1) {
 		f := newFixture(t, nil)
 		f.grow(10)
 		dies := f.memory.Requests() + k

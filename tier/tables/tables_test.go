@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -142,6 +143,7 @@ func TestUpdate(t *testing.T) {
 	if got != want || seen != 768 {
 		t.Errorf("parquet-go reads %d records with notional and volume %s, want %s", seen, got, want)
 	}
+	longtest.SlowSequential(t)
 	duckdb, err := exec.LookPath("duckdb")
 	if err != nil {
 		t.Skip("what DuckDB reads isn't compared: it isn't on the PATH")
