@@ -52,7 +52,7 @@ func dropCopy(random *rand.Rand) (lines, fills []string) {
 
 func executionsEverywhere(t *testing.T, f func(site)) {
 	for _, partitions := range []int{0, 2} {
-		for _, routes := range [][2]route{{direct, served}, {served, direct}} {
+		for _, routes := range routePairs(partitions) {
 			t.Run(fmt.Sprint(partitions, routes), func(t *testing.T) {
 				t.Parallel()
 				s := site{t, t.TempDir(), partitions, routes[0], routes[1]}
@@ -64,6 +64,15 @@ func executionsEverywhere(t *testing.T, f func(site)) {
 				f(s)
 			})
 		}
+	}
+}
+
+// shrinkIfShort creates a small stream of executions in the short tier. Otherwise the first import creates a stream of
+// the default capacity, which costs far more than importing a few reports.
+func (s site) shrinkIfShort() {
+	if testing.Short() {
+		c := store.Config{Schema: shapes.ExecutionSchema(), Capacity: 256}
+		s.with(direct, func(db *store.Store) { must(0, db.Create(s.Context(), "s", c)) })
 	}
 }
 
@@ -109,6 +118,7 @@ func TestFIXCompleteLogHasNoNotes(t *testing.T) {
 	lines, fills := dropCopy(rand.New(rand.NewPCG(1, 1)))
 	for _, size := range []int{len(lines), 25} {
 		s := site{T: t, root: t.TempDir()}
+		s.shrinkIfShort()
 		for from := 0; from < len(lines); from += size {
 			log := strings.Join(lines[max(from-5, 0):min(from+size, len(lines))], "")
 			_, notes, err := s.importLogs(direct, importer.Options{}, log, "\n"+log)

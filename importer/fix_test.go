@@ -193,6 +193,9 @@ func TestFIXReports(t *testing.T) {
 	for _, c := range slices.Concat(fixMappings, fixRepeats, fixNotes) {
 		t.Run(c.name, func(t *testing.T) {
 			s := site{T: t, root: t.TempDir()}
+			if len(c.options.Map) == 0 { // mappings change the schema
+				s.shrinkIfShort()
+			}
 			_, notes, err := s.importLogs(direct, c.options, c.log)
 			if err != nil {
 				t.Fatal(err)
@@ -216,6 +219,7 @@ func TestFIXBadReports(t *testing.T) {
 		"150=D|20=2|19=E1|32=": "32",
 	} {
 		s, log := site{T: t, root: t.TempDir()}, reports("", text, "")
+		s.shrinkIfShort()
 		report, _, err := s.importLogs(direct, importer.Options{}, log)
 		if err == nil || !strings.Contains(err.Error(), "line 2, tag "+tag) || report.Appended > 0 {
 			t.Errorf("%s: %+v, %v; want an error about tag %s", text, report, err, tag)
@@ -314,11 +318,11 @@ func TestFIXImportBesideALiveFeed(t *testing.T) {
 		}
 		feed()
 		steps := 0
-		busy := store.New(hookedBackend{db.Backend(), func() {
+		busy := store.New(hookedBackend{db.Backend(), hooks{after: func() {
 			if steps++; steps%2 == 1 {
 				feed()
 			}
-		}})
+		}}})
 		if report := importLog(busy, reports(old...)); report.Appended != 50 {
 			t.Errorf("%+v", report)
 		}
@@ -349,6 +353,7 @@ func FuzzFIXReports(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, log string) {
 		s := site{T: t, root: t.TempDir()}
+		s.shrinkIfShort()
 		o := importer.Options{SkipChecks: true, Rejects: new(bytes.Buffer)}
 		if _, _, err := s.importLogs(direct, o, log); err != nil {
 			return

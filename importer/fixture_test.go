@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -38,9 +39,19 @@ type site struct {
 	first, second route
 }
 
+// routePairs returns the orders in which a test uses the routes. The short tier gives one order to streams and the
+// other to sets.
+func routePairs(partitions int) [][2]route {
+	both := [][2]route{{direct, served}, {served, direct}}
+	if partitions == 0 {
+		return longtest.Short(both[:1], both)
+	}
+	return longtest.Short(both[1:], both)
+}
+
 func everywhere(t *testing.T, capacity int, f func(site)) {
 	for _, partitions := range []int{0, 2} {
-		for _, routes := range [][2]route{{direct, served}, {served, direct}} {
+		for _, routes := range routePairs(partitions) {
 			t.Run(fmt.Sprint(partitions, routes), func(t *testing.T) {
 				t.Parallel()
 				s := site{t, t.TempDir(), partitions, routes[0], routes[1]}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -73,6 +74,7 @@ func TestWritersAreWarnedOfUniqueStrings(t *testing.T) {
 }
 
 func TestImportsAreWarnedOfUniqueStrings(t *testing.T) {
+	longtest.Sequential(t)
 	events := growth{"events of orders", "id", 250_000, 3, "the field id has 80000 different"}
 	for _, g := range append(growths, events) {
 		file := []byte("ts,value\n")

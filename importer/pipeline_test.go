@@ -13,6 +13,8 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -97,7 +99,7 @@ func (r *relay) release() (pass bool) {
 	}
 	select {
 	case <-r.full:
-	case <-time.After(10 * time.Second): // the count of batches fails the test
+	case <-time.After(poll.Patience): // the count of batches fails the test
 	}
 	if r.held != nil {
 		r.held()
@@ -174,8 +176,9 @@ func TestImportKeepsBatchesInFlight(t *testing.T) {
 
 // The second import runs to its end while the first has a full pipeline.
 func TestPipelinedImportIsOvertaken(t *testing.T) {
+	longtest.Slow(t) // it must seal more than 2,000 segments
 	const records = pipelineBatch * (stream.ProducerWindow + 100)
-	for _, unshared := range []bool{false, true} {
+	for _, unshared := range longtest.Short([]bool{false}, []bool{false, true}) {
 		listening(t, 0, records, func(s site, address string) {
 			other, o := (&relay{unshared: unshared}).connect(t, address), s.file(0, records)
 			second := make(chan importer.Report, 1)

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/importer/internal/fix"
 	"example.com/ledger/internal/testkit/fixlog"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // randomBody returns distinct tags with arbitrary values. XmlData may contain anything: it is the one data field that
@@ -39,7 +40,7 @@ func randomBody(random *rand.Rand) string {
 func TestScannerAgreesWithQuickFIXGo(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	refused := 0
-	for range 5000 {
+	for range longtest.Short(200, 5000) {
 		text := fixlog.Message("FIX.4.4", randomBody(random))
 		if random.IntN(5) == 0 && !strings.Contains(text, "\x01213=") { // quickfixgo does not check the length of those
 			text = strings.Replace(text, "49=V", "49=VV", 1)

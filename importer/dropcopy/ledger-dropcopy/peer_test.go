@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/fixlog"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // A peer is a venue that sends exactly the messages of a test.
@@ -30,7 +31,7 @@ type peer struct {
 // logOn begins a session on conn, and closes it after the test.
 func (r *rig) logOn(conn net.Conn) *peer {
 	r.Cleanup(func() { _ = conn.Close() })
-	must(0, conn.SetDeadline(time.Now().Add(patience)))
+	must(0, conn.SetDeadline(time.Now().Add(poll.Patience)))
 	p := &peer{r, conn, bufio.NewReader(conn)}
 	if !r.accepts {
 		p.expect("35=A")
@@ -125,7 +126,7 @@ func TestTLS(t *testing.T) {
 			} else {
 				listener := must(new(net.ListenConfig).Listen(t.Context(), "tcp", r.address()))
 				defer func() { _ = listener.Close() }()
-				must(0, listener.(*net.TCPListener).SetDeadline(time.Now().Add(patience)))
+				must(0, listener.(*net.TCPListener).SetDeadline(time.Now().Add(poll.Patience)))
 				conn = tls.Server(must(listener.Accept()), config)
 			}
 			r.logOn(conn).write("8", 2, fill(1))

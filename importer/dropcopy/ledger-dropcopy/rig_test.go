@@ -18,14 +18,13 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
 
-const (
-	asProgram = "LEDGER_TEST_AS_DROPCOPY"
-	patience  = 60 * time.Second
-)
+const asProgram = "LEDGER_TEST_AS_DROPCOPY"
 
 // built is where the tests keep the programs that they build.
 var built string
@@ -64,18 +63,9 @@ func build(name string, args ...string) func() (string, error) {
 
 var (
 	buildVenue     = build("venue", "g++", "-std=c++14", "-w", "-o", "OUT", "testdata/venue.cpp", "-lquickfix", "-lpthread")
-	buildLedgerctl = build("ledgerctl", "go", "build", "-C", "../../..", "-o", "OUT", "./cmd/ledgerctl")
+	buildLedgerctl = build("ledgerctl", "go", "build", "-C", "../../..", "-ldflags=-s -w",
+		"-o", "OUT", "./cmd/ledgerctl")
 )
-
-// waitFor polls until done holds.
-func waitFor(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("waited in vain for", what)
-		}
-	}
-}
 
 // freePort reserves a port for a test. A socket that is bound but does not listen keeps the kernel from giving the port
 // to another, and still lets a program with SO_REUSEADDR listen on it, also after a restart.
@@ -142,14 +132,14 @@ func (p *process) count(text string) (n int) {
 
 func (p *process) await(text string) {
 	p.t.Helper()
-	waitFor(p.t, text, func() bool { return p.count(text) > 0 })
+	poll.Until(p.t, text, func() bool { return p.count(text) > 0 })
 }
 
 func (p *process) exitCode() int {
 	p.t.Helper()
 	select {
 	case <-p.ended:
-	case <-time.After(patience):
+	case <-time.After(poll.Patience):
 		p.t.Fatal("the program does not end")
 	}
 	return p.cmd.ProcessState.ExitCode()
@@ -168,6 +158,7 @@ type rig struct {
 }
 
 func newRig(t *testing.T, accepts bool) *rig {
+	longtest.Slow(t) // it needs compilers, but the race detector must see the sessions
 	if _, err := os.Stat("/usr/include/quickfix/Session.h"); err != nil {
 		t.Skip("it needs g++ and libquickfix-dev")
 	}
@@ -253,17 +244,17 @@ func (r *rig) stored() (ids []string) {
 
 func (r *rig) awaitStored(count int) {
 	r.Helper()
-	waitFor(r.T, fmt.Sprint(count, " records"), func() bool { return len(r.stored()) >= count })
+	poll.Until(r.T, fmt.Sprint(count, " records"), func() bool { return len(r.stored()) >= count })
 }
 
 // holdsAll issues one more fill, waits for it, and requires each fill exactly once.
 func (r *rig) holdsAll() {
 	r.Helper()
 	r.issue(1)
-	waitFor(r.T, "the last fill", func() bool { return slices.Contains(r.stored(), fmt.Sprint("E", r.issued)) })
+	poll.Until(r.T, "the last fill", func() bool { return slices.Contains(r.stored(), fmt.Sprint("E", r.issued)) })
 	// That scan may have read other partitions before their last fills arrived.
 	var got, want []string
-	waitFor(r.T, "a scan", func() bool {
+	poll.Until(r.T, "a scan", func() bool {
 		got = r.stored()
 		return got != nil
 	})

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/fixlog"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // In each round, one side is killed while reports are on their way.
@@ -115,7 +116,9 @@ func TestClusterFailover(t *testing.T) {
 		nodes = append(nodes, serve(t, dir, addresses[i]))
 	}
 	cluster := "ledger://" + strings.Join(addresses, ",")
-	waitFor(t, "three voters", func() bool { return strings.Count(ledgerctl(t, "cluster", "status", cluster), ",voter,up,") == 2 })
+	poll.Until(t, "three voters", func() bool {
+		return strings.Count(ledgerctl(t, "cluster", "status", cluster), ",voter,up,") == 2
+	})
 	r.location = cluster + "/executions"
 	r.startVenue()
 	r.startCopy()
@@ -216,7 +219,7 @@ func TestPasswords(t *testing.T) {
 		before := string(must(os.ReadFile(numbers)))
 		r.startVenue("Password=wrong")
 		r.venue.await("logout")
-		waitFor(t, "the refusal", func() bool { return r.copy.count("Disconnected") > 1 })
+		poll.Until(t, "the refusal", func() bool { return r.copy.count("Disconnected") > 1 })
 		if after := string(must(os.ReadFile(numbers))); after != before || r.venue.count("logon") > 0 {
 			t.Errorf("the number goes from %s to %s", before, after)
 		}

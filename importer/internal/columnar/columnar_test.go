@@ -17,6 +17,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func must[T any](v T, err error) T {
@@ -217,7 +219,7 @@ func TestEveryByteChanged(t *testing.T) {
 	all := variants(b)
 	deltas := asStream(ipc.WithDictionaryDeltas(true), indirect()...)
 	for _, file := range [][]byte{all[0], all[2], all[7], all[9], deltas} {
-		for at := range file {
+		for at := 0; at < len(file); at += longtest.Short(7, 1) {
 			changed := bytes.Clone(file)
 			changed[at] ^= 0x41 << (at % 2)
 			if _, err := readRows(changed, ""); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLimit) {

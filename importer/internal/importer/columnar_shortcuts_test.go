@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
@@ -51,6 +52,7 @@ func randomColumn(r *rand.Rand, rows int) arrow.Array {
 
 // Whatever a shortcut converts, the conversion of the value's text gives the same.
 func TestShortcutsAgreeWithText(t *testing.T) {
+	longtest.Sequential(t)
 	const rows = 200
 	random := rand.New(rand.NewPCG(1, 2))
 	convs := []Conv{Decimal(), Decimal(), Decimal(), Decimal(), Integer()}

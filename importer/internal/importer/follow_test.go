@@ -7,8 +7,8 @@ import (
 	"io"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
 
@@ -34,11 +34,7 @@ func TestFollow(t *testing.T) {
 		if _, err := fmt.Fprintf(feed, "%d,1,1\n", 1672531436+n); err != nil {
 			t.Fatal(err)
 		}
-		for begin := time.Now(); appended(o.Dir) != stream.Seq(n+1); time.Sleep(time.Millisecond) {
-			if time.Since(begin) > time.Minute {
-				t.Fatalf("after row %d the stream has %d records", n, appended(o.Dir))
-			}
-		}
+		poll.Until(t, fmt.Sprint(n+1, " records"), func() bool { return appended(o.Dir) == stream.Seq(n+1) })
 	}
 	cancel()
 	if got := <-ended; !errors.Is(got.err, context.Canceled) || got.r.Appended != 3 {

@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/testkit/itchfile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
@@ -149,6 +150,7 @@ func itchState(t *testing.T, dir string) map[string]uint64 {
 
 // Each stream gets two days, whose order and match numbers repeat.
 func TestITCHAgainstModel(t *testing.T) {
+	messages := longtest.Short(1000, 4000)
 	for seed, c := range []itchImport{{}, {name: "-"}, {name: "day.gz"}, {Settings: Settings{Symbol: "S1,S3"}},
 		{Settings: Settings{Flags: importing.Flags{Only: []string{"sym=S3,S1"}}}},
 		{Settings: Settings{Dedupe: true, Flags: importing.Flags{Skip: []string{"sym=S2"}}}}} {
@@ -156,7 +158,8 @@ func TestITCHAgainstModel(t *testing.T) {
 		want := map[string]uint64{}
 		var d itchfile.Day
 		for i, date := range []string{"2019-01-30", "2019-01-31"} {
-			d = itchfile.Day{Seed: uint64(2*seed + i), Messages: 4000, Stocks: 3, OpenMax: 150, ZeroPrefixes: i == 1}
+			d = itchfile.Day{Seed: uint64(2*seed + i), Messages: messages, Stocks: 3, OpenMax: 150,
+				ZeroPrefixes: i == 1}
 			var file bytes.Buffer
 			if c.name == "day.gz" {
 				z := gzip.NewWriter(&file)

@@ -51,10 +51,11 @@ func TestJSONOnLongLines(t *testing.T) {
 	if err != nil || len(dump(t, dir)) != 6 {
 		t.Fatal(err)
 	}
-	for content, reason := range map[string]string{
-		line(textio.DocumentMax):       "line 1: a JSON value is larger than 64 MiB",
-		strings.Repeat(`{"a":`, 10001): "limit of 10000 levels",
-	} {
+	refused := map[string]string{strings.Repeat(`{"a":`, 10001): "limit of 10000 levels"}
+	if !testing.Short() {
+		refused[line(textio.DocumentMax)] = "line 1: a JSON value is larger than 64 MiB"
+	}
+	for content, reason := range refused {
 		_, _, err := importContent(t, "", s, []byte(content))
 		if err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%v, want %s", err, reason)

@@ -114,6 +114,9 @@ func TestVenueFiles(t *testing.T) {
 				"side": side(c[4] == "sell")}}
 		}},
 	} {
+		if testing.Short() && c.rows > 10_000 {
+			continue
+		}
 		t.Run(c.file, func(t *testing.T) {
 			t.Parallel()
 			path := filepath.Join(data, c.file)
