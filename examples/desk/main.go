@@ -76,12 +76,14 @@ func openOrders(dir string) (*stream.Stream, error) {
 	return s, err
 }
 
+const fillPartitions = 4
+
 // openFills opens the partitions of fills for writing, or makes them. They take requests, too.
 func openFills(dir string) (*partition.Stream, error) {
 	s, err := partition.Open(fillsDir(dir), partition.OpenOptions{
 		OpenOptions: stream.OpenOptions{Control: control.Serve}})
 	if errors.Is(err, stream.ErrNotFound) {
-		return partition.Create(fillsDir(dir), partition.Options{Partitions: 4, Key: "sym",
+		return partition.Create(fillsDir(dir), partition.Options{Partitions: fillPartitions, Key: "sym",
 			Options: stream.Options{Schema: shapes.FillSchema(), Capacity: 8192, AppendTime: true,
 				Control: control.Serve}})
 	}

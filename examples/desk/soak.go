@@ -151,6 +151,9 @@ func (d *desk) disturb(u *usage, long time.Duration) error {
 
 // end ends the gateway, waits until all orders have their fills, and then ends the others.
 func (d *desk) end(a *audit) error {
+	if err := d.awaitExposures(); err != nil {
+		return err
+	}
 	if err := d.ask(0); err != nil {
 		return err
 	}
@@ -165,6 +168,20 @@ func (d *desk) end(a *audit) error {
 		}
 	}
 	return nil
+}
+
+// awaitExposures waits until the risk program has saved a position for each partition. A short run on a busy machine
+// could otherwise end before the audit has anything to compare.
+func (d *desk) awaitExposures() error {
+	for {
+		saved, err := loadExposures(filepath.Join(d.dir, "risk.json"))
+		if err != nil || len(saved.At) == fillPartitions {
+			return err
+		}
+		if err := pause(d.ctx, 20*time.Millisecond); err != nil {
+			return context.Cause(d.ctx)
+		}
+	}
 }
 
 // ask asks a program to end, and waits until it has.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestMain lets the test's own binary be the desk's programs, so that they can be killed.
@@ -22,7 +24,8 @@ func TestMain(m *testing.M) {
 // TestSoak runs the desk for a few seconds, with kills.
 func TestSoak(t *testing.T) {
 	var out strings.Builder
-	err := soak(t.Context(), &out, filepath.Join(t.TempDir(), "desk"), 4*time.Second)
+	duration := longtest.Short(500*time.Millisecond, 4*time.Second)
+	err := soak(t.Context(), &out, filepath.Join(t.TempDir(), "desk"), duration)
 	t.Log(out.String())
 	if err != nil {
 		t.Fatal(err)
