@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -27,6 +28,7 @@ print(p.last_batch)
 // TestOutcomes checks that a batch that may have been appended is never reported as refused, and that its number
 // is never reused.
 func TestOutcomes(t *testing.T) {
+	longtest.SlowSequential(t)
 	require(t)
 	type steps = []wiretest.Step
 	const twice, unknown = "append append", "OutcomeUnknown OutcomeUnknown 0"

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	_ "example.com/ledger/server" // a change to the server invalidates cached results
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // interpreter is resolved once, because a version manager's wrapper takes longer to start than Python.
@@ -78,6 +80,7 @@ func copyFiles(t *testing.T, root, name string) {
 }
 
 func TestPackage(t *testing.T) {
+	longtest.SlowSequential(t)
 	require(t)
 	root := t.TempDir()
 	for _, name := range []string{
@@ -114,6 +117,7 @@ func TestPackage(t *testing.T) {
 
 // TestInstall installs the package with pip, and uses it from a copy of ledger.py outside a clone.
 func TestInstall(t *testing.T) {
+	longtest.SlowSequential(t)
 	require(t, "pip", "setuptools")
 	const canBuild = `import setuptools, importlib.util as u
 version = tuple(int(n) for n in setuptools.__version__.split(".")[:2])

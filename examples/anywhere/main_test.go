@@ -11,8 +11,14 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/server"
 )
+
+func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
+	m.Run()
+}
 
 const want = `risk: 100 shares
 risk: 20 shares

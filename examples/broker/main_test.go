@@ -16,6 +16,9 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -23,6 +26,7 @@ import (
 
 // The test binary is also the broker, so that it can be killed.
 func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
 	if os.Getenv("BE_THE_BROKER") != "" {
 		main()
 		return
@@ -90,18 +94,18 @@ func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
 				return string(out), err
 			}
 			began := time.Now()
-			if out, err := run(100, time.Minute); err != nil {
+			if out, err := run(100, poll.Patience); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
 			whole := time.Since(began)
-			for i := range 20 { // the kills are spread over a run, and some come too late
+			for i := 0; i < 20; i += longtest.Short(7, 1) { // the kills are spread over a run, and some come too late
 				out, _ := run(140*(i+1), whole*time.Duration(i+2)/12)
 				if out != "" && !strings.HasPrefix(out, "map[") {
 					t.Fatalf("run %d: %s", i, out)
 				}
 			}
 			for range 2 {
-				if out, err := run(len(want), time.Minute); err != nil || out != fmt.Sprintln(positions) {
+				if out, err := run(len(want), poll.Patience); err != nil || out != fmt.Sprintln(positions) {
 					t.Fatalf("%v: %s", err, out)
 				}
 			}

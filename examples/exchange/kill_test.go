@@ -10,13 +10,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestKill: killed after any number of acknowledgements and run again, the day
 // ends as if nothing had happened.
 func TestKill(t *testing.T) {
 	want := smallDay(t)
-	for _, after := range []int{1, 63, 64, 65, 2000, 4000} {
+	for _, after := range longtest.Short([]int{65}, []int{1, 63, 64, 65, 2000, 4000}) {
 		t.Run("after="+strconv.Itoa(after), func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()

@@ -4,12 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 )
 
 // TestLobsterDay: a real hour, killed twice on the way, with the numbers that a
 // first-in-first-out engine makes of it.
 func TestLobsterDay(t *testing.T) {
+	longtest.Slow(t)
 	lobsterFile := marketdata.File(t, "lobster_AAPL_2012-06-21_message_50.csv")
 	args := func(dir string, more ...string) []string {
 		return append([]string{"--dir", dir, "--input", lobsterFile, "--preset", "lobster",

@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"example.com/ledger/internal/raftfiles"
 )
 
 // TestMain lets the test's own binary play the machines.
 func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
 	if slices.Contains(os.Args, "--listen") {
 		main()
 		return

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -138,6 +139,7 @@ func (p program) expect(t *testing.T, port, args string, succeeds bool, want str
 }
 
 func TestTrades(t *testing.T) {
+	longtest.SlowSequential(t)
 	p, port := compile(t), serve(t, 2)
 	tail := p.command(t, port, "tail 0")
 	out, err := tail.StdoutPipe()

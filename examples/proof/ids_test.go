@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -22,6 +23,7 @@ func idValue(m schema.Member, row []byte) any {
 
 // The strings of a field that follows IDs are counted at its column, not at its place among the fields.
 func TestIDs(t *testing.T) {
+	longtest.SlowSequential(t)
 	const records = 12
 	dir, o, wide := t.TempDir(), evidence.Options{Keys: []evidence.Key{venue}}, schematest.Widest()
 	s := must(stream.Create(dir, stream.Options{Schema: wide, Capacity: 8, Evidence: evidence.Serve(o)}))

@@ -20,6 +20,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -240,6 +241,7 @@ func withLine(c evidence.Checkpoint, line string) evidence.Checkpoint {
 }
 
 func TestRecords(t *testing.T) {
+	longtest.SlowSequential(t)
 	var trials []trial
 	for _, unit := range []schema.Unit{schema.Microsecond, schema.Millisecond} {
 		j := newJournal(t, unit)
@@ -276,6 +278,7 @@ func TestRecords(t *testing.T) {
 }
 
 func TestConsistency(t *testing.T) {
+	longtest.SlowSequential(t)
 	j := newJournal(t, schema.Nanosecond)
 	checkpoints := []evidence.Checkpoint{j.enable()}
 	for i, n := range []int{0, 1, 2, 1, 3, 6} {
@@ -317,6 +320,7 @@ func zeroCount(p *evidence.Proof) {
 }
 
 func TestEditedProofs(t *testing.T) {
+	longtest.SlowSequential(t)
 	j := newJournal(t, schema.Nanosecond)
 	j.learn("2", "1")
 	j.append(1, 2, 1)
@@ -357,6 +361,7 @@ func TestEditedProofs(t *testing.T) {
 }
 
 func TestExitCodes(t *testing.T) {
+	longtest.SlowSequential(t)
 	empty, key := writeFile(t, nil), writeFile(t, []byte(venue.Public))
 	for want, args := range map[int][]string{2: {"check.py", empty, empty}, 3: {"check.py", empty, key}} {
 		out, err := python(t, args...).CombinedOutput()

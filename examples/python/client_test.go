@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -102,6 +103,7 @@ func cut(t *testing.T, target string) (address string) {
 }
 
 func TestPythonClient(t *testing.T) {
+	longtest.SlowSequential(t)
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("python3 is not installed: the second client was not tried")

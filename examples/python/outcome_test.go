@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -28,6 +29,7 @@ for n in 1, 2:
 `
 
 func TestPythonOutcomes(t *testing.T) {
+	longtest.SlowSequential(t)
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("python3 is not installed")
@@ -71,6 +73,7 @@ for name in sys.argv[2].split():
 `
 
 func TestPythonPipelinedOutcomes(t *testing.T) {
+	longtest.SlowSequential(t)
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("python3 is not installed")

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/compacttest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
 func TestReadsCompactedStream(t *testing.T) {
+	longtest.SlowSequential(t)
 	dir := compacttest.Create(t)
 	base := compacttest.Churn(t, dir, 6000)
 	if base.Records <= 1024 {

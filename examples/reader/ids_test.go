@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -11,6 +12,7 @@ import (
 )
 
 func TestIDsAndLongNames(t *testing.T) {
+	longtest.SlowSequential(t)
 	ok := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -191,6 +192,7 @@ func copyDir(t *testing.T, dir string) string {
 
 // TestReadsPackedFrames: a Commit stream has large batches packed in its journal.
 func TestReadsPackedFrames(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	dir := filepath.Join(t.TempDir(), "s")
 	sch := shapes.FillSchema()
@@ -221,6 +223,7 @@ func TestReadsPackedFrames(t *testing.T) {
 // TestReadsWhatTheEngineReads: every mode and layout, alongside the writer that is
 // still open, in a copy as a kill would leave it, and after Close.
 func TestReadsWhatTheEngineReads(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	type options = stream.Options
 	fill, every := shapes.FillSchema(), every(t)
@@ -254,6 +257,7 @@ func TestReadsWhatTheEngineReads(t *testing.T) {
 // TestReadsTheRest: dropped ranges, numbered batches, segments ended early, other
 // settings later on, and numbers that don't begin at 0.
 func TestReadsTheRest(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	dir := filepath.Join(t.TempDir(), "s")
 	s, err := stream.Create(dir, stream.Options{Schema: every(t), Capacity: 512,
@@ -303,6 +307,7 @@ func TestReadsTheRest(t *testing.T) {
 // TestTornTail: the last frame of a copy is cut short at each of its words; the
 // rest is read, as the engine reads it.
 func TestTornTail(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	dir := filepath.Join(t.TempDir(), "s")
 	s, err := stream.Create(dir, stream.Options{Schema: shapes.FillSchema(), Capacity: 64,
@@ -331,6 +336,7 @@ func TestTornTail(t *testing.T) {
 // TestSaysWhatIsDamaged: a bit of a sealed column, and acknowledged records of a
 // journal.
 func TestSaysWhatIsDamaged(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	dir := filepath.Join(t.TempDir(), "s")
 	s, err := stream.Create(dir, stream.Options{Schema: shapes.FillSchema(), Capacity: 64})
@@ -370,6 +376,7 @@ func TestSaysWhatIsDamaged(t *testing.T) {
 
 // TestReadsThePackedGolden: the file whose bytes package segment pins.
 func TestReadsThePackedGolden(t *testing.T) {
+	longtest.SlowSequential(t)
 	python(t)
 	same(t, filepath.Join("..", "..", "segment", "testdata", "golden", "packed"), 1100)
 }

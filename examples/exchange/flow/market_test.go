@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/examples/exchange/book"
 	"example.com/ledger/examples/exchange/flow"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 )
 
@@ -70,7 +71,8 @@ func variance(prices []float64, steps int) float64 {
 }
 
 func TestMarketResemblesADay(t *testing.T) {
-	for seed := range uint64(2) {
+	longtest.Sequential(t)
+	for seed := range longtest.Short[uint64](1, 2) {
 		day := observe(t, drain(t, flow.NewMarket(flow.SessionRecords, marketSymbols, seed, open)))
 		within := func(what string, got, low, high float64) {
 			t.Helper()
@@ -93,6 +95,7 @@ func TestMarketResemblesADay(t *testing.T) {
 }
 
 func TestMarketContinuesOnTheNextWeekday(t *testing.T) {
+	longtest.Sequential(t)
 	friday, monday := open.AddDate(0, 0, 4), open.AddDate(0, 0, 7)
 	orders := drain(t, flow.NewMarket(flow.SessionRecords+1, 1, 1, friday))
 	closing, opening := time.Unix(0, orders[len(orders)-2].TS), time.Unix(0, orders[len(orders)-1].TS)
