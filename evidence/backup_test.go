@@ -84,7 +84,7 @@ func countRecords(dir string) (n uint64) {
 // Several backups of one stream end anywhere, and retention overtakes them at random.
 func TestUntouchedBackupsVerify(t *testing.T) {
 	overtaken := 0
-	for seed := range longtest.Pick(3, 3, 40) {
+	for seed := range longtest.Pick(1, 3, 40) {
 		random := rand.New(rand.NewPCG(uint64(seed), 46))
 		s, copies := newOnDisk(t, 300+random.IntN(700)), []string{t.TempDir(), t.TempDir()}
 		for step := range 10 {

@@ -66,7 +66,7 @@ func TestRecoveryKeepsCheckpoints(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(35, 35))
 	random.Shuffle(len(crashes), func(i, k int) { crashes[i], crashes[k] = crashes[k], crashes[i] })
-	for i := range longtest.Pick(200, 200, 10_000) {
+	for i := range longtest.Pick(12, 200, 10_000) {
 		c := crashes[i%len(crashes)]
 		image := c.disk.CutRandom(random, []float64{0, 0.5, 0.9, 1}[random.IntN(4)])
 		r := &rig{TB: t, random: random, rows: map[uint64][]byte{}, fs: image.FS(), o: Options{Keys: []Key{venue}}}

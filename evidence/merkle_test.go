@@ -25,10 +25,11 @@ func plain(path []Hash) (hashes [][]byte) {
 
 // Roots and proofs agree with an independent implementation at sizes 0, 1 and 2^k ± 1.
 func TestAgainstIndependentMerkleTree(t *testing.T) {
+	longtest.Sequential(t)
 	r := newRig(t, stream.Options{Capacity: 1000, Durability: stream.Sealed})
 	r.learn(3)
 	checkpoints := []Checkpoint{r.enable()}
-	for k := 1; k <= 14; k++ {
+	for k := 1; k <= longtest.Short(10, 14); k++ {
 		for _, size := range []int{1<<k - 1, 1 << k, 1<<k + 1} {
 			r.append(size - len(r.rows))
 			checkpoints = append(checkpoints, r.checkpoint())
@@ -82,7 +83,7 @@ func TestRootIgnoresLayoutAndSegmentSize(t *testing.T) {
 
 // Whatever retention deletes, every remaining record stays provable and every checkpoint consistent.
 func TestRandomHistories(t *testing.T) {
-	for seed := range uint64(longtest.Pick(12, 12, 200)) {
+	for seed := range uint64(longtest.Pick(2, 12, 200)) {
 		random := rand.New(rand.NewPCG(seed, 35))
 		first := uint64(random.IntN(2) * 77)
 		r := newRig(t, stream.Options{Capacity: []int{40, 255, 256, 257, 600}[seed%5], FirstSeq: stream.Seq(first)})

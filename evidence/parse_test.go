@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -102,10 +103,11 @@ func sameStatement(t *testing.T, text []byte, record, consistency Result) {
 }
 
 func TestChangedProofsFail(t *testing.T) {
+	longtest.Sequential(t)
 	record, consistency := samples(t)
 	for _, p := range []*Proof{record, consistency} {
 		text := p.Encode()
-		for i := 0; i < len(text); i += 3 {
+		for i := 0; i < len(text); i += longtest.Short(31, 3) {
 			text[i] ^= 1
 			sameStatement(t, text, must(record.Check(trusted)), must(consistency.Check(trusted)))
 			text[i] ^= 1

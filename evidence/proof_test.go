@@ -62,7 +62,7 @@ func TestEditedProofsShowNothingElse(t *testing.T) {
 	r.append(30)
 	checkpoints = append(checkpoints, r.checkpoint())
 	names, outcomes := slices.Sorted(maps.Keys(proofEdits)), map[string]int{}
-	for seed := range longtest.Pick(500, 500, 10_000) {
+	for seed := range longtest.Pick(100, 500, 10_000) {
 		random := rand.New(rand.NewPCG(uint64(seed), 46))
 		anyProof := func() *Proof {
 			c := checkpoints[random.IntN(len(checkpoints))]

@@ -6,10 +6,12 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
 func TestReadFaultsAreNotTampering(t *testing.T) {
+	longtest.Sequential(t)
 	r := newRig(t, stream.Options{Capacity: 256})
 	r.learn(3)
 	r.enable()
@@ -28,6 +30,7 @@ func TestReadFaultsAreNotTampering(t *testing.T) {
 		})
 	})
 	t.Run("prove", func(t *testing.T) {
+		longtest.SlowSequential(t)
 		volumetest.EachReadFault(t, r.disk, func(fsys disk.FS) error {
 			return reading(fsys, Options{}, func(l *Log) error {
 				proof, err := l.Prove(t.Context(), 300, signed)
@@ -39,6 +42,7 @@ func TestReadFaultsAreNotTampering(t *testing.T) {
 		})
 	})
 	t.Run("sign", func(t *testing.T) {
+		longtest.SlowSequential(t)
 		volumetest.EachReadFault(t, r.disk, func(fsys disk.FS) error {
 			return reading(fsys, Options{Keys: []Key{venue}}, func(l *Log) error {
 				_, err := l.Checkpoint(t.Context())

@@ -16,7 +16,7 @@ import (
 )
 
 func TestRetentionEmptiesAFullDisk(t *testing.T) {
-	for _, free := range []int64{0, 100} { // none, or enough for a part of a frame
+	for _, free := range longtest.Short([]int64{100}, []int64{0, 100}) { // none, or enough for a part of a frame
 		r := newRig(t, stream.Options{Capacity: 100})
 		r.learn(1000) // the log's file is larger than the reserve
 		r.append(450)
@@ -128,7 +128,7 @@ func TestBackupWithoutRecords(t *testing.T) {
 // Every call returns, whatever its error, and what remains verifies.
 func TestCloseRacesWithEverything(t *testing.T) {
 	o := Options{Keys: []Key{venue}, Interval: IntervalMin}
-	for i := range longtest.Pick(10, 10, 300) {
+	for i := range longtest.Pick(6, 10, 300) {
 		path := filepath.Join(t.TempDir(), "fills")
 		s := must(stream.Create(path, stream.Options{Schema: fills, Capacity: 50, Evidence: Serve(o),
 			Retention: retention.Policy{KeepRecords: 100}}))

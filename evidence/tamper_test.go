@@ -216,6 +216,7 @@ func signAgain(log evidencelog.Log, frames []frame, key Key) {
 }
 
 func TestManipulationsAreDetected(t *testing.T) {
+	longtest.Sequential(t)
 	r := newRig(t, stream.Options{Capacity: forgedCapacity})
 	r.learn(5)
 	r.enable()
@@ -262,7 +263,7 @@ func TestManipulationsAreDetected(t *testing.T) {
 			t.Fatalf("unchanged records, %s: %v", c.name, err)
 		}
 	}
-	for seed := range longtest.Pick(4*len(manipulations)*len(coverUps), 4*len(manipulations)*len(coverUps), 10_000) {
+	for seed := range longtest.Pick(2*len(manipulations), 4*len(manipulations)*len(coverUps), 10_000) {
 		m, c := manipulations[seed%len(manipulations)], seed%len(coverUps)
 		if err := attack(uint64(seed), m.apply, c); !errors.Is(err, ErrTampered) {
 			t.Fatalf("seed %d: %s, %s: %v", seed, m.name, coverUps[c].name, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/ledger/internal/wait"
@@ -33,20 +34,22 @@ func beImpatient(t *testing.T) {
 }
 
 func TestCloseDoesNotWaitForAnAnchor(t *testing.T) {
-	beImpatient(t)
-	r, anchor := newRig(t, stream.Options{}), &hangingAnchor{ended: t.Context().Done()}
-	r.enable()
-	r.o.Anchors = []Anchor{anchor}
-	service := must(Serve(r.o)(r.s)).(*Service)
-	must(service.log.Checkpoint(t.Context()))
-	anchor.hangs.Store(true)
-	r.append(10)
-	if err := service.Close(); !errors.Is(err, ErrAnchor) || !strings.Contains(err.Error(), "closing") {
-		t.Errorf("got %v, want %v", err, ErrAnchor)
-	}
-	if s := must(r.log.Status(t.Context())); s.SignedSeq != 10 || s.AnchoredSeq != 0 {
-		t.Errorf("%d records are signed and %d anchored, want 10 and 0", s.SignedSeq, s.AnchoredSeq)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		beImpatient(t)
+		r, anchor := newRig(t, stream.Options{}), &hangingAnchor{ended: t.Context().Done()}
+		r.enable()
+		r.o.Anchors = []Anchor{anchor}
+		service := must(Serve(r.o)(r.s)).(*Service)
+		must(service.log.Checkpoint(t.Context()))
+		anchor.hangs.Store(true)
+		r.append(10)
+		if err := service.Close(); !errors.Is(err, ErrAnchor) || !strings.Contains(err.Error(), "closing") {
+			t.Errorf("got %v, want %v", err, ErrAnchor)
+		}
+		if s := must(r.log.Status(t.Context())); s.SignedSeq != 10 || s.AnchoredSeq != 0 {
+			t.Errorf("%d records are signed and %d anchored, want 10 and 0", s.SignedSeq, s.AnchoredSeq)
+		}
+	})
 }
 
 func TestStalledProofGivesWayToSigning(t *testing.T) {

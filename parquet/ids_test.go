@@ -8,13 +8,15 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/parquet-go/parquet-go"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 )
 
 func TestIDs(t *testing.T) {
 	s := schematest.WithIDs(t)
-	for n, o := range map[int]Options{1: {}, 300: {Raw: true}, groupRecords + 100: {Portable: true}} {
+	many := longtest.Short(5000, groupRecords+100)
+	for n, o := range map[int]Options{1: {}, 300: {Raw: true}, many: {Portable: true}} {
 		rows, want := schematest.RandomIDs(s, uint64(n), n)
 		wantIDs(t, write(t, s, rows, o), want)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/parquet-go/parquet-go"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -23,7 +24,8 @@ import (
 // TestValues: a library that has nothing in common with the one that writes finds every
 // value of every kind, by dictionary and without, in each unit.
 func TestValues(t *testing.T) {
-	const first, n = 5, 10_000
+	const first = 5
+	n := longtest.Short(2000, 10_000)
 	for _, c := range []struct {
 		unit      schema.Unit
 		different int

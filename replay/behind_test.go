@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -27,6 +28,7 @@ func (w *world) copyOfOrders() store.Typed[shapes.Order] {
 }
 
 func TestSnapshotAheadOfRestoredInputIsSkipped(t *testing.T) {
+	longtest.Slow(t) // the store waits five seconds for the missing records
 	t.Parallel()
 	w := finished(t, store.Config{})
 	restored := w.copyOfOrders()
@@ -41,6 +43,7 @@ func TestSnapshotAheadOfRestoredInputIsSkipped(t *testing.T) {
 
 // A server's power loss can take acknowledged records from a Sealed or Os output. No later append need reveal it.
 func TestOutputsLostDuringTheRunAreReported(t *testing.T) {
+	longtest.Slow(t) // the store waits five seconds for the missing records
 	t.Parallel()
 	w := finished(t, store.Config{})
 	before, lose := w.snapshots(), true

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -84,7 +85,9 @@ func TestReplayCrashImages(t *testing.T) {
 	if len(images) < 100 {
 		t.Fatalf("only %d images", len(images))
 	}
-	for _, image := range images {
+	stride := longtest.Short(13, 1) // odd, because two kinds of image alternate
+	for i := 0; i < len(images); i += stride {
+		image := images[i]
 		t.Run(image.when, func(t *testing.T) {
 			after := &world{t: t, root: t.TempDir(), orders: w.orders}
 			expand(filepath.Join(after.root, "orders"), image.orders)
@@ -107,7 +110,7 @@ func TestReplayCrashImages(t *testing.T) {
 
 // TestReplayErrorAtEveryCall: a run whose disk fails says so, and the next one finishes.
 func TestReplayErrorAtEveryCall(t *testing.T) {
-	for n := 1; n < 1000; n++ {
+	for n := 1; n < 1000; n += longtest.Short(3, 1) {
 		w := newWorld(t, store.Config{}, store.Config{})
 		w.addRandom(25)
 		model, o := sim.New(), w.options()
@@ -188,7 +191,7 @@ func TestReplayKilledAtEveryStep(t *testing.T) {
 		return err == nil
 	}
 	random := rand.New(rand.NewPCG(1, 1))
-	for step := 1; step < 1000; step++ {
+	for step := 1; step < 1000; step += longtest.Short(11, 1) {
 		w := newWorld(t, store.Config{}, store.Config{Durability: stream.Durability(step % 3)})
 		w.addRandom(30)
 		check(w.db.Close())

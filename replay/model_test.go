@@ -7,6 +7,7 @@ import (
 	"os"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -14,7 +15,7 @@ import (
 // TestAgainstModel mixes new inputs, failed runs, retention and corrupt snapshots.
 func TestAgainstModel(t *testing.T) {
 	stopped := errors.New("stopped")
-	for seed := range uint64(12) {
+	for seed := range longtest.Short[uint64](3, 12) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			w := newWorld(t, store.Config{FirstSeq: stream.Seq(seed % 2 * 1000)},
 				store.Config{Durability: stream.Durability(seed % 3), FirstSeq: stream.Seq(seed / 6 * 77)})

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -85,6 +86,7 @@ var roleRequests = map[string][]Args{
 
 // An optional field must never count as absent because it is an ID.
 func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
+	longtest.Sequential(t)
 	limit, execute := fmt.Sprint(int(shapes.Limit)), fmt.Sprint(int(shapes.Execute))
 	worlds := map[string][]string{
 		"px qty side sym venue trade order flags taker_acct maker_acct taker maker bid_px bid_qty venue_seq": {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
@@ -28,18 +29,20 @@ func admitBriefly(ctx context.Context) (context.Context, int, func(), error) {
 }
 
 func TestStalledQueryGivesUpScarceMemory(t *testing.T) {
-	const size = 64 << 20
-	x := &execution{request: t.Context(), o: Options{Admit: admitBriefly, SharedMemory: query.SharedBudget(size)}}
-	x.memory = newBudget(nil, x.o)
-	x.source = stalledJournal{before: func() {
-		if err := x.memory.Reserve(size/2 + 1); err != nil {
-			t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		const size = 64 << 20
+		x := &execution{request: t.Context(), o: Options{Admit: admitBriefly, SharedMemory: query.SharedBudget(size)}}
+		x.memory = newBudget(nil, x.o)
+		x.source = stalledJournal{before: func() {
+			if err := x.memory.Reserve(size/2 + 1); err != nil {
+				t.Error(err)
+			}
+		}}
+		defer x.release()
+		if _, err := x.acquire(); !errors.Is(x.failure(err), query.ErrMemoryBusy) {
+			t.Errorf("got %v, want %v", err, query.ErrMemoryBusy)
 		}
-	}}
-	defer x.release()
-	if _, err := x.acquire(); !errors.Is(x.failure(err), query.ErrMemoryBusy) {
-		t.Errorf("got %v, want %v", err, query.ErrMemoryBusy)
-	}
+	})
 }
 
 // Quotes give up their slot to write, and continue with the same view.

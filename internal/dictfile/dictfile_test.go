@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A memoryFile counts the bytes that are read and written.
@@ -92,7 +93,8 @@ func compare(t *testing.T, table *Table, model map[string][]Entry) {
 }
 
 func TestAgainstModel(t *testing.T) {
-	for seed := range uint64(4) {
+	longtest.Sequential(t)
+	for seed := range longtest.Short[uint64](1, 4) {
 		random, table, f := rand.New(rand.NewPCG(seed, 33)), New("id"), &memoryFile{}
 		model := map[string][]Entry{}
 		for step := range 120 {
@@ -121,7 +123,7 @@ func TestAgainstModel(t *testing.T) {
 
 func TestCostDoesNotGrow(t *testing.T) {
 	const adds, rounds = 300, 200
-	for _, n := range []int{20_000, 200_000} {
+	for _, n := range longtest.Short([]int{20_000}, []int{20_000, 200_000}) {
 		f := filled(t, n)
 		for i := range rounds { // the seed is random, and a single search may probe many slots
 			l, k := open(t, f, nil).Fields["f"], i*(n/rounds)

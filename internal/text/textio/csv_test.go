@@ -12,6 +12,8 @@ import (
 	"testing/iotest"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func timeHeader(cells []string) Match {
@@ -44,6 +46,7 @@ func readCSV(r io.Reader, o CSVOptions) (string, error) {
 }
 
 func TestCSV(t *testing.T) {
+	longtest.Sequential(t)
 	for _, c := range []struct{ name, in, want, err string }{
 		{"semicolons", "time;px\n1;2,5\n", "2:1/2,5", ""},
 		{"tabs and an index", "\ttime\tpx\n0\t1\t\"2\"\n", "2:0/1/2", ""},
@@ -126,6 +129,7 @@ func (e endless) Read(p []byte) (int, error) {
 }
 
 func TestJSONLimits(t *testing.T) {
+	longtest.Sequential(t)
 	for want, rest := range map[string]endless{"64 MiB": '\n', "limit of 10000 levels": '['} {
 		_, err := NewDocuments(NewLines(io.MultiReader(strings.NewReader("[{\"a\":\n"), rest)), false).Next()
 		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 )
 
@@ -278,6 +279,7 @@ func TestFold(t *testing.T) {
 // TestZones compares each hour of some years with the standard library's reading,
 // wherever a clock shows it once.
 func TestZones(t *testing.T) {
+	longtest.Sequential(t)
 	for _, name := range []string{"UTC", "America/New_York", "Europe/Berlin", "Australia/Lord_Howe",
 		"Asia/Kolkata", "Africa/Casablanca", "Pacific/Apia", "EST"} {
 		loc := location(t, name)
