@@ -45,7 +45,7 @@ type export struct {
 func forEach(t *testing.T, f func(t *testing.T, e export)) {
 	venueFiles := marketdata.Dir(t)
 	tool := filepath.Join(t.TempDir(), "ledgerctl")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", tool, "./cmd/ledgerctl")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", tool, "./cmd/ledgerctl")
 	build.Dir = "../.."
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
