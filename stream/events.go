@@ -53,9 +53,9 @@ type events struct {
 	log  *slog.Logger
 	hook func(Event)
 
-	mu    sync.Mutex
-	queue []Event
-	busy  bool
+	mu        sync.Mutex
+	queue     []Event
+	delivered chan struct{} // closed when deliver ends; nil while it does not run
 }
 
 // eventsMax bounds what waits for a slow hook: what comes beyond it is dropped.
@@ -69,8 +69,8 @@ func (e *events) emit(v Event) {
 		return
 	}
 	e.queue = append(e.queue, v)
-	if !e.busy {
-		e.busy = true
+	if e.delivered == nil {
+		e.delivered = make(chan struct{})
 		go e.deliver()
 	}
 }
@@ -79,7 +79,8 @@ func (e *events) deliver() {
 	for {
 		e.mu.Lock()
 		if len(e.queue) == 0 {
-			e.busy = false
+			close(e.delivered)
+			e.delivered = nil
 			e.mu.Unlock()
 			return
 		}
@@ -90,6 +91,16 @@ func (e *events) deliver() {
 		if e.hook != nil {
 			e.hook(v)
 		}
+	}
+}
+
+// awaitDelivered returns when the log and the hook have had every event so far.
+func (e *events) awaitDelivered() {
+	e.mu.Lock()
+	delivered := e.delivered
+	e.mu.Unlock()
+	if delivered != nil {
+		<-delivered
 	}
 }
 

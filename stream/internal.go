@@ -98,6 +98,10 @@ func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, tiered
 	return s.dropReplica(from, to, reason, tiered, at)
 }
 
+func (internalAPI) AwaitIdle(s *Stream) {
+	s.awaitIdle()
+}
+
 func (internalAPI) BetweenSegments(s *Stream) bool {
 	return s.betweenSegments()
 }

@@ -265,13 +265,17 @@ func (s *Stream) deleteObsoleteFiles() {
 			return
 		case <-s.obsoleteFiles.work:
 		}
-		s.obsoleteFiles.using.Lock()
-		err := s.deleteObsolete()
-		s.obsoleteFiles.using.Unlock()
-		if err != nil {
-			s.emit(Event{Kind: EventRetained,
-				Err: fmt.Errorf("retired files stay until the next open: %w", err)})
-		}
+		s.deleteObsoleteOrReport()
+	}
+}
+
+// deleteObsoleteOrReport is deleteObsolete for the background, where a failure is an event.
+func (s *Stream) deleteObsoleteOrReport() {
+	s.obsoleteFiles.using.Lock()
+	defer s.obsoleteFiles.using.Unlock()
+	if err := s.deleteObsolete(); err != nil {
+		s.emit(Event{Kind: EventRetained,
+			Err: fmt.Errorf("retired files stay until the next open: %w", err)})
 	}
 }
 

@@ -1,0 +1,26 @@
+package stream
+
+// awaitIdle returns when the background work that earlier calls started has ended: sealing, preparing journals,
+// unlinking retired files and delivering events. Tests call it before they count syncs, files or allocations.
+// It does not wait for work that a timer starts, nor for compaction, uploads or signing. An event hook must not call it.
+//
+// The order follows the work: a seal can retire files, and every step can emit an event.
+func (s *Stream) awaitIdle() {
+	s.mu.Lock()
+	for s.sealer.busy || s.preparingJournalsLocked() {
+		s.room.Wait()
+	}
+	s.mu.Unlock()
+	s.deleteObsoleteOrReport()
+	s.events.awaitDelivered()
+}
+
+// preparingJournalsLocked reports whether makeJournals is working, or has work that it has not begun.
+func (s *Stream) preparingJournalsLocked() bool {
+	r := &s.ring
+	if r.stop {
+		return r.making
+	}
+	wanted := s.missingJournal() >= 0 && len(r.ready) < r.want && r.err == nil
+	return r.making || wanted || len(r.cold) > 0
+}
