@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
@@ -106,13 +108,13 @@ func readAll(t *testing.T, s *stream.Stream, records int, during func()) {
 // TestThousandStreams: a thousand streams in one process, all open, written, sealed
 // and read, stay within the budget of mappings and a few descriptors each.
 func TestThousandStreams(t *testing.T) {
-	many(t, 1000, 3)
+	many(t, longtest.Short(100, 1000), 3)
 }
 
 // TestManySegments: so does a number of segments near the system's limit on
 // mappings (with -ledger.full).
 func TestManySegments(t *testing.T) {
-	segments := 2_000
+	segments := longtest.Short(400, 2_000)
 	if *full {
 		segments = 50_000
 	}
@@ -150,6 +152,7 @@ func many(t *testing.T, streams, segments int) {
 			t.Fatal(err)
 		}
 		fill(t, s, segments)
+		stream.Internal(access.Key{}).AwaitIdle(s)
 	}
 	most := 0
 	for i := range streams {
@@ -173,7 +176,7 @@ func many(t *testing.T, streams, segments int) {
 	if most == 0 {
 		t.Error("no sealed file was mapped: the test tests nothing")
 	}
-	if n := nowFds - fds; n > perStream*streams+8 { // the runtime's poller, and a journal being prepared
+	if n := nowFds - fds; n > perStream*streams+8 { // the runtime's poller
 		t.Errorf("%d descriptors for %d streams", n, streams)
 	}
 	if n := nowMappings - mappings; n > kept+perStream*streams+200 {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -94,7 +95,12 @@ func TestFigures(t *testing.T) {
 	observe := c.SyncObserver("fills")
 	observe(time.Millisecond)
 	observe(time.Hour)
-	st, got := gatherWithStats(t, c, s)
+	stream.Internal(access.Key{}).AwaitIdle(s)
+	st, err := s.Stats()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := gather(t, c)
 	at := got["ledger_consumer_commit_timestamp_seconds/risk"]
 	if age := time.Since(time.UnixMilli(int64(at * 1e3))); age < 0 || age > time.Hour {
 		t.Errorf("the consumer's commit is %v old", age)
@@ -223,27 +229,4 @@ func ExampleCollector() {
 	n, err := testutil.GatherAndCount(reg)
 	fmt.Println(n, err)
 	// Output: 1 <nil>
-}
-
-// gatherWithStats returns statistics and metrics of the same moment. The stream may still be preparing its spare
-// journal, which changes the counts of syncs.
-func gatherWithStats(t *testing.T, c *Collector, s *stream.Stream) (stream.Stats, map[string]float64) {
-	t.Helper()
-	stats := func() stream.Stats {
-		st, err := s.Stats()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return st
-	}
-	for range 100 {
-		before := stats()
-		got := gather(t, c)
-		after := stats()
-		if before.FileSyncs == after.FileSyncs && before.DirSyncs == after.DirSyncs && before.Bytes == after.Bytes {
-			return before, got
-		}
-	}
-	t.Fatal("the idle stream keeps syncing")
-	return stream.Stats{}, nil
 }

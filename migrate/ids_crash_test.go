@@ -39,7 +39,7 @@ func crashImages(d *sim.Disk, f func()) (during []*sim.Disk, after *sim.Disk) {
 		mu.Lock()
 		defer mu.Unlock()
 		images := []*sim.Disk{d.Kill(), d.CutRandom(rng, 0)}
-		for range longtest.Pick(3, 3, 40) {
+		for range longtest.Pick(0, 3, 40) {
 			images = append(images, d.CutRandom(rng, rng.Float64()))
 		}
 		for _, image := range images {

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -283,7 +284,7 @@ func TestRefused(t *testing.T) {
 // TestInterrupted: wherever the power is cut, the next run brings the migration to its end.
 func TestInterrupted(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	for cut := 1; ; cut++ {
+	for cut := 1; ; cut += longtest.Short(9, 1) {
 		d := sim.New()
 		s, err := createOn(d.FS(), "/old", stream.Options{Capacity: 4,
 			Schema: fields(t, schema.Nanosecond, "px:i64:2", "qty:i32", "sym:u16")})

@@ -62,7 +62,7 @@ func TestSpreadInterrupted(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	from, to := []string{"/a", "/b"}, []string{"/0", "/1", "/2"}
 	o, by := spreadRule(t)
-	for cut := 1; ; cut += longtest.Pick(9, 9, 3) { // odd and even
+	for cut := 1; ; cut += longtest.Pick(41, 9, 3) { // odd and even
 		d, next := sim.New(), 0
 		for _, dir := range from {
 			s, err := createOn(d.FS(), dir, stream.Options{Capacity: 4,

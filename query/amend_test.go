@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -102,7 +103,7 @@ func amendableQueries(ctx context.Context) map[string]func(*Query) (any, error) 
 }
 
 func TestAmendmentsAgainstRewrittenStream(t *testing.T) {
-	for seed := range rng(6) {
+	for seed := range longtest.Short[rng](2, 6) {
 		stored, rewritten := amendedTrades(seed, 1+int(seed%3))
 		amended, plain := tradeQuery(t, stored...), tradeQuery(t, rewritten...)
 		for _, where := range []string{"ts >= 0", "venue_ts > 3", "sym == 1", "ts between 700 and 1100",

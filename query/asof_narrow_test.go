@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 )
 
@@ -17,7 +18,7 @@ func checkNarrowing(t *testing.T, joined func() *Query, selected, where string) 
 }
 
 func TestConditionsNarrowAJoin(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range longtest.Short[uint64](8, 24) {
 		r := rand.New(rand.NewPCG(seed, 6))
 		side := func(n int, kind schema.Kind) *Query {
 			s := mustSchema(schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.I32},

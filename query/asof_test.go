@@ -75,7 +75,7 @@ func randomSide(t *testing.T, r *rand.Rand, n int) (side joinSide) {
 }
 
 func TestAsOfAgainstModel(t *testing.T) {
-	for seed := range 2 * *expressionSeeds {
+	for seed := range 2 * expressionStreams() {
 		r := rand.New(rand.NewPCG(seed, 5))
 		left, right := randomSide(t, r, pickOne(r, 9, 300)), randomSide(t, r, pickOne(r, 0, 20, 300, 700))
 		j := Join{Name: "q", Right: right.query, On: []string{"sym"}, Texts: wordLists{"sym": {"a", "b", "c"}},

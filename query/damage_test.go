@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -72,6 +73,7 @@ func allQuestions(v *stream.Snapshot, f *Filter) map[string]error {
 // column, and nothing for those that don't; a file cut short after it was mapped
 // and checked is an error, and no crash.
 func TestDamage(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	recs := makeRows(allKinds, 0, 12_000, "small", "sorted", 3)
 	for _, layout := range []segment.Layout{segment.Columns, segment.Rows} {
 		f, err := NewFilter(allKinds, Gt("qty", 1))

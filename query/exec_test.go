@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -113,6 +114,7 @@ func TestAllocations(t *testing.T) {
 		}
 		defer v.Close()
 		q := From(v).Where(And(Gt("qty", 0), Ne("a", 1))).By("d").Workers(1)
+		stream.Internal(access.Key{}).AwaitIdle(st)
 		return testing.AllocsPerRun(20, func() {
 			if _, err := q.Run(context.Background(), VWAP("px", "qty"), Max("g")); err != nil {
 				t.Fatal(err)

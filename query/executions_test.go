@@ -10,6 +10,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -119,7 +120,7 @@ func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
 }
 
 func TestExecutionsMatchNaiveFills(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range longtest.Short[uint64](4, 12) {
 		r := rand.New(rand.NewPCG(seed, 52))
 		lists := [][]shapes.Execution{randomExecutions(r, 150)}
 		if seed%2 == 1 {
@@ -212,7 +213,7 @@ func TestAmendmentsWithTheTimeOfTheirTrade(t *testing.T) {
 // An opening is either refused or gives the result of a full replay, wherever it ends.
 func TestOpeningsOfExecutions(t *testing.T) {
 	accepted := 0
-	for seed := range uint64(12) {
+	for seed := range longtest.Short[uint64](3, 12) {
 		stored := executionsOf(t, randomExecutions(rand.New(rand.NewPCG(seed, 53)), 60))
 		o := PositionOptions{Lots: true}
 		want := orPanic(stored().Positions(t.Context(), o))
@@ -226,7 +227,7 @@ func TestOpeningsOfExecutions(t *testing.T) {
 			accepted += int(bit(err == nil))
 		}
 	}
-	if accepted < 80 {
+	if accepted < longtest.Short(20, 80) {
 		t.Errorf("only %d openings were accepted", accepted)
 	}
 }
@@ -255,7 +256,7 @@ func randomOrders(r *rand.Rand) (orders [][]shapes.Execution) {
 }
 
 func TestLifecyclesOfExecutions(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range longtest.Short[uint64](2, 6) {
 		r := rand.New(rand.NewPCG(seed, 54))
 		orders := randomOrders(r)
 		all := slices.Concat(orders...)

@@ -13,12 +13,20 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var expressionSeeds = flag.Uint64("expressions", 24, "the number of streams for random expressions")
+var expressionSeeds = flag.Uint64("expressions", 0, "the number of streams for random expressions; 0: by tier")
+
+func expressionStreams() uint64 {
+	if *expressionSeeds > 0 {
+		return *expressionSeeds
+	}
+	return longtest.Short[uint64](6, 24)
+}
 
 // beyondLimits reports whether an error is one of the documented refusals.
 func beyondLimits(err error) bool {
@@ -44,7 +52,7 @@ func recordModeller(r *rand.Rand, withNull bool) modeller[[]byte] {
 }
 
 func TestConditionsAgainstModel(t *testing.T) {
-	for seed := range *expressionSeeds {
+	for seed := range expressionStreams() {
 		r := rand.New(rand.NewPCG(seed, 1))
 		recs, _ := randomStream(t, r, 70)
 		for range 20 {
@@ -110,7 +118,7 @@ func checkColumns(t *testing.T, got *Result, groups []*naiveGroup, columns ...mo
 
 func TestExpressionsAgainstModel(t *testing.T) {
 	answered := uint64(0)
-	for seed := range *expressionSeeds {
+	for seed := range expressionStreams() {
 		r := rand.New(rand.NewPCG(seed, 2))
 		recs, v := randomStream(t, r, pickOne(r, 5, 130))
 		records := recordModeller(r, true)
@@ -134,14 +142,14 @@ func TestExpressionsAgainstModel(t *testing.T) {
 				slices.DeleteFunc(want, func(g *naiveGroup) bool { return having.of(g.recs) < 1 }), x, y)
 		}
 	}
-	if answered < 8**expressionSeeds {
+	if answered < 8*expressionStreams() {
 		t.Errorf("only %d queries were within the limits", answered)
 	}
 }
 
 // A small budget makes the histograms coarse, so that a quantile takes many passes.
 func TestFurtherPassesAgainstModel(t *testing.T) {
-	for seed := range *expressionSeeds / 3 {
+	for seed := range expressionStreams() / 3 {
 		r := rand.New(rand.NewPCG(seed, 3))
 		recs, v := randomStream(t, r, 600+r.IntN(2))
 		for _, field := range []string{"c", "g", "h", "seq"} {

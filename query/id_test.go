@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -111,7 +112,7 @@ func (w *idWorld) from() *Query {
 }
 
 func eachIDWorld(t *testing.T, check func(t *testing.T, w *idWorld)) {
-	for seed := range uint64(30) {
+	for seed := range longtest.Short[uint64](5, 30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { check(t, newIDWorld(t, seed)) })
 	}
 }

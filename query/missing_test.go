@@ -2,10 +2,11 @@ package query
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -83,15 +84,13 @@ func TestComplete(t *testing.T) {
 // drops in the background.
 func awaitFiles(t *testing.T, dir string, n int) {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Millisecond) {
+	poll.Until(t, fmt.Sprintf("%s has %d files", dir, n), func() bool {
 		files, err := filepath.Glob(filepath.Join(dir, "*.seg"))
-		if err == nil && len(files) == n {
-			return
+		if err != nil {
+			t.Fatal(err)
 		}
-		if err != nil || time.Now().After(end) {
-			t.Fatalf("%d files, %v; want %d", len(files), err, n)
-		}
-	}
+		return len(files) == n
+	})
 }
 
 // TestOnMissing: files that a writer drops after a reader took its snapshot are

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -39,7 +40,7 @@ func rankedRows(t *testing.T, q *Query, use rankingUse, selected, where, having 
 // The table of all groups is the model. Other tests compare it with a naive one.
 func TestRankingAgainstAllGroups(t *testing.T) {
 	ranked := 0
-	for seed := range uint64(12) {
+	for seed := range longtest.Short[uint64](3, 12) {
 		r := rand.New(rand.NewPCG(seed, 53))
 		var views []*stream.Snapshot
 		for i := range uint64(1 + seed%3) {
@@ -71,7 +72,7 @@ func TestRankingAgainstAllGroups(t *testing.T) {
 			ranked += int(bit(did))
 		}
 	}
-	if ranked < 150 {
+	if ranked < longtest.Short(35, 150) {
 		t.Errorf("only %d queries used a ranking", ranked)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
@@ -16,6 +17,7 @@ import (
 )
 
 func TestTruncatedFileIsNamed(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	ok := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -4,6 +4,8 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // The dividends are at or next to a point where the rounding changes, with operands of every length.
@@ -13,7 +15,7 @@ func TestRoundedQuotients(t *testing.T) {
 		x := int192{r.Uint64(), r.Uint64(), r.Uint64() >> 1}.big()
 		return x.Rsh(x, uint(191-length))
 	}
-	for range 1500 {
+	for range longtest.Short(300, 1500) {
 		divisorBits := r.IntN(62)
 		quotientBits := r.IntN(62 - divisorBits)
 		var x, y vector

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 )
 
@@ -87,7 +88,7 @@ func TestEveryBit(t *testing.T) {
 				t.Fatal(err)
 			}
 			image := bytes.Clone(sp.image)
-			for bit := range 8 * len(image) {
+			for bit := 0; bit < 8*len(image); bit += longtest.Short(11, 1) {
 				image[bit/8] ^= 1 << (bit % 8)
 				err := examine(t, sp, image)
 				image[bit/8] ^= 1 << (bit % 8)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -273,6 +274,7 @@ func TestUnlinked(t *testing.T) {
 // TestTruncatedUnderReaders: bytes that the file no longer has are an error of
 // reading, wherever they are touched first.
 func TestTruncatedUnderReaders(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	if runtime.GOOS == "windows" {
 		t.Skip("a mapped file can't be cut short there")
 	}

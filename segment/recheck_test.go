@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 )
 
 // TestCheckCut: each reader hears once more that a mapped file was cut within its
 // last page, where the missing bytes read as zeros instead of faulting.
 func TestCheckCut(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	for _, layout := range []segment.Layout{segment.Columns, segment.Rows, segment.Packed} {
 		t.Run(layout.String(), func(t *testing.T) {
 			s := fillSchema(t)

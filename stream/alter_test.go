@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -46,7 +47,7 @@ func TestAlterLive(t *testing.T) {
 					s.Info().Capacity != capacity {
 					t.Fatalf("%v to %v: %+v, %v", from, to, info, err)
 				}
-				until(t, "appends to go on", func() bool { return s.Cursors().Appended > before || t.Failed() })
+				poll.Until(t, "appends to go on", func() bool { return s.Cursors().Appended > before || t.Failed() })
 			}
 			if _, err := s.Alter(Change{Durability: &to}); err != nil {
 				t.Fatal(err)
@@ -88,7 +89,7 @@ func TestSetRetention(t *testing.T) {
 		t.Errorf("after SetRetention the first record is %d, want 8", st.FirstSeq)
 	}
 	put(t, s, 4, 4)
-	until(t, "the policy to be applied after a seal",
+	poll.Until(t, "the policy to be applied after a seal",
 		func() bool { return must[Stats](t)(s.Stats()).FirstSeq == 16 })
 	if err := s.SetRetention(retention.Policy{MaxBytes: -1}); !errors.Is(err, ErrOption) {
 		t.Errorf("a bad policy: %v, want ErrOption", err)

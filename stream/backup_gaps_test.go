@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 )
 
@@ -61,7 +62,7 @@ func readableInCopy(t *testing.T, fsys disk.FS, remote Remote) (records int) {
 func TestSelfContainedBackupInterrupted(t *testing.T) {
 	base, remote := dependentCopy(t)
 	o, random := BackupOptions{SelfContained: true, Remote: remote}, rand.New(rand.NewPCG(2, 2))
-	for cut := 1; cut < 1000; cut++ {
+	for cut := 1; cut < 1000; cut += longtest.Short(5, 1) {
 		d := base.CutRandom(random, 0.5)
 		last := d.Ops() + cut
 		d.SetHook(func(op sim.Op) error {

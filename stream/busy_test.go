@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
@@ -106,7 +107,8 @@ func TestBusy(t *testing.T) {
 // busyAppend appends one batch; many do so at once.
 func busyAppend(c *crowd, s *Stream, n int) error {
 	next := s.Cursors().Appended
-	if next > 20000 || next > 150 && time.Since(c.begun) > 400*time.Millisecond {
+	enough := longtest.Short(100*time.Millisecond, 400*time.Millisecond)
+	if next > 20000 || next > 150 && time.Since(c.begun) > enough {
 		c.cancel(errEnough)
 	}
 	_, _, err := s.AppendAt(next, stamped(uint64(next), n))

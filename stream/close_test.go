@@ -6,10 +6,10 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -45,11 +45,16 @@ func TestCloseWaitsForRetain(t *testing.T) {
 	await(t, at, "Retain to write drops.json")
 	closed := started(func() { cerr = s.Close() })
 	await(t, s.obsoleteFiles.done, "Close to stop the background")
-	select {
-	case <-unlocked:
-		t.Error("the lock is free, and Retain goes on")
-	case <-time.After(20 * time.Millisecond): // it was not freed while it could be
-	}
+	poll.Until(t, "Close waits for Retain", func() bool {
+		waits := poll.BlockedOnMutex("stream.(*Stream).Close")
+		select {
+		case <-unlocked:
+			t.Error("the lock is free, and Retain goes on")
+			return true
+		default:
+			return waits
+		}
+	})
 	close(goOn)
 	await(t, retained, "Retain")
 	await(t, closed, "Close")
@@ -95,7 +100,7 @@ func TestWaitDurableEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var err error
 	waited := started(func() { err = s.WaitDurable(ctx, 2) })
-	until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
+	poll.Until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
 	tokens <- struct{}{} // it ends, and somebody is to sync the second record
 	await(t, begun, "the second sync")
 	cancel()
@@ -125,7 +130,7 @@ func TestWaitDurableCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var err error
 	waited := started(func() { err = s.WaitDurable(ctx, 1) })
-	until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
+	poll.Until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
 	cancel()
 	await(t, waited, "WaitDurable to see the end of its context")
 	if !errors.Is(err, context.Canceled) {
@@ -158,7 +163,7 @@ func TestCloseEndsWaits(t *testing.T) {
 				}
 			})
 			waited := started(func() { err = s.WaitDurable(ctx, 3) })
-			until(t, "WaitDurable to wait", func() bool { return mode != Sealed || s.waiting() > 0 })
+			poll.Until(t, "WaitDurable to wait", func() bool { return mode != Sealed || s.waiting() > 0 })
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -198,7 +203,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 			}
 		}
 	}
-	until(t, "all goroutines to end", func() bool { return runtime.NumGoroutine() <= before })
+	poll.Until(t, "all goroutines to end", func() bool { return runtime.NumGoroutine() <= before })
 }
 
 // TestCloseAfterSeal: a stream that was closed with all of it sealed has nothing to recover.

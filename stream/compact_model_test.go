@@ -227,10 +227,8 @@ func TestSecondPassChangesNoByte(t *testing.T) {
 }
 
 func TestCompactionCrashImages(t *testing.T) {
-	if lease.Strict {
-		t.Skip("it is sequential, and slow with the race detector")
-	}
-	for _, mode := range []Durability{Commit, Sealed, Os} {
+	longtest.Sequential(t)
+	for _, mode := range longtest.Sample([]Durability{Commit, Sealed, Os}, 3) {
 		t.Run(mode.String(), func(t *testing.T) {
 			o, rng := keyedOptions(t), rand.New(rand.NewPCG(uint64(mode), 34))
 			o.Durability = mode
@@ -247,7 +245,8 @@ func TestCompactionCrashImages(t *testing.T) {
 				r.disk.SetHook(nil)
 				for i := range len(images) {
 					killed := <-images
-					for _, keep := range longtest.Pick([]float64{float64(i%2) / 2}, []float64{float64(i%2) / 2}, []float64{0, 0.5, 0.5}) {
+					one := []float64{float64(i%2) / 2}
+					for _, keep := range longtest.Pick(one, one, []float64{0, 0.5, 0.5}) {
 						r.verifyImage(killed.CutRandom(rng, keep).FS())
 					}
 					r.verifyImage(killed.FS())

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/testkit/compacttest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -36,9 +36,7 @@ func latestOf(t *testing.T, dir string, version int) (all [][3]int64) {
 }
 
 func TestCompactionAcrossSchemaChanges(t *testing.T) {
-	if lease.Strict {
-		t.Skip("it is sequential, and slow with the race detector")
-	}
+	longtest.Sequential(t)
 	changed, unchanged := compacttest.Create(t), compacttest.Create(t)
 	for i, c := range []schema.Change{
 		{Add: []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.I16}, Default: 3}}},

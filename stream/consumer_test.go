@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
@@ -253,7 +254,7 @@ func TestStatsLagOfCommit(t *testing.T) {
 	if _, _, err := s.AppendAsync(late); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the sync to fail", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
+	poll.Until(t, "the sync to fail", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
 	d.SetHook(nil)
 	if err := must[*Consumer](t)(OpenConsumerOn(d.FS(), "/s", "risk")).Commit(5); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // leave at every operation is opened, where they are few enough to go through,
 // and a sample of them where they are not.
 func TestCrashEveryImage(t *testing.T) {
-	most := longtest.Pick(1<<5, 1<<5, 1<<9) // images of one instant that are gone through
+	most := longtest.Pick(1<<2, 1<<5, 1<<9) // images of one instant that are gone through
 	for _, mode := range modes {
 		t.Run(mode.String(), func(t *testing.T) {
 			images, all, instants := 0, 0, 0
@@ -30,7 +30,7 @@ func TestCrashEveryImage(t *testing.T) {
 					}
 				}
 				shots := func(yield func(*sim.Disk) bool) {
-					for range longtest.Pick(4, 4, 16) {
+					for range longtest.Pick(1, 4, 16) {
 						if !yield(r.d.CutRandom(r.film, r.film.Float64())) {
 							return
 						}

@@ -579,7 +579,7 @@ func TestCrashImages(t *testing.T) {
 					if i%3 == 2 {
 						r.pack()
 					}
-					r.live(30)
+					r.live(longtest.Short(8, 30))
 					if r.layout == segment.Packed && r.packed == 0 {
 						t.Error("no file was packed")
 					}

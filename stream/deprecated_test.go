@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 func TestDeprecatedRoomWait(t *testing.T) {
@@ -32,7 +33,7 @@ func TestDeprecatedRoomWait(t *testing.T) {
 			t.Fatalf("reopen %v: the timeout is %v, want 1ms", reopen, s.writeStallTimeout)
 		}
 		release := blockSeals(d)
-		until(t, "ErrBusy and EventSealLag", func() bool {
+		poll.Until(t, "ErrBusy and EventSealLag", func() bool {
 			_, _, err := s.Append(recs(sch, 0, 4))
 			return errors.Is(err, ErrBusy) && stalled.Load()
 		})

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // TestEndsEarly: a scan that read the journals before the end of a batch, and then found its
@@ -24,7 +25,7 @@ func TestEndsEarly(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		until(t, "the first segment to be sealed", func() bool {
+		poll.Until(t, "the first segment to be sealed", func() bool {
 			_, err := os.Stat(filepath.Join(dir, "00000000000000000000.seg"))
 			return err == nil
 		})

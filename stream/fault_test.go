@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -68,13 +69,7 @@ func afterRemove() func(op sim.Op) bool {
 func quiet(t testing.TB, s *Stream) {
 	t.Helper()
 	settle(t, s)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r := &s.ring
-	wanted := func() bool { return s.missingJournal() >= 0 && len(r.ready) < r.want && r.err == nil }
-	for s.sealer.busy || r.making || len(r.cold) > 0 || wanted() {
-		s.room.Wait()
-	}
+	s.awaitIdle()
 }
 
 // failFirst fails the first operation that pick picks.
@@ -232,13 +227,13 @@ func TestLateSyncIsNotBelieved(t *testing.T) {
 		try(fmt.Sprint("waiter ", i), appendOne)
 	}
 	try("WaitDurable", func() error { return s.WaitDurable(context.Background(), 2) })
-	until(t, "all to wait", func() bool { return s.waiting() == 6 })
+	poll.Until(t, "all to wait", func() bool { return s.waiting() == 6 })
 	broken.Store(true)
 	if _, _, err := s.AppendAsync(stamped(0, 1)); !errors.Is(err, ErrPoisoned) {
 		t.Fatalf("a write that fails: %v, want ErrPoisoned", err)
 	}
-	until(t, "the stream to be poisoned", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
-	until(t, "all to be told, not to wait for the sync", func() bool { return s.waiting() == 0 })
+	poll.Until(t, "the stream to be poisoned", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
+	poll.Until(t, "all to be told, not to wait for the sync", func() bool { return s.waiting() == 0 })
 	verdict <- nil
 	await(t, started(group.Wait), "everybody to be answered")
 	if len(acked) > 0 {
@@ -275,7 +270,7 @@ func TestJournalWithoutName(t *testing.T) {
 			s.ring.want = 4 // as after an append that needs more
 			s.kickMaker()
 			s.mu.Unlock()
-			until(t, "the stream to be poisoned", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
+			poll.Until(t, "the stream to be poisoned", func() bool { return must[Stats](t)(s.Stats()).Poisoned })
 			if !failed.Load() {
 				t.Fatal("nothing has failed")
 			}

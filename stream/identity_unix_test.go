@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -93,7 +94,7 @@ func TestDirectoryIsDeleted(t *testing.T) {
 	s := must[*Stream](t)(Create(dir, Options{Schema: stampSchema, Capacity: 100}))
 	put(t, s, 3)
 	// A journal may be made meanwhile.
-	until(t, "the directory to be empty", func() bool { return os.RemoveAll(dir) == nil })
+	poll.Until(t, "the directory to be empty", func() bool { return os.RemoveAll(dir) == nil })
 	if _, _, err := s.Append(stamped(3, 1)); err == nil {
 		t.Error("an append into deleted files is acknowledged")
 	}
@@ -233,7 +234,7 @@ func TestPutBack(t *testing.T) {
 				return errors.Join(os.RemoveAll(dir), copyAll(dir, kept))
 			}
 			// Files that were made within a tick of the clock are taken for the same.
-			until(t, "the page to be another file", func() bool {
+			poll.Until(t, "the page to be another file", func() bool {
 				return putBack() == nil && disk.Origin(disk.OS(), page) != was || kind == "linked"
 			})
 			s = must[*Stream](t)(Open(dir, OpenOptions{}))

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 )
 
@@ -19,7 +20,7 @@ func TestReaderRereadsJournalOfCorruptSegment(t *testing.T) {
 func checkJournalIsReread(t *testing.T, closed bool) {
 	d, s := onSim(t, Os, 4)
 	put(t, s, 6) // one batch, so that the first journal is not reused
-	until(t, "the segment is sealed, without a sync", func() bool {
+	poll.Until(t, "the segment is sealed, without a sync", func() bool {
 		_, err := d.FS().Stat("/s/" + segment.Name(0))
 		return err == nil
 	})

@@ -50,6 +50,7 @@ func TestSnapshotAllocates(t *testing.T) {
 	}
 	for _, segments := range []int{1, 300} {
 		s := segmented(t, segments)
+		s.awaitIdle()
 		got := testing.AllocsPerRun(1000, func() {
 			n, err := s.Snapshot()
 			if err != nil {

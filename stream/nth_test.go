@@ -265,7 +265,7 @@ func TestNthFailure(t *testing.T) {
 				t.Fatalf("without a fault: %d operations, %v", ops, dry.errs)
 			}
 			total := int64(0)
-			step := longtest.Pick(7, 7, 1) // coprime with the periods of the kinds and errors below
+			step := longtest.Pick(13, 7, 1) // coprime with the periods of the kinds and errors below
 			if *nthAll {
 				step = 1
 			}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -135,9 +135,7 @@ func TestPoisonWakesAll(t *testing.T) {
 			errs <- err
 		}()
 	}
-	for s.Cursors().Appended < callers {
-		runtime.Gosched() // until each has written its frame, and waits
-	}
+	poll.Until(t, "each caller has written its frame", func() bool { return s.Cursors().Appended >= callers })
 	for range callers {
 		go func() { errs <- s.WaitDurable(context.Background(), callers) }()
 	}

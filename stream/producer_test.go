@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -300,7 +301,7 @@ func TestAppendOnceBusy(t *testing.T) {
 		t.Fatal(err)
 	}
 	number, busy := uint64(1), 0
-	until(t, "an append to be refused busy, and the batch to go in later", func() bool {
+	poll.Until(t, "an append to be refused busy, and the batch to go in later", func() bool {
 		_, _, err := s.AppendOnce(ProducerID{1}, number+1, recs(sch, int(number), 12))
 		switch {
 		case errors.Is(err, ErrBusy):

@@ -10,12 +10,14 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 )
 
@@ -50,7 +52,7 @@ func TestWaitDurableIsHonest(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var err error
 	waited := started(func() { err = s.WaitDurable(ctx, 1) })
-	until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
+	poll.Until(t, "WaitDurable to wait", func() bool { return s.waiting() > 0 })
 	cancel()
 	await(t, waited, "WaitDurable to see the end of its context")
 	if !errors.Is(err, context.Canceled) {
@@ -64,7 +66,9 @@ func TestWaitDurableIsHonest(t *testing.T) {
 
 // TestSealIsDurable: what a Seal returned for survives a power loss at once, however slow
 // the disk is.
-func TestSealIsDurable(t *testing.T) {
+func TestSealIsDurable(t *testing.T) { synctest.Test(t, sealIsDurable) }
+
+func sealIsDurable(t *testing.T) {
 	for _, mode := range []Durability{Commit, Sealed} {
 		d, s := onSim(t, mode, 100)
 		put(t, s, 7)
@@ -91,7 +95,9 @@ func TestSealIsDurable(t *testing.T) {
 
 // TestSealWaitsForSync: a Commit stream's segment gets no file, which readers believe,
 // before its records are on disk in the journal.
-func TestSealWaitsForSync(t *testing.T) {
+func TestSealWaitsForSync(t *testing.T) { synctest.Test(t, sealWaitsForSync) }
+
+func sealWaitsForSync(t *testing.T) {
 	d, s := onSim(t, Commit, 4)
 	gate, named := make(chan struct{}), make(chan struct{})
 	var synced atomic.Bool

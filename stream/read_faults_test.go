@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 )
 
@@ -68,7 +69,7 @@ func TestReadFaultsAreNotCorruption(t *testing.T) {
 			return readAsReader(fsys, "/copy")
 		},
 	}
-	for _, mode := range []Durability{Commit, Os} {
+	for _, mode := range longtest.Sample([]Durability{Commit, Os}, 2) {
 		d, s := onSim(t, mode, 4)
 		put(t, s, 4, 4, 4, 2)
 		settle(t, s)

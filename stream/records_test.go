@@ -26,7 +26,7 @@ func TestRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	settle(t, s)
+	quiet(t, s)
 	r := must[*Reader](t)(OpenReader(dir))
 	defer r.Close()
 	n := must[*Snapshot](t)(r.Snapshot())

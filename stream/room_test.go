@@ -3,7 +3,6 @@ package stream
 import (
 	"errors"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -13,6 +12,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // blockSeals makes a disk on which no segment can be sealed until the returned
@@ -58,11 +58,11 @@ func TestWriteStall(t *testing.T) {
 					done <- err
 				}()
 				if appended == room && c.wait == 0 {
-					for waiting := false; !waiting; runtime.Gosched() {
+					poll.Until(t, "the append waits", func() bool {
 						s.mu.Lock()
-						waiting = s.counts.waits > waits
-						s.mu.Unlock()
-					}
+						defer s.mu.Unlock()
+						return s.counts.waits > waits
+					})
 					break
 				}
 				err := <-done
@@ -141,7 +141,7 @@ func TestRoomMeanwhile(t *testing.T) {
 			}
 			done := make(chan error, 1)
 			go func() { done <- c.wait(s) }()
-			until(t, "it to wait", func() bool {
+			poll.Until(t, "it to wait", func() bool {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return c.waits(s)
@@ -167,7 +167,7 @@ func TestMoreJournals(t *testing.T) {
 	appended := 0
 	fill := func(to int) {
 		t.Helper()
-		until(t, "room", func() bool {
+		poll.Until(t, "room", func() bool {
 			_, _, err := s.Append(recs(sch, appended, 4))
 			if err != nil && !errors.Is(err, ErrBusy) {
 				t.Fatal(err)

@@ -200,7 +200,7 @@ func TestSchemaChangeCrashImages(t *testing.T) {
 			}
 			images := imagesDuring(d, rng, func() { _, err = s.Alter(stream.Change{Schema: new(m.RandomChange(rng))}) })
 			succeed(t, err)
-			for i := len(images) - 1; i >= 0; i -= longtest.Pick(4, 4, 1) { // there are three kinds of image
+			for i := len(images) - 1; i >= 0; i -= longtest.Pick(13, 4, 1) { // there are three kinds of image
 				checkCrashImage(t, images[i], m, durability == stream.Commit, i == len(images)-1)
 			}
 		}

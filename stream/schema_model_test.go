@@ -197,7 +197,7 @@ func (r *schemaRun) step(capacity int) {
 
 // Random chains of changes, with appends and reads in every version, equal the model.
 func TestSchemaChangesAgainstModel(t *testing.T) {
-	for seed := range longtest.Pick[uint64](6, 6, 12) {
+	for seed := range longtest.Pick[uint64](3, 6, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			first := parseSchema(t, "a:i8", "b:u16:2", "c:i32", "d:u8")
 			r := &schemaRun{t: t, rng: rand.New(rand.NewPCG(seed, 34)), m: schematest.New(first),

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
@@ -162,16 +163,6 @@ func await(t testing.TB, c <-chan struct{}, what string) {
 	}
 }
 
-// until waits until cond holds, of something that tells nobody when it changes.
-func until(t testing.TB, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !cond(); runtime.Gosched() {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // TestSnapshotOutlivesStream: after Close snapshots read what they did, and when
 // the last one is closed no file stays mapped.
 func TestSnapshotOutlivesStream(t *testing.T) {
@@ -236,7 +227,7 @@ func TestSnapshotLeak(t *testing.T) {
 	rows := forget(t, s)
 	put(t, s, 2, 2)
 	quiet(t, s)
-	until(t, "the leaked snapshot to be found", func() bool {
+	poll.Until(t, "the leaked snapshot to be found", func() bool {
 		runtime.GC()
 		return must[Stats](t)(s.Stats()).Leaked > before
 	})

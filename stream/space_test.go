@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -225,9 +226,9 @@ func TestSealIsTriedAgain(t *testing.T) {
 					strings.HasSuffix(op.Path, ".seg.tmp")
 			}, syscall.ENOSPC)
 			put(t, s, 1)
-			until(t, "the seal to fail", func() bool { return must[Stats](t)(s.Stats()).SealErrors == 1 })
+			poll.Until(t, "the seal to fail", func() bool { return must[Stats](t)(s.Stats()).SealErrors == 1 })
 			put(t, s, 4)
-			until(t, "both to be sealed", func() bool { return must[Stats](t)(s.Stats()).Seals == 2 })
+			poll.Until(t, "both to be sealed", func() bool { return must[Stats](t)(s.Stats()).Seals == 2 })
 			holds(t, s, 8, "sealed")
 		})
 	}

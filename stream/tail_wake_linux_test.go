@@ -18,6 +18,8 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )
 
@@ -60,7 +62,7 @@ func bellOf(t *testing.T, dir string) uint32 {
 
 func awaitSleeper(t *testing.T, dir string) {
 	t.Helper()
-	until(t, "a tail has registered", func() bool { return bellOf(t, dir)&1 == 1 })
+	poll.Until(t, "a tail has registered", func() bool { return bellOf(t, dir)&1 == 1 })
 }
 
 func writePage(t *testing.T, dir string, at int64, b []byte) {
@@ -136,12 +138,12 @@ func TestTailIsWokenForDurableChangesAndSessions(t *testing.T) {
 
 	awaitSleeper(t, s.dir)
 	succeeds(t, s.Seal())
-	until(t, "the reader has the file", func() bool { return len(r.versions.files()) == 1 })
+	poll.Until(t, "the reader has the file", func() bool { return len(r.versions.files()) == 1 })
 
 	succeeds(t, s.Close())
 	awaitSleeper(t, s.dir)
 	s = must[*Stream](t)(Open(s.dir, OpenOptions{}))
-	until(t, "the reader knows the session", func() bool { return len(r.versions.present.Load().sessions) == 2 })
+	poll.Until(t, "the reader knows the session", func() bool { return len(r.versions.present.Load().sessions) == 2 })
 	appendSmall(t, s, 1)
 	succeeds(t, s.Close())
 	tail.reaches(t, 4)
@@ -170,7 +172,7 @@ func TestWaitingTailEnds(t *testing.T) {
 					}
 				}
 				end(outside, r.Close)
-				until(t, "the tail has ended", func() bool { return spinners.Load() == 0 })
+				poll.Until(t, "the tail has ended", func() bool { return spinners.Load() == 0 })
 				inside := runTail(t, func(ctx context.Context, from Seq) iter.Seq2[Batch, error] {
 					return s.TailWith(ctx, from, ReadOptions{Spin: spin})
 				})
@@ -231,6 +233,7 @@ func TestTailsThatDoNotRegister(t *testing.T) {
 }
 
 func TestTailSurvivesTruncatedFiles(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	if eager {
 		t.Skip("race builds run atomic operations in C, where Go cannot recover from the fault of a truncated page")
 	}
@@ -251,7 +254,7 @@ func TestTailSurvivesTruncatedFiles(t *testing.T) {
 		// The page promises a record, and the mapped journal has lost its bytes.
 		succeeds(t, s.Close(), os.Truncate(filepath.Join(s.dir, journal.Name(0)), 0))
 		writePage(t, s.dir, metafile.PublishedAt, []byte{7})
-		until(t, "the reader has left the journal", func() bool {
+		poll.Until(t, "the reader has left the journal", func() bool {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			return r.ahead.f == nil

@@ -148,6 +148,7 @@ func TestAllocs(t *testing.T) {
 			Options{Schema: shapes.FillSchema(), Durability: mode, Capacity: 4096}))
 		fills := must[Typed[shapes.Fill]](t)(Bind[shapes.Fill](s))
 		rec := make([]shapes.Fill, 1)
+		s.awaitIdle()
 		if got := testing.AllocsPerRun(1000, func() {
 			if _, _, err := fills.Append(rec); err != nil {
 				t.Fatal(err)
@@ -169,6 +170,7 @@ func TestAllocs(t *testing.T) {
 		}
 		n := must[*Snapshot](t)(s.Snapshot())
 		buf := make([]byte, 0, unsafe.Sizeof(rec[0]))
+		s.awaitIdle()
 		if got := testing.AllocsPerRun(1000, func() {
 			if _, err := n.Get(buf, 500); err != nil {
 				t.Fatal(err)

@@ -35,7 +35,7 @@ func TestCrashesAreNoDamage(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%v,%v,%d", m.durability, m.layout, m.sector), func(t *testing.T) {
 				t.Parallel()
-				for seed := range longtest.Pick[uint64](4, 4, 6) {
+				for seed := range longtest.Pick[uint64](1, 4, 6) {
 					n, lost := crashes(t, m.durability, m.layout, m.sector, seed)
 					images.Add(int64(n))
 					losses.Add(int64(lost))
@@ -43,7 +43,7 @@ func TestCrashesAreNoDamage(t *testing.T) {
 			})
 		}
 	})
-	if images.Load() < 400 || losses.Load() == 0 {
+	if images.Load() < longtest.Short[int64](100, 400) || losses.Load() == 0 {
 		t.Fatalf("%d images, %d with a loss: the test saw too little", images.Load(), losses.Load())
 	}
 }

@@ -50,7 +50,7 @@ func TestRepairCrashes(t *testing.T) {
 				dir, _ := d.kind.make(t)
 				m := load(dir)
 				d.do(t, m)
-				step := longtest.Pick(2, 2, 1)
+				step := longtest.Pick(11, 2, 1)
 				for n := 1 + i%step; ; n += step {
 					disk := toDisk(m)
 					left := n
@@ -79,7 +79,7 @@ func TestRepairCrashes(t *testing.T) {
 			})
 		}
 	})
-	if images.Load() < 500 {
+	if images.Load() < longtest.Short[int64](90, 500) {
 		t.Fatalf("only %d images were tried", images.Load())
 	}
 }

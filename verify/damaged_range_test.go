@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -106,8 +107,10 @@ func corruptions() []corruption {
 
 // Repair loses exactly the records of a corrupt segment, or none with a backup, and keeps the stream's end.
 func TestRepairOfPartlyFilledSegments(t *testing.T) {
-	for _, durability := range []stream.Durability{stream.Commit, stream.Sealed, stream.Os} {
-		for _, layout := range []segment.Layout{segment.Columns, segment.Rows, segment.Packed} {
+	longtest.Sequential(t)
+	for i, durability := range []stream.Durability{stream.Commit, stream.Sealed, stream.Os} {
+		layouts := []segment.Layout{segment.Columns, segment.Rows, segment.Packed}
+		for _, layout := range longtest.Short(layouts[i:i+1], layouts) {
 			p := newPartlyFilled(t, stream.Options{Durability: durability, Layout: layout})
 			for _, c := range corruptions() {
 				t.Run(fmt.Sprint(durability, "/", layout, "/", c.name), func(t *testing.T) {

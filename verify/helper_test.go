@@ -10,11 +10,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -145,16 +145,12 @@ func (k kind) makeIn(parent string) (dir string) {
 	return died
 }
 
-// patience is how long tests wait for what must happen, on the slowest machine.
-const patience = 5 * time.Minute
-
 // settle waits until all full segments are sealed, and the writer counts on their
 // files.
 func settle(st *stream.Stream) {
-	for began := time.Now(); must(st.Stats()).Sealing > 0; time.Sleep(time.Millisecond) {
-		if time.Since(began) > patience {
-			panic("segments are not sealed")
-		}
+	stream.Internal(access.Key{}).AwaitIdle(st)
+	if must(st.Stats()).Sealing > 0 {
+		panic("segments are not sealed")
 	}
 }
 
@@ -170,19 +166,11 @@ func check(err error) {
 }
 
 // copyDir copies the files of a stream as a kill between two of its operations
-// leaves them. A live one makes journals ahead, so that it begins again until no
-// name has come or gone meanwhile.
+// leaves them. A live stream must be settled first.
 func copyDir(to, from string) {
-	for began := time.Now(); ; time.Sleep(time.Millisecond) {
-		check(os.RemoveAll(to))
-		check(os.MkdirAll(to, 0o750))
-		before := names(from)
-		if err := copyFiles(to, from, before); err == nil && slices.Equal(names(from), before) {
-			return
-		} else if err != nil && !errors.Is(err, fs.ErrNotExist) || time.Since(began) > patience {
-			panic(fmt.Sprint("the files never stood still: ", err))
-		}
-	}
+	check(os.RemoveAll(to))
+	check(os.MkdirAll(to, 0o750))
+	check(copyFiles(to, from, names(from)))
 }
 
 func copyFiles(to, from string, names []string) error {

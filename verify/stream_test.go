@@ -71,9 +71,10 @@ func tiles(t testing.TB, name string, l *verify.FileMap) {
 // in any byte that Inspect calls data or meta is a problem in that file; and one
 // in a free byte changes no record.
 func TestEveryFlippedBitIsFound(t *testing.T) {
+	longtest.Sequential(t)
 	var flips atomic.Int64
 	t.Run("kinds", func(t *testing.T) {
-		for _, k := range kinds() {
+		for _, k := range longtest.Sample(kinds(), 5) {
 			t.Run(k.String(), func(t *testing.T) {
 				t.Parallel()
 				dir, _ := k.make(t)
@@ -96,7 +97,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 			})
 		}
 	})
-	if flips.Load() < 10_000 {
+	if flips.Load() < longtest.Short[int64](2_000, 10_000) {
 		t.Fatalf("only %d bits were flipped", flips.Load())
 	}
 }

@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
 
-var damaged = flag.Int("damaged", 400,
-	"how many damaged streams verify, repair and Open are held against each other on")
+var damaged = flag.Int("damaged", 0,
+	"how many damaged streams verify, repair and Open are held against each other on; 0: by tier")
 
 // TestThreeWay damages streams at random and holds what verify, repair and the engine say
 // of each against each other:
@@ -28,7 +29,11 @@ var damaged = flag.Int("damaged", 400,
 //   - a repair gives up no number that no record ever had.
 func TestThreeWay(t *testing.T) {
 	var seen struct{ ok, opened, refused, repaired int }
-	for seed := range uint64(*damaged) {
+	images := *damaged
+	if images == 0 {
+		images = longtest.Short(100, 400)
+	}
+	for seed := range uint64(images) {
 		x := newImage(seed)
 		r, err := verify.StreamOn(context.Background(), x.files, "s", nil)
 		had, end, oerr := x.open()
@@ -72,7 +77,7 @@ func TestThreeWay(t *testing.T) {
 			break
 		}
 	}
-	if n := *damaged / 20; seen.ok < n || seen.opened < n || seen.refused < n || seen.repaired < n {
+	if n := images / 20; seen.ok < n || seen.opened < n || seen.refused < n || seen.repaired < n {
 		t.Fatalf("the test saw too little: %+v", seen)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/verify"
 )
@@ -14,6 +15,7 @@ import (
 // TestInspectAndEngineAgree: on valid and on damaged sealed files, longer than
 // what is read at once too, Inspect and the engine's own check say the same.
 func TestInspectAndEngineAgree(t *testing.T) {
+	longtest.Sequential(t)
 	s := theFields()
 	id := [16]byte{9}
 	rng := rand.New(rand.NewPCG(5, 6))
@@ -82,6 +84,7 @@ func hurtImage(rng *rand.Rand, b *[]byte) {
 // in a byte of class data or meta fails a check. The id of a cursors page is
 // proven by stream.json only.
 func TestInspectFindsFlips(t *testing.T) {
+	longtest.Sequential(t)
 	for name, b := range goldenFiles(t) {
 		path := filepath.Join("s", name)
 		for _, r := range must(verify.InspectOn(memory{name: b}, path)).Ranges {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 )
 
@@ -147,12 +148,12 @@ func (m *machine) run(script string, texts ...string) string {
 // await repeats a script until it succeeds.
 func (m *machine) await(script string) {
 	m.site.t.Helper()
-	for end := time.Now().Add(processTimeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if _, code := m.try(script); code == 0 {
-			return
+	poll.UntilNil(m.site.t, script, func() error {
+		if out, code := m.try(script); code != 0 {
+			return fmt.Errorf("exit code %d: %s", code, out)
 		}
-	}
-	m.run(script)
+		return nil
+	})
 }
 
 func (m *machine) serve(line string) {

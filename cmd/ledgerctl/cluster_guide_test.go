@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A drill follows docs/cluster.md with the page's stream fills, the set legs and the compacted stream last.
@@ -20,6 +22,7 @@ type drill struct {
 
 // TestClusterGuide runs every shell block of docs/cluster.md, with TLS, an S3 server and tamper evidence.
 func TestClusterGuide(t *testing.T) {
+	longtest.SlowSequential(t)
 	s := newSite(t)
 	d := &drill{site: s, first: s.machines[0]}
 	d.start()

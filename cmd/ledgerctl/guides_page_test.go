@@ -35,7 +35,7 @@ func readPage(t *testing.T, name string) string {
 	return string(page)
 }
 
-// stepsOf reads a page by the conventions in CONTRIBUTING.md.
+// stepsOf reads a page by the conventions in docs/internals/testing.md.
 func stepsOf(page string) []step {
 	var steps []step
 	for _, at := range fencedBlock.FindAllStringSubmatchIndex(page, -1) {

@@ -42,7 +42,7 @@ func newTerminal(t *testing.T, page, bin string) *terminal {
 	}
 	env := append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_RUNTIME_DIR="+t.TempDir(), "CLONE="+clone,
 		"PYTHONPATH="+clone+"/python/src", "PYTHONDONTWRITEBYTECODE=1", "PYTHON="+cmp.Or(os.Getenv("PYTHON"), "python3"),
-		"GOPROXY=off", "GOWORK=off", "GOFLAGS=-buildvcs=false -ldflags=-s", "no_proxy=*")
+		"GOPROXY=off", "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false -ldflags=-s", "no_proxy=*")
 	term := &terminal{t: t, page: page, dir: t.TempDir(), env: env, stop: func() {}}
 	term.variables = `python3() { command "$PYTHON" "$@"; }` + "\n"
 	t.Cleanup(func() { term.stop() })

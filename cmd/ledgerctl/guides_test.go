@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/itchfile"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // ownTests names the tests of the pages that need more than a terminal. TestGuides follows every other page, so a new
@@ -38,6 +39,7 @@ const tidyOffline = `sed -n '/^require/,$p' "$CLONE/go.mod" >> go.mod; cp "$CLON
 
 // A guide has what a page leaves to its reader, and what to expect of commands whose output it does not show.
 type guide struct {
+	short   bool // the short tier follows the page too, so it must need no compiler
 	prepare func(*terminal)
 	replace []string          // pairs, for what needs a network or takes long
 	want    map[string]string // by the start of a command, a part of its output
@@ -61,6 +63,7 @@ var guides = map[string]guide{
 	"docs/engines.md": {want: map[string]string{"duckdb": "CRUX"}},
 	"docs/evidence.md": {want: map[string]string{"ledgerctl evidence check week.proof": "extends",
 		"ledgerctl verify": "ok: 3 records", "ledgerctl evidence new-generation": "generation 2"}},
+	"docs/fix.md": {short: true},
 	"docs/http.md": {want: map[string]string{`curl -fs -H "$A" -N`: "event: start", `curl -fs -H "$A" -G`: "11.75",
 		`curl -fs -H "$A" "$S`: "10.25", `curl -fs -H "$A" $S`: "fills"}},
 	"docs/import.md":  {prepare: saveWorkbook, want: map[string]string{"ledgerctl import statement": "T08:30:00"}},
@@ -91,7 +94,9 @@ func manualPages(t *testing.T) []string {
 // TestGuides follows each page from top to bottom in an empty directory, as a new user would.
 func TestGuides(t *testing.T) {
 	bin := t.TempDir()
-	goBuild(t, filepath.Join(bin, "exchange"), "../../examples/exchange")
+	if !testing.Short() {
+		goBuild(t, filepath.Join(bin, "exchange"), "../../examples/exchange")
+	}
 	pages := manualPages(t)
 	for name := range guides {
 		if !slices.Contains(pages, name) {
@@ -103,6 +108,9 @@ func TestGuides(t *testing.T) {
 			continue
 		}
 		t.Run(strings.TrimPrefix(name, "docs/"), func(t *testing.T) {
+			if !guides[name].short {
+				longtest.MoreCases(t)
+			}
 			t.Parallel()
 			guides[name].follow(newTerminal(t, name, bin))
 		})
@@ -159,7 +167,7 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 
 // TestGuidesHaveNoHistory: only one page of the manual names releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
-	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|(older|earlier)\s+(release|client|server)`)
+	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|4aa0460|(older|earlier)\s+(release|client|server)`)
 	allowed := []string{"docs/upgrading.md", "docs/guarantees.md", "docs/cli.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -114,19 +114,18 @@ func end(t *testing.T, dir string) stream.Seq {
 // ended before.
 func waitGrown(t *testing.T, dir string, n stream.Seq, ended <-chan error) bool {
 	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for {
+	running := true
+	poll.Until(t, "the stream has grown", func() bool {
 		select {
 		case err := <-ended:
 			if err != nil {
 				t.Fatalf("the import failed: %v", err)
 			}
-			return false
-		case <-tick.C:
-			if end(t, dir) >= n {
-				return true
-			}
+			running = false
+			return true
+		default:
+			return end(t, dir) >= n
 		}
-	}
+	})
+	return running
 }

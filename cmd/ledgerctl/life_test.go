@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/tier/bucket"
 )
@@ -60,7 +61,7 @@ func TestLifeOfAJournal(t *testing.T) {
 	say("The day: %d orders and %d fills.", len(orders)-1, len(fills)-1)
 	early := orders[:len(orders)-lateOrders]
 	v.trade(map[string][]string{"orders": early, "fills": fills})
-	v.until("old segments leave every disk", func() bool {
+	poll.Until(v.t, "old segments leave every disk", func() bool {
 		files, _ := filepath.Glob(filepath.Join(v.root, "*", "*", "*.seg"))
 		more, _ := filepath.Glob(filepath.Join(v.root, "*", "*", "*", "*.seg"))
 		return len(files)+len(more) == 0
@@ -69,7 +70,7 @@ func TestLifeOfAJournal(t *testing.T) {
 	for _, address := range v.wires {
 		agree(t, "the node at "+address, v.totals("ledger://"+address+"/fills"), want)
 	}
-	v.until("the newest records are in the bucket", func() bool {
+	poll.Until(v.t, "the newest records are in the bucket", func() bool {
 		return v.recoveryPoint("fills") == len(fills)-1 && v.recoveryPoint("orders") == len(early)-1
 	})
 

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // A venue is three server processes that form a cluster.
@@ -85,18 +87,9 @@ func (v *venue) ctl(in string, args ...string) string {
 	return string(out)
 }
 
-func (v *venue) until(what string, done func() bool) {
-	v.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			v.t.Fatalf("it takes too long until %s", what)
-		}
-	}
-}
-
 // awaitVoters waits until all nodes vote and are up, and returns the leader.
 func (v *venue) awaitVoters() (leader int) {
-	v.until("all nodes vote", func() bool {
+	poll.Until(v.t, "all nodes vote", func() bool {
 		out, _ := ledgerctl(v.t, "cluster", "status", v.url("")).Output() // it fails without a leader
 		rows := linesOf(string(out))
 		leader = slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, ",leader,") })

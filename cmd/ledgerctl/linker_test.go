@@ -7,10 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A program that can look methods up by a variable name, as templates do, keeps all exported methods of all types.
 func TestLinkerDropsUnusedMethods(t *testing.T) {
+	longtest.SlowSequential(t)
 	program := filepath.Join(t.TempDir(), "ledgerctl")
 	goBuild(t, program, ".")
 	content, err := os.ReadFile(program)

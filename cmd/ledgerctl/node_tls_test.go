@@ -12,7 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // TestNodeCertificates runs the manual's recipe, forms a cluster with its files, and renews them.
@@ -40,14 +41,6 @@ func TestNodeCertificates(t *testing.T) {
 			t.Fatalf("%s: %v: %s", script, err, out)
 		}
 	}
-	await := func(what string, done func() bool) {
-		t.Helper()
-		for end := time.Now().Add(time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("timed out waiting until %s", what)
-			}
-		}
-	}
 	shell(recipe[0][1] + recipe[1][1])
 	must(os.WriteFile(in("token"), []byte(strings.Repeat("5a", 32)), 0o600))
 	t.Setenv("LEDGER_TOKEN_FILE", in("token"))
@@ -66,7 +59,7 @@ func TestNodeCertificates(t *testing.T) {
 	run(t, append(append(join, freeAddress(t)), certs...)...)
 	b := serve("b")
 	leader, follower := strings.TrimSuffix(a.url, "/"), strings.TrimSuffix(b.url, "/")
-	await("node 2 votes", func() bool {
+	poll.Until(t, "node 2 votes", func() bool {
 		out, _ := ledgerctl(t, "cluster", "status", leader+","+strings.TrimPrefix(follower, "ledger://")).Output()
 		return regexp.MustCompile(`\n2,(voter|leader),up,0,`).Match(out)
 	})
@@ -75,7 +68,7 @@ func TestNodeCertificates(t *testing.T) {
 	renewed, err := tls.LoadX509KeyPair(in("node.pem"), in("node.key"))
 	must(err)
 	must(a.cmd.Process.Signal(syscall.SIGHUP))
-	await("the new certificate is served", func() bool {
+	poll.Until(t, "the new certificate is served", func() bool {
 		c, err := tls.Dial("tcp", node, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{renewed}})
 		if err != nil {
 			return false
@@ -86,7 +79,7 @@ func TestNodeCertificates(t *testing.T) {
 	shell("SAN=IP:127.0.0.9\n" + recipe[1][1])
 	must(a.cmd.Process.Signal(syscall.SIGHUP))
 	for _, change := range [][]string{{follower, "2"}, {leader, "1"}} { // each through the node that follows
-		await("node "+change[1]+" leads", func() bool {
+		poll.Until(t, "node "+change[1]+" leads", func() bool {
 			return ledgerctl(t, "cluster", "lead", change[0], change[1]).Run() == nil
 		})
 	}

@@ -15,13 +15,14 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
 
-var processTimeout = time.Minute
+var processTimeout = poll.Patience
 
 // ledgerctl returns the command, not started yet. The test's context ends it.
 func ledgerctl(t *testing.T, args ...string) *exec.Cmd {
@@ -250,7 +251,7 @@ func TestTailAwaits(t *testing.T) {
 // TestTailFollows: a tail in another process prints what a writer appends, in all
 // that are streamed formats, and ends with 0 on Ctrl-C.
 func TestTailFollows(t *testing.T) {
-	for _, format := range []string{"csv", "jsonl", "json", "table"} {
+	for _, format := range longtest.Sample([]string{"csv", "jsonl", "json", "table"}, 4) {
 		t.Run(format, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "s")
 			run(t, "create", dir, "--field", "n:u32", "--capacity", "8", "-q")

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // output runs a command, and puts its standard error into the error.
@@ -37,6 +39,7 @@ func duckDB(t *testing.T, env []string, token, setup string) engine {
 }
 
 func TestDuckDBRecipe(t *testing.T) {
+	longtest.SlowSequential(t)
 	t.Parallel()
 	if _, err := duckDB(t, os.Environ(), "", "")("load httpfs;"); err != nil {
 		t.Skipf("it needs duckdb with the extension httpfs: %v", err)

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A postgres is a PostgreSQL server that listens only on a socket in its own directory.
@@ -113,6 +115,7 @@ func (p *postgres) as(role string) engine {
 }
 
 func TestPostgresRecipe(t *testing.T) {
+	longtest.SlowSequential(t)
 	t.Parallel()
 	p := startPostgres(t)
 	r := startRecipeServer(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -72,6 +73,7 @@ func content(t *testing.T, dir string) (*schema.Schema, []byte, map[string][]str
 // back: as text by append into another stream, which must hold the same bytes; as
 // Arrow, Parquet and a segment value by value.
 func TestRoundTrip(t *testing.T) {
+	longtest.SlowSequential(t)
 	venueFiles := marketdata.Dir(t)
 	for name, preset := range map[string]string{
 		"lobster_AAPL_2012-06-21_message_50.csv":          "lobster",

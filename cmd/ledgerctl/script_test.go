@@ -13,18 +13,14 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
-
-func TestMain(m *testing.M) {
-	testscript.Main(m, commands)
-}
-
-// commands are those of the scripts that are Go.
-var commands = map[string]func(){"ledgerctl": main}
 
 // TestScripts runs testdata/script: each verb's good and bad paths, as a shell
 // sees them.
 func TestScripts(t *testing.T) {
+	longtest.Sequential(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,

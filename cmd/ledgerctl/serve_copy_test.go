@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -206,15 +207,10 @@ func TestServeCopyInterrupted(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for {
-		if left, err := filepath.Glob(filepath.Join(temporary, "*")); err != nil || len(left) > 0 {
-			break
-		}
-		if t.Context().Err() != nil {
-			t.Fatal("nothing is fetched")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	poll.Until(t, "the copy has begun", func() bool {
+		left, err := filepath.Glob(filepath.Join(temporary, "*"))
+		return err != nil || len(left) > 0
+	})
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 func TestFollowerNamesLeaderURL(t *testing.T) {
@@ -44,10 +45,12 @@ func checkLeaderURL(t *testing.T, advertised string) {
 		defer func() { _ = res.Body.Close() }()
 		return res.StatusCode, res.Header.Get("Location")
 	}
-	status, location := post(followerAt, "")
-	for end := time.Now().Add(30 * time.Second); location == "" && time.Now().Before(end); { // it is catching up
+	var status int
+	var location string
+	poll.Until(t, "the follower knows the leader's address", func() bool {
 		status, location = post(followerAt, "")
-	}
+		return location != ""
+	})
 	if status != http.StatusMisdirectedRequest || location != want+path {
 		t.Errorf("the follower responded %d with the location %q", status, location)
 	}

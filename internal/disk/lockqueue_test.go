@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // A slowLock is busy for a number of attempts.
@@ -33,13 +35,12 @@ func TestLockQueue(t *testing.T) {
 		_, err := lockWait(lock, dir, patience)
 		done <- err
 	}()
-	for tries, waiting := 0, 1; waiting == 1 && tries < 10_000; tries++ {
-		time.Sleep(2 * patience)
+	poll.Until(t, "the waiter is in the queue", func() bool {
 		lockQueues.Lock()
-		waiting = ahead.members
-		lockQueues.Unlock()
-	}
-	time.Sleep(2 * patience)
+		defer lockQueues.Unlock()
+		return ahead.members > 1
+	})
+	time.Sleep(2 * patience)                // any longer time serves as well
 	ahead.moved = time.Now().Add(time.Hour) // however slow the machine is
 	ahead.leave()
 	if err := <-done; err != nil {

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func init() {
@@ -151,6 +153,7 @@ func TestModes(t *testing.T) {
 // TestFault: a file cut short under its mapping is an error in Guard, whatever
 // touches it, and the mapping goes on where the file does.
 func TestFault(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	path := filepath.Join(t.TempDir(), "a")
 	page := os.Getpagesize()
 	f := create(t, path, make([]byte, 3*page))

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // naiveCandle is what a key's sums and prices must be, with math/big.
@@ -103,8 +105,9 @@ func fillSigned(r *rand.Rand, n int) []int32 {
 }
 
 func TestDirect(t *testing.T) {
+	longtest.Sequential(t)
 	r := rand.New(rand.NewPCG(5, 5))
-	for _, n := range []int{0, 1, 3, 4, 70, 5000} {
+	for _, n := range []int{0, 1, 3, 4, 70, longtest.Short(500, 5000)} {
 		checkDirect(t, r, n)
 	}
 }

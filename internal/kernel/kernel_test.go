@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"unsafe"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // both runs f with assembly and without, and wants the same answer.
@@ -180,6 +182,7 @@ func checkAll(t *testing.T, r *rand.Rand, n, shift int) {
 
 // TestLengths runs all kernels over every length up to 200 and some larger ones.
 func TestLengths(t *testing.T) {
+	longtest.Sequential(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	for n := range 200 {
 		for shift := range 3 {
@@ -193,6 +196,7 @@ func TestLengths(t *testing.T) {
 
 // TestExtremes fills long columns with the one value that strains a sum most.
 func TestExtremes(t *testing.T) {
+	longtest.Sequential(t)
 	n := 1<<18 + 64
 	m := make([]uint64, Words(n))
 	FillMask(m, n)

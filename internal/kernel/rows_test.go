@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // eachForm runs f for every length, with assembly and without.
@@ -29,6 +31,7 @@ func randomWords[T Word](r *rand.Rand, n int) []T {
 var tableSizes = []int{3, CachedBytes / 3}
 
 func TestLanes(t *testing.T) {
+	longtest.Sequential(t)
 	eachForm(func(r *rand.Rand, n int) {
 		for _, size := range tableSizes {
 			rows, ids, values, flip := make([]uint64, 4*size), make([]uint32, n), randomWords[uint64](r, n), r.Uint64()

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A repair carries a plan out on evidence, one step of docs/format.md after the
@@ -125,6 +127,7 @@ func (r repair) check(depth int) (states int) {
 // three times over. Nothing is refused, cut or lost that wasn't, and numbers go
 // on at the same one.
 func TestRecoverAgain(t *testing.T) {
+	longtest.Sequential(t)
 	states := 0
 	for seed := range uint64(800) {
 		e := randomEvidence(rand.New(rand.NewPCG(seed, 5)))

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 var ways = map[string]WriteMode{"Pwrite": Pwrite, "Mmap": Mmap}
@@ -428,9 +428,9 @@ func TestGatherOverlap(t *testing.T) {
 		go func() { errs <- j.Flush() }()
 		<-began
 		go func() { errs <- j.Sync() }() // all that it covers is being written
-		for range 10_000 {
-			runtime.Gosched() // time enough for a sync that doesn't wait
-		}
+		poll.Until(t, "the sync waits, or has begun too early", func() bool {
+			return poll.BlockedOnMutex("journal.(*Journal).Sync") || wrong.Load()
+		})
 		close(end)
 		for range 2 {
 			if err := <-errs; !errors.Is(err, fails) {

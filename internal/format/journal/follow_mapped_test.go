@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func mappedFollower(t *testing.T, dir string) *Follower {
@@ -34,6 +35,7 @@ func TestFollowMappedStopsWhereAsked(t *testing.T) {
 }
 
 func TestFollowMappedSurvivesTruncation(t *testing.T) {
+	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	dir := t.TempDir()
 	path := filepath.Join(dir, Name(2))
 	must(t, os.WriteFile(path, newLife(Header{First: 3, Salt: 1}, 8).data, 0o600))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // packSlowly makes the payload of a packed frame by the words of docs/format.md, a bit at a
@@ -142,6 +143,7 @@ func TestPackedBytes(t *testing.T) {
 // TestPacked: records come back as they were, in the bytes that docs/format.md says, and in
 // three quarters of the plain ones or not at all.
 func TestPacked(t *testing.T) {
+	longtest.Sequential(t)
 	var p packed.RowPacker
 	made := 0
 	for seed := range uint64(100) {

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestRecoverAgainstRules: the plan of any evidence is what the words of
 // docs/format.md say.
 func TestRecoverAgainstRules(t *testing.T) {
+	longtest.Sequential(t)
 	seen := make(map[string]int)
 	for seed := range uint64(12000) {
 		e := randomEvidence(rand.New(rand.NewPCG(seed, 2)))

@@ -37,6 +37,18 @@ func Pick[T any](short, full, long T) T {
 // Short is Pick for a test to which the long tier adds nothing.
 func Short[T any](short, full T) T { return Pick(short, full, full) }
 
+// Sample returns all cases, or in the short tier the first and every nth after it.
+func Sample[T any](cases []T, n int) []T {
+	if !testing.Short() {
+		return cases
+	}
+	var sample []T
+	for i := 0; i < len(cases); i += n {
+		sample = append(sample, cases[i])
+	}
+	return sample
+}
+
 // Only skips the test outside the long tier.
 func Only(t testing.TB) {
 	t.Helper()
@@ -49,7 +61,7 @@ func Only(t testing.TB) {
 // still runs it.
 func Slow(t testing.TB) {
 	t.Helper()
-	if !raceDetector {
+	if !RaceDetector {
 		SlowSequential(t)
 	}
 }
@@ -63,10 +75,17 @@ func SlowSequential(t testing.TB) {
 	}
 }
 
-// Sequential keeps such a test in the short tier, except under the race detector.
+// MoreCases leaves a subtest out of the short tier, also under the race detector, because other cases of the same
+// test run there.
+func MoreCases(t testing.TB) {
+	t.Helper()
+	SlowSequential(t)
+}
+
+// Sequential keeps a sequential test in the short tier, except under the race detector.
 func Sequential(t testing.TB) {
 	t.Helper()
-	if raceDetector && testing.Short() {
+	if RaceDetector && testing.Short() {
 		t.Skip("tier: sequential, so only make race runs it under the race detector")
 	}
 }

@@ -2,4 +2,5 @@
 
 package longtest
 
-const raceDetector = true
+// RaceDetector reports whether the program was built with -race.
+const RaceDetector = true

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A workspace runs commands in a temporary directory.
@@ -85,6 +87,7 @@ func (w workspace) wantSymbols(want string) {
 }
 
 func TestLostCodesAreNotReused(t *testing.T) {
+	longtest.Sequential(t)
 	for _, flags := range []string{"--capacity 8", "--capacity 1", "--capacity 1 --layout rows",
 		"--capacity 1024 --partitions 3 --key sym"} {
 		for loss, want := range map[string]string{"deleted": "1 2 3 D", "quarantined": "1 2 3 D", "older": "A 2 3 D"} {

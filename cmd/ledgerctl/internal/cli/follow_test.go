@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -70,11 +70,12 @@ func TestFollowCandles(t *testing.T) {
 	expect := func(line string) {
 		t.Helper()
 		want += line
-		for end := time.Now().Add(2 * time.Minute); out.String() != want; time.Sleep(time.Millisecond) {
-			if !strings.HasPrefix(want, out.String()) || time.Now().After(end) {
+		poll.Until(t, "the output is "+want, func() bool {
+			if !strings.HasPrefix(want, out.String()) {
 				t.Fatalf("printed %q, want %q; errors %q", out.String(), want, errs.String())
 			}
-		}
+			return out.String() == want
+		})
 	}
 	expect("0,5,5,5,5,1\n")
 	add(80, 9)
@@ -131,11 +132,12 @@ func TestFollowPartitionCandles(t *testing.T) {
 	expect := func(line string) {
 		t.Helper()
 		want += line
-		for end := time.Now().Add(2 * time.Minute); out.String() != want; time.Sleep(time.Millisecond) {
-			if !strings.HasPrefix(want, out.String()) || time.Now().After(end) {
+		poll.Until(t, "the output is "+want, func() bool {
+			if !strings.HasPrefix(want, out.String()) {
 				t.Fatalf("printed %q, want %q; errors %q", out.String(), want, errs.String())
 			}
-		}
+			return out.String() == want
+		})
 	}
 	expect("0,1,5,1,5,5\n")
 	add(110, 9)
@@ -180,13 +182,14 @@ func TestTailLearns(t *testing.T) {
 	go func() { code <- a.run(ctx, []string{"tail", dir, "-f", "--format", "jsonl", "--columns", "sym"}) }()
 	wait := func(want string) {
 		t.Helper()
-		for !strings.Contains(out.String(), want) {
+		poll.Until(t, "the output has "+want, func() bool {
 			select {
 			case c := <-code:
 				t.Fatalf("it ended with %d: %s%s", c, out.String(), errs.String())
-			case <-time.After(time.Millisecond):
+			default:
 			}
-		}
+			return strings.Contains(out.String(), want)
+		})
 	}
 	wait(`{"sym":0}`)
 	d := dictionary.New(st.Info().ID)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/itchfile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 )
@@ -28,6 +29,7 @@ func manualPage(t *testing.T, name string) string {
 // TestImportPage runs the examples of the page: each file that it shows, and each
 // command, prints what the page says.
 func TestImportPage(t *testing.T) {
+	longtest.SlowSequential(t)
 	page := manualPage(t, "reference/presets.md")
 	t.Chdir(t.TempDir())
 	var day bytes.Buffer

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // succeeds runs a command line, and returns its output and its notes.
@@ -57,6 +59,7 @@ func exportedStreams(t *testing.T) (other func(name string)) {
 }
 
 func TestEveryExportComesBackOrIsRefused(t *testing.T) {
+	longtest.SlowSequential(t)
 	other := exportedStreams(t)
 	const columns = "--columns ts,sym,px,venue_ts"
 	presets := map[string]string{"csv": "csv --time-column ts", "jsonl": "jsonl --time-column ts",

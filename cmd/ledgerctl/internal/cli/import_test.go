@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // command runs the command in this process and returns its exit code and what it wrote.
@@ -74,6 +76,7 @@ func fields(flags string) []string {
 // TestImportKinds: files of the kinds that other programs read wrong. Each value is
 // right, or the import ends with an error that says what is missing.
 func TestImportKinds(t *testing.T) {
+	longtest.SlowSequential(t)
 	const csv = "-p csv --time-column time "
 	for _, c := range []struct {
 		name, flags string

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -47,7 +48,9 @@ func TestProgress(t *testing.T) {
 
 // TestProgressRate: the rate counts from the work's beginning. When it counted from
 // the moment at which the bar was first shown, an export ran at 750 GB/s.
-func TestProgressRate(t *testing.T) {
+func TestProgressRate(t *testing.T) { synctest.Test(t, progressRate) }
+
+func progressRate(t *testing.T) {
 	var b bytes.Buffer
 	a := &app{errTerminal: true, noColor: true, errs: &b}
 	begun := time.Now()

@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // verbs returns every verb of a fresh command tree.
@@ -44,6 +46,7 @@ func TestHelp(t *testing.T) {
 
 // TestExamples: what the help shows is accepted.
 func TestExamples(t *testing.T) {
+	longtest.Sequential(t)
 	shown := 0
 	for _, v := range verbs() {
 		for _, line := range strings.FieldsFunc(strings.ReplaceAll(v.Example, "\\\n", " "),

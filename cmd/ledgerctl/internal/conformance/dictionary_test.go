@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
 
@@ -49,7 +50,7 @@ func TestLargeDictionary(t *testing.T) {
 	}
 	t.Setenv("LEDGER_TOKEN_FILE", path)
 	sites := []site{{directory, false}, {directory, true}, {served, true}, {replicated, true}}
-	for _, s := range sites {
+	for _, s := range longtest.Sample(sites, 3) {
 		t.Run(s.name(), func(t *testing.T) {
 			t.Parallel()
 			c := &cell{t, &fixture{site: s, base: t.TempDir()}}

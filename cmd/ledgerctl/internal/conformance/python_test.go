@@ -59,6 +59,9 @@ const pythonSource = "../../../../python/src"
 
 // findPython returns the interpreter that PYTHON names, or python3.
 var findPython = sync.OnceValues(func() (string, error) {
+	if testing.Short() {
+		return "", errors.New("tier: make test-all runs Python")
+	}
 	name := cmp.Or(os.Getenv("PYTHON"), "python3")
 	const check = "import sys; print(sys.executable); sys.exit(sys.version_info < (3, 10))"
 	out, err := exec.CommandContext(context.Background(), name, "-c", check).Output()

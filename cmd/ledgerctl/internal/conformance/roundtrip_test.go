@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
 
@@ -136,12 +137,13 @@ var entrances = map[string]func(c *cell, name, file, format string) error{
 
 // TestRoundTrips writes random records in every format, and reads each file back at every entrance.
 func TestRoundTrips(t *testing.T) {
+	longtest.Sequential(t)
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("LEDGER_TOKEN_FILE", path)
-	for seed := range uint64(2) {
+	for seed := range longtest.Short[uint64](1, 2) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			c := &cell{t, &fixture{site: site{location: served}, base: t.TempDir()}}

@@ -14,9 +14,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/tier"
@@ -28,8 +28,8 @@ const (
 
 	token    = "conformance-0123456789abcdef0123456789abcdef"
 	loopback = "127.0.0.1:0"
-	phase    = 48               // records between two seals of the initial data
-	patience = 30 * time.Second // only a failing cell waits this long
+	phase    = 48            // records between two seals of the initial data
+	patience = poll.Patience // only a failing cell waits this long
 )
 
 var locations = []string{directory, served, readOnly, replicated}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
@@ -55,26 +56,36 @@ func operations() []operation {
 		settings, schemaChanges, compactions, imports, idChanges, idStreams, executions, evidenceOperations, removal)
 }
 
+func TestMain(m *testing.M) {
+	raftfiles.UseSmall()
+	m.Run()
+}
+
 func TestConformance(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("LEDGER_TOKEN_FILE", path)
-	// The quick form has each kind of data at each location: this one in the set, the others in the stream.
-	quickSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
+	// The full tier has each kind of data at each location: this one in the set, the others in the stream.
+	fullSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
 	// It gives IDs to these fixtures, and none to the others.
-	quickIDs := map[string]string{directory: tiered, readOnly: gapped, replicated: plain}
+	fullIDs := map[string]string{directory: tiered, readOnly: gapped, replicated: plain}
+	// The short tier has one of those fixtures at each location.
+	shortData := map[string]string{directory: plain, served: tiered, readOnly: gapped, replicated: gapped}
 	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
 				t.Parallel()
 				for _, data := range []string{plain, tiered, gapped} {
 					for _, hasIDs := range []bool{false, true} {
-						isQuick := s.set == (data == quickSet[location]) && hasIDs == (data == quickIDs[location])
+						inFull := s.set == (data == fullSet[location]) && hasIDs == (data == fullIDs[location])
 						t.Run(data+map[bool]string{true: "-ids"}[hasIDs], func(t *testing.T) {
-							if !isQuick {
+							if !inFull {
 								longtest.Only(t)
+							}
+							if data != shortData[location] {
+								longtest.MoreCases(t)
 							}
 							runCells(t, s, data, hasIDs)
 						})

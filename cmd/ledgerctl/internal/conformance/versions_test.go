@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -56,6 +57,9 @@ func TestSchemaVersions(t *testing.T) {
 	for i, location := range []string{directory, served, replicated} {
 		for k, s := range []site{{location, false}, {location, true}} {
 			t.Run(s.name(), func(t *testing.T) {
+				if s.set != (location == served) {
+					longtest.MoreCases(t)
+				}
 				t.Parallel()
 				c := &cell{t, &fixture{site: s, base: t.TempDir()}}
 				defer c.close(t)
