@@ -7,16 +7,22 @@ PYTHON ?= python3
 SPARK_PYTHON ?= $(PYTHON)
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
+# Every target runs tests this way. Go's cache of results does not see the programs that a test builds or starts, so
+# -count=1 turns it off. `make vet` does the vetting.
+TEST = $(GOTEST) -count=1 -vet=off
+# The targets of the tiers take PKG=./stream and RUN=TestName. Many tests wait, so four run at once even on two cores.
+TIER = $(TEST) -parallel $(PARALLEL) $(if $(RUN),-run '$(value RUN)')
+PARALLEL ?= 4
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
 # The last release, which `make compat` compares with.
-RELEASE ?= d54550d
+RELEASE ?= 4aa0460
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
 MUTANTS_BASE ?= $(RELEASE)
-# The position of `make mutants-rotating` in the list of faults. It also selects the packages that take turns.
+# The position of `make mutants-rotating` in the list of faults.
 TURN ?= $(shell git rev-list --count HEAD)
 # The absolute path of golangci-lint. The default is built on first use.
 LINT_VERSION = 2.12.2
@@ -42,68 +48,20 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
-.PHONY: test-arm64 test-arm64-quick test-dist test-dist-quick
+.PHONY: test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
 
-# race-quick omits packages that have no concurrency of their own or that test other programs.
-RACE_OMIT = cluster/internal/sim cmd/ledgerctl cmd/ledgerctl/internal/compat examples/python examples/reader \
-	internal/testkit/faults internal/kernel internal/testkit/mutants internal/packed internal/format/producer \
-	internal/testkit/tidy migrate parquet python schema importer/internal/columnar internal/dictfile \
-	internal/text/textio internal/text/values internal/text/walltime importer/internal/workbook examples/java
-# Its slowest packages take turns, except for the engine, the server, the cluster and the bucket, which always run.
-# The first package of each list runs the same operations on servers and clusters.
-RACE_ODD = cmd/ledgerctl/internal/conformance importer examples/exchange
-RACE_EVEN = store/internal/everywhere cmd/ledgerctl/internal/cli importer/internal/importer verify
-RACE_RESTING = $(call by_turn,$(RACE_ODD),$(RACE_EVEN))
-# The quick targets omit tests that repeat one code path for many inputs: bit flips, crash images and models.
-EXHAUSTIVE = TestEveryBit TestEveryFlippedBitIsFound TestWords TestPackedFlips TestInspectFindsFlips TestThreeWay \
-	TestInspectAndEngineAgree TestCrashesAreNoDamage TestRepairCrashes TestCrashEveryImage TestNthFailure \
-	TestReplayCrashImages TestReplayKilledAtEveryStep
-# race-quick also omits query models, and variants of concurrent tests that it runs.
-RACE_SKIP = $(EXHAUSTIVE) TestCrashImages TestAsOfAgainstModel TestConditionsAgainstModel TestExpressionsAgainstModel \
-	TestFurtherPassesAgainstModel TestFilterAgainstNaive TestFilterMayAgainstNaive TestQuietProducerSurvivesRestart \
-	TestLeaderDiesAtEveryBucketRequest TestRoundTrips TestInternBeyondOneRequest TestLargeDictionary/directory-set \
-	TestManipulationsAreDetected TestRecoveryKeepsCheckpoints TestRandomHistories TestAgainstIndependentMerkleTree \
-	TestChangedProofsFail TestCompactionAgainstAMap TestCompactionCrashImages TestSchemaChangeCrashImages TestSchemaChangesAgainstModel \
-	TestRepairSegmentsOfEveryVersion TestRepairOfLostVersions TestImportThatIsOvertaken \
-	TestOrdersMatchModel TestRetentionFreesOrderIDs TestIDConditionsMatchModel TestIDGroupsMatchModel \
-	TestIDJoinMatchesModel TestIDReconcileMatchesModel TestDamageInEachOf62Columns TestImportsAreWarnedOfUniqueStrings \
-	TestFIXBadReports TestFIXReports TestOpeningsOfExecutions TestExecutionsMatchNaiveFills TestITCHAgainstModel \
-	TestPackedAsColumns TestRowsAgainstNaive TestBookCheckpoints TestConformance//plain TestConformance//tiered \
-	TestRankingAgainstAllGroups TestConditionsNarrowAJoin TestConditionsOnIDsNarrowAJoin TestRoundedQuotients \
-	TestQuantilesWithASample TestLargestRecordsNeedConstantMemory
-# test-32-quick covers the code that maps files, computes offsets and decodes lengths. It needs no large dependency.
-WORD_SIZE = . ./schema ./segment ./stream ./query ./verify ./partition ./retention ./dictionary ./wire ./replay \
-	./internal/budget ./internal/digits ./internal/disk ./internal/remote/framing ./internal/format/journal \
-	./internal/kernel ./internal/keytable ./internal/metafile ./internal/packed ./internal/format/producer \
-	./internal/text/units ./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog \
-	./cluster/internal/transport
-# test-arm64 covers the core, and the packages below it that have assembly or map files.
-ARM64 = . ./schema ./shapes ./segment ./retention ./stream ./partition ./query ./verify ./migrate ./dictionary \
-	./internal/dictfile ./internal/disk ./internal/format/... ./internal/kernel ./internal/keytable \
-	./internal/metafile ./internal/packed ./stream/internal/bell
-# These tests read a mapping of a truncated file. qemu-user gives its SIGBUS the address 0, which Go takes for a nil
-# pointer, so they would panic.
-ARM64_SIGBUS = TestCheckCut TestDamage TestFault TestTruncatedFileIsNamed TestTruncatedUnderReaders \
-	TestFollowMappedSurvivesTruncation TestTailSurvivesTruncatedFiles
-# test-arm64-quick also omits the slowest tests, but not the query models that reach the NEON kernels.
-ARM64_SLOW = $(EXHAUSTIVE) TestCrashImages TestCompactionCrashImages TestSchemaChangeCrashImages TestThousandStreams \
-	TestManySegments TestSelfContainedBackupInterrupted TestReadFaultsAreNotCorruption TestBookCheckpoints \
-	TestIDConditionsMatchModel TestIDGroupsMatchModel TestIDJoinMatchesModel TestIDReconcileMatchesModel \
-	TestIDLatestAndGapsMatchModel TestRowsAgainstNaive TestRepairOfPartlyFilledSegments TestInterrupted \
-	TestSpreadInterrupted TestCrashWhileAlteringToIDs TestCrashWhileMigratingToIDs TestDirect \
-	TestExpressionsAgainstModel TestFurtherPassesAgainstModel TestGroupsAgainstNaive TestCompactionAgainstAMap \
-	TestSchemaChangesAgainstModel TestReaderOutrun TestAmendmentsAgainstRewrittenStream \
-	TestRankingAgainstAllGroups TestRankingOfIDs TestConditionsNarrowAJoin TestConditionsOnIDsNarrowAJoin \
-	TestQuantilesWithASample TestLargestRecordsNeedConstantMemory
-# Two packages take most of the time of test-32-quick and test-arm64-quick. Each target runs one, and they swap by TURN.
-WORD_SIZE_DUE = $(filter-out $(call by_turn,./query,./stream),$(WORD_SIZE))
-ARM64_DUE = $(filter-out $(call by_turn,./stream,./query),$(ARM64))
-EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(GO) test -vet=off -exec "'$(CURDIR)/.ci/qemu-arm64'"
+# A test declares its own tiers, with internal/testkit/longtest. These variables only name parts of the product.
+ALL = $(or $(PKG),./...)
+# The core and every package of this module that it links. They map files, compute offsets and have the assembly.
+CORE = $(shell $(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}' \
+	. ./shapes ./partition ./query ./verify ./migrate ./dictionary)
+# The code outside the core that decodes lengths, for which the word size also matters.
+ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
+	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
+# A process under the race detector sleeps for a second at its end unless told not to.
+RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
+EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(TIER) -exec "'$(CURDIR)/.ci/qemu-arm64'"
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
-# The first argument if TURN is even, and the second if it is odd.
-by_turn = $(if $(filter 0,$(shell expr 0$(TURN) % 2)),$(1),$(2))
-# A pattern for -skip that matches exactly the given tests.
-exactly = $$(printf '^%s$$\n' $(1) | paste -sd '|' -)
 
 help: ## list the targets
 	@grep -E '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
@@ -148,43 +106,59 @@ demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the mac
 	@echo "== The same candles, from the first record to the last."
 
 demo-archive: ## a journal's life on a cluster and MinIO, checked with DuckDB and Spark; needs minio, duckdb, pyspark
-	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test ./cmd/ledgerctl -count 1 -v -run '^TestLifeOfAJournal$$' -life
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) ./cmd/ledgerctl -v -run '^TestLifeOfAJournal$$' -life
 
 demo-cluster: ## an exchange on three processes: the leader is killed twice
 	@mkdir -p data && rm -rf data/cluster
 	$(GO) run ./examples/failover --dir data/cluster
 
-test: ## all tests, with temporary files in memory if there is room; TMPDIR=dir chooses the place
-	$(FAST) $(GOTEST) -timeout 20m ./...
+test: ## the short tier: one case of each model, crash test and location; PKG=./stream RUN=TestName for a part
+	$(FAST) $(TIER) -short -timeout 20m $(ALL)
+
+test-all: ## every test, with temporary files in memory if there is room; TMPDIR=dir chooses the place
+	$(FAST) $(TIER) -timeout 20m $(ALL)
 
 test-long: ## the same with more seeds and cases
-	LEDGER_LONG_TESTS=1 $(FAST) $(GOTEST) -timeout 20m ./...
+	LEDGER_LONG_TESTS=1 $(FAST) $(TIER) -timeout 30m $(ALL)
 
-race: ## all tests under the race detector, whose processes sleep for a second at their end unless told not to
-	LEDGER_LONG_TESTS=1 GORACE="atexit_sleep_ms=50 $$GORACE" $(GOTEST) -race -timeout 30m ./...
+test-invariants: ## the core's short tier, with the checks of stale batches that other builds omit
+	$(FAST) $(TIER) -short -tags invariants -timeout 20m $(or $(PKG),$(CORE))
 
-race-quick: ## the same without exhaustive and sequential tests
-	GORACE="atexit_sleep_ms=50 $$GORACE" $(FAST) $(GOTEST) -race -vet=off -timeout 30m \
-		-skip "$(call exactly,$(RACE_SKIP))" \
-		$(filter-out $(addprefix example.com/ledger/,$(RACE_OMIT) $(RACE_RESTING)),$(shell $(GO) list ./...))
+stress: ## the short tier ROUNDS=10 times, beside a busy loop for each core; TARGET=test-all for another tier
+	.ci/stress $(or $(ROUNDS),10) $(or $(TARGET),test)
 
-test-32: ## all tests as 32-bit programs; needs Linux on x86
-	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(GOTEST) -timeout 20m ./...
+race: ## the long tier under the race detector
+	LEDGER_LONG_TESTS=1 $(RACE) $(TIER) -race -timeout 30m $(ALL)
 
-test-32-quick: ## the same for storage, queries and encodings, in their quick forms, on disk
-	GOARCH=386 CGO_ENABLED=0 $(GOTEST) -vet=off -timeout 20m -skip "$(call exactly,$(EXHAUSTIVE))" $(WORD_SIZE_DUE)
+race-quick: ## the short tier and every concurrent test under the race detector
+	$(RACE) $(FAST) $(TIER) -race -short -timeout 30m $(ALL)
+
+test-32: ## the long tier as 32-bit programs; needs Linux on x86
+	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(TIER) -timeout 20m $(ALL)
+
+test-32-quick: ## the same for the short tier of the core and the encodings, on disk
+	GOARCH=386 CGO_ENABLED=0 $(TIER) -short -timeout 20m $(or $(PKG),$(CORE) $(ENCODINGS))
 
 test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
-	$(EMULATED) -timeout 60m -skip "$(call exactly,$(ARM64_SIGBUS))" $(ARM64)
+	$(EMULATED) -timeout 60m $(or $(PKG),$(CORE))
 
-test-arm64-quick: ## the same without the slowest tests
-	$(EMULATED) -timeout 10m -skip "$(call exactly,$(ARM64_SIGBUS) $(ARM64_SLOW))" $(ARM64_DUE)
+test-arm64-quick: ## the same for the short tier
+	$(EMULATED) -short -timeout 20m $(or $(PKG),$(CORE))
 
-test-python: ## the Python package against real servers; CONTRIBUTING.md lists what PYTHON needs for all of it
-	PYTHON=$(PYTHON) $(GOTEST) -count 1 -v ./python ./examples/python
+test-generators: ## the assembly is what its generators write
+	for module in internal/*/gen; do (cd $$module && $(TEST) ./...) || exit 1; done
+
+test-bench: ## the benchmarks build, and Ledger and its peers give equal results
+	cd bench && CGO_ENABLED=0 $(FAST) $(TIER) $(ALL)
+
+test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
+	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
 
 docs: ## regenerate docs/cli.md from the help of ledgerctl
-	$(GO) test ./cmd/ledgerctl/internal/cli -count 1 -run '^TestReference$$' -update-reference
+	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
+
+tidy: ## the rules for the tree: layers, lengths, links and doc comments
+	$(TEST) ./internal/testkit/tidy
 
 vet: ## vet and gofmt
 	$(GO) vet ./...
@@ -201,40 +175,40 @@ $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git, ruff, mypy and npm
 	.ci/lint-scripts $(LINT_BASE)
 
-compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api, programs or a7945b9; needs git
+compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api, programs or earlier; needs git
 	.ci/compat $(RELEASE) $(ONLY)
 
 cross: ## vet, tests included, for other systems and machines
 	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
 
 cross-quick: ## only type-check for them, which compiles nothing
-	$(GO) test ./internal/testkit/tidy -count 1 -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
+	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
-	$(GO) test ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
+	$(TEST) ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
 
 faults: ## the fault campaign on real disks: needs root, loop devices and strace, and says what it skips
-	$(GO) test -tags faultfs ./internal/testkit/faults/... -skip '^TestCluster' -timeout 0 -v -faults.full
+	$(TEST) -tags faultfs ./internal/testkit/faults/... -skip '^TestCluster' -timeout 0 -v -faults.full
 
 faults-sample: ## the campaign's quickest runs, a minute or so; lists what it skips
-	$(GOTEST) -tags faultfs -timeout 20m -skip '^TestCluster' -run "$$(sed -n 's/^func \(Test[A-Za-z]*\).*/^\1$$/p' \
+	$(TEST) -tags faultfs -timeout 20m -skip '^TestCluster' -run "$$(sed -n 's/^func \(Test[A-Za-z]*\).*/^\1$$/p' \
 		internal/testkit/faults/*_faultfs_test.go | paste -sd '|' -)" ./internal/testkit/faults
 
 cluster-faults: ## real clusters with their own networks and disks under faults: a sample, or all of it with FULL=1; needs root
-	$(GOTEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v \
+	$(TEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v \
 		$(if $(FULL),-faults.full) $(ARGS)
 
 cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
-	$(GO) test ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
+	$(TEST) ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
-	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
+	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
 
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
-	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
+	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
 mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
-	$(GO) test ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
+	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
@@ -264,35 +238,35 @@ bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and
 	$(PYTHON) -B bench/queries/run.py $(ARGS)
 
 interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a C compiler and npm
-	cd bench && $(GO) test -tags duckdb,duckdb_arrow ./interop
-	npm install --prefix bench/interop --no-package-lock && cd bench && $(GO) test -tags node ./interop
+	cd bench && $(TEST) -tags duckdb,duckdb_arrow ./interop
+	npm install --prefix bench/interop --no-package-lock && cd bench && $(TEST) -tags node ./interop
 
 AXE ?= $(CURDIR)/bin/axe/package/axe.min.js
 test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unless AXE=; SHOTS=dir keeps screenshots
 	@$(if $(SHOTS),mkdir -p $(SHOTS))
-	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(GOTEST) -vet=off -tags browser -timeout 15m ./server/web
+	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(TEST) -tags browser -timeout 15m ./server/web
 
 $(CURDIR)/bin/axe/package/axe.min.js:
 	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js
 
 test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
-	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(GO) test -count 1 -run TestSpark ./tier/tables
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) -run TestSpark ./tier/tables
 
 test-s3: ## buckets on versitygw, a real S3 server, which is built first: some minutes
 	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
-	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(GO) test ./tier/bucket
+	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
 
 iceberg: ## bin/ledger-iceberg, which keeps Iceberg tables of tiered streams
 	cd tier/iceberg && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-iceberg
 
 test-iceberg: ## its tests, a module of their own; they ask DuckDB, too, if it is on the PATH
-	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(GO) test ./...
+	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(TIER) $(ALL)
 
 dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
 	cd importer/dropcopy && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-dropcopy
 
 test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
-	cd importer/dropcopy && $(GO) vet ./... && $(GO) test -parallel 4 ./...
+	cd importer/dropcopy && $(GO) vet ./... && $(TIER) $(ALL)
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
 dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const (
@@ -23,6 +25,7 @@ const (
 // sources calls f for each Go file of the module that people wrote.
 func sources(t *testing.T, f func(path string, content []byte)) {
 	t.Helper()
+	longtest.Sequential(t)
 	root := filepath.Join("..", "..", "..")
 	files := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {

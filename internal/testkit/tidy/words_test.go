@@ -1,6 +1,7 @@
 package tidy
 
 import (
+	"bytes"
 	"regexp"
 	"testing"
 )
@@ -18,7 +19,7 @@ func TestWords(t *testing.T) {
 	for word, usual := range instead {
 		unusual := regexp.MustCompile(`\b` + word + `\b`)
 		sources(t, func(path string, content []byte) {
-			if path == "internal/testkit/tidy/words_test.go" {
+			if path == "internal/testkit/tidy/words_test.go" || !bytes.Contains(content, []byte(word)) {
 				return
 			}
 			for _, at := range unusual.FindAllIndex(content, -1) {
