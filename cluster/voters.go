@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -38,7 +37,7 @@ func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 			return fmt.Errorf("%w: node %d is not in the cluster", ErrMember, id)
 		}
 	}
-	for began := time.Now(); ; {
+	for ticks := 0; ; ticks++ { // unlike the clock, they omit time in which this process could hear nobody
 		e, err := n.leading(ctx)
 		if err != nil {
 			return err
@@ -54,7 +53,7 @@ func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 			return nil
 		default:
 			ready, err := e.caughtUp(nodes)
-			if err != nil && time.Since(began) > 10*n.o.ElectionTimeout { // one that has just begun isn't down
+			if err != nil && ticks > 10*ticksPerElection { // one that has just begun isn't down
 				return err
 			}
 			if !ready {

@@ -108,8 +108,16 @@ func TestVotersInterrupted(t *testing.T) {
 	all := []uint64{1, 2, 3, 4, 5}
 	lead := b.leader()
 	begun := make(chan error, 1)
-	go func() { begun <- lead.SetVoters(b.ctx, all...) }()
-	b.await("the change has begun", func() bool { return b.leader().members().Conf.Joint() })
+	begin := func(n *Node) { begun <- n.SetVoters(b.ctx, all...) }
+	go begin(lead)
+	b.await("the change has begun", func() bool {
+		if len(begun) > 0 { // an election came between
+			b.equal(<-begun != nil, true)
+			lead = b.leader()
+			go begin(lead)
+		}
+		return b.leader().members().Conf.Joint()
+	})
 	next = b.fill("orders", next, &number, 5) // with both majorities
 	for _, m := range b.leader().Status().Members {
 		if m.Voter != (m.ID <= 3) {
