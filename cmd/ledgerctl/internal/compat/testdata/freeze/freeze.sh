@@ -179,6 +179,42 @@ ids() { # the key protects nothing but this store
 	ctl create node/orders "${settings[@]}"
 	killed ids node orders
 }
+executions() { # wednesday.fix is left for the test to import
+	cp "$here"/../fix/*.fix .
+	ctl create executions --shape execution --capacity 16
+	ctl create mapped --shape execution --capacity 16
+	for log in monday.fix tuesday.fix; do
+		ctl import executions $log --preset fix
+		ctl import mapped $log --preset fix --map sym=55+48+15 --map session=49 --multileg summary
+	done
+}
+orders() { # FROM TO: those records, each with an ID
+	records SYM | awk -v from="$1" -v to="$2" '
+		NR == 1 { print $0 ",client_order_id" }
+		NR - 2 >= from && NR - 2 < to { print $0 ",ORDER-" NR - 2 }'
+}
+years() { # more segments than a manifest holds; the key protects nothing but this store
+	local key=(--evidence-key venue.key)
+	ctl evidence keygen venue
+	mkdir bucket
+	ctl create tiered --capacity 2 "${fields[@]/#/--field=}" --field client_order_id:char16 "${key[@]}"
+	ctl tier set tiered "file://$PWD/bucket" "${key[@]}"
+	orders 0 520 | ctl append tiered --batch 2 --learn sym
+	"$source/ctl" evidence checkpoint tiered --key venue.key >early.checkpoint
+	ctl tier upload tiered
+	ctl alter tiered --capacity 64 "${key[@]}"
+	orders 520 700 | ctl append tiered --batch 4 "${key[@]}"
+	"$source/ctl" evidence checkpoint tiered --key venue.key >tiered.checkpoint
+	"$source/ctl" evidence prove tiered 101 >record.proof
+	"$source/ctl" evidence prove tiered --since early.checkpoint >since.proof
+	ctl tier upload tiered
+	ctl retain tiered --before-seq 500 --yes "${key[@]}"
+	program tail tiered
+}
+service() {
+	killed service
+	ctl retain data/orders --before-seq 100 --yes
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -221,3 +257,9 @@ freeze d54550d signed
 freeze d54550d book
 freeze d54550d audited
 freeze 38a416f ids
+freeze 4aa0460 streams
+freeze 4aa0460 node packed
+freeze 4aa0460 ids
+freeze 4aa0460 executions
+freeze 4aa0460 years
+freeze 4aa0460 service
