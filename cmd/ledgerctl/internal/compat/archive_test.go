@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const stores = "testdata/stores/"
@@ -78,6 +80,7 @@ func TestFrozenArchivesAreUnchanged(t *testing.T) {
 }
 
 func TestFrozenCoverEveryFormat(t *testing.T) {
+	longtest.Sequential(t)
 	have := map[string]bool{}
 	for _, archive := range archives(t) {
 		commit, _, _ := strings.Cut(filepath.Base(archive), "-")
@@ -107,6 +110,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"d54550d": {"stream.json 5", "dictionary.json 2", "book.json 2", "root 2", "root 3", "root 4", "tail 2",
 			"tail 3", "schemas.json 1", "base file 1", "evidence log 1", "proof 1", "owners.json 1",
 			"addresses.json 1", "level 8"},
+		"4aa0460": {"stream.json 6", "schemas.json 2", "root 5", "manifest part", "tail 4", "proof 2",
+			"checkpoint.json 2", "replay snapshot 1", "level 9"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -141,8 +146,13 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if version, ok := bytes.CutPrefix(b, []byte("{\n  \"ledger_proof\": ")); ok {
 		return []string{"proof " + string(version[:1])}
 	}
+	if version, ok := bytes.CutPrefix(b, []byte("LDGRSNAP")); ok {
+		return []string{fmt.Sprint("replay snapshot ", binary.LittleEndian.Uint32(version))}
+	}
 	kind := path.Base(path.Dir(name))
 	switch {
+	case kind == "parts":
+		return []string{"manifest part"}
 	case kind == "evidence" && bytes.Contains(b, []byte("EVIDENCE")): // the trailer of a frame; there is no header
 		return []string{"evidence log 1"}
 	case kind == "tail":

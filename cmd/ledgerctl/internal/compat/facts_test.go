@@ -5,19 +5,11 @@ package compat
 import (
 	"encoding/csv"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
-)
-
-var (
-	oldPath = flag.String("compat.old", "", "ledgerctl of the last release, as .ci/compat builds it")
-	newPath = flag.String("compat.new", "", "ledgerctl of the working tree, as .ci/compat builds it")
-
-	oldSource = flag.String("compat.source", "", "the source tree of the release")
 )
 
 // facts are observations that a user may rely on. A later release may add to them.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -49,7 +50,10 @@ func checkClusterSchemas(t *testing.T, p program) {
 	p.run("verify node/fills")
 }
 
-func TestFrozenBucketSchemas(t *testing.T) { alsoOfRelease(t, frozenAltered, checkBucketSchemas) }
+func TestFrozenBucketSchemas(t *testing.T) {
+	longtest.SlowSequential(t)
+	alsoOfRelease(t, frozenAltered, checkBucketSchemas)
+}
 
 func checkBucketSchemas(t *testing.T, p program) {
 	if _, err := os.Stat(filepath.Join(p.dir, "tiered", segment.Name(0))); err == nil {

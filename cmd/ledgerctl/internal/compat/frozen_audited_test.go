@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const frozenAudited = "d54550d-audited"
@@ -26,6 +27,7 @@ func (p program) expectReport(args, checkpoint string, code int, texts ...string
 
 // The stream early had tiered records before it had evidence, and late did not. Both have three schema versions.
 func TestFrozenTieredAndAlteredEvidence(t *testing.T) {
+	longtest.SlowSequential(t)
 	for _, name := range []string{"early", "late"} {
 		p := unpack(t, frozenAudited)
 		p.expectReport(name+" --skip-tiered", name, 0, `"verified": "888"`)
@@ -46,6 +48,7 @@ func TestFrozenTieredAndAlteredEvidence(t *testing.T) {
 }
 
 func TestFrozenEvidenceExplainsNoOtherTiering(t *testing.T) {
+	longtest.Sequential(t)
 	for _, name := range []string{"early", "late"} {
 		p := unpack(t, frozenAudited)
 		path := filepath.Join(name, metafile.DropsFile)
@@ -64,11 +67,13 @@ func TestFrozenEvidenceExplainsNoOtherTiering(t *testing.T) {
 
 // That release saved no hashes for the end of a backup, so the last records before it cannot be checked.
 func TestFrozenOvertakenBackup(t *testing.T) {
+	longtest.Sequential(t)
 	p := unpack(t, frozenAudited)
 	p.expectReport("copies/overtaken", "overtaken", 0, `"verified": "912"`, "512 to 699 are not verified")
 }
 
 func TestFrozenSchemaVersionThatWasAdopted(t *testing.T) {
+	longtest.Sequential(t)
 	p := unpack(t, frozenAudited)
 	p.expectReport("adopted", "adopted", 0, "the signer found version 2")
 	p.expectReport("adopted", "before", 3, "version 2 of the schema was added without an entry")

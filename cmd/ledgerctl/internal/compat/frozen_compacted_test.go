@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const frozenCompacted = "900e1bc-compacted"
@@ -28,7 +29,10 @@ func (p program) expectCompacted(location string, horizon, end int) {
 	p.run("verify " + location)
 }
 
-func TestFrozenCompactedStream(t *testing.T) { alsoOfRelease(t, frozenCompacted, checkCompactedStream) }
+func TestFrozenCompactedStream(t *testing.T) {
+	longtest.SlowSequential(t)
+	alsoOfRelease(t, frozenCompacted, checkCompactedStream)
+}
 
 func checkCompactedStream(t *testing.T, p program) {
 	p.expectCompacted("state", 500, stored)

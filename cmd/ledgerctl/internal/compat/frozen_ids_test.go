@@ -9,10 +9,9 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
-
-const frozenIDs = "38a416f-ids"
 
 func (p program) expectOrders(dir string) {
 	p.t.Helper()
@@ -34,7 +33,13 @@ func (p program) expectOrders(dir string) {
 }
 
 func TestFrozenIDs(t *testing.T) {
-	p := unpack(t, frozenIDs)
+	commits := []string{"38a416f", "4aa0460"}
+	for _, commit := range longtest.Short(commits[1:], commits) {
+		t.Run(commit, func(t *testing.T) { checkIDs(t, unpack(t, commit+"-ids")) })
+	}
+}
+
+func checkIDs(t *testing.T, p program) {
 	p.expectOrders("tiered")
 	p.run("evidence check record.proof --pubkey venue.pub")
 	p.run("tier restore file://$PWD/bucket restored --stream tiered")

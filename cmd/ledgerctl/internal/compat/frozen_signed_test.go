@@ -10,11 +10,15 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 const frozenSigned = "f8d918c-signed"
 
-func TestFrozenEvidence(t *testing.T) { alsoOfRelease(t, frozenSigned, checkEvidence) }
+func TestFrozenEvidence(t *testing.T) {
+	longtest.SlowSequential(t)
+	alsoOfRelease(t, frozenSigned, checkEvidence)
+}
 
 func checkEvidence(t *testing.T, p program) {
 	if record := p.run("evidence check record.proof --pubkey venue.pub"); !strings.Contains(record, "102.37,3,3,SYM2") {

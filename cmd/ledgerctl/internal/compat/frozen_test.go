@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
 
@@ -43,22 +45,28 @@ func encode(t *testing.T, from, to int) (b []byte) {
 	return b
 }
 
+// releases lists the releases, oldest first.
+var releases = []string{"4a7f566", "a7945b9", "d54550d", "4aa0460"}
+
+// eachRelease runs a test on the streams of every release, or in the short tier on those of the first.
 func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {
-	for _, release := range []string{"4a7f566", "a7945b9", "d54550d"} {
+	for _, release := range longtest.Short(releases[:1], releases) {
 		t.Run(release, func(t *testing.T) { test(t, unpack(t, release+"-streams"), release) })
 	}
 }
 
 // alsoOfRelease runs a test on the store of the commit that introduced a format, and on the same store
-// as release d54550d wrote it.
+// as release d54550d wrote it. The short tier takes only the latter.
 func alsoOfRelease(t *testing.T, store string, test func(t *testing.T, p program)) {
 	_, content, _ := strings.Cut(store, "-")
-	for _, name := range []string{store, "d54550d-" + content} {
+	names := []string{store, "d54550d-" + content}
+	for _, name := range longtest.Short(names[1:], names) {
 		t.Run(name, func(t *testing.T) { test(t, unpack(t, name)) })
 	}
 }
 
 func TestFrozenStreams(t *testing.T) {
+	longtest.Sequential(t)
 	eachRelease(t, func(t *testing.T, p program, _ string) {
 		for dir, first := range map[string]int{"columns": 0, "rows": 0, "killed": 0, "imported": 0, "retained": 256} {
 			p.exercise(dir, first)
@@ -75,6 +83,7 @@ func TestFrozenStreams(t *testing.T) {
 
 // A new symbol gets a new code, and stored ones keep theirs.
 func TestFrozenDictionary(t *testing.T) {
+	longtest.Sequential(t)
 	eachRelease(t, func(_ *testing.T, p program, _ string) {
 		p.pipe("ts,sym\n1,NEW\n2,SYM2\n", "append imported --defaults --learn sym", 0)
 		p.expectSymbols("imported --to 700", stored)
@@ -85,6 +94,7 @@ func TestFrozenDictionary(t *testing.T) {
 
 // Repeating an old release's import appends nothing.
 func TestFrozenImports(t *testing.T) {
+	longtest.Sequential(t)
 	eachRelease(t, func(_ *testing.T, p program, _ string) {
 		p.run(`import imported input.csv --preset csv --time-column ts --time-unit ns
 			--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side`)
@@ -120,12 +130,14 @@ func TestFrozenProducers(t *testing.T) {
 }
 
 func TestFrozenLayouts(t *testing.T) {
+	longtest.Sequential(t)
 	p := unpack(t, "a7945b9-layouts")
 	p.exercise("journals", 0)
 	p.exercise("packed", 0)
 }
 
 func TestFrozenPartitions(t *testing.T) {
+	longtest.SlowSequential(t)
 	p := unpack(t, "a7945b9-layouts")
 	p.exercise("partitions", 0)
 	// Keys repeat every four records. New records must follow the stored ones of their key.
@@ -138,12 +150,14 @@ func TestFrozenPartitions(t *testing.T) {
 }
 
 func TestFrozenMigration(t *testing.T) {
+	longtest.SlowSequential(t)
 	p := unpack(t, "a7945b9-progress")
 	p.run("migrate source target --capacity 128")
 	p.exercise("target", 0)
 }
 
 func TestFrozenPositions(t *testing.T) {
+	longtest.Sequential(t)
 	p := unpack(t, "a7945b9-progress")
 	p.run("retain source --before-seq 256 --yes") // only the saved positions account for these
 	p.exercise("source", 256)
@@ -164,6 +178,7 @@ func TestFrozenPositions(t *testing.T) {
 }
 
 func TestFrozenBook(t *testing.T) {
+	longtest.Sequential(t)
 	p := unpack(t, "d54550d-book")
 	p.run("retain events --before-seq 4 --yes") // only the saved book has these orders
 	p.pipe("ts,kind,order,side,px,qty,sym,venue\n5,1,4,0,99,2,7,2\n", "append events --defaults", 0)
@@ -173,6 +188,7 @@ func TestFrozenBook(t *testing.T) {
 }
 
 func TestFrozenBucket(t *testing.T) {
+	longtest.SlowSequential(t)
 	for _, dir := range []string{"tiered", "restored"} {
 		t.Run(dir, func(t *testing.T) {
 			p := unpack(t, "a7945b9-bucket")
@@ -194,9 +210,10 @@ func TestFrozenBucket(t *testing.T) {
 }
 
 func TestFrozenNodes(t *testing.T) {
-	for i, commit := range []string{"e76a145", "55d127a", "a7945b9"} {
+	levels := map[string]uint32{"e76a145": 1, "55d127a": 2, "a7945b9": 3, "4aa0460": 9}
+	for commit, level := range longtest.Short(map[string]uint32{"4aa0460": 9}, levels) {
 		t.Run(commit, func(t *testing.T) {
-			p, level := unpack(t, commit+"-node"), uint32(i+1)
+			p := unpack(t, commit+"-node")
 			p.run("verify node/fills node/late")
 			// This stream is newer than the checkpoint, so the Raft log alone must restore it.
 			check(t, os.RemoveAll(filepath.Join(p.dir, "node", "late")))
@@ -208,7 +225,7 @@ func TestFrozenNodes(t *testing.T) {
 				p.appendRecords(url+name, stored, extended)
 				p.expectRecords(url+name, 0, extended)
 				// The second append is at the newest level. A node announces that level after it starts.
-				until(t, "cluster upgrade", func() bool { return p.command("cluster upgrade "+url).Run() == nil })
+				poll.UntilNil(t, "cluster upgrade", func() error { return p.command("cluster upgrade " + url).Run() })
 			}
 			if level >= 2 {
 				p.expectSymbols(url+"/late", extended)

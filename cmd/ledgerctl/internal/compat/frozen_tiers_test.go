@@ -2,11 +2,18 @@
 
 package compat
 
-import "testing"
+import (
+	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
+)
 
 const frozenTiers = "0578aa0-tiers"
 
-func TestFrozenClusterTier(t *testing.T) { alsoOfRelease(t, frozenTiers, checkClusterTier) }
+func TestFrozenClusterTier(t *testing.T) {
+	longtest.SlowSequential(t)
+	alsoOfRelease(t, frozenTiers, checkClusterTier)
+}
 
 func checkClusterTier(t *testing.T, p program) {
 	p.run("tier restore file://$PWD/bucket restored")

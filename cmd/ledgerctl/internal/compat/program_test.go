@@ -39,16 +39,23 @@ func check(t *testing.T, err error) {
 type program struct {
 	t         *testing.T
 	path, dir string
+	env       []string // further variables
 }
 
 func newProgram(t *testing.T, path string) program {
-	p := program{t, path, t.TempDir()}
+	p := program{t: t, path: path, dir: t.TempDir()}
 	p.write("token", token)
 	return p
 }
 
 func (p program) write(name, content string) {
 	check(p.t, os.WriteFile(filepath.Join(p.dir, name), []byte(content), 0o600))
+}
+
+func (p program) read(name string) string {
+	b, err := os.ReadFile(filepath.Join(p.dir, name))
+	check(p.t, err)
+	return string(b)
 }
 
 // command splits line at spaces, then replaces $PWD with the working directory.
@@ -63,6 +70,7 @@ func (p program) command(line string) *exec.Cmd {
 	cmd.Dir = p.dir
 	cmd.Env = append(cmd.Environ(), "NO_COLOR=1", "LEDGER_TOKEN_FILE=token",
 		"XDG_RUNTIME_DIR="+p.dir, "XDG_CACHE_HOME="+p.dir, "GORACE=atexit_sleep_ms=0")
+	cmd.Env = append(cmd.Env, p.env...)
 	return cmd
 }
 
@@ -134,18 +142,17 @@ func (p program) stopper(cmd *exec.Cmd, exited chan error, log *strings.Builder)
 	}
 }
 
+// freeAddress returns an address for a server that starts later. A closed connection leaves the port in TIME_WAIT, so
+// the kernel does not give it to another test meanwhile.
 func freeAddress(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer l.Close()
+	dialed, err := net.Dial("tcp", l.Addr().String())
+	check(t, err)
+	defer dialed.Close()
+	accepted, err := l.Accept()
+	check(t, err)
+	check(t, accepted.Close())
 	return l.Addr().String()
-}
-
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }

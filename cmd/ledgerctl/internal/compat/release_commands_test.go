@@ -9,6 +9,7 @@ import (
 )
 
 func TestReleaseFlags(t *testing.T) {
+	lastReleaseOnly(t)
 	compare(t, func(p program, f facts) {
 		for line := range strings.SplitSeq(p.run("list-flags"), "\n") {
 			f[line] = true
@@ -67,6 +68,7 @@ var maintenance = []listing{
 }
 
 func TestReleaseOutput(t *testing.T) {
+	lastReleaseOnly(t)
 	compare(t, func(p program, f facts) {
 		p.createStreams("data", "")
 		p.fillStreams("data", f)
@@ -101,6 +103,7 @@ func settings(p program, dir string) string {
 }
 
 func TestReleasePartitionOutput(t *testing.T) {
+	lastReleaseOnly(t)
 	compare(t, func(p program, f facts) {
 		p.createStreams("data", " --partitions 2 --key sym")
 		p.fillStreams("data", f)

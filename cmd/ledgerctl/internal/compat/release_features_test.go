@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -98,6 +97,10 @@ func (p program) observeFeatures(root, keys string, f facts) {
 	p.observeQueries(root, f)
 	p.observeStorage(root, f)
 	p.observeEvidence(root, keys, f)
+	if atLeast("4aa0460") {
+		p.observeExecutions(root, f)
+		p.observeIDs(root, f)
+	}
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -107,10 +110,12 @@ func (p program) keygen() string {
 }
 
 func TestReleaseFeatureOutput(t *testing.T) {
+	lastReleaseOnly(t)
 	compare(t, func(p program, f facts) { p.observeFeatures("data", p.keygen(), f) })
 }
 
 func TestReleaseFeatureResponses(t *testing.T) {
+	lastReleaseOnly(t)
 	compare(t, func(p program, f facts) {
 		keys := p.keygen()
 		p.observeFeatures("data", keys, facts{})
@@ -119,49 +124,43 @@ func TestReleaseFeatureResponses(t *testing.T) {
 			"/trades/bars?ticks=1": values, "/trades/latest?by=sym": values, "/trades/gaps?by=venue": values,
 			"/trades/reconcile?right=copy&key=trade": values, "/trades/query?asof=c=copy&select=sum(c.px)": values,
 			"/set/records?limit=5": values, "/altered/records?limit=5": values, "/state/records?limit=5": values,
+			"/ids/records?limit=5": values, "/ids/latest?by=client_order_id": values,
+			"/executions/records?limit=30": values, "/executions/candles?every=1d&by=sym": values,
+			"/executions/orders/C2?raw=0": values,
 		} {
 			line := "GET /api/v1/streams" + path + "&format="
 			f.addJSON(t, line+"json", s.request(t, line+"json", "", http.StatusOK), shape)
 			f.addCSV(t, line+"csv", s.request(t, line+"csv", "", http.StatusOK), d)
 		}
-		for _, path := range []string{"/set", "/altered", "/state", "/signed/evidence", "/signed/evidence/proof?seq=1"} {
+		for _, path := range []string{"/set", "/altered", "/state", "/ids", "/executions",
+			"/signed/evidence", "/signed/evidence/proof?seq=1"} {
 			f.addJSON(t, path, s.request(t, "GET /api/v1/streams"+path, "", http.StatusOK), shape)
 		}
+		f.addJSON(t, "append of IDs", s.request(t, "POST /api/v1/streams/ids/records", withIDs, http.StatusOK), shape)
 		f.addJSON(t, "verify", s.request(t, "POST /api/v1/streams/signed/verify", "", http.StatusOK), shape)
 		f.addMetrics(t, s)
 	})
 }
 
-// libraries are the Go and Python clients of one version.
-type libraries struct{ goClient, pythonPath string }
-
-// buildLibraries returns the libraries of the release and of the working tree, by the path of their ledgerctl.
-func buildLibraries(t *testing.T) map[string]libraries {
-	here, err := os.Getwd()
-	check(t, err)
-	all := map[string]libraries{}
-	for ledgerctl, source := range map[string]string{*oldPath: *oldSource, *newPath: filepath.Join(here, "../../../..")} {
-		l := libraries{filepath.Join(t.TempDir(), "client"), filepath.Join(source, "python", "src")}
-		build := exec.CommandContext(t.Context(), "go", "-C", source, "build", "-buildvcs=false", "-o", l.goClient,
-			filepath.Join(here, "testdata", "client", "main.go"))
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("building the Go client in %s: %v\n%s", source, err, out)
-		}
-		all[ledgerctl] = l
-	}
-	return all
+// python runs a script of testdata/client with the Python package of the program's version.
+func (p program) python(name string, s server) string {
+	script, err := os.ReadFile("testdata/client/" + name)
+	check(p.t, err)
+	p.env = []string{"PYTHONPATH=" + p.sibling("python").path}
+	p.path = cmp.Or(os.Getenv("PYTHON"), "python3")
+	return p.pipe(string(script), "- "+s.wire, 0)
 }
 
 // observeClients uses a server with ledgerctl, and then with the libraries of the same version.
-func (p program) observeClients(l libraries, s server, keys string) facts {
+func (p program) observeClients(s server, keys string) facts {
 	f, url := facts{}, "ledger://"+s.wire
 	p.observeFeatures(url, keys, f)
-	script, err := os.ReadFile("testdata/client/client.py")
-	check(p.t, err)
-	p.t.Setenv("PYTHONPATH", l.pythonPath)
-	goClient, python := p, p
-	goClient.path, python.path = l.goClient, cmp.Or(os.Getenv("PYTHON"), "python3")
-	printed := goClient.run(url+" "+keys+".pub") + python.pipe(string(script), "-B - "+s.wire, 0)
+	printed := p.sibling("client").run(url + " " + keys + ".pub")
+	printed += p.python("client.py", s)
+	if atLeast("4aa0460") {
+		printed += p.sibling("service").run(url)
+		printed += p.python("service.py", s)
+	}
 	for line := range strings.Lines(printed) {
 		f.add("a library printed %s", line)
 	}
@@ -169,32 +168,38 @@ func (p program) observeClients(l libraries, s server, keys string) facts {
 }
 
 func TestReleaseFeatureClients(t *testing.T) {
-	built := buildLibraries(t)
+	since(t, "d54550d")
 	t.Run("server", func(t *testing.T) {
+		t.Parallel()
 		crossed(t, func(t *testing.T, client, server string) facts {
 			p, host := newProgram(t, client), newProgram(t, server)
 			keys := host.keygen()
 			check(t, os.Mkdir(filepath.Join(host.dir, "data"), 0o700))
-			return p.observeClients(built[client], host.serve("data --evidence-key "+keys+".key"), keys)
+			return p.observeClients(host.serve("data --evidence-key "+keys+".key"), keys)
 		})
 	})
 	t.Run("cluster", func(t *testing.T) {
+		t.Parallel()
 		observe := func(t *testing.T, client string, servers ...string) facts {
 			p := newProgram(t, client)
 			keys := p.keygen()
 			nodes, url := startCluster(t, servers, " --evidence-key "+keys+".key")
 			p.awaitVoters(url, len(nodes))
-			return p.observeClients(built[client], nodes[0], keys)
+			return p.observeClients(nodes[0], keys)
 		}
 		want := crossed(t, func(t *testing.T, client, server string) facts {
 			return observe(t, client, server, server, server)
 		})
-		t.Run("mixed nodes", func(t *testing.T) { want.requireIn(t, observe(t, *newPath, *oldPath, *newPath, *oldPath)) })
+		t.Run("mixed nodes", func(t *testing.T) {
+			t.Parallel()
+			want.requireIn(t, observe(t, *newPath, *oldPath, *newPath, *oldPath))
+		})
 	})
 }
 
 // A server reports the true size of a directory or none, whatever its release.
 func TestReleaseServerDirectoryBytes(t *testing.T) {
+	since(t, "a7945b9")
 	p, host := newProgram(t, *newPath), newProgram(t, *oldPath)
 	host.createStreams("data", "")
 	url := "ledger://" + host.serve("data").wire

@@ -13,15 +13,6 @@ import (
 // extensions are the changes after which release d54550d cannot parse a schema.
 var extensions = []string{" --add id:uuid", " --rename qty=executed_quantity"}
 
-// beforeIDs returns the old program, and skips the test if it knows IDs.
-func beforeIDs(t *testing.T) program {
-	old := newProgram(t, *oldPath)
-	if old.command("create probe --capacity 8 --field id:uuid").Run() == nil {
-		t.Skip("the release has ID fields")
-	}
-	return old
-}
-
 func (p program) expectUpgrade(line string) {
 	p.t.Helper()
 	cmd := p.command(line)
@@ -32,8 +23,9 @@ func (p program) expectUpgrade(line string) {
 }
 
 func TestReleaseRefusesFilesWithIDs(t *testing.T) {
+	between(t, "d54550d", "4aa0460")
 	for i, flags := range []string{"", " --partitions 2 --key sym"} {
-		old := beforeIDs(t)
+		old := newProgram(t, *oldPath)
 		p := old
 		p.path = *newPath
 		check(t, os.Mkdir(filepath.Join(p.dir, "bucket"), 0o700))
@@ -55,7 +47,8 @@ func TestReleaseRefusesFilesWithIDs(t *testing.T) {
 }
 
 func TestReleaseClientRefusesIDs(t *testing.T) {
-	old, host := beforeIDs(t), newProgram(t, *newPath)
+	between(t, "d54550d", "4aa0460")
+	old, host := newProgram(t, *oldPath), newProgram(t, *newPath)
 	host.createStreams("data", "")
 	url := "ledger://" + host.serve("data").wire
 	host.run("create " + url + "/ids --capacity 8 --field id:uuid")
@@ -66,7 +59,8 @@ func TestReleaseClientRefusesIDs(t *testing.T) {
 }
 
 func TestReleaseNodesRefuseIDs(t *testing.T) {
-	old, p := beforeIDs(t), newProgram(t, *newPath)
+	between(t, "d54550d", "4aa0460")
+	old, p := newProgram(t, *oldPath), newProgram(t, *newPath)
 	old.run("create data/other --capacity 8" + fields)
 	_, mixed := startCluster(t, []string{*oldPath, *newPath}, "")
 	p.awaitVoters(mixed, 2)
@@ -86,7 +80,8 @@ func TestReleaseNodesRefuseIDs(t *testing.T) {
 }
 
 func TestReleaseWriterRefusesIDs(t *testing.T) {
-	old := beforeIDs(t)
+	between(t, "d54550d", "4aa0460")
+	old := newProgram(t, *oldPath)
 	old.createStreams("data", "")
 	old.appendRecords("ledger://"+old.serve("data").wire+"/fills", 0, 1)
 	p := old
@@ -97,7 +92,8 @@ func TestReleaseWriterRefusesIDs(t *testing.T) {
 }
 
 func TestReleaseRefusesNodeWithIDs(t *testing.T) {
-	old := beforeIDs(t)
+	between(t, "d54550d", "4aa0460")
+	old := newProgram(t, *oldPath)
 	p := old
 	p.path = *newPath
 	p.run("create data/ids --capacity 8 --field id:uuid")

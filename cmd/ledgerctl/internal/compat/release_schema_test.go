@@ -43,9 +43,10 @@ func (p program) feed(location string) func(i int) {
 }
 
 func TestReleaseClientAcrossSchemaChange(t *testing.T) {
+	since(t, "a7945b9")
 	old, host := newProgram(t, *oldPath), newProgram(t, *newPath)
 	host.createStreams("data", "")
-	s := host.serve("data")
+	s := host.serve("data --wire " + freeAddress(t))
 	url := "ledger://" + s.wire + "/fills"
 	appendOne := old.feed(url)
 	appendOne(0)
@@ -82,8 +83,9 @@ func contents(t *testing.T, dir string) map[string]string {
 	return files
 }
 
-// That release does not know schema versions.
-func TestA7945b9RefusesAlteredStream(t *testing.T) {
+// a7945b9 does not know schema versions.
+func TestReleaseRefusesAlteredStream(t *testing.T) {
+	between(t, "a7945b9", "d54550d")
 	for _, flags := range []string{"", " --partitions 2 --key sym"} {
 		p := newProgram(t, *newPath)
 		p.run("create fills --capacity 256" + fields + flags)
@@ -107,7 +109,8 @@ func TestA7945b9RefusesAlteredStream(t *testing.T) {
 }
 
 // An older writer would ignore the member of a change that it does not know.
-func TestA7945b9WriterRefusesSchemaChange(t *testing.T) {
+func TestReleaseWriterRefusesSchemaChange(t *testing.T) {
+	between(t, "a7945b9", "d54550d")
 	old := newProgram(t, *oldPath)
 	old.createStreams("data", "")
 	p := old

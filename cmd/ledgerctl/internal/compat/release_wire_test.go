@@ -7,14 +7,22 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/poll"
 )
 
 // crossed compares each pair of client and server with the release talking to itself, and
 // returns the release's facts.
 func crossed(t *testing.T, observe func(t *testing.T, client, server string) facts) (want facts) {
 	want = observe(t, *oldPath, *oldPath)
-	t.Run("old client and new server", func(t *testing.T) { want.requireIn(t, observe(t, *oldPath, *newPath)) })
-	t.Run("new client and old server", func(t *testing.T) { want.requireIn(t, observe(t, *newPath, *oldPath)) })
+	t.Run("old client and new server", func(t *testing.T) {
+		t.Parallel()
+		want.requireIn(t, observe(t, *oldPath, *newPath))
+	})
+	t.Run("new client and old server", func(t *testing.T) {
+		t.Parallel()
+		want.requireIn(t, observe(t, *newPath, *oldPath))
+	})
 	return want
 }
 
@@ -43,10 +51,11 @@ func (p program) follow(location string, next int) func() {
 }
 
 func TestReleaseServer(t *testing.T) {
+	since(t, "a7945b9")
 	crossed(t, func(t *testing.T, client, server string) facts {
 		p, host, f := newProgram(t, client), newProgram(t, server), facts{}
 		host.createStreams("data", "")
-		s := host.serve("data")
+		s := host.serve("data --wire " + freeAddress(t))
 		url := "ledger://" + s.wire
 		p.fillStreams(url, f)
 		p.pipe(records(0, 1), "append --raw-values --at 5 "+url+"/fills", 1)
@@ -66,10 +75,11 @@ func TestReleaseServer(t *testing.T) {
 
 // A handle stays valid when the server is replaced by the other version.
 func TestReleaseServerUpgrade(t *testing.T) {
+	since(t, "a7945b9")
 	for _, client := range []string{*oldPath, *newPath} {
 		p, host := newProgram(t, client), newProgram(t, *oldPath)
 		host.createStreams("data", "")
-		s := host.serve("data")
+		s := host.serve("data --wire " + freeAddress(t))
 		url := "ledger://" + s.wire + "/fills"
 		p.appendRecords(url, 0, stored)
 		appendOne := p.follow(url, stored)
@@ -81,10 +91,12 @@ func TestReleaseServerUpgrade(t *testing.T) {
 }
 
 func TestReleaseCluster(t *testing.T) {
+	since(t, "a7945b9")
 	want := crossed(t, func(t *testing.T, client, server string) facts {
 		return observeCluster(newProgram(t, client), server, server, server)
 	})
 	t.Run("mixed nodes", func(t *testing.T) {
+		t.Parallel()
 		want.requireIn(t, observeCluster(newProgram(t, *newPath), *oldPath, *newPath, *oldPath))
 	})
 }
@@ -108,7 +120,7 @@ func startCluster(t *testing.T, paths []string, flags string) (nodes []server, u
 }
 
 func (p program) awaitVoters(url string, nodes int) {
-	until(p.t, "all followers to vote", func() bool {
+	poll.Until(p.t, "all followers vote", func() bool {
 		return strings.Count(p.run("cluster status "+url), ",voter,up,") == nodes-1
 	})
 }

@@ -1,4 +1,4 @@
-// Command client LOCATION PUBLIC-KEY-FILE uses package store and prints what it sees. The tests build
+// Command client LOCATION PUBLIC-KEY-FILE uses package store and prints what it sees. .ci/compat builds
 // it with the release and with the working tree.
 package main
 
