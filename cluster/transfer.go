@@ -139,8 +139,10 @@ func (e *engine) successor(to uint64, tried []uint64) uint64 {
 func (n *Node) handOver(ctx context.Context, e *engine, to uint64) (done bool, err error) {
 	term := n.Leader().Term
 	e.step(core.Input{Transfer: to}, true)
-	late := time.NewTimer(2 * n.o.ElectionTimeout)
-	defer late.Stop()
+	// A ticker drops the ticks of a process that stood still, as Raft's clock does. A timer would end first.
+	tick := time.NewTicker(n.o.ElectionTimeout / ticksPerElection)
+	defer tick.Stop()
+	ticksLeft := 2 * ticksPerElection
 	for {
 		now, changed := n.roles.get()
 		if !now.Here && now.Node != 0 {
@@ -151,7 +153,11 @@ func (n *Node) handOver(ctx context.Context, e *engine, to uint64) (done bool, e
 		}
 		select {
 		case <-changed:
-		case <-late.C:
+		case <-tick.C:
+			ticksLeft--
+			if ticksLeft > 0 {
+				continue
+			}
 			if n.Leader().Here {
 				return false, nil
 			}
@@ -161,7 +167,7 @@ func (n *Node) handOver(ctx context.Context, e *engine, to uint64) (done bool, e
 			if !quorum {
 				return false, fmt.Errorf("%w: no quorum is available to elect another leader", ErrMember)
 			}
-			late.Reset(n.o.ElectionTimeout)
+			ticksLeft = ticksPerElection
 		case <-ctx.Done():
 			return false, ctx.Err()
 		case <-n.ctx.Done():
