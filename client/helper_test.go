@@ -70,8 +70,8 @@ func (h *host) start() {
 		return err
 	})
 	h.address = l.Addr().String()
-	if h.registry, err = server.OpenRegistry(h.root,
-		server.RegistryOptions{LockTimeout: patience}); err != nil {
+	o := server.RegistryOptions{LockTimeout: patience, Stream: stream.OpenOptions{WriteStallTimeout: patience}}
+	if h.registry, err = server.OpenRegistry(h.root, o); err != nil {
 		h.t.Fatal(err)
 	}
 	h.server, h.served = server.New(h.registry, h.o), make(chan error, 1)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/stream"
 )
@@ -57,7 +58,7 @@ func TestDamage(t *testing.T) {
 		})
 		defer readers[i].Close()
 	}
-	for round := range *damageRounds {
+	for round := range longtest.Short(1, *damageRounds) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		r.ctx = ctx
 		r.damage(r.rng.IntN(len(r.nodes)))

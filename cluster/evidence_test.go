@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -442,7 +443,7 @@ func TestEvidencePowerCuts(t *testing.T) {
 	b := newSignedBench(t, 1, []*sim.Disk{sim.New()}, func(o *Options) { o.Evidence.Interval = evidence.IntervalMin })
 	b.signedOrders()
 	kept := []evidence.Checkpoint{b.sign("orders")}
-	for range 8 {
+	for range longtest.Short(2, 8) {
 		n, signed := b.leader(), stream.Seq(kept[len(kept)-1].Size)
 		var writing sync.WaitGroup
 		writing.Go(func() {
@@ -476,7 +477,7 @@ func TestEvidenceLeaderKilled(t *testing.T) {
 		return n.EnableEvidence(b.ctx, "orders", evidence.Start{})
 	})
 	var kept []evidence.Checkpoint
-	for round := range 3 {
+	for round := range longtest.Short(1, 3) {
 		n := b.leader()
 		var rounds atomic.Int64
 		var working sync.WaitGroup

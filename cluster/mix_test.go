@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -46,7 +47,7 @@ func TestMix(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*mixRounds)*10*time.Second)
 	defer cancel()
 	m.ctx = ctx
-	for range *mixRounds {
+	for range longtest.Short(1, *mixRounds) {
 		m.some(20 + m.rng.IntN(60))
 		cut := []int{m.rng.IntN(3)}
 		if m.rng.IntN(4) == 0 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -120,7 +121,7 @@ func (k *orderBook) check(t *testing.T, place string, snap *stream.Snapshot, rng
 		for list := range slices.Chunk(numbers, 300+rng.IntN(700)) {
 			k.lookUp(t, place, snap, slot, list)
 		}
-		for range 10 {
+		for range longtest.Short(2, 10) {
 			k.lookUp(t, place, snap, slot, []int{numbers[rng.IntN(len(numbers))]})
 		}
 	}

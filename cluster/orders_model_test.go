@@ -98,7 +98,7 @@ func (d *desk) prepare() {
 		if p > 0 {
 			v = d.book.versions[d.rng.IntN(len(d.book.versions))]
 		}
-		count := 1 + d.rng.IntN(40)
+		count := 1 + d.rng.IntN(longtest.Short(20, 40))
 		b := orderBatch{rows: make([]byte, count*v.schema.Width()), numbers: d.book.unused[:count]}
 		b.options = AppendOptions{Producer: stream.ProducerID{byte(p + 1)}, Number: d.batches[p].options.Number + 1,
 			Schema: v.schema}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -173,7 +174,8 @@ func pipeline(c *raw, u user, probes []probe) error {
 // TestPipelinedRequests sends every request type under every role, shuffled and pipelined on many
 // connections. The handles are opened with full rights, so each request must check the role itself.
 func TestPipelinedRequests(t *testing.T) {
-	const seed, connections, rounds = 28, 16, 4
+	const seed, connections = 28, 16
+	rounds := longtest.Short(1, 4)
 	atEachSite(t, func(t *testing.T, s *site) {
 		m := &model{records: map[uint64]int64{}, symbols: map[uint64]string{}}
 		var full, actual []string

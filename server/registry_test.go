@@ -51,6 +51,7 @@ func rows(s *schema.Schema, first, n int) []byte {
 
 func newRegistry(t *testing.T, root string, o RegistryOptions) *Registry {
 	t.Helper()
+	orDefault(&o.Stream.WriteStallTimeout, patience) // a busy machine is no stalled disk
 	r, err := OpenRegistry(root, o)
 	if err != nil {
 		t.Fatal(err)

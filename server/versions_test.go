@@ -18,7 +18,7 @@ import (
 func dialMembers(t *testing.T, ctx context.Context, members []*member) *client.Client {
 	t.Helper()
 	c, err := client.Dial(ctx, strings.Join([]string{members[0].address, members[1].address, members[2].address}, ","),
-		client.Options{Token: testToken})
+		client.Options{Token: testToken, DeadTimeout: patience})
 	check(t, err)
 	t.Cleanup(func() { check(t, c.Close()) })
 	return c

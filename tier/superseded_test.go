@@ -14,7 +14,7 @@ import (
 )
 
 func TestSupersededFilesAreBoundedAndDeleted(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t) // the bound is a constant
 	a := newArchive(t, new(storetest.Memory))
 	for i := range supersededMax + 20 { // each root supersedes stream.json
 		_, err := a.s.Alter(stream.Change{Retention: &retention.Policy{KeepRecords: uint64(1000 + i)}})

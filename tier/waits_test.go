@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
@@ -34,7 +35,7 @@ func (g gated) Get(ctx context.Context, key string, off, n int64) ([]byte, error
 // a mutex, which would stop that clock.
 func withGatedReaders(t *testing.T, test func(*testing.T, gatedOpener)) {
 	m := new(storetest.Memory)
-	tr, _ := newTiered(t, 3000, 1, m)
+	tr, _ := newTiered(t, longtest.Short(300, 3000), 1, m)
 	onSimulatedClock(t, func(t *testing.T) {
 		test(t, func(before func(context.Context) error) *stream.Reader {
 			gatedTier, err := Open(tr.dir, gated{m, before}, Options{})

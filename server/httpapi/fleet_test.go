@@ -93,7 +93,10 @@ func newFleet(t *testing.T, size int) *fleet {
 			!slices.ContainsFunc(members, func(m cluster.MemberStatus) bool { return !m.Voter })
 	})
 	must(t, f.nodes[0].node.Barrier(ctx)) // a leader has been elected
-	must(t, f.dial(0, size).Store().Create(ctx, "trades", store.Config{Schema: tradeSchema(t), Capacity: capacity}))
+	err := f.dial(0, size).Store().Create(ctx, "trades", store.Config{Schema: tradeSchema(t), Capacity: capacity})
+	if !errors.Is(err, stream.ErrExists) { // the client repeats a request after a second of silence
+		must(t, err)
+	}
 	return f
 }
 

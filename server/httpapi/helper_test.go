@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -80,6 +81,7 @@ type api struct {
 
 func serveRoot(t testing.TB, root string, ro server.RegistryOptions, o Options) *api {
 	t.Helper()
+	ro.Stream.WriteStallTimeout = poll.Patience // a busy machine is no stalled disk
 	r, err := server.OpenRegistry(root, ro)
 	if err != nil {
 		t.Fatal(err)

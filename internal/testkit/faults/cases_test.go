@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -131,7 +132,7 @@ func TestReopenAlongsideForks(t *testing.T) {
 	}
 	defer forks.Wait()
 	defer close(stop)
-	for i := range 200 {
+	for i := range longtest.Short(50, 200) {
 		check(t, s.Close())
 		if s, err = stream.Open(dir, stream.OpenOptions{}); err != nil {
 			t.Fatalf("open %d: %v", i, err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/compacttest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -200,6 +201,9 @@ func TestRestartsAgainstAMap(t *testing.T) {
 		"positions of set":  {30, 2, savedPositionsOfSet},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if test.keys > 30 {
+				longtest.SlowSequential(t)
+			}
 			t.Parallel()
 			x := newTable(t, test.keys, test.partitions)
 			restartAtRandom(x, test.open(x))

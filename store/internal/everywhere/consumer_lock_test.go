@@ -188,7 +188,8 @@ func TestConsumerInServersProcess(t *testing.T) {
 func TestConsumerKilled(t *testing.T) {
 	t.Parallel()
 	if location := os.Getenv("CONSUMER_LOCATION"); location != "" {
-		db := must(connect.Open(t.Context(), location, connect.Options{Client: client.Options{Token: "secret"}}))
+		o := client.Options{Token: "secret", DeadTimeout: poll.Patience}
+		db := must(connect.Open(t.Context(), location, connect.Options{Client: o}))
 		for _, err := range must(db.Open(t.Context(), "s", store.OpenOptions{})).Consume(t.Context(), "c",
 			store.ConsumeOptions{}) {
 			fmt.Println(err)
@@ -343,7 +344,7 @@ func (m *consumerModel) handled() int {
 func TestConsumerModel(t *testing.T) {
 	t.Parallel()
 	records := longtest.Short(30, 150)
-	for seed, partitions := range []int{0, 2} {
+	for seed, partitions := range longtest.Short([]int{2}, []int{0, 2}) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			consumerSites(t, consumerKinds, partitions, func(t *testing.T, s *consumerSite) {

@@ -82,7 +82,7 @@ func newConsumerSite(t *testing.T, kind string, partitions int, limits server.Li
 }
 
 func (s *consumerSite) serve(root string, l net.Listener, node *cluster.Node, limits server.Limits) {
-	registry := must(server.OpenRegistry(root, server.RegistryOptions{Node: node}))
+	registry := must(server.OpenRegistry(root, server.RegistryOptions{Node: node, Stream: patientWrites}))
 	running := server.New(registry, server.Options{Access: server.TokenAccess("secret"), Limits: limits})
 	go func() { _ = running.Serve(l) }() // a failure shows in the requests
 	stop := sync.OnceFunc(func() {
@@ -152,6 +152,7 @@ func (s *consumerSite) handOver() {
 
 func (s *consumerSite) connect(o client.Options) *store.Store {
 	o.Token = "secret"
+	o.DeadTimeout = poll.Patience // or a pause of the process would cost a loop its connection and its name
 	db := must(connect.Open(s.ctx, s.location, connect.Options{Client: o}))
 	s.t.Cleanup(func() { check(s.t, db.Close()) })
 	return db

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -25,7 +26,8 @@ func (s *consumerSite) noted(address string) (store.Typed[tick], <-chan string) 
 		default:
 		}
 	}
-	db := must(connect.Open(s.ctx, address, connect.Options{Client: client.Options{Token: "secret"}, OnNote: note}))
+	o := client.Options{Token: "secret", DeadTimeout: poll.Patience}
+	db := must(connect.Open(s.ctx, address, connect.Options{Client: o, OnNote: note}))
 	s.t.Cleanup(func() { check(s.t, db.Close()) })
 	return must(store.Bind[tick](must(db.Open(s.ctx, "s", store.OpenOptions{})))), notes
 }
@@ -86,6 +88,7 @@ func TestConsumerReadsOneStepAtReadOnlyServer(t *testing.T) {
 }
 
 func TestConsumerRunsBeyondLimitOfNames(t *testing.T) {
+	longtest.Slow(t) // the limit is a constant
 	t.Parallel()
 	consumerSites(t, "cluster", 0, func(t *testing.T, s *consumerSite) {
 		s.add(0)

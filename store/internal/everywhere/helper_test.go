@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -65,7 +66,7 @@ func newFixture(t *testing.T, served bool, partitions, capacity int) *fixture {
 	f := &fixture{root: t.TempDir(), ctx: ctx}
 	location := f.root
 	if served {
-		registry := must(server.OpenRegistry(f.root, server.RegistryOptions{}))
+		registry := must(server.OpenRegistry(f.root, server.RegistryOptions{Stream: patientWrites}))
 		s := server.New(registry, server.Options{Access: server.TokenAccess("secret")})
 		l := must(net.Listen("tcp", "127.0.0.1:0"))
 		go func() { _ = s.Serve(l) }() // a failure shows in the requests
@@ -110,3 +111,6 @@ func (f *fixture) fill(first, end int) {
 		must(f.ticks.Append(f.ctx, batch))
 	}
 }
+
+// patientWrites keeps a server from taking a busy machine for a stalled disk.
+var patientWrites = stream.OpenOptions{WriteStallTimeout: poll.Patience}

@@ -46,7 +46,7 @@ func atEachLocation(t *testing.T, test func(*testing.T, *store.Store)) {
 
 func serveRoot(t *testing.T, root string, replicated bool) (url string) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
-	var o server.RegistryOptions
+	o := server.RegistryOptions{Stream: patientWrites}
 	if replicated {
 		o.Node = must(cluster.Create(root, cluster.Options{Listen: "127.0.0.1:0", Service: l.Addr().String(),
 			Logger: slog.New(slog.DiscardHandler)}))

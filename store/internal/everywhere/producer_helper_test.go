@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -86,7 +87,7 @@ func (s *producerSite) addNode(peers []string) []string {
 }
 
 func (n *producerNode) serve(dir string, l net.Listener) {
-	n.registry = must(server.OpenRegistry(dir, server.RegistryOptions{Node: n.node}))
+	n.registry = must(server.OpenRegistry(dir, server.RegistryOptions{Node: n.node, Stream: patientWrites}))
 	s := server.New(n.registry, server.Options{Access: server.TokenAccess("secret"), Limits: n.limits})
 	n.server = s
 	n.address.Store(l.Addr().String())
@@ -124,7 +125,8 @@ func (s *producerSite) connect() *store.Store {
 	if addresses != nil {
 		location = "ledger://" + strings.Join(addresses, ",")
 	}
-	db := must(connect.Open(s.ctx, location, connect.Options{Client: client.Options{Token: "secret", Dial: s.dial},
+	o := client.Options{Token: "secret", Dial: s.dial, DeadTimeout: poll.Patience}
+	db := must(connect.Open(s.ctx, location, connect.Options{Client: o,
 		OnNote: func(string) { s.notes.Add(1) }}))
 	s.Cleanup(func() {
 		s.hear()

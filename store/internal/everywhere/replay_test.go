@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/replay"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -128,7 +129,7 @@ func TestReplayAtEachLocation(t *testing.T) {
 // One following run survives the loss of the leader, or a restart of the server, wherever that strikes it.
 func TestReplaySurvivesFailover(t *testing.T) {
 	t.Parallel()
-	for _, moment := range []string{"start", "append", "snapshot", "any"} {
+	for _, moment := range longtest.Short([]string{"any"}, []string{"start", "append", "snapshot", "any"}) {
 		t.Run(moment, func(t *testing.T) {
 			t.Parallel()
 			consumerSites(t, "server cluster", 0, func(_ *testing.T, s *consumerSite) {
