@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
@@ -102,7 +103,8 @@ func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, floor uin
 // expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 	t.Parallel()
-	const lastRequest, expired, sealed, total = 57, 64, 128, 150
+	const expired, sealed, total = 64, 128, 150
+	lastRequest := longtest.Short(95, 57) // lives differ in length, so several streams must be able to finish
 	step := longtest.Pick(19, 3, 1)
 	streams := 2 * (lastRequest/step + 1)
 	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool), latest: make(map[int]time.Time)}
@@ -142,6 +144,15 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 		b.ok(err)
 		b.await("all have sealed", func() bool {
 			return b.hasFile(0, name(i), expired) && b.hasFile(1, name(i), expired) && b.hasFile(2, name(i), expired)
+		})
+		// A leader expires once a day, after its first upload, which takes only what a quorum has confirmed.
+		b.await("a quorum has confirmed the checksums", func() bool {
+			known := false
+			b.ok(b.leader().look(b.ctx, func(s *state.State) error {
+				_, known = s.Stream(name(i)).Sum(expired)
+				return nil
+			}))
+			return known
 		})
 		tiers[i], err = tier.Open(filepath.Join(b.dirs[0], name(i)), stores[i], tier.Options{})
 		b.ok(err)
