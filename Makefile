@@ -176,7 +176,7 @@ lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git
 	.ci/lint-scripts $(LINT_BASE)
 
 compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api, programs or earlier; needs git
-	.ci/compat $(RELEASE) $(ONLY)
+	PYTHON=$(PYTHON) .ci/compat $(RELEASE) $(ONLY)
 
 cross: ## vet, tests included, for other systems and machines
 	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
