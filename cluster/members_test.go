@@ -3,11 +3,11 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/stream"
 )
 
@@ -66,13 +66,9 @@ func TestJoinAgain(t *testing.T) {
 // standByGhost adds a member that never comes, and returns the place of one that is to take its own.
 func (b *bench) standByGhost() int {
 	b.t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	_ = l.Close()
-	b.addr, b.dirs, b.nodes = append(b.addr, l.Addr().String()), append(b.dirs, ""), append(b.nodes, nil)
-	if _, err := askToJoin(b.ctx, JoinOptions{Members: b.addr[:1]}, identity{Address: l.Addr().String(), Token: randomID()}, b.o); err != nil {
+	address := ports.Reserve(b.t)
+	b.addr, b.dirs, b.nodes = append(b.addr, address), append(b.dirs, ""), append(b.nodes, nil)
+	if _, err := askToJoin(b.ctx, JoinOptions{Members: b.addr[:1]}, identity{Address: address, Token: randomID()}, b.o); err != nil {
 		b.t.Fatal(err)
 	}
 	return len(b.nodes) - 1

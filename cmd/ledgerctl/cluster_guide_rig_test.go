@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/internal/testkit/storetest"
 )
 
@@ -43,7 +44,7 @@ func newSite(t *testing.T) *site {
 	s := &site{t: t, dir: t.TempDir(), blocks: map[string][]string{}, unused: map[string]bool{}}
 	for i := range 5 {
 		m := &machine{site: s, dir: filepath.Join(s.dir, fmt.Sprint("m", i+1)),
-			node: freeAddress(t), wire: freeAddress(t), http: freeAddress(t)}
+			node: ports.Reserve(t), wire: ports.Reserve(t), http: ports.Reserve(t)}
 		s.check(os.Mkdir(m.dir, 0o750))
 		s.machines = append(s.machines, m)
 		t.Cleanup(m.kill)

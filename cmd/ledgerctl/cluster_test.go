@@ -4,11 +4,12 @@ package main
 
 import (
 	"bytes"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // TestCluster: three servers make a cluster, and verbs find the one that leads.
@@ -22,7 +23,7 @@ func TestCluster(t *testing.T) {
 	var servers []*served
 	var addresses, nodes, dirs []string
 	for _, name := range []string{"a", "b", "c"} {
-		dir, node := filepath.Join(root, name), freeAddress(t)
+		dir, node := filepath.Join(root, name), ports.Reserve(t)
 		args := []string{"cluster", "create", dir, "--node", node}
 		if len(nodes) > 0 {
 			args = []string{"cluster", "join", dir, "--node", node, "--member", strings.Join(nodes, ",")}
@@ -76,7 +77,7 @@ func TestCluster(t *testing.T) {
 		}
 	}
 	extra := filepath.Join(root, "d")
-	run(t, "cluster", "join", extra, "--node", freeAddress(t), "--member", strings.Join(nodes, ","), "--learner")
+	run(t, "cluster", "join", extra, "--node", ports.Reserve(t), "--member", strings.Join(nodes, ","), "--learner")
 	fourth := startServe(t, extra, "--token-file", token)
 	s.run("", "cluster", "members", "set", all, "1", "2", "3", "4")
 	s.run("", "cluster", "members", "set", all, "1", "2", "3")
@@ -127,15 +128,4 @@ func TestCluster(t *testing.T) {
 			t.Errorf("%s has another file: %v", dir, err)
 		}
 	}
-}
-
-// freeAddress returns an address on this machine that nobody uses now.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

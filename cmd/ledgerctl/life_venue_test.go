@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // A venue is three server processes that form a cluster.
@@ -37,14 +38,14 @@ func newVenue(t *testing.T, root string) *venue {
 			v.kill(i)
 		}
 	})
-	first := freeAddress(t)
+	first := ports.Reserve(t)
 	for i := range v.nodes {
 		if i == 0 {
 			run(t, "cluster", "create", v.dir(i, ""), "--node", first)
 		} else {
-			run(t, "cluster", "join", v.dir(i, ""), "--node", freeAddress(t), "--member", first)
+			run(t, "cluster", "join", v.dir(i, ""), "--node", ports.Reserve(t), "--member", first)
 		}
-		v.wires = append(v.wires, freeAddress(t))
+		v.wires = append(v.wires, ports.Reserve(t))
 		v.start(i)
 	}
 	v.awaitVoters()

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // TestNodeCertificates runs the manual's recipe, forms a cluster with its files, and renews them.
@@ -46,17 +47,17 @@ func TestNodeCertificates(t *testing.T) {
 	t.Setenv("LEDGER_TOKEN_FILE", in("token"))
 	certs := []string{"--node-ca", in("nodes.pem"), "--node-cert", in("node.pem"), "--node-key", in("node.key")}
 	serve := func(name string) *served {
-		return startServe(t, in(name), append(certs, "--token-file", in("token"), "--wire", freeAddress(t))...)
+		return startServe(t, in(name), append(certs, "--token-file", in("token"), "--wire", ports.Reserve(t))...)
 	}
-	node := freeAddress(t)
+	node := ports.Reserve(t)
 	run(t, append([]string{"cluster", "create", in("a"), "--node", node}, certs...)...)
 	a := serve("a")
 	join := []string{"cluster", "join", in("b"), "--member", node, "--node"}
-	out, err := ledgerctl(t, append(join, freeAddress(t))...).CombinedOutput()
+	out, err := ledgerctl(t, append(join, ports.Reserve(t))...).CombinedOutput()
 	if err == nil || !bytes.Contains(out, []byte("the other node uses TLS")) {
 		t.Errorf("a join without TLS: %v: %s", err, out)
 	}
-	run(t, append(append(join, freeAddress(t)), certs...)...)
+	run(t, append(append(join, ports.Reserve(t)), certs...)...)
 	b := serve("b")
 	leader, follower := strings.TrimSuffix(a.url, "/"), strings.TrimSuffix(b.url, "/")
 	poll.Until(t, "node 2 votes", func() bool {

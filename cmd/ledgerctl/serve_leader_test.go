@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 func TestFollowerNamesLeaderURL(t *testing.T) {
@@ -18,7 +19,7 @@ func TestFollowerNamesLeaderURL(t *testing.T) {
 func checkLeaderURL(t *testing.T, advertised string) {
 	t.Helper()
 	const path = "/api/v1/streams/orders/records"
-	root, first, leaderAt, followerAt := t.TempDir(), freeAddress(t), freeAddress(t), freeAddress(t)
+	root, first, leaderAt, followerAt := t.TempDir(), ports.Reserve(t), ports.Reserve(t), ports.Reserve(t)
 	token := writePrivate(t, root, "token", "test-token")
 	t.Setenv("LEDGER_TOKEN_FILE", token)
 	want, flags := "http://"+leaderAt, []string{"--token-file", token, "--http", leaderAt}
@@ -28,7 +29,7 @@ func checkLeaderURL(t *testing.T, advertised string) {
 	run(t, "create", root+"/a/orders", "--field", "id:u64")
 	run(t, "cluster", "create", root+"/a", "--node", first)
 	defer startServe(t, root+"/a", flags...).stop()
-	run(t, "cluster", "join", root+"/b", "--node", freeAddress(t), "--member", first, "--learner")
+	run(t, "cluster", "join", root+"/b", "--node", ports.Reserve(t), "--member", first, "--learner")
 	defer startServe(t, root+"/b", "--token-file", token, "--http", followerAt).stop()
 
 	post := func(address, host string) (status int, location string) {

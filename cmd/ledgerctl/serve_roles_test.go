@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/ports"
 )
 
 func writePrivate(t *testing.T, dir, name, content string) string {
@@ -41,7 +43,7 @@ func appendWithoutReadRole(t *testing.T, replicated bool) {
 	run(t, load(root+"/plain", old)...)
 	run(t, load(root+"/set", old)...)
 	if replicated {
-		run(t, "cluster", "create", root, "--node", freeAddress(t))
+		run(t, "cluster", "create", root, "--node", ports.Reserve(t))
 	}
 	s := startServe(t, root, "--access", writePrivate(t, files, "access", access))
 	defer s.stop()
@@ -63,10 +65,10 @@ func appendWithoutReadRole(t *testing.T, replicated bool) {
 }
 
 func TestNodesShareGeneratedToken(t *testing.T) {
-	root, tokens, first := t.TempDir(), t.TempDir(), freeAddress(t)
+	root, tokens, first := t.TempDir(), t.TempDir(), ports.Reserve(t)
 	run(t, "cluster", "create", root+"/a", "--node", first)
 	a := startServeIn(t, tokens, root+"/a")
-	run(t, "cluster", "join", root+"/b", "--node", freeAddress(t), "--member", first, "--learner")
+	run(t, "cluster", "join", root+"/b", "--node", ports.Reserve(t), "--member", first, "--learner")
 	b := startServeIn(t, tokens, root+"/b")
 	defer a.stop()
 	all := strings.TrimSuffix(b.url, "/") + "," + strings.TrimPrefix(a.url, "ledger://")

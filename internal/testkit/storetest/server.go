@@ -4,7 +4,6 @@ package storetest
 
 import (
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/tier/bucket"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -73,14 +73,7 @@ func Server(t testing.TB) bucket.Options {
 		t.Skip("no S3 server: put the program minio on the PATH, or see make test-s3")
 	}
 	setCredentials(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	if err := l.Close(); err != nil { // minio takes no listener
-		t.Fatal(err)
-	}
+	address := ports.Reserve(t)
 	home := t.TempDir()
 	log, err := os.Create(filepath.Join(home, "log"))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/stream"
 )
 
@@ -219,7 +220,7 @@ func TestFrozenNodes(t *testing.T) {
 			check(t, os.RemoveAll(filepath.Join(p.dir, "node", "late")))
 			retryOnNode(t, filepath.Join(p.dir, "node"), level)
 
-			s := p.serve("node --node " + freeAddress(t))
+			s := p.serve("node --node " + ports.Reserve(t))
 			url := "ledger://" + s.wire
 			for _, name := range []string{"/fills", "/late"} {
 				p.appendRecords(url+name, stored, extended)

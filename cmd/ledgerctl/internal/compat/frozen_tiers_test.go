@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 const frozenTiers = "0578aa0-tiers"
@@ -20,7 +21,7 @@ func checkClusterTier(t *testing.T, p program) {
 	p.expectRecords("restored/fills", 0, stored)
 
 	// The stored URL is an absolute path. The bucket's owner is still this cluster.
-	s := p.serve("node --node " + freeAddress(t))
+	s := p.serve("node --node " + ports.Reserve(t))
 	url := "ledger://" + s.wire + "/fills"
 	p.run("tier set node/fills file://$PWD/bucket")
 	p.appendRecords(url, stored, extended)

@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"context"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -140,19 +139,4 @@ func (p program) stopper(cmd *exec.Cmd, exited chan error, log *strings.Builder)
 		check(p.t, cmd.Process.Signal(syscall.SIGTERM))
 		check(p.t, wait())
 	}
-}
-
-// freeAddress returns an address for a server that starts later. A closed connection leaves the port in TIME_WAIT, so
-// the kernel does not give it to another test meanwhile.
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	defer l.Close()
-	dialed, err := net.Dial("tcp", l.Addr().String())
-	check(t, err)
-	defer dialed.Close()
-	accepted, err := l.Accept()
-	check(t, err)
-	check(t, accepted.Close())
-	return l.Addr().String()
 }

@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/internal/testkit/fixlog"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 const dropCopy = "ledger-dropcopy"
@@ -70,7 +71,7 @@ TargetCompID=VENUE
 // The working tree continues a session with the release's settings, sequence numbers and stream.
 func TestReleaseDropCopyUpgrade(t *testing.T) {
 	since(t, "4aa0460")
-	p, address := newProgram(t, *oldPath), freeAddress(t)
+	p, address := newProgram(t, *oldPath), ports.Reserve(t)
 	host, port, err := net.SplitHostPort(address)
 	check(t, err)
 	p.write("dropcopy.cfg", fmt.Sprintf(acceptorSettings, host, port))

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // extensions are the changes after which release d54550d cannot parse a schema.
@@ -97,6 +99,6 @@ func TestReleaseRefusesNodeWithIDs(t *testing.T) {
 	p := old
 	p.path = *newPath
 	p.run("create data/ids --capacity 8 --field id:uuid")
-	p.run("cluster create data --node " + freeAddress(t))
+	p.run("cluster create data --node " + ports.Reserve(t))
 	old.expectUpgrade("serve data --token-file token --wire 127.0.0.1:0")
 }

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // addFee fits in the padding of a fill, so the width does not show the change.
@@ -46,7 +48,7 @@ func TestReleaseClientAcrossSchemaChange(t *testing.T) {
 	since(t, "a7945b9")
 	old, host := newProgram(t, *oldPath), newProgram(t, *newPath)
 	host.createStreams("data", "")
-	s := host.serve("data --wire " + freeAddress(t))
+	s := host.serve("data --wire " + ports.Reserve(t))
 	url := "ledger://" + s.wire + "/fills"
 	appendOne := old.feed(url)
 	appendOne(0)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 )
 
 // crossed compares each pair of client and server with the release talking to itself, and
@@ -55,7 +56,7 @@ func TestReleaseServer(t *testing.T) {
 	crossed(t, func(t *testing.T, client, server string) facts {
 		p, host, f := newProgram(t, client), newProgram(t, server), facts{}
 		host.createStreams("data", "")
-		s := host.serve("data --wire " + freeAddress(t))
+		s := host.serve("data --wire " + ports.Reserve(t))
 		url := "ledger://" + s.wire
 		p.fillStreams(url, f)
 		p.pipe(records(0, 1), "append --raw-values --at 5 "+url+"/fills", 1)
@@ -79,7 +80,7 @@ func TestReleaseServerUpgrade(t *testing.T) {
 	for _, client := range []string{*oldPath, *newPath} {
 		p, host := newProgram(t, client), newProgram(t, *oldPath)
 		host.createStreams("data", "")
-		s := host.serve("data --wire " + freeAddress(t))
+		s := host.serve("data --wire " + ports.Reserve(t))
 		url := "ledger://" + s.wire + "/fills"
 		p.appendRecords(url, 0, stored)
 		appendOne := p.follow(url, stored)
@@ -106,14 +107,14 @@ func TestReleaseCluster(t *testing.T) {
 func startCluster(t *testing.T, paths []string, flags string) (nodes []server, url string) {
 	var first string
 	for _, path := range paths {
-		host, address := newProgram(t, path), freeAddress(t)
+		host, address := newProgram(t, path), ports.Reserve(t)
 		if first == "" {
 			first = address
 			host.run("cluster create data --node " + address)
 		} else {
 			host.run("cluster join data --node " + address + " --member " + first)
 		}
-		s := host.serve("data --election-timeout 2s --wire " + freeAddress(t) + flags)
+		s := host.serve("data --election-timeout 2s --wire " + ports.Reserve(t) + flags)
 		nodes, url = append(nodes, s), ","+s.wire+url
 	}
 	return nodes, "ledger://" + url[1:]

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/tier"
@@ -183,11 +184,7 @@ func (c *cell) startCluster() {
 		l, err := net.Listen("tcp", loopback)
 		c.ok(err)
 		c.stops = append(c.stops, func() error { _ = l.Close(); return nil }) // usually closed by its server
-		// A node must know its port before it listens.
-		free, err := net.Listen("tcp", loopback)
-		c.ok(err)
-		c.ok(free.Close())
-		o := cluster.Options{Listen: free.Addr().String(), Service: l.Addr().String(),
+		o := cluster.Options{Listen: ports.Reserve(c.T), Service: l.Addr().String(),
 			Logger: slog.New(slog.DiscardHandler), Tier: tier.ServeCluster(tier.Options{}), Evidence: c.nodeEvidence(i)}
 		var node *cluster.Node
 		root := c.root
