@@ -58,9 +58,11 @@ func (e *engine) hold(ticks int) bool {
 // Drain returns when a node can be stopped, and appends go on: another one leads, and a majority is up
 // and has caught up without it. It waits for that, some time. Errors: ErrNotLeader, ErrMember, ctx's.
 func (n *Node) Drain(ctx context.Context, node uint64) error {
-	for began := time.Now(); ; {
+	interval := 3 * n.o.ElectionTimeout / 2
+	// Unlike the clock, this sum omits time in which the process was paused and received nothing.
+	for waited := interval; ; waited += interval {
 		committed := n.Status().Commit
-		pause(n.ctx, 3*n.o.ElectionTimeout/2) // a node that has just died counts as up until then
+		pause(n.ctx, interval) // a node that has just died counts as up until then
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -79,7 +81,7 @@ func (n *Node) Drain(ctx context.Context, node uint64) error {
 		if 2*up > all && !m.Conf.Joint() {
 			break
 		}
-		if time.Since(began) > drainWait {
+		if waited > drainWait {
 			return fmt.Errorf("%w: without node %d, only %d of %d voters are up and have caught up",
 				ErrMember, node, up, all)
 		}

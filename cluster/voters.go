@@ -37,7 +37,7 @@ func (n *Node) SetVoters(ctx context.Context, nodes ...uint64) error {
 			return fmt.Errorf("%w: node %d is not in the cluster", ErrMember, id)
 		}
 	}
-	for ticks := 0; ; ticks++ { // unlike the clock, they omit time in which this process could hear nobody
+	for ticks := 0; ; ticks++ { // unlike the clock, they omit time in which this process was paused
 		e, err := n.leading(ctx)
 		if err != nil {
 			return err
