@@ -156,7 +156,11 @@ func (c producerConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.site.mu.Lock()
 	deaf := c.site.deaf
+	broken := !slices.Contains(c.site.conns, c.Conn)
 	c.site.mu.Unlock()
+	if broken { // this goroutine may not have run between its read and hear
+		return 0, net.ErrClosed
+	}
 	if deaf == nil {
 		return n, err
 	}
