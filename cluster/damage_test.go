@@ -58,7 +58,7 @@ func TestDamage(t *testing.T) {
 		})
 		defer readers[i].Close()
 	}
-	for round := range longtest.Short(1, *damageRounds) {
+	for round := range longtest.Flag("damage.rounds", 1, *damageRounds) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		r.ctx = ctx
 		r.damage(r.rng.IntN(len(r.nodes)))

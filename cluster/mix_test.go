@@ -47,7 +47,7 @@ func TestMix(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*mixRounds)*10*time.Second)
 	defer cancel()
 	m.ctx = ctx
-	for range longtest.Short(1, *mixRounds) {
+	for range longtest.Flag("mix.rounds", 1, *mixRounds) {
 		m.some(20 + m.rng.IntN(60))
 		cut := []int{m.rng.IntN(3)}
 		if m.rng.IntN(4) == 0 {

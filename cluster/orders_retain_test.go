@@ -25,8 +25,9 @@ var ordersCount = flag.Int("orders.count", 400_000, "orders whose space retentio
 // A dictionary would refuse new IDs after about 300,000 orders, and never free them. Inline IDs leave nothing behind:
 // neither bound below depends on the number of orders.
 func TestRetentionFreesOrderIDs(t *testing.T) {
+	longtest.Slow(t) // fewer orders would stay below the bounds in any case
 	const batch, kept, diskMax, heapGrowthMax = 1000, 10_000, 12 << 20, 16 << 20
-	count := longtest.Short(60_000, *ordersCount) / batch * batch
+	count := *ordersCount / batch * batch
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.CheckpointBytes = 1 << 20 })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(count)*100*time.Microsecond)
 	defer cancel()

@@ -19,14 +19,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-var expressionSeeds = flag.Uint64("expressions", 0, "the number of streams for random expressions; 0: by tier")
+var expressionSeeds = flag.Uint64("expressions", 24, "the number of streams for random expressions")
 
-func expressionStreams() uint64 {
-	if *expressionSeeds > 0 {
-		return *expressionSeeds
-	}
-	return longtest.Short[uint64](6, 24)
-}
+func expressionStreams() uint64 { return longtest.Flag("expressions", 6, *expressionSeeds) }
 
 // beyondLimits reports whether an error is one of the documented refusals.
 func beyondLimits(err error) bool {

@@ -111,7 +111,7 @@ func TestConnectedProducerIsKept(t *testing.T) {
 
 func TestQuietProducerSurvivesRestart(t *testing.T) {
 	t.Parallel()
-	longtest.SlowSequential(t) // a smaller crowd displaces nobody
+	longtest.Slow(t) // a smaller crowd displaces nobody
 	atEachSite(t, func(t *testing.T, s *site) {
 		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
 		s.crowd()

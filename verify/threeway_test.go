@@ -16,8 +16,8 @@ import (
 	"example.com/ledger/verify"
 )
 
-var damaged = flag.Int("damaged", 0,
-	"how many damaged streams verify, repair and Open are held against each other on; 0: by tier")
+var damaged = flag.Int("damaged", 400,
+	"how many damaged streams verify, repair and Open are held against each other on")
 
 // TestThreeWay damages streams at random and holds what verify, repair and the engine say
 // of each against each other:
@@ -29,10 +29,7 @@ var damaged = flag.Int("damaged", 0,
 //   - a repair gives up no number that no record ever had.
 func TestThreeWay(t *testing.T) {
 	var seen struct{ ok, opened, refused, repaired int }
-	images := *damaged
-	if images == 0 {
-		images = longtest.Short(100, 400)
-	}
+	images := longtest.Flag("damaged", 100, *damaged)
 	for seed := range uint64(images) {
 		x := newImage(seed)
 		r, err := verify.StreamOn(context.Background(), x.files, "s", nil)

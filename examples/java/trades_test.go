@@ -139,7 +139,7 @@ func (p program) expect(t *testing.T, port, args string, succeeds bool, want str
 }
 
 func TestTrades(t *testing.T) {
-	longtest.SlowSequential(t)
+	longtest.Slow(t)
 	p, port := compile(t), serve(t, 2)
 	tail := p.command(t, port, "tail 0")
 	out, err := tail.StdoutPipe()

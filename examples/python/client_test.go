@@ -103,7 +103,7 @@ func cut(t *testing.T, target string) (address string) {
 }
 
 func TestPythonClient(t *testing.T) {
-	longtest.SlowSequential(t)
+	longtest.Slow(t)
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("python3 is not installed: the second client was not tried")

@@ -36,7 +36,7 @@ http {
 // startNginx runs nginx with the given locations, and returns its URL.
 func startNginx(t *testing.T, locations string) string {
 	t.Helper()
-	longtest.SlowSequential(t)
+	longtest.Slow(t)
 	program, _ := exec.LookPath("nginx")
 	program, err := exec.LookPath(cmp.Or(program, "/usr/sbin/nginx"))
 	if err != nil {

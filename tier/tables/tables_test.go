@@ -143,14 +143,16 @@ func TestUpdate(t *testing.T) {
 	if got != want || seen != 768 {
 		t.Errorf("parquet-go reads %d records with notional and volume %s, want %s", seen, got, want)
 	}
-	longtest.SlowSequential(t)
-	duckdb, err := exec.LookPath("duckdb")
-	if err != nil {
-		t.Skip("what DuckDB reads isn't compared: it isn't on the PATH")
-	}
-	out, err := exec.Command(duckdb, "-noheader", "-list", "-separator", " ", "-c",
-		"select sum(px*qty), sum(qty) from read_parquet('"+filepath.ToSlash(folder)+"/*.parquet')").CombinedOutput()
-	if err != nil || strings.TrimSpace(string(out)) != want {
-		t.Errorf("DuckDB reads %s, %v, want %s", out, err, want)
-	}
+	t.Run("duckdb", func(t *testing.T) {
+		longtest.SlowSequential(t)
+		duckdb, err := exec.LookPath("duckdb")
+		if err != nil {
+			t.Skip("what DuckDB reads isn't compared: it isn't on the PATH")
+		}
+		out, err := exec.Command(duckdb, "-noheader", "-list", "-separator", " ", "-c",
+			"select sum(px*qty), sum(qty) from read_parquet('"+filepath.ToSlash(folder)+"/*.parquet')").CombinedOutput()
+		if err != nil || strings.TrimSpace(string(out)) != want {
+			t.Errorf("DuckDB reads %s, %v, want %s", out, err, want)
+		}
+	})
 }

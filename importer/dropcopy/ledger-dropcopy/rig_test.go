@@ -54,7 +54,11 @@ func build(name string, args ...string) func() (string, error) {
 	return sync.OnceValues(func() (string, error) {
 		program := filepath.Join(built, name)
 		args = slices.Replace(args, slices.Index(args, "OUT"), slices.Index(args, "OUT")+1, program)
-		if out, err := exec.CommandContext(context.Background(), args[0], args[1:]...).CombinedOutput(); err != nil {
+		cmd := exec.CommandContext(context.Background(), args[0], args[1:]...)
+		if longtest.RaceDetector {
+			cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0") // as in the rest of CI, which has compiled it so
+		}
+		if out, err := cmd.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("%w: %s", err, out)
 		}
 		return program, nil

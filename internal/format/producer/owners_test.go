@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func numberedID(n int) (id ID) {
@@ -53,6 +55,7 @@ func TestOwnersAgainstModel(t *testing.T) {
 }
 
 func TestOwnersAreBounded(t *testing.T) {
+	longtest.Sequential(t)
 	var o Owners
 	for n := range FencedMax + 10 {
 		if err := o.Claim(ID{}, Session{Instance: Instance(numberedID(n))}, true); err != nil {

@@ -11,6 +11,7 @@
 package longtest
 
 import (
+	"flag"
 	"os"
 	"testing"
 )
@@ -36,6 +37,16 @@ func Pick[T any](short, full, long T) T {
 
 // Short is Pick for a test to which the long tier adds nothing.
 func Short[T any](short, full T) T { return Pick(short, full, full) }
+
+// Flag is Short for a number whose full value comes from the flag name. A flag that was given applies in every tier.
+func Flag[T any](name string, short, value T) T {
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == name })
+	if given {
+		return value
+	}
+	return Short(short, value)
+}
 
 // Sample returns all cases, or in the short tier the first and every nth after it.
 func Sample[T any](cases []T, n int) []T {

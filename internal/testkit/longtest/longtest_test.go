@@ -55,6 +55,9 @@ func TestTiers(t *testing.T) {
 		if got := Sample(all, 3); !slices.Equal(got, c.sample) {
 			t.Errorf("the %s tier samples %v, want %v", c.tier, got, c.sample)
 		}
+		if Flag("test.short", 1, 2) != 2 || Flag("not.given", 1, 2) != Short(1, 2) {
+			t.Errorf("the %s tier confuses a given flag with a default", c.tier)
+		}
 		for name, declare := range declarations {
 			r := &skipRecorder{TB: t}
 			declare(r)

@@ -112,6 +112,19 @@ func TestRunPatterns(t *testing.T) {
 	}
 }
 
+func TestCompatPatterns(t *testing.T) {
+	script := readScript(t, ".ci/compat")
+	suite := regexp.MustCompile(`(?m)^suite=(\S+)`).FindStringSubmatch(script)
+	calls := regexp.MustCompile(`-test.run '(.*?)'`).FindAllStringSubmatch(script, -1)
+	if suite == nil || len(calls) == 0 {
+		t.Fatal(".ci/compat names no suite or no patterns")
+	}
+	packages := testPackages(t, "compat")
+	for _, call := range calls {
+		checkPattern(t, ".ci/compat", call[1], packages, suite[1])
+	}
+}
+
 // Go's cache of test results does not see the programs that a test builds, so no target may use it.
 func TestNoTargetUsesCachedResults(t *testing.T) {
 	runsTests := regexp.MustCompile(`\$\(GOTEST\)|(\$\(GO\)|\bgo)( -C \S+)? test `)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 )
 
@@ -100,6 +101,7 @@ for row in read[sys.argv[1]]():
     print(json.dumps(row))`
 
 func TestEnginesReadIDs(t *testing.T) {
+	longtest.SlowSequential(t)
 	w := newWorkspace(t)
 	rows, want := schematest.RandomIDs(schematest.WithIDs(t), 8, 1300)
 	w.run("create s" + idFields)

@@ -3,8 +3,8 @@ package conformance
 import (
 	"context"
 	"errors"
-	"time"
 
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 )
 
@@ -14,9 +14,9 @@ func (p program) consumeExclusively() result {
 		if err != nil {
 			return result{err: err}
 		}
-		short, cancel := context.WithTimeout(p.ctx, 100*time.Millisecond)
-		for _, err := range p.s.Consume(short, "exclusive", store.ConsumeOptions{}) {
-			if !errors.Is(err, context.DeadlineExceeded) {
+		standby, cancel := context.WithCancel(p.ctx)
+		for _, err := range p.s.Consume(wait.OnStandby(standby, cancel), "exclusive", store.ConsumeOptions{}) {
+			if !errors.Is(err, context.Canceled) {
 				p.Errorf("a standby got a step, with the error %v", err)
 			}
 			break

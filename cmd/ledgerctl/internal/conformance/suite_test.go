@@ -80,6 +80,9 @@ func TestConformance(t *testing.T) {
 				for _, data := range []string{plain, tiered, gapped} {
 					for _, hasIDs := range []bool{false, true} {
 						inFull := s.set == (data == fullSet[location]) && hasIDs == (data == fullIDs[location])
+						if s == (site{served, false}) && data == plain && hasIDs {
+							inFull = true // one more, so that every location has IDs
+						}
 						t.Run(data+map[bool]string{true: "-ids"}[hasIDs], func(t *testing.T) {
 							if !inFull {
 								longtest.Only(t)
