@@ -48,7 +48,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
-.PHONY: test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
+.PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
 
 # A test declares its own tiers, with internal/testkit/longtest. These variables only name parts of the product.
 ALL = $(or $(PKG),./...)
@@ -115,7 +115,7 @@ demo-cluster: ## an exchange on three processes: the leader is killed twice
 test: ## the short tier: one case of each model, crash test and location; PKG=./stream RUN=TestName for a part
 	$(FAST) $(TIER) -short -timeout 20m $(ALL)
 
-test-all: ## every test, with temporary files in memory if there is room; TMPDIR=dir chooses the place
+test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
 	$(FAST) $(TIER) -timeout 20m $(ALL)
 
 test-long: ## the same with more seeds and cases
@@ -267,6 +267,9 @@ dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
 
 test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
 	cd importer/dropcopy && $(GO) vet ./... && $(TIER) $(ALL)
+
+race-dropcopy: ## the short tier and the sessions of that module under the race detector
+	cd importer/dropcopy && $(RACE) $(TIER) -race -short $(ALL)
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
 dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one
