@@ -68,7 +68,8 @@ func (b *bench) standByGhost() int {
 	b.t.Helper()
 	address := ports.Reserve(b.t)
 	b.addr, b.dirs, b.nodes = append(b.addr, address), append(b.dirs, ""), append(b.nodes, nil)
-	if _, err := askToJoin(b.ctx, JoinOptions{Members: b.addr[:1]}, identity{Address: address, Token: randomID()}, b.o); err != nil {
+	ghost := identity{Address: address, Token: randomID()}
+	if _, err := askToJoin(b.ctx, JoinOptions{Members: b.addr[:1]}, ghost, b.o); err != nil {
 		b.t.Fatal(err)
 	}
 	return len(b.nodes) - 1

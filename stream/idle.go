@@ -2,7 +2,8 @@ package stream
 
 // awaitIdle returns when the background work that earlier calls started has ended: sealing, preparing journals,
 // unlinking retired files and delivering events. Tests call it before they count syncs, files or allocations.
-// It does not wait for work that a timer starts, nor for compaction, uploads or signing. An event hook must not call it.
+// It does not wait for work that a timer starts, nor for compaction, uploads or signing.
+// An event hook must not call it.
 //
 // The order follows the work: a seal can retire files, and every step can emit an event.
 func (s *Stream) awaitIdle() {
