@@ -25,7 +25,7 @@ func (s *Stream) stampMore(recs []byte) {
 // summedFrom is where the bytes of a record begin by which a numbered batch is known
 // again: what the engine stamps is not among them.
 func (s *Stream) summedFrom() int {
-	if s.info.AppendTime {
+	if s.view.appendTime {
 		return 16
 	}
 	return 8

@@ -17,6 +17,7 @@ type view struct {
 	width      int
 	padding    padding
 	scattered  bool // padding is in several words
+	appendTime bool // a copy of the setting, for use without mu
 	stampsMore bool // stampMore has something to do
 	// assumed means that the stream had several versions and the caller named none.
 	assumed bool
@@ -33,6 +34,7 @@ func viewOf(i Info, s *schema.Schema) (view, error) {
 	}
 	v.width = v.schema.Width()
 	v.padding, v.scattered = paddingOf(v.schema)
+	v.appendTime = i.AppendTime
 	v.stampsMore = v.scattered || i.AppendTime
 	return v, nil
 }
