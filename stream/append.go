@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/schema"
 )
@@ -25,7 +26,18 @@ const anySeq = math.MaxUint64
 //
 // Errors: ErrBatchSize, ErrBatchTooLarge, ErrNoSpace, ErrBusy, ErrPoisoned, ErrClosed, ErrSchemaChanged.
 func (s *Stream) Append(recs []byte) (first, end Seq, err error) {
-	return s.appendWait(anySeq, recs, nil)
+	if len(recs) != s.view.width {
+		return s.appendWait(anySeq, recs, nil)
+	}
+	// A guard would be a large part of the time of a single record, which is what this call is chosen for.
+	g := s.engine
+	g.mu.Lock()
+	from, to, err := s.appendLocked(anySeq, recs, nil)
+	if err != nil || !g.commit {
+		g.mu.Unlock()
+		return Seq(from), Seq(to), err
+	}
+	return Seq(from), Seq(to), s.awaitAndUnlock(to)
 }
 
 // AppendAt is Append on the condition that the batch's first record gets the
@@ -108,7 +120,7 @@ func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repe
 
 func (s *Stream) appendAsync(want uint64, recs []byte, b *numberedBatch) (first, end Seq, err error) {
 	s.mu.Lock()
-	from, to, err := s.appendLocked(want, recs, b)
+	from, to, err := s.appendGuardedLocked(want, recs, b)
 	if err == nil && to > s.durable && s.commit {
 		if err = s.flush(); err == nil {
 			s.group.ask()
@@ -131,12 +143,26 @@ func (s *Stream) flush() error {
 func (s *Stream) appendWait(want uint64, recs []byte, b *numberedBatch) (Seq, Seq, error) {
 	g := s.engine
 	g.mu.Lock()
-	first, end, err := s.appendLocked(want, recs, b)
+	first, end, err := s.appendGuardedLocked(want, recs, b)
 	if err != nil || end == first || !g.commit {
 		g.mu.Unlock()
 		return Seq(first), Seq(end), err
 	}
 	return Seq(first), Seq(end), s.awaitAndUnlock(end)
+}
+
+// appendGuardedLocked is appendLocked that poisons the stream if another program has truncated a mapped journal or
+// the cursors page. Otherwise the fault would end the process, with all its other streams.
+func (s *Stream) appendGuardedLocked(want uint64, recs []byte, b *numberedBatch) (first, end uint64, err error) {
+	fault := disk.Guard(func() error {
+		first, end, err = s.appendLocked(want, recs, b)
+		return nil
+	})
+	if fault != nil {
+		s.poison(fault)
+		return 0, 0, s.fail
+	}
+	return first, end, err
 }
 
 // appendLocked puts a batch into memory and the journal; b, where it is not nil, is

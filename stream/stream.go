@@ -184,12 +184,25 @@ func (s *Stream) advance(to uint64) {
 	}
 	s.durableNow.Store(to)
 	if s.commit {
-		s.publish(to)
+		s.publishDurable(to)
 	} else { // for tails that end with what is durable
 		ringPage(s.page)
 		s.wake.all()
 	}
 	s.group.wake(to)
+}
+
+// publishDurable is publish for records that are acknowledged whatever becomes of the cursors page.
+func (s *Stream) publishDurable(to uint64) {
+	fault := disk.Guard(func() error {
+		s.publish(to)
+		return nil
+	})
+	if fault != nil {
+		_ = s.page.Unmap()
+		s.hidePage(fault)
+		s.publish(to)
+	}
 }
 
 // publish lets readers see the records below to. Under mu.
