@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -34,7 +36,8 @@ type runner[In, Out any] struct {
 	saved stream.Seq      // where the state was at its last snapshot, or at the start
 
 	scratch []Out // of one input
-	made    []Out // of one step
+	made    []Out // not yet encoded
+	mutable bool  // the next Apply could change an output, so each is encoded at once
 	rows    []byte
 }
 
@@ -49,7 +52,7 @@ func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], o
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
-	r := &runner[In, Out]{Options: o, in: in, out: out, state: state}
+	r := &runner[In, Out]{Options: o, in: in, out: out, state: state, mutable: refersToMemory(reflect.TypeFor[Out]())}
 	if o.Dir != "" {
 		var err error
 		if r.snapshots, err = openSnapshots(fsys, o.Dir); err != nil {
@@ -67,10 +70,8 @@ func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], o
 // run applies the inputs. Only reading them ends with ctx at once: a step that was cut short would leave the state
 // ahead of the outputs, and so prevent the last snapshot.
 func (r *runner[In, Out]) run(ctx context.Context) error {
-	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	work, cancel := follow.Grace(ctx, stopTimeout)
 	defer cancel()
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopTimeout, cancel) })
-	defer stop()
 
 	request := store.ScanRequest{Resume: store.Cursor{{Next: r.next, End: r.end}}, Follow: r.Follow}
 	for records, err := range r.in.Stream().Scan(ctx, request) {
@@ -104,12 +105,22 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 // step applies inputs and stores their outputs. The snapshot comes last, so that a crash cannot skip OnStep.
 func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 	first := r.next.Seq
-	err := r.apply(inputs)
-	if err != nil {
-		return err
+	r.rows = r.rows[:0]
+	size := len(inputs)
+	if r.mutable {
+		size = 1
 	}
-	if len(r.made) > 0 {
-		err = r.store(ctx)
+	var err error
+	for some := range slices.Chunk(inputs, size) {
+		if err := r.apply(some); err != nil {
+			return err
+		}
+		if err = r.encode(ctx); err != nil {
+			break
+		}
+	}
+	if err == nil && len(r.rows) > 0 {
+		err = r.output.write(ctx, r.rows)
 	}
 	if err != nil {
 		return fmt.Errorf("%w (from records %d to %d of %s)", err, first, r.next.Seq-1, r.in.Stream().Name())
@@ -140,14 +151,35 @@ func (r *runner[In, Out]) apply(inputs []In) (err error) {
 	return nil
 }
 
-func (r *runner[In, Out]) store(ctx context.Context) (err error) {
+// encode adds the outputs of the last apply to the rows of the step.
+func (r *runner[In, Out]) encode(ctx context.Context) (err error) {
+	if len(r.made) == 0 {
+		return nil
+	}
 	if r.output == nil {
 		return fmt.Errorf("%w: replay has no output stream, and Apply returned outputs", stream.ErrOption)
 	}
-	if r.rows, err = r.out.Encode(ctx, r.rows[:0], r.made); err != nil {
+	if r.rows, err = r.out.Encode(ctx, r.rows, r.made); err != nil {
 		return fmt.Errorf("replay: encode for %s: %w", r.output.Name(), err)
 	}
-	return r.output.write(ctx, r.rows)
+	return nil
+}
+
+// refersToMemory reports whether a copy of a value can still change, as one with a *big.Rat can.
+func refersToMemory(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface, reflect.Func, reflect.UnsafePointer:
+		return t != reflect.TypeFor[*time.Location]()
+	case reflect.Array:
+		return refersToMemory(t.Elem())
+	case reflect.Struct:
+		for i := range t.NumField() {
+			if refersToMemory(t.Field(i).Type) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // report calls OnStep, unless the input has ended before it has explained all stored outputs.

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
@@ -115,6 +116,7 @@ type ConsumeOptions struct {
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
 // loop's body returns to ask for the next, so every record is delivered at least once. If someone
 // resets the consumer, the loop continues there. While a cluster has no leader, the loop waits for one.
+// If the context ends while the body runs, its step is still committed, which may take up to two seconds.
 //
 // The name is exclusive. While another loop holds it, in any partition, this one waits as a standby, and then
 // continues from the committed position. A loop loses the name with its connection or the cluster's leader. It
@@ -270,6 +272,9 @@ func (c *consumption) run(ctx context.Context) error {
 		if err := c.holding(ctx, records.Cursor, commit); err != nil {
 			return err
 		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 	}
 	return nil
 }
@@ -290,7 +295,12 @@ func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver boo
 	return nil
 }
 
+// commitGrace is how long the commit of a step that was handled may take after the loop's context has ended.
+const commitGrace = 2 * time.Second
+
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
+	ctx, cancel := follow.Grace(ctx, commitGrace)
+	defer cancel()
 	for i, span := range cursor {
 		switch old := c.committed[i].Next; {
 		case span.Next.Seq > old.Seq:

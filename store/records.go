@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Records is one step of a scan. It is valid until the next iteration.
+// Records is one step of a scan. All but its Cursor is valid only until the next iteration.
 type Records struct {
 	// Segment holds the records, and possibly others. For a plain stream in this process it is the
 	// mapped file itself, so a column is read and checked only when it is used.
@@ -47,7 +47,7 @@ func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
 	return r
 }
 
-// A Cursor is what remains of a scan, by partition. Clone it to keep it; it can be stored as JSON.
+// A Cursor is what remains of a scan, by partition. The caller may keep it, or store it as JSON.
 type Cursor []Span
 
 // A Span is the sequence numbers from Next.Seq up to End. A reverse scan lowers End.

@@ -36,6 +36,7 @@ type scanner struct {
 	yield   func(Records, error) bool
 
 	cursor Cursor
+	spare  Cursor // memory for copyCursor
 	left   uint64 // until the limit
 	filter *query.Filter
 	rebind bool // the condition has a string that is not in the dictionary yet
@@ -150,10 +151,25 @@ func (s *scanner) bind(ctx context.Context, sch *schema.Schema) error {
 }
 
 func (s *scanner) emit(r Records, err error) error {
-	if r.Cursor = s.cursor; !s.yield(r, err) {
+	r.Cursor = s.copyCursor()
+	if !s.yield(r, err) {
 		return errStopped
 	}
 	return nil
+}
+
+// copyCursor returns a cursor that the caller may keep. Several share an allocation, which a step of a tail
+// could not afford by itself.
+func (s *scanner) copyCursor() Cursor {
+	const spansAtOnce = 64
+	n := len(s.cursor)
+	if len(s.spare) < n {
+		s.spare = make(Cursor, max(n, spansAtOnce))
+	}
+	c := s.spare[:n:n]
+	s.spare = s.spare[n:]
+	copy(c, s.cursor)
+	return c
 }
 
 // resolve turns the request into a cursor.

@@ -44,3 +44,16 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// Grace returns a context that ends some time after ctx, for work that a shutdown should let finish.
+func Grace(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	work, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		_ = Sleep(work, d) // an error means that the work is done
+		cancel(context.Cause(ctx))
+	})
+	return work, func() {
+		stop()
+		cancel(nil)
+	}
+}

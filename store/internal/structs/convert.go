@@ -135,10 +135,14 @@ func errTime(t time.Time, unit schema.Unit) error {
 type texts struct {
 	typ     reflect.Type
 	methods bool
+	mixed   bool // some of the methods may be those of an embedded field
 	scratch []byte
 }
 
-func newTexts(t reflect.Type) texts { return texts{typ: t, methods: hasText(t)} }
+func newTexts(t reflect.Type) texts {
+	methods := hasText(t)
+	return texts{typ: t, methods: methods, mixed: methods && embedsAppender(t)}
+}
 
 // get returns the text of a value, which is valid until the next call.
 func (t *texts) get(value unsafe.Pointer) (string, error) {
@@ -155,6 +159,9 @@ func (t *texts) marshal(value unsafe.Pointer) (string, error) {
 	}
 	if v.IsNil() {
 		return "", fmt.Errorf("%w: it is nil, and a record has no null", schema.ErrRange)
+	}
+	if t.mixed {
+		return readableText(v)
 	}
 	var text []byte
 	var err error

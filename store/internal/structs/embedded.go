@@ -1,0 +1,68 @@
+package structs
+
+import (
+	"encoding"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"example.com/ledger/schema"
+)
+
+// A date type embeds time.Time and replaces some of its three text methods. The others are still promoted, and
+// write another form. Reflection cannot tell a promoted method from the type's own, so the text is read back.
+
+// embedsAppender reports whether a type has an embedded field with AppendText.
+func embedsAppender(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct {
+		return false
+	}
+	appender := reflect.TypeFor[encoding.TextAppender]()
+	for i := range t.NumField() {
+		f := t.Field(i)
+		if f.Anonymous && (f.Type.Implements(appender) || reflect.PointerTo(f.Type).Implements(appender)) {
+			return true
+		}
+	}
+	return false
+}
+
+// readableText returns the text of the first method whose result UnmarshalText reads back. pointer is not nil.
+func readableText(pointer reflect.Value) (string, error) {
+	text, err := roundTrip(pointer, func(v any) ([]byte, error) { return v.(textual).MarshalText() })
+	if _, appends := pointer.Interface().(encoding.TextAppender); !appends || !errors.Is(err, errUnreadable) {
+		return text, err
+	}
+	text, other := roundTrip(pointer, func(v any) ([]byte, error) { return v.(encoding.TextAppender).AppendText(nil) })
+	if other != nil {
+		return "", err
+	}
+	return text, nil
+}
+
+var errUnreadable = fmt.Errorf("%w: UnmarshalText does not read back the text of MarshalText", schema.ErrRange)
+
+func roundTrip(pointer reflect.Value, write func(v any) ([]byte, error)) (_ string, err error) {
+	written, err := write(pointer.Interface())
+	text := string(written)
+	if err != nil || text == "" {
+		return "", err
+	}
+	defer func() {
+		if p := recover(); p != nil { // a promoted method of an embedded nil pointer
+			err = fmt.Errorf("%w, %.60q: %v", errUnreadable, text, p)
+		}
+	}()
+	read := reflect.New(pointer.Type().Elem()).Interface()
+	if err := read.(textual).UnmarshalText(written); err != nil {
+		return "", fmt.Errorf("%w, %.60q: %w", errUnreadable, text, err)
+	}
+	again, err := write(read)
+	if err != nil || string(again) != text {
+		return "", fmt.Errorf("%w, %.60q", errUnreadable, text)
+	}
+	return text, nil
+}
