@@ -114,7 +114,14 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	}
 	var done []Event
 	if fills != nil {
-		if done, err = events(ctx, fills.trades(), id.in(o.FillDictionary, ff), o, true); err != nil {
+		named := id.in(o.FillDictionary, ff)
+		if !inline && namesBySeq(ctx, orders, fills, of[0], ff, o.FillDictionary) {
+			named, err = seqsOfOrder(ctx, orders, id.in(o.OrderDictionary, of), fills.s, ff)
+		}
+		if err == nil {
+			done, err = events(ctx, fills.trades(), named, o, true)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}

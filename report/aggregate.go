@@ -125,6 +125,7 @@ func aggregate(ctx context.Context, x *execution) error {
 		x.noteUnmatched(result.Stats.Unmatched)
 	}
 	x.noteAmendments(ctx)
+	x.noteUnpricedAggregates(ctx)
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
 		return err

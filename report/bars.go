@@ -73,6 +73,9 @@ func bars(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	if err := x.checkVolume(ctx, o.Quantity); err != nil {
+		return err
+	}
 	list, err := q.Bars(ctx, o)
 	if err == nil {
 		err = x.checkBarOrder(list)

@@ -55,16 +55,6 @@ func (x *execution) useOwnAccount() {
 	}
 }
 
-// noteSidelessFills warns of the selected fills that change no position.
-func (x *execution) noteSidelessFills(ctx context.Context) {
-	snap := x.view.Snapshots[0]
-	sideless := query.And(x.holds, query.Eq(roleName(snap, "kind"), int(shapes.Execute)),
-		query.Gt("side", int(shapes.Sell)), query.Gt("qty", 0)) // a bust has no quantity
-	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
-		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
-	}
-}
-
 // executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.
 func executionLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
 	o query.LifecycleOptions, amendments *amendmentLog) error {

@@ -98,6 +98,7 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored")
+	x.noteUnpriced(ctx, "px", unpricedAtZero)
 	if !x.args.has("order") {
 		x.noteNewestFirst()
 	}

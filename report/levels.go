@@ -101,7 +101,8 @@ func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error
 	if err := x.checkStandardCodes(ctx, coded...); err != nil {
 		return err
 	}
-	return x.checkSideNumbers(ctx)
+	x.noteSides(ctx)
+	return nil
 }
 
 // positiveDecimal returns an argument as a field with that scale would store it.

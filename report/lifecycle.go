@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -182,6 +183,8 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		return err
 	}
 	x.noteVenues(events)
+	x.noteUnpricedEvents(events, x.schema, false)
+	x.noteUnpricedEvents(events, cmp.Or(fillSchema, x.schema), true)
 	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
 	if fills != nil && !warned {
 		amendments.noteUnapplied(ctx, fillSnapshot, fills)

@@ -81,9 +81,6 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 		o.Method, o.Lots = query.AverageCost, false
 	}
 	q, err := x.history(ctx)
-	if err == nil && !names.Has("side") {
-		err = x.checkSideNumbers(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -153,9 +150,10 @@ func positions(ctx context.Context, x *execution) error {
 		empty = false
 		break
 	}
-	if x.holdsExecutions() {
-		x.noteSidelessFills(ctx)
-	} else if empty {
+	x.noteSides(ctx)
+	x.noteSidelessFills(ctx)
+	x.noteUnpriced(ctx, "px", unpricedAsZero)
+	if empty && !x.holdsExecutions() {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
 	}
 	p, err := x.begin(append(slices.Insert(columns, 1, symbol...), countColumn("trades")), keys)

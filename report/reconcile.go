@@ -155,6 +155,7 @@ func reconcile(ctx context.Context, x *execution) error {
 		if !holdsExecutions(s.snapshot) {
 			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored")
 		}
+		x.noteUnpricedIn(ctx, s.schema, *s.query, "the "+s.side+" stream has them at the price 0")
 	}
 	amendments.noteCounts()
 	x.noteExecutionScope(ctx, r, left, right)

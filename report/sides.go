@@ -34,25 +34,38 @@ func (x *execution) findLast(ctx context.Context, p query.Pred, field string) (s
 	return 0, query.Value{}, false
 }
 
-// checkSideNumbers refuses trades whose sides follow another convention, such as 1 and 2 in FIX, or 1
-// and -1. They look like a stream that has sales and unknown sides, but no purchase.
-func (x *execution) checkSideNumbers(ctx context.Context) error {
-	if !x.hasField("side") || x.hasField("kind") || strings.Contains(x.args["where"], "side") {
-		return nil
+// noteSides warns of sides that may follow another convention, where package query has too little evidence to
+// refuse them.
+func (x *execution) noteSides(ctx context.Context) {
+	if !x.hasField("side") || x.holdsExecutions() {
+		return
 	}
 	if _, _, buys := x.findLast(ctx, query.Eq("side", int(shapes.Buy)), "side"); buys {
-		return nil
+		return
 	}
-	seq, side, unknown := x.findLast(ctx, query.And(x.holds, query.Ne("side", int(shapes.Sell))), "side")
-	if !unknown {
-		return nil
-	}
-	if _, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side"); !sells {
+	seq, side, selected := x.findLast(ctx, x.holds, "side")
+	_, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side")
+	switch {
+	case !selected:
+	case !sells:
 		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
-		return nil
+	case !strings.Contains(x.args["where"], "side") && !x.args.has("from") && !x.args.has("to"):
+		x.note("no record has side 0 (buy), so all with side 1 count as sales")
 	}
-	return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
-		"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where 'side in [0, 1]'", seq, side)
+}
+
+// noteSidelessFills warns of the selected fills that change no position.
+func (x *execution) noteSidelessFills(ctx context.Context) {
+	standard := query.Between("side", int(shapes.Buy), int(shapes.Sell))
+	sideless := query.And(x.holds, query.Not(standard), query.Gt("qty", 0)) // a bust has no quantity
+	if x.holdsExecutions() {
+		sideless = query.And(sideless, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
+	} else {
+		sideless = query.And(sideless, query.Ne(x.args["taker"], 0))
+	}
+	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
+		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
+	}
 }
 
 // checkSigns lets the sign of qty stand for a missing side only if some quantity is negative. Otherwise

@@ -2,28 +2,82 @@ package report
 
 import (
 	"context"
+	"regexp"
+	"slices"
+	"strings"
 
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 )
 
 // What a query does with executions whose price is unknown.
 const (
 	unpricedLeftOut = "they are left out, also from the volume"
 	unpricedAtZero  = "they are listed at the price 0"
+	unpricedAsZero  = "they count with the price 0, unless the condition has px > 0"
 )
 
 // noteUnpriced warns of selected executions whose price is unknown. price is the field that the query takes as the
 // price. Call it after selection.
 func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
-	unpriced, ok := query.Unpriced(x.schema)
-	if !ok || price != "px" {
+	if price != "px" {
 		return
 	}
-	r, err := x.from(x.view).Seqs(x.bounds()).Where(x.holds).Where(unpriced).Run(ctx, query.Count())
+	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
+	if x.joined != nil {
+		q.AsOf(x.joined.Join) // the condition may name its fields
+	}
+	x.noteUnpricedIn(ctx, x.schema, *q, effect)
+}
+
+var namesPrice = regexp.MustCompile(`\bpx\b`)
+
+// noteUnpricedAggregates is noteUnpriced for aggregates that use the price of either stream.
+func (x *execution) noteUnpricedAggregates(ctx context.Context) {
+	used := x.args["select"] + " " + x.args["having"] + " " + x.args["by"]
+	if !namesPrice.MatchString(used) {
+		return
+	}
+	if !slices.Contains(x.args.fieldNames("null"), "px=0") {
+		x.noteUnpriced(ctx, "px", unpricedAsZero)
+	}
+	if j := x.joined; j != nil && strings.Contains(used, j.Name+".px") {
+		x.noteUnpricedIn(ctx, j.schema, *j.Right, "in the joined stream, "+unpricedAsZero)
+	}
+}
+
+// noteUnpricedIn is noteUnpriced for the records of q, which have the schema s.
+func (x *execution) noteUnpricedIn(ctx context.Context, s *schema.Schema, q query.Query, effect string) {
+	unpriced, ok := query.Unpriced(s)
+	if !ok {
+		return
+	}
+	r, err := q.OnMissing(nil).Where(unpriced).Run(ctx, query.Count())
 	if err != nil || r.Len() == 0 { // the query itself has read the same records, and reported their faults
 		return
 	}
-	if n, _ := r.At(0, 0).Int64(); n > 0 {
+	n, _ := r.At(0, 0).Int64()
+	x.noteUnpricedCount(n, effect)
+}
+
+// noteUnpricedEvents is noteUnpriced for an order's records from one of its two streams, which has the schema s.
+func (x *execution) noteUnpricedEvents(events []query.Event, s *schema.Schema, fills bool) {
+	unpriced, ok := query.Unpriced(s)
+	filter, err := query.NewFilter(s, unpriced)
+	if !ok || err != nil {
+		return
+	}
+	var n int64
+	for _, e := range events {
+		if e.Fill == fills && filter.Match(e.Record) {
+			n++
+		}
+	}
+	x.noteUnpricedCount(n, unpricedAtZero)
+}
+
+func (x *execution) noteUnpricedCount(n int64, effect string) {
+	if n > 0 {
 		x.note("executions without a price, because the feed lacks their orders: %d; %s", n, effect)
 	}
 }

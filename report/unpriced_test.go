@@ -20,6 +20,12 @@ func TestUnpricedExecutions(t *testing.T) {
 		{"candles", Args{"every": "1h", "from": "2"}, 1, 6, "[[90 90 0 0 3]]", ""},
 		{"bars", Args{"ticks": "2", "to": "3"}, 1, 6, "[[100 100 90 90 11]]", "1; " + unpricedLeftOut},
 		{"levels", Args{"to": "3"}, 0, 2, "[[0 5] [90 1] [100 10]]", "1; " + unpricedAtZero},
+		{"query", Args{"select": "min(px)", "to": "3"}, 0, 1, "[[0]]", "1; " + unpricedAsZero},
+		{"query", Args{"select": "min(px)", "where": "px > 0"}, 0, 1, "[[90]]", ""},
+		{"query", Args{"select": "sum(qty)"}, 0, 1, "[[18]]", ""},
+		{"latest", Args{"by": "kind", "to": "2", "columns": "px"}, 0, 1, "[[0]]", "1; " + unpricedAtZero},
+		{"lifecycle", Args{"order": "2"}, 3, 4, "[[0]]", "1; " + unpricedAtZero},
+		{"lifecycle", Args{"order": "4"}, 3, 4, "[[0]]", ""},
 	} {
 		table := j.run(t, c.name, c.args, Options{})
 		wantCells(t, table, c.from, c.to, c.want)
