@@ -1,15 +1,18 @@
 package bucket
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"time"
 
@@ -61,7 +64,7 @@ func profileSettings(name string) map[string]string {
 }
 
 func section(path, name string) map[string]string {
-	file, err := ini.Load(path)
+	file, err := ini.LoadSources(ini.LoadOptions{IgnoreInlineComment: true}, path) // a command may have # or ;
 	if err != nil {
 		return make(map[string]string)
 	}
@@ -71,8 +74,41 @@ func section(path, name string) map[string]string {
 // processTimeout bounds a credential_process.
 const processTimeout = time.Minute
 
-// A word of a command is a run of other characters than spaces, and of text in double quotes.
-var commandWord = regexp.MustCompile(`(?:"[^"]*"|\S)+`)
+// The forms of quoting in a command. Windows has only the first, because its paths have backslashes.
+const (
+	windowsQuoting = `"[^"]*"`
+	unixQuoting    = `"(?:[^"\\]|\\.)*"|'[^']*'|\\.`
+)
+
+// splitCommand returns the words of a command as the AWS CLI does: by the shell's quotes, without expansions.
+func splitCommand(command string) (words []string) {
+	if _, err := os.Stat(command); err == nil { // the file's parser has removed the quotes around a lone path
+		return []string{command}
+	}
+	quoting := unixQuoting
+	if runtime.GOOS == "windows" {
+		quoting = windowsQuoting
+	}
+	quoted := regexp.MustCompile(quoting)
+	for _, word := range regexp.MustCompile(`(?:`+quoting+`|\S)+`).FindAllString(command, -1) {
+		if word[0] == '#' || word[0] == ';' { // a comment
+			break
+		}
+		words = append(words, quoted.ReplaceAllStringFunc(word, unquote))
+	}
+	return words
+}
+
+func unquote(quoted string) string {
+	if quoted[0] == '\\' {
+		return quoted[1:]
+	}
+	inside := quoted[1 : len(quoted)-1]
+	if quoted[0] == '\'' || runtime.GOOS == "windows" {
+		return inside
+	}
+	return strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(inside)
+}
 
 // run gets credentials from a credential_process.
 func (p *profile) run(cc *credentials.CredContext, command string) (credentials.Value, error) {
@@ -82,16 +118,16 @@ func (p *profile) run(cc *credentials.CredContext, command string) (credentials.
 	}
 	ctx, cancel := context.WithTimeout(ctx, processTimeout)
 	defer cancel()
-	words := commandWord.FindAllString(command, -1)
-	if _, err := os.Stat(command); err == nil { // the file's parser has removed the quotes around a lone path
-		words = []string{command}
-	}
-	for i, word := range words {
-		words[i] = strings.ReplaceAll(word, `"`, "")
+	words := splitCommand(command)
+	if len(words) == 0 {
+		return credentials.Value{}, errors.New("credential_process names no program")
 	}
 	process := exec.CommandContext(ctx, words[0], words[1:]...)
 	process.WaitDelay = time.Second // its children may keep the pipe open
 	out, err := process.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
+		err = fmt.Errorf("%w: %.500q", err, bytes.TrimSpace(exit.Stderr))
+	}
 	if err != nil {
 		return credentials.Value{}, fmt.Errorf("credential_process %s: %w", words[0], err)
 	}

@@ -47,7 +47,8 @@ func TestCredentialProcess(t *testing.T) {
 printf '[%s]' "$1" >>"$0.runs"
 echo '{"Version": 1, "AccessKeyId": "FROMPROCESS", "SecretAccessKey": "made-up"}'
 `
-	for arguments, want := range map[string]string{"": "[]", ` "a b" c`: "[a b]", ` "a b"`: "[a b]"} {
+	for arguments, want := range map[string]string{"": "[]", ` "a b" c`: "[a b]", ` "a b"`: "[a b]",
+		` 'a; "b"' c`: `[a; "b"]`, ` a\ b`: "[a b]", " # a comment": "[]"} {
 		o := mock(t, func(w http.ResponseWriter, r *http.Request) {
 			if auth := r.Header.Get("Authorization"); !strings.Contains(auth, "FROMPROCESS") {
 				t.Errorf("signed with %q", auth)
@@ -69,5 +70,18 @@ echo '{"Version": 1, "AccessKeyId": "FROMPROCESS", "SecretAccessKey": "made-up"}
 		if runs, err := os.ReadFile(program + ".runs"); err != nil || string(runs) != want {
 			t.Errorf("the process ran with %q, %v; want %q, once", runs, err, want)
 		}
+	}
+}
+
+func TestFailedCredentialProcessShowsItsMessage(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs sh")
+	}
+	o := mock(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+	_, file := isolate(t)
+	writeFile(t, file, "[default]\ncredential_process = sh -c 'echo sign in again >&2; exit 255'\n")
+	err := listError(t.Context(), mustOpen(t, o))
+	if err == nil || !strings.Contains(err.Error(), "sign in again") {
+		t.Errorf("error %v", err)
 	}
 }
