@@ -126,6 +126,10 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("ledger: %s is not a directory", root)
 	}
+	// As streams of their own, partitions would get separate schemas and dictionaries, and records of any key.
+	if isSet, _ := partition.Is(root); isSet && !o.ReadOnly {
+		return nil, fmt.Errorf("%w: %s is a partition set: serve the directory that contains it", stream.ErrOption, root)
+	}
 	if err := errors.Join(o.setQueryMemory(), o.setEvidence()); err != nil {
 		return nil, err
 	}

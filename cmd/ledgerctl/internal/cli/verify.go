@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,8 +14,10 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
 
@@ -142,6 +145,12 @@ func (a *app) verifyAll(ctx context.Context, location string) (list []verified) 
 	for _, dir := range dirs {
 		r, err := verify.StreamProgress(ctx, dir, bar.set)
 		list = append(list, newVerified(dir, r, err))
+	}
+	if err == nil && len(dirs) > 1 {
+		// Each partition may be sound by itself. Their reports have any other error.
+		if _, split := partition.Versions(location); errors.Is(split, stream.ErrSchemaMismatch) {
+			err = split
+		}
 	}
 	if err != nil {
 		list = append(list, newVerified(location, nil, err))
