@@ -187,5 +187,6 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 		return nil, err
 	}
 	s.watchGrowth(ctx, field, codes)
+	s.watchLookalikes(field, entries)
 	return codes, nil
 }

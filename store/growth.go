@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/dictfile"
 )
 
@@ -34,6 +35,17 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 	}
 	if dictfile.GrowsWithRecords(field, before, records) {
 		w.Warn(s.name + ": " + dictfile.GrowthWarning(field, highest))
+	}
+}
+
+// watchLookalikes warns of the first string that may have become a second name by accident.
+func (s *Stream) watchLookalikes(field string, entries []dictionary.Entry) {
+	w, canWarn := s.store.backend.(warner)
+	for _, e := range entries {
+		if warning := dictfile.LookalikeWarning(field, e.Text); warning != "" && canWarn {
+			w.Warn(s.name + ": " + warning)
+			return
+		}
 	}
 }
 

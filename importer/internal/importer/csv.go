@@ -287,3 +287,18 @@ func plainHead(s string) string {
 		return r
 	}, s))
 }
+
+// vetSections makes the reader refuse the rows of another table, unless a filter excludes them.
+func (r *rowReader) vetSections(t *csvTable) {
+	others := r.vet
+	r.vet = func(cells []string, wanted bool) *RowError {
+		if header := t.ForeignHeader(); header > 0 && wanted {
+			return &RowError{Err: fmt.Errorf("the header on %s %d begins another table, which lacks a mapped column; "+
+				"split the input there, or set its rows aside with --rejects", t.place(), header)}
+		}
+		if others == nil {
+			return nil
+		}
+		return others(cells, wanted)
+	}
+}

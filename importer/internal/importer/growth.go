@@ -1,6 +1,8 @@
 package importer
 
-import "example.com/ledger/internal/dictfile"
+import (
+	"example.com/ledger/internal/dictfile"
+)
 
 // growthInterval is the number of records between two calls of watchGrowth.
 const growthInterval = dictfile.GrowthFirst
@@ -25,6 +27,18 @@ func (im *importer) reviewGrowth() {
 		}
 		if total := im.dict.Len(f.Name); total >= milestone {
 			im.warnOfGrowth(f.Name, uint64(total), uint64(im.end)+im.stats.r.Records)
+		}
+		im.warnOfLookalike(f.Name)
+	}
+}
+
+// warnOfLookalike warns of the first new string of a field that may have become a second name by accident.
+func (im *importer) warnOfLookalike(field string) {
+	for code := im.texts[im.dict.OriginalName(field)] + 1; code <= im.dict.Len(field); code++ {
+		text, _ := im.dict.Text(field, uint64(code))
+		if warning := dictfile.LookalikeWarning(field, text); warning != "" {
+			im.o.Note("%s", warning)
+			return
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/wire"
 )
 
 // ErrOverlap means that a file that was never imported has rows that the stream has.
@@ -115,6 +116,10 @@ func (o *overlap) verdict(in *input, refuse bool) error {
 	im := o.im
 	if im.appendTime && im.dest != nil {
 		o.unread = errors.New("the stream replaces their times")
+	} else if o.unread != nil && o.rows == 0 && refuse && !im.o.DryRun && !errors.Is(o.unread, wire.ErrAccess) {
+		// A role that may only append can never check. Any other cause can be removed.
+		return fmt.Errorf("%s: cannot check whether the stream has some of its rows already, "+
+			"and --again appends them unchecked: %w", in.name, o.unread)
 	}
 	if o.unread != nil && !im.warned {
 		im.warned = true

@@ -125,6 +125,7 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 			r.vetSheet(t)
 			err = r.bindSheetTimes(t)
 		}
+		r.vetSections(t)
 		if len(t.folded) > 0 { // earlier releases left these fields 0
 			r.mapping += fmt.Sprintf(" folded=%q", t.folded)
 		}

@@ -55,6 +55,9 @@ type CSV struct {
 	first        int    // line of the first row with at least width cells, 0 before it
 	extra        int    // its cells beyond width
 
+	foreign  int // the line of the current section's header, if that lacks a needed column
+	lastWide int // the line of the last row with several cells
+
 	row     row
 	partial []byte // the lines of a row whose quote is still open
 	open    bool
@@ -135,8 +138,10 @@ func (c *CSV) advance(wait bool) error {
 			return err
 		}
 		if c.hasTime() && len(c.cells) == c.width {
+			c.lastWide = c.row.line
 			return c.checkExtra()
 		}
+		c.watchSections()
 		if skip, err := c.decoration(); err != nil {
 			return err
 		} else if skip {

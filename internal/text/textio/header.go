@@ -250,6 +250,7 @@ func (c *CSV) setColumns(header []string, time int) {
 // nextHeader handles a header after the first row.
 func (c *CSV) nextHeader() error {
 	m, cells := c.o.Match(c.cells), c.cells[:filled(c.cells)]
+	c.foreign = 0
 	switch {
 	case c.header == nil && m.InOrder:
 		return nil
@@ -272,3 +273,33 @@ func (c *CSV) nextHeader() error {
 }
 
 func sameName(a, b string) bool { return a == b || FoldName(a) == FoldName(b) }
+
+// ForeignHeader returns the line of the header above the last row, if that header lacks a needed column, or 0. The
+// row may have the right number of cells, but they mean something else.
+func (c *CSV) ForeignHeader() int { return c.foreign }
+
+// watchSections notices the header of another table. It has no numbers, and either shares names with the first
+// header, or follows a title or an empty row. nextHeader then decides whether it has all needed columns.
+func (c *CSV) watchSections() {
+	names := 0
+	numeric := false
+	for _, cell := range c.cells {
+		if cell = strings.TrimLeft(cell, " +-($"); cell != "" {
+			names++
+			numeric = numeric || hasDigit(cell[:1])
+		}
+	}
+	if names < 2 {
+		return
+	}
+	separated := c.row.line > c.lastWide+1
+	afterRecords := c.lastWide > 0 // a row of units may follow the first header
+	c.lastWide = c.row.line
+	if numeric || c.hasTime() {
+		return
+	}
+	known := c.o.Match(c.cells).Known
+	if known >= 2 || afterRecords && names*2 > c.least && (separated || known == 1) {
+		c.foreign = c.row.line
+	}
+}

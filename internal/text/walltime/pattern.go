@@ -63,7 +63,10 @@ func (p pattern) read(text string) (wall, error) {
 	c := cursor{s: text}
 	f := fields{year: -1, month: -1, day: -1, half: -1}
 	for i, s := range p {
-		if err := p.checkDigits(i, c); err != nil {
+		err := p.checkDigits(i, c)
+		if err != nil && p.lacksHourZero(i, c) {
+			c.s = "0" + c.s
+		} else if err != nil {
 			return w, fmt.Errorf("%s %w", quote(text), err)
 		}
 		if s.directive == 0 {
@@ -125,6 +128,23 @@ func (p pattern) checkDigits(i int, c cursor) error {
 		return fmt.Errorf("%w: restore it, or give the digits of the fraction, as in %%2f", ErrLeadingZero)
 	}
 	return nil
+}
+
+// lacksHourZero reports whether a number that checkDigits has refused is a time before 10:00 as an integer.
+func (p pattern) lacksHourZero(i int, c cursor) bool {
+	if p[i].directive != 'H' && p[i].directive != 'I' || c.s[0] == '0' {
+		return false
+	}
+	if p.checkDigits(i, cursor{s: "0" + c.s}) != nil {
+		return false
+	}
+	for k := i; p.numeric(k); k++ {
+		if p[k].directive == 'f' && p[k].digits == 0 {
+			// The length proves nothing, so the first digits must be no hour, and the fraction a usual one.
+			return c.s[:2] > "23" && p.checkDigits(i, cursor{s: "1" + c.s}) == nil
+		}
+	}
+	return true
 }
 
 func notOfPattern(text string) error {
