@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
@@ -84,7 +85,8 @@ func (t *tiering) startWorker(e *engine, l *listed, term uint64) tierWorker {
 	case term == 0:
 		running.Go(func() {
 			pause(ctx, every) // a node that is about to lead sends no request
-			j.repeat(ctx, checkTurns*every, func() error { return j.check(ctx) })
+			turn := followerTurn{j: j, idle: checkTurns}
+			j.repeat(ctx, every, func() error { return turn.run(ctx) })
 		})
 	default:
 		turn := leaderTurn{j: j, keepDays: schedule.KeepDays, begun: make(chan struct{})}
@@ -127,6 +129,27 @@ func (j *tierJob) repeat(ctx context.Context, every time.Duration, f func() erro
 	}
 }
 
+// A followerTurn reads the bucket from time to time, and when the log shows that it has changed. That keeps this
+// node's catalogue of the bucket up to date.
+type followerTurn struct {
+	j       *tierJob
+	checked state.Tier // at the last check that succeeded
+	idle    int        // turns since then
+}
+
+func (t *followerTurn) run(ctx context.Context) error {
+	l := t.j.e.catalog.find(t.j.l.name)
+	t.idle++
+	if l == nil || l.tier == t.checked && t.idle < checkTurns {
+		return nil
+	}
+	if err := t.j.check(ctx); err != nil {
+		return err
+	}
+	t.checked, t.idle = l.tier, 0
+	return nil
+}
+
 // A leaderTurn uploads, drops what the bucket has, and expires.
 type leaderTurn struct {
 	j        *tierJob
@@ -136,6 +159,7 @@ type leaderTurn struct {
 	published *listed // the settings of the last upload that succeeded
 	idle      int     // turns since the last request
 	expired   time.Time
+	backlog   uint64 // the end of the segments that the last expiry missed because they were not uploaded, or 0
 }
 
 func (t *leaderTurn) run(ctx context.Context) (err error) {
@@ -170,13 +194,32 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 	if !l.policy.IsZero() {
 		_, err = j.e.retainOne(ctx, l, l.policy, false)
 	}
-	if t.keepDays > 0 && time.Since(t.expired) > expireEvery {
-		if _, err := j.expire(ctx, t.keepDays); err != nil {
-			return err
-		}
-		t.expired = time.Now()
+	return errors.Join(err, t.expire(ctx))
+}
+
+// expire runs once a day. If sealed segments were then still waiting for a quorum, it runs again after their upload.
+func (t *leaderTurn) expire(ctx context.Context) error {
+	if t.keepDays == 0 {
+		return nil
 	}
-	return err
+	j := t.j
+	uploaded := j.target().Uploaded
+	daily := time.Since(t.expired) > expireEvery
+	if !daily && (t.backlog == 0 || uploaded < t.backlog) {
+		return nil
+	}
+	sealed, err := j.e.store.SealedEnd(j.l.number)
+	if err != nil {
+		return err
+	}
+	if _, err := j.expire(ctx, t.keepDays); err != nil {
+		return err
+	}
+	t.expired, t.backlog = time.Now(), 0
+	if daily && uploaded < sealed {
+		t.backlog = sealed
+	}
+	return nil
 }
 
 // shipTail uploads the records that are not sealed yet. Without new ones, a manifest takes the small files that

@@ -127,7 +127,8 @@ func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 		times = s.hull()
 	}
 	first, last := int64(order(times.lo, true)), int64(order(times.hi, true))
-	for p, err := range q.v.PartsAt(stream.Seq(from), stream.Seq(to), first, last, &e.listed) {
+	wanted := func(p stream.Part) bool { return w.enter(new(partOf(p))) }
+	for p, err := range streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to), first, last, &e.listed, wanted) {
 		if err != nil {
 			if err := e.miss(within(err, from, to)); err != nil {
 				return err

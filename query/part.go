@@ -3,10 +3,13 @@ package query
 import (
 	"errors"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
+
+var streamAPI = stream.Internal(access.Key{})
 
 // A part is a run of records in one segment, and what is known of it without
 // reading a value.
@@ -18,9 +21,10 @@ type part struct {
 }
 
 // parts appends the parts of a snapshot that hold records of [from, to) to dst,
-// in order. A range that is not there is a part with an error.
+// in order. A range that is not there is a part with an error. Tiered parts come from the catalogue,
+// so their headers and bounds may rule them out, but only Acquire shows that they still exist.
 func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
-	for p, err := range v.Parts(stream.Seq(from), stream.Seq(to)) {
+	for p, err := range streamAPI.Outline(v, stream.Seq(from), stream.Seq(to)) {
 		if err != nil {
 			dst = append(dst, part{err: within(err, from, to)})
 			continue

@@ -76,7 +76,7 @@ func timesOf(all []*stream.Snapshot) (lo, hi int64, err error) {
 		if err != nil {
 			return lo, hi, err
 		}
-		tiered, err := v.TieredSegments()
+		tiered, err := streamAPI.TieredTotals(v)
 		if err != nil {
 			return lo, hi, err
 		}
@@ -85,7 +85,8 @@ func timesOf(all []*stream.Snapshot) (lo, hi int64, err error) {
 			return lo, hi, err
 		}
 		segments = append(segments, stream.SegmentInfo{Count: base.Records, MinTime: base.MinTime, MaxTime: base.MaxTime})
-		for _, s := range append(segments, tiered...) {
+		cold := stream.SegmentInfo{Count: tiered.Records, MinTime: tiered.MinTime, MaxTime: tiered.MaxTime}
+		for _, s := range append(segments, cold) {
 			if s.Count > 0 {
 				lo, hi = min(lo, s.MinTime), max(hi, s.MaxTime)
 			}

@@ -263,6 +263,16 @@ func (f *File) findFooter() (*Footer, error) {
 // reading the column will say why. The first call reads the footer and checks
 // its CRC; it doesn't map the file.
 func (f *File) Bounds(field int) (min, max int64, ok bool) {
+	if f.footer.Load() == nil {
+		if lo, hi, listed := f.listedBounds(field); listed {
+			return lo, hi, true
+		}
+	}
+	return f.footerBounds(field)
+}
+
+// footerBounds is Bounds by the file itself.
+func (f *File) footerBounds(field int) (min, max int64, ok bool) {
 	if f.h.Layout() == Rows {
 		return f.h.MinTime, f.h.MaxTime, field == TimeField && !f.h.Legacy
 	}

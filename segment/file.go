@@ -42,6 +42,9 @@ type File struct {
 
 	footer atomic.Pointer[Footer]
 
+	listing  listing // has the bounds of a file from OpenListed; otherwise nil
+	listedAt int
+
 	mu   sync.Mutex // guards making and ending the mapping
 	kept bool       // the mapping's own reference is counted in refs
 	slot int        // in the list of mappings

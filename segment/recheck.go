@@ -11,7 +11,8 @@ import (
 // that is touched through it is checked again, from a mapping of its own. Evict
 // that one when it isn't needed any more.
 func (f *File) Unchecked() *File {
-	return &File{fsys: f.fsys, path: f.path, s: f.s, h: f.h, raw: f.raw, size: f.size, torn: f.torn}
+	return &File{fsys: f.fsys, path: f.path, s: f.s, h: f.h, raw: f.raw, size: f.size, torn: f.torn,
+		listing: f.listing, listedAt: f.listedAt}
 }
 
 // CheckCut returns an error if a file that is acquired has lost its end to others since

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -63,7 +64,7 @@ type piece struct {
 func spanOf(ctx context.Context, n *stream.Snapshot, f *query.Filter,
 	from, to stream.Seq) (first, end stream.Seq, err error) {
 	var all []piece
-	for p, err := range n.Parts(from, to) {
+	for p, err := range stream.Internal(access.Key{}).Outline(n, from, to) {
 		var gone *stream.DroppedError
 		if errors.As(err, &gone) {
 			all = append(all, piece{stream.Part{First: max(from, gone.From), End: min(to, gone.To)}, true})
@@ -101,6 +102,9 @@ func (p piece) span(ctx context.Context, f *query.Filter) (first, end stream.Seq
 		return 0, 0, context.Cause(ctx)
 	}
 	g, err := p.Acquire()
+	if errors.Is(err, stream.ErrDropped) {
+		return p.First, p.End, nil
+	}
 	if err != nil {
 		return 0, 0, err
 	}

@@ -4,12 +4,15 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
+	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/wait"
@@ -27,6 +30,8 @@ type outage struct {
 	*site
 	silent atomic.Bool
 	asked  atomic.Int32 // requests that got no response
+
+	catalogue string // the path of that of the bucket
 }
 
 func newOutage(t *testing.T) *outage {
@@ -59,6 +64,7 @@ func newOutage(t *testing.T) *outage {
 		t.Fatalf("dropped %v: %v", dropped, err)
 	}
 	check(t, s.Close())
+	o.catalogue = filepath.Join(dir, metafile.Tier, catalogue.ArchiveFile)
 	o.silent.Store(true)
 	o.site = startSite(t, root, false)
 	return o
@@ -89,7 +95,9 @@ var bucketCalls = map[string]func(context.Context, *store.Stream) error{
 
 func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
 	t.Parallel()
-	old := newOutage(t).store("old")
+	o := newOutage(t)
+	check(t, os.Remove(o.catalogue)) // with it, describe needs no bucket
+	old := o.store("old")
 	var all sync.WaitGroup
 	for name, call := range bucketCalls {
 		all.Go(func() {
@@ -99,6 +107,19 @@ func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+func TestLocalWorkDoesNotWaitForABucket(t *testing.T) {
+	t.Parallel()
+	old := newOutage(t).store("old")
+	all, err := old.Describe(bounded(t))
+	check(t, err)
+	if d := all[0]; d.TierError != "" || d.TieredRecords != 3 || d.TieredBytes == 0 {
+		t.Errorf("%+v", d)
+	}
+	for _, err := range old.Scan(bounded(t), store.ScanRequest{Since: &all[0].Stats.MaxTime}) {
+		check(t, err)
+	}
 }
 
 func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -55,7 +56,7 @@ func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stre
 		return from, to
 	}
 	n := 0
-	for part, err := range snap.Parts(from, to) {
+	for part, err := range stream.Internal(access.Key{}).Outline(snap, from, to) {
 		if n++; err == nil && n >= windowSegments {
 			return from, part.End
 		}

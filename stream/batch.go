@@ -136,7 +136,9 @@ func (p Part) each(yield func(Batch, error) bool) bool {
 // They are assumed to be out of range if the next readable segment starts before from.
 func (snap *Snapshot) TimeRange(from, to int64) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		for p, err := range snap.Parts(snap.Oldest(), snap.End()) {
+		inRange := func(p Part) bool { return p.file.Header().MinTime < to }
+		filter := partFilter{first: from, last: to, catalogue: true, wanted: inRange}
+		for p, err := range snap.partsBy(snap.Oldest(), snap.End(), filter) {
 			if gap, ok := errors.AsType[*DroppedError](err); ok {
 				if gap.Is(ErrTiered) && !snap.startsBefore(gap.To, from) && !yield(Batch{}, err) {
 					return

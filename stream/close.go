@@ -51,6 +51,9 @@ func (s *Stream) Close() error {
 		s.mu.Unlock()
 	}
 	s.wake.all()
+	if err == nil {
+		s.updateCatalogue()
+	}
 	s.closeFiles()
 	disk.Unpin(s.fsys)
 	return errors.Join(err, s.lock.Close())

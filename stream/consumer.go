@@ -457,15 +457,12 @@ func (snap *Snapshot) consumers(fsys disk.FS, dir string, id [16]byte) ([]Consum
 		return nil, err
 	}
 	if st.FilesErr == nil { // otherwise the bucket may be unreachable
-		cold, err := snap.TieredSegments()
+		cold, err := snap.tieredTotals()
 		if err != nil {
 			return nil, err
 		}
-		for _, g := range cold {
-			if st.Records == 0 || g.MaxTime > st.MaxTime {
-				st.MaxTime = g.MaxTime
-			}
-			st.Records += g.Count
+		if cold.Records > 0 && (st.Records == 0 || cold.MaxTime > st.MaxTime) {
+			st.MaxTime = cold.MaxTime
 		}
 	}
 	return st.consumersOf(snap, fsys, dir, id)

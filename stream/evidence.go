@@ -223,5 +223,9 @@ func (internalAPI) CheckPart(ctx context.Context, p Part) error {
 	if p.file == nil {
 		return nil
 	}
-	return p.n.remote.current(p.file).Check(ctx)
+	f := p.n.remote.current(p.file)
+	if err := f.Check(ctx); err != nil {
+		return err
+	}
+	return p.checkCatalogues(f)
 }

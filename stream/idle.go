@@ -13,6 +13,7 @@ func (s *Stream) awaitIdle() {
 	}
 	s.mu.Unlock()
 	s.deleteObsoleteOrReport()
+	s.updateCatalogue()
 	s.events.awaitDelivered()
 }
 

@@ -201,6 +201,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	go s.deleteObsoleteFiles()
 	s.ticks.done.Go(s.retainPeriodically)
 	s.ticks.done.Go(s.compactInBackground)
+	s.ticks.done.Go(s.catalogueInBackground)
 	s.mu.Lock()
 	s.startTicksLocked()
 	s.kickMaker()
@@ -272,6 +273,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 		s.closeFiles()
 		return nil, err
 	}
+	s.cataloguer.resume(v.catalogue, s.versions.files())
 	s.takeUpTime()
 	s.saveSchemas(s.info.Versions())
 	return s, nil
@@ -303,6 +305,7 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}
 	s.compactor.sealed = make(chan struct{}, 1)
+	s.cataloguer.due = make(chan struct{}, 1)
 	s.events.log, s.events.hook = log, o.OnEvent
 	s.versions.leaked = func() { s.emit(Event{Kind: EventLeaked}) }
 	s.room, s.idle = sync.NewCond(&s.mu), sync.NewCond(&s.mu)

@@ -306,10 +306,9 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	if disk.FromSystem(d.dropsErr) { // it may say that earlier records are in a bucket
 		n.start = new(uint64)
 	}
-	kept := make(map[*segment.File]bool)
+	n.files = make([]sealed, 0, len(d.files))
 	for _, f := range d.files {
 		n.files = append(n.files, newSealed(f, 0))
-		kept[f] = true
 	}
 	for i, l := range p.Live {
 		// Without drops.json an older journal may still have what retention dropped.
@@ -342,7 +341,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	}
 	if old := r.versions.present.Load(); old != nil {
 		for _, f := range old.files {
-			if !kept[f.File] {
+			if i := locate(n.files, f.first); i == len(n.files) || n.files[i].File != f.File {
 				gone = append(gone, obsolete{free: func() { f.Evict() }})
 			}
 		}

@@ -52,6 +52,9 @@ type remoteHalf struct {
 	view   RemoteView
 	closed bool
 	moved  atomic.Pointer[movedFiles] // nil until a file has moved
+
+	catalogueRead sync.Once
+	catalogue     *catalogueView // nil if there is no usable one
 }
 
 // open returns the view, made at the first call.
@@ -125,6 +128,11 @@ func (snap *Snapshot) elsewhere(seq, upTo uint64) (p Part, at uint64, err error)
 	if err != nil {
 		return p, upTo, err
 	}
+	return snap.partIn(view, seq, upTo)
+}
+
+// partIn is elsewhere in one view.
+func (snap *Snapshot) partIn(view RemoteView, seq, upTo uint64) (p Part, at uint64, err error) {
 	f, next, err := view.Find(Seq(seq))
 	if err != nil {
 		return p, upTo, err
@@ -155,7 +163,7 @@ const (
 // explainAbsence narrows d to the records that view lacks for the same reason as seq, and returns their error.
 func explainAbsence(view RemoteView, d *DroppedError, seq Seq) (err error) {
 	var start Seq
-	if archive, ok := view.(ArchiveView); ok {
+	if archive, ok := view.(interface{ Start() (Seq, error) }); ok {
 		if start, err = archive.Start(); err != nil {
 			return err
 		}

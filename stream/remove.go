@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
@@ -129,7 +130,8 @@ func removeFolders(fsys disk.FS, dir string) (gone int, err error) {
 	if err := removeLocks(fsys, filepath.Join(dir, metafile.Consumers)); err != nil {
 		return 0, err
 	}
-	for _, folder := range []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence} {
+	folders := []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence, catalogue.Folder}
+	for _, folder := range folders {
 		was, err := removeFolder(fsys, filepath.Join(dir, folder))
 		if err != nil {
 			return gone, err

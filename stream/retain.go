@@ -138,6 +138,9 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 	if dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
+	if err := s.checkChosen(chosen); err != nil {
+		return nil, err
+	}
 	tiered := s.Info().Tier != ""
 	done, err := s.beginAction(DropAction(chosen, tiered))
 	if err != nil {
@@ -195,7 +198,7 @@ func (s *Stream) unheld(chosen []retention.Dropped) ([]retention.Dropped, []Cons
 
 // facts are what policies decide by. Under mu.
 func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
-	var segs []retention.Segment
+	segs := make([]retention.Segment, 0, len(s.versions.files()))
 	var total retention.Totals
 	for _, f := range s.versions.files() {
 		h := f.Header()

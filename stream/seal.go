@@ -74,6 +74,9 @@ func (s *Stream) sealSegments() {
 			continue
 		}
 		s.applyPolicyLocked()
+		if s.counts.seals%catalogueEvery == 0 {
+			s.cataloguer.wake()
+		}
 	}
 }
 

@@ -30,7 +30,7 @@ func (snap *Snapshot) Segments() ([]SegmentInfo, error) {
 	if err := snap.firstUnread(); err != nil {
 		return nil, err
 	}
-	var out []SegmentInfo
+	out := slices.Grow([]SegmentInfo(nil), len(snap.v.files)+len(snap.v.mems))
 	for _, f := range snap.v.files {
 		h := f.Header()
 		if h.First >= snap.end {

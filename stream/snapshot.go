@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
-	"math"
 	"math/bits"
 	"path/filepath"
 	"runtime"
@@ -322,6 +320,11 @@ func (p Part) acquireStored() (segment.Segment, error) {
 		w := Seq(p.n.v.stored.Width())
 		return segment.FromRows(p.n.v.stored, uint64(p.First), p.mem.rows[lo*w:hi*w]).Leased(&p.n.lease), nil
 	}
+	if p.unconfirmed() {
+		if err := p.confirm(); err != nil {
+			return segment.Segment{}, err
+		}
+	}
 	f, g, err := p.n.acquire(p.file)
 	if err != nil {
 		return segment.Segment{}, err
@@ -348,77 +351,6 @@ func (p Part) Skip() { p.n.stats.skipped.Add(1) }
 
 // Count counts the part as read, for Stats.
 func (p Part) Count() { p.n.stats.read.Add(1) }
-
-// Parts yields the segments that hold records of [from, to), in order, without
-// opening them. A range that is not there comes as a DroppedError, after which
-// the loop may go on, or as a CorruptError.
-func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
-	return snap.PartsAt(from, to, math.MinInt64, math.MaxInt64, nil)
-}
-
-// PartsAt is Parts without the files of the stream that have no ts from first to last. They are
-// counted in passed, unless it is nil, and for Stats as skipped.
-func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
-	return func(yield func(Part, error) bool) {
-		if snap.closed.Load() {
-			yield(Part{}, ErrClosed)
-			return
-		}
-		seq, end := uint64(from), min(uint64(to), snap.end)
-		hint := 0
-		for seq < end {
-			if b := snap.v.base; b.covers(seq) {
-				if !snap.baseParts(seq, min(end, b.Horizon), yield) {
-					return
-				}
-				seq = b.Horizon
-				continue
-			}
-			p, at := snap.find(seq, hint)
-			hint = p.index + 1
-			if at > seq { // nothing here holds seq
-				var err error
-				if p, at, err = snap.elsewhere(seq, min(at, end)); err != nil {
-					if !yield(Part{}, err) {
-						return
-					}
-					seq = at
-					continue
-				}
-			}
-			if p.file != nil && !p.far {
-				if n := without(snap.v.files[p.index:], end, first, last); n > 0 {
-					if passed != nil {
-						*passed += n
-					}
-					snap.stats.skipped.Add(int64(n))
-					hint = p.index + n
-					seq = snap.v.files[hint-1].end
-					continue
-				}
-			}
-			p.First, p.End = Seq(seq), min(p.End, Seq(end))
-			if !yield(p, nil) {
-				return
-			}
-			seq = uint64(p.End)
-		}
-	}
-}
-
-// without returns how many files have no ts from first to last, up to one that does, to a gap or
-// to record end.
-func without(files []sealed, end uint64, first, last int64) int {
-	next := files[0].first
-	for i := range files {
-		f := &files[i]
-		if f.first != next || f.first >= end || f.min <= last && f.max >= first {
-			return i
-		}
-		next = f.end
-	}
-	return len(files)
-}
 
 // find returns the part that holds seq, with at equal to seq, or the number
 // above seq where the next one begins. hint is the index of the file that a walk
@@ -486,8 +418,8 @@ func (snap *Snapshot) memEnd(k int) uint64 {
 // there nor known to be gone, and of small files that can't be read.
 func (snap *Snapshot) unreadable() error {
 	errs := snap.v.unread
-	for _, err := range snap.Parts(max(snap.First(), snap.Horizon()), snap.End()) {
-		if err != nil && !errors.Is(err, ErrDropped) {
+	for err := range snap.gaps(max(snap.First(), snap.Horizon()), snap.End()) {
+		if !errors.Is(err, ErrDropped) {
 			errs = append(errs[:len(errs):len(errs)], err)
 		}
 	}

@@ -108,6 +108,7 @@ type engine struct {
 	ticks         ticks
 	obsoleteFiles obsoleteFiles
 	compactor     compactor
+	cataloguer    cataloguer
 
 	page      disk.Mapping // the cursors page
 	pageMoves bool         // stores into it may need room on disk

@@ -127,11 +127,11 @@ func (s *Stream) confirmed(chosen, sure []retention.Dropped) []retention.Dropped
 	if tier == "" {
 		return chosen
 	}
-	return slices.DeleteFunc(slices.Clone(chosen), func(d retention.Dropped) bool {
-		return !slices.ContainsFunc(sure, func(c retention.Dropped) bool {
-			return c.First == d.First && c.End == d.End
-		})
-	})
+	ends := make(map[uint64]uint64, len(sure))
+	for _, d := range sure {
+		ends[d.First] = d.End
+	}
+	return slices.DeleteFunc(slices.Clone(chosen), func(d retention.Dropped) bool { return ends[d.First] != d.End })
 }
 
 // dropReason begins the reason of what retention drops.

@@ -85,6 +85,8 @@ type versions struct {
 	closed  atomic.Bool // no mapping is kept for a later snapshot
 	leaked  func()      // told of snapshots that nobody closed; nil: nobody is
 
+	bucketCatalogue atomic.Pointer[catalogueView] // of the last snapshot that needed it
+
 	mu      sync.Mutex
 	held    []*version // present and older ones with references, by number
 	waiting []obsolete

@@ -35,13 +35,21 @@ type stored struct {
 	here  uint64 // no more than end: what is known to have gone to the bucket of the settings
 }
 
-func (t *Tier) readStored() (s stored, err error) {
+// readDrops reads the stream's drops.json, which may be missing.
+func (t *Tier) readDrops() (metafile.Drops, error) {
 	path := filepath.Join(t.dir, metafile.DropsFile)
 	b, err := streamdir.Read(t.fsys, path, streamdir.SmallMax)
-	if err == nil {
-		s.drops, err = metafile.DecodeDrops(path, b)
+	if errors.Is(err, fs.ErrNotExist) {
+		return metafile.Drops{}, nil
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
+		return metafile.Drops{}, err
+	}
+	return metafile.DecodeDrops(path, b)
+}
+
+func (t *Tier) readStored() (s stored, err error) {
+	if s.drops, err = t.readDrops(); err != nil {
 		return s, err
 	}
 	state, err := readState(t.fsys, t.dir, t.id())

@@ -30,6 +30,7 @@ func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped)
 	if err := t.checkOwner(s, root); err != nil {
 		return nil, err
 	}
+	t.updateCatalogue(ctx)
 	v := &view{store: t.store, root: root}
 	there := make([]bool, len(chosen))
 	g, ctx := errgroup.WithContext(ctx)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,9 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -88,8 +92,9 @@ var errSuperseded = errors.New("the stream or its tier has changed")
 
 // current returns errSuperseded unless the directory still has w's stream and settings.
 func (w *Worker) current() error {
-	info, err := stream.ReadInfo(w.dir)
-	if errors.Is(err, stream.ErrNotFound) || err == nil && !w.Serves(info) {
+	now, err := streamdir.ReadIdentity(disk.OS(), w.dir)
+	own := streamdir.Identity{ID: metafile.FormatID(w.info.ID), Tier: w.info.Tier}
+	if errors.Is(err, fs.ErrNotExist) || err == nil && now != own {
 		return fmt.Errorf("ledger: tier of %s: %w", w.dir, errSuperseded)
 	}
 	return err

@@ -7,6 +7,8 @@ import (
 	"math"
 	"sync"
 
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -49,8 +51,8 @@ func (r *Remote) View(need stream.Seq) (stream.RemoteView, error) { return r.Vie
 
 // ViewContext is View for one request. Its waits, and those of the view, also end with ctx.
 func (r *Remote) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
-	m, err := readStreamFile(r.dir)
-	key := m.ID + string(m.Tier)
+	m, err := streamdir.ReadIdentity(disk.OS(), r.dir)
+	key := m.ID + m.Tier
 	reader, closed := r.readerOf(key)
 	switch {
 	case closed:

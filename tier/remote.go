@@ -91,6 +91,7 @@ func (r *Reader) refresh(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.t.noteExpiry(ctx, root)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.at = time.Now(); r.view == nil || r.view.root.Number != root.Number {

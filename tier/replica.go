@@ -173,6 +173,9 @@ func (r *replica) Check(ctx context.Context, target tierapi.Target) error {
 	case root != nil && target.Uploaded > 0:
 		err = t.checkOwner(State{}, root)
 	}
+	if err == nil || errors.Is(err, ErrFenced) {
+		t.updateCatalogue(ctx)
+	}
 	return t.failed("check", err)
 }
 

@@ -66,12 +66,8 @@ func (s Settings) String() string {
 // OpenStream returns the Tier of a stream by its own settings. o's Bandwidth of 0 is theirs.
 // Errors: ErrNotTiered, bucket.ErrSettings.
 func OpenStream(dir string, o Options) (*Tier, Settings, error) {
-	r, err := stream.OpenReader(dir)
+	info, err := stream.ReadInfo(dir)
 	if err != nil {
-		return nil, Settings{}, err
-	}
-	info := r.Info()
-	if err := r.Close(); err != nil {
 		return nil, Settings{}, err
 	}
 	return openWith(dir, info, o)

@@ -84,6 +84,8 @@ type Tier struct {
 	tail    shipper
 	proving sync.Mutex // one file at a time is read to be stored
 
+	cataloguing sync.Mutex // one update of the catalogue at a time
+
 	work     sync.Mutex // one upload, expiry or adoption at a time
 	compared bool       // under work: the local segments are those of the bucket
 	noTail   bool       // under work: no piece followed the root when that was last looked up
@@ -95,18 +97,16 @@ type Tier struct {
 
 // Open returns the Tier of the stream in dir. It sends no request.
 func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
-	r, err := stream.OpenReader(dir)
+	info, err := stream.ReadInfo(dir)
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
 	if o.entriesMax == 0 {
 		o.entriesMax = openMax
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	info := r.Info()
 	if info.Durability == stream.Replicated && o.Owner == "" {
 		o.Owner = streamdir.ClusterOf(disk.OS(), dir)
 	}

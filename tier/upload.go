@@ -57,6 +57,9 @@ func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err
 			_, err = t.refresh(ctx)
 		}
 	}
+	if err == nil && report.Roots == 0 || errors.Is(err, ErrFenced) {
+		t.updateCatalogue(ctx)
+	}
 	return err
 }
 
@@ -229,6 +232,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 	}
 	t.see(next)
 	t.noteUploaded(next)
+	t.updateCatalogue(ctx)
 	return nil
 }
 
@@ -244,11 +248,15 @@ func (t *Tier) compare(ctx context.Context, base *Root, snap *stream.Snapshot) e
 		return nil
 	}
 	v := &view{store: t.store, root: base}
+	catalogued := t.cataloguedIn(base)
 	for p, err := range snap.Parts(snap.First(), min(snap.End(), stream.Seq(base.End))) {
 		if err != nil {
 			continue // dropped; a damaged one isn't compared, and not dropped either
 		}
 		h, sealed := p.Header()
+		if sealed && catalogued(h) {
+			continue
+		}
 		if _, err := t.fsys.Stat(segmentPath(t.dir, uint64(p.First))); !sealed && err == nil {
 			continue // a journal has what is damaged in this file: the next writer seals it again
 		}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
@@ -60,15 +61,15 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 			addTiered(&d, r.From, uint64(r.To-r.From))
 		}
 	}
-	for _, g := range found.segments {
+	if g := found.totals; g.Segments > 0 {
 		if s := &d.Stats; s.Records == 0 {
 			s.MinTime, s.MaxTime = g.MinTime, g.MaxTime
 		} else {
 			s.MinTime, s.MaxTime = min(s.MinTime, g.MinTime), max(s.MaxTime, g.MaxTime)
 		}
-		d.Stats.Segments++
+		d.Stats.Segments += int(g.Segments)
 		d.TieredBytes += g.Bytes
-		addTiered(&d, g.First, g.Count)
+		addTiered(&d, stream.Seq(g.First), g.Records)
 	}
 	return d, ctx.Err()
 }
@@ -106,7 +107,7 @@ func addTiered(d *store.Description, first stream.Seq, records uint64) {
 // missingPrefix reports records before the first segment that were never dropped.
 func missingPrefix(snap *stream.Snapshot) error {
 	view := report.View{Snapshots: partition.Snapshot{snap}}
-	for _, err := range snap.Parts(view.Start(0), snap.First()) {
+	for _, err := range streams.Outline(snap, view.Start(0), snap.First()) {
 		if errors.Is(err, stream.ErrCorrupt) {
 			return err
 		}
@@ -114,15 +115,15 @@ func missingPrefix(snap *stream.Snapshot) error {
 	return nil
 }
 
-// bucketFacts are the parts of a description that need the bucket.
+// bucketFacts are the parts of a description that need the bucket or its catalogue.
 type bucketFacts struct {
-	segments  []stream.SegmentInfo
+	totals    catalogue.Totals
 	consumers []stream.ConsumerInfo // with lag times that include tiered records
 }
 
-// readBucket asks the bucket, and closes the snapshot.
+// readBucket reads the catalogue, or else asks the bucket, and closes the snapshot.
 func readBucket(v View, snap *stream.Snapshot) (found bucketFacts, err error) {
-	if found.segments, err = snap.TieredSegments(); err == nil {
+	if found.totals, err = streams.TieredTotals(snap); err == nil {
 		found.consumers, _ = v.Consumers() // Stats.ConsumersErr reports unreadable ones
 	}
 	return found, errors.Join(err, snap.Close())

@@ -189,6 +189,9 @@ func (s storedDays) HasBefore(day fix.Day) (bool, error) {
 		return true, nil
 	}
 	before := span{math.MinInt64, s.timeOf(day.Start()) - 1, true}
+	if before.meets(s.im.removed.oldestTiered) { // the scan would fetch a segment from the bucket
+		return true, nil
+	}
 	return s.im.holdsAny(s.ctx, extent{span: before, mixed: true})
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -24,7 +25,7 @@ func newKnown(k *keys, r *stream.Reader) (*known, error) {
 		return nil, err
 	}
 	w := &known{keys: k, snap: snap, lo: 1}
-	for p, err := range snap.Parts(0, snap.End()) {
+	for p, err := range stream.Internal(access.Key{}).Outline(snap, 0, snap.End()) {
 		var dropped *stream.DroppedError
 		switch {
 		case errors.As(err, &dropped):
@@ -68,7 +69,7 @@ func (k *known) load(ts int64) error {
 		} else if sealed && h.MaxTime < ts {
 			k.lo = max(k.lo, h.MaxTime+1)
 		} else {
-			if err := k.read(p); err != nil {
+			if err := k.read(p); err != nil && !errors.Is(err, stream.ErrDropped) {
 				return err
 			}
 			continue

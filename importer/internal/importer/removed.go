@@ -23,6 +23,8 @@ type removals struct {
 	dropped   span // by retention, or lost
 	// unbounded means that compaction has removed the newest record, so that later times are in doubt too.
 	unbounded bool
+
+	oldestTiered span // the earliest time of each partition that has records in a bucket
 }
 
 // findRemovals sets im.removed. A pass may run at any time, so only a call after the comparison is conclusive.
@@ -48,6 +50,9 @@ func (r *removals) add(ctx context.Context, part *store.Stream) error {
 		return err
 	}
 	stats := all[0].Stats
+	if all[0].TieredRecords > 0 && all[0].TierError == "" {
+		r.oldestTiered.add(stats.MinTime)
+	}
 	if stats.Dropped > stats.Base.Removed() {
 		r.dropped.add(math.MinInt64)
 		r.dropped.add(stats.MinTime)

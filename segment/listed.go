@@ -1,0 +1,57 @@
+package segment
+
+import (
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/schema"
+)
+
+// A listing describes files that have not been opened. A group of a stream's catalogue is one.
+type listing interface {
+	Header(i int) [HeaderSize]byte
+	Size(i int) int64
+	Bounds(i, field int) (lo, hi int64, ok bool)
+}
+
+// OpenListed is OpenIn for file i of a listing, and reads nothing. schemas are the stream's stored ones, by tag.
+// Mapping the file fails unless it has the listed header and size.
+func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
+	i int) (*File, error) {
+	f := &File{fsys: fsys, path: path, raw: l.Header(i), size: l.Size(i), listing: l, listedAt: i}
+	var err error
+	if f.h, err = DecodeHeader(f.raw[:]); err != nil {
+		return nil, in(path, 0, 0, err)
+	}
+	s := schemas[f.h.Tag]
+	if s == nil {
+		return nil, in(path, 0, 0, corrupt(offTag, "tag", "%08x: of another stream, or of another schema", f.h.Tag))
+	}
+	return f.withSchema(s, f.h.Tag)
+}
+
+// Listed reports whether f came from OpenListed.
+func (internalAPI) Listed(f *File) bool { return f.listing != nil }
+
+// AsListed reports whether the file actual has the header and the bounds that the listing of f gives.
+func (internalAPI) AsListed(f, actual *File) bool {
+	if f.h != actual.h {
+		return false
+	}
+	for field := range f.s.NumFields() {
+		lo, hi, listed := f.listedBounds(field)
+		if !listed {
+			continue
+		}
+		least, most, ok := actual.footerBounds(field)
+		if !ok || lo != least || hi != most {
+			return false
+		}
+	}
+	return true
+}
+
+func (f *File) listedBounds(field int) (lo, hi int64, ok bool) {
+	if f.listing == nil || field == TimeField {
+		return 0, 0, false
+	}
+	return f.listing.Bounds(f.listedAt, field)
+}

@@ -1,0 +1,226 @@
+package stream
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"math"
+	"path/filepath"
+	"slices"
+	"sort"
+	"sync"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// The catalogue of local segments saves opening each of them. An entry is used only while its file has the size,
+// inode and modification time that it had, so a writer that knows no catalogue cannot make it wrong. The newest
+// segment, which decides the next sequence number, and segments that are to be deleted are always opened.
+
+var segmentAPI = segment.Internal(access.Key{})
+
+// A localCatalogue is the catalogue as one scan of the directory has read it.
+type localCatalogue struct {
+	groups  []*catalogue.Group
+	schemas map[uint32]*schema.Schema
+}
+
+func readCatalogue(fsys disk.FS, info Info) *localCatalogue {
+	return &localCatalogue{
+		groups:  catalogue.ReadGroups(fsys, filepath.Join(info.Dir, catalogue.Folder), info.ID),
+		schemas: schemasByTag(info.Versions(), info.ID),
+	}
+}
+
+func schemasByTag(h *schema.History, id [16]byte) map[uint32]*schema.Schema {
+	schemas := make(map[uint32]*schema.Schema, h.Len())
+	for n := 1; n <= h.Len(); n++ {
+		s := h.Version(n).Stored
+		schemas[s.Tag(id)] = s
+	}
+	return schemas
+}
+
+// open returns the segment at path, which begins at first, or nil unless c describes that very file. c may be nil.
+func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk.Entry) *segment.File {
+	if c == nil {
+		return nil
+	}
+	after := sort.Search(len(c.groups), func(k int) bool { return c.groups[k].First(0) > first })
+	if after == 0 {
+		return nil
+	}
+	g := c.groups[after-1]
+	i := g.Find(first)
+	if i == g.Len() || g.First(i) != first {
+		return nil
+	}
+	if file.ID == 0 { // a writer lists only names
+		file, _ = fsys.Stat(path) // opening the file reports the error
+	}
+	if file.ID == 0 || file.ID != g.FileID(i) || file.Size != g.Size(i) {
+		return nil
+	}
+	f, _ := segmentAPI.OpenListed(fsys, path, c.schemas, g, i) // likewise
+	return f
+}
+
+// current returns the ranges of the groups that have described all the files within them.
+func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
+	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
+	for _, g := range c.groups {
+		r := journal.Range{From: g.First(0), To: g.End(g.Len() - 1)}
+		if within := filesIn(files, r); len(within) > 0 && !slices.ContainsFunc(within, opened) {
+			ranges = append(ranges, r)
+		}
+	}
+	return ranges
+}
+
+// filesIn returns the files that begin in r.
+func filesIn(files []sealed, r journal.Range) []sealed {
+	from := sort.Search(len(files), func(i int) bool { return files[i].first >= r.From })
+	to := sort.Search(len(files), func(i int) bool { return files[i].first >= r.To })
+	return files[from:max(from, to)]
+}
+
+// A cataloguer keeps the catalogue of an open stream up to date, apart from the sealer: appends never wait for it.
+type cataloguer struct {
+	due chan struct{} // holds one: there may be work
+
+	mu      sync.Mutex
+	groups  []journal.Range // of the usable groups, in order
+	unswept bool            // the folder may have other groups
+}
+
+// resume takes over what the scan of Open has found. found may be nil.
+func (c *cataloguer) resume(found *localCatalogue, files []sealed) {
+	if found != nil {
+		c.groups = found.current(files)
+		c.unswept = true
+	}
+	c.wake()
+}
+
+func (c *cataloguer) wake() {
+	select {
+	case c.due <- struct{}{}:
+	default:
+	}
+}
+
+// catalogueEvery is the number of seals after which the cataloguer looks for work.
+const catalogueEvery = 16
+
+// catalogueInBackground runs until the stream is closed. Close does the rest, so short commands keep a catalogue too.
+func (s *Stream) catalogueInBackground() {
+	for {
+		select {
+		case <-s.ticks.stop:
+			return
+		case <-s.cataloguer.due:
+			s.updateCatalogue()
+		}
+	}
+}
+
+// updateCatalogue writes the groups that are missing, and removes those whose segments are gone. A failure costs only
+// time, and the next call tries again.
+func (s *Stream) updateCatalogue() {
+	c := &s.cataloguer
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	files := s.versions.files()
+	before := len(c.groups)
+	c.groups = slices.DeleteFunc(c.groups, func(r journal.Range) bool { return len(filesIn(files, r)) == 0 })
+	if c.unswept || len(c.groups) < before {
+		var keep []uint64
+		for _, r := range c.groups {
+			keep = append(keep, r.From)
+		}
+		catalogue.Sweep(s.fsys, filepath.Join(s.dir, catalogue.Folder), keep)
+		c.unswept = false
+	}
+	for _, group := range missingGroups(files, c.groups) {
+		if s.writeGroup(group) != nil {
+			break
+		}
+		c.groups = append(c.groups, journal.Range{From: group[0].first, To: group[len(group)-1].end})
+	}
+	slices.SortFunc(c.groups, func(a, b journal.Range) int { return cmp.Compare(a.From, b.From) })
+}
+
+// missingGroups divides the files outside the existing groups into new ones. The newest files wait until they fill a
+// group and another file follows.
+func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed) {
+	at := uint64(0)
+	for _, r := range existing {
+		between := filesIn(files, journal.Range{From: at, To: r.From})
+		groups = slices.AppendSeq(groups, slices.Chunk(between, catalogue.GroupMax))
+		at = r.To
+	}
+	newest := filesIn(files, journal.Range{From: at, To: math.MaxUint64})
+	for len(newest) > catalogue.GroupMax {
+		groups = append(groups, newest[:catalogue.GroupMax])
+		newest = newest[catalogue.GroupMax:]
+	}
+	return groups
+}
+
+// writeGroup describes the files as they are on the disk now.
+func (s *Stream) writeGroup(files []sealed) error {
+	entries := make([]catalogue.Entry, len(files))
+	for i, f := range files {
+		entries[i].Header = f.Header()     // without a FileID, this matches no file
+		stat, err := s.fsys.Stat(f.Path()) // first, so that a file that is replaced meanwhile does not match
+		if err != nil {
+			continue
+		}
+		if stat.ID == 0 {
+			return errors.ErrUnsupported
+		}
+		if now, err := s.reopen(f.File); err == nil {
+			entries[i] = catalogue.Describe(now)
+			entries[i].FileID = stat.ID
+		}
+	}
+	_, err := catalogue.WriteGroup(s.fsys, filepath.Join(s.dir, catalogue.Folder), s.id, entries)
+	return err
+}
+
+// reopen reads the header of f from its file, which must be the same.
+func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
+	now, err := openSegment(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
+	if err == nil && now.Header() != f.Header() {
+		return nil, notAsListed(filepath.Join(s.dir, catalogue.Folder), f.Header())
+	}
+	return now, err
+}
+
+// checkChosen makes sure that no segment is dropped because of what the catalogue says.
+func (s *Stream) checkChosen(chosen []retention.Dropped) error {
+	files := s.versions.files()
+	for _, d := range chosen {
+		for _, f := range filesIn(files, journal.Range{From: d.First, To: d.End}) {
+			if !segmentAPI.Listed(f.File) {
+				continue
+			}
+			if _, err := s.reopen(f.File); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// notAsListed is the error of the catalogue at path, which misdescribes a segment.
+func notAsListed(path string, h segment.Header) error {
+	return &CorruptError{Path: path, Offset: -1, From: h.First, To: h.End(),
+		Detail: "the catalogue does not match the segment; delete the catalogue, and it is rebuilt"}
+}

@@ -1,0 +1,163 @@
+package stream
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"reflect"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/segment"
+)
+
+// list reads drops.json and opens the segments by their headers.
+func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
+	d.drops, d.dropsErr = readDrops(fsys, d.info.Dir, d.info.ID)
+	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, errForeign)) {
+		return d.dropsErr
+	}
+	entries := d.names
+	if !d.alone {
+		if entries, err = fsys.ReadDir(d.info.Dir); err != nil {
+			return err
+		}
+	}
+	d.files, d.bad, d.obsolete, d.tmps, d.returned = nil, nil, nil, nil, nil
+	d.open = make(openFiles, len(entries))
+	names := make([]disk.Entry, 0, len(entries)) // of segments
+	for _, e := range entries {
+		if e.Dir && e.Name == catalogue.Folder && len(known) == 0 {
+			d.catalogue = readCatalogue(fsys, d.info)
+		}
+		if !e.Regular {
+			continue
+		}
+		if streamdir.OwnsTemp(e.Name) {
+			d.tmps = append(d.tmps, e.Name)
+		} else if _, ok := segment.ParseName(e.Name); ok {
+			names = append(names, e)
+		}
+	}
+	files, errs := d.openAll(fsys, names, known)
+	d.takeBack(files, known)
+	gone, lost := streamdir.Dropped(d.drops), streamdir.Lost(d.drops)
+	for i, e := range names {
+		f, err := files[i], errs[i]
+		first, _ := segment.ParseName(e.Name)
+		if err == nil {
+			d.open[e.Name] = openFile{f, e.ID}
+		}
+		switch {
+		case err == nil && !gone.Covers(f.Header().First, f.Header().End()):
+			d.files = append(d.files, f)
+		case err == nil && !lost.Has(first):
+			d.obsolete = append(d.obsolete, e.Name)
+		case errors.Is(err, fs.ErrNotExist): // retention took it meanwhile
+		case errors.Is(err, ErrCorrupt) && gone.Has(first) && !lost.Has(first):
+			d.obsolete = append(d.obsolete, e.Name)
+		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
+			return err
+		default:
+			// What damage took is not deleted, but set aside.
+			if now, serr := fsys.Stat(filepath.Join(d.info.Dir, e.Name)); serr == nil {
+				e.Size = now.Size // it may not have been asked for
+			}
+			b := badFile{name: e.Name, first: first, size: e.Size, err: err, harmless: lost.Has(first)}
+			if !b.harmless && errors.Is(err, ErrCorrupt) {
+				b.harmless, _ = streamdir.Blank(fsys, filepath.Join(d.info.Dir, e.Name)) // what can't be read isn't
+			}
+			b.layout, b.count = d.remains(fsys, e.Name)
+			d.bad = append(d.bad, b)
+		}
+	}
+	for i := 1; i < len(d.files); i++ {
+		if a, b := d.files[i-1], d.files[i]; a.Header().End() > b.Header().First {
+			return &CorruptError{Path: b.Path(), Offset: 8, Field: "first_seq",
+				From: b.Header().First, To: a.Header().End(),
+				Detail: "overlaps " + filepath.Base(a.Path())}
+		}
+	}
+	return d.listBases(fsys, entries)
+}
+
+// stillListed reports whether a second listing of a large directory would find the same segments: those of the first
+// have no gap, none follows them, and none was dropped since.
+func (d *dirState) stillListed(fsys disk.FS) bool {
+	if len(d.files) <= catalogue.GroupMax || len(d.bad) > 0 || d.dropsErr != nil {
+		return false
+	}
+	gone := streamdir.Dropped(d.drops)
+	next := gone.Skip(0)
+	for _, f := range d.files {
+		if f.Header().First != next {
+			return false
+		}
+		next = gone.Skip(f.Header().End())
+	}
+	if _, err := fsys.Stat(filepath.Join(d.info.Dir, segment.Name(next))); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	drops, err := readDrops(fsys, d.info.Dir, d.info.ID)
+	return err == nil && reflect.DeepEqual(drops, d.drops)
+}
+
+// takeBack takes the records of valid files out of what drops.json names as lost to
+// damage: somebody has put the files back. They are checked completely, once. known are
+// files that an earlier scan opened.
+func (d *dirState) takeBack(files []*segment.File, known openFiles) {
+	lost := streamdir.Lost(d.drops)
+	if len(lost) == 0 {
+		return
+	}
+	for _, f := range files {
+		if f == nil {
+			continue
+		}
+		h := f.Header()
+		if next, ok := lost.Next(h.First); !ok || next >= h.End() {
+			continue
+		}
+		if known[filepath.Base(f.Path())].File == f || checkWhole(f) == nil {
+			d.drops = d.drops.Without(h.First, h.End())
+			d.returned = append(d.returned, f)
+		}
+	}
+}
+
+// openersMax bounds how many headers are read at once, and filesEach how few are
+// worth a goroutine.
+const openersMax, filesEach = 8, 32
+
+// openAll opens segments by their headers, or takes those that are known or in the catalogue.
+func (d *dirState) openAll(fsys disk.FS, names []disk.Entry, known openFiles) ([]*segment.File, []error) {
+	files, errs := make([]*segment.File, len(names)), make([]error, len(names))
+	gone := streamdir.Dropped(d.drops)
+	var next atomic.Int64
+	work := func() {
+		for i := int(next.Add(1) - 1); i < len(names); i = int(next.Add(1) - 1) {
+			e := names[i]
+			if k, ok := known[e.Name]; ok && k.id == e.ID && k.Size() == e.Size {
+				files[i] = k.File
+				continue
+			}
+			path := filepath.Join(d.info.Dir, e.Name)
+			if first, _ := segment.ParseName(e.Name); i < len(names)-1 && !gone.Has(first) {
+				files[i] = d.catalogue.open(fsys, path, first, e)
+			}
+			if files[i] == nil {
+				files[i], errs[i] = openSegmentIn(fsys, path, d.history, d.info.ID)
+			}
+		}
+	}
+	var wg sync.WaitGroup
+	for range min(openersMax, len(names)/filesEach) {
+		wg.Go(work)
+	}
+	work()
+	wg.Wait()
+	return files, errs
+}

@@ -1,0 +1,149 @@
+package stream
+
+import (
+	"iter"
+	"math"
+)
+
+// Parts yields the segments that hold records of [from, to), in order, without
+// opening them. A range that is not there comes as a DroppedError, after which
+// the loop may go on, or as a CorruptError.
+func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
+	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
+}
+
+// PartsAt is Parts without the files of the stream that have no ts from first to last. They are
+// counted in passed, unless it is nil, and for Stats as skipped. Tiered segments that the stream's
+// catalogue rules out cost no request.
+func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
+	return internalAPI{}.PartsWhere(snap, from, to, first, last, passed, func(Part) bool { return true })
+}
+
+// PartsWhere is PartsAt, and also passes over a tiered segment if wanted rules it out by its header and bounds.
+func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, passed *int,
+	wanted func(Part) bool) iter.Seq2[Part, error] {
+	return snap.partsBy(from, to, partFilter{first: first, last: last, passed: passed, catalogue: true, wanted: wanted})
+}
+
+// Outline is Parts for a caller that rules out segments by Header and Bounds, and acquires the others. Tiered parts
+// come from the catalogue if it has them. So only Acquire asks the bucket, and it may find that they have expired.
+func (internalAPI) Outline(snap *Snapshot, from, to Seq) iter.Seq2[Part, error] {
+	return snap.outline(from, to)
+}
+
+func (snap *Snapshot) outline(from, to Seq) iter.Seq2[Part, error] {
+	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64, catalogue: true})
+}
+
+// gaps yields the errors of outline, and passes over whole groups of segments.
+func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
+	return func(yield func(error) bool) {
+		none := partFilter{first: math.MaxInt64, last: math.MinInt64, catalogue: true, uncounted: true}
+		snap.eachPart(from, to, none, func(_ Part, err error) bool { return err == nil || yield(err) })
+	}
+}
+
+// A partFilter says which segments a walk passes over, and how it learns of tiered ones.
+type partFilter struct {
+	first, last int64 // times
+	passed      *int  // may be nil
+	uncounted   bool  // in Stats
+
+	catalogue bool            // use that of the bucket
+	wanted    func(Part) bool // chooses the parts to ask the bucket for; with nil, they stay unconfirmed
+}
+
+func (f *partFilter) excludes(minTime, maxTime int64) bool {
+	return minTime > f.last || maxTime < f.first
+}
+
+func (f *partFilter) pass(snap *Snapshot, segments int) {
+	if f.passed != nil {
+		*f.passed += segments
+	}
+	if !f.uncounted {
+		snap.stats.skipped.Add(int64(segments))
+	}
+}
+
+func (snap *Snapshot) partsBy(from, to Seq, f partFilter) iter.Seq2[Part, error] {
+	return func(yield func(Part, error) bool) { snap.eachPart(from, to, f, yield) }
+}
+
+func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, error) bool) {
+	if snap.closed.Load() {
+		yield(Part{}, ErrClosed)
+		return
+	}
+	seq, end := uint64(from), min(uint64(to), snap.end)
+	hint := 0
+	for seq < end {
+		if b := snap.v.base; b.covers(seq) {
+			if !snap.baseParts(seq, min(end, b.Horizon), yield) {
+				return
+			}
+			seq = b.Horizon
+			continue
+		}
+		p, at := snap.find(seq, hint)
+		hint = p.index + 1
+		if at > seq { // nothing here holds seq
+			var err error
+			p, at, err = snap.farPart(seq, min(at, end), &f)
+			if err != nil && !yield(Part{}, err) {
+				return
+			}
+			if p.file == nil {
+				seq = at
+				continue
+			}
+		}
+		if p.file != nil && !p.far {
+			if n := without(snap.v.files[p.index:], end, f.first, f.last); n > 0 {
+				f.pass(snap, n)
+				hint = p.index + n
+				seq = snap.v.files[hint-1].end
+				continue
+			}
+		}
+		p.First, p.End = Seq(seq), min(p.End, Seq(end))
+		if !yield(p, nil) {
+			return
+		}
+		seq = uint64(p.End)
+	}
+}
+
+// farPart is elsewhere with a filter. For records that it passes over, it returns only where to continue.
+func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint64, err error) {
+	if !f.catalogue {
+		return snap.elsewhere(seq, upTo)
+	}
+	if t, ok := snap.bucketCatalogue().groupAt(seq, upTo); ok && f.excludes(t.MinTime, t.MaxTime) {
+		f.pass(snap, int(t.Segments))
+		return Part{}, t.End, nil
+	}
+	p, at, err = snap.catalogued(seq, upTo)
+	if err != nil || f.wanted == nil || !p.unconfirmed() {
+		return p, at, err
+	}
+	if h := p.file.Header(); f.excludes(h.MinTime, h.MaxTime) || !f.wanted(p) {
+		f.pass(snap, 1)
+		return Part{}, uint64(p.End), nil
+	}
+	return snap.elsewhere(seq, upTo)
+}
+
+// without returns how many files have no ts from first to last, up to one that does, to a gap or
+// to record end.
+func without(files []sealed, end uint64, first, last int64) int {
+	next := files[0].first
+	for i := range files {
+		f := &files[i]
+		if f.first != next || f.first >= end || f.min <= last && f.max >= first {
+			return i
+		}
+		next = f.end
+	}
+	return len(files)
+}

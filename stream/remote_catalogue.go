@@ -1,0 +1,187 @@
+package stream
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"sync/atomic"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+)
+
+// The catalogue of the bucket lets a snapshot rule out tiered segments, and count them, without a request. Package
+// tier writes it. The bucket may have expired records since, so Parts, and every read of a record, ask the bucket.
+
+// A catalogueView is the RemoteView of the catalogue. Its files have headers and bounds, but no records.
+type catalogueView struct {
+	*catalogue.Archive
+	place   *gapLookup
+	schemas map[uint32]*schema.Schema
+	groups  []atomic.Pointer[catalogue.Group] // those that were needed so far
+}
+
+// bucketCatalogue returns nil if the snapshot has no bucket, or no usable catalogue of it.
+func (snap *Snapshot) bucketCatalogue() *catalogueView {
+	r := &snap.remote
+	if r.source == nil {
+		return nil
+	}
+	r.catalogueRead.Do(func() { r.catalogue = snap.readBucketCatalogue() })
+	return r.catalogue
+}
+
+// readBucketCatalogue reads the list of groups, and keeps the groups that earlier snapshots have read.
+func (snap *Snapshot) readBucketCatalogue() *catalogueView {
+	a, err := catalogue.ReadArchive(snap.gone.fsys, snap.gone.dir, snap.v.lineages)
+	if err != nil || a.Stream != snap.gone.id {
+		return nil
+	}
+	c := &catalogueView{Archive: a, place: snap.gone, schemas: schemasByTag(snap.Versions(), a.Stream),
+		groups: make([]atomic.Pointer[catalogue.Group], len(a.Groups))}
+	old := snap.v.owner.bucketCatalogue.Swap(c)
+	if old == nil {
+		return c
+	}
+	for i, s := range a.Groups {
+		if k := old.Archive.Find(s.First); k < len(old.Groups) && old.Groups[k] == s {
+			c.groups[i].Store(old.groups[k].Load())
+		}
+	}
+	return c
+}
+
+func (c *catalogueView) First() Seq          { return Seq(c.Floor) }
+func (c *catalogueView) Start() (Seq, error) { return Seq(c.Manifest.Start), nil }
+func (c *catalogueView) Close()              {}
+
+func (c *catalogueView) Find(seq Seq) (f *segment.File, next Seq, err error) {
+	k := c.Archive.Find(uint64(seq))
+	if k == len(c.Groups) {
+		return nil, Seq(c.End), nil
+	}
+	if first := Seq(c.Groups[k].First); first > seq {
+		return nil, first, nil
+	}
+	g := c.groups[k].Load()
+	if g == nil {
+		if g, err = c.Group(c.place.fsys, c.place.dir, c.Groups[k]); err != nil {
+			return nil, 0, err
+		}
+		c.groups[k].Store(g)
+	}
+	i := g.Find(uint64(seq))
+	if first := Seq(g.First(i)); first > seq {
+		return nil, first, nil
+	}
+	f, err = segmentAPI.OpenListed(noFiles{}, "", c.schemas, g, i)
+	return f, 0, err
+}
+
+// noFiles is the file system of a catalogueView's files, which are at most asked for a footer.
+type noFiles struct{ disk.FS }
+
+func (noFiles) Open(string) (disk.File, error) { return nil, fs.ErrNotExist }
+
+// groupAt returns the totals of the group that begins at seq, if it has no gap and ends by upTo. c may be nil.
+func (c *catalogueView) groupAt(seq, upTo uint64) (catalogue.Totals, bool) {
+	if c == nil {
+		return catalogue.Totals{}, false
+	}
+	k := c.Archive.Find(seq)
+	if k == len(c.Groups) {
+		return catalogue.Totals{}, false
+	}
+	t := c.Groups[k].Totals
+	return t, t.First == seq && t.End <= upTo && t.Records == t.End-t.First
+}
+
+// catalogued is elsewhere by the catalogue. It asks the bucket about what the catalogue does not explain.
+func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error) {
+	if c := snap.bucketCatalogue(); c != nil && seq < c.End {
+		p, at, err = snap.partIn(c, seq, upTo)
+		if err == nil || errors.Is(err, ErrDropped) {
+			return p, at, err
+		}
+	}
+	return snap.elsewhere(seq, upTo)
+}
+
+// unconfirmed reports whether the part is known only from the catalogue of the bucket.
+func (p Part) unconfirmed() bool { return p.far && segmentAPI.Listed(p.n.remote.current(p.file)) }
+
+// confirm makes the snapshot read an unconfirmed part from the bucket.
+func (p Part) confirm() error {
+	found, _, err := p.n.elsewhere(uint64(p.First), uint64(p.End))
+	if gap, ok := errors.AsType[*DroppedError](err); ok {
+		return &DroppedError{From: p.First, To: p.End, Reason: gap.Reason}
+	}
+	if err != nil {
+		return err
+	}
+	if a, b := found.file.Header(), p.file.Header(); a.First != b.First || a.Count != b.Count || a.CRC != b.CRC {
+		return notAsListed(p.n.bucketCataloguePath(), b)
+	}
+	moved := &p.n.remote.moved
+	moved.CompareAndSwap(nil, new(movedFiles))
+	moved.Load().copies.LoadOrStore(p.file, found.file)
+	return nil
+}
+
+func (snap *Snapshot) bucketCataloguePath() string {
+	return filepath.Join(snap.gone.dir, metafile.Tier, catalogue.ArchiveFile)
+}
+
+// checkCatalogues returns an error if a catalogue would hide records of the part's file from a query.
+func (p Part) checkCatalogues(actual *segment.File) error {
+	h := actual.Header()
+	if !p.far {
+		if actual == p.file && !segmentAPI.AsListed(p.file, actual) {
+			return notAsListed(filepath.Join(p.n.gone.dir, catalogue.Folder), h)
+		}
+		return nil
+	}
+	c := p.n.bucketCatalogue()
+	if c == nil {
+		return nil
+	}
+	right := h.First >= c.Floor
+	if k := c.Archive.Find(h.First); k < len(c.Groups) && c.Groups[k].First <= h.First {
+		right = c.Groups[k].MinTime <= h.MinTime && h.MaxTime <= c.Groups[k].MaxTime
+	}
+	listed, _, _ := c.Find(Seq(h.First)) // a group that cannot be read hides nothing
+	if !right || listed != nil && !segmentAPI.AsListed(listed, actual) {
+		return notAsListed(p.n.bucketCataloguePath(), h)
+	}
+	return nil
+}
+
+// tieredTotals adds up TieredSegments, by the catalogue as far as it knows them.
+func (snap *Snapshot) tieredTotals() (sum catalogue.Totals, _ error) {
+	for _, r := range snap.Tiered() {
+		end := min(uint64(r.To), snap.end)
+		for seq := uint64(r.From); seq < end; {
+			t, whole := snap.bucketCatalogue().groupAt(seq, end)
+			if !whole {
+				p, at, err := snap.catalogued(seq, end)
+				if errors.Is(err, ErrDropped) {
+					seq = at
+					continue
+				}
+				if err != nil {
+					return catalogue.Totals{}, err
+				}
+				t = catalogue.TotalsOf(p.file.Header(), p.file.Size())
+				t.First, t.End, t.Records = seq, uint64(p.End), uint64(p.Len())
+			}
+			sum.Add(t)
+			seq = t.End
+		}
+	}
+	return sum, nil
+}
+
+func (internalAPI) TieredTotals(snap *Snapshot) (catalogue.Totals, error) { return snap.tieredTotals() }
