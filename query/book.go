@@ -248,9 +248,6 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 
 // run applies the records.
 func (r *bookReplay) run(ctx context.Context) error {
-	if err := r.q.checkSideNumbers(ctx, defaultTo(r.o.Side, "side"), defaultTo(r.o.Quantity, "qty")); err != nil {
-		return err
-	}
 	if r.unresumed != nil {
 		if err := r.assignVenues(ctx, *r.unresumed); err != nil {
 			return err

@@ -105,11 +105,6 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err != nil {
 		return nil, err
 	}
-	if !p.empty.bySign {
-		if err := q.checkSideNumbers(ctx, p.fields[2], p.fields[1]); err != nil {
-			return nil, err
-		}
-	}
 	a, err := p.newAccounts()
 	if err != nil {
 		return nil, err

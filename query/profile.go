@@ -72,9 +72,6 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 		if err := q.checkEventRoles(o.Side); err != nil {
 			return nil, err
 		}
-		if err := q.checkSideNumbers(ctx, o.Side, qty); err != nil {
-			return nil, err
-		}
 		by = append(by, o.Side)
 	}
 	events := o.Side == "side" && hasOrderEvents(q.s) && !q.holdsExecutions()

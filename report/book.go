@@ -81,6 +81,12 @@ func book(ctx context.Context, x *execution) (err error) {
 	if err := x.checkStandardCodes(ctx, "side", "kind"); err != nil {
 		return err
 	}
+	if _, err := x.selection(ctx); err != nil {
+		return err
+	}
+	if err := x.checkSideNumbers(ctx); err != nil {
+		return err
+	}
 	o.Amendments = amendmentModes[x.args["amendments"]]
 	if x.hasField("prior") {
 		o.Dictionary, err = x.idStrings(ctx, x.source)

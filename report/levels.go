@@ -101,8 +101,7 @@ func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error
 	if err := x.checkStandardCodes(ctx, coded...); err != nil {
 		return err
 	}
-	x.noteSides(ctx)
-	return nil
+	return x.checkSideNumbers(ctx)
 }
 
 // positiveDecimal returns an argument as a field with that scale would store it.

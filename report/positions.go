@@ -81,6 +81,9 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 		o.Method, o.Lots = query.AverageCost, false
 	}
 	q, err := x.history(ctx)
+	if err == nil && !names.Has("side") {
+		err = x.checkSideNumbers(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +153,6 @@ func positions(ctx context.Context, x *execution) error {
 		empty = false
 		break
 	}
-	x.noteSides(ctx)
 	x.noteSidelessFills(ctx)
 	x.noteUnpriced(ctx, "px", unpricedAsZero)
 	if empty && !x.holdsExecutions() {

@@ -23,8 +23,14 @@ func (x *execution) checkStandardCodes(ctx context.Context, fields ...string) er
 // findLast returns a field of the last record of some partition for which p holds, within the query's
 // sequence numbers. It passes over what it cannot read, which is for the query itself to report.
 func (x *execution) findLast(ctx context.Context, p query.Pred, field string) (stream.Seq, query.Value, bool) {
+	from, to := x.bounds()
+	return x.findAnywhere(ctx, query.And(query.Ge("seq", from), query.Lt("seq", to), p), field)
+}
+
+// findAnywhere is findLast among all records.
+func (x *execution) findAnywhere(ctx context.Context, p query.Pred, field string) (stream.Seq, query.Value, bool) {
 	for _, snap := range x.view.Snapshots {
-		q := query.From(snap).Seqs(x.bounds()).Where(p).OnMissing(func(*stream.DroppedError) {})
+		q := query.From(snap).Where(p).OnMissing(func(*stream.DroppedError) {})
 		for rows, err := range q.Reverse().Limit(1).Rows(ctx, field) {
 			if err == nil {
 				return rows.Seq(0), rows.At(0, 0), true
@@ -34,24 +40,32 @@ func (x *execution) findLast(ctx context.Context, p query.Pred, field string) (s
 	return 0, query.Value{}, false
 }
 
-// noteSides warns of sides that may follow another convention, where package query has too little evidence to
-// refuse them.
-func (x *execution) noteSides(ctx context.Context) {
-	if !x.hasField("side") || x.holdsExecutions() {
-		return
+// checkSideNumbers refuses records whose sides follow another convention, such as 1 and 2 in FIX, or 1 and -1. They
+// look like a stream that has sales and unknown sides, but no purchase. Records without a quantity say nothing:
+// a halt has no side, and a program may leave that of a cancel unset. Call it after selection.
+func (x *execution) checkSideNumbers(ctx context.Context) error {
+	if !x.hasField("side") || x.holdsExecutions() { // a sender may well report only sales and crosses
+		return nil
 	}
-	if _, _, buys := x.findLast(ctx, query.Eq("side", int(shapes.Buy)), "side"); buys {
-		return
+	var sized query.Pred
+	if x.hasField("qty") {
+		sized = query.Ne("qty", 0)
 	}
-	seq, side, selected := x.findLast(ctx, x.holds, "side")
+	if _, _, buys := x.findAnywhere(ctx, query.And(sized, query.Eq("side", int(shapes.Buy))), "side"); buys {
+		return nil
+	}
+	seq, side, unknown := x.findLast(ctx, query.And(x.holds, sized, query.Ne("side", int(shapes.Sell))), "side")
 	_, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side")
 	switch {
-	case !selected:
-	case !sells:
+	case unknown && sells:
+		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
+			"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where 'side in [0, 1]'", seq, side)
+	case unknown:
 		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
-	case !strings.Contains(x.args["where"], "side") && !x.args.has("from") && !x.args.has("to"):
+	case sells && !strings.Contains(x.args["where"], "side"):
 		x.note("no record has side 0 (buy), so all with side 1 count as sales")
 	}
+	return nil
 }
 
 // noteSidelessFills warns of the selected fills that change no position.
