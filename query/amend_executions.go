@@ -40,6 +40,11 @@ type chainLink struct {
 	tradeRecord
 	order    string
 	day, sym uint64
+	side     shapes.Side
+	capture  bool // it comes from a trade capture report
+
+	indirect []*chainLink // of an amendment: further targets, which findIndirectTargets finds
+	original *chainLink   // of a copy: the fill that counts
 }
 
 // executionChains finds the fills of amendments.
@@ -81,7 +86,8 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 		return err
 	}
 	a.roles, a.trade = r, r.exec
-	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name, r.sym.Name)
+	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name, r.sym.Name,
+		r.prior.Name, r.client.Name, a.q.role("side").Name)
 	if err := a.bind(fields, "session"); err != nil {
 		return err
 	}
@@ -92,6 +98,10 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 	if err := c.findTargets(ctx); err != nil {
 		return err
 	}
+	if err := c.findIndirectTargets(ctx); err != nil {
+		return err
+	}
+	split := c.splitCancels()
 	ends, err := c.follow(ctx, func(*tradeRecord) bool { return true })
 	if err != nil {
 		return err
@@ -99,7 +109,11 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 	if err := c.checkOpened(ctx, ends); err != nil {
 		return err
 	}
-	return c.applyAll(ends)
+	if err := c.applyAll(ends); err != nil || !split {
+		return err
+	}
+	a.edits.dropRepeats()
+	return nil
 }
 
 func (c *executionChains) key(id schema.Member, rec []byte) executionKey {
@@ -111,19 +125,26 @@ func (c *executionChains) link(at recordPlace, rec []byte) (*chainLink, error) {
 	r := tradeRecord{rec: slices.Clone(rec), stream: at.stream, seq: at.seq,
 		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
 	l := &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec),
-		sym: numberOf(c.roles.sym, rec)}
+		sym: numberOf(c.roles.sym, rec), side: shapes.Side(numberOf(c.q.role("side"), rec)),
+		capture: numberOf(c.roles.flags, rec)&captureFlag != 0}
 	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(rec)))
+}
+
+// linkOnce returns the same link each time for a record.
+func (c *executionChains) linkOnce(at recordPlace, rec []byte) (*chainLink, error) {
+	if l := c.byPlace[at]; l != nil {
+		return l, nil
+	}
+	l, err := c.link(at, rec)
+	c.byPlace[at] = l
+	return l, err
 }
 
 func (c *executionChains) findAmendments(ctx context.Context) error {
 	rec := make([]byte, c.q.s.Width())
 	for i, v := range c.q.snapshots() {
-		keys, records := &fieldReader{fields: c.identity}, c.recordReader()
+		records := c.recordReader()
 		err := c.q.eachFlagged(ctx, v, always, 0, c.to, func(b *block, row int) error {
-			key, err := keys.key(b, row)
-			if err != nil || c.excludes(key) {
-				return err
-			}
 			if err := records.record(rec, b, row); err != nil || !c.roles.amends(rec) {
 				return err
 			}
@@ -165,17 +186,15 @@ func (c *executionChains) findTargets(ctx context.Context) error {
 	return nil
 }
 
-func (c *executionChains) keepTarget(at recordPlace, rec []byte) (err error) {
+func (c *executionChains) keepTarget(at recordPlace, rec []byte) error {
 	key := c.key(c.trade, rec)
 	list, wanted := c.targets[key]
 	if !wanted || c.roles.kindOf(rec) != shapes.Execute {
 		return nil
 	}
-	l := c.byPlace[at]
-	if l == nil {
-		l, err = c.link(at, rec)
-	} else if key == c.key(c.roles.ref, rec) {
-		return nil // it repeats the ID of its target, which a reference to that ID finds directly
+	l, err := c.linkOnce(at, rec)
+	if l.flags != 0 && key == c.key(c.roles.ref, rec) {
+		return err // it repeats the ID of its target, which a reference to that ID finds directly
 	}
 	c.targets[key] = append(list, l)
 	return err
@@ -193,7 +212,8 @@ const (
 
 func (l *chainLink) fit(t *chainLink) int {
 	order, day := t.order == l.order, t.day == l.day
-	if schema.Time(t.rec) > schema.Time(l.rec) || t.sym != l.sym || t.flags&shapes.FlagBust != 0 {
+	otherSymbol := t.sym != l.sym && (l.sym != 0 || !l.capture) // such a cancel may name no instrument
+	if schema.Time(t.rec) > schema.Time(l.rec) || otherSymbol || t.flags&shapes.FlagBust != 0 {
 		if order && l.order != "" && (day || t.day < l.day && t.sym == l.sym) {
 			return fitsDespiteRecord
 		}
@@ -215,10 +235,11 @@ func (l *chainLink) fit(t *chainLink) int {
 // stranger with the ID of a fill from a day that the stream lacks.
 func (c *executionChains) target(l *chainLink, visible func(*tradeRecord) bool) (best *chainLink, ambiguous bool) {
 	bestFit := fitsNot
-	for _, t := range c.targets[c.key(c.roles.ref, l.rec)] {
+	for _, t := range c.candidates(l) {
 		switch fit := l.fit(t); {
 		case fit == fitsNot || !visible(&t.tradeRecord):
-		case fit > bestFit:
+		case fit == bestFit && l.prefersSide(best, t):
+		case fit > bestFit, fit == bestFit && l.prefersSide(t, best):
 			best, bestFit = t, fit
 			ambiguous = fit == fitsDespiteRecord || t.order != l.order && t.order != "" && l.order != ""
 		case fit == bestFit:
@@ -227,6 +248,9 @@ func (c *executionChains) target(l *chainLink, visible func(*tradeRecord) bool) 
 				best = t
 			}
 		}
+	}
+	if best != nil && c.roles.isCopy(best.rec) {
+		best = best.original
 	}
 	return best, ambiguous
 }
@@ -314,7 +338,7 @@ func (c *executionChains) applyAll(ends map[*chainLink]chainEnd) error {
 
 // inherit gives a correction the fields that identify its fill, and the fill's account if it has none.
 func (r *executionRoles) inherit(correction, fill []byte) {
-	for _, m := range []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day, r.sym} {
+	for _, m := range []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day, r.sym, r.session} {
 		copy(roleBytes(m, correction), roleBytes(m, fill))
 	}
 	if textOf(r.account, correction) == "" {

@@ -65,7 +65,7 @@ func isPlaceholder(id string) bool {
 func (r *executionRoles) orderIDs(rec []byte) (prior, order, client string) {
 	kind := r.kindOf(rec)
 	prior, order, client = textOf(r.prior, rec), r.orderOf(rec), textOf(r.client, rec)
-	if prior == client || isPlaceholder(prior) && kind != shapes.Replace {
+	if prior == client || r.isCopy(rec) || isPlaceholder(prior) && kind != shapes.Replace {
 		prior = ""
 	}
 	if isPlaceholder(order) && (kind == shapes.Reject || kind == shapes.Pending) {
