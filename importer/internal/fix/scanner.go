@@ -126,9 +126,12 @@ func (s *Scanner) parse(text []byte, more bool) (length int, err error) {
 		p := parser{m: &s.message, text: text, more: more, delimiter: delimiter[0], skipChecks: s.skipChecks}
 		return p.parse(begin + 1)
 	}
-	trailer := bytes.Index(text, append(bytes.Clone(delimiter), "10="...))
+	trailer, err := findLongTrailer(text, begin, delimiter)
+	if err != nil {
+		return 0, err
+	}
 	length = trailer + len(delimiter) + len("10=000")
-	if trailer < 0 || length > len(text) && more {
+	if length > len(text) && more {
 		return 0, errShort
 	}
 	s.plain = bytes.ReplaceAll(text[:min(length, len(text))], delimiter, []byte{soh})
@@ -141,6 +144,40 @@ func (s *Scanner) parse(text []byte, more bool) (length int, err error) {
 		return 0, err
 	}
 	return trailer + len(delimiter), err
+}
+
+// findLongTrailer returns the offset of the delimiter before CheckSum. It looks no further than the next message, so
+// that a log of cut lines takes linear time.
+func findLongTrailer(text []byte, at int, delimiter []byte) (int, error) {
+	checkSum := append(bytes.Clone(delimiter), "10="...)
+	wrapped := 0 // messages that have begun within this one, and not ended
+	for {
+		part, _, found := bytes.Cut(text[at:], []byte(beginMark))
+		for from := 0; ; wrapped-- {
+			i := bytes.Index(part[from:], checkSum)
+			if i < 0 {
+				break
+			}
+			if wrapped == 0 {
+				return at + from + i, nil
+			}
+			from += i + len(checkSum)
+		}
+		if !found {
+			return 0, errShort
+		}
+		at += len(part)
+		_, _, err := splitHead(text[at:min(len(text), at+headMax)])
+		field := part[max(bytes.LastIndex(part, delimiter), 0):]
+		switch {
+		case err != nil: // only a value that looks like a message
+		case wrapped == 0 && bytes.Contains(field, []byte("213=")) && bytes.IndexByte(field, '\n') < 0:
+			wrapped++
+		default:
+			return 0, &Error{Tag: checkSumTag, Err: errCutOff}
+		}
+		at += len(beginMark)
+	}
 }
 
 // splitHead returns the length of the field BeginString, such as 8=FIX.4.4 or 8=FIXT.1.1, and the delimiter after it.
