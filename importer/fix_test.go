@@ -139,7 +139,7 @@ var fixRepeats = []fixCase{
 	{name: "one ExecID in other sessions, days and orders", columns: "session day order",
 		log:  reports("17=1", "17=1|34=1|49=W", "17=1|34=2|37=P|54=2", "17=1|34=3|75=20261013|43=Y"),
 		want: "V>D,20261012,O;W>D,20261012,O;V>D,20261012,P;V>D,20261013,O",
-		note: "in another session or order: at least 1"},
+		note: "in another session or order: 1"},
 	{name: "a resend with another ClOrdID", columns: "exec",
 		log: reports("", "17=E1|97=Y|11=C2", "17=E1|97=Y|11="), want: "E1"},
 	{name: "both sides of a cross", columns: "side", log: reports("17=1", "17=1|54=2"), want: "buy;sell"},
@@ -176,9 +176,9 @@ var fixNotes = []fixCase{
 		note: "another day: 1"},
 	{name: "a tag that no report has", log: reports(""), options: importer.Options{Map: []string{"market=3000:text"}},
 		note: "no execution report has the tag 3000"},
-	{name: "trade capture", log: reports("", "35=AE"), note: "(35=AE)"},
+	{name: "trade capture", log: reports("", "35=AE"), note: `"skip 35=AE"`},
 	{name: "a clearing hold", log: reports("150=J"), note: "not the ExecType of a trade: 1"},
-	{name: "two instruments", log: reports("48=1", "48=2"), note: "--map sym=55+48"},
+	{name: "two instruments", log: reports("48=1", "48=2"), note: `"ignore 48"`},
 }
 
 func inUTF16(text string) string {
@@ -239,7 +239,7 @@ func TestFIXRefusedOptions(t *testing.T) {
 	s := site{T: t, root: t.TempDir()}
 	for _, o := range []importer.Options{
 		{Symbol: "A"}, {Date: "2026-10-12"}, {Zone: "Asia/Tokyo"}, {Key: []string{"exec"}}, {TimeColumn: "52"},
-		{Multileg: "both"}, {Map: []string{"px=44"}}, {Map: []string{"market=LastMkt"}}, {SignedQty: true},
+		{Multileg: "both"}, {Map: []string{"kind=150"}}, {Map: []string{"market=LastMkt"}}, {SignedQty: true},
 		{Map: []string{"a=1", "b=2", "c=3"}}, {Map: []string{"exec="}},
 	} {
 		if _, _, err := s.importLogs(direct, o, reports("")); !errors.Is(err, stream.ErrOption) {

@@ -43,6 +43,7 @@ type Options struct {
 
 	SkipChecks bool   // FIX: accept messages with a wrong BodyLength or CheckSum
 	Multileg   string // FIX: the reports of a multileg fill that count, "legs" or "summary"; "" is legs
+	Rules      string // FIX: the path of a file with the senders' habits; see docs/reference/fix.md
 
 	Key     []string  // the fields that identify a record; nil is the preset's key
 	Dedupe  bool      // leave out rows that the stream or an earlier file has; see ErrConflict
@@ -101,7 +102,7 @@ func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	s := engine.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
-		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, Multileg: o.Multileg,
+		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, Multileg: o.Multileg, Rules: o.Rules,
 		Flags: f,
 	}
 	s.Values = values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,

@@ -85,7 +85,8 @@ func (r *receiver) FromApp(m *quickfix.Message, id quickfix.SessionID) quickfix.
 	ctx, cancel := context.WithTimeout(r.failed, r.retry)
 	defer cancel()
 	number, _ := m.Header.GetInt(tagMsgSeqNum) // the engine has checked it
-	if err := r.live.Append(ctx, id.String(), number, m.Bytes()); err != nil {
+	message := importer.LiveMessage{Source: id.String(), Number: number, Text: m.Bytes()}
+	if _, err := r.live.Append(ctx, []importer.LiveMessage{message}); err != nil {
 		r.fail(fmt.Errorf("%w; the session has not advanced past message %d", err, number))
 	}
 	return nil

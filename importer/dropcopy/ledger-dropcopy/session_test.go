@@ -255,7 +255,7 @@ func TestRefusals(t *testing.T) {
 		{good + strings.Replace(good, "=B", "=C\nSocketUseSSL=Y", 1), "new", "--round", "the same for all acceptors"},
 		{good, "lossy", "--round", "needs commit"},
 		{good, "fills", "--round", "shape execution"},
-		{good, "new", "--map=px=44", "cannot be mapped"},
+		{good, "new", "--map=kind=150", "cannot be mapped"},
 		{good, "new", "--retry=0s", "above 0"},
 	} {
 		file := filepath.Join(dir, "settings.cfg")

@@ -94,7 +94,7 @@ func (b *batch) fill(s *Scanner, withColumns bool) (more bool) {
 		if !s.verbatim() {
 			r.message.raw = b.keep(m.raw)
 		}
-		if withColumns {
+		if withColumns || m.hasGroups() {
 			b.fields = append(b.fields, m.fields...)
 			r.message.fields = b.fields[len(b.fields)-len(m.fields):]
 		}

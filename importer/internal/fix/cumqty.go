@@ -23,7 +23,7 @@ type storedOrder struct {
 }
 
 func (s *storedOrder) add(l *Layout, rec []byte) {
-	if l.isFill(rec) {
+	if l.addsToOrder(rec) {
 		s.filled += l.get(rec, &l.qty)
 	}
 	s.last = max(s.last, schema.Time(rec))
@@ -48,6 +48,8 @@ type orderTotal struct {
 type disagreement struct {
 	ts   int64
 	text string
+	// excess is the sender if the fills are more than its CumQty.
+	excess *habits
 }
 
 // orderTotals has the open orders, and the closed ones of the days in memory.
@@ -66,8 +68,11 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	if r.Kind == shapes.Reject || r.Kind == shapes.Pending || isEmpty(t.order.Bytes(rec)) && !r.Multileg {
 		return // their OrderID and CumQty are often placeholders
 	}
+	if r.Flags&flagCapture != 0 && !r.Multileg {
+		return
+	}
 	ts, qty := schema.Time(rec), int64(0)
-	if t.isFill(rec) {
+	if t.addsToOrder(rec) {
 		qty = t.get(rec, &t.qty)
 	}
 	total, there := t.totals.put(order)
@@ -91,7 +96,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	case ts > total.last || r.CumQty >= total.cumQty:
 		total.cumQty, total.compared, total.last, total.closed = r.CumQty, r.HasCumQty, ts, r.Closed
 	}
-	t.compare(order, total, rec)
+	t.compare(order, total, rec, r)
 }
 
 // isAnotherOrder reports whether a report uses the OrderID of an earlier order, or begins to count again.
@@ -131,7 +136,7 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 }
 
 // compare keeps t.open up to date after a report of an order.
-func (t *orderTotals) compare(order uint64, total *orderTotal, rec []byte) {
+func (t *orderTotals) compare(order uint64, total *orderTotal, rec []byte, r *Report) {
 	differed := total.differs
 	total.differs = total.compared && !total.ignored && total.filled != total.cumQty
 	if differed && !total.differs {
@@ -146,7 +151,11 @@ func (t *orderTotals) compare(order uint64, total *orderTotal, rec []byte) {
 	amount := func(v int64) string { return schema.TrimZeros(schema.FormatDecimal(v, t.qty.Scale)) }
 	text := fmt.Sprintf("order %s of %d has fills of %s and CumQty %s", t.order.AppendID(nil, t.order.Bytes(rec)),
 		total.day, amount(total.filled), amount(total.cumQty))
-	t.open[order] = disagreement{total.last, text}
+	d := disagreement{ts: total.last, text: text}
+	if total.filled > total.cumQty && total.cumQty > 0 {
+		d.excess = r.habits
+	}
+	t.open[order] = d
 }
 
 // settle makes the disagreement of an order final, if it has one.
@@ -206,9 +215,14 @@ func (t *orderTotals) notes() []string {
 		return notes
 	}
 	var examples []string
+	remedy := ""
 	for _, d := range earliest(all) {
 		examples = append(examples, d.text)
+		if d.excess != nil {
+			remedy = "; if the sender repeats a fill under a new ExecID, use a new stream and " +
+				advice(d.excess.sender, "confirms-fills")
+		}
 	}
 	return append(notes, fmt.Sprintf("orders whose fills do not add up to the sender's CumQty: %d (%s); "+
-		"reports may be missing or counted twice", t.settled+len(t.open), strings.Join(examples, "; ")))
+		"reports may be missing or counted twice%s", t.settled+len(t.open), strings.Join(examples, "; "), remedy))
 }

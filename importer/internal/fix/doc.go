@@ -1,18 +1,19 @@
-// Package fix turns the execution reports of FIX 4.0 to 5.0 into records of the shape execution.
+// Package fix turns the reports of orders and trades in FIX 4.0 to 5.0 into records of the shape execution.
 //
-// The work has two halves. The first depends only on the input, because an import may read a file twice:
+// The work has two halves. The first gives the same records each time, because an import may read a file twice:
 //
 //   - a Scanner finds the messages in a log and checks their length and checksum, in another goroutine if it is
 //     behind an Ahead;
-//   - a Mapper makes a record of each execution report.
+//   - a Mapper splits a message into plain execution reports, and makes a record of each. It follows the Rules of
+//     the sender, and the Memory of the stream.
 //
 // The second remembers what came before, also in other files and in the stream:
 //
-//   - a History admits each execution once, and compares the fills with the sender's CumQty;
+//   - a History admits each execution once, makes memos of copies, and compares the fills with the sender's CumQty;
 //   - Sequences finds the messages that the logs lack.
 //
-// The package knows no data dictionary. None of the tags that it reads is part of a repeating group in the standard
-// execution report, so groups need no special treatment. No type is safe for concurrent use.
+// The package knows no data dictionary. It finds the entries of a repeating group by their first tag.
+// No type is safe for concurrent use.
 package fix
 
 import "fmt"

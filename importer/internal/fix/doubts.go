@@ -1,72 +1,59 @@
 package fix
 
-import (
-	"fmt"
+import "fmt"
 
-	"example.com/ledger/shapes"
-)
+// doubtsMax bounds the kinds of doubt, some of which have a message type in their name.
+const doubtsMax = 64
 
 // Doubts collects the signs that the records do not count all trades of a log in the way that the user expects. None of
-// them is an error, because each also occurs in logs that are read correctly. The zero value is ready to use.
-type Doubts struct {
-	unread  int // messages of other types that may hold trades
-	unclear int // reports with an ExecType that may be a trade
-	emptied int // corrections to a quantity of 0
+// them is an error, because each also occurs in logs that are read correctly. The zero value is ready to use, and a nil
+// pointer discards them.
+type Doubts struct{ all []doubt }
 
-	// securities has the SecurityID of the fills of each symbol.
-	securities map[int64]string
-	shared     string // a symbol that has several
+type doubt struct {
+	subject string
+	detail  string // of the first case
+	count   int
 }
 
-// Skip takes note of a message that gives no record.
-func (d *Doubts) Skip(m *Message) {
-	if kind := string(m.Type()); kind == "AE" || kind == "n" {
-		d.unread++
+// again counts a further case of a subject, if it has had one. That spares the caller the detail.
+func (d *Doubts) again(subject string) bool {
+	if d == nil {
+		return true
+	}
+	for i := range d.all {
+		if d.all[i].subject == subject {
+			d.all[i].count++
+			return true
+		}
+	}
+	return false
+}
+
+func (d *Doubts) add(subject, detail string) {
+	if !d.again(subject) && len(d.all) < doubtsMax {
+		d.all = append(d.all, doubt{subject, detail, 1})
 	}
 }
 
-// See takes note of a report and its record.
-func (d *Doubts) See(l *Layout, rec []byte, m *Message, r *Report) {
+// see takes note of a report that gives a record.
+func (d *Doubts) see(m *Message, r *Report) {
 	if r.Unclear {
-		d.unclear++
+		d.add("reports that have a LastQty but not the ExecType of a trade", "they are stored as memos")
 	}
 	if r.Emptied {
-		d.emptied++
+		d.add("corrections with a LastQty of 0", "they are stored as busts")
 	}
-	if r.Kind != shapes.Execute || !m.has(securityID) || d.shared != "" {
-		return
+	if r.Flags&flagCapture != 0 && m.char(execType) == 'F' && !m.has(side) {
+		d.add("trade capture reports without a side", "they are stored, and change no position")
 	}
-	sym := l.get(rec, &l.sym)
-	known, ok := d.securities[sym]
-	if ok && known != string(m.value(securityID)) {
-		d.shared = fmt.Sprintf("%.40q has %.40q and %.40q", m.value(symbol), known, m.value(securityID))
-	}
-	if ok {
-		return
-	}
-	if d.securities == nil {
-		d.securities = map[int64]string{}
-	}
-	d.securities[sym] = string(m.value(securityID))
 }
 
 // Notes returns a note for each kind of doubt.
 func (d *Doubts) Notes() []string {
 	var notes []string
-	if d.unread > 0 {
-		notes = append(notes, fmt.Sprintf("trade capture reports (35=AE) and wrapped messages (35=n) are not read, "+
-			"and may hold trades: %d", d.unread))
-	}
-	if d.unclear > 0 {
-		notes = append(notes, fmt.Sprintf("reports that have a LastQty but not the ExecType of a trade: %d; "+
-			"they are stored as memos", d.unclear))
-	}
-	if d.emptied > 0 {
-		notes = append(notes, fmt.Sprintf("corrections with a LastQty of 0: %d; they are stored as busts", d.emptied))
-	}
-	if d.shared != "" {
-		notes = append(notes, "a symbol has several SecurityIDs: "+d.shared+
-			"; if those are different instruments, import into a new stream with --map sym=55+48")
+	for _, each := range d.all {
+		notes = append(notes, fmt.Sprintf("%s: %d; %s", each.subject, each.count, each.detail))
 	}
 	return notes
 }

@@ -1,6 +1,7 @@
 package fix
 
 import (
+	"cmp"
 	"errors"
 	"hash/maphash"
 	"iter"
@@ -16,10 +17,12 @@ var ErrOtherValues = errors.New("an earlier report of this session, day and orde
 
 // A Stream has the records that were stored before a History began.
 type Stream interface {
-	// Day yields the records of a trading day, each valid until the next. ts is the time of a report of that day.
+	// Day yields the records of Layout.DayFilter, each valid until the next. ts is the time of a report of that day.
 	Day(day Day, ts int64) iter.Seq2[[]byte, error]
 	// HasBefore reports whether there is a record from before a day.
 	HasBefore(day Day) (bool, error)
+	// Session returns the name of a session's code, or "".
+	Session(code uint32) string
 }
 
 // A Verdict reports whether a report is the first of its execution.
@@ -27,9 +30,11 @@ type Verdict uint8
 
 // The verdicts.
 const (
-	First    Verdict = iota
-	Repeated         // the History has admitted it before
-	Stored           // the stream has it
+	First     Verdict = iota
+	Repeated          // the History has admitted it before
+	Stored            // the stream has it
+	Skipped           // it is a status report that shows nothing new
+	Uncounted         // it is a status report that shows fills which do not count
 )
 
 // A History admits each execution once, however it is repeated: by a resend, in another log or in the stream.
@@ -45,7 +50,9 @@ type History struct {
 	evicted map[Day]bool
 	spill   *spill // nil if the stream yields the admitted records too
 	orders  orderTotals
-	twins   twins
+
+	doubts    Doubts
+	uncounted statusTally // of the evicted days
 }
 
 // A tradingDay has the hashes of the executions of one day.
@@ -56,15 +63,25 @@ type tradingDay struct {
 	samples    table[uint64]      // the orders of the first fills
 	hasOlder   bool               // the stream has earlier days
 	hasUnsure  bool               // one of the fills may belong to another day
+	changed    bool               // a record has been admitted
+
+	trades    trades
+	loaded    int32                // how many of the trades came from the stream
+	routes    map[uint32]routes    // by session
+	previous  map[uint32]Day       // by session: its trading day before this one
+	spilled   table[struct{}]      // the OrderIDs with fills whose quantity was lost when the day was evicted
+	late      table[execution]     // stored resends of the next days
+	uncounted map[uint64]uncounted // by order
 }
 
 type execution struct {
 	Values uint32 // a hash; it also makes a collision of identities an error rather than a lost fill
 	Stored bool
+	Late   bool // it has flagLate
 }
 
-// NewHistory returns a history that begins with the records of a stream. If live, the caller admits only records that
-// it has appended, and stream yields those too.
+// NewHistory returns a history that begins with the records of a stream. If live, stream also yields the admitted
+// records once Appended is called.
 func NewHistory(l *Layout, stream Stream, live bool) *History {
 	h := &History{stream: stream, daysMax: 2, evicted: map[Day]bool{}}
 	h.hasher = hasher{Layout: l, seed: maphash.MakeSeed()}
@@ -83,26 +100,12 @@ func (h *History) Close() error {
 	return h.spill.close()
 }
 
-// Admit decides about a record that a Mapper has made with r. After ErrOtherValues it can be called again.
-func (h *History) Admit(rec []byte, r *Report) (Verdict, error) { return h.decide(rec, r, true) }
-
-// Check is Admit for a caller that does not know yet whether it can store the record. It remembers nothing.
-func (h *History) Check(rec []byte, r *Report) (Verdict, error) { return h.decide(rec, r, false) }
-
-func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) {
-	day, ts := Day(h.get(rec, &h.day)), schema.Time(rec)
+// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy. After ErrOtherValues
+// it can be called again.
+func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	hashed := h.hash(rec)
 	h.orders.totals.prefetch(hashed.order)
-	if r.MayBeOld {
-		before, err := h.use(day.previous(), ts)
-		if err != nil {
-			return 0, err
-		}
-		if e := before.executions.find(hashed.identity); e != nil && e.Values == hashed.values {
-			return e.verdict(), nil
-		}
-	}
-	today, err := h.use(day, ts)
+	today, err := h.use(Day(h.get(rec, &h.day)), schema.Time(rec))
 	if err != nil {
 		return 0, err
 	}
@@ -113,32 +116,60 @@ func (h *History) decide(rec []byte, r *Report, remember bool) (Verdict, error) 
 		}
 	}
 	e := today.executions.find(hashed.identity)
+	if e == nil || e.Values != hashed.values {
+		other, err := h.onOtherDay(today, rec, r, &hashed)
+		if err != nil {
+			return 0, err
+		}
+		e = cmp.Or(other, e)
+	}
 	switch {
+	case e != nil && r.Status && !r.Counts:
+		return Skipped, nil
 	case e != nil && e.Values != hashed.values:
 		return 0, ErrOtherValues
 	case e != nil:
 		return e.verdict(), nil
-	case remember:
-		e, _ = today.executions.put(hashed.identity)
-		e.Values = hashed.values
-		h.orders.add(rec, r, hashed.order, today)
-		if r.Kind == shapes.Execute {
-			h.twins.see(hashed, r, h.days)
+	case r.Status:
+		if verdict := h.judgeStatus(today, rec, r, &hashed); verdict != First {
+			return verdict, nil
 		}
 	}
+	e, _ = today.executions.put(hashed.identity)
+	e.Values, e.Late = hashed.values, r.Flags&flagLate != 0
+	today.changed = true
+	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 {
+		h.addFill(today, rec, r, &hashed)
+	}
+	h.orders.add(rec, r, hashed.order, today)
 	return First, nil
 }
 
 // MayHaveAdmitted reports whether a record that someone else has appended may be of an execution that the History
 // has admitted.
 func (h *History) MayHaveAdmitted(rec []byte) bool {
-	identity := h.hash(rec).identity
+	hashed, day := h.hash(rec), Day(h.get(rec, &h.day))
 	for _, d := range h.days {
-		if e := d.executions.find(identity); e != nil && !e.Stored {
+		if e := d.executions.find(hashed.identity); e != nil && !e.Stored {
+			return true
+		}
+		if d.day != day || !h.isFill(rec) {
+			continue
+		}
+		t := h.tradeOf(rec, &hashed)
+		if !d.trades.uniform(&t) && h.originalOf(d, t, &Report{Timed: true, habits: &habits{}}, true) != nil {
 			return true
 		}
 	}
-	return h.evicted[Day(h.get(rec, &h.day))]
+	return h.evicted[day]
+}
+
+// Appended says that the stream of a live History has all admitted records. Until then no day with such a record may
+// leave memory.
+func (h *History) Appended() {
+	for _, d := range h.days {
+		d.changed = false
+	}
 }
 
 // AddStored adds a record that someone else has appended to the stream of a live History.
@@ -148,7 +179,9 @@ func (h *History) AddStored(rec []byte) {
 	if i < 0 { // load will find it
 		return
 	}
+	from := h.days[i].trades.count
 	order := h.addStored(h.days[i], rec)
+	h.pairStored(h.days[i], from)
 	if total := h.orders.totals.find(order); total != nil {
 		total.ignored = true // the record has no CumQty, and the day's load may have counted it
 	}
@@ -157,6 +190,11 @@ func (h *History) AddStored(rec []byte) {
 // addStored adds a record of the stream to its day, unless that has it, and returns the hash of its order.
 func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	hashed := h.hash(rec)
+	if Day(h.get(rec, &h.day)) != d.day {
+		e, _ := d.late.put(hashed.identity)
+		*e = execution{Values: hashed.values, Stored: true}
+		return hashed.order
+	}
 	e, there := d.executions.put(hashed.identity)
 	if there {
 		return hashed.order
@@ -165,7 +203,13 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	stored, _ := d.stored.put(hashed.order)
 	stored.add(h.Layout, rec)
 	if h.isFill(rec) {
-		d.sample(hashed)
+		t := h.tradeOf(rec, &hashed)
+		d.sample(t)
+		d.trades.add(t, idOf(&h.exec, rec))
+	} else if h.isCopy(rec) {
+		t := h.tradeOf(rec, &hashed)
+		t.isCopy = true
+		d.trades.add(t, idOf(&h.prior, rec))
 	}
 	return hashed.order
 }
@@ -188,13 +232,8 @@ func (h *History) use(day Day, ts int64) (*tradingDay, error) {
 		h.days[0] = d
 		return d, nil
 	}
-	if h.evicted[day] && h.spill != nil { // the log mixes more days than there is room for
-		h.daysMax++
-	}
-	if len(h.days) >= h.daysMax {
-		if err := h.evict(); err != nil {
-			return nil, err
-		}
+	if err := h.makeRoom(day); err != nil {
+		return nil, err
 	}
 	d, err := h.load(day, ts)
 	if err != nil {
@@ -204,11 +243,37 @@ func (h *History) use(day Day, ts int64) (*tradingDay, error) {
 	return d, nil
 }
 
-// evict frees the day that was not used for longest.
-func (h *History) evict() error {
-	last := len(h.days) - 1
-	d := h.days[last]
-	h.days = slices.Delete(h.days, last, last+1)
+// makeRoom frees the days that were not used for longest. Empty days cost nothing, so a few more of them stay.
+func (h *History) makeRoom(next Day) error {
+	if h.evicted[next] { // the log mixes more days than there is room for
+		h.daysMax++
+	}
+	full, empty := 1, 0
+	for _, d := range slices.Clone(h.days) {
+		var stays bool
+		if d.executions.used == 0 && d != h.days[0] {
+			empty++
+			stays = empty <= resendDays
+		} else {
+			full++
+			stays = full <= h.daysMax || h.spill == nil && d.changed
+		}
+		if stays {
+			continue
+		}
+		if err := h.evict(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (h *History) evict(d *tradingDay) error {
+	h.days = slices.DeleteFunc(h.days, func(other *tradingDay) bool { return other == d })
+	if d.executions.used == 0 && len(d.uncounted) == 0 {
+		return nil
+	}
+	h.tallyStatus(&h.uncounted, d)
 	h.orders.forget(d.day)
 	if h.spill == nil {
 		return nil
@@ -218,7 +283,8 @@ func (h *History) evict() error {
 }
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
-	d := &tradingDay{day: day}
+	d := &tradingDay{day: day, routes: map[uint32]routes{}, previous: map[uint32]Day{},
+		uncounted: map[uint64]uncounted{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {
 			return nil, err
@@ -227,11 +293,15 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 	}
 	var err error
 	d.hasOlder, err = h.stream.HasBefore(day)
-	if err != nil || h.spill == nil {
-		return d, err
+	d.loaded = d.trades.count
+	if err == nil && h.spill != nil {
+		err = h.spill.read(d)
 	}
-	return d, h.spill.read(d)
+	h.pairStored(d, 0)
+	return d, err
 }
 
 // Notes returns what the user should know about the reports so far.
-func (h *History) Notes() []string { return append(h.twins.notes(), h.orders.notes()...) }
+func (h *History) Notes() []string {
+	return slices.Concat(h.doubts.Notes(), h.statusNotes(), h.orders.notes())
+}

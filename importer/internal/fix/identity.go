@@ -5,10 +5,23 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
 const amendmentFlags = shapes.FlagBust | shapes.FlagCorrect
+
+// These bits of shapes.FlagsVenue say how a fill was reported. They are stored: never renumber one.
+const (
+	flagCapture  = 1 << 16 // in a trade capture report
+	flagOwnID    = 1 << 17 // and without an ExecID
+	flagStatus   = 1 << 18 // in a status report
+	flagStopped  = 1 << 19 // with the OrdStatus stopped, so a confirmation may follow
+	flagConfirms = 1 << 20 // as a copy within its session and order
+	flagLate     = 1 << 21 // in a resend that has no time but its own
+
+	formFlags = flagCapture | flagOwnID | flagStatus | flagStopped
+)
 
 // A hasher reduces records to what a History keeps of them.
 //
@@ -25,44 +38,63 @@ type hasher struct {
 // The hashes of one record.
 type hashes struct {
 	order    uint64 // of the session and the OrderID
-	event    uint64 // of what identifies the execution within its order and day
-	identity uint64 // of those two
+	orderID  uint64 // 0 for a placeholder
+	lot      uint64 // of the symbol, side, price and quantity
+	identity uint64 // of the order, and of what identifies the execution within its order and day
 	values   uint32 // of what a repetition must have too
 }
 
 func (h *hasher) hash(rec []byte) hashes {
-	return h.hashAs(rec, h.kindOf(rec), uint64(h.get(rec, &h.flags)))
+	kind, flags := h.kindOf(rec), uint64(h.get(rec, &h.flags))
+	if kind == shapes.Memo && flags&shapes.FlagReplay != 0 { // a copy keeps the identity of its report
+		kind = shapes.Execute
+	}
+	return h.hashAs(rec, kind, flags)
 }
 
 // hashAs returns the hashes that a record would have with that kind and those flags.
 func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 	le := binary.LittleEndian
-	key := le.AppendUint64(h.key[:0], uint64(h.get(rec, &h.session)))
-	key = append(key, h.order.Bytes(rec)...)
-	order := maphash.Bytes(h.seed, key)
+	orderID := maphash.Bytes(h.seed, h.order.Bytes(rec))
+	order := orderID + uint64(h.get(rec, &h.session))*spread
+	if !h.hasOrderID(rec) {
+		orderID = 0
+	}
 
-	sym := uint64(h.get(rec, &h.sym))
-	key = le.AppendUint64(key[:0], uint64(h.get(rec, &h.px)))
+	sym, side := uint64(h.get(rec, &h.sym)), uint64(h.get(rec, &h.side))
+	key := le.AppendUint64(h.key[:0], uint64(h.get(rec, &h.px)))
 	key = le.AppendUint64(key, uint64(h.get(rec, &h.qty)))
 	key = le.AppendUint64(key, sym)
-	key = append(key, h.ref.Bytes(rec)...)
-	values := maphash.Bytes(h.seed, key)
+	key = le.AppendUint64(key, side)
+	lot := maphash.Bytes(h.seed, key)
+	values := lot
+	if flags&(flagCapture|amendmentFlags) != flagCapture { // each request for a trade may give it another report ID
+		values ^= maphash.Bytes(h.seed, h.ref.Bytes(rec))
+	}
 
-	key = le.AppendUint64(key[:0], flags&amendmentFlags<<8|uint64(kind))
-	key = le.AppendUint64(key, uint64(h.get(rec, &h.side)))
+	key = le.AppendUint64(key[:0], flags&(amendmentFlags|flagCapture)<<8|uint64(kind))
+	key = le.AppendUint64(key, order)
+	key = le.AppendUint64(key, side)
 	key = append(key, h.exec.Bytes(rec)...)
-	if kind != shapes.Execute { // order events often have the ExecID 0, and nothing is counted twice if one repeats
+	switch {
+	case kind != shapes.Execute: // order events often have the ExecID 0, and nothing is counted twice if one repeats
 		key = le.AppendUint64(key, values)
-	} else if flags&shapes.FlagImplied != 0 {
+	case flags&flagCapture != 0 && flags&shapes.FlagCorrect != 0 && bytes.Equal(h.exec.Bytes(rec), h.ref.Bytes(rec)):
+		// All replacements of this trade have its ID.
+		key = le.AppendUint64(key, values)
+		key = le.AppendUint64(key, uint64(schema.Time(rec)))
+	case flags&(shapes.FlagImplied|flagOwnID) != 0: // a TradeID may count for each instrument
 		key = le.AppendUint64(key, sym)
 	}
-	if kind != shapes.Execute || !h.hasOrderID(rec) {
+	if kind != shapes.Execute || orderID == 0 {
 		key = append(key, h.client.Bytes(rec)...)
 	}
-	event := maphash.Bytes(h.seed, key)
 	h.key = key
-	return hashes{order, event, maphash.Comparable(h.seed, [2]uint64{order, event}), uint32(values)}
+	return hashes{order, orderID, lot, maphash.Bytes(h.seed, key), uint32(values)}
 }
+
+// spread is an odd factor that scatters small numbers over a hash.
+const spread = 0x9e3779b97f4a7c15
 
 // hasOrderID reports whether a record's OrderID is more than a placeholder.
 func (h *hasher) hasOrderID(rec []byte) bool {

@@ -52,5 +52,25 @@ func (l *Layout) isAmendment(rec []byte) bool {
 
 func (l *Layout) kindOf(rec []byte) shapes.Kind { return shapes.Kind(l.get(rec, &l.kind)) }
 
-// DayField returns the name of the field day.
-func (l *Layout) DayField() string { return l.day.Name }
+// holdsCopies reports whether the field flags has room for the bits of this package.
+func (l *Layout) holdsCopies() bool { return l.flags.Kind.Size() >= 4 }
+
+func (l *Layout) isCopy(rec []byte) bool {
+	return l.kindOf(rec) == shapes.Memo && l.get(rec, &l.flags)&shapes.FlagReplay != 0
+}
+
+// addsToOrder reports whether the CumQty of a record's session and order includes its quantity.
+func (l *Layout) addsToOrder(rec []byte) bool {
+	kind, flags := l.kindOf(rec), l.get(rec, &l.flags)
+	isTrade := kind == shapes.Execute || kind == shapes.Memo && flags&shapes.FlagReplay != 0
+	return isTrade && flags&(amendmentFlags|flagCapture|flagConfirms) == 0
+}
+
+// DayFilter returns the filter for Stream.Day: the records of a day, and the later resends that may belong to it.
+func (l *Layout) DayFilter(day Day) string {
+	if !l.holdsCopies() {
+		return fmt.Sprintf("%s == %d", l.day.Name, day)
+	}
+	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s >= %[5]d)",
+		l.day.Name, day, day.Add(resendDays), l.flags.Name, flagLate)
+}

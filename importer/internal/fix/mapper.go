@@ -19,21 +19,30 @@ type MapperOptions struct {
 	Parser func(f schema.Field, strings bool) *values.Parser
 	// Mapped reports whether the caller fills a field itself. That is possible for IDs and strings.
 	Mapped func(field string) bool
+	Rules  *Rules
+	Memory *Memory
 	// Round rounds times that are finer than the stream's unit.
 	Round bool
-	// CountSummaries takes the summary of a multileg fill as the trade, instead of its legs.
-	CountSummaries bool
 }
 
 // A Mapper makes records of execution reports.
 type Mapper struct {
 	*Layout
-	countSummaries bool
+	// Doubts, if not nil, receives what the user should know.
+	Doubts *Doubts
+
+	rules   *Rules
+	memory  *Memory
+	senders map[string]sender
+	last    sender
+	reports []*Message
+	inner   Scanner // of wrapped messages
+
+	accounts, symbols, sessions stringField
 
 	prices, quantities *values.Parser
 	cumulative         *values.Parser
 	ids                []idField
-	strings            []stringField
 	single             uint64 // the slots whose tags must have one value
 
 	clock     clock
@@ -46,16 +55,16 @@ type idField struct {
 	from slot
 }
 
-type stringField struct {
-	schema.Member
-	from   slot // names the tag in errors
-	text   func(b []byte, m *Message) []byte
-	parser *values.Parser
+// A sender has its habits, and the reason why they are refused, if they are.
+type sender struct {
+	habits  *habits
+	refusal error
 }
 
 // NewMapper returns a mapper for a stream's layout.
 func NewMapper(l *Layout, o MapperOptions) *Mapper {
-	p := &Mapper{Layout: l, countSummaries: o.CountSummaries, clock: clock{unit: l.schema.Unit(), round: o.Round}}
+	p := &Mapper{Layout: l, rules: o.Rules, memory: o.Memory, senders: map[string]sender{},
+		clock: clock{unit: l.schema.Unit(), round: o.Round}}
 	p.prices = o.Parser(l.px.Field, false)
 	p.quantities = o.Parser(l.qty.Field, false)
 	p.cumulative = values.NewParser(l.qty.Field, values.Rules{}, values.Target{})
@@ -69,33 +78,72 @@ func NewMapper(l *Layout, o MapperOptions) *Mapper {
 			p.single |= 1 << f.from
 		}
 	}
-	appendAccount := func(b []byte, m *Message) []byte { return append(b, m.value(account)...) }
-	strings := []stringField{
-		{Member: l.account, from: account, text: appendAccount},
-		{Member: l.sym, from: symbol, text: appendSymbol},
-		{Member: l.session, from: senderCompID, text: appendSession},
-	}
-	for _, f := range strings {
+	p.accounts = stringField{Member: l.account, from: account}
+	p.symbols = stringField{Member: l.sym, from: symbol}
+	p.sessions = stringField{Member: l.session, from: senderCompID}
+	for _, f := range []*stringField{&p.accounts, &p.symbols, &p.sessions} {
 		if !o.Mapped(f.Name) {
 			f.parser = o.Parser(f.Field, true)
-			p.strings = append(p.strings, f)
 			p.single |= 1 << f.from
 		}
 	}
 	return p
 }
 
+// NeedsColumns reports whether a rule may read any tag.
+func (p *Mapper) NeedsColumns() bool { return len(p.rules.bySender) > 0 || p.memory.hasRules }
+
 // Rounded returns the number of times that were rounded.
 func (p *Mapper) Rounded() uint64 { return p.clock.rounded }
 
-// Map fills the shape's fields of rec from a message for which IsExecution holds. What is wrong with the message is
+// Map fills the shape's fields of rec from a result of Reports, which it changes. What is wrong with the message is
 // an *Error.
 func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
-	*r = Report{}
+	*r = Report{habits: m.habits}
+	if err := p.rewrite(m, r); err != nil {
+		return err
+	}
+	if err := p.putAll(rec, m, r); err != nil {
+		return err
+	}
+	p.Doubts.see(m, r)
+	return p.memory.see(m.habits, r)
+}
+
+// Excuses reports whether a report with a bad tag only gets a note. A status report does unless a rule asks for it,
+// because most repeat what is known.
+func (p *Mapper) Excuses(m *Message, tag string, err error) bool {
+	if m.source != flagStatus || m.habits.reads["status"] {
+		return false
+	}
+	p.Doubts.add("status reports that show fills and cannot be read",
+		fmt.Sprintf("they are skipped; tag %s of the first: %v", tag, err))
+	return true
+}
+
+// rewrite moves the values of a report to their standard tags.
+func (p *Mapper) rewrite(m *Message, r *Report) error {
+	if m.err != nil {
+		return m.err
+	}
+	if err := m.habits.replace(m); err != nil {
+		return err
+	}
+	if m.source == flagStatus {
+		p.rewriteStatus(m, r)
+	}
+	p.complete(m)
+	if m.has(priceType) {
+		p.convertPrice(m)
+	}
+	return nil
+}
+
+func (p *Mapper) putAll(rec []byte, m *Message, r *Report) error {
 	if several := m.repeated & p.single; several != 0 {
 		return m.wrong(slot(bits.TrailingZeros64(several)), errRepeatedTag)
 	}
-	if err := r.describe(m, p.countSummaries); err != nil {
+	if err := r.describe(m, m.habits.summaries); err != nil {
 		return err
 	}
 	if err := p.putTime(rec, m, r); err != nil {
@@ -110,7 +158,7 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 	if err := p.putIDs(rec, m); err != nil {
 		return err
 	}
-	if err := p.putStrings(rec, m); err != nil {
+	if err := p.putStrings(rec, m, r); err != nil {
 		return err
 	}
 	return p.checkTrade(rec, m, r)
@@ -135,14 +183,19 @@ func (p *Mapper) putTime(rec []byte, m *Message, r *Report) error {
 	}
 	schema.PutTime(rec, ts)
 	r.UnsureDay = r.Resent || from != transactTime
+	r.Timed = from == transactTime
 	day := p.clock.day
+	if m.habits.zone != nil {
+		day = m.habits.tradingDay(p.clock.midnight + p.clock.second)
+	}
 	if m.has(tradeDate) {
 		if err := p.tradeDate.parse(m.value(tradeDate)); err != nil {
 			return m.wrong(tradeDate, err)
 		}
 		day = p.tradeDate.day
 	} else if r.Resent && (from == sendingTime || m.char(possResend) == 'Y') {
-		r.MayBeOld = p.clock.second < earlyHours*3600
+		// A TransactTime may be true, and the IDs may have begun again. It is only doubted early in the day.
+		r.MayBeOld = !r.Timed || p.clock.second < earlyHours*3600
 	}
 	return p.put(rec, &p.day, int64(day), m, tradeDate)
 }
@@ -196,6 +249,14 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 	if err := p.put(rec, &p.kind, int64(r.Kind), m, execType); err != nil {
 		return err
 	}
+	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 && p.holdsCopies() {
+		if m.source == 0 && m.char(ordStatus) == '7' {
+			r.Flags |= flagStopped
+		}
+		if r.MayBeOld && !r.Timed {
+			r.Flags |= flagLate
+		}
+	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }
 
@@ -213,24 +274,6 @@ func (p *Mapper) putIDs(rec []byte, m *Message) error {
 	return nil
 }
 
-func (p *Mapper) putStrings(rec []byte, m *Message) error {
-	for i := range p.strings {
-		f := &p.strings[i]
-		p.scratch = f.text(p.scratch[:0], m)
-		if len(p.scratch) == 0 {
-			continue
-		}
-		code, err := f.parser.Parse(asString(p.scratch), 0)
-		if err != nil {
-			return m.wrong(f.from, detach(err))
-		}
-		if err := p.put(rec, &f.Member, code, m, f.from); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // checkTrade refuses a fill or an amendment that could not be counted once, or at all.
 func (p *Mapper) checkTrade(rec []byte, m *Message, r *Report) error {
 	if r.Kind != shapes.Execute {
@@ -239,15 +282,15 @@ func (p *Mapper) checkTrade(rec []byte, m *Message, r *Report) error {
 	isBust := r.Flags&shapes.FlagBust != 0
 	switch {
 	case isEmpty(p.exec.Bytes(rec)):
-		return m.wrong(execID, errMissing)
+		return m.lacks(execID, "exec", secondaryExecID, tradeID, trdMatchID)
 	case p.isAmendment(rec) && isEmpty(p.ref.Bytes(rec)):
-		return m.wrong(execRefID, errMissing)
-	case p.get(rec, &p.sym) == 0:
-		return m.wrong(symbol, errMissing)
+		return m.lacks(execRefID, "ref")
+	case p.get(rec, &p.sym) == 0 && (!isBust || r.Flags&flagCapture == 0):
+		return m.lacks(symbol, "sym", securityDesc)
 	case !isBust && !m.has(lastPx):
-		return m.wrong(lastPx, errMissing)
-	case !isBust && !m.has(side):
-		return m.wrong(side, errMissing)
+		return m.lacks(lastPx, "px", avgPx, price)
+	case !isBust && !m.has(side) && (r.Flags&flagCapture == 0 || p.isAmendment(rec)):
+		return m.lacks(side, "side")
 	}
 	return nil
 }

@@ -15,6 +15,13 @@ type Message struct {
 	slots  [slotCount]extent
 	// repeated has a bit for each slot whose tag appears with different values. The slot has the first of them.
 	repeated uint64
+	unusual  bool // it has one of the slots after partyRole, which many logs never need
+
+	// Mapper.Reports sets these.
+	isEntry bool   // it was made of one entry of a group
+	source  uint32 // some of formFlags
+	habits  *habits
+	err     error // why it cannot be mapped
 }
 
 // An extent is the place of a value in a message. That of a missing tag is zero.
@@ -43,6 +50,49 @@ func (m *Message) char(s slot) byte {
 	}
 	return '?'
 }
+
+// first returns the first of some slots that has a value, or noSlot.
+func (m *Message) first(slots ...slot) slot {
+	for _, s := range slots {
+		if m.has(s) {
+			return s
+		}
+	}
+	return noSlot
+}
+
+// fill takes note of a field that has a slot.
+func (m *Message) fill(s slot, value extent) {
+	switch {
+	case s == partyID:
+		m.slots[s] = value
+	case s == partyRole:
+		for i, role := range &partyRoles {
+			if string(m.text(value)) == role {
+				m.fill(customerAccount+slot(i), m.slots[partyID])
+			}
+		}
+	case m.slots[s].start == 0:
+		m.slots[s] = value
+		m.unusual = m.unusual || s > partyRole
+	case !bytes.Equal(m.value(s), m.text(value)):
+		m.repeated |= 1 << s
+	}
+}
+
+// put replaces the value of a slot. A Column still finds the sender's value.
+func (m *Message) put(s slot, text string) {
+	start := len(m.raw)
+	m.raw = append(m.raw[:start:start], text...)
+	m.slots[s] = extent{int32(start), int32(len(m.raw))}
+	m.repeated &^= 1 << s
+}
+
+// hasGroups reports whether Mapper.Reports may need the fields.
+func (m *Message) hasGroups() bool { return m.unusual && m.first(noSides, noFills, noLegs) != noSlot }
+
+// advice proposes a rule for the message's sender.
+func (m *Message) advice(rule string) string { return advice(m.habits.sender, rule) }
 
 // wrong returns the error for the value of a tag.
 func (m *Message) wrong(s slot, err error) error {

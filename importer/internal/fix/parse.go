@@ -42,6 +42,7 @@ type parser struct {
 func (p *parser) parse(at int) (length int, err error) {
 	m := p.m
 	m.raw, m.fields, m.repeated = p.text, m.fields[:0], 0
+	m.unusual, m.source = false, 0
 	clear(m.slots[:])
 	if err := p.findTrailer(at); err != nil {
 		return 0, err
@@ -110,7 +111,9 @@ func (p *parser) readFields(at int) (int, error) {
 			end = p.nextDelimiter(at)
 		}
 		if isField && tag == dataTag && tag != 0 {
-			end = p.endOfData(at+1+dataLength, end)
+			end = p.endOfData(at+1, dataLength, end)
+		} else if p.trailer == 0 && end > at && bytes.IndexByte(text[at:end], '\n') >= 0 {
+			return 0, &Error{Tag: checkSumTag, Err: errCutOff}
 		}
 		if end < 0 {
 			return 0, errShort
@@ -132,28 +135,39 @@ func (p *parser) readFields(at int) (int, error) {
 			size, _ := wholeNumber(m.text(value))
 			dataTag, dataLength = int(role.data), int(min(size, MessageMax))
 		case role.slot == noSlot:
-		case m.slots[role.slot].start == 0:
+		case role.slot < partyID && m.slots[role.slot].start == 0:
 			m.slots[role.slot] = value
 		case p.trailer == 0 && (role.slot == bodyLength || role.slot == msgType): // of the next message
 			return 0, &Error{Tag: checkSumTag, Err: errCutOff}
-		case !bytes.Equal(m.value(role.slot), m.text(value)):
-			m.repeated |= 1 << role.slot
+		default:
+			m.fill(role.slot, value)
 		}
 	}
 }
 
-// endOfData returns where a data field ends: at declared if a delimiter is there. Otherwise masking has changed the
-// data, and it ends at the next delimiter like any value.
-func (p *parser) endOfData(declared, next int) int {
-	switch {
+// endOfData returns where a data field ends: after its declared length if a delimiter is there. Otherwise masking has
+// changed the data. It then ends at the next delimiter like any value, or with the message that it wraps.
+func (p *parser) endOfData(start, length, next int) int {
+	const wrappedMax = 16 << 10
+	switch declared := start + length; {
 	case p.trailer > 0 && declared >= p.trailer:
-		return next
 	case declared >= len(p.text) && p.more:
 		return -1
 	case declared < len(p.text) && p.text[declared] == p.delimiter:
 		return declared
 	}
-	return next
+	if next < 0 || !bytes.Contains(p.text[start:next], []byte(beginMark)) {
+		return next
+	}
+	line, _, whole := bytes.Cut(p.text[start:min(len(p.text), start+wrappedMax)], []byte{'\n'})
+	inner := bytes.Index(line, []byte{p.delimiter, '1', '0', '='})
+	switch {
+	case inner < 0 && !whole && p.more && len(line) < wrappedMax:
+		return -1
+	case inner < 0 || p.trailer > 0 && start+inner+1 >= p.trailer:
+		return next
+	}
+	return p.nextDelimiter(start + inner + 1)
 }
 
 // continueValue adds text that is not a field to the value before it, which contains the delimiter.

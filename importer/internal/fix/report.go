@@ -3,12 +3,22 @@ package fix
 import (
 	"bytes"
 	"errors"
-	"strings"
+	"fmt"
 
 	"example.com/ledger/shapes"
 )
 
 var errMissing = errors.New("the message lacks this tag")
+
+// lacks returns the error for a missing tag, and proposes another for the field.
+func (m *Message) lacks(s slot, field string, candidates ...slot) error {
+	tag := "TAG"
+	if other := m.first(candidates...); other != noSlot {
+		tag = fmt.Sprint(tags[other])
+	}
+	return m.wrong(s, fmt.Errorf("%w; if another has the value of each fill, %s", errMissing,
+		m.advice("map "+field+"="+tag)))
+}
 
 // A Report is what an execution report says beside its record.
 type Report struct {
@@ -29,6 +39,16 @@ type Report struct {
 	Summary   bool // it is the fill of a multileg instrument as a whole, whether or not that counts
 	Unclear   bool // it has a LastQty, and an ExecType that may or may not be a trade
 	Emptied   bool // it corrects a fill to a quantity of 0
+	Timed     bool // its time is a TransactTime
+
+	Status    bool // it is a status report
+	ShowsFill bool // and has a LastQty
+	Counts    bool // which counts if it is new
+	OwnID     bool // and has an ID that every repetition has too
+
+	// Copy is set by History.Admit if it has made the record a memo.
+	Copy   *Copy
+	habits *habits
 }
 
 // orderEvents are the kinds by ExecType, or by OrdStatus in FIX 4.0, which shares its codes.
@@ -37,12 +57,6 @@ var orderEvents = [256]shapes.Kind{
 	'3': shapes.Expire, 'C': shapes.Expire,
 	'6': shapes.Pending, 'A': shapes.Pending, 'E': shapes.Pending,
 	'7': shapes.Memo, '9': shapes.Memo, 'B': shapes.Memo, 'D': shapes.Memo, 'L': shapes.Memo,
-}
-
-// IsExecution reports whether a message gives a record: it is an execution report, and not an answer to a request
-// for an order's status, which repeats the order's last fill.
-func (m *Message) IsExecution() bool {
-	return m.char(msgType) == '8' && m.char(execTransType) != '3' && m.char(execType) != 'I'
 }
 
 // classify sets what a report means, before the choice between the legs and the summary of a multileg fill.
@@ -65,7 +79,7 @@ func (r *Report) classify(m *Message) error {
 	case (event == 'G' || transaction == '2') && traded:
 		r.Flags = shapes.FlagCorrect
 	case (event == 'G' || isFill || transaction == '2' && !isZero(m.value(lastPx))) && !m.has(lastQty):
-		return m.wrong(lastQty, errMissing)
+		return m.lacks(lastQty, "qty", orderQty)
 	case event == 'G' || isFill && transaction == '2':
 		r.Flags, r.Emptied = shapes.FlagBust, true
 	case isFill && traded:
@@ -90,6 +104,7 @@ func (r *Report) describe(m *Message, countSummaries bool) error {
 	if err := r.classify(m); err != nil {
 		return err
 	}
+	r.Flags |= m.source
 	part := m.char(multiLegReportingType)
 	r.Multileg = part == '2' || part == '3'
 	r.Leg = part == '2' && r.Kind == shapes.Execute
@@ -121,66 +136,6 @@ func sideOf(m *Message) (shapes.Side, error) {
 		return shapes.NoSide, nil
 	}
 	return 0, m.wrong(side, errors.New("it is not a Side"))
-}
-
-// appendSymbol appends the name of a report's instrument. Many senders give only the root of a future or an option as
-// its Symbol, so the terms of the contract are added, as in "IBM 202403 C 150".
-func appendSymbol(b []byte, m *Message) []byte {
-	root := m.value(symbol)
-	if len(root) == 0 || string(root) == "[N/A]" {
-		return append(b, m.value(securityID)...)
-	}
-	b = append(b, root...)
-	b = appendWord(b, m.value(symbolSfx))
-	strike := m.value(strikePrice)
-	if namesContract(root, !isZero(strike)) {
-		return b
-	}
-	if m.has(maturityMonthYear) {
-		b = appendWord(b, m.value(maturityMonthYear))
-		b = append(b, m.value(maturityDay)...)
-	} else {
-		b = appendWord(b, m.value(maturityDate))
-	}
-	if isZero(strike) {
-		return b
-	}
-	switch m.char(putOrCall) {
-	case '0':
-		b = append(b, " P"...)
-	case '1':
-		b = append(b, " C"...)
-	}
-	if bytes.IndexByte(strike, '.') >= 0 {
-		strike = bytes.TrimSuffix(bytes.TrimRight(strike, "0"), []byte("."))
-	}
-	return appendWord(b, strike)
-}
-
-// namesContract reports whether a Symbol has the terms of its contract already, as ESH4, ESH24, ESH4 C4500 and
-// IBM240315C00150000 do. Roots end with digits too: NK225, SR3, 7203, and ZN1 of weekly options.
-func namesContract(symbol []byte, isOption bool) bool {
-	const monthCodes, rootMax = "FGHJKMNQUVXZ", 12
-	end := len(symbol)
-	for end > 0 && symbol[end-1]-'0' <= 9 {
-		end--
-	}
-	switch digits := len(symbol) - end; {
-	case digits == 0 || end == 0:
-		return false
-	case len(symbol) > rootMax || bytes.IndexByte(symbol, ' ') >= 0:
-		return true
-	default:
-		return !isOption && digits <= 2 && strings.IndexByte(monthCodes, symbol[end-1]) >= 0
-	}
-}
-
-func appendWord(b, word []byte) []byte {
-	if len(word) == 0 {
-		return b
-	}
-	b = append(b, ' ')
-	return append(b, word...)
 }
 
 // appendSession appends the name of a message's session and direction, as in VENUE>DESK.

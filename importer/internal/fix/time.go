@@ -32,7 +32,8 @@ func dayOf(t time.Time) Day {
 	return Day(year*10000 + int(month)*100 + day)
 }
 
-func (d Day) previous() Day { return dayOf(d.Start().AddDate(0, 0, -1)) }
+// Add returns a later or an earlier day.
+func (d Day) Add(days int) Day { return dayOf(d.Start().AddDate(0, 0, days)) }
 
 // A calendar parses dates. It remembers the last one, which the next report almost always has too.
 type calendar struct {

@@ -30,7 +30,7 @@ func (im *importer) withoutForeign(inputs []input) []input {
 	var passed []string
 	for _, in := range inputs {
 		name := in.member
-		if im.o.Preset.fix != nil { // its data files are logs
+		if p := im.o.Preset.protocol; p != nil && p.logs {
 			name = strings.TrimSuffix(strings.TrimSuffix(name, ".log"), ".LOG")
 		}
 		if name != "" && isForeign(name, im.o.Preset.Member) {

@@ -32,10 +32,17 @@ type protocol struct {
 	place string
 	// settle validates the flags and applies them to the preset.
 	settle func(f *Settings, p *Preset) error
-	// open returns the decoder of r.all. The reader has its schema, versions, blank record and env.
+	// open returns the decoder of r.all. The reader has its schema, versions, blank record and env. settle may
+	// set it in a copy of the protocol.
 	open func(r *rowReader, p Preset) (decoder, error)
 	// mapping describes where each field comes from, as Preset.Describe does.
 	mapping []string
+	// newJudge, if not nil, returns the judge of a run that has inspected its destination.
+	newJudge func(im *importer) judge
+	// flags are those that no other preset takes.
+	flags []string
+	// logs says that a member of an archive whose name ends in .log has data.
+	logs bool
 }
 
 // decodeStep is step for a reader with a decoder.
@@ -68,7 +75,6 @@ func (f *Settings) settleProtocol(p *Preset) error {
 		nameIf(f.TimeColumn != "", "time-column"),
 		nameIf(f.DateColumn != "", "date-column"),
 		nameIf(f.Values.TimeFormat != "", "time-format"),
-		nameIf(f.Values.Fold != "" && p.fix != nil, "fold"), // its times are in UTC
 		nameIf(f.Values.Numbers != values.Numbers{}, "decimal, --thousands or --currency"),
 		nameIf(f.Values.SignedQty, "signed-qty"),
 		nameIf(len(f.Empty) > 0, "empty"),

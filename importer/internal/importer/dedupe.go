@@ -30,8 +30,8 @@ type tally struct {
 
 // admit takes a record into the report, and reports whether it is to be appended.
 func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep bool, err error) {
-	if d, ok := r.decoder.(*fixDecoder); ok {
-		return im.admitExecution(ctx, r, d, rec)
+	if im.judge != nil {
+		return im.judge.admit(ctx, r, rec)
 	}
 	in := r.in
 	there, err := im.known.has(rec)

@@ -9,14 +9,13 @@ import (
 	"time"
 
 	"example.com/ledger/importer/internal/fix"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 const livePause = 200 * time.Millisecond // between attempts to reach the stream
 
-// A Live appends the messages of running FIX sessions one by one, with the mapping of the preset fix. One goroutine
+// A Live appends the messages of running FIX sessions in batches, with the mapping of the preset fix. One goroutine
 // at a time may use it.
 //
 // It keeps no state beside the stream. After a crash the sender repeats a report, and the History finds it among the
@@ -27,6 +26,7 @@ type Live struct {
 	name   string
 	o      Options
 	handle *liveHandle // nil after an error
+	shared bool        // another client has appended, so each batch first reads what is new
 }
 
 // A liveHandle is all that depends on the open stream.
@@ -35,11 +35,17 @@ type liveHandle struct {
 	reader  *rowReader
 	decoder *fixDecoder
 	scanner *fix.Scanner // of the decoder
-	stored  *storedDays
+	cursor  liveCursor
+	judge   *fixJudge
+	stored  *liveDays
 	parts   []*store.Stream
 	ends    []stream.Seq // by partition: the History knows the records below
 	route   func(rec []byte) int
-	rec     []byte
+
+	// Each batch uses these again.
+	rec, rows []byte
+	reports   []liveReport // of rows
+	admitted  [][]byte     // by partition
 }
 
 // OpenLive opens or creates a stream. The options must be those of the preset fix.
@@ -103,11 +109,11 @@ func (h *liveHandle) open(ctx context.Context) (err error) {
 	}
 	h.decoder = h.reader.decoder.(*fixDecoder)
 	h.scanner = h.decoder.scanner.(*fix.Scanner)
-	h.decoder.doubts = &im.fix.doubts // the engine deals with gaps
-	h.reader.protocol = &protocol{place: "message"}
-	h.rec = make([]byte, im.width)
-	h.stored = &storedDays{im: im, field: h.decoder.mapper.DayField()}
-	im.fix.history = fix.NewHistory(h.decoder.mapper.Layout, h.stored, true)
+	h.reader.protocol, h.reader.cursor = &protocol{place: "message"}, &h.cursor
+	h.rec, h.admitted = make([]byte, im.width), make([][]byte, len(h.parts))
+	h.stored = &liveDays{storedDays{im: im, layout: h.decoder.mapper.Layout}, map[uint32]string{}}
+	h.judge = im.judge.(*fixJudge)
+	h.judge.history = fix.NewHistory(h.decoder.mapper.Layout, h.stored, true)
 	return nil
 }
 
@@ -133,77 +139,69 @@ func (h *liveHandle) close() error {
 	return h.im.dest.Close()
 }
 
-// Append returns nil once the record of a message is durable, or if it has none, or if Rejects has taken it. It repeats
-// what fails until ctx ends, but returns the *RowError of a bad message at once. source names the message in errors.
-func (l *Live) Append(ctx context.Context, source string, number int, message []byte) error {
+// A LiveMessage is a message of a session.
+type LiveMessage struct {
+	Source string // names the session in errors
+	Number int    // its MsgSeqNum
+	Text   []byte
+}
+
+// A LiveResult says what Append has done.
+type LiveResult struct {
+	// Done is how many of the messages, from the first, are durable, have no record, or are set aside.
+	Done int
+	// Rejected is how many lines Options.Rejects has got.
+	Rejected int
+	// Unread are the indexes of messages that may hold trades which are not counted. The caller must keep them.
+	// Options.Rejects takes them instead.
+	Unread []int
+}
+
+// Append stores messages. It repeats what fails until ctx ends, but returns the error of a bad message at once, with
+// the result for those before it.
+func (l *Live) Append(ctx context.Context, messages []LiveMessage) (LiveResult, error) {
 	for {
 		var err error
 		if l.handle == nil {
 			err = l.open(ctx)
 		}
+		b := &liveBatch{liveHandle: l.handle, messages: messages}
 		if err == nil {
-			err = l.handle.append(ctx, source, number, message)
+			b.shared = l.shared
+			err = b.run(ctx)
+			l.shared = b.shared
 		}
-		if _, bad := errors.AsType[*RowError](err); bad || err == nil {
-			return err
+		if err == nil && b.rejects.Len() > 0 {
+			if _, err := l.o.Rejects.Write(b.rejects.Bytes()); err != nil {
+				return LiveResult{}, fmt.Errorf("rejects: %w", err)
+			}
+		}
+		if err == nil {
+			return b.result, b.bad
 		}
 		_ = l.Close() // err says more
 		select {
 		case <-ctx.Done():
-			return err
+			return LiveResult{}, err
 		case <-time.After(livePause):
 		}
 	}
 }
 
-func (h *liveHandle) append(ctx context.Context, source string, number int, message []byte) error {
-	im, history := h.im, h.im.fix.history
-	h.stored.ctx = ctx
-	h.reader.in.name = source
-	h.scanner.Reset(message, number)
-	if good, err := h.reader.decodeStep(h.rec); !good {
-		return err
-	}
-	if err := im.encoder.Commit(ctx, im, h.rec); err != nil {
-		return err
-	}
-	part := h.route(h.rec)
-	for {
-		verdict, err := history.Check(h.rec, &h.decoder.report)
-		if errors.Is(err, fix.ErrOtherValues) {
-			return h.reader.refuseConflict(err)
-		}
-		if err != nil || verdict != fix.First {
-			return err
-		}
-		_, err = h.parts[part].AppendWith(ctx, h.rec, stream.AppendOptions{At: new(h.ends[part])})
-		if err == nil {
-			h.ends[part]++
-			_, err = history.Admit(h.rec, &h.decoder.report)
-			return err
-		}
-		if !errors.Is(err, stream.ErrSeqMismatch) {
-			return err
-		}
-		if err := h.catchUp(ctx, part, err); err != nil {
-			return err
-		}
-	}
+// liveDays is the fix.Stream of a Live, whose History has final codes and not those of the importer's dictionary.
+type liveDays struct {
+	storedDays
+	sessions map[uint32]string
 }
 
-// catchUp gives the History the records that others have appended to a partition. Without any, it returns mismatch.
-func (h *liveHandle) catchUp(ctx context.Context, part int, mismatch error) error {
-	result := mismatch
-	scanRows(ctx, h.parts[part], store.ScanRequest{From: new(h.ends[part])}, func(rec []byte, err error) bool {
-		result = err
-		if err != nil {
-			return false
+// Session implements fix.Stream.
+func (s *liveDays) Session(code uint32) string {
+	if _, known := s.sessions[code]; !known {
+		if d, err := s.im.dest.DictionaryOnDemand(s.ctx); err == nil { // otherwise the append fails too
+			s.sessions[code], _ = d.Text(s.im.versions.current("session"), uint64(code))
 		}
-		h.im.fix.history.AddStored(rec)
-		h.ends[part] = stream.Seq(schema.Seq(rec) + 1)
-		return true
-	})
-	return result
+	}
+	return s.sessions[code]
 }
 
 // Notes returns what the user should know about the reports since the stream was last opened.
@@ -211,7 +209,7 @@ func (l *Live) Notes() []string {
 	if l.handle == nil {
 		return nil
 	}
-	return l.handle.im.fix.notes()
+	return l.handle.judge.notes()
 }
 
 // Close closes the stream. A later Append opens it again.

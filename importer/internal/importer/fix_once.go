@@ -9,56 +9,60 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/fix"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// A FIX import always works like one with --dedupe: it notes where the stream ends, leaves out what the stream has,
-// and appends only if the stream still ends there. But a fix.History decides what a duplicate is, because a key of
-// fields cannot, and because it needs only one day in memory.
-
-// attemptsMax is how often a FIX import runs while other clients append to its stream.
-const attemptsMax = 5
-
-// errOvertaken means that the stream has records that the import has not compared its own with.
-var errOvertaken = errors.New("another client appended records that the import has not compared; run it again")
-
 var errNoFIX = errors.New("there is no FIX message: no text begins with 8=FIX and a version")
 
 var errAppendTime = fmt.Errorf("%w: the stream replaces the times of records, and FIX reports need their own",
 	stream.ErrOption)
 
-// fixChecks is what a FIX import remembers across its inputs.
-type fixChecks struct {
+// A fixJudge is the judge of FIX logs. Its fix.History needs only the days in use in memory.
+type fixJudge struct {
+	im         *importer
+	hasRecords bool // the destination had some when the import began
+	memory     *fix.Memory
+	dict       *dictionary.Dictionary // of memory
+
 	history   *fix.History // nil before the first record
 	sequences fix.Sequences
 	doubts    fix.Doubts
 	messages  uint64 // good and bad ones
+
+	// copies has an entry for each input that has been opened: the records that admit has changed, by their number.
+	// A second reading must repeat those changes.
+	copies map[*input]map[uint64]fix.Copy
 }
 
-// watchFIX lets a reader contribute to the checks, unless its input has done so before.
-func (im *importer) watchFIX(r *rowReader) {
-	d, ok := r.decoder.(*fixDecoder)
-	if !ok || r.in.watched {
+func newFIXJudge(im *importer) judge {
+	hasRecords := slices.ContainsFunc(im.compared, func(end stream.Seq) bool { return end > 0 })
+	return &fixJudge{im: im, hasRecords: hasRecords, copies: map[*input]map[uint64]fix.Copy{}}
+}
+
+// watch lets a decoder contribute to the checks, unless its input has done so before.
+func (j *fixJudge) watch(d *fixDecoder) {
+	if copies, again := j.copies[d.r.in]; again {
+		d.copies = copies
 		return
 	}
-	r.in.watched = true
-	d.sequences, d.doubts, d.total = &im.fix.sequences, &im.fix.doubts, &im.fix.messages
-	im.fix.sequences.BeginFile()
+	j.copies[d.r.in] = map[uint64]fix.Copy{}
+	d.sequences, d.mapper.Doubts, d.total = &j.sequences, &j.doubts, &j.messages
+	j.sequences.BeginFile()
 }
 
-// admitExecution is admit for the record of a FIX report.
-func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDecoder, rec []byte) (bool, error) {
-	if im.fix.history == nil {
+func (j *fixJudge) admit(ctx context.Context, r *rowReader, rec []byte) (bool, error) {
+	im, d := j.im, r.decoder.(*fixDecoder)
+	if j.history == nil {
 		if im.appendTime {
 			return false, errAppendTime
 		}
-		stored := storedDays{ctx: ctx, im: im, field: d.mapper.DayField()}
-		im.fix.history = fix.NewHistory(d.mapper.Layout, stored, false)
+		j.history = fix.NewHistory(d.mapper.Layout, &storedDays{ctx: ctx, im: im, layout: d.mapper.Layout}, false)
 	}
-	verdict, err := im.fix.history.Admit(rec, &d.report)
+	verdict, err := j.history.Admit(rec, &d.report)
 	switch {
 	case errors.Is(err, fix.ErrOtherValues):
 		return false, r.refuseConflict(err)
@@ -70,6 +74,11 @@ func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDeco
 	case verdict == fix.Repeated:
 		im.report.Duplicates++
 		return false, nil
+	case verdict != fix.First:
+		r.skipped++
+		return false, nil
+	case d.report.Copy != nil && !r.in.once:
+		j.copies[r.in][d.records] = *d.report.Copy
 	}
 	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
 		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
@@ -81,45 +90,6 @@ func (im *importer) admitExecution(ctx context.Context, r *rowReader, d *fixDeco
 // refuseConflict refuses the current report for fix.ErrOtherValues.
 func (r *rowReader) refuseConflict(err error) error {
 	return r.refuse(&RowError{Column: "17", isTag: true, Err: fmt.Errorf("%w: %w", ErrConflict, err)})
-}
-
-// refuseOvertaken refuses a stream in a directory that has grown between the check of FIX logs and the lock.
-func (im *importer) refuseOvertaken(s *stream.Stream, inputs []input) error {
-	if im.o.Preset.fix == nil {
-		return nil
-	}
-	end, compared := s.Cursors().Appended, stream.Seq(0)
-	if len(im.compared) > 0 {
-		compared = im.compared[0]
-	}
-	checked := slices.ContainsFunc(inputs, func(in input) bool { return !in.once })
-	if checked && end != compared {
-		return errOvertaken
-	}
-	im.compared = []stream.Seq{end}
-	return nil
-}
-
-// passUnrelated moves the expected end of target i past the records that others have appended, such as a live drop
-// copy. It reports false if there are none, or if one of them may be an execution that this import appends too.
-func (s *sender) passUnrelated(ctx context.Context, i int) bool {
-	part, ok := s.targets[i].(*store.Stream)
-	if !ok || s.im.fix.history == nil {
-		return false
-	}
-	end := s.expected[i]
-	unrelated := scanRows(ctx, part, store.ScanRequest{From: new(end)}, func(rec []byte, err error) bool {
-		if err != nil || s.im.hasNewCodes(rec) || s.im.fix.history.MayHaveAdmitted(rec) {
-			return false
-		}
-		end = stream.Seq(schema.Seq(rec) + 1)
-		return true
-	})
-	if !unrelated || end == s.expected[i] {
-		return false
-	}
-	s.expected[i] = end
-	return true
 }
 
 // hasNewCodes reports whether a stored record has a session or symbol that the stream lacked when the import began.
@@ -134,44 +104,46 @@ func (im *importer) hasNewCodes(rec []byte) bool {
 	return false
 }
 
-// comparer names in messages what compares the rows with the stream.
-func (o Options) comparer() string {
-	if o.Preset.fix != nil {
-		return "--preset fix"
+func (j *fixJudge) unrelated(rec []byte) bool {
+	return j.history != nil && !j.im.hasNewCodes(rec) && !j.history.MayHaveAdmitted(rec)
+}
+
+func (j *fixJudge) checkInputs() error {
+	if j.messages == 0 {
+		return errNoFIX
 	}
-	return "--dedupe"
+	return nil
 }
 
-// mayRepeat reports whether a FIX import that another client has overtaken can simply be run again.
-func (o Options) mayRepeat(r Report, err error) bool {
-	overtaken := errors.Is(err, errOvertaken) || errors.Is(err, stream.ErrSeqMismatch)
-	return overtaken && o.Preset.fix != nil && !r.Once && r.Rejected == 0
-}
-
-// notes returns what the user should know about all inputs together.
-func (c *fixChecks) notes() []string {
-	notes := c.doubts.Notes()
-	if gaps := c.sequences.Note(); gaps != "" {
+func (j *fixJudge) notes() []string {
+	notes := j.doubts.Notes()
+	if gaps := j.sequences.Note(); gaps != "" {
 		notes = append(notes, gaps)
 	}
-	if c.history == nil {
+	if j.history == nil {
 		return notes
 	}
-	return append(notes, c.history.Notes()...)
+	return append(notes, j.history.Notes()...)
 }
 
-func (c *fixChecks) close() error {
-	if c.history == nil {
+func (j *fixJudge) close() error {
+	if j.history == nil {
 		return nil
 	}
-	return c.history.Close()
+	return j.history.Close()
 }
 
 // storedDays is the destination as a fix.Stream.
 type storedDays struct {
-	ctx   context.Context // of the call that uses the History
-	im    *importer
-	field string
+	ctx    context.Context // of the call that uses the History
+	im     *importer
+	layout *fix.Layout
+}
+
+// Session implements fix.Stream.
+func (s storedDays) Session(code uint32) string {
+	name, _ := s.im.dict.Text(s.im.versions.current("session"), uint64(code))
+	return name
 }
 
 // Day implements fix.Stream. A lower bound on the time lets the scan skip the stream's older segments. A trading day
@@ -179,7 +151,7 @@ type storedDays struct {
 func (s storedDays) Day(day fix.Day, ts int64) iter.Seq2[[]byte, error] {
 	const earlyDays = 7
 	since := min(ts, s.timeOf(day.Start())) - earlyDays*24*60*60*s.im.schema.Unit().PerSecond()
-	request := store.ScanRequest{Since: &since, Where: fmt.Sprintf("%s == %d", s.field, day)}
+	request := store.ScanRequest{Since: &since, Where: s.layout.DayFilter(day)}
 	return s.im.scanStored(s.ctx, request)
 }
 

@@ -99,7 +99,7 @@ type importer struct {
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper
 	removed  removals
-	fix      fixChecks
+	judge    judge // nil unless the protocol has one
 
 	appendTime bool // the stream replaces the time of each record
 	planned    bool // the inputs were checked for overlaps
@@ -144,16 +144,19 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 	if err == nil && im.direct {
 		im.reviewGrowth()
 	}
-	if err == nil {
-		for _, note := range im.fix.notes() {
+	if err == nil && im.judge != nil {
+		for _, note := range im.judge.notes() {
 			im.o.Note("%s", note)
 		}
+	}
+	if im.judge != nil {
+		err = cmp.Or(err, im.judge.close())
 	}
 	if im.dest != nil {
 		err = cmp.Or(err, im.dest.Close())
 	}
 	im.stats.into(&im.report)
-	return im.report, errors.Join(err, im.spool.close(), im.known.close(), im.fix.close())
+	return im.report, errors.Join(err, im.spool.close(), im.known.close())
 }
 
 func (im *importer) run(ctx context.Context) error {
@@ -244,6 +247,10 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 	if !im.direct {
 		im.encoder = textinput.NewEncoder(im.schema, im.dict)
 		im.dict = im.encoder.Draft()
+	}
+	if im.o.Preset.judged() {
+		im.judge = im.o.Preset.protocol.newJudge(im)
+		im.o.Preset.judge = im.judge
 	}
 	im.width = im.schema.Width()
 	im.report.Unit = im.schema.Unit()
@@ -356,8 +363,8 @@ func nothingButForeign(name string, r *rowReader, good uint64) error {
 // gave it expects other times than those that come out.
 func (im *importer) useless() error {
 	switch {
-	case im.o.Preset.fix != nil && im.fix.messages == 0:
-		return errNoFIX
+	case im.judge != nil:
+		return im.judge.checkInputs()
 	case im.stats.r.Records == 0:
 	case im.o.Date != "" && !im.usedDate:
 		return errors.New("--date does not apply: all times have a date")

@@ -57,7 +57,6 @@ type input struct {
 	id      string // under which the destination remembers it
 	twin    bool   // a file of another partition has the same bytes
 	doubted bool   // the user knows that its rows may be removed records
-	watched bool   // the checks of FIX have seen its messages
 	plan    plan
 }
 

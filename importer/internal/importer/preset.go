@@ -72,9 +72,9 @@ type Preset struct {
 	Empty       map[string]string // by field: what an empty cell stands for; "" is 0
 	Doc         string            // what a reader of the records should know
 
-	protocol *protocol   // nil unless the form is Messages
-	fix      *fixOptions // nil unless the protocol is FIX
-	variant  string      // for the fingerprint: the flags that change the records of a protocol
+	protocol *protocol // nil unless the form is Messages
+	judge    judge     // of the current run, for the decoders; may be nil
+	variant  string    // for the fingerprint: the flags that change the records of a protocol
 
 	separators bool     // the user has named a separator of Numbers
 	versions   versions // of the destination

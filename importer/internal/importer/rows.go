@@ -74,7 +74,6 @@ func (im *importer) open(in *input, d *dictionary.Dictionary) (*rowReader, error
 		r.src.Close()
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}
-	im.watchFIX(r)
 	return r, nil
 }
 

@@ -26,7 +26,7 @@ type Settings struct {
 	NoEscape              bool
 	Sheet                 string
 	SkipChecks            bool
-	Multileg              string
+	Multileg, Rules       string
 	Values                values.Options
 	importing.Flags
 }
@@ -79,7 +79,7 @@ func (f *Settings) Options(paths []string, stdin io.Reader) (Options, error) {
 	if len(f.Key) > 0 {
 		p.Key = f.Key
 	}
-	o.Dedupe = o.Dedupe || p.fix != nil
+	o.Dedupe = o.Dedupe || p.judged()
 	o.Preset, o.overrides = p, overrides{f.Flags}
 	o.Schema, err = f.schema(p, fields)
 	return o, err
@@ -104,10 +104,10 @@ func (f *Settings) format(p Preset) (Preset, error) {
 		return p, refuseFlags(p, "sheet")
 	}
 	p.Format.Sheet = f.Sheet
-	if p.fix == nil {
-		err := refuseFlags(p, nameIf(f.SkipChecks, "skip-checks"), nameIf(f.Multileg != "", "multileg"))
-		if err != nil {
-			return p, err
+	for _, flag := range []string{nameIf(f.SkipChecks, "skip-checks"), nameIf(f.Multileg != "", "multileg"),
+		nameIf(f.Rules != "", "rules")} {
+		if flag != "" && (p.protocol == nil || !slices.Contains(p.protocol.flags, flag)) {
+			return p, refuseFlags(p, flag)
 		}
 	}
 	if len(f.Columns) > 0 && p.Name != "csv" {

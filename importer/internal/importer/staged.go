@@ -31,7 +31,7 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 	interned := false
 	s.encode = func(rows []byte) error {
 		if !interned { // all at once, so that a refusal leaves none
-			if err := im.encoder.CommitAll(ctx, im); err != nil {
+			if err := im.commitStrings(ctx); err != nil {
 				return err
 			}
 			interned = true
@@ -126,9 +126,9 @@ func (im *importer) sameWay(in *input, old *position) error {
 	if old.Mapping == in.mapping && (old.Records == in.records || im.o.Dedupe) {
 		return nil
 	}
-	if im.o.Preset.fix != nil {
+	if im.judge != nil {
 		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
-			"lacks, but all of them if the IDs or the session are mapped differently", in.name, old.Mapping)
+			"lacks; a stream without remembered rules needs the same mappings as before", in.name, old.Mapping)
 	}
 	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
 		"it is appended once more", in.name, old.Mapping)
@@ -142,7 +142,7 @@ func (im *importer) alreadyThere(in *input, count uint64) {
 	}
 	im.report.There += count
 	again := "--again appends them once more"
-	if im.o.Preset.fix != nil {
+	if im.judge != nil {
 		again = "--again appends those that have since been removed"
 	}
 	im.o.Note("%s is in the %s already: %d records; %s", in.name, place, count, again)

@@ -64,8 +64,12 @@ through a server.
 The summary counts records read, appended and already present, out-of-order
 times, duplicates and zero quantities, and shows the time range.
 
---preset oxls keeps the files' sequence numbers. If a crash left a file's record
-count at 0, all of its complete records are imported.`,
+--preset fix reads FIX logs, and counts each fill once. Where messages are
+ambiguous, a note or an error prints a line for the file of --rules.
+
+--preset oxls reads the segment files of the original engine, and keeps their
+sequence numbers. If a crash left a file's record count at 0, all of its
+complete records are imported.`,
 		Example: `  ledgerctl import data/aapl AAPL_2012-06-21_34200000_57600000_message_50.csv \
     --preset lobster
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip \
@@ -126,7 +130,7 @@ var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column",
 	"date-column", "date", "tz", "fold",
 	"symbol", "file-name", "columns", "delimiter", "skip-lines", "decimal", "thousands", "currency", "tick",
 	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values",
-	"sheet", "skip-checks", "multileg"}
+	"sheet", "skip-checks", "multileg", "rules"}
 
 // originalSchema is what segments of the original engine hold, by the flags.
 func (f *importFlags) originalSchema() (*schema.Schema, error) {

@@ -1,0 +1,195 @@
+package fix
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/shapes"
+)
+
+// ErrOtherRules means that an import would identify executions in another way than the stream does.
+var ErrOtherRules = errors.New("the rules contradict those of the stream")
+
+// An entry of a Memory is a prefix and some parts, as docs/reference/fix.md describes. These forms never change.
+const (
+	entryPrefix  = "(fix) "
+	readingEntry = "reading" // its version
+	senderEntry  = "sender"  // a SenderCompID, and its rules
+	fillsEntry   = "fills"   // a SenderCompID that sends ordinary fills
+	symbolEntry  = "symbol"  // a name, its traits, and the suffix that they get
+	accountEntry = "account" // the same
+
+	currentReading = "2"
+)
+
+var (
+	escapePart   = strings.NewReplacer("%", "%25", "|", "%7C")
+	unescapePart = strings.NewReplacer("%25", "%", "%7C", "|")
+)
+
+// A Memory is what a stream knows beside its records: the rules of each sender, and what its names stand for.
+//
+// It is a list of strings that only grows, and that several clients may add to at once. So of two entries that
+// contradict each other the first one holds, and a client confirms its entries before it appends records.
+type Memory struct {
+	// original is set for a stream that began without a Memory. It keeps the symbols, accounts and prices of then.
+	original bool
+	marked   bool
+	store    func(entry string) error
+
+	held        map[string]bool
+	unconfirmed []string
+	senders     map[string][]string
+	hasRules    bool
+	sendsFills  map[string]bool
+	names       map[string]names // by the kind of entry
+}
+
+// NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
+// adds an entry.
+func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
+	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
+		names: map[string]names{symbolEntry: {}, accountEntry: {}}}
+	for _, text := range texts {
+		rest, ok := strings.CutPrefix(text, entryPrefix)
+		if !ok {
+			continue
+		}
+		parts := strings.Split(rest, "|")
+		for i := range parts {
+			parts[i] = unescapePart.Replace(parts[i])
+		}
+		if parts[0] == readingEntry && !slices.Equal(parts[1:], []string{currentReading}) {
+			return nil, fmt.Errorf("%w: a later release has imported FIX into this stream", errors.ErrUnsupported)
+		}
+		m.held[text] = m.learn(parts)
+	}
+	m.original = hasRecords && !m.marked
+	return m, nil
+}
+
+// learn applies an entry, and reports whether it holds.
+func (m *Memory) learn(parts []string) bool {
+	switch kind := parts[0]; {
+	case len(parts) < 2:
+	case kind == readingEntry:
+		m.marked = true
+	case kind == fillsEntry:
+		m.sendsFills[parts[1]] = true
+	case kind == senderEntry:
+		if _, known := m.senders[parts[1]]; known {
+			return false
+		}
+		m.senders[parts[1]] = parts[2:]
+		m.hasRules = m.hasRules || len(parts) > 2
+	case m.names[kind] != nil && len(parts) == 4:
+		return m.names[kind].add(parts[1], variant{parts[2], parts[3]})
+	}
+	return true
+}
+
+func (m *Memory) add(parts ...string) error {
+	escaped := make([]string, len(parts))
+	for i, part := range parts {
+		escaped[i] = escapePart.Replace(part)
+	}
+	entry := entryPrefix + strings.Join(escaped, "|")
+	if m.held[entry] {
+		return nil
+	}
+	if err := m.store(entry); err != nil {
+		return fmt.Errorf("the stream cannot remember %q: %w", entry, err)
+	}
+	m.held[entry] = m.learn(parts)
+	m.unconfirmed = append(m.unconfirmed, entry)
+	return nil
+}
+
+// Unconfirmed reports whether there are entries for Confirm.
+func (m *Memory) Unconfirmed() bool { return len(m.unconfirmed) > 0 }
+
+// Confirm reports whether the new entries hold among the texts that the stream has stored.
+func (m *Memory) Confirm(texts []string) (bool, error) {
+	stored, err := NewMemory(texts, false, nil)
+	if err != nil {
+		return false, err
+	}
+	for _, entry := range m.unconfirmed {
+		if holds, found := stored.held[entry]; found && !holds {
+			return false, nil
+		}
+	}
+	m.unconfirmed = nil
+	return true, nil
+}
+
+// habitsOf returns the given rules of a sender, with the remembered ones that they do not mention. Even with
+// ErrOtherRules the result has the filters, which may exclude the sender.
+func (m *Memory) habitsOf(sender string, rules *Rules) (*habits, error) {
+	h := newHabits()
+	h.sender, h.filters, h.sendsFills = sender, slices.Clone(rules.filters), m.sendsFills[sender]
+	h.summaries = rules.flags["multileg"] != ""
+	for _, line := range slices.Concat(rules.bySender[""], rules.bySender[sender]) {
+		if err := h.apply(line); err != nil {
+			return h, err
+		}
+	}
+	if lines := h.identityLines(); m.original && len(lines) > 0 {
+		return h, fmt.Errorf("%w: it began without remembered rules, so %q needs a new stream; "+
+			"for this one, keep the flags of its earlier imports", ErrOtherRules, lines[0])
+	}
+	for subject, line := range rules.flags {
+		h.noteIdentity(subject, line)
+	}
+	known, ok := m.senders[sender]
+	if !ok {
+		return h, nil
+	}
+	h.remembered = true
+	given, complete := h.identityLines(), true
+	for _, line := range known {
+		if _, stated := h.identity[subjectOf(line)]; !stated && h.apply(line) != nil {
+			complete = false // only a flag can do that
+		}
+	}
+	if !complete || !slices.Equal(h.identityLines(), known) {
+		return h, fmt.Errorf("%w: it has read %s with %s, and this import has %s; use the same --multileg, --map, "+
+			"--set and --rules as before, or a new stream", ErrOtherRules, sender, listRules(known), listRules(given))
+	}
+	return h, nil
+}
+
+func listRules(lines []string) string {
+	if len(lines) == 0 {
+		return "the defaults"
+	}
+	return fmt.Sprintf("%q", lines)
+}
+
+// see takes note of a report that gives a record. A sender's rules can change until its first trade.
+func (m *Memory) see(h *habits, r *Report) error {
+	if m.original {
+		return nil
+	}
+	if !m.marked {
+		if err := m.add(readingEntry, currentReading); err != nil {
+			return err
+		}
+	}
+	if r.Kind != shapes.Execute {
+		return nil
+	}
+	if !h.remembered {
+		if err := m.add(append([]string{senderEntry, h.sender}, h.identityLines()...)...); err != nil {
+			return err
+		}
+		h.remembered = true
+	}
+	if h.sendsFills || r.Flags&(flagStatus|amendmentFlags) != 0 {
+		return nil
+	}
+	h.sendsFills = true
+	return m.add(fillsEntry, h.sender)
+}

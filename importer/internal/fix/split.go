@@ -1,0 +1,159 @@
+package fix
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/shapes"
+)
+
+// Every form of a trade is first rewritten as a plain execution report, so that Map knows only that one.
+
+// tradelessTypes are the message types that report no trade: those of the session, orders and requests, quotes, market
+// and reference data, and news.
+var tradelessTypes = strings.Fields(`0 1 2 3 4 5 A 6 7 9 B C D E F G H K L M N R S V W X Y Z a b c d e f g h i j q r s t
+	u v w x y z AA AB AC AD AF AG AH AI AN AO AQ BC BD BE BF BI BJ BK BP BR BS BT BU BV BW BX BY BZ CA CB`)
+
+// Tradeless reports whether messages of a type never report a trade.
+func Tradeless(msgType string) bool { return slices.Contains(tradelessTypes, msgType) }
+
+// Reports returns the reports in a message, for Map. They are valid as long as the message, and until the next call.
+// unread says that the message may hold a trade which is not among them.
+func (p *Mapper) Reports(m *Message) (reports []*Message, unread bool) {
+	p.reports = p.reports[:0]
+	p.findHabits(m)
+	if m.char(msgType) == 'n' && p.reads(m) && !m.habits.skips(m) {
+		unread = p.unwrap(m)
+	} else {
+		unread = p.split(m)
+	}
+	return p.reports, unread
+}
+
+func (p *Mapper) findHabits(m *Message) {
+	name := m.value(senderCompID)
+	if p.last.habits == nil || p.last.habits.sender != string(name) {
+		p.last = p.senders[string(name)]
+	}
+	if p.last.habits == nil {
+		p.last.habits, p.last.refusal = p.memory.habitsOf(string(name), p.rules)
+		p.senders[string(name)] = p.last
+	}
+	m.habits, m.err = p.last.habits, p.last.refusal
+}
+
+// reads reports whether a trade capture report or a wrapped message gives records.
+func (p *Mapper) reads(m *Message) bool {
+	return !p.memory.original || m.habits.reads[string(m.Type())]
+}
+
+func (p *Mapper) split(m *Message) (unread bool) {
+	if m.char(msgType) == '8' {
+		p.splitExecution(m)
+		return false
+	}
+	switch kind := string(m.Type()); {
+	case m.habits.skips(m):
+	case kind == "AE" && p.reads(m):
+		p.splitCapture(m)
+	case kind != "n" && m.habits.reads[kind]:
+		p.splitExecution(m)
+	case !Tradeless(kind):
+		if kind == "AE" || kind == "n" || m.has(lastQty) || m.has(execRefID) {
+			p.Doubts.add(fmt.Sprintf("messages that are not read and may hold trades (35=%.8s)", kind),
+				"to count them, "+m.advice("read 35="+kind))
+		}
+		return true
+	}
+	return false
+}
+
+// unwrap splits the messages in XmlData. The outer CheckSum has covered them.
+func (p *Mapper) unwrap(outer *Message) (unread bool) {
+	p.inner.skipChecks = true
+	p.inner.Reset(outer.value(xmlData), 1)
+	for count := 0; ; count++ {
+		found, err := p.inner.Next()
+		switch {
+		case errors.Is(err, io.EOF) && count > 0:
+			return unread
+		case errors.Is(err, io.EOF):
+			p.Doubts.add("wrapped messages (35=n) without a FIX message", "they are not read, and may hold trades")
+			return true
+		case err != nil:
+			p.refuse(outer, outer.wrong(xmlData, err))
+			return unread
+		}
+		m := new(*found)
+		m.fields = slices.Clone(m.fields)
+		for _, s := range []slot{senderCompID, targetCompID, sendingTime, possDupFlag, possResend} {
+			if !m.has(s) && outer.has(s) {
+				m.put(s, string(outer.value(s)))
+			}
+		}
+		p.findHabits(m)
+		unread = p.split(m) || unread
+	}
+}
+
+// refuse adds a report for which Map returns an error, unless a filter leaves it out.
+func (p *Mapper) refuse(m *Message, err error) {
+	if m.err == nil {
+		m.err = err
+	}
+	p.reports = append(p.reports, m)
+}
+
+func (p *Mapper) splitExecution(m *Message) {
+	event := m.char(execType)
+	isStatus := event == 'I' || m.char(execTransType) == '3'
+	if isStatus {
+		m.source = flagStatus
+	}
+	var parts []*Message
+	var err error
+	switch {
+	case !m.unusual, p.memory.original && !isStatus:
+	case m.has(noFills) && (isStatus || event == 'F'):
+		parts, err = fillGroup.split(m)
+		if !isStatus && m.has(execID) && m.has(lastPx) && addUpTo(parts, m) {
+			parts = nil
+		}
+	case m.has(noLegs) && !isStatus && !m.has(lastQty) && !m.habits.summaries && bytes.Contains(m.raw, []byte("637=")):
+		parts, err = legGroup.split(m)
+		if direction, _ := sideOf(m); direction == shapes.Sell {
+			p.Doubts.add("sales of a multileg instrument that have their legs in one report",
+				"each LegSide (624) counts as it is written, and is not reversed")
+		}
+		for _, leg := range parts {
+			leg.put(multiLegReportingType, "2")
+		}
+	}
+	switch {
+	case err != nil:
+		p.refuse(m, err)
+	case len(parts) > 0:
+		p.reports = append(p.reports, parts...)
+	case !isStatus || !isZero(m.value(lastQty)) || !isZero(m.value(cumQty)):
+		p.reports = append(p.reports, m)
+	}
+}
+
+// addUpTo reports whether the LastQty of a report covers all of its fills.
+func addUpTo(fills []*Message, m *Message) bool {
+	quantity := func(m *Message) float64 {
+		v, _ := strconv.ParseFloat(string(m.value(lastQty)), 64) // Map refuses a bad one
+		return v
+	}
+	sum := 0.0
+	for _, fill := range fills {
+		sum += quantity(fill)
+	}
+	return math.Abs(sum-quantity(m)) <= sum*1e-12
+}

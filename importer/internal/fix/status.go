@@ -1,0 +1,90 @@
+package fix
+
+import (
+	"fmt"
+
+	"example.com/ledger/shapes"
+)
+
+// Most senders repeat an order's last fill in a status report, but some report their fills in no other way.
+
+// An uncounted is a status report that has shown more than the fills of its order. They may still arrive.
+type uncounted struct {
+	filled int64
+	sender string
+}
+
+// filled returns the quantity of an order's known fills.
+func (h *History) filled(d *tradingDay, order uint64) int64 {
+	if total := h.orders.totals.find(order); total != nil && total.day == d.day {
+		return total.filled
+	}
+	if stored := d.stored.find(order); stored != nil {
+		return stored.filled
+	}
+	return 0
+}
+
+// hasRoom reports whether a report's CumQty covers its own fill beside the known ones.
+func (h *History) hasRoom(d *tradingDay, rec []byte, r *Report, order uint64) bool {
+	if total := h.orders.totals.find(order); total != nil && total.day == d.day && total.cumQty == r.CumQty {
+		return false
+	}
+	return r.HasCumQty && h.filled(d, order)+h.get(rec, &h.qty) <= r.CumQty
+}
+
+// judgeStatus decides about a status report of an unknown execution.
+func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hashes) Verdict {
+	if r.Counts && r.Kind == shapes.Execute {
+		if r.OwnID || h.hasRoom(d, rec, r, hashed.order) || !h.repeatsFill(d, h.tradeOf(rec, hashed)) {
+			if !r.habits.reads["status"] {
+				h.doubts.add("fills that only a status report shows",
+					"they count, because their sender has sent no others")
+			}
+			return First
+		}
+	}
+	shown := max(r.CumQty, 1)
+	if h.filled(d, hashed.order) >= shown || d.spilled.find(hashed.orderID) != nil || !r.ShowsFill && d.hasOlder {
+		return Skipped
+	}
+	d.uncounted[hashed.order] = uncounted{max(shown, d.uncounted[hashed.order].filled), r.habits.sender}
+	return Uncounted
+}
+
+// repeatsFill reports whether the order of t has a fill with its values.
+func (h *History) repeatsFill(d *tradingDay, t trade) bool {
+	for _, t.form = range []form{plainForm, statusForm} {
+		if h.find(d, byOrder, t, routedForm, func(o *trade) bool { return o.session == t.session }) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// statusTally counts the orders whose status reports show more than their fills.
+type statusTally struct {
+	orders int
+	sender string // of one
+}
+
+func (h *History) tallyStatus(tally *statusTally, d *tradingDay) {
+	for order, shown := range d.uncounted {
+		if h.filled(d, order) < shown.filled {
+			tally.orders++
+			tally.sender = max(tally.sender, shown.sender)
+		}
+	}
+}
+
+func (h *History) statusNotes() []string {
+	tally := h.uncounted
+	for _, d := range h.days {
+		h.tallyStatus(&tally, d)
+	}
+	if tally.orders == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("orders whose status reports show fills that are not counted on that day: %d; "+
+		"if the sender reports new fills as a status, %s", tally.orders, advice(tally.sender, "read status"))}
+}

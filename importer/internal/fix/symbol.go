@@ -1,0 +1,143 @@
+package fix
+
+import (
+	"bytes"
+	"strings"
+)
+
+// appendSymbol appends the name of a report's instrument. Many senders give only the root of a future or an option as
+// its Symbol, so the terms of the contract are added, as in "IBM 202403 C 150". The result for a message must never
+// change, with or without the original reading, or a log that is imported again conflicts with its records.
+func appendSymbol(b []byte, m *Message, day Day, original bool) []byte {
+	if m.has(symbolName) {
+		return append(b, m.value(symbolName)...)
+	}
+	root := m.value(symbol)
+	if len(root) == 0 || string(root) == "[N/A]" {
+		return append(b, m.value(securityID)...)
+	}
+	if !original && describesContract(m) {
+		return append(b, m.value(securityDesc)...)
+	}
+	b = append(b, root...)
+	b = appendWord(b, m.value(symbolSfx))
+	strike := m.value(strikePrice)
+	if !m.unusual || namesContract(root, !isZero(strike)) {
+		return b
+	}
+	switch {
+	case m.has(maturityMonthYear):
+		b = appendWord(b, m.value(maturityMonthYear))
+		b = append(b, m.value(maturityDay)...)
+	case m.has(maturityDate):
+		b = appendWord(b, m.value(maturityDate))
+	case !original:
+		b = appendSettlement(b, m, day)
+	}
+	if isZero(strike) {
+		return b
+	}
+	cfi := m.value(cfiCode)
+	switch {
+	case m.char(putOrCall) == '0':
+		b = append(b, " P"...)
+	case m.char(putOrCall) == '1':
+		b = append(b, " C"...)
+	case !original && (bytes.HasPrefix(cfi, []byte("OP")) || bytes.HasPrefix(cfi, []byte("OC"))):
+		b = appendWord(b, cfi[1:2])
+	}
+	return appendWord(b, trimDecimal(strike))
+}
+
+// describesContract reports whether the Symbol is a product group, and only SecurityDesc has the contract.
+func describesContract(m *Message) bool {
+	if !m.has(securityDesc) || m.has(maturityMonthYear) || m.has(maturityDate) || m.has(strikePrice) {
+		return false
+	}
+	first, _, _ := bytes.Cut(m.value(securityDesc), []byte(" "))
+	kind := string(m.value(securityType))
+	isDerivative := kind == "" || kind == "FUT" || kind == "OPT" || kind == "OOF" || kind == "MLEG"
+	return isDerivative && namesContract(first, false) && !namesContract(m.value(symbol), false)
+}
+
+// appendSettlement appends the dates of a forward or a swap, and the currency of an amount that is dealt in the second
+// one of a pair. Spot trades get no date, because those of different days make one position.
+func appendSettlement(b []byte, m *Message, day Day) []byte {
+	root, kind := m.value(symbol), string(m.value(securityType))
+	isPair := len(root) == len("EUR/USD") && root[3] == '/' || kind == "FOR" || strings.HasPrefix(kind, "FX") ||
+		m.char(product) == '4'
+	switch {
+	case m.has(settlDate2):
+		b = appendWord(b, m.value(settlDate))
+		b = appendWord(b, m.value(settlDate2))
+	case m.char(settlType) == '7':
+		b = append(b, " WI"...)
+	case !isForward(m, day, isPair):
+	case m.has(settlDate):
+		b = appendWord(b, m.value(settlDate))
+	default:
+		b = appendWord(b, m.value(settlType))
+	}
+	if isPair && len(root) > len("EUR") && bytes.HasSuffix(root, m.value(currency)) {
+		b = appendWord(b, m.value(currency))
+	}
+	return b
+}
+
+func isForward(m *Message, day Day, isPair bool) bool {
+	switch string(m.value(securityType)) {
+	case "FXFWD", "FXNDF", "FORWARD", "TBA":
+		return true
+	case "FXSPOT", "CS":
+		return false
+	}
+	switch m.char(settlType) {
+	case 0:
+	case '6', 'B', '?': // future, broken date, or a tenor such as M3
+		if isPair && string(m.value(settlType)) != "SP" && string(m.value(settlType)) != "SPOT" {
+			return true
+		}
+	default:
+		return false
+	}
+	spotDays := 14 // regular settlement may span a week of holidays
+	if isPair {
+		spotDays = 7
+	}
+	date, ok := wholeNumber(m.value(settlDate))
+	return ok && date > int64(day)+int64(spotDays) && date > int64(day.Add(spotDays))
+}
+
+// trimDecimal removes the zeros at the end of a number's decimals.
+func trimDecimal(number []byte) []byte {
+	if bytes.IndexByte(number, '.') < 0 {
+		return number
+	}
+	return bytes.TrimSuffix(bytes.TrimRight(number, "0"), []byte("."))
+}
+
+// namesContract reports whether a Symbol has the terms of its contract already, as ESH4, ESH24, ESH4 C4500 and
+// IBM240315C00150000 do. Roots end with digits too: NK225, SR3, 7203, and ZN1 of weekly options.
+func namesContract(symbol []byte, isOption bool) bool {
+	const monthCodes, rootMax = "FGHJKMNQUVXZ", 12
+	end := len(symbol)
+	for end > 0 && symbol[end-1]-'0' <= 9 {
+		end--
+	}
+	switch digits := len(symbol) - end; {
+	case digits == 0 || end == 0:
+		return false
+	case len(symbol) > rootMax || bytes.IndexByte(symbol, ' ') >= 0:
+		return true
+	default:
+		return !isOption && digits <= 2 && strings.IndexByte(monthCodes, symbol[end-1]) >= 0
+	}
+}
+
+func appendWord(b, word []byte) []byte {
+	if len(word) == 0 {
+		return b
+	}
+	b = append(b, ' ')
+	return append(b, word...)
+}

@@ -1,0 +1,147 @@
+package fix
+
+import (
+	"math/bits"
+	"slices"
+)
+
+// A trade is what a day keeps of a fill, to recognize a copy under other IDs. It has no pointers, so that a spill can
+// write it as it is.
+type trade struct {
+	lot, exec, order uint64 // hashes; lot covers the symbol, side, price and quantity, and order is 0 for none
+	ts               int64
+	session, account uint32
+	idStart          uint32 // in trades.ids: the ExecID of the fill that counts
+	idSize           uint8
+	form             form
+	copies           uint8 // a bit for each form in which it has been copied
+	isCopy           bool
+}
+
+// A form is a way to report a fill.
+type form uint8
+
+const (
+	plainForm form = iota
+	captureForm
+	ownIDForm // a trade capture report without an ExecID
+	statusForm
+	stoppedForm
+	routedForm // passed on in another session; only in trade.copies
+)
+
+func formOf(flags uint64) form { return form(bits.Len64(flags & formFlags / flagCapture)) }
+
+func (f form) isCapture() bool { return f == captureForm || f == ownIDForm }
+
+const (
+	chunkTrades = 1024
+	// stepsMax is how many candidates one search examines, which keeps an import linear.
+	stepsMax = 64
+)
+
+// trades has the fills of a day. Adding one only appends it. An index is built when a search first needs it, which
+// never happens on a day with one session and one form.
+type trades struct {
+	chunks   []*[chunkTrades]trade
+	count    int32
+	ids      []byte
+	forms    uint8 // a bit for each
+	sessions []uint32
+	indexes  [searchKinds][routedForm + 1]tradeIndex
+}
+
+// A search says what the candidates have in common with a trade, beside the lot.
+type search uint8
+
+const (
+	byExec    search = iota
+	byOrder          // and form
+	byTime           // and form
+	bySession        // and form
+	byForm
+	byMoment // the same seconds, in any time zone
+	searchKinds
+)
+
+// A tradeIndex has a list of trades for each key, oldest first. A link is the number of a trade plus 1.
+type tradeIndex struct {
+	lists table[struct{ first, last int32 }]
+	next  []int32
+}
+
+func (s search) key(t *trade, perSecond int64) uint64 {
+	var part uint64
+	switch s {
+	case byExec:
+		return t.lot ^ t.exec
+	case byMoment:
+		return t.lot + uint64(t.ts/perSecond%3600/4)*spread
+	case byOrder:
+		part = t.order
+	case byTime:
+		part = uint64(t.ts)
+	case bySession:
+		part = uint64(t.session)
+	}
+	return t.lot + bits.RotateLeft64(part*spread, 32) + uint64(t.form)*spread
+}
+
+func (all *trades) at(i int32) *trade { return &all.chunks[i/chunkTrades][i%chunkTrades] }
+
+func (all *trades) id(t *trade) []byte { return all.ids[t.idStart:][:t.idSize] }
+
+func (all *trades) add(t trade, id []byte) {
+	if all.count%chunkTrades == 0 {
+		all.chunks = append(all.chunks, new([chunkTrades]trade))
+	}
+	if cap(all.ids)-len(all.ids) < len(id) {
+		all.ids = slices.Grow(all.ids, len(all.ids)+len(id))
+	}
+	t.idStart, t.idSize = uint32(len(all.ids)), uint8(len(id))
+	all.ids = append(all.ids, id...)
+	*all.at(all.count) = t
+	all.count++
+	all.forms |= 1 << t.form
+	if !slices.Contains(all.sessions, t.session) {
+		all.sessions = append(all.sessions, t.session)
+	}
+}
+
+// uniform reports whether all trades have the session and the form of t.
+func (all *trades) uniform(t *trade) bool {
+	return all.count == 0 || all.forms == 1<<t.form && len(all.sessions) == 1 && all.sessions[0] == t.session
+}
+
+// find returns the oldest trade with the key of like that accept takes, or nil. A fill has one copy in each form, so
+// all searches but byExec pass over those that have theirs in the form as.
+func (all *trades) find(s search, like trade, as form, perSecond int64, accept func(*trade) bool) *trade {
+	index := &all.indexes[s][as]
+	for i := int32(len(index.next)); i < all.count; i++ {
+		index.next = append(index.next, 0)
+		list, _ := index.lists.put(s.key(all.at(i), perSecond))
+		if list.first == 0 {
+			list.first = i + 1
+		} else {
+			index.next[list.last-1] = i + 1
+		}
+		list.last = i + 1
+	}
+	list := index.lists.find(s.key(&like, perSecond))
+	if list == nil {
+		return nil
+	}
+	for link, steps := list.first, 0; link != 0 && steps < stepsMax; link = index.next[link-1] {
+		t := all.at(link - 1)
+		taken := s != byExec && (t.isCopy || t.copies&(1<<as) != 0)
+		switch {
+		case taken && link == list.first:
+			list.first = index.next[link-1]
+		case !taken && accept(t):
+			return t
+		default:
+			steps++
+		}
+	}
+	return nil
+}

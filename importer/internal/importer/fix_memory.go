@@ -1,0 +1,79 @@
+package importer
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/fix"
+)
+
+// A stream's fix.Memory is kept among the strings of its field session, with codes that no record has. Strings are
+// durable before the records that need them, and follow a stream into every backup, bucket and replica. See ADR 0062.
+
+func (j *fixJudge) sessionField() string { return j.im.versions.current("session") }
+
+// sessionTexts returns all strings of the field session.
+func (j *fixJudge) sessionTexts(d *dictionary.Dictionary) ([]string, error) {
+	field := j.sessionField()
+	texts := make([]string, d.Len(field))
+	for i := range texts {
+		texts[i], _ = d.Text(field, uint64(i)+1)
+	}
+	return texts, d.Err()
+}
+
+// canRemember reports whether the field session takes further strings.
+func (j *fixJudge) canRemember(d *dictionary.Dictionary, p Preset) bool {
+	field, _ := j.im.schema.Member(j.sessionField())
+	holdsNumbers := slices.ContainsFunc(p.Rules, func(r Rule) bool {
+		return r.To == field.Name && r.From != "" && r.As.about != Text().about
+	})
+	return field.Kind.Size() >= 4 && !holdsNumbers && !slices.Contains(d.ClosedFields(), d.OriginalName(field.Name))
+}
+
+// memoryOf returns the memory in a dictionary. An import changes its dictionary if another was faster.
+func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p Preset) (*fix.Memory, error) {
+	if j.dict == d {
+		return j.memory, nil
+	}
+	texts, err := j.sessionTexts(d)
+	if err != nil {
+		return nil, err
+	}
+	remembers := j.canRemember(d, p)
+	j.memory, err = fix.NewMemory(texts, j.hasRecords || !remembers, func(entry string) error {
+		if !remembers {
+			return nil
+		}
+		_, err := d.Assign(j.sessionField(), entry)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	j.dict = d
+	return j.memory, nil
+}
+
+func (j *fixJudge) confirm(ctx context.Context) error {
+	if j.memory == nil || !j.memory.Unconfirmed() {
+		return nil
+	}
+	stored, err := j.im.dest.DictionaryOnDemand(ctx)
+	if err != nil {
+		return err
+	}
+	var texts []string
+	if field := j.sessionField(); stored.Len(field) != j.dict.Len(field) { // another client has added some
+		texts, err = j.sessionTexts(stored)
+		if err != nil {
+			return err
+		}
+	}
+	holds, err := j.memory.Confirm(texts)
+	if err == nil && !holds {
+		return errOvertaken
+	}
+	return err
+}
