@@ -18,6 +18,10 @@ const (
 // would otherwise map each file twice. They take no memory before they are read.
 const awaitedMax = 32
 
+// farAwaitedMax is the same for files in a bucket. A scan asks for 256 of them ahead in each partition, and unmapping
+// one discards what was fetched.
+const farAwaitedMax = 4096
+
 // maps is the list of all mapped files of the process, whatever their streams.
 var maps = mapList{max: mapsMax}
 
@@ -33,8 +37,8 @@ type mapList struct {
 
 // LimitMaps sets how many sealed files the process keeps mapped when nobody
 // uses them, over all its streams, and returns what it was. It is 60,000 at
-// first. Files in use are never unmapped, and up to 32 stay that scans have asked for ahead, so there may be
-// more. n < 1 means 1.
+// first. Files in use are never unmapped, and up to 32 stay that scans have asked for ahead, or 4,096 from a
+// bucket, so there may be more. n < 1 means 1.
 func LimitMaps(n int) (old int) {
 	maps.mu.Lock()
 	old, maps.max = maps.max, max(n, 1)
@@ -99,5 +103,9 @@ func (l *mapList) next() (f *File, crowded bool) {
 		return nil, false
 	}
 	l.hand = (l.hand + 1) % len(l.files)
-	return l.files[l.hand], len(l.files)-l.max > awaitedMax
+	f, room := l.files[l.hand], awaitedMax
+	if f.far {
+		room = farAwaitedMax
+	}
+	return f, len(l.files)-l.max > room
 }

@@ -144,7 +144,7 @@ func (c *Cache) open(o *object, n int) (disk.Mapping, error) {
 		_ = c.fsys.Remove(path)
 		return nil, err
 	}
-	out := &cachedFile{Mapping: m, c: c, o: o, path: path}
+	out := &cachedFile{Mapping: m, c: c, o: o, content: o.e.content(), path: path}
 	out.have = out.have.Add(0, uint64(len(o.e.Header))).Add(uint64(n-len(o.e.Footer)), uint64(n))
 	out.ctx, out.cancel = context.WithCancel(o.r.ctx)
 	c.touch(out)

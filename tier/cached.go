@@ -22,12 +22,13 @@ const fetchPiece = 4 << 20
 // they are wanted. It lives as long as the mapping, and is open only while bytes are written to it.
 type cachedFile struct {
 	disk.Mapping
-	c      *Cache
-	o      *object
-	path   string
-	ctx    context.Context
-	cancel context.CancelFunc
-	bytes  int64 // fetched; under Cache.mu
+	c       *Cache
+	o       *object
+	content content // of o
+	path    string
+	ctx     context.Context
+	cancel  context.CancelFunc
+	bytes   int64 // fetched; under Cache.mu
 
 	mu      sync.Mutex
 	have    journal.Ranges // of bytes
@@ -65,7 +66,7 @@ func without(ranges journal.Ranges, x journal.Range) (rest journal.Ranges) {
 func (m *cachedFile) Fetch(ctx context.Context, off, n int, again bool) error {
 	if again {
 		m.mu.Lock()
-		m.have = without(m.have, span(off, n))
+		m.have = without(m.have, m.content.widen(span(off, n)))
 		m.mu.Unlock()
 	}
 	need := m.begin(ctx, span(off, n))
@@ -112,8 +113,8 @@ func (m *cachedFile) begin(ctx context.Context, x journal.Range) (need []*fetch)
 	}
 	for _, gap := range missing {
 		for _, gap := range coming.Gaps(gap.From, gap.To) {
-			for at := gap.From; at < gap.To; at += fetchPiece {
-				need = append(need, m.start(journal.Range{From: at, To: min(at+fetchPiece, gap.To)}))
+			for piece := range m.content.pieces(gap, fetchPiece) {
+				need = append(need, m.start(piece))
 			}
 		}
 	}
@@ -178,7 +179,7 @@ func (m *cachedFile) bring(ctx context.Context, x journal.Range) error {
 		return err
 	}
 	m.c.misses.Add(1)
-	b, err := m.o.r.fetch(ctx, m.o.e, int64(x.From), n)
+	b, err := m.o.r.fetch(ctx, m.o.e, x)
 	if err == nil {
 		err = m.write(b, int64(x.From))
 	}

@@ -137,9 +137,9 @@ func (c *check) listedObjects(ctx context.Context) error {
 		all = append(all, wanted{b.Key(), b.Size, b.SHA256, 0, 0})
 	}
 	for _, e := range c.entries {
-		all = append(all, wanted{e.key(), e.Size, e.SHA256, e.First, e.end()})
+		all = append(all, e.wanted())
 		c.report.Segments++
-		c.report.Bytes += e.Size
+		c.report.Bytes += e.objectSize()
 	}
 	return c.all(ctx, all)
 }

@@ -178,7 +178,7 @@ func (c *check) unneeded(ctx context.Context, t *Tier) error {
 	}
 	for _, key := range c.keys("") {
 		if !used[key] && !c.root.pending(key) && !strings.HasPrefix(key, rootPrefix) && !forEngines(key) &&
-			!strings.HasPrefix(key, tailPrefix) { // which are looked after elsewhere
+			!strings.HasPrefix(key, tailPrefix) && !strings.HasPrefix(key, partsPrefix) { // which are looked after elsewhere
 			c.report.Orphans = append(c.report.Orphans, c.objects[key].Object)
 		}
 	}
@@ -242,7 +242,7 @@ func (t *Tier) localCopy(first uint64, key string) (localSegment, bool) {
 	defer f.Evict()
 	h := f.Header()
 	return localSegment{path: path, h: h},
-		key == "" || key == Entry{First: h.First, Count: h.Count, Header: h.Append(nil)}.key()
+		key == "" || sameSegment(key, Entry{First: h.First, Count: h.Count, Header: h.Append(nil)}.key())
 }
 
 // pending reports whether the next root may list a key. The upload of such an object is running, or was

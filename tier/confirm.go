@@ -73,5 +73,5 @@ func (t *Tier) confirmOne(ctx context.Context, v *view, d retention.Dropped) (bo
 	if err != nil {
 		return false, err
 	}
-	return t.store.matches(ctx, e.key(), o, e.Size, e.SHA256)
+	return t.store.matches(ctx, e.key(), o, e.objectSize(), e.objectSum())
 }

@@ -66,6 +66,9 @@ func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor ui
 	next := base.clone()
 	next.Number++
 	forget(next, o.Before, floor, report)
+	if err := t.forgetInPart(ctx, next, o, floor, report); err != nil {
+		return err
+	}
 	for len(next.Tables) > 0 && next.Tables[0].End <= next.Floor {
 		b := next.Tables[0]
 		next.Dying = append(next.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
@@ -89,6 +92,9 @@ func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor ui
 	if err := t.sweepFiles(ctx, next, o.Grace, report); err != nil {
 		return err
 	}
+	if err := t.sweepParts(ctx, next, o.Grace, report); err != nil {
+		return err
+	}
 	return t.deleteRoots(ctx, next)
 }
 
@@ -108,15 +114,42 @@ func forget(r *Root, before int64, floor uint64, report *ExpireReport) {
 	if r.Parts = r.Parts[n:]; len(r.Parts) > 0 {
 		return
 	}
-	n = 0
-	for _, e := range r.Entries {
+	r.Entries = forgetEntries(r, r.Entries, before, floor, report)
+}
+
+// forgetInPart continues forget within the oldest part. A new part lists the entries that stay. The old one must not
+// die, because it lists them too: see parts.go.
+func (t *Tier) forgetInPart(ctx context.Context, r *Root, o ExpireOptions, floor uint64, report *ExpireReport) error {
+	if len(r.Parts) == 0 || r.Parts[0].MinTime >= o.Before || r.Parts[0].First >= floor {
+		return nil
+	}
+	es, err := t.store.part(ctx, r.Parts[0])
+	if err != nil {
+		return err
+	}
+	rest := forgetEntries(r, es, o.Before, floor, report)
+	switch {
+	case len(rest) == 0:
+		err = t.store.corrupt(r.Parts[0].key(), errors.New("its segments do not have the times in the manifest"))
+	case o.DryRun:
+		r.Parts[0].First = rest[0].First
+	case len(rest) < len(es):
+		r.Parts[0], err = t.store.putPart(ctx, rest)
+	}
+	return err
+}
+
+// forgetEntries lets the first of r's oldest entries es die, as far as they have expired, and returns the others.
+func forgetEntries(r *Root, es []Entry, before int64, floor uint64, report *ExpireReport) []Entry {
+	n := 0
+	for _, e := range es {
 		if h, err := segment.DecodeHeader(e.Header); err != nil || h.MaxTime >= before || e.end() > floor {
 			break
 		}
-		r.Dying = append(r.Dying, Doomed{Key: e.key(), SHA256: e.SHA256, Root: r.Number})
+		r.Dying = append(r.Dying, Doomed{Key: e.key(), SHA256: e.objectSum(), Root: r.Number})
 		r.Floor = e.end()
 		report.Segments++
 		n++
 	}
-	r.Entries = r.Entries[n:]
+	return es[n:]
 }

@@ -132,7 +132,8 @@ func (f *smallFiles) consumers() []string {
 func isConsumerFile(name string) bool { return strings.HasPrefix(name, metafile.Consumers+"/") }
 
 // settings are the files whose change is worth a root without a new segment, as is that of a consumer.
-var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile}
+// drops.json tells a thin restore which segments had left the disk.
+var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile, metafile.DropsFile}
 
 // news reports whether the stream's settings or consumers aren't those of a root.
 func (f *smallFiles) news(r *Root) bool {

@@ -233,7 +233,9 @@ func TestReadDamage(t *testing.T) {
 		_, err = snap.Get(nil, 20)
 		return err
 	}
-	key := tr.store.prefix + root.Entries[2].key()
+	e, _, err := (&view{store: tr.store, root: root}).at(t.Context(), 20)
+	noError(t, err)
+	key := tr.store.prefix + e.key()
 	good := m.Objects()[key]
 	bad := append([]byte(nil), good...)
 	bad[segment.HeaderSize]++

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
@@ -110,13 +110,13 @@ const filesMax = 1 << 16
 // file returns the segment of an entry. The same one comes back as long as it is kept, so that
 // its columns are fetched and checked once.
 func (r *Reader) file(e Entry) (*segment.File, error) {
-	key := e.key()
+	key := e.key() + e.objectSum().String() // a repair may store another compressed object under a key
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if f := r.files[key]; f != nil {
 		return f, nil
 	}
-	f, err := r.t.openIn(&object{r: r, e: e, key: key}, r.t.store.name(key))
+	f, err := r.t.openIn(&object{r: r, e: e, key: key}, r.t.store.name(e.key()))
 	if err != nil {
 		return nil, err
 	}
@@ -170,19 +170,13 @@ func (r *Reader) gone(ctx context.Context, e Entry, err error) error {
 		Detail: "listed, but missing: " + err.Error()}, rerr)
 }
 
-// fetch reads a range of a segment's object.
-func (r *Reader) fetch(ctx context.Context, e Entry, off, n int64) ([]byte, error) {
-	b, err := r.t.store.get(ctx, e.key(), off, n)
-	switch {
-	case errors.Is(err, bucket.ErrNotFound):
+// fetch reads a piece of a segment's file.
+func (r *Reader) fetch(ctx context.Context, e Entry, piece journal.Range) ([]byte, error) {
+	b, err := r.t.store.readPiece(ctx, e.content(), piece)
+	if errors.Is(err, bucket.ErrNotFound) {
 		return nil, r.gone(ctx, e, err)
-	case err != nil:
-		return nil, err
-	case int64(len(b)) != n:
-		return nil, &disk.CorruptError{Path: r.t.store.name(e.key()), Offset: off, From: e.First, To: e.end(),
-			Detail: fmt.Sprintf("%d bytes, want %d", len(b), n)}
 	}
-	return b, nil
+	return b, err
 }
 
 // A remoteView is a root as package stream sees it.
@@ -229,15 +223,15 @@ func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
 		return nil, fmt.Errorf("%w: no segment starts at %d", stream.ErrNotFound, first)
 	}
 	var file []byte
-	for off := int64(0); off < e.Size; off += readPiece {
-		b, err := v.r.fetch(v.ctx, e, off, min(readPiece, e.Size-off))
-		if err != nil {
-			return nil, err
-		}
+	err = v.v.store.readEntry(v.ctx, e, func(b []byte, _ int64) error {
 		file = append(file, b...)
+		return nil
+	})
+	if errors.Is(err, bucket.ErrNotFound) {
+		err = v.r.gone(v.ctx, e, err)
 	}
-	if sha256.Sum256(file) != e.SHA256 {
-		return nil, v.v.store.corrupt(e.key(), errors.New("checksum mismatch"))
+	if err != nil {
+		return nil, err
 	}
 	return file, nil
 }

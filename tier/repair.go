@@ -55,6 +55,8 @@ type repair struct {
 	afresh bool // the bucket has lost the whole stream
 	open   func(func(*source) error) error
 	report RepairReport
+
+	recompressed bool // a segment was stored again, and this version of the compressor made another object
 }
 
 func (r *repair) run(ctx context.Context) error {
@@ -89,7 +91,7 @@ func (r *repair) run(ctx context.Context) error {
 	slices.SortFunc(base.Entries, func(a, b Entry) int { return cmp.Compare(a.First, b.First) })
 	base.Files = slices.DeleteFunc(base.Files, func(f Ref) bool { return !r.has(f.key()) })
 	if rootless || r.lost != nil || len(r.report.Relisted) > 0 || base.End > r.root.End || len(r.broken) > 0 ||
-		len(base.Files) < len(r.root.Files) {
+		len(base.Files) < len(r.root.Files) || r.recompressed {
 		r.report.Root = base.Number + 1
 	}
 	if r.dryRun {
@@ -161,7 +163,7 @@ func (r *repair) own() error {
 
 // uploadMissing stores listed segments again that the bucket lacks and this disk has.
 func (r *repair) uploadMissing(ctx context.Context) error {
-	for _, e := range r.entries {
+	for i, e := range r.entries {
 		if r.has(e.key()) {
 			continue
 		}
@@ -173,8 +175,12 @@ func (r *repair) uploadMissing(ctx context.Context) error {
 			continue // it was damaged or sealed again, and would not match the root
 		}
 		if !r.dryRun {
-			if _, err := r.t.storeSegment(ctx, l); err != nil {
+			stored, err := r.t.storeSegmentAs(ctx, l, e.Compressed != nil)
+			if err != nil {
 				return err
+			}
+			if stored.objectSum() != e.objectSum() {
+				r.entries[i], r.recompressed = stored, true
 			}
 		}
 		r.report.Uploaded = extend(r.report.Uploaded, e)

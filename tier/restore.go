@@ -41,6 +41,8 @@ type RestoreReport struct {
 	// OpenBatch is how many of the last records follow the producers' last complete batch. They may
 	// begin a batch, which a retry would append again in full.
 	OpenBatch uint64
+	// Tiered is how many segments a thin restore left in the bucket. First includes them, and Segments does not.
+	Tiered int
 }
 
 // Restore makes the stream of that id, 32 hex digits, in the directory dest of what the bucket
@@ -51,15 +53,22 @@ type RestoreReport struct {
 // It reads the versions below delete markers, and fills holes in the root from unlisted segments, with
 // a warning for each. If a record or the newest root is missing, it is ErrCorrupt: see Salvage.
 //
-// If the bucket has moved, stream.json gets its new location: see Options.Source.
+// If the bucket has moved, stream.json gets its new location: see Options.Source. To leave old segments in
+// the bucket, see Options.Thin.
 func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (RestoreReport, error) {
 	return restoreStream(ctx, b, id, dest, o, false)
 }
 
 func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Options,
 	salvage bool) (RestoreReport, error) {
+	if salvage && o.Thin {
+		return RestoreReport{}, errThinSalvage
+	}
 	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
 	err := r.run(ctx)
+	if err == nil && r.report.Tiered > 0 {
+		err = r.describeLeft(ctx, b)
+	}
 	if err != nil {
 		err = fmt.Errorf("ledger: restore %s: %w", dest, err)
 	}
@@ -81,7 +90,8 @@ type restore struct {
 	newer   map[string][]byte // small files that are newer than the root's
 	extents []extent          // the tail's evidence, in order
 
-	consumers []string // as in the newest tailHead that follows the root
+	consumers []string       // as in the newest tailHead that follows the root
+	left      metafile.Drops // the ranges that a thin restore leaves in the bucket
 
 	mu     sync.Mutex // while segments are fetched
 	report RestoreReport
@@ -111,6 +121,11 @@ func (r *restore) run(ctx context.Context) (err error) {
 	}
 	if r.id, err = metafile.ParseID(r.stream.ID); err != nil {
 		return err
+	}
+	if r.o.Thin {
+		if err := r.leaveInBucket(ctx, all, drops); err != nil {
+			return err
+		}
 	}
 	filled, err := r.fillHoles(ctx, drops)
 	if err != nil {
@@ -155,14 +170,18 @@ func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
 func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error) {
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(downloadsTogether)
+	left := streamdir.Dropped(r.left)
 	for _, e := range r.survey.entries {
+		if left.Has(e.First) {
+			continue
+		}
 		if gctx.Err() != nil {
 			break
 		}
 		g.Go(func() error {
 			kept, err := r.store.download(gctx, r.fsys, e, filepath.Join(r.dest, segment.Name(e.First)))
 			if r.o.OnProgress != nil {
-				r.o.OnProgress(e.Size)
+				r.o.OnProgress(e.objectSize())
 			}
 			if err != nil {
 				return r.tolerate(err)
@@ -171,7 +190,7 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 			defer r.mu.Unlock()
 			held = append(held, metafile.Drop{From: e.First, To: e.end()})
 			r.report.Segments++
-			r.report.Bytes += e.Size
+			r.report.Bytes += e.objectSize()
 			if kept {
 				r.report.Kept++
 			}
@@ -188,25 +207,11 @@ func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string
 		return true, nil
 	}
 	return false, disk.Replace(fsys, path, func(f disk.File) error {
-		sum := sha256.New()
-		for off := int64(0); off < e.Size; {
-			b, err := s.get(ctx, e.key(), off, min(readPiece, e.Size-off))
-			if err != nil {
-				return s.needed(e.key(), e.First, e.end(), err)
-			}
-			if len(b) == 0 {
-				return s.corrupt(e.key(), fmt.Errorf("%d bytes, want %d", off, e.Size))
-			}
-			sum.Write(b)
-			if _, err := f.WriteAt(b, off); err != nil {
-				return err
-			}
-			off += int64(len(b))
-		}
-		if got := Sum(sum.Sum(nil)); got != e.SHA256 {
-			return s.corrupt(e.key(), fmt.Errorf("SHA-256 is %v, want %v", got, e.SHA256))
-		}
-		return nil
+		err := s.readEntry(ctx, e, func(b []byte, off int64) error {
+			_, err := f.WriteAt(b, off)
+			return err
+		})
+		return s.needed(e.key(), e.First, e.end(), err)
 	})
 }
 
@@ -255,6 +260,9 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	if len(held) > 0 {
 		r.report.First = stream.Seq(held[0].From)
 	}
+	if len(r.left.Ranges) > 0 {
+		r.report.First = min(r.report.First, stream.Seq(r.left.Ranges[0].From))
+	}
 	for name, b := range all {
 		if err != nil {
 			return err
@@ -278,7 +286,13 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	if err != nil {
 		return err
 	}
-	b, err := gaps(drops, held, r.survey.start, r.root.Floor, r.end).Encode()
+	absent := gaps(drops, held, r.survey.start, r.root.Floor, r.end)
+	others := absent.Ranges
+	absent.Ranges = r.left.Ranges // first, because a range keeps its first reason
+	for _, d := range others {
+		absent = absent.Add(d)
+	}
+	b, err := absent.Encode()
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))
 	}

@@ -96,7 +96,7 @@ func (r *restore) fillHoles(ctx context.Context, drops metafile.Drops) ([]metafi
 			if err == nil {
 				filled, held = filled.Add(x.first, x.end), append(held, metafile.Drop{From: x.first, To: x.end})
 				r.report.Segments++
-				r.report.Bytes += e.Size
+				r.report.Bytes += e.objectSize()
 			} else if err := r.tolerate(err); err != nil {
 				return nil, err
 			}

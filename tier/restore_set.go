@@ -33,6 +33,9 @@ func SalvageSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string,
 
 func restoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string, o Options,
 	salvage bool) (map[int]RestoreReport, error) {
+	if salvage && o.Thin {
+		return nil, errThinSalvage
+	}
 	layout, err := set.Layout.Encode()
 	if err = errors.Join(err, set.Layout.Validate()); err != nil {
 		return nil, err

@@ -191,11 +191,11 @@ func TestExpire(t *testing.T) {
 	dry := o
 	dry.DryRun = true
 	before := len(m.Objects())
-	if r, err := tr.Expire(t.Context(), dry); err != nil || r.Segments != 4 || len(m.Objects()) != before {
+	if r, err := tr.Expire(t.Context(), dry); err != nil || r.Segments != 7 || len(m.Objects()) != before {
 		t.Fatalf("a dry run: %+v, %v", r, err)
 	}
 	r, err := tr.Expire(t.Context(), o)
-	if err != nil || r.Segments != 4 || r.Deleted != 0 || r.First != 32 || segments() != 10 {
+	if err != nil || r.Segments != 7 || r.Deleted != 0 || r.First != 56 || segments() != 10 {
 		t.Fatalf("%+v, %v, %d segments", r, err, segments())
 	}
 	m.Tick(time.Hour)
@@ -203,7 +203,7 @@ func TestExpire(t *testing.T) {
 		t.Errorf("within the grace: %+v, %v", r, err)
 	}
 	m.Tick(25 * time.Hour)
-	if r, err = tr.Expire(t.Context(), o); err != nil || r.Deleted < 5 || segments() != 6 {
+	if r, err = tr.Expire(t.Context(), o); err != nil || r.Deleted < 8 || segments() != 3 {
 		t.Errorf("after the grace: %+v, %v, %d segments", r, err, segments())
 	}
 	m.Tick(40 * 24 * time.Hour)
@@ -211,7 +211,7 @@ func TestExpire(t *testing.T) {
 		t.Error(err)
 	}
 	v, err := openTier(t, dir, m, Options{}).Verify(t.Context(), VerifyOptions{Deep: true, Orphans: true})
-	if err != nil || len(v.Problems) > 0 || len(v.Orphans) > 0 || v.Segments != 6 {
+	if err != nil || len(v.Problems) > 0 || len(v.Orphans) > 0 || v.Segments != 3 {
 		t.Errorf("%+v, %v", v, err)
 	}
 	dest := filepath.Join(t.TempDir(), "restored")
@@ -228,7 +228,7 @@ func TestExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer snap.Close()
-	if snap.First() != 32 || snap.End() != 80 {
+	if snap.First() != 56 || snap.End() != 80 {
 		t.Errorf("restored [%d, %d)", snap.First(), snap.End())
 	}
 	if _, err := snap.Get(nil, 3); !errors.Is(err, stream.ErrDropped) {

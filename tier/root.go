@@ -15,25 +15,27 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
+	"example.com/ledger/tier/internal/compressed"
 	"github.com/klauspost/compress/zstd"
 )
 
 // Versions of a root. A cluster writes the second: an older release would lose its Index. The third
 // is for a stream with several schema versions, which an older release cannot read. The fourth has Evidence.
-// The fifth is for a stream with IDs or long names.
+// The fifth is for a stream with IDs or long names. The sixth may list compressed objects.
 const (
-	rootVersion         = 1
-	rootVersionIndexed  = 2
-	rootVersionAltered  = 3
-	rootVersionEvidence = 4
-	rootVersionExtended = 5
+	rootVersion           = 1
+	rootVersionIndexed    = 2
+	rootVersionAltered    = 3
+	rootVersionEvidence   = 4
+	rootVersionExtended   = 5
+	rootVersionCompressed = 6
 )
 
 // Limits of what is read from a bucket.
 const (
 	rootMax    = 64 << 20  // bytes of a root, and of a part as it is stored
 	partMax    = 256 << 20 // bytes of a part's entries
-	openMax    = 256       // entries in a root: the oldest go to a part when there are more
+	openMax    = 256       // entries in a full part, and that one root adds
 	sidecarMax = metafile.SidecarMax
 )
 
@@ -70,7 +72,8 @@ type Root struct {
 
 	Evidence []EvidenceLog `json:"evidence,omitempty"` // oldest first
 
-	extended bool // see metafile.Extended; the version records it
+	extended   bool // see metafile.Extended; the version records it
+	compressed bool // the stream has used compression; likewise
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -88,7 +91,7 @@ type Part struct {
 	Count   int    `json:"count"` // entries
 	MinTime int64  `json:"min_ts,string"`
 	MaxTime int64  `json:"max_ts,string"`
-	Bytes   int64  `json:"bytes,string"` // of the segments
+	Bytes   int64  `json:"bytes,string"` // of the segments' objects
 	SHA256  Sum    `json:"sha256"`
 }
 
@@ -101,6 +104,8 @@ type Entry struct {
 	SHA256 Sum    `json:"sha256"` // of the whole file
 	Header []byte `json:"header"`
 	Footer []byte `json:"footer,omitempty"` // none of a row file
+
+	Compressed *compressed.Object `json:"compressed,omitempty"` // nil if the object is the file itself
 }
 
 // A Doomed object isn't used any more, and is deleted when no reader can need it.
@@ -155,7 +160,11 @@ func (e Entry) header() segment.Header {
 // key says first number, count and the checksum of the footer, which has those of the
 // columns: two segments of one key have the same records.
 func (e Entry) key() string {
-	return fmt.Sprintf("segments/%020d-%d-%08x.seg", e.First, e.Count, e.crc())
+	key := fmt.Sprintf("segments/%020d-%d-%08x.seg", e.First, e.Count, e.crc())
+	if e.Compressed != nil {
+		return key + compressedSuffix
+	}
+	return key
 }
 
 // newEntry describes a segment of the given first and last bytes.
@@ -187,7 +196,7 @@ func (e Entry) check() error {
 	case e.Size < int64(len(e.Header)+len(e.Footer)) || len(e.Footer) > footerMax:
 		return fmt.Errorf("entry %d has %d bytes", e.First, e.Size)
 	}
-	return nil
+	return e.checkCompressed()
 }
 
 // first returns the number of the first record that is there, or the end.
@@ -214,16 +223,20 @@ func (r *Root) encode() ([]byte, error) {
 	if r.extended {
 		r.Version = rootVersionExtended
 	}
+	if r.compressed {
+		r.Version = rootVersionCompressed
+	}
 	return metafile.EncodeSidecar(r)
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
 	r := new(Root)
-	if err := metafile.DecodeSidecarUpTo(rootVersionExtended, "", b, r); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionCompressed, "", b, r); err != nil {
 		return nil, err
 	}
 	r.extended = r.Version == rootVersionExtended
+	r.compressed = r.Version == rootVersionCompressed
 	if _, err := metafile.ParseID(r.Stream); err != nil {
 		return nil, err
 	}
@@ -293,7 +306,7 @@ func encodePart(es []Entry) (Part, []byte, error) {
 			p.MinTime, p.MaxTime = h.MinTime, h.MaxTime
 		}
 		p.MinTime, p.MaxTime = min(p.MinTime, h.MinTime), max(p.MaxTime, h.MaxTime)
-		p.Bytes += e.Size
+		p.Bytes += e.objectSize()
 	}
 	packed := packer.EncodeAll(b.Bytes(), nil)
 	p.SHA256 = sha256.Sum256(packed)

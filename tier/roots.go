@@ -225,15 +225,22 @@ func (s *store) unused(ctx context.Context, n uint64) error {
 
 // part returns the entries of a part.
 func (s *store) part(ctx context.Context, p Part) ([]Entry, error) {
-	packed, err := s.whole(ctx, p.key(), rootMax)
-	if err != nil {
-		return nil, s.needed(p.key(), p.First, p.End, err)
+	k, err := s.loadPart(ctx, p, nil)
+	return k.entries, err
+}
+
+// loadPart decodes the object of a part, which it fetches if packed is nil.
+func (s *store) loadPart(ctx context.Context, p Part, packed []byte) (_ keptPart, err error) {
+	if packed == nil {
+		if packed, err = s.whole(ctx, p.key(), rootMax); err != nil {
+			return keptPart{}, s.needed(p.key(), p.First, p.End, err)
+		}
 	}
 	es, err := decodePart(p, packed)
 	if err != nil {
-		return nil, s.corrupt(p.key(), err)
+		return keptPart{}, s.corrupt(p.key(), err)
 	}
-	return es, nil
+	return keptPart{packed, es}, nil
 }
 
 // start returns the first sequence number that the bucket ever held, or 0 if that is unknown.

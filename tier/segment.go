@@ -16,6 +16,11 @@ import (
 
 // storeSegment checks a whole file, stores it, and returns what a root says of it.
 func (t *Tier) storeSegment(ctx context.Context, l localSegment) (Entry, error) {
+	return t.storeSegmentAs(ctx, l, t.compressing)
+}
+
+// storeSegmentAs is storeSegment with or without compression, whatever the settings say.
+func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, compress bool) (Entry, error) {
 	f, err := t.openIn(t.fsys, l.path)
 	if err != nil {
 		return Entry{}, err
@@ -34,7 +39,18 @@ func (t *Tier) storeSegment(ctx context.Context, l localSegment) (Entry, error) 
 	if err != nil {
 		return Entry{}, err
 	}
-	err = t.store.put(ctx, e.key(), &throttled{body, t, ctx}, e.SHA256)
+	var object bucket.Content = body
+	if compress {
+		spool, err := newSpool()
+		if err != nil {
+			return Entry{}, err
+		}
+		defer spool.discard()
+		if object, err = t.compress(ctx, &e, body, spool); err != nil {
+			return Entry{}, err
+		}
+	}
+	err = t.store.put(ctx, e.key(), &throttled{object, t, ctx}, e.objectSum())
 	if errors.Is(err, errTaken) {
 		e, err = t.same(ctx, e, body)
 	}
@@ -77,31 +93,33 @@ const readPiece = 8 << 20
 
 // same takes the object that is there under a segment's key. It was sealed at another time,
 // after a crash perhaps, so that its header differs; all else must be the same, byte for byte.
+// Another version of the compressor may also have made other frames of the same file.
 func (t *Tier) same(ctx context.Context, e Entry, local bucket.Content) (Entry, error) {
-	sum := sha256.New()
-	mine := make([]byte, min(readPiece, local.Size()))
-	for off := int64(0); off < e.Size; {
-		got, err := t.store.get(ctx, e.key(), off, readPiece)
-		if err != nil {
-			return e, err
-		}
-		if len(got) == 0 || off+int64(len(got)) > e.Size {
-			return e, t.store.corrupt(e.key(), fmt.Errorf("want %d bytes", e.Size))
-		}
-		if _, err := local.ReadAt(mine[:len(got)], off); err != nil && !errors.Is(err, io.EOF) {
-			return e, err
+	c, object, err := t.store.unlistedContent(ctx, stray{e.key(), e.First, e.end()})
+	if err != nil {
+		return e, err
+	}
+	if c.size != e.Size {
+		return e, t.store.corrupt(c.key, fmt.Errorf("want %d bytes", e.Size))
+	}
+	e.Compressed = object
+	e.SHA256, err = t.store.readFile(ctx, c, func(got []byte, off int64) error {
+		mine := make([]byte, len(got))
+		if _, err := local.ReadAt(mine, off); err != nil && !errors.Is(err, io.EOF) {
+			return err
 		}
 		from := 0
 		if off == 0 {
-			e.Header = bytes.Clone(got[:min(len(got), segment.HeaderSize)])
-			from = len(e.Header)
+			from = segment.HeaderSize
+			e.Header = bytes.Clone(got[:from])
 		}
-		if !bytes.Equal(got[from:], mine[from:len(got)]) {
-			return e, t.store.corrupt(e.key(), errors.New("not the records that its key says"))
+		if !bytes.Equal(got[from:], mine[from:]) {
+			return t.store.corrupt(c.key, errors.New("not the records that its key says"))
 		}
-		sum.Write(got)
-		off += int64(len(got))
+		return nil
+	})
+	if err != nil {
+		return e, err
 	}
-	e.SHA256 = Sum(sum.Sum(nil))
 	return e, e.check()
 }

@@ -23,6 +23,9 @@ type Settings struct {
 	Bandwidth int64 `json:"bandwidth,omitempty"`
 	// TailSeconds is how often the newest records go up that aren't sealed yet; 0 is never.
 	TailSeconds int `json:"tail_seconds,omitempty"`
+	// Compress compresses the columns of the segments that are uploaded from now on. Releases without this field refuse
+	// the bucket from then on.
+	Compress bool `json:"compress,omitempty"`
 }
 
 // tailSecondsMin bounds the requests that the newest records cost: a few each time.
@@ -96,6 +99,7 @@ func openSettings(dir string, s Settings, o Options) (*Tier, Settings, error) {
 		return nil, s, err
 	}
 	t.place.URL, t.place.Endpoint = s.URL, s.Endpoint
+	t.compressing = s.Compress
 	return t, s, nil
 }
 

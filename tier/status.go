@@ -16,7 +16,7 @@ type Status struct {
 	End      stream.Seq
 	Recovery stream.Seq // a machine that is lost now leaves the records below
 	Segments int
-	Bytes    int64  // of the segments
+	Bytes    int64  // of the segments' objects
 	Dying    int    // objects that wait to be deleted
 	Behind   uint64 // durable records that aren't there yet
 }
@@ -71,7 +71,7 @@ func (r *Root) size() (segments int, bytes int64) {
 	}
 	for _, e := range r.Entries {
 		segments++
-		bytes += e.Size
+		bytes += e.objectSize()
 	}
 	return segments, bytes
 }

@@ -34,9 +34,8 @@ func (r *Root) forgetSuperseded() {
 	})
 }
 
-// sweepFiles deletes the small files that were already superseded in the newest root that is older
-// than grace. An upload never uses such a key again.
-func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration, report *ExpireReport) error {
+// rootOlderThan returns the newest root that is older than grace, or nil.
+func (t *Tier) rootOlderThan(ctx context.Context, newest *Root, grace time.Duration) (*Root, error) {
 	now, err := t.serverTime(ctx, newest.Number)
 	old := sort.Search(int(newest.Number), func(i int) bool {
 		if err != nil {
@@ -49,9 +48,15 @@ func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration
 		return failed == nil && now.Sub(o.Modified) < grace
 	})
 	if err != nil || old == 0 {
-		return err
+		return nil, err
 	}
-	root, err := t.store.rootOrNone(ctx, uint64(old))
+	return t.store.rootOrNone(ctx, uint64(old))
+}
+
+// sweepFiles deletes the small files that were already superseded in the newest root that is older
+// than grace. An upload never uses such a key again.
+func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration, report *ExpireReport) error {
+	root, err := t.rootOlderThan(ctx, newest, grace)
 	if root == nil {
 		return err
 	}

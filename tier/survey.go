@@ -208,8 +208,13 @@ func (v *survey) holes(drops metafile.Drops) journal.Ranges {
 func (v *survey) strayAt(seq uint64) (stray, bool) {
 	i, ok := slices.BinarySearchFunc(v.unlisted, seq,
 		func(x stray, seq uint64) int { return cmp.Compare(x.first, seq) })
-	if !ok || i+1 < len(v.unlisted) && v.unlisted[i+1].first == seq {
+	if !ok {
 		return stray{}, false
+	}
+	for k := i + 1; k < len(v.unlisted) && v.unlisted[k].first == seq; k++ {
+		if !sameSegment(v.unlisted[i].key, v.unlisted[k].key) {
+			return stray{}, false
+		}
 	}
 	return v.unlisted[i], true
 }

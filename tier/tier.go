@@ -1,7 +1,7 @@
 // Package tier keeps the sealed segments of a stream in object storage: a bucket of an
 // S3-compatible server, or a directory.
 //
-// Segments go up as they are and are never changed. A numbered root, which is put on the
+// Segments go up as they are, or compressed, and are never changed. A numbered root, which is put on the
 // condition that there is none of its number, lists them: it is the commit point, and the
 // newest one is the truth. So an upload may be killed at any request, two may run at once,
 // and answers may be lost.
@@ -50,6 +50,10 @@ type Options struct {
 	// Source is the URL, endpoint, region and path style of the bucket that a restore reads. They
 	// replace the restored stream's if the bucket has moved. With nil, only the URL is replaced.
 	Source *Settings
+	// Thin makes Restore and RestoreSet fetch only the segments that the stream's retention would keep. Those that its
+	// policy drops, or that had left its disk, stay in the bucket and are read from there. Salvage refuses it with
+	// stream.ErrOption.
+	Thin bool
 	// Evidence signs the expiry of records that have tamper evidence, unless the stream's writer is attached
 	// and signs. Uploads and restores need no key.
 	Evidence evidence.Options
@@ -60,7 +64,7 @@ type Options struct {
 	requests   *requestStats                  // of a host; may be nil
 	pace       func(context.Context, int)     // of a cluster, in place of a Bandwidth; may be nil
 	retryUnit  time.Duration                  // of tests
-	entriesMax int                            // of a root; 0 means openMax
+	entriesMax int                            // of a part; 0 means openMax
 }
 
 const patienceDefault = 5 * time.Minute
@@ -74,6 +78,8 @@ type Tier struct {
 	store *store
 	info  stream.Info // as it was at Open: see currentInfo
 	place progress    // the bucket, as the stream's directory remembers it: see placeOf
+
+	compressing bool // see Settings.Compress
 
 	usedByCluster atomic.Bool // see tierapi.Target.Used
 
@@ -112,6 +118,7 @@ func Open(dir string, b bucket.Bucket, o Options) (*Tier, error) {
 	}
 	t := &Tier{dir: dir, fsys: disk.OS(), o: o, info: info, limiter: newLimiter(o.Bandwidth), place: placeOf(info, b),
 		store: newStore(b, metafile.FormatID(info.ID), o)}
+	t.compressing = compresses(info.Tier)
 	t.versions.Store(info.Versions())
 	return t, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 
 	"example.com/ledger/segment"
@@ -114,7 +115,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	report.End = stream.Seq(next.End)
 	for _, e := range stored {
 		report.Segments++
-		report.Bytes += e.Size
+		report.Bytes += e.objectSize()
 	}
 	return uerr == nil && len(todo) > 0, uerr
 }
@@ -201,16 +202,11 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 		next.Entries = append(next.Entries, e)
 		next.End = e.end()
 	}
-	for len(next.Entries) > t.o.entriesMax {
-		p, packed, err := encodePart(next.Entries[:t.o.entriesMax])
-		if err == nil {
-			err = t.store.putBytes(ctx, p.key(), packed)
-		}
-		if err != nil {
-			return nil, err
-		}
-		next.Parts = append(next.Parts, p)
-		next.Entries = next.Entries[t.o.entriesMax:]
+	if t.compressing || slices.ContainsFunc(next.Entries, func(e Entry) bool { return e.Compressed != nil }) {
+		next.compressed = true
+	}
+	if err := t.moveToParts(ctx, next); err != nil {
+		return nil, err
 	}
 	return next, files.store(ctx, t, next)
 }

@@ -3,13 +3,15 @@ package tier
 import (
 	"context"
 	"fmt"
-	"slices"
+	"math/rand/v2"
+	"sort"
 	"sync"
 
 	"example.com/ledger/segment"
 )
 
-// partsMax bounds the parts that a view keeps, to some 64 MiB.
+// partsMax bounds the parts that a view keeps decoded. It keeps the objects of all, which are much smaller,
+// so that it fetches none twice.
 const partsMax = 256
 
 // A view is what one root says, with the parts that were needed so far.
@@ -18,18 +20,22 @@ type view struct {
 	root  *Root
 
 	mu      sync.Mutex
-	parts   map[int][]Entry
+	parts   map[Part]keptPart
+	decoded []Part // those with entries
 	reading turn
+}
+
+type keptPart struct {
+	packed  []byte
+	entries []Entry // may be nil
 }
 
 // at returns the entry that has record seq; without one the first after it. It is false
 // where there is none from seq on.
 func (v *view) at(ctx context.Context, seq uint64) (e Entry, ok bool, err error) {
-	for i, p := range v.root.Parts {
-		if p.End <= seq {
-			continue
-		}
-		es, err := v.part(ctx, i)
+	parts := v.root.Parts
+	if i := sort.Search(len(parts), func(i int) bool { return parts[i].End > seq }); i < len(parts) {
+		es, err := v.part(ctx, parts[i])
 		if err != nil {
 			return e, false, err
 		}
@@ -41,51 +47,53 @@ func (v *view) at(ctx context.Context, seq uint64) (e Entry, ok bool, err error)
 	return e, false, nil
 }
 
-func (v *view) part(ctx context.Context, i int) (es []Entry, err error) {
-	if es = v.kept(i); es != nil {
-		return es, nil
+func (v *view) part(ctx context.Context, p Part) ([]Entry, error) {
+	k := v.kept(p)
+	if k.entries != nil {
+		return k.entries, nil
 	}
-	err = v.reading.take(ctx, v.store, func() (err error) {
-		if es = v.kept(i); es != nil {
+	err := v.reading.take(ctx, v.store, func() (err error) {
+		if k = v.kept(p); k.entries != nil {
 			return nil
 		}
-		if es, err = v.store.part(ctx, v.root.Parts[i]); err == nil {
-			v.keep(i, es)
+		if k, err = v.store.loadPart(ctx, p, k.packed); err == nil {
+			v.keep(p, k)
 		}
 		return err
 	})
-	return es, err
+	return k.entries, err
 }
 
-func (v *view) kept(i int) []Entry {
+func (v *view) kept(p Part) keptPart {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.parts[i]
+	return v.parts[p]
 }
 
-func (v *view) keep(i int, es []Entry) {
+func (v *view) keep(p Part, k keptPart) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.parts == nil {
-		v.parts = make(map[int][]Entry)
+		v.parts = make(map[Part]keptPart)
 	}
-	for old := range v.parts { // any will do
-		if len(v.parts) < partsMax {
-			break
-		}
-		delete(v.parts, old)
+	v.parts[p] = k
+	if k.entries == nil {
+		return
 	}
-	v.parts[i] = es
+	if len(v.decoded) < partsMax {
+		v.decoded = append(v.decoded, p)
+		return
+	}
+	i := rand.N(partsMax) // replacing the oldest would make each full scan decode all parts
+	v.parts[v.decoded[i]] = keptPart{packed: v.parts[v.decoded[i]].packed}
+	v.decoded[i] = p
 }
 
 // take takes over the parts that an older view has, and that are parts still.
 func (v *view) take(old *view) {
-	old.mu.Lock()
-	defer old.mu.Unlock()
-	v.parts = make(map[int][]Entry)
-	for i, es := range old.parts {
-		if k := slices.Index(v.root.Parts, old.root.Parts[i]); k >= 0 {
-			v.parts[k] = es
+	for _, p := range v.root.Parts {
+		if k := old.kept(p); k.packed != nil {
+			v.keep(p, k)
 		}
 	}
 }

@@ -57,6 +57,15 @@ func readSummary(info stream.Info) summary {
 	return s
 }
 
+// Forget removes the summary of the stream in dir, if it has one.
+func Forget(dir string) error {
+	err := disk.OS().Remove(filepath.Join(dir, summaryFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
 // saving orders the goroutines that change summaries. It is not held while a bucket is read.
 var saving sync.Mutex
 

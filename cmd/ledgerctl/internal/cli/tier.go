@@ -71,6 +71,9 @@ func newTierSet(a *app) *cobra.Command {
 file:///DIRECTORY. The command checks that the bucket supports conditional
 writes, which Ledger requires.
 
+--compress applies to segments that are uploaded from now on. Releases without
+this flag then refuse the bucket, so upgrade all its readers first.
+
 --off disables tiering and leaves the objects in the bucket. A change that makes
 records unreadable prints a warning, and asks for confirmation on a terminal.
 
@@ -122,6 +125,7 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "upload limit in bytes per second (unlimited)")
 	cmd.Flags().DurationVar(&tail, "tail-every", 0,
 		"also upload unsealed records at this interval; at least 5s (never)")
+	cmd.Flags().BoolVar(&s.Compress, "compress", false, "compress the columns of new uploads with zstd")
 	cmd.Flags().BoolVar(&off, "off", false, "disable tiering for the stream")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd

@@ -20,7 +20,7 @@ import (
 
 func newTierRestore(a *app) *cobra.Command {
 	var f bucketFlags
-	name, salvage := "", false
+	name, salvage, thin := "", false, false
 	cmd := a.verb(&cobra.Command{
 		Use:   "restore URL DEST [flags]",
 		Short: "Restore streams from a bucket",
@@ -28,6 +28,9 @@ func newTierRestore(a *app) *cobra.Command {
 DEST itself. Rerun an interrupted restore to resume it; streams that already
 exist are skipped. Partitions are restored as a set; NAME@3 selects one. If the
 bucket has moved, the restored tier uses URL.
+
+--thin fetches only the segments that the stream's retention would keep. The
+others stay in the bucket, and are read from there.
 
 A restored stream is readable and writable. It uploads nothing until you run
 ledgerctl tier adopt, because the original may still be running.
@@ -40,6 +43,9 @@ restores what is left, reports each loss, and still exits with 3.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[1] == "" {
 				return usagef("expected two arguments: URL and DEST")
+			}
+			if thin && salvage {
+				return usagef("--thin cannot be combined with --salvage, which must read every segment")
 			}
 			return nil
 		},
@@ -56,7 +62,8 @@ restores what is left, reports each loss, and still exits with 3.`,
 		if err != nil {
 			return err
 		}
-		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}, salvage: salvage}
+		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}, salvage: salvage,
+			thin: thin}
 		items := restoreItems(list, name)
 		if len(items) == 0 { // a stream that has no readable root has no name
 			i := slices.IndexFunc(list, func(s tier.StreamInfo) bool { return s.Name == "" && s.Err != nil })
@@ -69,6 +76,7 @@ restores what is left, reports each loss, and still exits with 3.`,
 	f.add(cmd)
 	cmd.Flags().StringVar(&name, "stream", "", "name or ID of a single stream to restore into DEST itself")
 	cmd.Flags().BoolVar(&salvage, "salvage", false, "restore what is left of a corrupt archive")
+	cmd.Flags().BoolVar(&thin, "thin", false, "leave in the bucket what retention would drop")
 	return cmd
 }
 
@@ -108,6 +116,7 @@ type bucketRestore struct {
 	bucket  bucket.Bucket
 	source  tier.Settings
 	salvage bool
+	thin    bool
 }
 
 // run restores the item of that name in dest, or all items below dest for "".
@@ -144,6 +153,9 @@ var errSalvaged = &hintedError{fmt.Errorf("%w: the archive is corrupt, and the r
 
 func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string) error {
 	err := r.fetch(ctx, item, dir)
+	if errors.Is(err, tier.ErrCorrupt) && r.thin {
+		return &hintedError{err, "--salvage, in place of --thin, restores what is left"}
+	}
 	if errors.Is(err, tier.ErrCorrupt) && !r.salvage {
 		return &hintedError{err, "--salvage restores what is left"}
 	}
@@ -158,7 +170,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 		return fmt.Errorf("stream %s: %w", item.ID, item.Err)
 	}
 	bar := r.a.progress("bytes", item.Bytes, true)
-	o := tier.Options{OnProgress: bar.add, Source: &r.source, Logger: r.a.bucketLog()}
+	o := tier.Options{OnProgress: bar.add, Source: &r.source, Thin: r.thin, Logger: r.a.bucketLog()}
 	if item.set != nil {
 		reports, err := restoreSet(ctx, r.bucket, *item.set, dir, o)
 		bar.end()
@@ -191,6 +203,11 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 func (r bucketRestore) note(ctx context.Context, dir string, report tier.RestoreReport) {
 	r.a.note("%s: records %s in %s, %s", dir, seqRange(uint64(report.First), uint64(report.End)),
 		plural(uint64(report.Segments), "segment"), units.FormatSize(report.Bytes))
+	if report.Tiered > 0 {
+		r.a.note("%s: left %s in the bucket", dir, plural(uint64(report.Tiered), "more segment"))
+	} else if r.thin {
+		r.a.note("%s: fetched all segments, because retention keeps them all", dir)
+	}
 	if report.OpenBatch > 0 {
 		r.a.warnTier("%s may end inside a batch: no complete batch of a producer has the records %s, so a retry "+
 			"would append them again", dir, seqRange(uint64(report.End)-report.OpenBatch, uint64(report.End)))

@@ -1,0 +1,129 @@
+package tier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/reading/codes"
+	"example.com/ledger/retention"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier/bucket"
+)
+
+var errThinSalvage = fmt.Errorf("%w: a salvage cannot be thin, because it must read every segment to find the losses",
+	stream.ErrOption)
+
+// leaveInBucket chooses the segments that a thin restore does not fetch, and checks that their objects exist.
+func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, drops metafile.Drops) error {
+	if len(r.stream.Tier) == 0 {
+		return fmt.Errorf("%w: a thin restore could not read the records that it leaves in the bucket", ErrNotTiered)
+	}
+	reasons, err := r.droppedByPolicy(files)
+	if err != nil {
+		return err
+	}
+	for _, d := range drops.Ranges {
+		if !strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+			continue
+		}
+		for _, e := range r.survey.entries[find(r.survey.entries, d.From):find(r.survey.entries, d.To)] {
+			reasons[e.First] = d.Reason
+		}
+	}
+	now := time.Now().UTC()
+	var objects []wanted
+	for i, e := range r.survey.entries {
+		reason, leave := reasons[e.First]
+		if !leave || i == len(r.survey.entries)-1 { // a writer continues from the newest segment
+			continue
+		}
+		r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: now})
+		objects = append(objects, e.wanted())
+	}
+	c := &check{survey: r.survey, o: VerifyOptions{Quick: true}, progress: r.o.OnProgress}
+	if err := c.all(ctx, objects); err != nil {
+		return err
+	}
+	for _, p := range c.report.Problems {
+		hidden := r.survey.has(p.Key) && errors.Is(p, bucket.ErrHidden)
+		// A reader recovers a hidden object, and an object in an archive class is there.
+		if !hidden && !errors.Is(p, bucket.ErrArchived) {
+			return r.store.needed(p.Key, p.From, p.To, p.Err)
+		}
+		r.store.warn.damaged(p)
+	}
+	r.report.Tiered = len(objects)
+	return codes.Forget(r.dest) // dest may have the remains of another copy
+}
+
+// droppedByPolicy returns the reasons for which the stream's retention would now drop segments, by their first
+// records. A stream with tamper evidence signs each drop, and a restore has no key, so its policy drops nothing here.
+func (r *restore) droppedByPolicy(files map[string][]byte) (map[uint64]string, error) {
+	reasons := make(map[uint64]string)
+	if r.stream.Evidence {
+		return reasons, nil
+	}
+	consumed, held, err := r.consumerLimits(files)
+	if err != nil {
+		return nil, err
+	}
+	total := retention.Totals{Consumed: consumed}
+	var sealed []retention.Segment
+	for _, e := range r.survey.entries {
+		h := e.header()
+		sealed = append(sealed, retention.Segment{First: e.First, End: e.end(), MinTime: h.MinTime, MaxTime: h.MaxTime,
+			SealedAt: h.SealedAt, Bytes: e.Size})
+		total.Records += e.Count
+		total.Bytes += e.Size
+	}
+	for _, x := range r.tail {
+		total.Records += x.end - x.first
+		total.Bytes += int64(len(x.rows))
+	}
+	unit := r.stream.Versions().Newest().Stored.Unit()
+	for _, d := range r.stream.Retention.Select(sealed, total, time.Now(), unit) {
+		if d.End <= held {
+			reasons[d.First] = metafile.ReasonTiered + ": " + d.Reason
+		}
+	}
+	return reasons, nil
+}
+
+// consumerLimits returns retention.Totals.Consumed, and the sequence number from which consumers hold the records.
+func (r *restore) consumerLimits(files map[string][]byte) (consumed, held uint64, _ error) {
+	var positions []uint64
+	held = r.end
+	for name, b := range files {
+		if !isConsumerFile(name) {
+			continue
+		}
+		c, err := metafile.DecodeConsumer(name, b)
+		if err != nil {
+			return 0, 0, err
+		}
+		position := min(c.Position, r.end)
+		positions = append(positions, position)
+		held = min(held, r.end-min(r.end-position, c.Hold))
+	}
+	if len(positions) > 0 {
+		consumed = slices.Min(positions)
+	}
+	return consumed, held, nil
+}
+
+// describeLeft writes the catalogue and the summary of codes, so that work on the restored records needs no bucket.
+func (r *restore) describeLeft(ctx context.Context, b bucket.Bucket) error {
+	t, err := Open(r.dest, b, r.o)
+	if err != nil {
+		return err
+	}
+	t.see(r.root)
+	t.updateCatalogue(ctx)
+	t.summarize(ctx, nil)
+	return nil
+}
