@@ -166,3 +166,25 @@ func TestTierUploadReplacesACorruptFile(t *testing.T) {
 	b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, "orders", s.String()) }))
 	b.awaitStats(b.leader(), "a good copy is uploaded", func(s stream.TierStats) bool { return s.EndSeq == 64 })
 }
+
+func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
+	t.Parallel()
+	b := newBenchWith(t, 1, nil, withTier)
+	b.tieredOrders(b.dirBucket())
+	n := b.leader()
+	_, err := n.UploadTier(b.ctx, "orders")
+	b.ok(err)
+
+	// A job of another generation keeps its own progress, here that from before the upload.
+	early := b.job(n)
+	l := *early.l
+	l.tier.Generation, l.tier.Uploaded = 0, 0
+	early.l = &l
+	turn := leaderTurn{j: early, keepDays: 100 * 365}
+	b.ok(turn.expire(b.ctx))
+
+	turn.j, turn.keepDays = b.job(n), 1
+	b.ok(turn.expire(b.ctx))
+	b.await("the second expiry", func() bool { return b.job(n).l.tier.Floor == 192 })
+	b.equal(turn.backlog, uint64(0))
+}
