@@ -30,17 +30,18 @@ var knownSettings = slices.Concat(listenerSettings, strings.Fields(`ConnectionTy
 	ValidateFieldsHaveValues CheckLatency MaxLatency InChanCapacity ReconnectInterval LogoutTimeout LogonTimeout
 	HeartBtInt HeartBtIntOverride SocketConnectHost SocketConnectPort SocketTimeout SocketAcceptPort ProxyType ProxyHost
 	ProxyPort ProxyUser ProxyPassword DynamicSessions FileLogPath PersistMessages FileStorePath FileStoreSync
-	ResendRequestChunkSize EnableLastMsgSeqNumProcessed EnableNextExpectedMsgSeqNum`))
+	ResendRequestChunkSize EnableLastMsgSeqNumProcessed EnableNextExpectedMsgSeqNum LogonCommand ResendTimeout`))
 
 var (
 	fallbackAddress = regexp.MustCompile(`^SocketConnect(Host|Port)\d+$`)
+	logonTag        = regexp.MustCompile(`^LogonTag\d*$`)
 	aboutTLS        = regexp.MustCompile(`(?i)SSL|TLS|Certif|Cipher|PrivateKey|KeyStore|TrustStore|SocketCA`)
 )
 
 // tidy removes the spaces around names and values, as other engines do, and checks each line.
-func tidy(text string) (string, error) {
-	lines := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
-	section := ""
+func tidy(text string) (tidied string, names []string, _ error) {
+	lines := strings.Split(text, "\n")
+	section, first := "", 0 // first is where its settings begin in names
 	for i, line := range lines {
 		line = strings.TrimSpace(line)
 		name, value, isSetting := strings.Cut(line, "=")
@@ -53,22 +54,26 @@ func tidy(text string) (string, error) {
 		case isSetting:
 			line = name + "=" + strings.TrimSpace(value)
 			err = checkName(name)
+			if logonTag.MatchString(name) && slices.Contains(names[first:], name) {
+				err = fmt.Errorf("%s appears twice: number them, as in LogonTag1 and LogonTag2", name)
+			}
+			names = append(names, name)
 		case strings.EqualFold(line, "[DEFAULT]") && strings.EqualFold(section, "[SESSION]"):
 			err = errors.New("[DEFAULT] belongs before the first [SESSION]")
 		case line != "":
-			section = line
+			section, first = line, len(names)
 		}
 		if err != nil {
-			return "", fmt.Errorf("line %d: %w", i+1, err)
+			return "", nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 		lines[i] = line
 	}
-	return strings.Join(lines, "\n"), nil
+	return strings.Join(lines, "\n"), names, nil
 }
 
 func checkName(name string) error {
 	switch {
-	case slices.Contains(knownSettings, name) || fallbackAddress.MatchString(name):
+	case slices.Contains(knownSettings, name) || fallbackAddress.MatchString(name) || logonTag.MatchString(name):
 	case aboutTLS.MatchString(name):
 		return fmt.Errorf("%s is not a setting of this program; for TLS, use SocketUseSSL, SocketCAFile, "+
 			"SocketCertificateFile and SocketPrivateKeyFile", name)

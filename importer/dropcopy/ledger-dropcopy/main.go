@@ -1,5 +1,8 @@
 // Command ledger-dropcopy receives a FIX drop copy, and appends its execution reports to a stream at any location.
 // docs/drop-copy.md is its manual. It is a module of its own so that ledgerctl does not link a FIX engine.
+//
+// A message passes a link (link.go), the engine (engine.go, receiver.go), its session (session.go, gaps.go) and the
+// queue (queue.go), whose worker stores it. ADR 0063 gives the reasons.
 package main
 
 import (
@@ -9,7 +12,6 @@ import (
 	"log"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 	"time"
 
@@ -23,18 +25,16 @@ const usage = `usage: ledger-dropcopy [flags] SETTINGS STREAM
 
 Run the FIX sessions of a QuickFIX settings file, and append their execution
 reports to STREAM, a directory or a URL, as "ledgerctl import --preset fix" does.
-A session advances only after its report is durable. If a report cannot be
-stored, the program exits with 1, and the sender repeats the report next time.
+A sequence number is saved only after the reports below it are durable. If a
+report cannot be stored, the program exits with 1, and the sender repeats it
+next time.
 
 `
-
-// notesInterval is how often the program looks for new notes, such as fills that disagree with CumQty.
-const notesInterval = 10 * time.Second
 
 type arguments struct {
 	settingsFile, location string
 	mapping                importer.Settings
-	rejects                string
+	rejects, http          string
 	retry                  time.Duration
 }
 
@@ -66,7 +66,9 @@ func parseArguments(words []string) (arguments, importer.Options, error) {
 	flags.StringVar(&args.mapping.Multileg, "multileg", "", "`reports` that count as fills: legs or summary (legs)")
 	flags.BoolVar(&args.mapping.Values.Round, "round", false, "round values that have too many decimals")
 	flags.StringVar(&args.rejects, "rejects", "", "append bad reports to this `file` as JSON lines, and continue")
-	flags.DurationVar(&args.retry, "retry", 30*time.Second, "how long to try to store one report")
+	flags.StringVar(&args.mapping.Rules, "rules", "", "`file` with the senders' habits, one rule on each line")
+	flags.StringVar(&args.http, "http", "", "serve /healthz and /metrics at this `address`, as in 127.0.0.1:9881")
+	flags.DurationVar(&args.retry, "retry", 30*time.Second, "how long to try to store a report")
 	if err := flags.Parse(words); err != nil {
 		return args, importer.Options{}, err
 	}
@@ -89,12 +91,14 @@ func run(ctx context.Context, args arguments, options importer.Options) (err err
 	}
 	if args.rejects != "" {
 		// A session advances past a rejected report too, so the line must be durable.
-		file, err := os.OpenFile(args.rejects, os.O_WRONLY|os.O_CREATE|os.O_APPEND|os.O_SYNC, 0o600)
-		if err != nil {
+		options.Rejects = lineFile(args.rejects)
+		if _, err := options.Rejects.Write(nil); err != nil {
 			return err
 		}
-		defer func() { _ = file.Close() }() // every write was synced
-		options.Rejects = file
+	}
+	r, err := newReceiver(settings, newQueue(args))
+	if err != nil {
+		return err
 	}
 	parent, name, err := connect.Split(args.location)
 	if err != nil {
@@ -110,8 +114,17 @@ func run(ctx context.Context, args arguments, options importer.Options) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, live.Close()) }()
-	return receive(ctx, settings, newReceiver(settings, live, args.retry))
+	r.queue.live = live
+	if args.http != "" {
+		if err := r.serveHealth(ctx, args.http); err != nil {
+			return err
+		}
+	}
+	return receive(ctx, settings, r)
 }
+
+// errFinished ends the queue after an orderly stop.
+var errFinished = errors.New("the program has stopped")
 
 // receive runs the sessions until ctx ends or a report cannot be stored.
 func receive(ctx context.Context, settings *settings, r *receiver) error {
@@ -123,27 +136,27 @@ func receive(ctx context.Context, settings *settings, r *receiver) error {
 		return err
 	}
 	log.Print("started")
-	var printed []string
-	printNotes := func() {
-		notes := r.notes()
-		for _, note := range notes {
-			if !slices.Contains(printed, note) {
-				log.Print(note)
-			}
-		}
-		printed = notes
+	q := r.queue
+	for _, s := range r.sessions {
+		go s.watch(ctx)
 	}
-	defer printNotes()
-	for ticks := time.Tick(notesInterval); ; {
-		select {
-		case <-ticks:
-			printNotes()
-		case <-r.failed.Done():
-			// The exit closes the connections. The stores refuse the Logout that an orderly stop would wait for.
-			return context.Cause(r.failed)
-		case <-ctx.Done():
-			e.Stop()
-			return context.Cause(r.failed)
+	// After a failure the exit closes the connections. The stores refuse the Logout that Stop would wait for.
+	cancelStop := context.AfterFunc(ctx, func() {
+		e.Stop()
+		for _, s := range r.sessions {
+			s.finish()
 		}
+		if q.flush() == nil {
+			q.fail(errFinished)
+		}
+	})
+	defer cancelStop()
+	q.work()
+	if cause := context.Cause(q.failed); !errors.Is(cause, errFinished) {
+		err = cause
 	}
+	for _, s := range r.sessions {
+		err = errors.Join(err, s.close())
+	}
+	return err
 }

@@ -166,6 +166,11 @@ func newRig(t *testing.T, accepts bool) *rig {
 	if _, err := os.Stat("/usr/include/quickfix/Session.h"); err != nil {
 		t.Skip("it needs g++ and libquickfix-dev")
 	}
+	return plainRig(t, accepts)
+}
+
+// plainRig is a rig whose venue needs no compiler.
+func plainRig(t *testing.T, accepts bool) *rig {
 	t.Parallel()
 	dir := t.TempDir()
 	return &rig{T: t, dir: dir, location: filepath.Join(dir, "executions"), port: freePort(t), accepts: accepts,

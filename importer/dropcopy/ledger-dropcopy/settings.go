@@ -1,16 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log"
 	"os"
+	"os/exec"
+	"runtime"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/quickfixgo/quickfix"
 	"github.com/quickfixgo/quickfix/config"
-	"github.com/quickfixgo/quickfix/log/composite"
-	filelog "github.com/quickfixgo/quickfix/log/file"
+
+	"example.com/ledger/internal/text/textio"
 )
 
 // Settings that quickfixgo leaves to its application.
@@ -18,20 +23,27 @@ const (
 	connectionType = "ConnectionType"
 	username       = "Username"
 	password       = "Password"
+	logonCommand   = "LogonCommand"
+	resendTimeout  = "ResendTimeout"
 )
 
 // settings are those of a QuickFIX settings file.
 type settings struct {
 	*quickfix.Settings
-	accepts bool // the sessions wait for the sender to connect
+	accepts bool     // the sessions wait for the sender to connect
+	names   []string // of all settings, which the engine cannot list
 }
 
 func readSettings(path string) (*settings, error) {
-	text, err := os.ReadFile(path)
+	content, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	tidied, err := tidy(string(text))
+	text, err := textio.Decode(content)
+	if err != nil {
+		return nil, err
+	}
+	tidied, names, err := tidy(text)
 	if err != nil {
 		return nil, err
 	}
@@ -43,6 +55,7 @@ func readSettings(path string) (*settings, error) {
 	for _, check := range []string{config.ValidateFieldsOutOfOrder, config.ValidateFieldsHaveValues} {
 		if !parsed.GlobalSettings().HasSetting(check) {
 			parsed.GlobalSettings().Set(check, "N")
+			names = append(names, check)
 		}
 	}
 	roles := map[string]bool{}
@@ -61,7 +74,9 @@ func readSettings(path string) (*settings, error) {
 			return nil, err
 		}
 	}
-	return &settings{Settings: parsed, accepts: roles["acceptor"]}, nil
+	warnIfExposed(path, names)
+	slices.Sort(names)
+	return &settings{Settings: parsed, names: slices.Compact(names), accepts: roles["acceptor"]}, nil
 }
 
 // valueOf returns "" for a setting that is missing.
@@ -78,56 +93,57 @@ func warnOfResets(id quickfix.SessionID, session *quickfix.SessionSettings) {
 	}
 }
 
-// An engine is quickfixgo's acceptor or initiator.
-type engine interface {
-	Start() error
-	Stop()
+// warnIfExposed warns of a settings file that has secrets, and that other accounts can read.
+func warnIfExposed(path string, names []string) {
+	isSecret := func(name string) bool { return strings.HasSuffix(name, password) || logonTag.MatchString(name) }
+	info, err := os.Stat(path)
+	if err == nil && runtime.GOOS != "windows" && info.Mode()&0o044 != 0 && slices.ContainsFunc(names, isSecret) {
+		log.Printf("other accounts can read the credentials in %s: run chmod 600 on it", path)
+	}
 }
 
-func newEngine(s *settings, r *receiver) (engine, error) {
-	logs := []quickfix.LogFactory{eventLog{fail: r.fail}}
-	for _, session := range s.SessionSettings() {
-		if session.HasSetting(config.FileLogPath) && len(logs) == 1 {
-			files, err := filelog.NewLogFactory(s.Settings)
-			if err != nil {
-				return nil, fmt.Errorf("FileLogPath belongs in the section DEFAULT: %w", err)
-			}
-			logs = append(logs, files)
+const defaultTimeout = 10 * time.Second
+
+// sessionOptions are the settings of a session that the program carries out itself.
+type sessionOptions struct {
+	accepts      bool
+	logonFields  logonFields
+	logonCommand []string
+	rangeMax     int
+
+	socketTimeout, logonTimeout, logoutTimeout, resendTimeout time.Duration
+}
+
+func readOptions(s *quickfix.SessionSettings, all *settings) (sessionOptions, error) {
+	o := sessionOptions{accepts: all.accepts, logonFields: logonFields{}, rangeMax: rangeMax,
+		logonCommand: strings.Fields(valueOf(s, logonCommand)), socketTimeout: defaultTimeout,
+		logonTimeout: defaultTimeout, logoutTimeout: 2 * time.Second, resendTimeout: 5 * time.Second}
+	for name, timeout := range map[string]*time.Duration{config.SocketTimeout: &o.socketTimeout,
+		config.LogonTimeout: &o.logonTimeout, config.LogoutTimeout: &o.logoutTimeout, resendTimeout: &o.resendTimeout} {
+		given, err := time.ParseDuration(cmp.Or(valueOf(s, name), "0"))
+		if err != nil {
+			given, err = time.ParseDuration(valueOf(s, name) + "s")
+		}
+		if err != nil || given < 0 {
+			return o, fmt.Errorf("%s must be a number of seconds, or a duration such as 500ms", name)
+		}
+		*timeout = cmp.Or(given, *timeout)
+	}
+	if size, _ := s.IntSetting(config.ResendRequestChunkSize); size > 0 { // the engine refuses a bad value
+		o.rangeMax = size
+	}
+	for _, name := range all.names {
+		if !logonTag.MatchString(name) || !s.HasSetting(name) {
+			continue
+		}
+		if err := o.logonFields.add(valueOf(s, name)); err != nil {
+			return o, fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if s.accepts {
-		return quickfix.NewAcceptor(r, r, s.Settings, composite.NewLogFactory(logs))
+	if len(o.logonCommand) > 0 {
+		if _, err := exec.LookPath(o.logonCommand[0]); err != nil {
+			return o, fmt.Errorf("%s: %w", logonCommand, err)
+		}
 	}
-	return quickfix.NewInitiator(r, r, s.Settings, composite.NewLogFactory(logs))
+	return o, nil
 }
-
-// An eventLog prints the engine's events, and not its messages. It is its own factory.
-type eventLog struct {
-	prefix string
-	fail   func(error)
-}
-
-func (l eventLog) Create() (quickfix.Log, error) { return l, nil }
-
-func (l eventLog) CreateSessionLog(id quickfix.SessionID) (quickfix.Log, error) {
-	return eventLog{id.String() + ": ", l.fail}, nil
-}
-
-func (eventLog) OnIncoming([]byte) {}
-
-func (eventLog) OnOutgoing([]byte) {}
-
-// OnEvent prints text up to its first SOH. Some events quote a whole message, which may have a password.
-//
-// An event is also the only sign of a message that the engine cannot parse. It asks for that message once more, and
-// if it cannot parse the resend either, it stays logged on and delivers nothing more.
-func (l eventLog) OnEvent(text string) {
-	text = strings.ReplaceAll(text, `\x01`, "\x01")
-	shown, _, _ := strings.Cut(text, "\x01")
-	log.Print(l.prefix, shown)
-	if strings.HasPrefix(text, "Msg Parse Error") && strings.Contains(text, "\x0143=Y\x01") {
-		l.fail(fmt.Errorf("%sthe engine cannot parse a resent message; the session has not advanced past it", l.prefix))
-	}
-}
-
-func (l eventLog) OnEventf(format string, args ...any) { l.OnEvent(fmt.Sprintf(format, args...)) }
