@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -59,6 +60,9 @@ type Pending struct {
 	count  uint32
 	want   uint64
 	weight int64
+
+	guard      *codeguard.Guard // nil if the caller chose the codes
+	verifiedOn *link
 
 	lone        *link // set once, if it was sent at once as the stream's only unanswered append
 	loneRequest uint64
@@ -147,6 +151,7 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	if err := s.reserve(ctx, p); err != nil {
 		return nil, err
 	}
+	p.guard = codeguard.From(ctx, s.schema)
 	p.frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // a copy, which make would zero first
 	a := &s.appends
 	a.mu.Lock()
@@ -213,6 +218,10 @@ func (s *Stream) send() {
 			return // receive continues
 		}
 		p := a.queue[a.sent]
+		if !p.codesHold(a.link) {
+			s.awaken()
+			return // run verifies them
+		}
 		if p.given {
 			p.frame = slices.Clone(p.frame)
 		}
@@ -343,6 +352,10 @@ func (s *Stream) failed(i int, err error) {
 		errors.Is(err, stream.ErrClosed)
 	var e *wire.Error
 	later := errors.As(err, &e) && e.Retry
+	wentBack := a.lostBatches(err)
+	if wentBack {
+		err = fmt.Errorf("%w: %w", errWentBack, err)
+	}
 	switch {
 	case untouched:
 		a.pause = a.pause || !errors.Is(err, wire.ErrAborted)
@@ -350,7 +363,7 @@ func (s *Stream) failed(i int, err error) {
 	case errors.Is(err, ErrFateUnknown) || p.unknown && later:
 		a.pause = true
 		a.kept++
-	case errors.Is(err, stream.ErrProducerUnknown) && s.renewable():
+	case errors.Is(err, stream.ErrProducerUnknown) && s.renewable(), wentBack && !s.ordered && s.renewable():
 		a.pause, a.renew = true, true
 		a.renewals++
 		a.kept++

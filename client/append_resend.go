@@ -31,7 +31,7 @@ func (s *Stream) run() {
 				s.abandon(a.fail)
 				break
 			}
-			idle := len(a.queue) == 0 || a.link != nil && !a.pause
+			idle := len(a.queue) == 0 || a.link != nil && !a.pause && !a.awaitsCodes()
 			try, paused := a.tries, a.pause
 			if idle {
 				a.mu.Unlock()
@@ -65,6 +65,12 @@ func (s *Stream) restore(ctx context.Context) error {
 	if err == nil {
 		handle, err = s.handle(ctx, l)
 	}
+	if err == nil {
+		err = s.verifyCodes(ctx, l)
+	}
+	if final, ok := errors.AsType[finalError](err); ok {
+		return final.error
+	}
 	if err != nil {
 		if l != nil && s.elsewhere(l, err) {
 			return nil
@@ -84,6 +90,9 @@ func (s *Stream) restore(ctx context.Context) error {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.link == l && !a.pause { // only codes were verified, which is no retry
+		a.tries = 0
+	}
 	a.pause = false
 	if a.link != l {
 		l.mu.Lock()

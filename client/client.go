@@ -190,6 +190,7 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 		switch {
 		case err == nil:
 			c.mu.Lock()
+			l.epoch = c.link.epoch + 1
 			c.link = l
 			c.mu.Unlock()
 			if c.ctx.Err() != nil { // Close saw the old one

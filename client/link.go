@@ -25,6 +25,7 @@ type link struct {
 	out     *framing.Writer
 	welcome wire.Welcome
 	node    wire.Cluster // what the server said of itself when the link was made
+	epoch   uint64       // how many links the client had before: see package codeguard
 
 	relay  *framing.Relay // the right to use in
 	resume chan struct{}  // passes that right to the link's own reader; never full

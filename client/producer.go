@@ -2,9 +2,12 @@ package client
 
 import (
 	"crypto/rand"
+	"errors"
 	"slices"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/stream"
 )
 
 // How often a Stream renews its producer for one batch. A cluster below format level 5 ignores that a
@@ -13,6 +16,15 @@ const (
 	renewalsMax     = 32
 	declarationsMax = 2
 )
+
+var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restore, and has lost acknowledged batches",
+	stream.ErrRewound)
+
+// lostBatches reports whether a refusal shows that the stream lacks batches that it has acknowledged. mu must be held.
+func (a *appends) lostBatches(err error) bool {
+	refusal, ok := errors.AsType[*stream.ProducerError](err)
+	return ok && errors.Is(err, stream.ErrProducerGap) && refusal.Newest+1 < a.base
+}
 
 // certain reports whether none of the queued batches may have been appended by an earlier attempt.
 // mu must be held.
@@ -33,7 +45,8 @@ func (s *Stream) chooseProducer() {
 	s.instance = producer.Anonymous(producer.ID(s.producer))
 }
 
-// renewable reports whether renewProducer can help after ErrProducerUnknown. appends.mu must be held.
+// renewable reports whether renewProducer can help if the stream lacks the producer or its last batches.
+// appends.mu must be held.
 func (s *Stream) renewable() bool {
 	a := &s.appends
 	return a.certain() && (s.random && a.renewals < renewalsMax ||

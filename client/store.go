@@ -51,16 +51,20 @@ var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt ma
 
 // do runs an operation that may be repeated, and decodes its value.
 func (b *backend) do(ctx context.Context, r wirecall.Request, t wirecall.Traits, value any) error {
-	unknown, err := b.mutate(ctx, r, value)
+	unknown, err := b.mutate(ctx, r, value, func(*link) error { return nil })
 	if err != nil && unknown && t&wirecall.Changes != 0 && !r.DryRun {
 		return fmt.Errorf("%w: %w", errChangeUnknown, err)
 	}
 	return err
 }
 
-// mutate is do that also reports whether the outcome of some attempt is unknown.
-func (b *backend) mutate(ctx context.Context, r wirecall.Request, value any) (unknown bool, err error) {
+// mutate is do that also reports whether the outcome of some attempt is unknown. check precedes each attempt.
+func (b *backend) mutate(ctx context.Context, r wirecall.Request, value any,
+	check func(*link) error) (unknown bool, err error) {
 	err = b.attempt(ctx, func(l *link) error {
+		if err := check(l); err != nil {
+			return err
+		}
 		err := l.invoke(ctx, r, into(value))
 		unknown = unknown || errors.Is(err, errLost) || errors.Is(err, ErrFateUnknown) || ctx.Err() != nil
 		return err

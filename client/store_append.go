@@ -81,7 +81,7 @@ func (p *part) appendNumbered(ctx context.Context, rows []byte,
 	o stream.AppendOptions) (done store.Appended, err error) {
 	r := p.address(wirecall.Request{Op: wirecall.OpAppend.Name}, 0)
 	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows
-	unknown, err := p.d.mutate(ctx, r, &done)
+	unknown, err := p.d.mutate(ctx, r, &done, func(l *link) error { return p.verifyCodes(ctx, l, rows) })
 	if errors.Is(err, errLegacy) {
 		done, err = p.legacyAppend(ctx, rows, o)
 	}

@@ -14,7 +14,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A dictionaryCache holds the newest dictionary that any node has sent.
+// A dictionaryCache holds the dictionary of the last response. In a cluster it holds the newest that any node has
+// sent, because there a shorter one comes from a node that lags, and not from a restore.
 type dictionaryCache struct {
 	mu     sync.Mutex
 	newest *dictionary.Dictionary
@@ -42,11 +43,10 @@ func (s source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary,
 func (s source) askDictionary(ctx context.Context, r *wirecall.Request, value any) (from *link, err error) {
 	c := &s.d.codes
 	err = s.d.attempt(ctx, func(l *link) error {
-		c.mu.Lock()
-		if r.Tag, from = c.tag, l; l != c.link { // this node may lack the codes of records from the last one
+		from = l
+		if l != c.lastLink() { // this node may lack the codes of records from the last one
 			r.MaxStaleness = new(time.Duration)
 		}
-		c.mu.Unlock()
 		return l.invoke(ctx, *r, into(value))
 	})
 	return from, err
@@ -55,6 +55,10 @@ func (s source) askDictionary(ctx context.Context, r *wirecall.Request, value an
 func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Dictionary, error) {
 	c, r := &s.d.codes, s.read(wirecall.OpDictionary)
 	r.Brief = brief
+	c.mu.Lock()
+	r.Tag = c.tag
+	tagged := c.newest
+	c.mu.Unlock()
 	var got wirecall.Dictionary
 	from, err := s.askDictionary(ctx, &r, &got)
 	if brief && errors.Is(err, stream.ErrOption) { // an older server
@@ -69,7 +73,7 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.link = from; r.Tag != "" && got.Tag == r.Tag {
-		return c.newest, nil
+		return tagged, nil
 	}
 	d := dictionary.New(s.d.members()[0].id).WithVersions(s.d.history)
 	for field, entries := range got.Fields {
@@ -82,12 +86,13 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	}
 	for field, count := range got.Omitted {
 		dictionaries.SetSource(d, field, &remoteEntries{ctx: ctx, source: s, field: field, count: max(count, 0),
-			entries: map[int]dictfile.Entry{}, indexes: map[string]int{}})
+			link: from, entries: map[int]dictfile.Entry{}, indexes: map[string]int{}})
 	}
 	if len(got.Omitted) > 0 {
 		return d, nil
 	}
-	if c.tag = got.Tag; c.newest == nil || !covers(c.newest, d) {
+	c.tag = got.Tag
+	if c.newest == nil || s.d.client.ClusterID() == "" || !covers(c.newest, d) {
 		c.newest = d
 	}
 	return c.newest, nil

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/wire"
@@ -29,6 +30,7 @@ type remoteEntries struct {
 	source source
 	field  string
 	count  int
+	link   *link // that sent count
 
 	mu      sync.Mutex
 	entries map[int]dictfile.Entry // by index
@@ -88,7 +90,12 @@ func (r *remoteEntries) lookUp(code uint64, text string) int {
 		request.Following = pageEntries - 1
 	}
 	var got wirecall.Entry
-	_, r.err = r.source.askDictionary(r.ctx, &request, &got)
+	var from *link
+	from, r.err = r.source.askDictionary(r.ctx, &request, &got)
+	if from != r.link { // the response may be from another history than the entries so far
+		r.download()
+		return -1
+	}
 	if r.spent += time.Since(began); r.err != nil || got.Code == 0 || got.Code > uint64(r.count) {
 		return -1
 	}
@@ -109,9 +116,21 @@ func (r *remoteEntries) download() {
 		r.err = err
 	case d.Len(r.field) < r.count:
 		r.err = fmt.Errorf("%w: the server lacks code %d of %s", wire.ErrStale, r.count, r.field)
+	case !r.agreesWith(d):
+		r.err = fmt.Errorf("%w: field %s", codeguard.ErrChanged, r.field)
 	default:
 		r.all = dictionaries.List(d, r.field)
 	}
+}
+
+// agreesWith reports whether d has the entries that were requested so far.
+func (r *remoteEntries) agreesWith(d *dictionary.Dictionary) bool {
+	for index, e := range r.entries {
+		if index < r.count && d.Entry(r.field, uint64(index+1)).Text != e.Text {
+			return false
+		}
+	}
+	return true
 }
 
 // Load implements dictfile.Source.

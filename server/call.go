@@ -77,6 +77,12 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if x.readsDictionary() || x.Op == wirecall.OpIntern.Name {
+		x.conn.shareCodes(x.Name)
+	}
+	if err := x.conn.checkCodes(x.Name); err != nil {
+		return nil, err
+	}
 	return x.onStream(ctx, s)
 }
 

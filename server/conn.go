@@ -37,6 +37,7 @@ type conn struct {
 	queries atomic.Int32  // that are running and do not follow
 	names   atomic.Int32  // of consumers, locked by handles that do not count toward handlesMax
 	tags    dictionaryTags
+	epochs  sync.Map      // by *codesEpoch, its number when the client first got codes
 	pages   chan struct{} // taken by scans that hold a large page
 
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet

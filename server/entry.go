@@ -60,6 +60,7 @@ func (r *Registry) open(e *entry) {
 	if err == nil {
 		e.id, e.versioned = view.Info().ID, view.Info().History != nil
 		e.directory, _ = os.Stat(r.dir(e.name))
+		r.noteOpened(e)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -211,6 +212,7 @@ func (r *Registry) retire(e *entry, used bool) {
 	r.closing.Add(1)
 	r.mu.Unlock()
 	defer r.closing.Done()
+	r.noteClosing(e)
 	if err := e.close(); err != nil && !used {
 		r.log.Error("stream closed", "stream", e.name, "err", err)
 	} else {

@@ -75,8 +75,15 @@ func (o *opened) handle(ctx context.Context, old *Handle) (*Handle, error) {
 		o.use = nil
 	}
 	h, err := o.conn.server.registry.acquireIn(ctx, o.name, o.id, o.schema)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.conn.checkCodes(o.name); err != nil {
+		h.Release()
+		return nil, err
+	}
 	o.use = h
-	return h, err
+	return h, nil
 }
 
 // with calls f with the stream, and again with the one that has taken its place if

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/partition"
@@ -147,6 +148,9 @@ func (s *served) Acquire(ctx context.Context, index int, version *schema.Schema,
 	switch {
 	case need == host.NeedAppend:
 		err = h.Writable()
+		if epoch, _ := s.CodesEpoch(); !codeguard.From(ctx, version).Holds(epoch) {
+			err = fmt.Errorf("%w: %s", codeguard.ErrChanged, s.name)
+		}
 	case need != host.NeedVerify:
 	case s.r.verifying.TryLock():
 		p.endVerifying = sync.OnceFunc(s.r.verifying.Unlock)

@@ -20,6 +20,7 @@ import (
 type family struct {
 	changing sync.Mutex // held to change the dictionary or the layout
 	codes    host.Dictionaries
+	epoch    codesEpoch
 
 	mu      sync.Mutex
 	writers int       // partitions that are open for writing

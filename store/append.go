@@ -164,7 +164,10 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 // one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
 // stream.ErrSchemaChanged for a code that fits only a later version of the field.
 //
-// A dictionary never shrinks, so it suits values that repeat. For IDs, use the kinds schema.UUID and
+// A restore takes the dictionary back, and its lost codes then go to other strings. Typed notices that, but rows are
+// stored as they are. So call Intern again for each batch if the stream may be restored while the program runs.
+//
+// A dictionary never shrinks otherwise, so it suits values that repeat. For IDs, use the kinds schema.UUID and
 // schema.Char8 to schema.Char64. If a field's strings grow with its records, connect.Options.OnNote is told.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	entries := make([]dictionary.Entry, len(values))

@@ -105,7 +105,12 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		if err != nil {
 			return Typed[T]{}, err
 		}
-		return Typed[T]{s: view, codec: fields.Codec(version, view, stamped)}, nil
+		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
+		typed := Typed[T]{s: view, codec: newCodec(view)}
+		if typed.codec.StringFields() != nil {
+			typed.codes = newCodeCaches(view, newCodec)
+		}
+		return typed, nil
 	}
 	return Typed[T]{}, fields.Check(s.name, s.Schema(), trusted)
 }

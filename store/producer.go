@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 )
@@ -39,8 +40,8 @@ type ProducerOptions struct {
 // batches. A crash can take acknowledged batches from a Sealed or Os stream; Newest then goes back with them.
 type Producer[T any] struct {
 	sender *sender
-	// encode returns values as rows. It may use and replace the buffer.
-	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, error)
+	// encode returns values as rows, and the guard of their codes. It may use and replace the buffer.
+	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
 }
 
 // OpenProducer returns a producer of records in row format.
@@ -59,7 +60,9 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 	if err != nil {
 		return nil, err
 	}
-	asRows := func(_ context.Context, _ *[]byte, rows []byte) ([]byte, error) { return rows, nil }
+	asRows := func(_ context.Context, _ *[]byte, rows []byte) ([]byte, *codeguard.Guard, error) {
+		return rows, nil, nil
+	}
 	return &Producer[byte]{sender, asRows}, nil
 }
 
@@ -72,12 +75,13 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 	return &Producer[T]{sender, t.producerRows}, nil
 }
 
-func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) (rows []byte, err error) {
+func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
 	if t.codec == nil {
-		return t.bytes(values), nil
+		return t.bytes(values), nil, nil
 	}
-	*buffer, err = t.Encode(ctx, (*buffer)[:0], values)
-	return *buffer, err
+	rows, guard, err := t.encode(ctx, (*buffer)[:0], values)
+	*buffer = rows
+	return rows, guard, err
 }
 
 // urlNamespace is the UUID 6ba7b811-9dad-11d1-80b4-00c04fd430c8 of RFC 9562.
@@ -111,11 +115,11 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 		return nil, err
 	}
 	defer p.sender.endTurn()
-	rows, err := p.encode(ctx, &p.sender.buffer, values)
+	rows, guard, err := p.encode(ctx, &p.sender.buffer, values)
 	if err != nil {
 		return nil, err
 	}
-	return p.sender.send(ctx, rows)
+	return p.sender.send(guard.Attach(ctx), rows)
 }
 
 // Append is Send and Wait.

@@ -53,6 +53,9 @@ func (s *scanner) selectRecent(batch stream.Batch) (_ Records, ok bool) {
 	if batch.First() != s.cursor[0].Next.Seq || batch.Next().Horizon != 0 || n > blockRecords || uint64(n) >= s.left {
 		return Records{}, false
 	}
+	if s.request.Where != "" && openingOf(batch.Next()) != s.bound[0] {
+		return Records{}, false
+	}
 	records := Records{Segment: batch.Segment()}
 	if s.filter.All() {
 		records.At = s.all.first(n)

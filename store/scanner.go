@@ -14,7 +14,6 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -39,8 +38,9 @@ type scanner struct {
 	spare  Cursor // memory for copyCursor
 	left   uint64 // until the limit
 	filter *query.Filter
-	rebind bool // the condition has a string that is not in the dictionary yet
-	plain  bool // the last view had a single stream that is not compacted
+	rebind bool      // the condition may mean something else once there are more strings
+	bound  []opening // of each partition when the condition was bound; another may have other codes
+	plain  bool      // the last view had a single stream that is not compacted
 	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
 	// when it reaches them, so that newer records can still be overtaken.
 	due []stream.Seq
@@ -125,8 +125,8 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		return err
 	}
 	defer v.Close()
-	if s.filter == nil || s.rebind { // after the view: a string is stored before its first record
-		if err := s.bind(ctx, v.Snapshots[0].Schema()); err != nil {
+	if s.filter == nil || s.rebind || s.reopened(v) { // after the view: a string is stored before its first record
+		if err := s.bind(ctx, v); err != nil {
 			return err
 		}
 	}
@@ -136,17 +136,32 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	return err
 }
 
-func (s *scanner) bind(ctx context.Context, sch *schema.Schema) error {
-	r := s.request
+// reopened reports whether the condition was bound under another writer than that of a view.
+func (s *scanner) reopened(v *report.View) bool {
+	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
+	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
+}
+
+func (s *scanner) bind(ctx context.Context, v *report.View) error {
+	r, sch := s.request, v.Snapshots[0].Schema()
 	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
 	load := s.source.Dictionary
 	if source, ok := s.source.(OnDemandSource); ok {
 		load = source.DictionaryOnDemand
 	}
 	holds, unknown, err := c.Bind(ctx, sch, load)
-	if s.rebind = unknown; err == nil {
-		s.filter, err = query.NewFilter(sch, holds)
+	if err != nil {
+		return err
 	}
+	// A field that is not declared shows only with its first record whether "sell" is a string or a standard code.
+	undecided := r.Follow && r.Where != ""
+	s.bound = s.bound[:0]
+	for _, snap := range v.Snapshots {
+		s.bound = append(s.bound, openingOf(snap.Position(snap.End())))
+		undecided = undecided && snap.End() <= max(origin(snap), stream.Seq(snap.Versions().Newest().From))
+	}
+	s.rebind = unknown || undecided
+	s.filter, err = query.NewFilter(sch, holds)
 	return err
 }
 

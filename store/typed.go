@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"iter"
 	"sync"
+	"time"
 	"unsafe"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
@@ -17,6 +19,7 @@ import (
 type Typed[T any] struct {
 	s     *Stream
 	codec *structs.Codec // nil if the memory of T is the record
+	codes *codeCaches    // nil unless T has dictionary strings, of which codec knows none
 }
 
 // Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
@@ -42,7 +45,7 @@ func (t Typed[T]) Partition(index int) (Typed[T], error) {
 	if err != nil {
 		return Typed[T]{}, err
 	}
-	return Typed[T]{s: part, codec: t.codec}, nil
+	return Typed[T]{s: part, codec: t.codec, codes: t.codes}, nil
 }
 
 func (t Typed[T]) bytes(values []T) []byte {
@@ -62,44 +65,72 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 	}
 	buffer := rowBuffers.Get().(*[]byte)
 	defer rowBuffers.Put(buffer)
-	rows, err := t.Encode(ctx, (*buffer)[:0], values)
-	if err != nil {
-		return nil, err
+	for try := 1; ; try++ {
+		rows, guard, err := t.encode(ctx, (*buffer)[:0], values)
+		if err != nil {
+			return nil, err
+		}
+		*buffer = rows
+		done, err := t.s.AppendWith(guard.Attach(ctx), rows, o)
+		if err == nil || try == encodeTries || !mayEncodeAgain(err) {
+			return done, err
+		}
 	}
-	*buffer = rows
-	return t.s.AppendWith(ctx, rows, o)
 }
+
+// encodeTries is how often an append encodes its batch. Each further try needs another restore.
+const encodeTries = 3
 
 // rowBuffers hold a batch between its two forms.
 var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Encode appends values to dst in row format, and gives new dictionary strings their codes. With an error, the
-// result is dst.
+// result is dst. The codes are checked by no later append, so do not keep the rows: see Stream.Intern.
 func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, error) {
 	if t.codec == nil {
 		rows := append(dst, t.bytes(values)...)
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	rows, err := t.codec.Encode(ctx, dst, structs.ValuesOf(values))
-	if err != nil {
-		return dst, fmt.Errorf("%s: %w", t.s.Name(), err)
-	}
-	return rows, nil
+	rows, _, err := t.encode(ctx, dst, values)
+	return rows, err
 }
 
-// Decode returns a copy of the records of one step of Scan or Consume of t.Stream. It makes no request, so it fails
-// with report.ErrDictionary on a dictionary string that t has not met yet. DecodeContext loads those.
+// encode is Encode with a codec. It also returns the guard for an append of the rows.
+func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T) (rows []byte, g *codeguard.Guard, err error) {
+	codec := t.codec
+	if t.codes != nil {
+		w := t.codes.forWriting()
+		codec, g = w.codec, w.guard
+	}
+	rows, err = codec.Encode(ctx, dst, structs.ValuesOf(values))
+	if err != nil {
+		return dst, nil, fmt.Errorf("%s: %w", t.s.Name(), err)
+	}
+	return rows, g, nil
+}
+
+// decodeWait is how long Decode waits for dictionary strings.
+const decodeWait = 10 * time.Second
+
+// Decode returns a copy of the records of one step of Scan or Consume of t.Stream. If T has dictionary strings, prefer
+// DecodeContext: Decode fails with report.ErrDictionary until t has appended or loaded some. After that it waits up to
+// 10 seconds for those that t lacks, as it does after a reconnect.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
-	return t.decode(r, func([]byte) error { return nil })
+	if t.codes == nil || !t.codes.met.Load() {
+		return t.decode(context.Background(), r, false)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), decodeWait)
+	defer cancel()
+	return t.DecodeContext(ctx, r)
 }
 
 // DecodeContext is Decode that first loads the dictionary strings that the records need.
 func (t Typed[T]) DecodeContext(ctx context.Context, r Records) ([]T, error) {
-	return t.decode(r, func(rows []byte) error { return t.codec.Load(ctx, rows) })
+	return t.decode(ctx, r, t.codes != nil && r.Len() > 0)
 }
 
-func (t Typed[T]) decode(r Records, load func(rows []byte) error) ([]T, error) {
+func (t Typed[T]) decode(ctx context.Context, r Records, load bool) ([]T, error) {
 	if r.Len() > 0 && !r.Segment.Schema().Equal(t.s.Schema()) {
 		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound",
 			stream.ErrSchemaMismatch, t.s.Name())
@@ -120,9 +151,12 @@ func (t Typed[T]) decode(r Records, load func(rows []byte) error) ([]T, error) {
 		return nil, err
 	}
 	*buffer = rows
-	err = load(rows)
+	codec := t.codec
+	if load {
+		codec, err = t.codes.load(ctx, t.s, r.Cursor, rows)
+	}
 	if err == nil {
-		err = t.codec.Decode(structs.ValuesOf(values), rows)
+		err = codec.Decode(structs.ValuesOf(values), rows)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.s.Name(), err)

@@ -32,8 +32,9 @@ type held struct {
 	state   atomic.Pointer[state]
 	growing sync.Mutex // serializes changes of state
 
-	writing sync.RWMutex // held for reading while a writer is in use
-	writer  io.Closer    // nil until needed
+	writing sync.RWMutex  // held for reading while a writer is in use
+	writer  io.Closer     // nil until needed
+	closes  atomic.Uint64 // of writer
 }
 
 // A state is immutable. Adding partitions replaces it.
@@ -194,6 +195,7 @@ func (d *held) closeWriter() error {
 	}
 	err := d.writer.Close()
 	d.writer = nil
+	d.closes.Add(1)
 	for _, l := range d.members() {
 		l.writer.Store(nil)
 	}
@@ -218,6 +220,9 @@ func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionar
 	}
 	return load(&d.codes, d.infos(info.History))
 }
+
+// CodesEpoch implements Holder.
+func (d *held) CodesEpoch() (epoch uint64, locked bool) { return d.closes.Load(), true }
 
 // Intern implements Holder.
 func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {

@@ -15,6 +15,7 @@ import (
 	"log/slog"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
@@ -40,6 +41,7 @@ const (
 // A Holder keeps one stream or set open for a Driver. Partitions are numbered from 0, and a plain stream is
 // partition 0. Methods without a comment are those of store.Driver and store.Log.
 type Holder interface {
+	codeguard.Source
 	Layout() partition.Layout
 	Refresh(ctx context.Context) error
 	ID(index int) [16]byte

@@ -67,6 +67,9 @@ func (s Source) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary,
 	return s.d.Dictionary(ctx, (*Dictionaries).OnDemand)
 }
 
+// CodesEpoch implements codeguard.Source.
+func (s Source) CodesEpoch() (epoch uint64, locked bool) { return s.d.CodesEpoch() }
+
 // Wait implements report.Source.
 func (s Source) Wait(ctx context.Context, index int, next stream.Seq) error {
 	_, err := with(ctx, s.log(index), NeedRead, func(p Part) (any, error) { return nil, p.Await(ctx, next) })

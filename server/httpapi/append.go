@@ -129,15 +129,17 @@ func (c *call) appendRows(rows []byte, body records.Options) (_ []store.Appended
 		}
 		o.At = (*stream.Seq)(&seq)
 	}
+	ctx := c.r.Context()
 	if t, ok := body.Texts.(*records.Encoder); ok {
-		if err := t.Commit(c.r.Context(), c.stream, rows); err != nil {
+		ctx = t.Guarded(ctx)
+		if err := t.Commit(ctx, c.stream, rows); err != nil {
 			return nil, err
 		}
 	}
 	if !body.Raw {
-		return retry.Append(c.r.Context(), c.h.registry.Store(c.who.Principal), c.stream, rows, o)
+		return retry.Append(ctx, c.h.registry.Store(c.who.Principal), c.stream, rows, o)
 	}
-	return c.stream.AppendWith(c.r.Context(), rows, o)
+	return c.stream.AppendWith(ctx, rows, o)
 }
 
 // parseProducer reads ID/NUMBER: the id is 32 hex digits, with or without the

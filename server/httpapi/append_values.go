@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
@@ -63,11 +64,12 @@ func (c *call) textOptions() (o records.Options, err error) {
 	if o.Rules, err = given.RulesIn(c.stream.Versions(), c.stream.Schema()); err != nil {
 		return o, badRequest("%s", flagsAsParams(err.Error()))
 	}
+	guard := codeguard.New(codeguard.SourceOf(c.stream.Source()), c.stream.Schema())
 	d, err := c.stream.DictionaryOnDemand(c.r.Context())
 	if err != nil {
 		return o, err
 	}
-	encoder := records.NewEncoder(c.stream.Schema(), d)
+	encoder := records.NewGuardedEncoder(c.stream.Schema(), d, guard)
 	if err := encoder.Learn(c.list("learn")...); err != nil {
 		return o, inParam("learn", err)
 	}

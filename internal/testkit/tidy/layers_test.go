@@ -20,7 +20,8 @@ var layers = []struct{ name, packages string }{
 		internal/kernel internal/keytable internal/lease internal/packed internal/raftfiles internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile`},
-	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext`},
+	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
+		internal/codeguard`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control
 		internal/listing`},
 	{"store", `store store/audit store/internal/... replay internal/remote/... internal/text/retry`},

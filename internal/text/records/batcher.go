@@ -72,6 +72,7 @@ func (b *Batcher) due(c Chunk) int {
 // flush appends the first n waiting records.
 func (b *Batcher) flush(ctx context.Context, n int) error {
 	if b.Encoder != nil {
+		ctx = b.Encoder.Guarded(ctx)
 		if err := b.Encoder.Commit(ctx, b.Interner, b.rows[:n*b.Width]); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/schema"
 )
 
@@ -25,6 +26,7 @@ type Encoder struct {
 	schema *schema.Schema
 	learn  map[string]bool
 	fields []encodedField
+	guard  *codeguard.Guard
 
 	mu       sync.Mutex // only the parser changes draft, so it reads without the lock
 	draft    *dictionary.Dictionary
@@ -50,6 +52,17 @@ func NewEncoder(s *schema.Schema, d *dictionary.Dictionary) *Encoder {
 	}
 	return e
 }
+
+// NewGuardedEncoder is NewEncoder for appends with the context of Guarded. g must be older than d.
+func NewGuardedEncoder(s *schema.Schema, d *dictionary.Dictionary, g *codeguard.Guard) *Encoder {
+	e := NewEncoder(s, d)
+	e.guard = g
+	g.SetBase(d)
+	return e
+}
+
+// Guarded returns a context with which an append of committed rows fails if their codes have changed their meaning.
+func (e *Encoder) Guarded(ctx context.Context) context.Context { return e.guard.Attach(ctx) }
 
 // Draft returns the provisional dictionary, for a parser that runs in the committing goroutine.
 func (e *Encoder) Draft() *dictionary.Dictionary { return e.draft }
@@ -105,6 +118,7 @@ func (e *Encoder) commit(ctx context.Context, to Interner, rows []byte, all bool
 					f.unstored[n] = true
 				} else if n > f.known {
 					f.final[n-f.known-1], f.moved = codes[i], f.moved || codes[i] != n
+					e.guard.Add(e.schema.Field(field).Name, entries[i].Text, codes[i])
 				}
 			}
 			if err != nil {

@@ -17,8 +17,8 @@ import (
 
 var dictionaries = dictionary.Internal(access.Key{})
 
-// A stringCache has the strings of one field that a codec has met. A string keeps its code for the life of the
-// stream, so no entry is ever outdated. The empty string is code 0.
+// A stringCache has the strings of one field that a codec has met. It drops no entry: package store replaces
+// the codec when codes may have changed. The empty string is code 0.
 type stringCache struct {
 	mu    sync.RWMutex // taken once for each batch
 	codes map[string]uint64
@@ -180,4 +180,14 @@ func (c *column) decodeStrings(to, from Values) (int, error) {
 		}
 	}
 	return 0, nil
+}
+
+// StringFields returns the names of the fields that hold dictionary codes. c may be nil.
+func (c *Codec) StringFields() (names []string) {
+	for i := 0; c != nil && i < len(c.columns); i++ {
+		if c.columns[i].form == dictText {
+			names = append(names, c.columns[i].Name)
+		}
+	}
+	return names
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/text/ctxio"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"
@@ -119,11 +120,12 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
 		Linger: f.linger.v, Interner: s}
 	if !f.input.Raw && !f.rawValues {
+		guard := codeguard.New(codeguard.SourceOf(s.Source()), s.Schema())
 		d, err := s.DictionaryOnDemand(ctx)
 		if err != nil {
 			return &hintedError{err, "--raw-values reads dictionary codes instead of strings"}
 		}
-		b.Encoder = records.NewEncoder(s.Schema(), d)
+		b.Encoder = records.NewGuardedEncoder(s.Schema(), d, guard)
 		if err := b.Encoder.Learn(f.learn...); err != nil {
 			return usagef("--learn: %w", err)
 		}

@@ -1,0 +1,148 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/report"
+	"example.com/ledger/store/internal/structs"
+	"example.com/ledger/stream"
+)
+
+// codeCaches has the codecs of a struct with dictionary strings. A codec remembers codes, so it is replaced whenever
+// they may have changed. Appends and reads have one each: a reader gets its codes without the writer's lock, and
+// perhaps from records that a restore has since taken back.
+type codeCaches struct {
+	s        *Stream
+	source   codeguard.Source
+	bound    uint64 // the epoch in which the struct was bound
+	newCodec func(structs.Stream) *structs.Codec
+
+	writing atomic.Pointer[writeCache]
+	reading atomic.Pointer[readCache]
+	met     atomic.Bool // the handle has asked the stream for strings or codes
+}
+
+func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *codeCaches {
+	c := &codeCaches{s: s, source: codeguard.SourceOf(s.Source()), newCodec: newCodec}
+	c.bound, _ = c.source.CodesEpoch()
+	return c
+}
+
+// A writeCache has the codes of one epoch. It is its codec's Stream, so that the guard learns each of them.
+type writeCache struct {
+	*Stream
+	codec *structs.Codec
+	epoch uint64
+	guard *codeguard.Guard
+}
+
+// Intern implements structs.Stream.
+func (w *writeCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
+	codes, err := w.Stream.Intern(ctx, field, values...)
+	for i, code := range codes {
+		w.guard.Add(field, values[i], code)
+	}
+	return codes, err
+}
+
+func (c *codeCaches) forWriting() *writeCache {
+	epoch, _ := c.source.CodesEpoch()
+	w := c.writing.Load()
+	if w == nil || w.epoch != epoch {
+		w = &writeCache{Stream: c.s, epoch: epoch, guard: codeguard.New(c.source, c.s.Schema())}
+		w.codec = c.newCodec(w)
+		c.writing.Store(w)
+		c.met.Store(true)
+	}
+	return w
+}
+
+// mayEncodeAgain reports whether a batch was refused for its codes, and no part of it can be stored.
+func mayEncodeAgain(err error) bool {
+	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
+}
+
+// An opening is one run of a partition's writer, as a reader sees it. The lineage alone would miss a volume that was
+// rolled back.
+type opening struct{ lineage, session uint64 }
+
+func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
+
+// A readCache has the strings of one epoch, and of one opening of each partition. It is its codec's Stream.
+type readCache struct {
+	*Stream
+	codec    *structs.Codec
+	epoch    uint64
+	openings map[[16]byte]opening
+	loads    atomic.Uint64
+}
+
+// DictionaryOnDemand implements structs.Stream.
+func (r *readCache) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
+	r.loads.Add(1)
+	return r.Stream.DictionaryOnDemand(ctx)
+}
+
+func (r *readCache) isNew(span Span) bool {
+	known, ok := r.openings[span.Next.Stream]
+	return !ok || known != openingOf(span.Next)
+}
+
+// forReading returns the cache for the records before a cursor.
+func (c *codeCaches) forReading(cursor Cursor) *readCache {
+	epoch, _ := c.source.CodesEpoch()
+	old := c.reading.Load()
+	if old != nil && old.epoch == epoch && !slices.ContainsFunc(cursor, old.isNew) {
+		return old
+	}
+	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
+	r.codec = c.newCodec(r)
+	if old != nil { // so that readers of different partitions do not keep replacing it
+		maps.Copy(r.openings, old.openings)
+	}
+	for _, span := range cursor {
+		r.openings[span.Next.Stream] = openingOf(span.Next)
+	}
+	c.reading.Store(r)
+	return r
+}
+
+// load returns a codec with the strings of rows, which s has read before a cursor.
+func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []byte) (*structs.Codec, error) {
+	c.met.Store(true)
+	r := c.forReading(cursor)
+	before := r.loads.Load()
+	if err := r.codec.Load(ctx, rows); err != nil {
+		return nil, err
+	}
+	// The records may have arrived before a restore, and their strings after it.
+	if epoch, _ := c.source.CodesEpoch(); epoch != c.bound && r.loads.Load() != before && s.rewound(ctx, cursor) {
+		c.reading.Store(nil)
+		return nil, fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
+	}
+	return r.codec, nil
+}
+
+// rewound reports whether the stream has lost records before a cursor. The caller's scan reports any other error.
+func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
+	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
+		return false // as in a cluster, which never goes back
+	}
+	empty := slices.Clone(cursor)
+	for i := range empty {
+		empty[i].End = empty[i].Next.Seq
+	}
+	for _, err := range s.Scan(ctx, ScanRequest{Resume: empty}) {
+		if errors.Is(err, stream.ErrRewound) {
+			return true
+		}
+	}
+	return false
+}
