@@ -25,6 +25,12 @@ KINDS = "a:i8 b:u8:5 c:u16 d:u32 e:i64:18 f:u64:1 g:u64 h:i64 i:i32 venue_ts:i64
 COMPARISONS = operator.lt, operator.le, operator.eq, operator.ne, operator.ge, operator.gt
 
 
+def widened(table: Any) -> Any:
+    """Returns a portable table with the types of a dataset."""
+    fields = [f.with_type(pyarrow.int64()) if f.type == pyarrow.int32() else f for f in table.schema]
+    return table.cast(pyarrow.schema(fields, table.schema.metadata))
+
+
 class DatasetTest(ServerTest):
     def filled(self, count: int, *flags: str) -> lc.Stream:
         s = self.create("id:u32 key:u8", "--capacity=1024", *flags)
@@ -57,8 +63,8 @@ class DatasetTest(ServerTest):
                 s.append([[ts if f.is_time else f.limits[end] for f in s.schema.columns[1:-1]] + [None]], raw=True)
             path = self.home / f"{unit}.parquet"
             self.ctl("export", self.url(s.name), "--portable", "-o", str(path))
-            want = pyarrow.parquet.read_table(path)
-            for got in s.dataset().to_table(), s.read().to_arrow(portable=True):
+            export = pyarrow.parquet.read_table(path)
+            for got, want in (s.dataset().to_table(), widened(export)), (s.read().to_arrow(portable=True), export):
                 got.validate(full=True)
                 self.assertEqual(got.select(want.column_names).columns, want.columns)
                 self.assertCountEqual(got.column_names, want.column_names)
@@ -260,7 +266,7 @@ reading.wait()"""
 
     def test_methods_agree_with_arrow(self) -> None:
         s = self.filled(2500)
-        ours, theirs = s.dataset(), pyarrow.dataset.dataset(s.read().to_arrow(portable=True))
+        ours, theirs = s.dataset(), pyarrow.dataset.dataset(widened(s.read().to_arrow(portable=True)))
         calls: tuple[Callable[[Any], object], ...] = (
             lambda d: d.schema,
             lambda d: d.to_table(columns=["key", "id", "key"]),
@@ -286,7 +292,7 @@ reading.wait()"""
 
     def test_other_methods_are_refused(self) -> None:
         s = self.filled(5)
-        ours, other = s.dataset(), pyarrow.dataset.dataset(s.read().to_arrow(portable=True))
+        ours, other = s.dataset(), pyarrow.dataset.dataset(widened(s.read().to_arrow(portable=True)))
         for call in (
             ours.get_fragments,
             ours.scanner().scan_batches,

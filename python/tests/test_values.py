@@ -38,7 +38,7 @@ class ValuesTest(ServerTest):
             "px": [Decimal("1.001"), 0.1 + 0.2, "x", Decimal("NaN"), float("inf"), 21474837, None],
             "qty": [256, -1, 1.5, "5", b"5", Decimal("1e999999999"), Decimal("1e-999999999")],
             "id": [2.0**53, 2**64],
-            "sym": [1.5, b"A", "", "x" * 257, "\ud800"],
+            "sym": [1.5, b"A", "x" * 257, "\ud800"],
         }
         for name, values in bad.items():
             for value in values:

@@ -41,7 +41,11 @@ class Columns:
 
     def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int]) -> None:
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
-        self.schema = portable_table(_arrow.records_table(target, [], dictionary, nulls, raw=False)).schema
+        portable = portable_table(_arrow.records_table(target, [], dictionary, nulls, raw=False)).schema
+        # Polars adds up an int32 column in 32 bits, and wraps without an error.
+        narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}
+        widened = [f.with_type(pyarrow.int64()) if f.name in narrow else f for f in portable]
+        self.schema = pyarrow.schema(widened, portable.metadata)
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
         self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]
@@ -75,7 +79,7 @@ class Columns:
             return stored
         if column.type == pyarrow.string():
             return self._decode(stored, field, dictionary.texts.get(field.name, []))
-        return portable_column(column.name, _arrow.typed(stored, field, self.unit, None))
+        return portable_column(column.name, _arrow.typed(stored, field, self.unit, None)).cast(column.type)
 
     def _decode(self, codes: Any, field: Field, texts: list[str]) -> Any:
         known, strings = self._strings.get(field.name, (None, None))

@@ -8,6 +8,7 @@ from typing import Any
 
 from . import _call
 from ._connection import Connection
+from ._dictionary import intern
 from ._encoder import Encoder
 from ._errors import AccessError, ConnectionLostError, ServerError, UnsupportedError
 from ._schema import Field, Schema, schema_from_json
@@ -128,6 +129,8 @@ def create(
         raise ExistsError(_EXISTS, f"the stream exists with another schema: {e}") from None
     if not created:
         _compare(nodes, target, given)
+    else:
+        nodes.run(lambda c, deadline: [intern(c, target, field, [], deadline) for field in sorted(learn)])  # declares
     return Stream(nodes, target, learn)
 
 

@@ -11,14 +11,28 @@ from ._errors import ProtocolError
 from ._target import Target, shared_handle
 from ._wire import Type
 
+SPELLING = re.compile(r"0|\(code -?[0-9]+\)|\(string .+\)")  # what listed returns for other than a plain string
+
+
+class StringCode(int):
+    """A code that remembers its string, because a restore can give the string another."""
+
+    text: str
+
+    @classmethod
+    def of(cls, text: str, code: int) -> "StringCode":
+        result = cls(code)
+        result.text = text
+        return result
+
 
 class Dictionary:
-    """An immutable snapshot. Code n of a field is texts[field][n - 1]."""
+    """An immutable snapshot. Code n of a field is texts[field][n - 1]. A declared field may have no texts."""
 
     def __init__(self, tag: str = "", fields: dict[str, list[dict[str, Any]]] | None = None, sym: str = "sym") -> None:
         self.tag = tag
         fields = fields or {}
-        self.texts = {name: [e["text"] for e in entries] for name, entries in fields.items() if entries}
+        self.texts = {name: [e["text"] for e in entries] for name, entries in fields.items()}
         self.ticks: dict[int, str] = {i + 1: e["tick"] for i, e in enumerate(fields.get(sym) or ()) if e.get("tick")}
 
     def decode(self, field: str, code: int) -> str | int | None:
@@ -37,23 +51,24 @@ def listed(texts: list[str], code: int) -> str:
     text = _string(texts, code)
     if text is None:
         return f"(code {code})" if code else "0"
-    return f"(string {text})" if re.fullmatch(r"0|\(code -?[0-9]+\)|\(string .+\)", text) else text
+    return f"(string {text})" if SPELLING.fullmatch(text) else text
 
 
 def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
     """Returns the node's dictionary, which is known itself if nothing has changed."""
     if not _call.has_calls(c):
         stats = c.ask(Type.STATS, struct.pack("<I", shared_handle(c, target, deadline)), Type.STATS, deadline)
-        return Dictionary("", json.loads(stats[4:]).get("texts"))
+        return Dictionary("", {name: e for name, e in (json.loads(stats[4:]).get("texts") or {}).items() if e})
     got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
     if got["tag"] == known.tag:
         return known
     fields = {target.name_of(name): texts for name, texts in (got.get("fields") or {}).items()}
+    fields |= {target.name_of(name): [] for name in got.get("declared") or ()}
     return Dictionary(got["tag"], fields, target.name_of("sym"))
 
 
 def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:
-    """Returns the codes of strings, and durably assigns codes to new ones."""
+    """Returns the codes of strings, and durably assigns codes to new ones. Without any, it declares the field."""
     if _call.has_calls(c):
         codes = _call.value(c, target.call("intern", field=field, entries=[{"text": t} for t in texts]), deadline)
     else:

@@ -9,12 +9,14 @@ from typing import Any
 
 from . import _dictionary
 from ._connection import Connection
-from ._dictionary import Dictionary
+from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
+from ._records import by_name, values_of
 from ._schema import Field
 from ._session import Nodes
 from ._target import Target
-from ._values import to_decimal, to_integer
+from ._time import Timestamp
+from ._values import is_missing, to_decimal, to_integer, to_time
 
 Record = Mapping[str, Any] | Sequence[Any]
 
@@ -32,7 +34,7 @@ NAMED_CODES = {
 
 
 class Encoder:
-    """Caches the stream's dictionary. It is thread safe."""
+    """Caches the stream's dictionary, whose codes a Pipeline confirms. It is thread safe."""
 
     def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
         self._nodes, self._target, self._schema = nodes, target, target.schema
@@ -55,7 +57,10 @@ class Encoder:
         for i, record in enumerate(records):
             if i == limit:
                 raise ValueError(f"a batch for {self._target.name} may have at most {limit} records")
-            rows.append(self._values(i, record))
+            named = by_name(i, record, self._target)
+            rows.append(values_of(i, named, self._target))
+            if isinstance(named, Mapping) and "seq" in named and not isinstance(named["ts"], Timestamp):
+                self._check_spellings(i, named)
         self._nodes.check()
         with self._lock:
             if not raw and rows and (self._dictionary is None or self._has_unknown_field(rows)):
@@ -73,14 +78,23 @@ class Encoder:
                         row[at] = self._codes[name][row[at]]
         return rows
 
+    def forget(self) -> None:
+        """Makes the next batch load the dictionary again."""
+        with self._lock:
+            self._dictionary = None
+
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
-        return _dictionary.intern(c, self._target, name, texts, deadline)
+        codes = _dictionary.intern(c, self._target, name, texts, deadline)
+        return {text: StringCode.of(text, code) for text, code in codes.items()}
 
     def _refresh(self) -> None:
         known = self._dictionary or Dictionary()
         self._dictionary = self._nodes.run(lambda c, deadline: _dictionary.fetch(c, self._target, known, 0, deadline))
-        for name, texts in self._dictionary.texts.items():
-            self._codes.setdefault(name, {}).update((text, code) for code, text in enumerate(texts, 1))
+        if self._dictionary is not known:
+            self._codes = {
+                name: {text: StringCode.of(text, code) for code, text in enumerate(texts, 1)}
+                for name, texts in self._dictionary.texts.items()
+            }
 
     def _has_unknown_field(self, rows: list[list[Any]]) -> bool:
         """Reports whether a string would be refused, although another client may have added it meanwhile."""
@@ -92,31 +106,26 @@ class Encoder:
         )
 
     def _known(self, name: str) -> dict[str, int]:
-        return self._codes.get(name) or ({} if name in self.learn else NAMED_CODES.get(name, {}))
+        return self._codes.get(name, {} if name in self.learn else NAMED_CODES.get(name, {}))
 
     def _learns(self, name: str) -> bool:
         return name in self.learn or name == "sym" or name in self._codes and name not in NAMED_CODES
 
-    def _values(self, i: int, record: Record) -> list[Any]:
-        names = self._schema.names[1:]
-        if isinstance(record, Mapping):
-            for name in record:
-                if name not in names and name not in ("seq", "partition"):
-                    raise ValueError(f"record {i}: no field {name!r}; {self._target.name} has {', '.join(names)}")
-            if missing := [name for name in names if name not in record]:
-                raise ValueError(f"record {i} lacks {', '.join(missing)}")
-            return [record[name] for name in names]
-        if not isinstance(record, Sequence) or isinstance(record, (str, bytes, bytearray)):
-            raise TypeError(f"record {i}: expected a mapping or a tuple, got {type(record).__name__}")
-        if len(record) != len(names):
-            raise ValueError(f"record {i} has {len(record)} values, expected {len(names)}: {', '.join(names)}")
-        return list(record)
+    def _check_spellings(self, i: int, record: Mapping[str, Any]) -> None:
+        """Checks a record that was read and has been through a table, where "0" stands for no string."""
+        for f in self._schema.fields:
+            value = record[f.name]
+            if isinstance(value, str) and not f.scale and not f.is_id and SPELLING.fullmatch(value):
+                raise ValueError(
+                    f"record {i}, field {f.name}: {value!r} may be a string, or how an Arrow table spells a code; "
+                    f"read with nulls={{{f.name!r}: 0}} to get None for no string, or leave out seq to store it"
+                )
 
     def _convert(self, i: int, row: list[Any], raw: bool, new: dict[str, dict[str, None]]) -> None:
         for at, field in enumerate(self._schema.columns[1:]):
             try:
                 if field.is_id:
-                    row[at] = to_id(row[at], field)
+                    row[at] = to_id(None if is_missing(row[at]) else row[at], field)
                 elif raw:
                     row[at] = to_integer(row[at], field, self._schema.unit, raw)
                 elif isinstance(stored := self._stored(row[at], field), str):
@@ -131,15 +140,18 @@ class Encoder:
         """Returns a string if it still needs a code."""
         name = field.name
         strings = name in self._codes or name in self.learn
-        if value is None and (strings or name == "sym" or field.is_time and name != "ts"):
+        optional = strings or name == "sym" or field.is_time and name != "ts"
+        if optional and (not value if isinstance(value, str) else is_missing(value)):
             return 0
+        if field.is_time and not strings:
+            return to_time(value, field, self._schema.unit)
         if isinstance(value, str) and not field.scale and not field.is_time:
             code = self._known(name).get(value)
             if code is None and not self._learns(name):
                 raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
             if code is None and not 0 < len(value.encode()) <= _STRING_MAX:
                 raise ValueError(f"a string must have 1 to {_STRING_MAX} bytes, got {value!r:.40}")
-            if code is not None and code not in field.limits:
+            if code is not None and int(code) not in field.limits:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             return value if code is None else code
         if strings and name not in NAMED_CODES:

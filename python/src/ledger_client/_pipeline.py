@@ -5,7 +5,9 @@ import struct
 import threading
 from collections import deque
 from collections.abc import Callable, Sequence
+from typing import Any
 
+from ._codes import ConfirmedCodes
 from ._connection import Connection
 from ._errors import (
     AbortedError,
@@ -33,11 +35,11 @@ _FINAL = (Code.FENCED, Code.CHANGED, Code.NUMBER_IN_USE, Code.NUMBER_GAP, Code.F
 class PendingAppend:
     """A batch that was submitted to a Producer."""
 
-    def __init__(self, pipeline: "Pipeline", records: Sequence[Sequence[int]], at: int | None) -> None:
-        pack = pipeline.target.schema.record.pack
+    def __init__(self, pipeline: "Pipeline", records: Sequence[Any], at: int | None) -> None:
         self.number = 0  # the producer's batch number
         self._pipeline, self._count, self._at = pipeline, len(records), at
-        self._rows = b"".join([pack(0, *r) for r in records])
+        self._records = records
+        self._rows = self._pack()
         self._request = 0
         self._doubts = 0  # attempts that may have appended the batch
         self._outcome: range | LedgerError | None = None
@@ -54,8 +56,12 @@ class PendingAppend:
         assert self._outcome is not None
         return self._outcome
 
+    def _pack(self) -> bytes:
+        pack = self._pipeline.target.schema.record.pack
+        return b"".join([pack(0, *r) for r in self._records])
+
     def _settle(self, outcome: range | LedgerError) -> None:
-        self._outcome, self._rows = outcome, b""
+        self._outcome, self._rows, self._records = outcome, b"", ()
 
 
 class Pipeline:
@@ -72,12 +78,14 @@ class Pipeline:
         self.failure: LedgerError | None = None  # ends the pipeline
         self.lock = threading.RLock()
         self.queue: deque[PendingAppend] = deque()
+        self.on_other_codes: Callable[[], None] = lambda: None
         self._takeover, self._new = takeover, new
         # An Open that declares the producer new does not register the instance for a later takeover. A named
         # producer therefore waits until the server has refused its first batch.
         self._declare = not producer
         self._claimed = False
         self._connection: Connection | None = None  # on which _handle is valid
+        self._codes = ConfirmedCodes(target)  # of that connection
         self._handle = self._chain = 0
         self._sent = 0  # how many batches of the queue await a response on that connection
         self._queued_bytes = 0
@@ -86,7 +94,7 @@ class Pipeline:
         """Opens the producer, unless that has succeeded before."""
         self.drive(lambda: self._claimed)
 
-    def submit(self, records: Sequence[Sequence[int]], at: int | None = None) -> PendingAppend:
+    def submit(self, records: Sequence[Any], at: int | None = None) -> PendingAppend:
         batch = PendingAppend(self, records, at)
         if records:
             self.enqueue(batch)
@@ -160,6 +168,7 @@ class Pipeline:
         c = self._connection if self._connection and self._sent else self._attach(retry.deadline)
         try:
             while self._sent < min(len(self.queue), WINDOW) and c.credit > 0:
+                self._confirm_codes(c, self.queue[self._sent], retry.deadline)
                 self._send(c, self.queue[self._sent])
             if done():
                 return
@@ -193,7 +202,20 @@ class Pipeline:
         elif opened.newest_batch > self.newest + sum(b._doubts > 0 for b in self.queue):
             raise FencedError(Code.FENCED, f"another instance has appended to {target.name} with this producer ID")
         self._connection, self._handle, self._claimed = c, opened.handle, True
+        self._codes = ConfirmedCodes(target)
         return c
+
+    def _confirm_codes(self, c: Connection, batch: PendingAppend, deadline: float) -> None:
+        """Encodes a batch again if its codes have changed, unless an earlier attempt may have appended it."""
+        changes = self._codes.changes(c, batch._records, deadline)
+        if not changes:
+            return
+        self.on_other_codes()
+        if batch._doubts:
+            raise LedgerError(f"{self.target.name} went back, as after a restore, and its dictionary codes changed")
+        for row, at, code in changes:
+            batch._records[row][at] = code
+        batch._rows = batch._pack()
 
     def _send(self, c: Connection, batch: PendingAppend) -> None:
         at = ANY if batch._at is None else batch._at
@@ -243,6 +265,9 @@ class Pipeline:
             self._pop(OutcomeUnknownError(self.target.name, error))
         elif error.code == Code.FORGOTTEN and self._new and not self._declare and self._untouched():
             self._declare, self._connection = True, None
+        elif error.code == Code.NUMBER_GAP and error.b < self.newest:
+            text = f"{self.target.name} went back, as after a restore, and has lost acknowledged batches: {error.text}"
+            raise type(error)(error.code, text, a=error.a, b=error.b)
         else:
             raise error
 

@@ -77,7 +77,7 @@ class Reader:
         """Returns the remaining records as a table, with the types of the server's Arrow output.
 
         DuckDB compares times in nanoseconds or milliseconds wrongly, without an error. For SQL, set portable, which
-        gives the types of Stream.dataset.
+        gives the types of Stream.dataset, except that narrow integers are int32.
         """
         if self._scan.follow and self._idle_timeout is None:
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")

@@ -17,7 +17,7 @@ from ._reader import Reader
 from ._scan import Scan
 from ._session import Nodes, Session
 from ._target import Target, describe
-from ._values import stored_nulls, to_integer
+from ._values import stored_nulls, to_integer, to_time
 from ._wire import Code
 from ._writer import Writer
 
@@ -34,7 +34,7 @@ class Stream:
         self.batch_max = target.batch_max  # the most records in one append
         self._nodes, self._target = nodes, target
         self._encoder = Encoder(nodes, target, learn)
-        self._writer = Writer(nodes)
+        self._writer = Writer(nodes, self._encoder.forget)
 
     def partition_count(self) -> int:
         """Returns the current number of partitions of a set, or 0."""
@@ -50,7 +50,7 @@ class Stream:
     def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
         """Appends one batch atomically and exactly once, and returns its sequence numbers.
 
-        A record is a mapping, or a tuple of ts and the fields. With raw, the values are the stored integers.
+        A record is a mapping, a row with names, or a tuple of ts and the fields. With raw, values are stored integers.
         With at, the batch is refused unless its first record gets that sequence number.
         After any error but OutcomeUnknownError, the batch was not appended.
         """
@@ -88,6 +88,7 @@ class Stream:
         if takeover and (key is None or new):
             raise ValueError("takeover needs the ID of an existing producer")
         pipeline = Pipeline(Session(self._nodes), self._target, key, takeover, new)
+        pipeline.on_other_codes = self._encoder.forget
         try:
             pipeline.claim()
         except BaseException:
@@ -199,7 +200,8 @@ class Stream:
             raise ValueError(f"start {start} is greater than end {end}")
         filters = {name: value for name, value in filters.items() if value is not None}
         for name in filters.keys() & {"since", "until"}:
-            filters[name] = to_integer(filters[name], self.schema.columns[1], self.schema.unit)
+            convert = to_integer if raw else to_time
+            filters[name] = convert(filters[name], self.schema.columns[1], self.schema.unit)
         cursor = () if resume is None else parse_cursor(resume)
         if cursor and cursor[0].stream != (self._target.parts or (self._target,))[0].id:
             raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")

@@ -7,7 +7,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from ._schema import Field, Schema
-from ._time import to_stored
+from ._time import from_unix, to_stored
 
 
 def to_decimal(stored: int, scale: int) -> Decimal:
@@ -31,6 +31,25 @@ def to_integer(value: Any, field: Field, unit: str, raw: bool = False) -> int:
     if stored not in field.limits:
         raise ValueError(f"{value} is out of range for {field}")
     return stored
+
+
+def to_time(value: Any, field: Field, unit: str) -> int:
+    """Is to_integer for a time, which may be a Unix time in another unit than the stream's."""
+    if hasattr(value, "__index__"):
+        value = from_unix(operator.index(value), unit)
+    elif value is not None and is_missing(value):
+        raise ValueError(f"expected a time, got {value!r}")
+    return to_integer(value, field, unit)
+
+
+def is_missing(value: Any) -> bool:
+    """Reports whether a value is None, NaN, or the NaT or NA of pandas or NumPy."""
+    if value is None or type(value).__name__ in ("NAType", "NaTType"):
+        return True
+    if isinstance(value, Decimal):
+        return value.is_nan()
+    is_scalar = isinstance(value, float) or getattr(value, "shape", None) == ()
+    return is_scalar and bool(operator.ne(value, value))  # only NaN and NaT differ from themselves
 
 
 def _scaled(value: Decimal | float | str, field: Field) -> int:

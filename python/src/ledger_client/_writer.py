@@ -27,7 +27,8 @@ def partition_of(key: int, partitions: int) -> int:
 class Writer:
     """One batch at a time on one connection. It is thread safe."""
 
-    def __init__(self, nodes: Nodes) -> None:
+    def __init__(self, nodes: Nodes, on_other_codes: Callable[[], None]) -> None:
+        self._on_other_codes = on_other_codes
         self._session = Session(nodes)
         self._lock = threading.RLock()
         self._pipelines: dict[bytes, Pipeline] = {}
@@ -37,7 +38,7 @@ class Writer:
             try:
                 return self._pipeline(target).submit(rows, at).result()
             except ServerError as e:
-                if e.code != Code.FORGOTTEN:
+                if e.code not in (Code.FORGOTTEN, Code.NUMBER_GAP):  # a gap is left by a stream that went back
                     raise
             return self._pipeline(target).submit(rows, at).result()  # not appended, so a new producer may send it
 
@@ -50,6 +51,7 @@ class Writer:
         pipeline = self._pipelines.get(target.id)
         if pipeline is None or pipeline.failure:
             pipeline = self._pipelines[target.id] = Pipeline(self._session, target)
+            pipeline.on_other_codes = self._on_other_codes
         return pipeline
 
     def append_by_key(self, target: Target, rows: list[list[int]], reopen: Callable[[], Target]) -> dict[int, range]:
@@ -64,10 +66,14 @@ class Writer:
                         appended[partition] = self.append(target.parts[partition], batch)
                         del batches[partition]
                     except ServerError as e:
-                        if e.code != Code.WRONG_PARTITION or len((grown := reopen()).parts) <= len(target.parts):
+                        if e.code != Code.WRONG_PARTITION:
                             raise
-                        # Growth moves keys only to new partitions, so no partition gets a second batch.
-                        target, batches = grown, _route(grown, rows, _indexes(batches))
+                        # The set has grown, or a key has got another code. The result has one range for a partition.
+                        target = reopen()
+                        moved = _route(target, rows, _indexes(batches))
+                        if moved == batches or moved.keys() & appended.keys():
+                            raise
+                        batches = moved
                 except LedgerError as e:
                     unknown = batches.pop(partition) if isinstance(e, OutcomeUnknownError) else []
                     if not appended and not (unknown and batches):

@@ -1,0 +1,44 @@
+"""The forms in which a caller may give a record."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ._target import Target
+
+_POSITIONS = ("seq", "partition")  # which the stream decides again
+
+
+def by_name(i: int, record: Any, target: Target) -> Any:
+    """Returns a mapping for a row that carries the stream's names, such as a named tuple, and else the record."""
+    if type(record) in (tuple, list, dict) or isinstance(record, Mapping):
+        return record
+    labels = record.keys() if callable(getattr(record, "keys", None)) else getattr(record, "_fields", ())
+    own, names = [target.name_of(label) for label in labels], target.schema.names[1:]
+    if all(own.count(name) == 1 for name in names):
+        row = dict(zip(own, record, strict=True))
+        row.pop("Index", None)  # of DataFrame.itertuples
+        return row
+    for at, name in enumerate(own):
+        if name in names and names.index(name) != at:
+            raise ValueError(
+                f"record {i} has {name} in another place than {target.name}, and not all of its names: "
+                f"use {', '.join(names)}, or a plain tuple"
+            )
+    return record
+
+
+def values_of(i: int, record: Any, target: Target) -> list[Any]:
+    """Returns ts and the fields of a mapping or a tuple."""
+    names = target.schema.names[1:]
+    if isinstance(record, Mapping):
+        for name in record:
+            if name not in names and name not in _POSITIONS:
+                raise ValueError(f"record {i}: no field {name!r}; {target.name} has {', '.join(names)}")
+        if missing := [name for name in names if name not in record]:
+            raise ValueError(f"record {i} lacks {', '.join(missing)}")
+        return [record[name] for name in names]
+    if not isinstance(record, Sequence) or isinstance(record, (str, bytes, bytearray)):
+        raise TypeError(f"record {i}: expected a mapping or a tuple, got {type(record).__name__}")
+    if len(record) != len(names):
+        raise ValueError(f"record {i} has {len(record)} values, expected {len(names)}: {', '.join(names)}")
+    return list(record)
