@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -54,8 +55,7 @@ type heldCode struct{ checked, lowest, end uint64 }
 // checkUnheld returns an ErrTampered if a signed record holds one of a field's new codes. It leaves tiered and
 // unreadable records to Verify, so that signing depends on neither.
 func (d *draft) checkUnheld(field string, list *dictfile.List) error {
-	slot, ok := d.snap.Versions().Slot(field)
-	if !ok {
+	if _, ok := d.snap.Versions().Slot(field); !ok {
 		return nil
 	}
 	after, upTo := uint64(len(d.t.audit.strings[field])), uint64(list.Len())
@@ -80,7 +80,7 @@ func (d *draft) checkUnheld(field string, list *dictfile.List) error {
 		if err != nil {
 			continue
 		}
-		err = eachCode(g.Stored(), slot, after, end, visit)
+		err = eachShownCode(g.Stored(), d.snap.Versions(), field, after, end, visit)
 		p.Release()
 		if errors.Is(err, ErrTampered) {
 			return fmt.Errorf("%w; restore the dictionary, or start a new generation", err)
@@ -95,4 +95,17 @@ func (d *draft) checkUnheld(field string, list *dictfile.List) error {
 func allAtMost(p stream.Part, column int, limit uint64) bool {
 	_, highest, ok := p.Bounds(column)
 	return ok && highest >= 0 && uint64(highest) <= limit
+}
+
+// eachShownCode is eachCode that also visits the default, once, if g is older than the field. Its records show that
+// code, although they do not store it.
+func eachShownCode(g segment.Segment, h *schema.History, field string, after, end uint64,
+	f func(seq, code uint64) error) error {
+	if slot, _ := h.Slot(field); slot < g.Schema().NumFields() {
+		return eachCode(g, slot, after, end, f)
+	}
+	if value, _ := h.Default(field); value > 0 && uint64(value) > after && g.Len() > 0 && g.First() < end {
+		return f(g.First(), uint64(value))
+	}
+	return nil
 }

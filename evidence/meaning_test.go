@@ -106,7 +106,7 @@ func TestFirstStringOfAFieldIsNoted(t *testing.T) {
 	}
 }
 
-func TestStringForADefaultIsNoted(t *testing.T) {
+func TestStringForASignedDefault(t *testing.T) {
 	r := newRig(t, stream.Options{})
 	r.append(3)
 	r.enable()
@@ -114,9 +114,7 @@ func TestStringForADefaultIsNoted(t *testing.T) {
 	r.learn(1)
 	c := r.checkpoint()
 	r.editDictionary(func(d *dictfile.Table) { d.List("venue").Add(dictfile.Entry{Text: "XNYS"}) })
-	if notes := must(verifyOn(r.fs, c)).Notes; len(notes) != 1 || !strings.Contains(notes[0], "XNYS") {
-		t.Errorf("notes: %q", notes)
-	}
+	is(t, failure(verifyOn(r.fs, c)), ErrTampered, "XNYS")
 }
 
 func TestCopyWithoutItsStrings(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -111,25 +111,12 @@ func (v *verifier) changedCodes(t *tree, fields map[string]*dictfile.List, c Che
 		if signed < list.Len() {
 			x.text, x.problem = func(_, code uint64) string { return list.Entry(code).Text }, addedLate
 			x.first = signed == 0
-			v.noteDefault(x)
 		} else {
 			x.text, x.problem = func(_, code uint64) string { return logged[code-1].text }, "is missing"
 		}
 		all = append(all, x)
 	}
 	return all
-}
-
-// noteDefault reports a new string for a field's default, which older records show although they do not store it.
-func (v *verifier) noteDefault(x codeRange) {
-	value, _ := v.snap.Versions().Default(x.field)
-	code := uint64(value)
-	if code <= x.after || code > x.upTo {
-		return
-	}
-	if text := x.text(0, code); !metafile.IsPlaceholder(code, text) {
-		v.note("the default of the field %s has become the string %q since a checkpoint", x.field, text)
-	}
 }
 
 // noteNumbers reports a field whose first strings make the signed numbers in g print as codes. Learning a string
@@ -169,9 +156,9 @@ func (v *verifier) lateCodes(t *tree, c Checkpoint) (all []codeRange) {
 	return all
 }
 
-// check returns an ErrTampered if a record of g, which is in its stored schema, holds one of the codes.
-func (x codeRange) check(g segment.Segment) error {
-	return eachCode(g, x.slot, x.after, x.end, func(seq, code uint64) error {
+// check returns an ErrTampered if a record of g, which is in its stored schema, shows one of the codes.
+func (x codeRange) check(g segment.Segment, h *schema.History) error {
+	return eachShownCode(g, h, x.field, x.after, x.end, func(seq, code uint64) error {
 		if code > x.upTo {
 			return nil
 		}

@@ -77,7 +77,7 @@ func (v *verifier) checkRecords(t *tree, size int64, against []Checkpoint) (c ch
 // and a new string would change what a signed number means.
 func (v *verifier) checkSegment(p stream.Part, g segment.Segment) error {
 	for _, x := range v.codes {
-		if err := v.found(x.check(g)); err != nil {
+		if err := v.found(x.check(g, v.snap.Versions())); err != nil {
 			return err
 		}
 		if x.first {
