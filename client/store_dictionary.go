@@ -14,13 +14,15 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A dictionaryCache holds the dictionary of the last response. In a cluster it holds the newest that any node has
-// sent, because there a shorter one comes from a node that lags, and not from a restore.
+// A dictionaryCache holds the newest dictionary that a connection, or any node of a cluster, has sent. There a shorter
+// one is only late. From a server's next connection it may be that of a restored stream.
 type dictionaryCache struct {
 	mu     sync.Mutex
+	link   *link // of the last response
 	newest *dictionary.Dictionary
-	tag    string // of the last response
-	link   *link  // of the last response
+
+	last *dictionary.Dictionary // the last complete one
+	tag  string                 // of last
 }
 
 func (c *dictionaryCache) lastLink() *link {
@@ -57,7 +59,7 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	r.Brief = brief
 	c.mu.Lock()
 	r.Tag = c.tag
-	tagged := c.newest
+	tagged := c.last
 	c.mu.Unlock()
 	var got wirecall.Dictionary
 	from, err := s.askDictionary(ctx, &r, &got)
@@ -72,8 +74,12 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.link = from; r.Tag != "" && got.Tag == r.Tag {
-		return tagged, nil
+	if from != c.link && s.d.client.ClusterID() == "" {
+		c.newest = nil
+	}
+	c.link = from
+	if r.Tag != "" && got.Tag == r.Tag {
+		return c.keep(tagged, got.Tag), nil
 	}
 	d := dictionary.New(s.d.members()[0].id).WithVersions(s.d.history)
 	for field, entries := range got.Fields {
@@ -84,6 +90,9 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	for _, field := range got.Closed {
 		d.Close(field)
 	}
+	for _, field := range got.Declared {
+		dictionaries.Declare(d, field)
+	}
 	for field, count := range got.Omitted {
 		dictionaries.SetSource(d, field, &remoteEntries{ctx: ctx, source: s, field: field, count: max(count, 0),
 			link: from, entries: map[int]dictfile.Entry{}, indexes: map[string]int{}})
@@ -91,11 +100,16 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	if len(got.Omitted) > 0 {
 		return d, nil
 	}
-	c.tag = got.Tag
-	if c.newest == nil || s.d.client.ClusterID() == "" || !covers(c.newest, d) {
+	return c.keep(d, got.Tag), nil
+}
+
+// keep notes a complete dictionary, and returns the newest. mu must be held.
+func (c *dictionaryCache) keep(d *dictionary.Dictionary, tag string) *dictionary.Dictionary {
+	if c.newest == nil || d != c.last && !covers(c.newest, d) {
 		c.newest = d
 	}
-	return c.newest, nil
+	c.last, c.tag = d, tag
+	return c.newest
 }
 
 // covers reports whether a has everything that b has.
@@ -109,6 +123,11 @@ func covers(a, b *dictionary.Dictionary) bool {
 			if x.Text != y.Text || x.PxScale < y.PxScale || x.QtyScale < y.QtyScale || x.Tick == "" && y.Tick != "" {
 				return false
 			}
+		}
+	}
+	for _, field := range dictionaries.Declared(b) {
+		if !a.Has(field) {
+			return false
 		}
 	}
 	return len(a.ClosedFields()) >= len(b.ClosedFields())

@@ -21,7 +21,7 @@ func TestLearn(t *testing.T) {
 			t.Errorf("numbers %v, %v, want %s", got, err, want)
 		}
 	}
-	if _, err := s.Learn(t.Context(), field, "SOL", ""); !errors.Is(err, stream.ErrOption) {
+	if _, err := s.Learn(t.Context(), field, "SOL", "\n"); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("an empty text: %v", err)
 	}
 	if _, err := s.Learn(t.Context(), "none", "SOL"); !errors.Is(err, stream.ErrOption) {

@@ -205,12 +205,16 @@ func ownerIn(fsys disk.FS, dir string) (o tierapi.Owner) {
 }
 
 // mergeDictionary adds a stream's dictionary; after a crash, some partitions may lack the newest codes.
-// It refuses a corrupt one: once it is in the cluster's state, no repair reaches it.
+// It refuses a lost or corrupt one: once it is in the cluster's state, no repair reaches it.
 func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
+	listed, err := streamdir.ReadStrings(fsys, info.Dir)
+	if err != nil {
+		return err
+	}
 	path := filepath.Join(info.Dir, metafile.DictionaryFile)
 	b, err := streamdir.Read(fsys, path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return streamdir.MissingDictionary(info.Dir, listed)
 	}
 	if err != nil {
 		return err

@@ -69,6 +69,7 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 // Intern is Learn that also widens the PxScale and QtyScale of each entry and sets its Tick, on all
 // nodes. A tick that differs from the stored one fails with stream.ErrOption and changes nothing.
 // Below format level 4, scales are ignored and a new tick fails with ErrLevel.
+// Without entries, it declares that the field holds strings.
 func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	n, name := p.n, p.name
 	var x state.NewTexts
@@ -88,7 +89,7 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 		return nil, invalid
 	}
 	known := found && !slices.Contains(numbers, 0)
-	if known && len(x.Details) == 0 {
+	if known && len(x.Details) == 0 && !x.Declare {
 		return numbers, nil
 	}
 	e, l, err := n.lookup(ctx, name)
@@ -101,7 +102,7 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 	if err != nil {
 		return nil, err
 	}
-	if known && len(x.Details) == 0 {
+	if known && len(x.Details) == 0 && !x.Declare {
 		return numbers, nil
 	}
 	if err := n.requireLevel(ctx, state.LevelTexts, "new texts"); err != nil {
@@ -118,7 +119,7 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 // compareEntries returns the command that brings entries into d, and their codes in d: 0 for a new string.
 func compareEntries(d *dictionary.Dictionary, field string,
 	entries []dictionary.Entry) (state.NewTexts, []uint64, error) {
-	x := state.NewTexts{Field: field, Texts: make([]string, len(entries))}
+	x := state.NewTexts{Field: field, Texts: make([]string, len(entries)), Declare: len(entries) == 0 && !d.Has(field)}
 	numbers := make([]uint64, len(entries))
 	for i, e := range entries {
 		if !utf8.ValidString(e.Text) { // JSON would merge different strings into one

@@ -56,7 +56,8 @@ type Dictionary struct {
 	file *openFile            // nil unless entries are read on demand
 	held map[string]codes.Set // by field: codes beyond the list that records hold
 
-	versions *schema.History // nil if the schema has one version
+	versions *schema.History  // nil if the schema has one version
+	declared metafile.Strings // string fields, which need not have entries; never changed in place
 }
 
 // ErrClosed: a field's texts are closed, and the text is none of them.
@@ -66,12 +67,16 @@ var ErrClosed = errors.New("no such code")
 func New(id [16]byte) *Dictionary { return &Dictionary{t: dictfile.New(metafile.FormatID(id))} }
 
 // Load reads the dictionary of the stream in dir, which has that id; it is empty
-// where there is none. A damaged one, or another stream's, is stream.ErrCorrupt.
+// if the stream has never had one. A lost or damaged one, or another stream's, is stream.ErrCorrupt.
 func Load(dir string, id [16]byte) (*Dictionary, error) {
+	declared, err := streamdir.ReadStrings(disk.OS(), dir)
+	if err != nil {
+		return nil, err
+	}
 	path := filepath.Join(dir, File)
 	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
-		b, err = nil, nil
+		b, err = nil, streamdir.MissingDictionary(dir, declared)
 	} else if err == nil && b == nil {
 		b = []byte{}
 	}
@@ -80,7 +85,7 @@ func Load(dir string, id [16]byte) (*Dictionary, error) {
 	}
 	d, err := decode(path, b, id)
 	if err == nil {
-		d.dir = dir
+		d.dir, d.declared = dir, declared
 		d.loadVersions()
 	}
 	return d, err
@@ -176,15 +181,17 @@ func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool)
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {
 	return &Dictionary{t: d.t.Clone(), composed: maps.Clone(d.composed), dirty: d.dirty, dir: d.dir,
-		held: maps.Clone(d.held), versions: d.versions}
+		held: maps.Clone(d.held), versions: d.versions, declared: d.declared}
 }
 
 // Err returns the reason why a lookup has failed, in a dictionary that reads its entries on demand: see
 // store.Stream.DictionaryOnDemand. For any other it is nil.
 func (d *Dictionary) Err() error { return d.t.Err() }
 
-// Has reports whether the field's numbers stand for texts.
-func (d *Dictionary) Has(field string) bool { return d.Len(field) > 0 }
+// Has reports whether the field's numbers stand for texts: it has some, or the stream has declared that it will.
+func (d *Dictionary) Has(field string) bool {
+	return d.Len(field) > 0 || d.declared[d.OriginalName(field)] != ""
+}
 
 // Len returns how many texts a field has: its highest number.
 func (d *Dictionary) Len(field string) int { return d.t.Fields[d.OriginalName(field)].Len() }

@@ -21,7 +21,8 @@ func (internalAPI) SetSource(d *Dictionary, field string, s dictfile.Source) {
 func (internalAPI) WithField(d *Dictionary, name string, from *Dictionary, field string) *Dictionary {
 	table := *d.t
 	table.Fields = maps.Clone(table.Fields)
-	view := &Dictionary{t: &table, composed: map[string]map[string]uint64{}, versions: d.versions}
+	view := &Dictionary{t: &table, composed: map[string]map[string]uint64{}, versions: d.versions,
+		declared: d.declared}
 	name, field = d.OriginalName(name), from.OriginalName(field)
 	maps.Copy(view.composed, d.composed)
 	if list := from.t.Fields[field]; list != nil {

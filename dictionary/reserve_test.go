@@ -49,5 +49,9 @@ func TestLearnSkipsStoredCodes(t *testing.T) {
 		}
 		store(code)
 		check(os.Remove(filepath.Join(dir, dictionary.File)))
+		if _, err := dictionary.Of(s); !errors.Is(err, stream.ErrCorrupt) {
+			t.Errorf("loading a lost dictionary: %v", err)
+		}
+		check(dictionary.New(s.Info().ID).CopyTo(dir, s.Info().ID, nil)) // an outdated copy
 	}
 }

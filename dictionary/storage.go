@@ -54,10 +54,16 @@ func (f *openFile) ReadAt(p []byte, at int64) (int, error) {
 // openOnDemand is Load, except that the entries of an indexed file are read when they are needed.
 // It shares the open file and the loaded entries of previous, which may be nil.
 func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, error) {
+	declared, err := streamdir.ReadStrings(disk.OS(), dir)
+	if err != nil {
+		return nil, err
+	}
 	t, file, err := openTable(dir, previous)
 	d := New(id)
 	if err == nil && t != nil {
 		d, err = fromTable(filepath.Join(dir, File), t, id)
+	} else if err == nil {
+		err = streamdir.MissingDictionary(dir, declared)
 	}
 	if err != nil {
 		if file != nil && (previous == nil || file != previous.file) {
@@ -65,7 +71,7 @@ func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, e
 		}
 		return nil, err
 	}
-	d.dir, d.file = dir, file
+	d.dir, d.file, d.declared = dir, file, declared
 	d.loadVersions()
 	return d, nil
 }
@@ -164,20 +170,23 @@ func size(dir string, onDisk int64) int64 {
 
 // save writes a table's changes, or else all of it.
 func save(fsys disk.FS, dir string, t *dictfile.Table) error {
-	if done, err := amend(fsys, dir, t.Append); done || err != nil {
+	switch done, err := amend(fsys, dir, t.Append); {
+	case err != nil:
 		return err
-	}
-	if metafile.DictionarySize(t) <= metafile.DictionaryJSONMax {
+	case done:
+		return noteInUse(fsys, dir, t)
+	case metafile.DictionarySize(t) <= metafile.DictionaryJSONMax:
 		return replace(fsys, dir, t)
 	}
 	commit, b, err := t.Whole()
 	if err == nil {
 		err = streamdir.Replace(fsys, dir, File, disk.Content(b))
 	}
-	if err == nil {
-		commit.Done()
+	if err != nil {
+		return err
 	}
-	return err
+	commit.Done()
+	return noteInUse(fsys, dir, t)
 }
 
 // amend calls f with the file in dir, if that is a regular file that may be written.
@@ -201,7 +210,10 @@ func replace(fsys disk.FS, dir string, t *dictfile.Table) error {
 	if err != nil {
 		return err
 	}
-	return streamdir.Replace(fsys, dir, File, disk.Content(b))
+	if err := streamdir.Replace(fsys, dir, File, disk.Content(b)); err != nil {
+		return err
+	}
+	return noteInUse(fsys, dir, t)
 }
 
 func copyTable(fsys disk.FS, dir string, t *dictfile.Table, id [16]byte) error {
@@ -240,8 +252,11 @@ func mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir strin
 		}
 		return t.Append(file)
 	})
-	if done || err != nil {
+	if err != nil {
 		return err
+	}
+	if done {
+		return streamdir.AddStrings(fsys, dir, metafile.FormatID(id), metafile.StringsOf(d.t))
 	}
 	return copyTable(fsys, dir, d.t, id)
 }

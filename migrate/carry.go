@@ -21,7 +21,7 @@ func (m *migration) carry(end uint64, consumers []metafile.Consumer, imports map
 	if err != nil {
 		return err
 	}
-	if err := m.writeSidecar(metafile.DictionaryFile, m.renameTexts(texts)); err != nil {
+	if err := m.carryTexts(texts); err != nil {
 		return err
 	}
 	if err := m.producers(end); err != nil {
@@ -35,7 +35,39 @@ func (m *migration) carry(end uint64, consumers []metafile.Consumer, imports map
 
 // texts returns the members of the old stream's dictionary; nil if it has none.
 func (m *migration) texts() (map[string]any, error) {
-	return readSidecar(m.fsys, m.old, metafile.DictionaryFile)
+	listed, err := streamdir.ReadStrings(m.fsys, m.old.Dir)
+	if err != nil {
+		return nil, err
+	}
+	members, err := readSidecar(m.fsys, m.old, metafile.DictionaryFile)
+	if members == nil && err == nil {
+		err = streamdir.MissingDictionary(m.old.Dir, listed)
+	}
+	return members, err
+}
+
+// carryTexts writes the new stream's dictionary, given the members of the old one, and notes its string fields.
+func (m *migration) carryTexts(members map[string]any) error {
+	listed, err := streamdir.ReadStrings(m.fsys, m.old.Dir)
+	if err != nil {
+		return err
+	}
+	lists := textsByField(members)
+	m.meta.Strings = metafile.Strings{}
+	for i, s := range m.convert.fields {
+		if s.old < 0 {
+			continue
+		}
+		name, old := m.convert.to.Field(i).Name, m.old.Versions().Original(m.convert.from.Field(s.old).Name)
+		switch {
+		case listed[old] == "":
+		case lists[old] == nil:
+			m.meta.Strings[name] = metafile.StringsDeclared
+		default:
+			m.meta.Strings[name] = listed[old]
+		}
+	}
+	return m.writeSidecar(metafile.DictionaryFile, m.renameTexts(members))
 }
 
 // textsByField returns the list of texts of each field of a dictionary.

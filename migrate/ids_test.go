@@ -3,14 +3,12 @@ package migrate
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -169,7 +167,11 @@ func TestConversionsOfIDsThatAreRefused(t *testing.T) {
 		t.Run(fmt.Sprint(c.from, " to ", c.to, c.lost), func(t *testing.T) {
 			old := withIDs(t, fields(t, 0, c.from), "", c.text)
 			if c.lost {
-				if err := os.Remove(filepath.Join(old, metafile.DictionaryFile)); err != nil {
+				info, err := stream.ReadInfo(old)
+				if err == nil {
+					err = dictionary.New(info.ID).CopyTo(old, info.ID, nil) // an outdated copy
+				}
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

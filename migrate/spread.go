@@ -10,6 +10,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/segment"
@@ -190,7 +191,7 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 		}
 		err := t.replace(metafile.DropsFile, metafile.Drops{ID: t.meta.ID}.Encode)
 		if err == nil {
-			err = t.writeSidecar(metafile.DictionaryFile, t.renameTexts(maps.Clone(texts)))
+			err = t.carryTexts(maps.Clone(texts))
 		}
 		if err != nil {
 			return reports, fmt.Errorf("%s: %w", t.dest, err)
@@ -212,6 +213,11 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 // texts returns the texts of the old stream that has most: all have the same, but for new ones that
 // a crash kept from some.
 func (x *spreading) texts() (most map[string]any, err error) {
+	first := x.readers[0].Info().Dir
+	listed, err := streamdir.ReadStrings(x.fsys, first)
+	if err != nil {
+		return nil, err
+	}
 	length := -1
 	for _, r := range x.readers {
 		members, err := readSidecar(x.fsys, r.Info(), metafile.DictionaryFile)
@@ -221,6 +227,9 @@ func (x *spreading) texts() (most map[string]any, err error) {
 		if fields, _ := members["fields"].(json.RawMessage); members != nil && len(fields) > length {
 			most, length = members, len(fields)
 		}
+	}
+	if most == nil {
+		return nil, streamdir.MissingDictionary(first, listed)
 	}
 	return most, nil
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
@@ -14,6 +15,7 @@ type template struct {
 	info       stream.Info
 	consumers  []stream.ConsumerInfo
 	dictionary []byte // nil if there is none
+	strings    metafile.Strings
 }
 
 // readTemplate reads the first of n partitions. If it has no tier, that of another one is used:
@@ -32,6 +34,10 @@ func readTemplate(dir string, n int) (t template, err error) {
 		if err := errors.Join(err, r.Close()); err != nil {
 			return t, err
 		}
+	}
+	t.strings, err = streamdir.ReadStrings(disk.OS(), t.info.Dir)
+	if err != nil {
+		return t, err
 	}
 	t.dictionary, err = readDictionary(t.info)
 	return t, err
@@ -62,11 +68,19 @@ func (t template) create(dir string) error {
 			return err
 		}
 	}
+	id := metafile.FormatID(created.ID)
+	if err := t.copyDictionary(dir, id); err != nil {
+		return err
+	}
+	return streamdir.AddStrings(disk.OS(), dir, id, t.strings)
+}
+
+func (t template) copyDictionary(dir, id string) error {
 	if t.dictionary == nil {
 		return nil
 	}
 	path := filepath.Join(dir, metafile.DictionaryFile)
-	b, err := metafile.CopyDictionary(path, t.dictionary, metafile.FormatID(created.ID))
+	b, err := metafile.CopyDictionary(path, t.dictionary, id)
 	if err != nil {
 		return err
 	}

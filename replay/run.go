@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/store"
@@ -39,6 +40,7 @@ type runner[In, Out any] struct {
 	made    []Out // not yet encoded
 	mutable bool  // the next Apply could change an output, so each is encoded at once
 	rows    []byte
+	codes   codeguard.Collector // of rows
 }
 
 func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], out store.Typed[Out],
@@ -120,7 +122,7 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 		}
 	}
 	if err == nil && len(r.rows) > 0 {
-		err = r.output.write(ctx, r.rows)
+		err = r.output.write(r.codes.Take().Attach(ctx), r.rows)
 	}
 	if err != nil {
 		return fmt.Errorf("%w (from records %d to %d of %s)", err, first, r.next.Seq-1, r.in.Stream().Name())
@@ -159,7 +161,7 @@ func (r *runner[In, Out]) encode(ctx context.Context) (err error) {
 	if r.output == nil {
 		return fmt.Errorf("%w: replay has no output stream, and Apply returned outputs", stream.ErrOption)
 	}
-	if r.rows, err = r.out.Encode(ctx, r.rows, r.made); err != nil {
+	if r.rows, err = r.out.Encode(r.codes.Collect(ctx), r.rows, r.made); err != nil {
 		return fmt.Errorf("replay: encode for %s: %w", r.output.Name(), err)
 	}
 	return nil

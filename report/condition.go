@@ -179,6 +179,13 @@ func (l *lazyDictionary) Stored(field, text string) (uint64, bool) {
 
 // Number implements query.Texts.
 func (l *lazyDictionary) Number(field, text string) (uint64, bool) {
+	switch has := l.d.Has(field); {
+	case has && text == "":
+		return 0, true
+	case has && l.d.Len(field) == 0: // it is only declared, so no string can be a misspelling of another
+		l.unknown = l.allowUnknown
+		return math.MaxUint64, true
+	}
 	code, ok := l.d.Number(field, text)
 	if _, err := strconv.ParseFloat(text, 64); !ok && l.allowUnknown && (err != nil || l.d.Has(field)) {
 		l.unknown = true

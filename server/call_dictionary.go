@@ -36,7 +36,7 @@ func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has strin
 		return unchanged, nil
 	}
 	whole := wirecall.Dictionary{Fields: map[string][]dictionary.Entry{}, Closed: d.ClosedFields(),
-		Omitted: map[string]int{}}
+		Omitted: map[string]int{}, Declared: dictionary.Internal(access.Key{}).Declared(d)}
 	for field, n := range d.Lens() {
 		if brief && n > wirecall.BriefMax {
 			whole.Omitted[field] = n

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/wire"
 )
 
@@ -32,14 +34,8 @@ func (r *Registry) codeFilesOf(e *entry) codeFiles {
 }
 
 func (f codeFiles) same(other codeFiles) bool {
-	a, b := f.dictionary, other.dictionary
-	switch {
-	case !os.SameFile(f.directory, other.directory):
-		return false
-	case a == nil || b == nil:
-		return a == b
-	}
-	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+	neither := f.dictionary == nil && other.dictionary == nil
+	return os.SameFile(f.directory, other.directory) && (neither || host.Unchanged(f.dictionary, other.dictionary))
 }
 
 // noteClosing is called while the entry still has the writer's lock.
@@ -51,6 +47,10 @@ func (r *Registry) noteClosing(e *entry) {
 
 // noteOpened is called before the entry has a user. Clients notice a stream with another ID by themselves.
 func (r *Registry) noteOpened(e *entry) {
+	if !r.owns {
+		return
+	}
+	dictionary.Internal(access.Key{}).InferStrings(r.dir(e.name))
 	epoch := &r.family(e.name).epoch
 	value, _ := epoch.left.LoadAndDelete(e.name)
 	if left, ok := value.(codeFiles); ok && left.id == e.id && !left.same(r.codeFilesOf(e)) {

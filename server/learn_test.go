@@ -23,7 +23,10 @@ func TestLearnAfterDictionaryLoss(t *testing.T) {
 		check(t, err)
 		check(t, os.Remove(filepath.Join(s.root, "a", dictionary.File)))
 		//nolint:staticcheck // a released API
-		if codes, err := st.Learn(ctx, "sym", "TSLA"); !slices.Equal(codes, []uint64{2}) {
+		codes, err := st.Learn(ctx, "sym", "TSLA")
+		if s.node == nil {
+			wantError(t, "learn", err, stream.ErrCorrupt)
+		} else if !slices.Equal(codes, []uint64{2}) { // the cluster's log has the strings
 			t.Errorf("got codes %v, %v; want 2", codes, err)
 		}
 	})

@@ -164,6 +164,8 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 // one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
 // stream.ErrSchemaChanged for a code that fits only a later version of the field.
 //
+// The empty string is code 0. Without values, Intern declares that the field holds strings.
+//
 // A restore takes the dictionary back, and its lost codes then go to other strings. Typed notices that, but rows are
 // stored as they are. So call Intern again for each batch if the stream may be restored while the program runs.
 //
@@ -182,7 +184,7 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 	if err := s.usable(ctx); err != nil {
 		return nil, err
 	}
-	codes, err := s.driver.Intern(ctx, field, entries)
+	codes, err := s.intern(ctx, field, entries)
 	if err != nil {
 		return nil, err
 	}
@@ -191,5 +193,24 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 	}
 	s.watchGrowth(ctx, field, codes)
 	s.watchLookalikes(field, entries)
+	return codes, nil
+}
+
+// intern is Driver.Intern that gives the empty string the code 0.
+func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if !slices.Contains(entries, dictionary.Entry{}) {
+		return s.driver.Intern(ctx, field, entries)
+	}
+	isEmpty := func(e dictionary.Entry) bool { return e == dictionary.Entry{} }
+	others, err := s.driver.Intern(ctx, field, slices.DeleteFunc(slices.Clone(entries), isEmpty))
+	if err != nil {
+		return nil, err
+	}
+	codes := make([]uint64, len(entries))
+	for i, e := range entries {
+		if !isEmpty(e) {
+			codes[i], others = others[0], others[1:]
+		}
+	}
 	return codes, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"example.com/ledger/schema"
@@ -48,6 +49,8 @@ import (
 // but must have c.Key and c.AppendTime if they are set. Checking c.AppendTime needs the right to read; without it,
 // a zero time.Time in TS is still refused.
 //
+// The stream records which fields have the option dict, so a filter on them works before the first record.
+//
 // The handle reads all that was acknowledged, also in a cluster: it has an OpenOptions.MaxStaleness of 0.
 func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
@@ -78,7 +81,46 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if err != nil {
 		return Typed[T]{}, errors.Join(err, s.Close())
 	}
+	typed.s.declareStrings(ctx, typed.codec.StringFields())
 	return typed, nil
+}
+
+// declareStrings declares the fields that no record has yet. It leaves the others alone, so that a wrong tag cannot
+// change what stored numbers mean. It reports no error: a reader may lack the right or the lock, and a field's first
+// string declares it too.
+func (s *Stream) declareStrings(ctx context.Context, fields []string) {
+	if len(fields) == 0 {
+		return
+	}
+	d, err := s.DictionaryOnDemand(ctx)
+	if err != nil {
+		return
+	}
+	for _, field := range fields {
+		if !d.Has(field) && s.endsBy(ctx, addedAt(s.Versions(), field)) {
+			_, _ = s.Intern(ctx, field)
+		}
+	}
+}
+
+// addedAt returns the first sequence number of the oldest version that has a field.
+func addedAt(h *schema.History, field string) stream.Seq {
+	for n := 1; n <= h.Len(); n++ {
+		if _, ok := h.Index(h.Version(n).Stored, field); ok {
+			return stream.Seq(h.Version(n).From)
+		}
+	}
+	return 0
+}
+
+// endsBy reports whether the stream is known to have no records from seq on.
+func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
+	for step, err := range s.Scan(ctx, ScanRequest{Limit: 1, Checkpoints: true}) {
+		if err == nil {
+			return !slices.ContainsFunc(step.Cursor, func(span Span) bool { return span.End > max(span.Next.Seq, seq) })
+		}
+	}
+	return false
 }
 
 // BindByName is Ensure for an open stream: one that a reader must not create, or that needs OpenOptions. It selects

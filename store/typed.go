@@ -92,7 +92,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	rows, _, err := t.encode(ctx, dst, values)
+	rows, guard, err := t.encode(ctx, dst, values)
+	guard.Deliver(ctx)
 	return rows, err
 }
 

@@ -125,6 +125,8 @@ type backup struct {
 	report  BackupReport
 
 	replica *replicaEnd // nil: all that is there
+
+	strings metafile.Strings // as of the dictionary that is copied
 }
 
 // A replicaEnd is where the copy of a replicated stream ends, with what its log says there.
@@ -178,7 +180,7 @@ func (b *backup) run(dir string) error {
 	}
 	defer n.Close()
 	b.fixEnd(n)
-	texts, err := readSidecar(b.fsys, dir, metafile.DictionaryFile)
+	texts, err := b.readDictionary()
 	if err != nil {
 		return err
 	}
@@ -457,7 +459,7 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	now, err := encodeSettings(b.fsys, info, b.dir, b.dest)
+	now, err := encodeSettings(b.fsys, info, b.strings, b.dir, b.dest)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,20 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
+// readDictionary returns the stream's dictionary, or nil. A lost one is reported like a damaged one, except in a
+// replica, whose backup gets it from the cluster's log.
+func (b *backup) readDictionary() (content []byte, err error) {
+	b.strings, err = streamdir.ReadStrings(b.fsys, b.dir)
+	if err != nil {
+		return nil, err
+	}
+	content, err = readSidecar(b.fsys, b.dir, metafile.DictionaryFile)
+	if lost := streamdir.MissingDictionary(b.dir, b.strings); content == nil && lost != nil && b.replica == nil {
+		b.damaged = append(b.damaged, lost)
+	}
+	return content, err
+}
+
 // keepValues returns the dictionary that replaces old in the backup. If the stream has lost values,
 // old may be their only copy, so it is merged in, and quarantined if some values do not fit.
 func (b *backup) keepValues(content, old []byte) ([]byte, error) {

@@ -213,6 +213,7 @@ func (s *Stream) noteNumbered() error {
 	if s.info.Numbered || s.info.Durability == Replicated {
 		return nil
 	}
+	defer streamdir.LockSettings(s.fsys, s.dir)()
 	path := filepath.Join(s.dir, metafile.StreamFile)
 	b, err := streamdir.Read(s.fsys, path, streamdir.SmallMax)
 	var m metafile.Stream

@@ -7,8 +7,9 @@ import (
 )
 
 // encodeSettings returns a stream.json for i whose version is at least that of the streams in dirs.
-func encodeSettings(fsys disk.FS, i Info, dirs ...string) ([]byte, error) {
+func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...string) ([]byte, error) {
 	m := i.meta()
+	m.Strings = strings
 	if m.HasFeatures() { // they decide the version
 		return m.Encode()
 	}
@@ -25,9 +26,15 @@ func encodeSettings(fsys disk.FS, i Info, dirs ...string) ([]byte, error) {
 	return m.Encode()
 }
 
-// replaceSettings replaces the stream.json of an existing stream and never lowers its version.
+// replaceSettings replaces the stream.json of an existing stream. It keeps the string fields, and never lowers the
+// version.
 func replaceSettings(fsys disk.FS, i Info) error {
-	b, err := encodeSettings(fsys, i, i.Dir)
+	defer streamdir.LockSettings(fsys, i.Dir)()
+	strings, err := streamdir.ReadStrings(fsys, i.Dir)
+	if err != nil {
+		return err
+	}
+	b, err := encodeSettings(fsys, i, strings, i.Dir)
 	if err != nil {
 		return err
 	}

@@ -2,14 +2,18 @@ package tier
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
 
-// An upload replaces the bucket's small files with the stream's. A dictionary that is missing or corrupt is the
+// An upload replaces the bucket's small files with the stream's. A dictionary that has lost strings is the
 // exception, because the bucket may then have the only copy of its strings. Records are still uploaded.
 
 // omitCorruptDictionary sets a corrupt dictionary aside, so that it replaces no other copy.
@@ -27,6 +31,14 @@ func (f *smallFiles) omitCorruptDictionary() {
 func (f *smallFiles) hasDictionary() bool {
 	_, ok := f.content[metafile.DictionaryFile]
 	return ok
+}
+
+// dictionaryLoss says why f has no dictionary.
+func (f *smallFiles) dictionaryLoss() string {
+	if f.corruptDictionary != nil {
+		return "corrupt"
+	}
+	return "missing"
 }
 
 // lost reports whether r is a dictionary that the stream no longer has. It stays in the root.
@@ -48,14 +60,14 @@ func (t *Tier) keepDictionary(ctx context.Context, base *Root, f *smallFiles, en
 		delete(f.content, metafile.DictionaryFile) // an earlier step chose it for another base
 	}
 	if f.hasDictionary() {
-		return nil
+		return t.keepStrings(ctx, base, f)
 	}
 	shipped, err := t.shippedDictionary(ctx, base, end)
 	if err != nil {
 		return err
 	}
 	if corrupt || shipped != nil || slices.ContainsFunc(base.Files, f.lost) {
-		t.store.warn.lostDictionary(t.dir, corrupt)
+		t.store.warn.lostDictionary(t.dir, f.dictionaryLoss())
 	}
 	if shipped != nil {
 		f.content[metafile.DictionaryFile] = shipped
@@ -66,18 +78,91 @@ func (t *Tier) keepDictionary(ctx context.Context, base *Root, f *smallFiles, en
 
 // keepDictionaryInTail is keepDictionary for a piece that continues the tail. The earlier pieces stay in use, so it
 // downloads none of them.
-func (t *Tier) keepDictionaryInTail(root *Root, f *smallFiles) {
+func (t *Tier) keepDictionaryInTail(ctx context.Context, root *Root, f *smallFiles) error {
 	if f.hasDictionary() {
-		return
+		return t.keepStrings(ctx, root, f)
 	}
 	corrupt := f.corruptDictionary != nil
 	inTail := t.tail.hadDictionary.Load()
 	if corrupt || inTail || slices.ContainsFunc(root.Files, f.lost) {
-		t.store.warn.lostDictionary(t.dir, corrupt)
+		t.store.warn.lostDictionary(t.dir, f.dictionaryLoss())
 	}
 	if !inTail {
 		f.fallBackOnCorruptDictionary(root)
 	}
+	return nil
+}
+
+// A mergedDictionary is the last result of keepStrings, which saves downloading the bucket's copy at each upload.
+type mergedDictionary struct {
+	own, stored Sum
+	content     []byte
+}
+
+// keepStrings adds the strings that only root has to the dictionary in f. A dictionary that has lost strings is shorter
+// than the bucket's, or has reserved their codes since, so no other is compared.
+func (t *Tier) keepStrings(ctx context.Context, root *Root, f *smallFiles) error {
+	const name = metafile.DictionaryFile
+	own := f.content[name]
+	i := slices.IndexFunc(root.Files, func(r Ref) bool { return r.Name == name })
+	if i < 0 || int64(len(own)) >= root.Files[i].Size && !metafile.MayHavePlaceholders(own) {
+		return nil
+	}
+	m := mergedDictionary{own: sha256.Sum256(own), stored: root.Files[i].SHA256}
+	if m.own == m.stored {
+		return nil
+	}
+	if last := t.tail.merged.Load(); last != nil && last.own == m.own && last.stored == m.stored {
+		f.content[name] = last.content
+		return nil
+	}
+	stored, err := t.storedDictionary(ctx, root.Files[i])
+	if err != nil {
+		return err
+	}
+	m.content, err = t.mergeStrings(own, stored)
+	if err != nil {
+		return err
+	}
+	f.content[name] = m.content
+	t.tail.merged.Store(&m)
+	return nil
+}
+
+// mergeStrings returns own with the strings of stored. A string can have only one code, so if one was learned again,
+// stored is kept in the stream's quarantine.
+func (t *Tier) mergeStrings(own, stored []byte) ([]byte, error) {
+	const name = metafile.DictionaryFile
+	if metafile.CheckSidecar(name, stored, t.id()) != nil || metafile.DictionaryCovers(own, stored) {
+		return own, nil
+	}
+	t.store.warn.lostDictionary(t.dir, "incomplete")
+	if merged, _, _ := metafile.MergeDictionaries(own, stored); merged != nil { // on failure, stored is quarantined
+		own = merged
+	}
+	if !metafile.DictionaryCovers(own, stored) {
+		if _, err := streamdir.CopyAside(t.fsys, t.dir, name, stored); err != nil {
+			return nil, fmt.Errorf("keep the bucket's dictionary: %w", err)
+		}
+		if err := disk.SyncNames(t.fsys, filepath.Join(t.dir, metafile.Quarantine)); err != nil {
+			return nil, err
+		}
+	}
+	return metafile.IndexDictionary(name, own)
+}
+
+// storedDictionary downloads a root's dictionary. A damaged one is a warning, and nil.
+func (t *Tier) storedDictionary(ctx context.Context, ref Ref) ([]byte, error) {
+	b, err := t.store.whole(ctx, ref.key(), sidecarMax)
+	if err == nil && sha256.Sum256(b) != ref.SHA256 {
+		err = t.store.corrupt(ref.key(), errors.New("checksum mismatch"))
+	}
+	err = t.store.needed(ref.key(), 0, 0, err)
+	if damage(err) {
+		t.store.warn.damaged(fmt.Errorf("%s: %w", ref.Name, err))
+		return nil, nil
+	}
+	return b, err
 }
 
 // shippedDictionary returns the newest dictionary of the pieces between root and end, or nil.

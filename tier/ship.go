@@ -27,6 +27,7 @@ type shipper struct {
 	pieces   atomic.Uint64 // how many it has stored
 
 	hadDictionary atomic.Bool // some piece did: see shippedDictionary
+	merged        atomic.Pointer[mergedDictionary]
 }
 
 // ShipTail stores the newest durable records that aren't sealed yet, with the producers' windows and
@@ -76,7 +77,9 @@ func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.
 	if from >= to || (to-from)*newestWidth(snap) > tailMax {
 		return stream.Seq(from), nil
 	}
-	t.keepDictionaryInTail(root, src.files)
+	if err := t.keepDictionaryInTail(ctx, root, src.files); err != nil {
+		return stream.Seq(from), err
+	}
 	if err := t.shipPieces(ctx, root, src, from, to); err != nil {
 		return stream.Seq(from), err
 	}

@@ -128,13 +128,7 @@ func (t *Tier) DictionaryFile(ctx context.Context) ([]byte, error) {
 	if err == nil && sha256.Sum256(b) == ref.SHA256 {
 		return b, nil
 	}
-	if b, err = t.store.whole(ctx, ref.key(), sidecarMax); err == nil && sha256.Sum256(b) != ref.SHA256 {
-		err = t.store.corrupt(ref.key(), errors.New("checksum mismatch"))
-	}
-	if err = t.store.needed(ref.key(), 0, 0, err); damage(err) {
-		t.store.warn.damaged(fmt.Errorf("%s: %w", ref.Name, err))
-		return nil, nil
-	}
+	b, err = t.storedDictionary(ctx, ref)
 	if err != nil {
 		return nil, t.failed("dictionary", err)
 	}

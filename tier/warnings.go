@@ -36,11 +36,7 @@ func newWarnings(log *slog.Logger) *warnings {
 
 func (w *warnings) retrying(err error) { w.retries.Do(func() { w.warn("retrying", err) }) }
 
-func (w *warnings) lostDictionary(dir string, corrupt bool) {
-	state := "missing"
-	if corrupt {
-		state = "corrupt"
-	}
+func (w *warnings) lostDictionary(dir, state string) {
 	err := fmt.Errorf("%s is %s; before you append, run ledgerctl repair --from a backup, or from a copy that "+
 		"ledgerctl tier restore makes", filepath.Join(dir, metafile.DictionaryFile), state)
 	w.dictionary.Do(func() { w.warn("the bucket keeps the strings that it has", err) })

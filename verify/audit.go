@@ -45,6 +45,7 @@ func auditDir(d *dirState) *audit {
 	a.auditUnread()
 	a.auditSchemas()
 	a.auditSidecars()
+	a.auditLostDictionary()
 	a.auditQuarantined()
 	a.auditEvidence()
 	a.auditConsumers()

@@ -49,6 +49,8 @@ type dirState struct {
 
 	quarantined map[string][]byte // intact sidecars in quarantine, by path
 	evidence    evidenceState
+
+	lostStrings []string // the fields whose codes are in use, if the dictionary is missing
 }
 
 // A segmentFile is one sealed file, walked through.
@@ -145,6 +147,7 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 // readSidecars reads the files next to the engine's.
 func (d *dirState) readSidecars(fsys disk.FS) error {
 	d.readQuarantined(fsys)
+	d.findLostDictionary(fsys)
 	d.sidecars = map[string][]byte{}
 	for _, e := range d.entries {
 		if !metafile.Sidecar(e.Name) || !e.Regular {

@@ -89,6 +89,9 @@ func (r *planner) restoreSidecars() error {
 			r.recoverSidecar(path, b)
 		}
 	}
+	if err := r.replaceLostDictionary(); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.recovered)) {
 		r.made[name] = true
 		r.do.metadata = append(r.do.metadata, r.recovered[name])

@@ -102,6 +102,51 @@ func (g *Guard) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, contextKey{}, g)
 }
 
+// A Collector gathers the guards of rows that store.Typed.Encode makes in several calls, for a later append.
+type Collector struct{ guards []*Guard }
+
+type collectorKey struct{}
+
+// Collect returns the context for Encode.
+func (c *Collector) Collect(ctx context.Context) context.Context {
+	return context.WithValue(ctx, collectorKey{}, c)
+}
+
+// Deliver gives the guard to the context's Collector, if it has one.
+func (g *Guard) Deliver(ctx context.Context) {
+	if g == nil {
+		return
+	}
+	if c, ok := ctx.Value(collectorKey{}).(*Collector); ok && !slices.Contains(c.guards, g) {
+		c.guards = append(c.guards, g)
+	}
+}
+
+// Take returns one guard for all rows since the last call.
+func (c *Collector) Take() *Guard {
+	guards := c.guards
+	c.guards = nil
+	switch len(guards) {
+	case 0:
+		return nil
+	case 1:
+		return guards[0]
+	}
+	all := &Guard{epoch: guards[0].epoch, schema: guards[0].schema, added: map[int]map[uint64][]string{}}
+	for _, g := range guards {
+		g.mu.Lock()
+		for field, codes := range g.added {
+			for code, texts := range codes {
+				for _, text := range texts {
+					all.Add(g.schema.Field(field).Name, text, code)
+				}
+			}
+		}
+		g.mu.Unlock()
+	}
+	return all
+}
+
 // From returns the context's guard for rows of a schema, or nil.
 func From(ctx context.Context, s *schema.Schema) *Guard {
 	g, _ := ctx.Value(contextKey{}).(*Guard)

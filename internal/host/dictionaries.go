@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -28,8 +31,9 @@ type Loader func(*Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
 var dictionaries = dictionary.Internal(access.Key{})
 
 type cachedDictionary struct {
-	d    *dictionary.Dictionary
-	file os.FileInfo // nil if there is none, or d is outdated; the next d still shares its open file
+	d        *dictionary.Dictionary
+	file     os.FileInfo // nil if there is none, or d is outdated; the next d still shares its open file
+	settings os.FileInfo // of stream.json, which declares fields
 
 	versions int // of the schema, that d is known to have
 }
@@ -44,9 +48,9 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 }
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
-	if c.d == nil || c.d.Err() != nil || file == nil || c.file == nil || !os.SameFile(c.file, file) ||
-		c.file.Size() != file.Size() || !c.file.ModTime().Equal(file.ModTime()) {
-		c.file = file
+	settings, _ := os.Stat(filepath.Join(part.Dir, metafile.StreamFile)) // opening the stream reports the error
+	if c.d == nil || c.d.Err() != nil || !Unchanged(c.file, file) || !Unchanged(c.settings, settings) {
+		c.file, c.settings = file, settings
 		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
 		c.versions = 0
 	}
@@ -54,6 +58,11 @@ func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error
 		c.d, c.versions = c.d.WithVersions(h), h.Len()
 	}
 	return err
+}
+
+// Unchanged reports whether two results of os.Stat are of one file with the same content. Either may be nil.
+func Unchanged(a, b os.FileInfo) bool {
+	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
 // Forget empties the cache. A file is closed once no dictionary that was returned reads from it.
@@ -84,6 +93,9 @@ func (c *Dictionaries) OnDemand(parts []stream.Info) (*dictionary.Dictionary, er
 // Intern is store.Stream.InternEntries for the writer of all partitions. If an entry is invalid,
 // nothing changes. Otherwise every partition has the codes on disk when it returns.
 func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if len(entries) == 0 {
+		return []uint64{}, declare(parts, field)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	index, file, uneven := largest(parts)
@@ -117,15 +129,39 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	return codes, nil
 }
 
-func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
+// declare lists a string field in every partition. The caller has their locks.
+func declare(parts []stream.Info, field string) error {
+	for _, part := range parts {
+		if _, err := stringField(part.Versions(), field); err != nil {
+			return err
+		}
+		declared := metafile.Strings{part.Versions().Original(field): metafile.StringsDeclared}
+		if err := streamdir.AddStrings(disk.OS(), part.Dir, metafile.FormatID(part.ID), declared); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stringField returns a field's index in the newest stored schema, if it can hold codes.
+func stringField(h *schema.History, field string) (int, error) {
 	if err := dictionaries.CheckField(h, field); err != nil {
-		return nil, err
+		return 0, err
 	}
 	s := h.Newest().Stored
 	i, ok := h.Index(s, field)
 	if !ok || s.Field(i).Scale > 0 {
-		return nil, fmt.Errorf("%w: %q is not an integer field", stream.ErrOption, field)
+		return 0, fmt.Errorf("%w: %q is not an integer field", stream.ErrOption, field)
 	}
+	return i, nil
+}
+
+func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
+	i, err := stringField(h, field)
+	if err != nil {
+		return nil, err
+	}
+	s := h.Newest().Stored
 	codes, record := make([]uint64, 0, len(entries)), make([]byte, s.Width())
 	for _, e := range entries {
 		code, err := d.Assign(field, e.Text)

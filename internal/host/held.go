@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -170,6 +171,7 @@ func (d *held) openWriter() error {
 	d.writer = closer
 	for i, l := range d.members() {
 		l.writer.Store(writerOf(i))
+		dictionaries.InferStrings(l.info.Dir)
 		d.backend.o.OnRecovery(writerOf(i).Report())
 	}
 	return nil
@@ -226,11 +228,39 @@ func (d *held) CodesEpoch() (epoch uint64, locked bool) { return d.closes.Load()
 
 // Intern implements Holder.
 func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	if len(entries) == 0 && d.Settings(0).Durability != stream.Replicated {
+		return []uint64{}, d.declare(field)
+	}
 	if err := d.keepWriter(); err != nil {
 		return nil, err
 	}
 	defer d.writing.RUnlock()
 	return d.codes.Intern(d.infos(d.Settings(0).History), field, entries)
+}
+
+// declare lists a string field without becoming the writer: a consumer that starts first must not shut that one out.
+func (d *held) declare(field string) error {
+	d.writing.Lock()
+	defer d.writing.Unlock()
+	for _, m := range d.members() {
+		info, err := m.current()
+		if err != nil {
+			return err
+		}
+		unlock := func() error { return nil }
+		if d.writer == nil {
+			lock, err := disk.LockStream(disk.Briefly(), info.Dir)
+			if err != nil {
+				return err
+			}
+			unlock = lock.Close
+		}
+		err = declare([]stream.Info{info}, field)
+		if err := errors.Join(err, unlock()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // AlterSchema implements Holder.

@@ -74,6 +74,8 @@ type Stream struct {
 
 	Compaction Compaction `json:"compaction,omitzero"`
 	Evidence   bool       `json:"evidence,omitempty"`
+
+	Strings Strings `json:"strings,omitempty"`
 }
 
 // A storedStream is a Stream as it is in the file, where the version must follow from the settings:

@@ -69,7 +69,8 @@ func (c *call) textOptions() (o records.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	encoder := records.NewGuardedEncoder(c.stream.Schema(), d, guard)
+	encoder := records.NewEncoder(c.stream.Schema(), d)
+	encoder.SetGuard(guard)
 	if err := encoder.Learn(c.list("learn")...); err != nil {
 		return o, inParam("learn", err)
 	}

@@ -4,6 +4,8 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 )
 
 var mirror = dictionary.Internal(access.Key{}).Mirror
@@ -14,7 +16,22 @@ func (s *Store) Learn(want *state.Stream, field string, codes []uint64) error {
 	for _, st := range want.Group() {
 		if err == nil && len(codes) > 0 {
 			err = mirror(s.fsys, d, field, codes, s.Dir(st.Name), st.StreamID())
+		} else if err == nil {
+			err = s.listStrings(st)
 		}
 	}
 	return err
+}
+
+// listStrings lists the log's string fields in stream.json. The stream's directory must have the log's dictionary.
+func (s *Store) listStrings(want *state.Stream) error {
+	inUse := metafile.Strings{}
+	if d, err := want.Dictionary(); err == nil { // its readers report the error
+		for field, n := range d.Lens() {
+			if n > 0 {
+				inUse[field] = metafile.StringsInUse
+			}
+		}
+	}
+	return streamdir.AddStrings(s.fsys, s.Dir(want.Name), want.ID, inUse.With(want.Group()[0].Declared))
 }

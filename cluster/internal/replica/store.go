@@ -221,7 +221,7 @@ func (s *Store) Sidecars(want *state.Stream) error {
 			return err
 		}
 	}
-	return nil
+	return s.listStrings(want)
 }
 
 // Create makes a stream, or opens the one that an earlier try made.

@@ -66,6 +66,9 @@ type Stream struct {
 	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
 	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
 	Native bool `json:"native,omitempty"`
+	// Declared has the fields that were declared to hold strings; in a set, only the first member has it. No outcome
+	// depends on it, so it needs no format level. It is never changed in place.
+	Declared metafile.Strings `json:"declared,omitempty"`
 	sums
 
 	producers producer.Table

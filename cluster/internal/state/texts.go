@@ -26,6 +26,8 @@ type NewTexts struct {
 	Texts []string `json:"texts"` // composed: see package dictionary
 	// Details has scales and ticks for some of the Texts. Only command.Intern applies them.
 	Details []dictionary.Entry `json:"details,omitempty"`
+	// Declare adds the field to Stream.Declared. A node of an earlier release ignores it.
+	Declare bool `json:"declare,omitempty"`
 }
 
 // A liveDictionary is a stream's dictionary in decoded form, so that a command does not rewrite all of it.
@@ -136,7 +138,11 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
-	if first := s.Group()[0]; len(changes) > 0 {
+	first := s.Group()[0]
+	if x.Declare {
+		first.Declared = first.Declared.With(metafile.Strings{x.Field: metafile.StringsDeclared})
+	}
+	if len(changes) > 0 {
 		first.unsaved, first.encoded = true, nil
 	}
 	return Outcome{First: s.Next, End: s.Next, Numbers: numbers, Field: x.Field, Changed: changes}

@@ -143,6 +143,7 @@ func (e *env) parser(f schema.Field, text bool) *values.Parser {
 	target := values.Target{Hint: "--map " + f.Name + "=COLUMN:text stores strings"}
 	if text || e.origin&values.Typed == 0 && e.dict.Has(f.Name) {
 		target.Dictionary, target.Learn = composing{e.dict, e}, true
+		target.Declared = e.dict.Has(f.Name)
 	}
 	return values.NewParser(f, e.rules(), target)
 }

@@ -96,6 +96,8 @@ func (e *env) parsing(p *values.Parser, column values.Origin) convert {
 			from = e.numberOrigin(column)
 		}
 		switch {
+		case text == "" && p.HasStrings():
+			return 0, nil
 		case text == "":
 			return 0, errEmpty
 		case seq != "":

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -62,6 +63,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		if all, err := im.dest.Describe(ctx); err == nil { // the append role does not show settings
 			im.appendTime = all[0].Config.AppendTime
 		}
+		im.guard = codeguard.New(codeguard.SourceOf(im.dest.Source()), im.schema)
 		im.dict, err = im.dest.DictionaryOnDemand(ctx)
 		return err
 	}

@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/importing"
 	textinput "example.com/ledger/internal/text/records"
@@ -82,6 +83,7 @@ type importer struct {
 	dest    *store.Stream      // nil while it does not exist
 	direct  bool               // a plain stream in a directory, whose files the import writes itself
 	encoder *textinput.Encoder // of dict, unless direct
+	guard   *codeguard.Guard   // of encoder
 
 	o        Options
 	schema   *schema.Schema
@@ -246,6 +248,7 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 	}
 	if !im.direct {
 		im.encoder = textinput.NewEncoder(im.schema, im.dict)
+		im.encoder.SetGuard(im.guard)
 		im.dict = im.encoder.Draft()
 	}
 	if im.o.Preset.judged() {

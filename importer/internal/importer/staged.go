@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/stream"
 )
@@ -20,6 +21,11 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 	if err != nil {
 		return err
 	}
+	if im.guard == nil { // the import may have created the stream
+		im.guard = codeguard.New(codeguard.SourceOf(im.dest.Source()), im.schema)
+		im.encoder.SetGuard(im.guard)
+	}
+	ctx = im.encoder.Guarded(ctx)
 	s := &sender{im: im, layout: im.dest.Layout()}
 	for _, part := range parts {
 		s.targets = append(s.targets, part)

@@ -1,8 +1,6 @@
 package streamdir
 
 import (
-	"errors"
-	"io/fs"
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
@@ -14,13 +12,8 @@ import (
 // file, or the one that packed segments require. Files that were written under earlier settings
 // outlive those settings, so the version never decreases.
 func MinVersion(fsys disk.FS, dir string) (int, error) {
-	path := filepath.Join(dir, metafile.StreamFile)
-	b, err := Read(fsys, path, SmallMax)
-	var current metafile.Stream
-	if err == nil {
-		current, err = metafile.DecodeStream(path, b)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrCorrupt) {
+	current, err := currentSettings(fsys, dir)
+	if err != nil {
 		return 0, err
 	}
 	if current.Version >= metafile.VersionPacked {

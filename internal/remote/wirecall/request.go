@@ -89,6 +89,8 @@ type Dictionary struct {
 	Closed []string                      `json:"closed,omitempty"`
 	// Omitted has the number of entries of each field that is too large for a brief response. There is no tag then.
 	Omitted map[string]int `json:"omitted,omitempty"`
+	// Declared has the string fields without entries.
+	Declared []string `json:"declared,omitempty"`
 }
 
 // BriefMax is the largest number of entries of one field in a brief Dictionary.

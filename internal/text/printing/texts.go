@@ -36,6 +36,9 @@ func (t *Texts) names(field string) names {
 		return nil
 	}
 	list := dictionary.Internal(access.Key{}).List(t.d, field)
+	if list == nil { // the field is only declared
+		list = new(dictfile.List)
+	}
 	return &nameList{list, list.InMemory()}
 }
 

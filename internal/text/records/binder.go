@@ -102,13 +102,21 @@ func (b *binder) begin(rec []byte) {
 // isID reports whether a column holds IDs.
 func (b *binder) isID(column int) bool { return column >= 0 && b.fields[column].Kind.IsID() }
 
-// set puts text into a column. Empty text counts as missing, except that in an ID column it is no ID.
+// hasStrings reports whether a column holds dictionary codes.
+func (b *binder) hasStrings(column int) bool {
+	return column >= 0 && b.convert.parsers[column] != nil && b.convert.parsers[column].HasStrings()
+}
+
+// set puts text into a column. Empty text counts as missing, except where it means no ID or no string.
 func (b *binder) set(rec []byte, column int, text string) error {
 	return b.setFrom(rec, column, text, 0)
 }
 
 func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin) error {
 	switch {
+	case text == "" && b.hasStrings(column):
+		b.seen |= 1 << column
+		return nil
 	case text == "" && !b.isID(column):
 		return nil
 	case column == columnSeq:

@@ -26,6 +26,7 @@ type Encoder struct {
 	schema *schema.Schema
 	learn  map[string]bool
 	fields []encodedField
+	base   *dictionary.Dictionary
 	guard  *codeguard.Guard
 
 	mu       sync.Mutex // only the parser changes draft, so it reads without the lock
@@ -45,7 +46,7 @@ type encodedField struct {
 // NewEncoder returns an encoder that starts from a stream's dictionary, which it does not change.
 // The dictionary may read its entries on demand.
 func NewEncoder(s *schema.Schema, d *dictionary.Dictionary) *Encoder {
-	e := &Encoder{schema: s, draft: d.Draft(), learn: map[string]bool{}}
+	e := &Encoder{schema: s, base: d, draft: d.Draft(), learn: map[string]bool{}}
 	e.steps = dictionary.NewSteps(s, e.draft)
 	for _, f := range s.Fields() {
 		e.fields = append(e.fields, encodedField{known: uint64(d.Len(f.Name)), unstored: map[uint64]bool{}})
@@ -53,12 +54,10 @@ func NewEncoder(s *schema.Schema, d *dictionary.Dictionary) *Encoder {
 	return e
 }
 
-// NewGuardedEncoder is NewEncoder for appends with the context of Guarded. g must be older than d.
-func NewGuardedEncoder(s *schema.Schema, d *dictionary.Dictionary, g *codeguard.Guard) *Encoder {
-	e := NewEncoder(s, d)
+// SetGuard makes g learn the encoder's codes. Call it before Commit, with a guard that is older than the dictionary.
+func (e *Encoder) SetGuard(g *codeguard.Guard) {
 	e.guard = g
-	g.SetBase(d)
-	return e
+	g.SetBase(e.base)
 }
 
 // Guarded returns a context with which an append of committed rows fails if their codes have changed their meaning.

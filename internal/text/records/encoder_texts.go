@@ -30,7 +30,7 @@ func (e *Encoder) Learn(fields ...string) error {
 
 // Target implements Texts.
 func (e *Encoder) Target(field string) values.Target {
-	return values.Target{Dictionary: sharedDraft{e.draft, e}, Learn: e.learn[field],
+	return values.Target{Dictionary: sharedDraft{e.draft, e}, Declared: e.base.Has(field), Learn: e.learn[field],
 		Hint: "--learn " + field + " adds new strings to the dictionary"}
 }
 

@@ -46,6 +46,7 @@ type Parser struct {
 // A Target describes where the strings of a field are stored.
 type Target struct {
 	Dictionary Dictionary // nil if the field cannot have strings
+	Declared   bool       // the field holds strings, even if it has none yet
 	Learn      bool       // add unknown strings
 	Hint       string     // names the flag that sets Learn
 }
@@ -57,7 +58,7 @@ func NewParser(f schema.Field, r Rules, t Target) *Parser {
 		amount: f.Scale > 0 || f.Name == QuantityField || f.Name == dictionary.PriceField,
 		named:  f.Scale == 0 && shapes.NamesOf(f.Name) != nil}
 	switch {
-	case t.Dictionary != nil && (t.Dictionary.Len(f.Name) > 0 || t.Learn && f.Name != SideField):
+	case t.Dictionary != nil && (t.Declared || t.Dictionary.Len(f.Name) > 0 || t.Learn && f.Name != SideField):
 		p.strings = &stringCodes{field: f, Target: t}
 	case t.Learn:
 		p.words = true

@@ -157,7 +157,7 @@ func TestValuesThatDoNotFitAppendNothing(t *testing.T) {
 			_, err := fills.Append(ctx, []brokerFill{good, bad})
 			wantText(t, err, c.kind, "fills: record 1 ", "brokerFill."+c.says)
 		}
-		if all, d := scanAll(t, fills), must(fills.Stream().Dictionary(ctx)); len(all) > 0 || d.Has("sym") {
+		if all, d := scanAll(t, fills), must(fills.Stream().Dictionary(ctx)); len(all) > 0 || d.Len("sym") > 0 {
 			t.Errorf("%d records and the strings %v were stored", len(all), d.Texts())
 		}
 	})

@@ -46,7 +46,7 @@ objects with the same names: {"ts":"…","px":"64123.50","qty":5}. ts and all
 fields are required; --defaults sets missing fields to 0. A seq column is
 ignored, because the stream assigns sequence numbers. After a schema change,
 former names are accepted, missing added fields get their defaults, and --raw
-needs --schema-version. In an ID field, an empty cell or null means no ID.
+needs --schema-version. An empty cell or null means no ID, or no string.
 
 Values have the same syntax as in import. A time may also be a date, or an
 integer in the stream's unit. A value with more decimals than the field's scale
@@ -125,7 +125,8 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 		if err != nil {
 			return &hintedError{err, "--raw-values reads dictionary codes instead of strings"}
 		}
-		b.Encoder = records.NewGuardedEncoder(s.Schema(), d, guard)
+		b.Encoder = records.NewEncoder(s.Schema(), d)
+		b.Encoder.SetGuard(guard)
 		if err := b.Encoder.Learn(f.learn...); err != nil {
 			return usagef("--learn: %w", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -86,6 +87,96 @@ func (w workspace) wantSymbols(want string) {
 	}
 }
 
+// forgetStringFields leaves stream.json as a release writes it that does not list them.
+func (w workspace) forgetStringFields() {
+	m, err := metafile.DecodeStream("", w.read("s/stream.json"))
+	w.check(err)
+	m.Strings = nil
+	b, err := m.Encode()
+	w.check(err)
+	w.write("s/stream.json", b)
+}
+
+// loseDictionary removes the dictionary so that only the records show its codes.
+func (w workspace) loseDictionary() {
+	w.forgetStringFields()
+	w.check(os.Remove("s/dictionary.json"))
+}
+
+func TestLostDictionaryIsCorruption(t *testing.T) {
+	for name, prepare := range map[string]func(workspace){
+		"new":     func(workspace) {},
+		"altered": func(w workspace) { w.run("alter s --add fee:u8") },
+		"inferred": func(w workspace) {
+			w.forgetStringFields()
+			w.feed("append s", "3Z,A")
+		},
+		"restored": func(w workspace) {
+			w.check(os.Rename("s", "old"))
+			w.run("backup old s")
+		},
+		"migrated": func(w workspace) {
+			w.check(os.Rename("s", "old"))
+			w.run("migrate old s")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			w.run("create s --field sym:u16 --capacity 8")
+			w.feed(byAppend, "1Z,A", "2Z,B")
+			prepare(w)
+			w.check(os.Remove("s/dictionary.json"))
+			for _, line := range []string{"verify s", "dump s", "backup s copy", "migrate s new", "repair s"} {
+				if code, out, errs := command(t, strings.Fields(line)...); code != 3 {
+					t.Errorf("%s exits with %d: %s%s", line, code, out, errs)
+				}
+			}
+			w.run("dump s --raw-values")
+		})
+	}
+}
+
+func TestRepairTakesAnotherPartitionsDictionary(t *testing.T) {
+	w := newWorkspace(t)
+	w.run("create s --field sym:u16 --capacity 8 --partitions 2 --key sym")
+	w.feed(byAppend, "1Z,A")
+	w.check(os.Remove("s/000/dictionary.json"))
+	w.run("repair s --apply")
+	w.wantSymbols("A")
+}
+
+func TestBucketKeepsLostStrings(t *testing.T) {
+	for learned, want := range map[string]string{"C": "A B C", "A": "1 B A"} {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --capacity 1")
+		w.setTier("s")
+		w.feed(byAppend, "1Z,A", "2Z,B")
+		w.run("tier upload s")
+		original := w.read("s/dictionary.json")
+		w.check(os.Remove("s/dictionary.json"))
+		w.run("repair s --apply")
+		w.feed(byAppend, "3Z,"+learned)
+		w.run("tier upload s")
+		if learned == "A" && !metafile.DictionaryCovers(w.read("s/quarantine/dictionary.json"), original) {
+			t.Error("the first code of A is lost")
+		}
+		bucket, err := filepath.Abs("bucket")
+		w.check(err)
+		w.run("tier restore", "file://"+filepath.ToSlash(bucket), "restored")
+		t.Chdir("restored")
+		w.wantSymbols(want)
+	}
+}
+
+func TestEmptyCellIsNoString(t *testing.T) {
+	for _, learn := range []string{byAppend, byImport} {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --capacity 8")
+		w.feed(learn, "1Z,", "2Z,A", `3Z,""`)
+		w.wantSymbols("0 A 0")
+	}
+}
+
 func TestLostCodesAreNotReused(t *testing.T) {
 	longtest.Sequential(t)
 	for _, flags := range []string{"--capacity 8", "--capacity 1", "--capacity 1 --layout rows",
@@ -111,10 +202,15 @@ func TestLostCodesAreNotReused(t *testing.T) {
 							w.check(os.Remove(path))
 						case "quarantined":
 							w.write(path, b[1:])
-							w.run("repair s --apply")
 						default:
 							w.write(path, b)
 						}
+					}
+					if loss != "older" {
+						if failure := w.tryFeed(learn, "4Z,D"); !strings.Contains(failure, "dictionary.json") {
+							t.Errorf("an append before the repair: %q", failure)
+						}
+						w.run("repair s --apply")
 					}
 					w.feed(learn, "4Z,D")
 					w.wantSymbols(want)
@@ -139,7 +235,7 @@ func TestCodesInBucketAreNotReused(t *testing.T) {
 		} else {
 			w.check(os.Remove("s/tier/codes.json"))
 		}
-		w.check(os.Remove("s/dictionary.json"))
+		w.loseDictionary()
 		for _, learn := range []string{byAppend, byImport} {
 			if failure := w.tryFeed(learn, "5Z,C"); !strings.Contains(failure, "cannot verify") {
 				t.Errorf("%s without the bucket: %q", learn, failure)
@@ -165,6 +261,7 @@ func TestRepairRestoresDictionary(t *testing.T) {
 				w.write("s/quarantine/dictionary.json.1", []byte("{"))
 			}
 			if learned != "" {
+				w.forgetStringFields()
 				w.feed(byImport, "3Z,"+learned)
 			}
 			w.run(repair)
@@ -182,7 +279,7 @@ func TestBackupKeepsLostValues(t *testing.T) {
 		w.feed(byAppend, "1Z,A", "2Z,B")
 		w.run("backup s copy")
 		original := w.read("s/dictionary.json")
-		w.check(os.Remove("s/dictionary.json"))
+		w.loseDictionary()
 		w.feed(byAppend, "3Z,"+learned)
 		w.run("backup s copy")
 		w.run("backup s copy")
@@ -204,7 +301,7 @@ func TestCodesInFormerBucketAreNotReused(t *testing.T) {
 	w.run("retain s --keep-records 1 --yes")
 	w.run("tier set s --off")
 	w.feed(byAppend, "5Z,C")
-	w.check(os.Remove("s/dictionary.json"))
+	w.loseDictionary()
 	if failure := w.tryFeed(byAppend, "6Z,D"); !strings.Contains(failure, "former bucket") {
 		t.Errorf("learning without the tier: %q", failure)
 	}
@@ -228,7 +325,7 @@ func TestRetentionSummarizesOlderSegments(t *testing.T) {
 		if failure := w.tryFeed(byAppend, "4Z,B"); (failure != "") != (layout == "rows") {
 			t.Errorf("%s, intact dictionary: %q", layout, failure)
 		}
-		w.check(os.Remove("s/dictionary.json"))
+		w.loseDictionary()
 		if failure := w.tryFeed(byAppend, "5Z,C"); !strings.Contains(failure, "cannot verify") {
 			t.Errorf("%s, lost dictionary: %q", layout, failure)
 		}

@@ -1,0 +1,86 @@
+package verify
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"strings"
+
+	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+)
+
+// findLostDictionary does not rely on the listing, which may be older than stream.json.
+func (d *dirState) findLostDictionary(fsys disk.FS) {
+	fields := d.stream.Strings.InUse()
+	if len(fields) == 0 {
+		return
+	}
+	if _, err := fsys.Stat(filepath.Join(d.dir, metafile.DictionaryFile)); notExist(err) {
+		d.lostStrings = fields
+	}
+}
+
+func (a *audit) auditLostDictionary() {
+	if a.lostStrings != nil {
+		a.problem(Problem{File: metafile.DictionaryFile, Kind: KindMissing, Offset: -1,
+			Detail: "it had the strings of " + strings.Join(a.lostStrings, ", ")})
+	}
+}
+
+// replaceLostDictionary plans a dictionary for a stream that has lost it. Without any copy, that one reserves code 1 of
+// each field. The other old codes are reserved when a string is added, which searches the records, also in a bucket.
+func (r *planner) replaceLostDictionary() error {
+	const name = metafile.DictionaryFile
+	if r.lostStrings == nil {
+		return nil
+	}
+	r.recoverFromPartitions()
+	if r.recovered[name].data != nil {
+		return nil
+	}
+	t := dictfile.New(metafile.FormatID(r.id))
+	for _, field := range r.lostStrings {
+		t.List(field).Add(dictfile.Entry{Text: metafile.Placeholder(1, func(string) bool { return false })})
+	}
+	b, err := metafile.EncodeDictionary(t)
+	if err != nil {
+		return err
+	}
+	detail := "without the strings of " + strings.Join(r.lostStrings, ", ") +
+		", whose codes stay reserved; to get them back, repair --from a backup before you append"
+	if len(r.stream.Tier) > 0 {
+		detail += ", or from a copy that tier restore makes"
+	}
+	r.made[name] = true
+	r.do.metadata = append(r.do.metadata,
+		rewrite{at: -1, data: b, Action: Action{Op: OpRebuild, File: name, Detail: detail}})
+	return nil
+}
+
+// recoverFromPartitions takes strings from the other partitions of the stream's set, which all have the same codes.
+func (r *planner) recoverFromPartitions() {
+	parent := filepath.Join(r.dir, "..")
+	var set struct{ Partitions int }
+	b, err := streamdir.Read(r.do.fsys, filepath.Join(parent, metafile.PartitionsFile), streamdir.SmallMax)
+	if err != nil || metafile.DecodeSidecarUpTo(math.MaxInt, "", b, &set) != nil {
+		return
+	}
+	for i := range set.Partitions {
+		dir := filepath.Join(parent, fmt.Sprintf("%03d", i))
+		other, err := openBackup(r.do.fsys, dir)
+		if err != nil {
+			continue // the repair of that partition reports it
+		}
+		path := filepath.Join(dir, metafile.DictionaryFile)
+		b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)
+		if err != nil || metafile.CheckSidecar(path, b, other.stream.ID) != nil {
+			continue
+		}
+		if b, err := metafile.CopyDictionary(path, b, metafile.FormatID(r.id)); err == nil {
+			r.recoverSidecar(path, b)
+		}
+	}
+}
