@@ -293,3 +293,12 @@ func (p *pinnedFS) Lock(dir string) (l io.Closer, err error) {
 	}
 	return l, err
 }
+
+// IsOS reports whether fsys is any form of the operating system's file system.
+func IsOS(fsys FS) bool {
+	switch fsys.(type) {
+	case osFS, *pinnedFS:
+		return true
+	}
+	return false
+}

@@ -20,7 +20,7 @@ import (
 var settingsLocks sync.Map
 
 type settingsKey struct {
-	fsys disk.FS // simulated disks have the same paths
+	fsys disk.FS // nil for the real one; simulated disks have the same paths
 	dir  string
 }
 
@@ -33,7 +33,7 @@ func LockSettings(fsys disk.FS, dir string) (unlock func()) {
 		dir = resolved
 	}
 	key := settingsKey{dir: dir}
-	if reflect.ValueOf(fsys).Comparable() {
+	if !disk.IsOS(fsys) && reflect.ValueOf(fsys).Comparable() {
 		key.fsys = fsys
 	}
 	released := make(chan struct{})
