@@ -20,7 +20,8 @@ func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	native := false
 	err := n.look(ctx, func(s *state.State) error {
 		if st := s.Lookup(name); st != nil { // with evidence, a new string must not change what a signed number means
-			native = st.Group()[0].Native && !st.Evidence.Enabled
+			omitted, _ := st.Versions().Default(x.Field) // older records show this code
+			native = st.Group()[0].Native && !st.Evidence.Enabled && omitted <= 0
 		}
 		return nil
 	})

@@ -7,25 +7,29 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// setbacks are the ways in which a stream loses what f has done.
-var setbacks = []struct {
+// A setback is a way in which a stream loses what f has done.
+type setback struct {
 	name, location string
 	undo           func(l *life, f func())
-}{
+}
+
+var whileStopped = []setback{
 	{"restore", inDirectory, restoreAround},
 	{"restore", onServer, restoreAround},
 	{"rollback", onServer, func(l *life, f func()) { l.rollBack(f) }},
 	{"power loss", onServer, (*life).loseUnsynced},
-	{"restore while serving", onServer, func(l *life, f func()) {
-		l.backUp()
-		f()
-		l.putBack(l.copies[0])
-	}},
 }
+
+var setbacks = append(slices.Clip(whileStopped), setback{"restore while serving", onServer, func(l *life, f func()) {
+	l.backUp()
+	f()
+	l.putBack(l.copies[0])
+}})
 
 func restoreAround(l *life, f func()) {
 	l.backUp()
@@ -34,7 +38,7 @@ func restoreAround(l *life, f func()) {
 }
 
 // eachSetback lets bob's code go to carol. before runs while bob has it, and returns what runs afterwards.
-func eachSetback(t *testing.T, before func(*life) (after func())) {
+func eachSetback(t *testing.T, setbacks []setback, before func(*life) (after func())) {
 	for _, s := range setbacks {
 		t.Run(s.location+" "+s.name, func(t *testing.T) {
 			t.Parallel()
@@ -54,7 +58,7 @@ func eachSetback(t *testing.T, before func(*life) (after func())) {
 func TestWritersAfterASetback(t *testing.T) {
 	for _, w := range writers {
 		t.Run(w.name, func(t *testing.T) {
-			eachSetback(t, func(l *life) func() {
+			eachSetback(t, setbacks, func(l *life) func() {
 				l.append(l.gateway, w.append, l.order("bob"))
 				l.compare(l.reader)
 				return func() { l.append(l.gateway, w.append, l.order("bob"), l.order("alice")) }
@@ -68,7 +72,7 @@ func TestWritersAfterLosingOnlyAString(t *testing.T) {
 	longtest.Slow(t)
 	for _, w := range writers {
 		t.Run(w.name, func(t *testing.T) {
-			eachSetback(t, func(l *life) func() {
+			eachSetback(t, setbacks, func(l *life) func() {
 				l.ok(l.gateway.orders.Encode(l.ctx, nil, []order{l.order("bob")}))
 				return func() { l.append(l.gateway, w.append, l.order("bob")) }
 			})
@@ -99,8 +103,9 @@ func (l *life) expectNext(next func() ([]order, error), want order) {
 	}
 }
 
+// Under a running server, a follower may find the directory absent, and end with that error.
 func TestFiltersAfterASetback(t *testing.T) {
-	eachSetback(t, func(l *life) func() {
+	eachSetback(t, whileStopped, func(l *life) func() {
 		lost, later := l.order("bob"), l.order("bob")
 		l.append(l.gateway, plainAppend, lost)
 		next := l.follow(l.reader, `account == "bob"`)
@@ -129,6 +134,22 @@ func TestFiltersBeforeTheFirstString(t *testing.T) {
 			l.append(l.gateway, plainAppend, orders...)
 			for where, i := range matches {
 				l.expectNext(followers[where], orders[i])
+			}
+		})
+	}
+}
+
+// Older records show the default of an added field, so a string with that code would appear in all of them.
+func TestNoStringGetsADefault(t *testing.T) {
+	for _, location := range locations {
+		t.Run(location, func(t *testing.T) {
+			t.Parallel()
+			l := newLife(t, location, 0)
+			l.trade()
+			s, venue := l.gateway.orders.Stream(), schema.Field{Name: "venue", Kind: schema.U8}
+			l.ok(s.Alter(l.ctx, stream.Change{Schema: &schema.Change{Add: []schema.NewField{{Field: venue, Default: 1}}}}))
+			if codes, err := s.Intern(l.ctx, "venue", "", "DARK"); !slices.Equal(codes, []uint64{0, 2}) {
+				t.Errorf("got the codes %v and %v, want 0 and 2", codes, err)
 			}
 		})
 	}

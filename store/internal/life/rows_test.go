@@ -23,7 +23,7 @@ func (l *life) storedOrRefused(o order, err error) {
 
 // ledgerctl append, imports, the drop copy and HTTP encode text in this way.
 func TestTextAfterASetback(t *testing.T) {
-	eachSetback(t, func(l *life) func() {
+	eachSetback(t, setbacks, func(l *life) func() {
 		l.append(l.other, plainAppend, l.order("bob"))
 		s := l.gateway.orders.Stream()
 		guard := codeguard.New(codeguard.SourceOf(s.Source()), s.Schema())
@@ -46,7 +46,7 @@ func TestTextAfterASetback(t *testing.T) {
 
 // Package replay encodes its outputs in this way.
 func TestEncodedRowsAfterASetback(t *testing.T) {
-	eachSetback(t, func(l *life) func() {
+	eachSetback(t, setbacks, func(l *life) func() {
 		var codes codeguard.Collector
 		orders, o := l.gateway.orders, l.order("bob")
 		rows, err := orders.Encode(codes.Collect(l.ctx), nil, []order{o})
