@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/testkit/fixlog"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
@@ -349,6 +350,9 @@ func TestFIXCumQtyAcrossImports(t *testing.T) {
 // FuzzFIXReports requires that whatever is imported once is recognized in another file.
 func FuzzFIXReports(f *testing.F) {
 	for _, c := range slices.Concat(fixMappings[:4], fixRepeats[:2]) {
+		f.Add(c.log)
+	}
+	for _, c := range senderHabits[:longtest.Short(1, 8)] {
 		f.Add(c.log)
 	}
 	f.Fuzz(func(t *testing.T, log string) {

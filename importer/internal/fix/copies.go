@@ -144,10 +144,20 @@ func (h *History) originalOf(d *tradingDay, t trade, r *Report, hasRoom bool) *t
 type routes struct {
 	examined int // of the day's sessions
 	sessions []uint32
+	sampled  int // fills that were compared by time, to notice a router that the names do not show
+}
+
+func (d *tradingDay) routesOf(session uint32) *routes {
+	known := d.routes[session]
+	if known == nil {
+		known = &routes{}
+		d.routes[session] = known
+	}
+	return known
 }
 
 func (h *History) linked(d *tradingDay, session uint32) []uint32 {
-	known := d.routes[session]
+	known := d.routesOf(session)
 	if known.examined == len(d.trades.sessions) {
 		return known.sessions
 	}
@@ -160,7 +170,6 @@ func (h *History) linked(d *tradingDay, session uint32) []uint32 {
 		}
 	}
 	known.examined = len(d.trades.sessions)
-	d.routes[session] = known
 	return known.sessions
 }
 
@@ -195,7 +204,8 @@ const (
 func (h *History) doubt(d *tradingDay, t trade, r *Report) {
 	elsewhere := func(o *trade) bool { return o.session != t.session }
 	subject, twin := sameIDs, h.find(d, byExec, t, 0, elsewhere)
-	if twin == nil {
+	if known := d.routesOf(t.session); twin == nil && known.sampled < samplesMax {
+		known.sampled++
 		subject, twin = sameMoment, h.find(d, byMoment, t, 0, elsewhere)
 	}
 	if twin != nil && !h.doubts.again(subject) {

@@ -67,7 +67,7 @@ type tradingDay struct {
 
 	trades    trades
 	loaded    int32                // how many of the trades came from the stream
-	routes    map[uint32]routes    // by session
+	routes    map[uint32]*routes   // by session
 	previous  map[uint32]Day       // by session: its trading day before this one
 	spilled   table[struct{}]      // the OrderIDs with fills whose quantity was lost when the day was evicted
 	late      table[execution]     // stored resends of the next days
@@ -283,7 +283,7 @@ func (h *History) evict(d *tradingDay) error {
 }
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
-	d := &tradingDay{day: day, routes: map[uint32]routes{}, previous: map[uint32]Day{},
+	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{},
 		uncounted: map[uint64]uncounted{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 const (
 	soh = 1 // the delimiter of the protocol, which logs often replace
 
+	usualMax     = 1024 // bytes of a message, after which it may be a cut line that runs into the next ones
 	tagDigitsMax = 9
 	skipHint     = "; if the log was masked or edited, --skip-checks accepts it"
 )
@@ -112,7 +113,7 @@ func (p *parser) readFields(at int) (int, error) {
 		}
 		if isField && tag == dataTag && tag != 0 {
 			end = p.endOfData(at+1, dataLength, end)
-		} else if p.trailer == 0 && end > at && bytes.IndexByte(text[at:end], '\n') >= 0 {
+		} else if p.trailer == 0 && (!isField || at > usualMax) && p.breaksLine(at, end) {
 			return 0, &Error{Tag: checkSumTag, Err: errCutOff}
 		}
 		if end < 0 {
@@ -143,6 +144,10 @@ func (p *parser) readFields(at int) (int, error) {
 			m.fill(role.slot, value)
 		}
 	}
+}
+
+func (p *parser) breaksLine(from, to int) bool {
+	return to > from && bytes.IndexByte(p.text[from:to], '\n') >= 0
 }
 
 // endOfData returns where a data field ends: after its declared length if a delimiter is there. Otherwise masking has
