@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"example.com/ledger/internal/text/jsonio"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -49,9 +50,9 @@ func newLines(r io.Reader) (*textio.Lines, error) {
 // A jsonTable reads JSON values, of which it takes what is wanted. One value may have
 // several rows.
 type jsonTable struct {
-	*textio.Documents
+	*jsonio.Documents
 	names   []string
-	pick    *textio.Selector
+	pick    *jsonio.Selector
 	cells   []string
 	pending bool // the value at hand may have more rows
 }
@@ -62,10 +63,10 @@ func newJSON(r io.Reader, wanted []string) (*jsonTable, error) {
 		return nil, err
 	}
 	t := &jsonTable{names: wanted, cells: make([]string, len(wanted))}
-	if t.pick, err = textio.NewSelector(wanted); err != nil {
+	if t.pick, err = jsonio.NewSelector(wanted); err != nil {
 		return nil, err
 	}
-	t.Documents = textio.NewDocuments(in, t.pick.Lists())
+	t.Documents = jsonio.NewDocuments(in, t.pick.Lists())
 	return t, nil
 }
 

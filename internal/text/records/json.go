@@ -1,6 +1,7 @@
 package records
 
 import (
+	"example.com/ledger/internal/text/jsonio"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 )
@@ -10,7 +11,7 @@ import (
 type jsonSource struct {
 	in     *textio.Lines
 	b      *binder
-	object textio.Object
+	object jsonio.Object
 }
 
 func (j *jsonSource) Line() int   { return j.in.Number() }

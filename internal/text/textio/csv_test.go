@@ -122,22 +122,6 @@ func TestFindColumn(t *testing.T) {
 	}
 }
 
-type endless byte
-
-func (e endless) Read(p []byte) (int, error) {
-	return copy(p, bytes.Repeat([]byte{byte(e)}, len(p))), nil
-}
-
-func TestJSONLimits(t *testing.T) {
-	longtest.Sequential(t)
-	for want, rest := range map[string]endless{"64 MiB": '\n', "limit of 10000 levels": '['} {
-		_, err := NewDocuments(NewLines(io.MultiReader(strings.NewReader("[{\"a\":\n"), rest)), false).Next()
-		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
-			t.Errorf("%.500v, want %s", err, want)
-		}
-	}
-}
-
 // FuzzCSV: any input is read alike in one piece and by bytes, and what the standard library writes is read
 // back.
 func FuzzCSV(f *testing.F) {

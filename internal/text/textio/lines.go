@@ -1,5 +1,4 @@
-// Package textio cuts text input into what records are made of: lines, the cells
-// of CSV, and the members of JSON objects.
+// Package textio cuts text input into what records are made of: lines, and the cells of CSV.
 //
 // The strings that it returns are parts of a buffer and valid until the next line
 // is read: whoever keeps one clones it. Nothing here may be used by two goroutines
@@ -180,3 +179,33 @@ func blank(line []byte) bool {
 
 // alias returns b as a string without copying it.
 func alias(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// DocumentMax is the size of the largest JSON value, in bytes. The list around all values does not count.
+const DocumentMax = 64 << 20
+
+// ErrDocument means that a JSON value is larger than DocumentMax.
+var ErrDocument = fmt.Errorf("a JSON value is larger than %d MiB, the limit: "+
+	"write one row a line, or a list of rows", DocumentMax>>20)
+
+// AllowDocuments raises the limit of a line to DocumentMax.
+func (l *Lines) AllowDocuments() { l.documents = true }
+
+// Bytes is Text as bytes. It is nil before the first line.
+func (l *Lines) Bytes() []byte { return l.line }
+
+// Rest returns the input after the last line, for a caller that reads no more lines.
+func (l *Lines) Rest() *bufio.Reader { return l.r }
+
+// Peek returns the line that Next would return, without consuming it: all that fits
+// the buffer.
+func (l *Lines) Peek() []byte {
+	for n := max(l.r.Buffered(), 1); ; n = l.r.Buffered() + 1 {
+		b, err := l.r.Peek(n)
+		if i := bytes.IndexByte(b, '\n'); i >= 0 {
+			return b[:i]
+		}
+		if err != nil || n >= LineMax {
+			return b
+		}
+	}
+}

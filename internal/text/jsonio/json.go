@@ -1,4 +1,4 @@
-package textio
+package jsonio
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"example.com/ledger/internal/text/textio"
 )
 
 // A jsonValue reads one JSON value, which is strict: UTF-8, no member twice. What it
@@ -121,8 +123,8 @@ func plainError(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, ErrDocument):
-		return ErrDocument
+	case errors.Is(err, textio.ErrDocument):
+		return textio.ErrDocument
 	case strings.HasSuffix(cause(err).Error(), "exceeded max depth"): // jsontext exports no error for it
 		return errors.New("JSON is nested deeper than the limit of 10000 levels")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):

@@ -1,10 +1,14 @@
-package textio
+package jsonio
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/text/textio"
 )
 
 // rows returns the rows that paths pick out of an input, cells between bars, each with
@@ -14,7 +18,7 @@ func rows(in string, paths ...string) (all []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := NewDocuments(NewLines(strings.NewReader(in)), s.Lists())
+	d := NewDocuments(textio.NewLines(strings.NewReader(in)), s.Lists())
 	cells := make([]string, len(paths))
 	for {
 		v, err := d.Next()
@@ -91,4 +95,21 @@ func FuzzSelect(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in, paths string) {
 		rows(in, strings.Fields(paths)...)
 	})
+}
+
+type endless byte
+
+func (e endless) Read(p []byte) (int, error) {
+	return copy(p, bytes.Repeat([]byte{byte(e)}, len(p))), nil
+}
+
+func TestJSONLimits(t *testing.T) {
+	longtest.Sequential(t)
+	for want, rest := range map[string]endless{"64 MiB": '\n', "limit of 10000 levels": '['} {
+		lines := textio.NewLines(io.MultiReader(strings.NewReader("[{\"a\":\n"), rest))
+		_, err := NewDocuments(lines, false).Next()
+		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
+			t.Errorf("%.500v, want %s", err, want)
+		}
+	}
 }

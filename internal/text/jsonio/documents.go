@@ -1,27 +1,24 @@
-package textio
+// Package jsonio cuts JSON input into values and their members. It is apart from package textio, so that a program
+// that reads only CSV links no JSON library.
+package jsonio
 
 import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
+	"unsafe"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"example.com/ledger/internal/text/textio"
 )
-
-// DocumentMax is the size of the largest JSON value, in bytes. The list around all values does not count.
-const DocumentMax = 64 << 20
-
-// ErrDocument means that a JSON value is larger than DocumentMax.
-var ErrDocument = fmt.Errorf("a JSON value is larger than %d MiB, the limit: "+
-	"write one row a line, or a list of rows", DocumentMax>>20)
 
 // Documents cuts a reader into JSON values: one a line or, where the first line isn't
 // one, whatever white space, line ends and the brackets of one large list are between
 // them. After a bad line reading can go on with the next.
 type Documents struct {
-	lines *Lines
+	lines *textio.Lines
 	list  bool // a list on a line of its own is a value, not a list of values
 
 	dec   *jsontext.Decoder // nil while values are lines
@@ -32,8 +29,8 @@ type Documents struct {
 
 // NewDocuments returns the values of lines. With lists those are values, too, and not
 // what has the values in it.
-func NewDocuments(lines *Lines, lists bool) *Documents {
-	lines.documents = true
+func NewDocuments(lines *textio.Lines, lists bool) *Documents {
+	lines.AllowDocuments()
 	return &Documents{lines: lines, list: lists}
 }
 
@@ -55,21 +52,21 @@ func (d *Documents) Text() string {
 
 // Next returns the next value, valid until the call after.
 func (d *Documents) Next() ([]byte, error) {
-	if d.dec == nil && d.lines.line == nil {
+	if d.dec == nil && d.lines.Bytes() == nil {
 		first, err := d.lines.First()
 		if err != nil {
 			return nil, err
 		}
-		if line := d.lines.peek(); first == '[' && !d.list || spread(line) {
-			d.count = &lineCounter{r: d.lines.r, line: 1 + d.lines.n}
+		if line := d.lines.Peek(); first == '[' && !d.list || spread(line) {
+			d.count = &lineCounter{r: d.lines.Rest(), line: 1 + d.lines.Number()}
 			d.dec = jsontext.NewDecoder(d.count)
 		}
 	}
 	if d.dec == nil {
 		_, err := d.lines.Next()
-		return d.lines.line, err
+		return d.lines.Bytes(), err
 	}
-	d.count.limit = d.dec.InputOffset() + DocumentMax
+	d.count.limit = d.dec.InputOffset() + textio.DocumentMax
 	for kind := d.dec.PeekKind(); !d.in && kind == '[' && !d.list || d.in &&
 		kind == ']'; kind = d.dec.PeekKind() {
 		if _, err := d.dec.ReadToken(); err != nil {
@@ -103,20 +100,6 @@ func spread(line []byte) bool {
 	return errors.Is(jsontext.NewDecoder(bytes.NewReader(line)).SkipValue(), io.ErrUnexpectedEOF)
 }
 
-// peek returns the line that Next would return, without consuming it: all that fits
-// the buffer.
-func (l *Lines) peek() []byte {
-	for n := max(l.r.Buffered(), 1); ; n = l.r.Buffered() + 1 {
-		b, err := l.r.Peek(n)
-		if i := bytes.IndexByte(b, '\n'); i >= 0 {
-			return b[:i]
-		}
-		if err != nil || n >= LineMax {
-			return b
-		}
-	}
-}
-
 // A lineCounter counts the lines that a decoder has read, and limits how much it may buffer.
 type lineCounter struct {
 	r           *bufio.Reader
@@ -126,10 +109,12 @@ type lineCounter struct {
 
 func (c *lineCounter) Read(p []byte) (int, error) {
 	if c.read >= c.limit {
-		return 0, ErrDocument
+		return 0, textio.ErrDocument
 	}
-	n, err := c.r.Read(p[:min(len(p), LineMax)])
+	n, err := c.r.Read(p[:min(len(p), textio.LineMax)])
 	c.line += bytes.Count(p[:n], []byte("\n"))
 	c.read += int64(n)
 	return n, err
 }
+
+func alias(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
