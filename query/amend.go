@@ -53,7 +53,7 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 	return nil
 }
 
-// AmendmentOptions configures how candles, bars, volume at price, positions and Lifecycle treat
+// AmendmentOptions configures how Amend, candles, bars, volume at price, positions and Lifecycle treat
 // records with shapes.FlagBust or shapes.FlagCorrect.
 //
 // Such a record is not a trade. It refers to the latest earlier trade with the same trade, sym and
@@ -97,7 +97,8 @@ type amender struct {
 	o        AmendmentOptions
 	opening  *Opening // may be nil
 	filter   *Filter
-	from, to uint64 // the query's sequence numbers
+	from, to uint64       // the query's sequence numbers
+	pinned   []stream.Seq // if not nil, replaces to in each snapshot
 	flags    int
 	trade    schema.Member   // holds a trade's id
 	roles    *executionRoles // nil unless the stream holds executions
@@ -106,7 +107,10 @@ type amender struct {
 
 	groups    map[tradeKey]int // indexes in histories
 	histories [][]tradeRecord  // all records of an amended id, by snapshot and sequence number
-	edits     *tradeEdits
+	edits     []editList       // by snapshot
+
+	// onMatched, if not nil, gets each amendment whose trade was found, with its record as stored.
+	onMatched func(m Amendment, rec []byte, trade *tradeRecord)
 }
 
 // A tradeKey has the values of the columns of amender.identity, in 8 bytes each.
@@ -126,16 +130,21 @@ type tradeRecord struct {
 	ambiguous bool  // of an amendment of executions
 }
 
-// amend returns the changes that amendments make to the records of q, of which the caller needs the
-// named fields. q must come from oneBudget.
-func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string, open *Opening) (*tradeEdits, error) {
+// amended returns a copy of q that reads the amended records, of which the caller needs the named fields. q must
+// come from oneBudget. o and open may be nil.
+func (q *Query) amended(ctx context.Context, o *AmendmentOptions, fields []string, open *Opening) (*Query, error) {
+	a := &amender{q: q, opening: open}
+	return a.run(ctx, o, fields)
+}
+
+func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string) (*Query, error) {
+	q := a.q
 	if q.join != nil || q.having.n != nil {
 		return nil, fmt.Errorf("%w: AsOf and Having apply only to Run", ErrInvalid)
 	}
-	a := &amender{q: q, opening: open, edits: new(tradeEdits)}
-	if o != nil {
-		a.o = *o
-	}
+	a.o = *cmp.Or(o, q.pending, new(AmendmentOptions))
+	out := *q
+	out.pending = nil
 	if err := q.checkAmendments(a.o.Mode); err != nil {
 		return nil, err
 	}
@@ -143,17 +152,35 @@ func (q *Query) amend(ctx context.Context, o *AmendmentOptions, fields []string,
 	if q.holdsExecutions() && a.o.Mode != IgnoreAmendments {
 		find = a.amendExecutions
 	} else if !a.o.Mode.Applies(q.s) {
-		return a.edits, nil
+		return &out, nil
 	}
-	a.edits.lists = make([][]tradeEdit, len(q.snapshots()))
+	a.edits = make([]editList, len(q.snapshots()))
 	if err := find(ctx, fields); err != nil {
 		return nil, err
 	}
-	a.edits.filter = a.filter
-	for _, list := range a.edits.lists {
-		slices.SortFunc(list, func(x, y tradeEdit) int { return cmp.Compare(x.seq, y.seq) })
+	edits := map[*stream.Snapshot]editList{}
+	for i, list := range a.edits {
+		if len(list) > 0 {
+			slices.SortFunc(list, func(x, y tradeEdit) int { return cmp.Compare(x.seq, y.seq) })
+			// A cancel of both sides of a trade is removed twice.
+			edits[q.snapshots()[i]] = slices.CompactFunc(list, func(x, y tradeEdit) bool { return x.seq == y.seq })
+			out.edits = edits
+		}
 	}
-	return a.edits, nil
+	return &out, nil
+}
+
+// edit replaces a stored record by rec, or removes it if that is nil.
+func (a *amender) edit(stored *tradeRecord, rec []byte) {
+	a.edits[stored.stream] = append(a.edits[stored.stream], tradeEdit{seq: stored.seq, rec: rec})
+}
+
+// end returns the sequence number from which a snapshot's records do not count.
+func (a *amender) end(snapshot int) uint64 {
+	if a.pinned == nil {
+		return a.to
+	}
+	return uint64(a.pinned[snapshot])
 }
 
 // amendTrades records the edits for a stream whose amendments have the id of their trade.
@@ -270,10 +297,13 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 		m := a.describe(r)
 		m.Matched, m.Ambiguous = trade != nil, ambiguous || r.ambiguous
 		if m.Selected = a.filter.selects(r.rec); m.Selected {
-			a.edits.add(r.stream, tradeEdit{seq: r.seq})
+			a.edit(r, nil)
 		}
 		if current = nil; trade != nil {
 			m.TradeTime = schema.Time(trade.rec)
+			if a.onMatched != nil {
+				a.onMatched(m, slices.Clone(r.rec), trade)
+			}
 			schema.PutSeq(r.rec, uint64(trade.seq))
 			schema.PutTime(r.rec, m.TradeTime)
 			r.rec[a.q.s.Offset(a.flags)+1] &^= amendmentBits >> 8
@@ -296,7 +326,7 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 		}
 	}
 	if (stored || current != nil) && !a.inOpening(trade) {
-		a.edits.add(trade.stream, tradeEdit{seq: trade.seq, rec: current, added: !stored})
+		a.edit(trade, current)
 	}
 	return nil
 }

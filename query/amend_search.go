@@ -23,7 +23,7 @@ func amendmentFlags(s *schema.Schema) (field int, ok bool) {
 }
 
 // HasAmendments reports whether a record with shapes.FlagBust or shapes.FlagCorrect in its field
-// flags may concern the query's records. Run and Rows take such records as they are stored.
+// flags may concern the query's records. Without Amend, Run and Rows take such records as they are stored.
 // It reads only that field, and only in segments whose bounds allow these bits.
 func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	p, err := q.recordPlan()
@@ -38,13 +38,10 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	from, to := p.seqs()
-	found := errors.New("found")
 	for _, v := range q.snapshots() {
-		err := q.eachFlagged(ctx, v, p.where, q.firstAmendment(from), to, func(*block, int) error { return found })
-		if errors.Is(err, found) {
-			return true, nil
-		} else if err != nil {
-			return false, err
+		found, err := anyFlagged(ctx, q.s, q.flaggedParts(v, p.where, q.firstAmendment(from), to))
+		if found || err != nil {
+			return found, err
 		}
 	}
 	return false, nil
@@ -78,6 +75,11 @@ func (q *Query) firstAmendment(from uint64) uint64 {
 // for which where holds. That trade can be in another snapshot. row is a position in the block's segment.
 func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
 	visit func(b *block, row int) error) error {
+	return eachFlaggedIn(ctx, v.Schema(), q.flaggedParts(v, where, from, to), visit)
+}
+
+// flaggedParts returns the parts that eachFlagged has to read.
+func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) []part {
 	s := v.Schema()
 	flags, _ := amendmentFlags(s)
 	var list []part
@@ -100,6 +102,30 @@ func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree
 		}
 		list = append(list, p)
 	}
+	return list
+}
+
+// anyFlagged reports whether one of the parts has an amendment. Its bounds usually show that without a read.
+func anyFlagged(ctx context.Context, s *schema.Schema, list []part) (bool, error) {
+	if slices.ContainsFunc(list, func(p part) bool { return p.provesAmendment(s) }) {
+		return true, nil
+	}
+	found := errors.New("found")
+	err := eachFlaggedIn(ctx, s, list, func(*block, int) error { return found })
+	if errors.Is(err, found) {
+		return true, nil
+	}
+	return false, err
+}
+
+func (p *part) provesAmendment(s *schema.Schema) bool {
+	flags, _ := amendmentFlags(s)
+	_, highest, ok := p.Bounds(flags)
+	return ok && p.whole() && highest&amendmentBits != 0
+}
+
+func eachFlaggedIn(ctx context.Context, s *schema.Schema, list []part, visit func(b *block, row int) error) error {
+	flags, _ := amendmentFlags(s)
 	return eachWindow(ctx, s, list, []int{flags}, func(b *block) error {
 		if values := b.values(flags); values.kind.Size() == 4 && unionOf(words[uint32](values))&amendmentBits == 0 {
 			return nil
@@ -130,7 +156,7 @@ func (a *amender) search(ctx context.Context) error {
 	var ids []tradeKey
 	for i, v := range a.q.snapshots() {
 		from, reader := max(a.q.firstAmendment(a.from), uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
-		err := a.q.eachFlagged(ctx, v, a.filter.t, from, a.to, func(b *block, row int) error {
+		err := a.q.eachFlagged(ctx, v, a.filter.t, from, a.end(i), func(b *block, row int) error {
 			key, err := reader.key(b, row)
 			if _, known := a.groups[tradeKey(key)]; err != nil || known || a.excludes(key) {
 				return err
@@ -179,7 +205,7 @@ func (a *amender) recordReader() *fieldReader {
 func (a *amender) findRecords(ctx context.Context, snapshot int, sieve *idSieve) error {
 	keys, records := &fieldReader{fields: a.identity}, a.recordReader()
 	rec := make([]byte, a.q.s.Width())
-	return a.eachCandidate(ctx, a.q.snapshots()[snapshot], sieve, func(b *block, row int) error {
+	return a.eachCandidate(ctx, snapshot, sieve, func(b *block, row int) error {
 		key, err := keys.key(b, row)
 		group, ok := a.groups[tradeKey(key)]
 		if err != nil || !ok {
@@ -193,10 +219,11 @@ func (a *amender) findRecords(ctx context.Context, snapshot int, sieve *idSieve)
 }
 
 // eachCandidate visits the records whose id passes the sieve. row is a position in the block's segment.
-func (a *amender) eachCandidate(ctx context.Context, v *stream.Snapshot, sieve *idSieve,
+func (a *amender) eachCandidate(ctx context.Context, snapshot int, sieve *idSieve,
 	visit func(b *block, row int) error) error {
+	v := a.q.snapshots()[snapshot]
 	words := a.q.columnsOf(a.trade)[:sieve.words]
-	list := slices.DeleteFunc(parts(nil, v, uint64(v.Oldest()), a.to), func(p part) bool {
+	list := slices.DeleteFunc(parts(nil, v, uint64(v.Oldest()), a.end(snapshot)), func(p part) bool {
 		lo, hi, ok := p.Bounds(words[0])
 		return ok && !sieve.overlaps(uint64(lo), uint64(hi))
 	})

@@ -35,7 +35,7 @@ type Join struct {
 }
 
 // AsOf joins another stream for Run. Parse text that uses its fields with a Scope. Busts and
-// corrections in either stream count as stored; HasAmendments of q and of j.Right reports them.
+// corrections in either stream count as stored, unless its query has Amend. HasAmendments reports them.
 //
 // While both streams are in time order, the join keeps one record per key. Otherwise it keeps the
 // needed fields of all right records, within the memory budget.

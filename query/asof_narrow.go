@@ -49,7 +49,7 @@ func (j *joinPlan) narrowKeys(s *schema.Schema, where *tree) error {
 		}
 		wanted = key.codes.sourcesOf(wanted, right.kind.Signed())
 		wanted = wanted.and(set{domain(right.kind)})
-		j.right.Where(Pred{&node{op: opTest, bound: leaf(right.id, right.kind, wanted)}})
+		j.right.Where(leaf(right.id, right.kind, wanted).pred())
 	}
 	return nil
 }

@@ -64,9 +64,9 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	if len(b.keys) > 0 {
 		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
 	}
-	edits, err := b.q.amend(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
+	trades, err := b.q.amended(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
 	if err == nil {
-		err = edits.replay(ctx, b.q, fields, b.add)
+		err = trades.eachRows(ctx, fields, b.add)
 	}
 	if err != nil {
 		return nil, err
@@ -113,13 +113,13 @@ type barTotals struct {
 }
 
 // group sets ids to the groups of a run's trades.
-func (b *barBuilder) group(r *tradeRun) error {
-	n := len(r.cols[barTime])
+func (b *barBuilder) group(r *Rows) error {
+	n := r.Len()
 	if b.ids = slices.Grow(b.ids[:0], n)[:n]; b.groups == nil {
 		return b.open.extend(b.q.budget, 1)
 	}
 	for k := range b.keys {
-		b.keys[k] = unsafe.Slice((*uint64)(unsafe.Pointer(&r.cols[barKeys+k][0])), n)
+		b.keys[k] = unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[barKeys+k][0])), n)
 	}
 	if err := b.groups.Insert(b.keys, b.ids); err != nil {
 		return err
@@ -127,15 +127,15 @@ func (b *barBuilder) group(r *tradeRun) error {
 	return b.open.extend(b.q.budget, b.groups.Len())
 }
 
-func (b *barBuilder) add(r *tradeRun) error {
+func (b *barBuilder) add(r *Rows) error {
 	if err := b.group(r); err != nil {
 		return err
 	}
-	ts, px, signed := r.cols[barTime], r.cols[barPrice], b.columns[barPrice].kind.Signed()
+	ts, px, signed := r.Bits(barTime), r.Bits(barPrice), b.columns[barPrice].kind.Signed()
 	var qty []int64
 	var null int64 // 0 if there is none, which adds nothing either
 	if b.quantity >= 0 {
-		qty, null = r.cols[b.quantity], b.q.nulls[b.columns[b.quantity].name]
+		qty, null = r.Bits(b.quantity), b.q.nulls[b.columns[b.quantity].name]
 	}
 	for i, group := range b.ids {
 		open, price := b.open.at(group), order(uint64(px[i]), signed)
@@ -149,7 +149,7 @@ func (b *barBuilder) add(r *tradeRun) error {
 		t.end, t.close, t.high, t.low = ts[i], price, max(t.high, price), min(t.low, price)
 		if qty != nil && qty[i] != null {
 			if qty[i] < 0 {
-				return fmt.Errorf("%w: record %d: quantity %v", ErrInvalid, r.seq(i), r.value(i, b.quantity))
+				return fmt.Errorf("%w: record %d: quantity %v", ErrInvalid, r.Seq(i), r.At(i, b.quantity))
 			}
 			t.volume.addInt(qty[i])
 			if signed {

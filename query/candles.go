@@ -92,16 +92,11 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 		return nil, err
 	}
 	q = q.trades().oneBudget().priced(o.Price, o.Other)
-	edits, err := q.amend(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
+	q, err = q.amended(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
 	if err != nil {
 		return nil, err
 	}
-	var list iter.Seq[Candle]
-	if parts := edits.unchanged(q); len(parts) == 1 && edits.corrected == 0 {
-		list, err = parts[0].storedCandles(ctx, o)
-	} else {
-		list, err = q.amendedCandles(ctx, o, edits, cut)
-	}
+	list, err := q.tradedCandles(ctx, o)
 	if err == nil && o.Empty != SkipEmpty && q.top == 0 {
 		list, err = q.fill(ctx, list, cut, o.Empty)
 	}
@@ -153,8 +148,8 @@ func (o CandleOptions) aggs() []Agg {
 	return aggs
 }
 
-// storedCandles returns the candles of the records as they are stored.
-func (q *Query) storedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
+// tradedCandles returns the candles of the intervals that have records.
+func (q *Query) tradedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
 	r, err := q.Run(ctx, o.aggs()...)
 	if err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ func (l *latestSearch) unaffected(s *rowScan) bool {
 	if seqs, ok := where.conjunct(colSeq); ok && len(seqs) == 1 {
 		where = where.without(colSeq)
 	}
-	return s.q.v.Horizon() > 0 && !l.byTime && stream.Seq(to) >= s.q.v.Horizon() &&
+	return s.q.v.Horizon() > 0 && !l.byTime && s.q.edits == nil && stream.Seq(to) >= s.q.v.Horizon() &&
 		slices.Equal(declaredSet(key), declaredSet(l.fields)) &&
 		!slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(s.out.ids, id) })
 }
@@ -95,6 +95,9 @@ func (f *recordFetch) base(ctx context.Context, seqs []uint64) (rest []uint64, _
 				continue
 			}
 			if seqs = seqs[1:]; f.having.Match(row) {
+				if err := f.reserve(1); err != nil {
+					return nil, err
+				}
 				f.rows = append(f.rows, row...)
 			}
 		}
@@ -141,7 +144,7 @@ func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take fun
 	more := true
 	for from, to := range listRanges(v, from, to, way.reverse) {
 		w.parts = parts(w.parts[:0], v, from, to)
-		way.parts = w.parts
+		way.parts = way.edits.apply(v.Schema(), w.parts, from, to)
 		if err := w.each(way, take, func() bool { more = give(); return more }); err != nil || !more {
 			return err
 		}

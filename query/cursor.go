@@ -265,6 +265,7 @@ func (c *cursor) windowFor(n int) int {
 // A walk is a way through the parts of a snapshot.
 type walk struct {
 	parts   []part
+	edits   editList // for eachIn to apply
 	reverse bool
 	window  int   // records that are picked at a time, at most
 	stretch bool  // window limits only the selected records

@@ -142,6 +142,9 @@ func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 			w.parts = w.parts[:last]
 		}
 	}
+	stored := len(w.parts)
+	w.parts = q.edits[q.v].apply(q.s, w.parts, from, to)
+	e.listed += len(w.parts) - stored
 	if e.p.skipsByRank() {
 		e.p.ranking.arrange(&w.cursor, w.parts)
 	}

@@ -75,15 +75,15 @@ func (q *Query) trades() *Query {
 
 // executionRoles are the fields that relate executions to each other. The optional ones may have no Name.
 type executionRoles struct {
-	exec, ref, kind, flags, session, day schema.Member
-	order, client, prior, sym, account   schema.Member // optional
+	exec, ref, kind, flags, session, day     schema.Member
+	order, client, prior, sym, account, side schema.Member // optional
 }
 
 func (q *Query) executionRoles() *executionRoles {
 	return &executionRoles{
 		exec: q.role("exec"), ref: q.role("ref"), kind: q.role("kind"), flags: q.role("flags"),
 		session: q.role("session"), day: q.role("day"), order: q.role("order"), client: q.role("client"),
-		prior: q.role("prior"), sym: q.role("sym"), account: q.role("account"),
+		prior: q.role("prior"), sym: q.role("sym"), account: q.role("account"), side: q.role("side"),
 	}
 }
 

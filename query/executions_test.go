@@ -26,7 +26,8 @@ func executionsOf(t *testing.T, lists ...[]shapes.Execution) func() *Query {
 	var all []*stream.Snapshot
 	for _, list := range lists {
 		rows := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(list))), len(list)*256)
-		v, done := snapshot(t, shapes.ExecutionSchema(), slices.Clone(rows), stream.Options{Capacity: 128}, false)
+		v, done := snapshot(t, shapes.ExecutionSchema(), slices.Clone(rows), stream.Options{Capacity: 128},
+			len(list)%128 == 0)
 		t.Cleanup(done)
 		all = append(all, v)
 	}

@@ -16,6 +16,8 @@ type Filter struct {
 	s *schema.Schema
 	t *tree
 	b sync.Pool // of *block
+
+	edits editList // see internalAPI.AmendedFilters
 }
 
 // NewFilter binds a condition to a schema. The error is ErrInvalid.
@@ -128,4 +130,17 @@ func (f *Filter) Select(dst []uint32, g segment.Segment) ([]uint32, error) {
 		return nil
 	})
 	return dst, err
+}
+
+// storedBits returns a column of a record in row form, as Rows.Bits does.
+func storedBits(s *schema.Schema, rec []byte, id int) int64 {
+	switch {
+	case id == colSeq:
+		return int64(binary.LittleEndian.Uint64(rec))
+	case id == colTime:
+		return schema.Time(rec)
+	case s.Field(id).Kind.Signed():
+		return s.Int(rec, id)
+	}
+	return int64(s.Uint(rec, id))
 }

@@ -51,7 +51,14 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if err != nil {
 		return nil, err
 	}
-	mem, sources := q.memory(), q.withHistory().split()
+	if q, err = q.amendedWhole(ctx); err != nil {
+		return nil, err
+	}
+	search := q.withHistory()
+	if !fetch.having.All() { // most keys do not become records
+		search.groups = math.MaxInt32
+	}
+	mem, sources := q.memory(), search.split()
 	l := &latestSearch{fields: words, keys: make([][]uint64, len(words)),
 		byTime: o.ByTime || len(sources) > 1 && !slices.Contains(o.Keys, o.PartitionKey)}
 	initial := []uint64{0, noSnapshot}
@@ -70,7 +77,13 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if err := r.load(ctx, sources, l.table, fetch, mem); err != nil {
 		return nil, err
 	}
-	return r, r.arrange(q, mem)
+	if err := r.arrange(q, mem); err != nil {
+		return nil, err
+	}
+	if r.Len() > q.groups {
+		return nil, fmt.Errorf("%w: more than %d keys", ErrTooMany, q.groups)
+	}
+	return r, nil
 }
 
 // split returns one query per snapshot, without Limit, Last and Reverse.
@@ -149,7 +162,7 @@ func (q *Query) readableParts(from, to uint64) (readable []part, err error) {
 	if q.newest { // scanBase reads the rest
 		from = max(from, uint64(q.v.Horizon()))
 	}
-	for _, pt := range parts(nil, q.v, max(from, uint64(q.v.Oldest())), to) {
+	for _, pt := range q.editedParts(max(from, uint64(q.v.Oldest())), to) {
 		if d, ok := errors.AsType[*stream.DroppedError](pt.err); !ok {
 			readable = append(readable, pt)
 		} else if err := q.miss(d); err != nil {

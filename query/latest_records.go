@@ -140,6 +140,7 @@ type recordFetch struct {
 	having *Filter
 	ids    []int // of the columns to read: seq, then stored ones
 	rows   []byte
+	mem    *Budget
 
 	reader columns.Reader
 	at     [fetchBatch]uint32
@@ -168,10 +169,14 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 	if len(seqs) > math.MaxInt/f.q.s.Width() {
 		return fmt.Errorf("%w: %d records", ErrMemory, len(seqs))
 	}
-	if f.rows, err = budget.Grow(mem, f.rows, len(seqs)*f.q.s.Width()); err != nil || len(seqs) == 0 {
-		return err
+	f.mem = mem
+	if f.having.All() {
+		err = f.reserve(len(seqs))
 	}
-	if seqs, err = f.base(ctx, seqs); err != nil || len(seqs) == 0 {
+	if err == nil && len(seqs) > 0 && f.q.edits == nil {
+		seqs, err = f.base(ctx, seqs)
+	}
+	if err != nil || len(seqs) == 0 {
 		return err
 	}
 	between := func(from, to stream.Seq) []uint64 {
@@ -179,7 +184,8 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 		j, _ := slices.BinarySearch(seqs, uint64(to))
 		return seqs[i:max(i, j)]
 	}
-	for pt, err := range f.q.v.Parts(stream.Seq(seqs[0]), stream.Seq(seqs[len(seqs)-1]+1)) {
+	for _, pt := range f.q.editedParts(seqs[0], seqs[len(seqs)-1]+1) {
+		err := pt.err
 		if wanted := between(pt.First, pt.End); err == nil && len(wanted) > 0 {
 			err = f.part(ctx, pt, wanted)
 		}
@@ -195,7 +201,13 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 	return nil
 }
 
-func (f *recordFetch) part(ctx context.Context, pt stream.Part, seqs []uint64) error {
+// reserve makes room for n more records.
+func (f *recordFetch) reserve(n int) (err error) {
+	f.rows, err = budget.Grow(f.mem, f.rows, n*f.q.s.Width())
+	return err
+}
+
+func (f *recordFetch) part(ctx context.Context, pt part, seqs []uint64) error {
 	g, err := pt.Acquire()
 	if err != nil {
 		return within(err, uint64(pt.First), uint64(pt.End))
@@ -221,6 +233,9 @@ func (f *recordFetch) part(ctx context.Context, pt stream.Part, seqs []uint64) e
 
 // batch appends those of the reader's n records that pass the filter.
 func (f *recordFetch) batch(n int) error {
+	if err := f.reserve(n); err != nil {
+		return err
+	}
 	s, width := f.q.s, f.q.s.Width()
 	rows := f.rows[len(f.rows) : len(f.rows)+n*width]
 	for _, id := range f.ids {

@@ -32,6 +32,10 @@ type LifecycleOptions struct {
 	// Name, if not empty, is the order's id as a string. It replaces the argument order, and is
 	// required if the fields are IDs. They must then all be of one kind.
 	Name string
+	// History shows each fill as it was first reported, and then its busts and corrections as events of their own.
+	History bool
+	// Exec lets Name also be the exec of one of the order's records, in executions.
+	Exec bool
 }
 
 // An Event is one record in the life of an order.
@@ -45,6 +49,11 @@ type Event struct {
 	Filled   Value // quantity of the fills up to here
 	Record   []byte
 	Order    int // in executions, tells apart the orders that share the ID
+
+	// Amendment is set if the event is a bust or correction, with LifecycleOptions.History.
+	Amendment *Amendment
+	trade     recordPlace // that it amends
+	change    int192      // that it makes to Filled
 }
 
 // eventsMax bounds the events of one order.
@@ -74,6 +83,9 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			return nil, fmt.Errorf("%w: a stream of executions has its own fills", ErrInvalid)
 		}
 		return orders.executionLifecycle(ctx, o)
+	}
+	if o.Exec {
+		return nil, fmt.Errorf("%w: only a stream of executions has ExecIDs", ErrInvalid)
 	}
 	if fills != nil && orders.s.Unit() != fills.s.Unit() {
 		return nil, fmt.Errorf("%w: orders in %v, fills in %v", ErrInvalid, orders.s.Unit(), fills.s.Unit())
@@ -164,7 +176,7 @@ func mergeEvents(orders *schema.Schema, asked, done []Event) []Event {
 		e := (*from)[0]
 		*from = (*from)[1:]
 		if counts(e) {
-			filled.num.add(e.Quantity.num)
+			filled.num.add(e.fills())
 		}
 		e.Filled = filled
 		out = append(out, e)
@@ -180,20 +192,28 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 	if err := q.refuseIDs(px, qty); err != nil {
 		return nil, err
 	}
-	var whole []string
-	for _, f := range q.s.Members() {
-		whole = append(whole, f.Name)
+	a := &amender{q: history}
+	var amendments []Event
+	if o.History {
+		a.onMatched = func(m Amendment, rec []byte, trade *tradeRecord) {
+			amendments = append(amendments, Event{Fill: fill, Stream: m.Stream, Seq: m.Seq, Time: m.Time,
+				Price: q.recordField(rec, px), Quantity: q.recordField(rec, qty), Record: rec,
+				Amendment: &m, trade: trade.place()})
+		}
 	}
-	edits, err := history.amend(ctx, o.Amendments, whole, nil)
+	amended, err := a.run(ctx, o.Amendments, memberNames(q.s))
 	if err != nil {
 		return nil, err
 	}
-	err = edits.replay(ctx, history, []string{px, qty}, func(r *tradeRun) error {
-		for i := range r.cols[0] {
+	if o.History {
+		amended.restoreTrades(amendments)
+	}
+	err = amended.eachRows(ctx, []string{px, qty}, func(r *Rows) error {
+		for i := range r.Bits(0) {
 			if len(out) == eventsMax {
 				return fmt.Errorf("%w: more than %d records of the order", ErrTooMany, eventsMax)
 			}
-			rec, err := r.record(i)
+			rec, err := r.Record(nil, i)
 			if err == nil { // an event is kept here and in the merged list
 				err = history.budget.Reserve(2*footprint[Event]() + int64(len(rec)))
 			}
@@ -201,11 +221,14 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 				return err
 			}
 			out = append(out, Event{
-				Fill: fill, Stream: r.rows.Stream(r.first + i), Seq: r.seq(i), Time: schema.Time(rec),
-				Price: r.value(i, 0), Quantity: r.value(i, 1), Record: rec,
+				Fill: fill, Stream: r.Stream(i), Seq: r.Seq(i), Time: schema.Time(rec),
+				Price: r.At(i, 0), Quantity: r.At(i, 1), Record: rec,
 			})
 		}
 		return nil
 	})
-	return out, err
+	if err != nil {
+		return nil, err
+	}
+	return withAmendments(out, amendments), nil
 }

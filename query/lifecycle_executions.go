@@ -10,7 +10,6 @@ import (
 
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
 )
 
 // An order in a stream of executions has several IDs, which other orders may use on other days. The search reads the
@@ -82,6 +81,7 @@ type orderSearch struct {
 	roles    *executionRoles
 	name     string
 	fields   []schema.Member // that may hold name
+	days     Pred            // to which the search is limited
 	records  []*orderReport
 	read     map[recordPlace]bool
 	searched map[orderName]bool
@@ -94,6 +94,14 @@ func (q *Query) executionLifecycle(ctx context.Context, o LifecycleOptions) ([]E
 		return nil, err
 	}
 	asked := s.holding(s.fields, []string{s.name})
+	if err := s.narrowDays(ctx, asked); err != nil {
+		return nil, err
+	}
+	if o.Exec {
+		if asked, err = s.withAmendedFills(ctx, asked); err != nil {
+			return nil, err
+		}
+	}
 	wanted, err := s.run(ctx, asked)
 	if err != nil {
 		return nil, err
@@ -139,6 +147,9 @@ func (q *Query) newOrderSearch(o LifecycleOptions) (*orderSearch, error) {
 			return nil, fmt.Errorf("%w: in executions, an order is found by an ID, and %.70q is none", ErrInvalid, name)
 		}
 		s.fields = append(s.fields, m)
+	}
+	if o.Exec {
+		s.fields = append(s.fields, r.exec)
 	}
 	if o.Name == "" || o.Name == "NONE" {
 		return nil, fmt.Errorf("%w: %q stands for no ID: name an order", ErrInvalid, o.Name)
@@ -202,8 +213,7 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 
 // fetch adds the records for which p holds. The last scan, in events, reports what is missing.
 func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
-	q := From(s.q.snapshots()...).Within(s.q.budget).Where(p).OnMissing(func(*stream.DroppedError) {})
-	for rows, err := range q.storedRows(ctx, "ts") {
+	for rows, err := range s.query(p).storedRows(ctx, "ts") {
 		for i := 0; err == nil && i < rows.Len(); i++ {
 			err = s.add(rows, i, asked)
 		}
@@ -291,7 +301,7 @@ func (s *orderSearch) group() []*orderReport {
 func (s *orderSearch) arrange(list []Event, orders map[recordPlace]int) []Event {
 	kept := list[:0]
 	for _, e := range list {
-		if number, ok := orders[recordPlace{e.Stream, e.Seq}]; ok {
+		if number, ok := orders[e.place()]; ok {
 			e.Order = number
 			kept = append(kept, e)
 		}
@@ -306,7 +316,7 @@ func (s *orderSearch) arrange(list []Event, orders map[recordPlace]int) []Event 
 			filled = intValue(int192{}, e.Quantity.scale)
 		}
 		if s.roles.kindOf(e.Record) == shapes.Execute {
-			filled.num.add(e.Quantity.num)
+			filled.num.add(e.fills())
 		}
 		e.Filled = filled
 	}

@@ -53,17 +53,17 @@ func (a *accounts) makerOnly(account uint64) bool {
 }
 
 // makersOf returns the accounts of a run's makers, or nil if there is no such field.
-func (a *accounts) makersOf(r *tradeRun) ([]int64, error) {
+func (a *accounts) makersOf(r *Rows) ([]int64, error) {
 	if a.maker < 0 {
 		return nil, nil
 	} else if a.makerCodes == nil {
-		return r.cols[a.maker], nil
+		return r.Bits(a.maker), nil
 	}
 	a.makers = a.makers[:0]
-	for i, code := range r.cols[a.maker] {
-		if a.makerOnly(uint64(code)) || a.makerOnly(uint64(r.cols[3][i])) {
+	for i, code := range r.Bits(a.maker) {
+		if a.makerOnly(uint64(code)) || a.makerOnly(uint64(r.vals[3][i])) {
 			return nil, fmt.Errorf("%w: record %d: account numbers just above %d cannot be mixed with names",
-				ErrInvalid, r.seq(i), MakerAccounts)
+				ErrInvalid, r.Seq(i), MakerAccounts)
 		}
 		a.makers = append(a.makers, int64(a.makerCodes.of(uint64(code))))
 	}

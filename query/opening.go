@@ -58,6 +58,7 @@ func (a *accounts) open(o *Opening) error {
 		if a.makerOnly(p.Account) { // the taker's field may have the name by now
 			p.Account = a.makerCodes.of(p.Account - MakerAccounts)
 		}
+		known := a.keys.Len()
 		ids, err := a.find([]uint64{p.Account}, []uint64{p.Instrument})
 		if err != nil {
 			return err
@@ -66,7 +67,7 @@ func (a *accounts) open(o *Opening) error {
 		if err := lots.reserve(a.mem, len(p.Lots)); err != nil {
 			return err
 		}
-		if h.trades > 0 || !h.open(a, lots, &p) {
+		if a.keys.Len() == known || !h.open(a, lots, &p) {
 			return fmt.Errorf("%w: the opening position of account %d in instrument %d doesn't fit the fields, "+
 				"its lots or another position", ErrInvalid, p.Account, p.Instrument)
 		}
@@ -97,7 +98,7 @@ func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
 	}
 	h.paid = realised.neg()
 	h.paid.add(h.cost)
-	h.trades = max(p.Trades, 1)
+	h.trades = max(p.Trades, 0)
 	if a.method != FIFO {
 		return true
 	}

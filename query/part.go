@@ -18,6 +18,10 @@ type part struct {
 	h      segment.Header // of a sealed one
 	sealed bool
 	err    error // instead of records: why they can't be read
+
+	// The edits of amendments: see amend_view.go.
+	cutOff    int              // records before First that the stored part had
+	corrected *segment.Segment // if not nil, the part's only record
 }
 
 // parts appends the parts of a snapshot that hold records of [from, to) to dst,

@@ -109,13 +109,15 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err != nil {
 		return nil, err
 	}
-	if p.edits, err = p.q.withHistory().amend(ctx, o.Amendments, p.fields, o.Opening); err != nil {
+	amended, err := p.q.withHistory().amended(ctx, o.Amendments, p.fields, o.Opening)
+	if err != nil {
 		return nil, err
 	}
+	p.all.pending, p.all.edits = nil, amended.edits
 	line := p.q.newTimeline()
-	err = p.edits.replay(ctx, p.all, p.fields, func(r *tradeRun) error {
+	err = p.all.eachRows(ctx, p.fields, func(r *Rows) error {
 		if o.ByTime {
-			if err := line.observe(r, r.cols[a.time]); err != nil {
+			if err := line.observe(r, r.Bits(a.time)); err != nil {
 				return err
 			}
 		}
@@ -136,7 +138,6 @@ type positionRun struct {
 	all    *Query // of the records after the opening
 	o      PositionOptions
 	fields []string // price, quantity, side, taker, and the optional ones
-	edits  *tradeEdits
 	empty  accounts
 }
 
@@ -227,8 +228,8 @@ type legBatch struct {
 	ids                 [legsMax]uint32
 }
 
-func (a *accounts) add(r *tradeRun) error {
-	px, qty, side, b := r.cols[0], r.cols[1], r.cols[2], &a.legs
+func (a *accounts) add(r *Rows) error {
+	px, qty, side, b := r.Bits(0), r.Bits(1), r.Bits(2), &a.legs
 	makers, err := a.makersOf(r)
 	if err != nil {
 		return err
@@ -243,9 +244,9 @@ func (a *accounts) add(r *tradeRun) error {
 			}
 		}
 		if a.instrument >= 0 {
-			instrument = r.cols[a.instrument][i]
+			instrument = r.vals[a.instrument][i]
 		}
-		b.add(r.cols[3][i], instrument, px[i], signed)
+		b.add(r.vals[3][i], instrument, px[i], signed)
 		if makers != nil {
 			b.add(makers[i], instrument, px[i], -signed)
 		}
@@ -259,17 +260,17 @@ func (a *accounts) add(r *tradeRun) error {
 }
 
 // signedQuantity returns what the taker buys, which is negative for a sale and 0 without a side.
-func (a *accounts) signedQuantity(r *tradeRun, i int) (int64, error) {
-	px, qty, side := r.cols[0][i], r.cols[1][i], r.cols[2][i]
-	switch columns := r.rows.Columns; {
+func (a *accounts) signedQuantity(r *Rows, i int) (int64, error) {
+	px, qty, side := r.vals[0][i], r.vals[1][i], r.vals[2][i]
+	switch columns := r.Columns; {
 	case px < 0 && !columns[0].Kind.Signed(), qty < 0 && !columns[1].Kind.Signed(), qty == math.MinInt64:
-		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.seq(i),
-			r.value(i, 0), r.value(i, 1))
+		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.Seq(i),
+			r.At(i, 0), r.At(i, 1))
 	case a.bySign, qty < 0 && side == int64(shapes.Sell):
 		return qty, nil
 	case qty < 0:
 		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v: a negative quantity means a sale, but the "+
-			"side is not sell", ErrInvalid, r.seq(i), r.value(i, 0), r.value(i, 1))
+			"side is not sell", ErrInvalid, r.Seq(i), r.At(i, 0), r.At(i, 1))
 	case uint64(side) > 1:
 		return 0, nil
 	}

@@ -107,7 +107,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 			return From(v).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
 				OnMissing(func(*stream.DroppedError) {})
 		}
-		err := new(tradeEdits).replay(ctx, included(Gt("ts", earliest)), r.fields, func(run *tradeRun) error {
+		err := included(Gt("ts", earliest)).eachRows(ctx, r.fields, func(run *Rows) error {
 			overlaps = true
 			return a.timedLegs(run, func(int) bool { return false }, 0, r.noteOpened)
 		})
@@ -206,34 +206,34 @@ func (r *reordering) eachLeg(ctx context.Context, a *accounts, visit func(stream
 	if q.missing != nil {
 		q.OnMissing(func(*stream.DroppedError) {})
 	}
-	return r.edits.replay(ctx, &q, r.fields, func(run *tradeRun) error {
+	return q.eachRows(ctx, r.fields, func(run *Rows) error {
 		first := count
-		count += int64(len(run.cols[0]))
+		count += int64(run.Len())
 		return a.timedLegs(run, falling, first, visit)
 	})
 }
 
 // timedLegs visits the legs of a run, which follows count other records.
-func (a *accounts) timedLegs(r *tradeRun, falling func(snapshot int) bool, count int64,
+func (a *accounts) timedLegs(r *Rows, falling func(snapshot int) bool, count int64,
 	visit func(stream.Seq, timedLeg) error) error {
 	makers, err := a.makersOf(r)
-	for i := 0; i < len(r.cols[0]) && err == nil; i++ {
-		l := timedLeg{account: r.cols[3][i], px: r.cols[0][i], ts: r.cols[a.time][i], rank: count + int64(i) + 1}
-		if falling(r.rows.Stream(r.first + i)) {
+	for i := 0; i < r.Len() && err == nil; i++ {
+		l := timedLeg{account: r.vals[3][i], px: r.vals[0][i], ts: r.vals[a.time][i], rank: count + int64(i) + 1}
+		if falling(r.Stream(i)) {
 			l.rank = -l.rank
 		}
 		if a.instrument >= 0 {
-			l.instrument = r.cols[a.instrument][i]
+			l.instrument = r.vals[a.instrument][i]
 		}
 		if l.qty, err = a.signedQuantity(r, i); l.qty == 0 {
 			continue
 		}
 		if l.account != 0 || a.legs.own {
-			err = visit(r.seq(i), l)
+			err = visit(r.Seq(i), l)
 		}
 		if err == nil && makers != nil && makers[i] != 0 {
 			l.account, l.qty = makers[i], -l.qty
-			err = visit(r.seq(i), l)
+			err = visit(r.Seq(i), l)
 		}
 	}
 	return err

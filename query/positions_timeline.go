@@ -51,11 +51,11 @@ func (q *Query) newTimeline() *timeline {
 		latest: math.MinInt64, last: math.MinInt64, courses: make([]course, len(q.snapshots()))}
 }
 
-func (t *timeline) observe(r *tradeRun, times []int64) error {
+func (t *timeline) observe(r *Rows, times []int64) error {
 	for i, ts := range times {
 		t.earliest, t.latest = min(t.earliest, ts), max(t.latest, ts)
 		t.unsorted, t.last = t.unsorted || ts < t.last, ts
-		c := &t.courses[r.rows.Stream(r.first+i)]
+		c := &t.courses[r.Stream(i)]
 		switch {
 		case c.count == 0:
 		case ts > c.last:

@@ -83,36 +83,47 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	}
 	sub, keys, tick := q.trades().oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
-	edits, err := sub.amend(ctx, o.Amendments, append([]string{qty}, by...), nil)
+	sub, err = sub.amended(ctx, o.Amendments, append([]string{qty}, by...), nil)
 	if err != nil {
 		return nil, err
 	}
-	var sources []sortedSource[Level]
-	for _, part := range edits.unchanged(sub) {
-		r, err := part.Run(ctx, Sum(qty), Count())
-		if err != nil {
-			return nil, err
-		}
-		sources = append(sources, resultSource(r, func(r *cellReader, l *Level) {
-			r.read(&l.Price, keys)
-			r.read(&l.Volume, r.Keys)
-			l.Keys, l.Count, l.Price = r.keys(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
-			if o.Side != "" {
-				l.setSide(r.word(keys+1), events && executesResting(q.s, r.word(keys+2)))
-			}
-		}))
+	r, err := sub.Run(ctx, Sum(qty), Count())
+	if err != nil {
+		return nil, err
 	}
-	corrected, err := correctedSource(sub, edits, compareLevelKeys, func(_ int, rec []byte, l *Level) {
-		l.Keys, l.Price = q.recordKeys(rec), stepOf(q.recordField(rec, px), tick, c)
-		if l.Volume, l.Count = q.recordQuantity(rec, qty), 1; o.Side != "" {
-			word := func(name string) int64 { return int64(q.recordField(rec, name).num[0]) }
-			l.setSide(word(o.Side), events && executesResting(q.s, word("kind")))
+	levels := sumLevels(r, func(r *cellReader) (l Level) {
+		r.read(&l.Price, keys)
+		r.read(&l.Volume, r.Keys)
+		l.Keys, l.Count, l.Price = r.keys(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
+		if o.Side != "" {
+			l.setSide(r.word(keys+1), events && executesResting(q.s, r.word(keys+2)))
 		}
+		return l
 	})
-	if err != nil {
-		return nil, err
+	return withIDs(q, levels, (*Level).keys), nil
+}
+
+// sumLevels converts the rows of a result, and adds up those of one level: its sides, and the prices of its step.
+func sumLevels(r *Result, convert func(*cellReader) Level) iter.Seq[Level] {
+	return func(yield func(Level) bool) {
+		cells := newCellReader(r)
+		var sum Level
+		for i := range r.Len() {
+			cells.seek(i)
+			l := convert(cells)
+			if i > 0 && compareLevelKeys(&sum, &l) == 0 {
+				sum.add(&l)
+				continue
+			}
+			if i > 0 && !yield(sum) {
+				return
+			}
+			sum = l
+		}
+		if r.Len() > 0 {
+			yield(sum)
+		}
 	}
-	return withIDs(q, mergeSources(append(sources, corrected), compareLevelKeys, (*Level).add), (*Level).keys), nil
 }
 
 func hasOrderEvents(s *schema.Schema) bool {

@@ -45,6 +45,10 @@ type Query struct {
 	maxMemory int64
 	having    Pred
 	join      *Join
+
+	pending *AmendmentOptions // of Amend, until they have become edits
+	edits   map[*stream.Snapshot]editList
+	watched []stream.Seq // see internalAPI.WatchAmendments
 }
 
 const (

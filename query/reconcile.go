@@ -137,7 +137,6 @@ type reconciler struct {
 // A reconcileSide is one of the two streams.
 type reconcileSide struct {
 	q          *Query
-	edits      *tradeEdits
 	recodings  []recoding
 	sign       int64
 	place      string   // added to the reason of a dropped range
@@ -155,8 +154,7 @@ type reconcileSide struct {
 }
 
 func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
-	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1),
-		edits: new(tradeEdits)}
+	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1)}
 	if q.missing != nil {
 		reported := map[stream.DroppedError]bool{} // both passes find them
 		s.q.missing = func(d *stream.DroppedError) {

@@ -11,12 +11,11 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Both passes of a reconciliation read through rows, which shows executions as their amended fills, and gives IDs
-// the same form on both sides.
+// Both passes of a reconciliation read through rows, which gives IDs the same form on both sides.
 
-// amendFills finds the edits of a side that holds executions. Other streams are compared as stored.
+// amendFills finds the edits of a side that holds executions or has Amend. Others are compared as stored.
 func (s *reconcileSide) amendFills(ctx context.Context, mem *Budget, onAmendment func(Amendment)) error {
-	if !s.q.holdsExecutions() {
+	if !s.q.holdsExecutions() && s.q.pending == nil {
 		return nil
 	}
 	var fields []string
@@ -24,26 +23,25 @@ func (s *reconcileSide) amendFills(ctx context.Context, mem *Budget, onAmendment
 		fields = append(fields, c.name)
 	}
 	q := s.q.trades().Within(mem)
-	edits, err := q.amend(ctx, &AmendmentOptions{OnAmendment: onAmendment}, fields, nil)
+	q, err := q.amended(ctx, cmp.Or(q.pending, &AmendmentOptions{OnAmendment: onAmendment}), fields, nil)
 	if err != nil {
 		return err
 	}
-	s.edits = edits
-	s.q, err = edits.widen(q)
-	return err
+	s.q = q
+	return nil
 }
 
 // rows yields the compared words of the records of q, which is s.q in either direction.
 func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, error] {
 	stored := q.storedRows(ctx, s.names...)
-	if s.edits.count == 0 && s.recodings == nil {
+	if s.recodings == nil {
 		return stored
 	}
 	return func(yield func(*Rows, error) bool) {
 		edited := &Rows{vals: make([][]int64, len(s.names))}
 		for rows, err := range stored {
 			if err == nil {
-				s.edit(edited, rows)
+				edited.copyValues(rows)
 			}
 			for i := 0; err == nil && i < len(s.recodings); i++ {
 				err = s.recodings[i].apply(edited)
@@ -59,27 +57,14 @@ func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, err
 	}
 }
 
-// edit copies rows to out, without the removed records and with the corrected ones.
-func (s *reconcileSide) edit(out, rows *Rows) {
-	out.seqs, out.from = out.seqs[:0], out.from[:0]
-	for c := range out.vals {
-		out.vals[c] = out.vals[c][:0]
+// copyValues makes r a copy of rows whose values can be changed.
+func (r *Rows) copyValues(rows *Rows) {
+	vals := r.vals
+	*r = *rows
+	r.vals = vals
+	for c := range vals {
+		vals[c] = append(vals[c][:0], rows.Bits(c)...)
 	}
-	for i := range rows.Len() {
-		corrected, edited := s.edits.find(rows.Stream(i), rows.Seq(i))
-		if edited && corrected == nil {
-			continue
-		}
-		out.seqs, out.from = append(out.seqs, uint64(rows.Seq(i))), append(out.from, uint32(rows.Stream(i)))
-		for c, name := range s.names {
-			word := rows.vals[c][i]
-			if edited {
-				word = int64(s.q.recordField(corrected, name).num[0])
-			}
-			out.vals[c] = append(out.vals[c], word)
-		}
-	}
-	out.n = len(out.seqs)
 }
 
 // A recoding rewrites a field as the words of a text ID. A broker's file seldom has IDs of the width of executions.

@@ -116,6 +116,16 @@ func (q *Query) Rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, err
 
 // storedRows is Rows for the names of stored columns, as storedNames returns them.
 func (q *Query) storedRows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
+	if q.pending != nil {
+		return func(yield func(*Rows, error) bool) {
+			amended, err := q.amendedWhole(ctx)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			amended.storedRows(ctx, fields...)(yield)
+		}
+	}
 	if q.several != nil {
 		return q.mergedRows(ctx, fields)
 	}
@@ -130,6 +140,19 @@ func (q *Query) storedRows(ctx context.Context, fields ...string) iter.Seq2[*Row
 			yield(nil, err)
 		}
 	}
+}
+
+// eachRows calls visit for each run of storedRows.
+func (q *Query) eachRows(ctx context.Context, fields []string, visit func(*Rows) error) error {
+	for rows, err := range q.storedRows(ctx, fields...) {
+		if err != nil {
+			return err
+		}
+		if err := visit(rows); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // A rowScan is one loop over Rows.
@@ -235,6 +258,7 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 		reverse: reverse, window: rowsWindow, stretch: true, cols: cols,
 		ahead:   s.left < 0, // a short answer is found without more
 		missing: s.missing,
+		edits:   s.q.edits[s.q.v],
 	}, take, give)
 }
 

@@ -17,6 +17,10 @@ func (q *Query) Having(f GroupFilter) *Query {
 // Every, else a row for each group that has records, by key. It returns early if
 // ctx ends.
 func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
+	q, err := q.amendedFor(ctx, aggs)
+	if err != nil {
+		return nil, err
+	}
 	run := attempt{Query: *q}
 	run.missing = nil // reported once, below
 	for changes := 0; ; {

@@ -88,7 +88,9 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 		w := workerPool.Get().(*worker)
 		defer w.finish()
 		w.cursor.reset(ctx, f.s, where)
-		if err := w.eachIn(v, uint64(s.From), uint64(s.To), s.walk(), w.selection(s.Reverse),
+		way := s.walk()
+		way.edits = f.edits
+		if err := w.eachIn(v, uint64(s.From), uint64(s.To), way, w.selection(s.Reverse),
 			func() bool { return yield(&w.found, nil) }); err != nil {
 			yield(nil, err)
 		}

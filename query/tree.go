@@ -232,3 +232,28 @@ func (t *tree) without(col int) *tree {
 	}
 	return combine(opAnd, kids)
 }
+
+// relaxed returns a condition that holds wherever t does. It has only the comparisons that keep accepts.
+func (t *tree) relaxed(keep func(*tree) bool) *tree {
+	if keep(t) {
+		return t
+	}
+	if t.op != opAnd && t.op != opOr {
+		return always
+	}
+	kids := make([]*tree, len(t.kids))
+	for i, k := range t.kids {
+		kids[i] = k.relaxed(keep)
+	}
+	return combine(t.op, kids)
+}
+
+// on is relaxed for the comparisons that read no other columns than these.
+func (t *tree) on(cols []int) *tree {
+	return t.relaxed(func(k *tree) bool {
+		return !slices.ContainsFunc(k.columns(nil), func(id int) bool { return !slices.Contains(cols, id) })
+	})
+}
+
+// pred returns t as the condition of another query of the same schema.
+func (t *tree) pred() Pred { return Pred{&node{op: opTest, bound: t}} }

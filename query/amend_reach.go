@@ -1,0 +1,280 @@
+package query
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// A query of one day must not pay for the amendments of all years. It needs those that it selects itself, and the
+// chains that end at a fill in its scope. An amendment is never both earlier than its target and of an earlier day
+// (see chainLink.fit), so older segments are ruled out by their bounds. Later amendments are examined in batches, and
+// forgotten unless they belong to such a chain. A chain can leave the scope in either direction, so each record that
+// is kept is a reason to look for its own amendments.
+
+const (
+	// examinedAtOnce bounds the amendments in memory that may not concern the query.
+	examinedAtOnce = 2048
+	// A scope of up to lookedUpMax fills is cheaper to look up by ID than more than scannedMax segments are to scan.
+	lookedUpMax = 4096
+	scannedMax  = 8
+	// roundsMax bounds the searches for further links. After them, all amendments are read at once.
+	roundsMax = 8
+)
+
+// A reach is the earliest time and day of some records.
+type reach struct{ time, day int64 }
+
+// amendersOf returns a condition that holds for every amendment that can refer to such a record.
+func (c *executionChains) amendersOf(r reach) Pred {
+	return Or(Ge("ts", r.time), Ge(c.roles.day.Name, r.day))
+}
+
+// findAmendments keeps all amendments that concern the query, with their targets.
+func (c *executionChains) findAmendments(ctx context.Context) error {
+	fixed := []int{colSeq, colTime}
+	for _, m := range c.roles.inherited() {
+		fixed = append(fixed, c.q.columnsOf(m)...)
+	}
+	c.scope = c.filter.t.on(fixed)
+	complete, err := c.firstRound(ctx)
+	for round := 1; err == nil; round++ {
+		if err := c.linkKept(ctx); err != nil || complete || len(c.frontier) == 0 {
+			return err
+		}
+		complete = round == roundsMax
+		if complete {
+			err = c.eachExecution(ctx, c.flagged(), c.keepAmendment)
+		} else {
+			err = c.nextRound(ctx)
+		}
+	}
+	return err
+}
+
+// flagged holds for all amendments, and for few other records.
+func (c *executionChains) flagged() Pred {
+	return Not(Between(c.roles.flags.Name, 0, shapes.FlagCorrect-1))
+}
+
+func (c *executionChains) inScope(l *chainLink) bool { return c.filter.match(c.scope, l.rec) }
+
+// firstRound finds the amendments in the scope, and those that refer to it. complete means that it kept all
+// amendments of the stream.
+func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ error) {
+	lists := make([][]part, len(c.q.snapshots()))
+	for i, v := range c.q.snapshots() {
+		lists[i] = c.q.flaggedParts(v, always, 0, c.end(i))
+	}
+	flagged := countParts(lists)
+	if flagged == 0 {
+		return true, nil
+	}
+	records, err := c.dropUnreachable(ctx, lists)
+	if err != nil {
+		return false, err
+	}
+	if records <= lookedUpMax && countParts(lists) > scannedMax && c.q.watched == nil {
+		return false, c.startFromScope(ctx)
+	}
+	complete = countParts(lists) == flagged
+	batch := &amendmentBatch{executionChains: c}
+	for i, list := range lists {
+		err := eachFlaggedIn(ctx, c.q.s, list, c.linkReader(i, func(l *chainLink) error {
+			if c.inScope(l) || c.isWatched(i, l.seq) {
+				return c.keepAmendment(l)
+			}
+			complete = false
+			return batch.add(ctx, l)
+		}))
+		if err != nil {
+			return false, err
+		}
+	}
+	return complete, batch.examine(ctx)
+}
+
+// startFromScope makes all fills of the scope the frontier, with their copies.
+func (c *executionChains) startFromScope(ctx context.Context) error {
+	err := c.eachExecution(ctx, c.scope.pred(), func(l *chainLink) error {
+		c.frontier = append(c.frontier, l)
+		return c.keepAmendment(l)
+	})
+	if err != nil {
+		return err
+	}
+	copies := And(c.copies(), c.near(c.frontier), hasOneOf(c.roles.prior, c.roles.exec, c.frontier))
+	return c.eachExecution(ctx, copies, func(l *chainLink) error {
+		c.frontier = append(c.frontier, l)
+		return nil
+	})
+}
+
+// copies holds for the copies of the fills in the scope, through which an amendment can name them.
+func (c *executionChains) copies() Pred {
+	r := c.roles
+	return And(Eq(r.kind.Name, int(shapes.Memo)), Not(Between(r.flags.Name, 0, shapes.FlagReplay-1)), c.days)
+}
+
+func countParts(lists [][]part) (n int) {
+	for _, list := range lists {
+		n += len(list)
+	}
+	return n
+}
+
+func (c *executionChains) isWatched(snapshot int, seq stream.Seq) bool {
+	return snapshot < len(c.q.watched) && seq >= c.q.watched[snapshot]
+}
+
+// dropUnreachable removes the parts whose amendments are too old for the scope. It returns how many records the
+// scope has at most.
+func (c *executionChains) dropUnreachable(ctx context.Context, lists [][]part) (records int64, _ error) {
+	// Ranges and IDs are cheap to evaluate. A symbol would cost a scan, and exclude no period.
+	cols := []int{colSeq, colTime}
+	for _, m := range []schema.Member{c.roles.day, c.roles.exec, c.roles.order, c.roles.client, c.roles.prior} {
+		cols = append(cols, c.q.columnsOf(m)...)
+	}
+	narrow := c.scope.on(cols)
+	if seqs, ok := narrow.conjunct(colSeq); ok && seqs.hull().lo == 0 {
+		narrow = narrow.without(colSeq)
+	}
+	if narrow == always {
+		return math.MaxInt64, nil
+	}
+	r, err := From(c.q.snapshots()...).Workers(c.q.workers).Where(narrow.pred()).
+		Run(ctx, Count(), Min("ts"), Min(c.roles.day.Name), Max(c.roles.day.Name))
+	if err != nil {
+		return 0, err
+	}
+	var from reach
+	records, _ = r.At(0, 0).Int64()
+	from.time, _ = r.At(0, 1).Int64()
+	from.day, _ = r.At(0, 2).Int64()
+	lastDay, _ := r.At(0, 3).Int64()
+	c.days = Between(c.roles.day.Name, from.day, lastDay)
+	reachable, err := NewFilter(c.q.s, c.amendersOf(from))
+	if err != nil {
+		return 0, err
+	}
+	for i := range lists {
+		lists[i] = slices.DeleteFunc(lists[i], func(p part) bool {
+			return p.err == nil && !c.isWatched(i, p.End-1) && (records == 0 || !reachable.May(p.Part))
+		})
+	}
+	return records, nil
+}
+
+// nextRound finds the amendments that refer to the frontier.
+func (c *executionChains) nextRound(ctx context.Context) error {
+	from := reach{math.MaxInt64, math.MaxInt64}
+	for _, l := range c.frontier {
+		from.time = min(from.time, schema.Time(l.rec))
+		from.day = min(from.day, storedBits(c.q.s, l.rec, c.roles.day.Index))
+	}
+	where := And(c.flagged(), c.amendersOf(from), c.roles.referringTo(c.frontier))
+	c.frontier = nil
+	batch := &amendmentBatch{executionChains: c, named: true}
+	if err := c.eachExecution(ctx, where, func(l *chainLink) error { return batch.add(ctx, l) }); err != nil {
+		return err
+	}
+	return batch.examine(ctx)
+}
+
+// An amendmentBatch holds amendments until it is known whether they concern the query.
+type amendmentBatch struct {
+	*executionChains
+	named bool // they were found by the ID of a record that is kept
+	list  []*chainLink
+}
+
+func (b *amendmentBatch) add(ctx context.Context, l *chainLink) error {
+	if b.roles.amends(l.rec) && !l.kept {
+		b.list = append(b.list, l)
+	}
+	if len(b.list) < examinedAtOnce {
+		return nil
+	}
+	return b.examine(ctx)
+}
+
+// examine keeps the amendments whose target is in the scope or is kept, and empties the batch.
+func (b *amendmentBatch) examine(ctx context.Context) error {
+	list := b.list
+	b.list = nil
+	if !b.named { // the scope is far smaller than the days that findTargets would search
+		possible := map[*chainLink]bool{}
+		for _, way := range append(b.roles.indirectReferences(), b.roles.directReference()) {
+			err := b.eachReferred(ctx, way, list, Or(b.scope.pred(), b.copies()), func(l, t *chainLink) {
+				possible[l] = possible[l] || l.fit(t) != fitsNot
+			})
+			if err != nil {
+				return err
+			}
+		}
+		list = slices.DeleteFunc(list, func(l *chainLink) bool { return !possible[l] })
+	}
+	if err := b.findTargets(ctx, list); err != nil {
+		return err
+	}
+	concerns := func(c *choice) bool { return c.link != nil && (c.link.kept || b.inScope(c.link)) }
+	for _, l := range list {
+		if slices.ContainsFunc(l.choices(), concerns) {
+			l.resolved = true
+			if err := b.keepAmendment(l); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// keep returns the one link that stands for a record from now on. l may be nil.
+func (c *executionChains) keep(l *chainLink) (*chainLink, error) {
+	if l == nil {
+		return nil, nil
+	}
+	if known := c.byPlace[l.place()]; known != nil {
+		return known, nil
+	}
+	l.kept = true
+	c.byPlace[l.place()] = l
+	if l.flags != 0 {
+		c.amendments = append(c.amendments, l)
+		c.unlinked = append(c.unlinked, l)
+		c.frontier = append(c.frontier, l)
+	}
+	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(l.rec)))
+}
+
+// keepAmendment is keep for a record that may be an ordinary fill, which it ignores.
+func (c *executionChains) keepAmendment(l *chainLink) error {
+	if !c.roles.amends(l.rec) {
+		return nil
+	}
+	_, err := c.keep(l)
+	return err
+}
+
+// linkKept keeps the targets of the amendments that were kept since its last call. Those may be amendments again.
+func (c *executionChains) linkKept(ctx context.Context) error {
+	list := c.unlinked
+	c.unlinked = nil
+	err := c.findTargets(ctx, slices.DeleteFunc(slices.Clone(list), func(l *chainLink) bool { return l.resolved }))
+	if err != nil {
+		return err
+	}
+	for _, l := range list {
+		for _, chosen := range l.choices() {
+			if chosen.link, err = c.keep(chosen.link); err != nil {
+				return err
+			}
+		}
+		c.splitCancel(l)
+	}
+	return nil
+}
