@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/text/printing"
@@ -38,6 +39,8 @@ An undefined result, such as the minimum of no records, is empty (null in JSON).
 
 ` + asOfHelp + `
 
+` + storedAmendmentsHelp + `
+
 ` + intervalHelp + `
 
 Aggregates skip the values given with --null.
@@ -63,7 +66,7 @@ compare dictionary codes. --raw-values prints the stored integers.
 		Param{Name: "having", Type: Expression, Help: "keep only rows whose aggregates match this `condition`"},
 		Param{Name: "top", Type: Integer, check: between(1, math.MaxInt32),
 			Help: "keep the top `n` rows by the first aggregate, in descending order"},
-	), asOfParams...),
+	), slices.Concat(asOfParams, []Param{storedAmendmentsParam})...),
 	check: func(a Args) error {
 		if a.has("top") && !a.has("by") && !a.has("every") {
 			return invalid("--top of a single row: add --by or --every")
@@ -109,6 +112,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	amendments := x.amendOnRequest(q)
 	if x.joined != nil {
 		q.AsOf(x.joined.Join)
 	}
@@ -124,6 +128,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	case result.Stats.Unmatched > 0:
 		x.noteUnmatched(result.Stats.Unmatched)
 	}
+	amendments.noteCounts()
 	x.noteAmendments(ctx)
 	x.noteUnpricedAggregates(ctx)
 	columns, err := aggregateColumns(x, keys, aggs, result)

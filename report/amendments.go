@@ -15,9 +15,14 @@ time. --where, --since and --until select among the amended trades. --to hides
 later amendments. --amendments ignore takes all records as they are stored.
 In the shape execution, they refer to their fill by ref.`
 
+const storedAmendmentsHelp = `Busts and corrections count as stored, with a warning. --amendments apply leaves
+out busts and their trades, and gives corrected trades their final values.`
+
 var (
 	amendmentsParam = choice("amendments",
 		"apply or ignore: `what` to do with busts and corrections (by the stream's fields)", "apply", "ignore")
+	storedAmendmentsParam = choice("amendments",
+		"apply or ignore: `what` to do with busts and corrections (take them as stored, and warn)", "apply", "ignore")
 	amendmentModes = map[string]query.AmendmentMode{"apply": query.ApplyAmendments, "ignore": query.IgnoreAmendments}
 )
 
@@ -26,6 +31,7 @@ type amendmentLog struct {
 	query.AmendmentOptions
 	x                                   *execution
 	executions                          bool
+	busted                              bool // a selected trade was
 	applied, unmatched, ambiguous, late amendmentCount
 }
 
@@ -47,6 +53,7 @@ func (x *execution) newAmendmentLog() *amendmentLog {
 }
 
 func (l *amendmentLog) add(a query.Amendment) {
+	l.busted = l.busted || a.Bust && a.Matched && a.Selected
 	switch {
 	case !a.Matched && (a.Selected || a.Ambiguous):
 		l.unmatched.add(a)
@@ -97,16 +104,42 @@ func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot,
 	return found
 }
 
+// amendOnRequest passes the argument amendments to a query that otherwise takes records as stored, and to its join.
+func (x *execution) amendOnRequest(q *query.Query) *amendmentLog {
+	l := x.newAmendmentLog()
+	if x.joined != nil {
+		l.amendBoth(q, x.view.Snapshots[0], x.joined.Right, x.joined.snapshot)
+	} else if x.args.has("amendments") {
+		q.Amend(l.AmendmentOptions)
+	}
+	return l
+}
+
+// amendBoth passes the argument amendments to each of two queries whose stream can have any. If neither can, the
+// first query refuses it.
+func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, right *query.Query,
+	ofRight *stream.Snapshot) {
+	if !l.x.args.has("amendments") {
+		return
+	}
+	if amends(query.ApplyAmendments, ofRight) {
+		right.Amend(l.AmendmentOptions)
+	}
+	if amends(query.ApplyAmendments, ofLeft) || !amends(query.ApplyAmendments, ofRight) {
+		left.Amend(l.AmendmentOptions)
+	}
+}
+
 // noteStored warns that a query takes the busts and corrections of a stream as ordinary records. q reads
 // that stream, of which snap is a snapshot. effect says what the query does with them.
 func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
 	effect string) {
-	if !amends(query.AmendmentsBySchema, snap) {
+	if x.args.has("amendments") || !amends(query.AmendmentsBySchema, snap) {
 		return
 	}
 	// An error here concerns values that the result does not depend on.
 	if found, _ := q.HasAmendments(ctx); found {
-		x.note("%s has busts or corrections, and %s; candles, bars, levels and positions apply them", name, effect)
+		x.note("%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
 	}
 }
 

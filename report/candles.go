@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
+	"example.com/ledger/stream"
 )
 
 var emptyNames = []string{query.SkipEmpty: "skip", query.NullEmpty: "null", query.CarryEmpty: "carry"}
@@ -84,6 +85,7 @@ type candleRun struct {
 	amendments *amendmentLog
 	keys       []printing.Column
 	columns    []printing.ResultColumn
+	watched    []stream.Seq // when following: amendments from here on are reported even if they are too late
 }
 
 func bindCandles(x *execution) (*candleRun, error) {
@@ -133,6 +135,7 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 	case c.o.MaxGroups > 0:
 		q.MaxGroups(max(1, c.o.MaxGroups/2))
 	}
+	queries.WatchAmendments(q, c.watched)
 	list, err := q.CandlesSeq(ctx, c.options)
 	return q, list, err
 }

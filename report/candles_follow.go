@@ -68,6 +68,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	for i, from := range f.needed {
 		f.knownGaps(i, from, math.MaxUint64, true)
 	}
+	f.watched = f.ends
 	q, list, err := f.compute(ctx)
 	if err != nil {
 		return false, err

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,12 +9,16 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
+
+var queries = query.Internal(access.Key{})
 
 // An execution is one run of a query. A query computes its result while it holds a view and a scan
 // slot. Both are released before the writer is called, because a writer may wait for a slow client.
@@ -33,10 +38,11 @@ type execution struct {
 	view    *View
 	schema  *schema.Schema
 
-	joined *joined    // may be nil
-	holds  query.Pred // the condition, set by selection
-	gaps   []Gap      // all so far
-	events []Event    // not yet written
+	names  *dictionary.Dictionary // if not nil, results are printed with it, and not with the stream's
+	joined *joined                // may be nil
+	holds  query.Pred             // the condition, set by selection
+	gaps   []Gap                  // all so far
+	events []Event                // not yet written
 }
 
 // admit takes a scan slot.
@@ -223,7 +229,7 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
 		}
-		texts = printing.NewTexts(d)
+		texts = printing.NewTexts(cmp.Or(x.names, d))
 	}
 	p := printing.NewResults(x.schema.Unit(), columns, texts)
 	p.Symbols(keys, x.holds)

@@ -66,18 +66,22 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	if err != nil {
 		return err
 	}
-	events, err := query.Lifecycle(ctx, q, nil, 0, o)
+	events, err := amendments.lifecycle(ctx, q, nil, 0, o)
 	if err != nil {
 		return err
 	}
-	x.noteOrders(events)
+	x.noteOrders(slices.DeleteFunc(slices.Clone(events), func(e query.Event) bool { return e.Amendment != nil }))
 	amendments.noteCounts()
 	snap, split := x.view.Snapshots[0], len(x.view.Snapshots) > 1
 	if split {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
 	var ids []func(rec []byte) string
-	for _, name := range []string{"order", "client", "exec"} {
+	names := []string{"order", "client", "exec"}
+	if o.History {
+		names = append(names, "ref", "prior")
+	}
+	for _, name := range names {
 		if m, ok := snap.Versions().Member(x.schema, name); ok {
 			ids = append(ids, func(rec []byte) string { return string(m.AppendID(nil, m.Bytes(rec))) })
 			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: true})
@@ -93,7 +97,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			p.Row.Int(int64(e.Stream))
 		}
 		p.Time(e.Time)
-		p.Row.Text(shapes.Kind(x.schema.Uint(e.Record, kind)).String())
+		p.Row.Text(cmp.Or(printing.AmendmentName(e), shapes.Kind(x.schema.Uint(e.Record, kind)).String()))
 		p.Row.Uint(uint64(e.Seq))
 		p.Cells(e.Price, e.Quantity, e.Filled)
 		for _, id := range ids {

@@ -28,6 +28,8 @@ closed order that still had a quantity.
 
 Partitions are ordered by ts unless the key includes the partition key.
 
+` + storedAmendmentsHelp + `
+
 ` + partialHelp,
 	Example: `  ledgerctl latest data/quotes --by sym
   ledgerctl latest data/orders --by account,order --having 'qty > 0'`,
@@ -41,12 +43,14 @@ Partitions are ordered by ts unless the key includes the partition key.
 			Help: "print at most `n` records (0: all)"},
 		{Name: "reverse", Shorthand: "r", Type: Bool, Help: "print the last record first"},
 		{Name: "save", Type: Output, Help: "write a cursor for the records after the result to this `file`"},
-		partialParam, rawParam,
+		storedAmendmentsParam, partialParam, rawParam,
 	}, RangeParams()...),
 	check: func(a Args) error {
 		switch {
 		case !a.has("by"):
 			return invalid("--by is required: name the fields of the key")
+		case a.flag("save") && a["amendments"] == "apply":
+			return invalid("--save cannot be combined with --amendments apply: a later bust could not take a record back")
 		case a.flag("save") && a.has("until"):
 			return invalid("--save cannot be combined with --until, because a cursor is a sequence number; use --to")
 		}
@@ -93,10 +97,12 @@ func latest(ctx context.Context, x *execution) error {
 	if q.Limit(int(min(x.args.number("limit"), math.MaxInt))); x.args.flag("reverse") {
 		q.Reverse()
 	}
+	amendments := x.amendOnRequest(q)
 	records, err := q.LatestBy(ctx, o)
 	if err != nil {
 		return err
 	}
+	amendments.noteCounts()
 	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored")
 	x.noteUnpriced(ctx, "px", unpricedAtZero)
 	if !x.args.has("order") {

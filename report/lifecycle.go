@@ -22,7 +22,11 @@ taker or maker. filled is the quantity of its fills up to there. If FILLS has
 none, it counts the executions in ORDERS, hidden ones included.
 
 In the shape execution, ORDER is the venue's id or any client id of the order,
-and the order is followed through its replacements. There is no FILLS.
+and the order is followed through its replacements. There is no FILLS. With
+--exec, ORDER may also be the ExecID of one of its fills or other reports.
+
+--history lists each fill as it was first reported, and then the events bust and
+correct. An order whose only records are busted fills is always listed so.
 
 --order-field and --fill-field name other fields that hold the id.
 
@@ -42,6 +46,8 @@ venues use the same id.
 		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
 		{Name: "where", Type: Expression, Help: "read only records of ORDERS that match this `condition`"},
 		amendmentsParam, partialParam, rawParam,
+		{Name: "exec", Type: Bool, Help: "also find the order by the ExecID of one of its reports"},
+		{Name: "history", Type: Bool, Help: "list busts and corrections as events, after the fills as first reported"},
 		{Name: "order_field", Flag: "order-field", Type: Fields,
 			Help: "the `list` of fields of ORDERS that hold the id (order)"},
 		{Name: "fill_field", Flag: "fill-field", Type: Fields,
@@ -50,6 +56,9 @@ venues use the same id.
 	check: func(a Args) error {
 		if !a.has("order") {
 			return invalid("which order? name a stream of orders, one of fills if there is one, and the order's number")
+		}
+		if a.flag("history") && a["amendments"] == "ignore" {
+			return invalid("--history shows what busts and corrections do: leave out --amendments ignore")
 		}
 		return nil
 	},
@@ -137,7 +146,8 @@ func lifecycle(ctx context.Context, x *execution) error {
 		x.note("executions are not recognized: %s", bare(err))
 	}
 	amendments := x.newAmendmentLog()
-	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
+	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions, Exec: x.args.flag("exec"),
+		History: x.args.flag("history")}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
 	}
@@ -178,7 +188,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if err != nil {
 		return err
 	}
-	events, err := query.Lifecycle(ctx, orders, fills, x.args.number("order"), o)
+	events, err := amendments.lifecycle(ctx, orders, fills, x.args.number("order"), o)
 	if err != nil {
 		return err
 	}
@@ -208,4 +218,16 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		}
 	}
 	return nil
+}
+
+// lifecycle is query.Lifecycle. If busts have left nothing of the order, it returns its history: an empty result would
+// say that the order is unknown.
+func (l *amendmentLog) lifecycle(ctx context.Context, orders, fills *query.Query, order uint64,
+	o query.LifecycleOptions) ([]query.Event, error) {
+	events, err := query.Lifecycle(ctx, orders, fills, order, o)
+	if err != nil || len(events) > 0 || !l.busted {
+		return events, err
+	}
+	o.History, o.Amendments = true, &query.AmendmentOptions{Mode: l.Mode}
+	return query.Lifecycle(ctx, orders, fills, order, o)
 }

@@ -38,9 +38,19 @@ negative quantity is a sale.
 
 --save keeps the positions in a file, and --opening continues from them with the
 newer records, even if the older ones have been dropped. It fails if a newer
-record busts or corrects a trade that the file includes.`,
+record busts or corrects a trade that the file includes. --opening also takes a
+CSV with the columns account, symbol, quantity and cost, which is the total.
+Those positions hold before the first selected fill.
+
+With --since, positions start flat. --carry carries the earlier positions in:
+realised, bought, sold and trades are then those of the period.
+
+Cost and profit are price times quantity. --instruments turns them into money,
+from a CSV with the columns symbol, multiplier, price_factor and currency.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
+  ledgerctl positions data/trades --since 2026-10-13 --carry
+  ledgerctl positions data/trades --instruments instruments.csv
   ledgerctl positions data/trades --save monday.json
   ledgerctl positions data/trades --opening monday.json --save tuesday.json`,
 	Params: slices.Concat([]Param{
@@ -48,12 +58,18 @@ record busts or corrects a trade that the file includes.`,
 		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
 		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
-		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`"},
+		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`: from --save, or CSV"},
+		{Name: "carry", Type: Bool, Help: "with --since: carry the earlier positions in, and show the period's profit"},
+		{Name: "instruments", Type: Input, Help: "a CSV `file` with each symbol's multiplier, price factor and currency"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
 	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
 	check: func(a Args) error {
 		switch {
-		case a.has("opening") && a.has("from"):
+		case a.flag("carry") && !a.has("since"):
+			return invalid("--carry needs --since, the start of the period")
+		case a.has("instruments") && a.flag("raw"):
+			return invalid("--instruments gives money, which has no stored form: leave out --raw-values")
+		case a.has("opening") && a.has("from") && !a.isStatement():
 			return invalid("--opening begins where its file ends: leave out --from")
 		case a.flag("save") && (a.has("since") || a.has("until")):
 			return invalid("--save keeps the positions before a record: choose it by --to, not by time")
@@ -62,7 +78,12 @@ record busts or corrects a trade that the file includes.`,
 	},
 }
 
-func computePositions(ctx context.Context, x *execution, names accountNames) (iter.Seq[query.Position], error) {
+func computePositions(ctx context.Context, x *execution, names accountNames,
+	all instruments) (iter.Seq[query.Position], error) {
+	since, err := x.takePeriodStart()
+	if err != nil {
+		return nil, err
+	}
 	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
 		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"], Accounts: []string{names.taker, names.maker}}
 	_, to := x.bounds()
@@ -89,17 +110,18 @@ func computePositions(ctx context.Context, x *execution, names accountNames) (it
 	}
 	amendments := x.newAmendmentLog()
 	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amends(amendments.Mode, x.view.Snapshots[0])
-	if x.args.has("opening") {
-		opening, err := loadOpening(x, saved)
-		if err == nil {
-			err = opening.checkRules(ctx, x, o, names)
-		}
-		if err != nil {
-			return nil, err
-		}
-		o.Opening = &opening.Opening
+	if x.args.isStatement() {
+		o.Opening, err = x.readStatement(names, all)
+	} else if x.args.has("opening") {
+		o.Opening, err = saved.continued(ctx, x, o, names, since)
+	}
+	if err != nil {
+		return nil, err
 	}
 	list, err := q.PositionsSeq(ctx, o)
+	if err == nil && since != nil {
+		list, err = inPeriod(ctx, *q, o, *since, list)
+	}
 	if errors.Is(err, query.ErrOpeningAmended) {
 		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
 			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
@@ -144,7 +166,15 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
-	list, err := computePositions(ctx, x, names)
+	all, err := x.readInstruments()
+	if err != nil {
+		return err
+	}
+	if x.args.isStatement() {
+		names.Dictionary = names.Clone()
+		x.names = names.Dictionary
+	}
+	list, err := computePositions(ctx, x, names, all)
 	if err != nil {
 		return err
 	}
@@ -153,15 +183,28 @@ func positions(ctx context.Context, x *execution) error {
 		empty = false
 		break
 	}
+	x.noteFlatStart(ctx)
 	x.noteSidelessFills(ctx)
 	x.noteUnpriced(ctx, "px", unpricedAsZero)
 	if empty && !x.holdsExecutions() {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
 	}
-	p, err := x.begin(append(slices.Insert(columns, 1, symbol...), countColumn("trades")), keys)
+	columns = append(slices.Insert(columns, 1, symbol...), countColumn("trades"))
+	if all != nil {
+		x.noteUnlisted(all, names, list)
+		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "currency"}, Text: true})
+	}
+	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
+	return x.writePositions(p, list, names, all)
+}
+
+// writePositions prints cost and profit in money if all is not nil.
+func (x *execution) writePositions(p *printing.Results, list iter.Seq[query.Position], names accountNames,
+	all instruments) error {
+	hasSymbol := x.hasField("sym")
 	for position := range list {
 		sym := printing.Whole(position.Instrument)
 		p.Begin(func(int) query.Value { return sym })
@@ -170,11 +213,24 @@ func positions(ctx context.Context, x *execution) error {
 		} else {
 			p.Cell(printing.Whole(position.Account))
 		}
-		if symbol != nil {
+		if hasSymbol {
 			p.Cell(sym)
 		}
-		p.Cells(position.Quantity, position.Cost, position.Realised, position.Bought, position.Sold)
+		p.Cell(position.Quantity)
+		var held instrument
+		if all == nil {
+			p.Cells(position.Cost, position.Realised)
+		} else {
+			held = all.of(names.symbol(position))
+			decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
+			p.Row.Text(held.money(position.Cost, decimals))
+			p.Row.Text(held.money(position.Realised, decimals))
+		}
+		p.Cells(position.Bought, position.Sold)
 		p.Row.Int(position.Trades)
+		if all != nil {
+			p.Row.Text(held.currency)
+		}
 		if err := p.End(x.w.Write); err != nil {
 			return err
 		}

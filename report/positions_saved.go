@@ -138,6 +138,20 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 	return saved, nil
 }
 
+// continued returns the saved positions of the argument opening. s is the state that the query would save, and since
+// the start of its period, or nil.
+func (s savedPositions) continued(ctx context.Context, x *execution, o query.PositionOptions, names accountNames,
+	since *int64) (*query.Opening, error) {
+	opening, err := loadOpening(x, s)
+	if err != nil {
+		return nil, err
+	}
+	if since != nil && len(opening.Positions) > 0 && (opening.Latest == 0 || opening.Latest >= *since) {
+		return nil, fmt.Errorf("%w may include fills of the period; use an earlier --opening or none", ErrState)
+	}
+	return &opening.Opening, opening.checkRules(ctx, x, o, names)
+}
+
 // checkRules refuses positions that were saved under other rules than o, if that changed them.
 func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.PositionOptions, n accountNames) error {
 	o.Amendments, o.Lots = &query.AmendmentOptions{Mode: o.Amendments.Mode}, o.Method == query.FIFO

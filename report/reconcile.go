@@ -47,6 +47,8 @@ counterparts appear as missing or extra unless --since excludes them.`,
 		{Name: "ignore", Type: Fields, Help: "do not compare this `list` of fields"},
 		{Name: "right_where", Flag: "right-where", Type: Expression,
 			Help: "the `condition` for the right stream, if it is not the same as for the left"},
+		choice("amendments", "apply or ignore: `what` to do with busts and corrections (apply them to executions)",
+			"apply", "ignore"),
 		partialParam, rawParam,
 	}, slices.DeleteFunc(RangeParams(), func(p Param) bool { return p.Name == "from" || p.Name == "to" })...),
 	check: func(a Args) error {
@@ -136,6 +138,7 @@ func reconcile(ctx context.Context, x *execution) error {
 	if !x.args.has("key") && !amendments.executions {
 		return invalid("--key is required: name the fields that identify a record")
 	}
+	amendments.amendBoth(left.query, left.snapshot, right.query, right.snapshot)
 	r, err := query.Reconcile(ctx, left.query, right.query, query.ReconcileOptions{
 		Keys: x.args.fieldPairs("key"), Fields: x.args.fieldPairs("compare"), Ignore: x.args.fieldNames("ignore"),
 		Left: left.dictionary, Right: right.dictionary, OnAmendment: amendments.add,

@@ -127,6 +127,8 @@ func (r *Results) Events(orders *schema.Schema, events []query.Event, write func
 	for _, e := range events {
 		r.Time(e.Time)
 		switch {
+		case e.Amendment != nil:
+			r.Row.Text(AmendmentName(e))
 		case e.Fill:
 			r.Row.Text("fill")
 		case hasKind:
@@ -143,4 +145,15 @@ func (r *Results) Events(orders *schema.Schema, events []query.Event, write func
 		}
 	}
 	return nil
+}
+
+// AmendmentName returns "bust" or "correct", or "" for any other event.
+func AmendmentName(e query.Event) string {
+	switch {
+	case e.Amendment == nil:
+		return ""
+	case e.Amendment.Bust:
+		return "bust"
+	}
+	return "correct"
 }

@@ -3,16 +3,19 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -75,6 +78,13 @@ func (q *queryCommand) request() (report.Request, error) {
 			q.stateOut, q.args[p.Name] = q.args[p.Name], "true"
 		}
 	}
+	for _, p := range q.Params {
+		if p.Type == report.Input && q.args[p.Name] != "" {
+			if err := q.readInput(p.Name); err != nil {
+				return r, err
+			}
+		}
+	}
 	switch _, err := r.Definition(); {
 	case err != nil:
 		return r, err
@@ -85,17 +95,34 @@ func (q *queryCommand) request() (report.Request, error) {
 	case samePath(q.stateOut, q.output):
 		return r, usagef("--output would overwrite the file of --save: name another file")
 	}
-	for _, p := range q.Params {
-		if p.Type == report.Input && q.args[p.Name] != "" {
-			if q.stateIn = q.args[p.Name]; samePath(q.stateIn, q.output) {
-				return r, usagef("--output would overwrite the file of --%s: name another file", p.Name)
-			}
-			state, err := os.ReadFile(q.stateIn)
-			q.args[p.Name] = string(state) + "\n" // an empty file is not an absent argument
-			return r, err
-		}
-	}
 	return r, nil
+}
+
+// readInput replaces the path that a flag gives by the file's text, in UTF-8 as a request needs it.
+func (q *queryCommand) readInput(name string) error {
+	path := q.args[name]
+	if samePath(path, q.output) {
+		return usagef("--output would overwrite the file of --%s: name another file", name)
+	}
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	text, err := textio.Decode(content)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if !utf8.ValidString(text) {
+		text = textio.Comparable(text)
+	}
+	if samePath(path, q.stateOut) && !strings.HasPrefix(strings.TrimSpace(text), "{") {
+		return usagef("--save would overwrite the file of --%s: name another file", name)
+	}
+	if name == "opening" {
+		q.stateIn = path
+	}
+	q.args[name] = text + "\n" // an empty file is not an absent argument
+	return nil
 }
 
 // samePath reports whether two flags name one file, which need not exist.

@@ -1,0 +1,112 @@
+package report
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"math/big"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/query"
+)
+
+// Positions are computed and saved in price times quantity. Instruments only convert what is printed and what a
+// custodian's file gives, so a saved file means the same with any of them.
+
+// An instrument says what a price times a quantity is worth.
+type instrument struct {
+	worth    *big.Rat // the multiplier times the price factor
+	currency string
+}
+
+// instruments are those of the argument instruments, by symbol.
+type instruments map[string]instrument
+
+const worthDecimalsMax = 18
+
+var instrumentColumns = []inputColumn{
+	{names: []string{"symbol", "sym"}, required: true},
+	{names: []string{"multiplier", "contractmultiplier"}},
+	{names: []string{"price_factor", "pricefactor", "factor"}},
+	{names: []string{"currency", "ccy"}},
+}
+
+// readInstruments returns nil without the argument.
+func (x *execution) readInstruments() (instruments, error) {
+	if !x.args.has("instruments") {
+		return nil, nil
+	}
+	if !x.hasField("sym") {
+		return nil, invalid("--instruments: the stream has no field sym")
+	}
+	all := instruments{}
+	err := x.readTable("instruments", instrumentColumns, func(t *inputTable) error {
+		symbol := t.text("symbol")
+		if symbol == "" {
+			return errors.New("the symbol is empty")
+		}
+		read := instrument{worth: big.NewRat(1, 1), currency: t.text("currency")}
+		for _, column := range []string{"multiplier", "price_factor"} {
+			n, err := t.number(column)
+			switch {
+			case err != nil:
+				return err
+			case n == nil:
+			case n.Sign() <= 0:
+				return fmt.Errorf("%s: %.40q is not above 0", column, t.text(column))
+			default:
+				read.worth.Mul(read.worth, n)
+			}
+		}
+		if decimals, _ := read.worth.FloatPrec(); decimals > worthDecimalsMax {
+			return fmt.Errorf("multiplier times price_factor has more than %d decimals", worthDecimalsMax)
+		}
+		if old, ok := all[symbol]; ok && (old.worth.Cmp(read.worth) != 0 || old.currency != read.currency) {
+			return fmt.Errorf("an earlier line has other values for %.60q", symbol)
+		}
+		all[symbol] = read
+		return nil
+	})
+	return all, err
+}
+
+// of returns a symbol's instrument. One that is not listed is worth its price.
+func (all instruments) of(symbol string) instrument {
+	if i, ok := all[symbol]; ok {
+		return i
+	}
+	return instrument{worth: big.NewRat(1, 1)}
+}
+
+// money returns an amount of price times quantity in the instrument's currency, exactly, with at least some decimals.
+func (i instrument) money(amount query.Value, decimals uint8) string {
+	n := amount.Rat()
+	n.Mul(n, i.worth)
+	needed, _ := n.FloatPrec()
+	return n.FloatString(max(needed, int(decimals)))
+}
+
+// symbol returns the name of a position's instrument, which is its number if it has none.
+func (n accountNames) symbol(p query.Position) string {
+	if name, ok := n.Text("sym", p.Instrument); ok {
+		return composer{}.Composed(name)
+	}
+	return strconv.FormatUint(p.Instrument, 10)
+}
+
+// noteUnlisted warns of the symbols that the argument instruments lacks.
+func (x *execution) noteUnlisted(all instruments, names accountNames, list iter.Seq[query.Position]) {
+	const examples = 5
+	unlisted := map[string]bool{}
+	for p := range list {
+		if symbol := names.symbol(p); all[symbol].worth == nil {
+			unlisted[symbol] = true
+		}
+	}
+	if symbols := slices.Sorted(maps.Keys(unlisted)); len(symbols) > 0 {
+		x.note("symbols that --instruments lacks have the multiplier 1: %d, such as %.60q",
+			len(symbols), symbols[:min(examples, len(symbols))])
+	}
+}
