@@ -17,7 +17,7 @@ import (
 func (s source) fetch(ctx context.Context, r store.ScanRequest, emit stepFunc) error {
 	r.Where, r.Last, r.Limit = "", nil, 0
 	err := s.scanOnServer(ctx, &r, emit)
-	if errors.Is(err, errLegacy) && !s.set {
+	if errors.Is(err, errLegacy) && !s.set && r.Amendments != "apply" {
 		return s.legacyFetch(ctx, r, emit)
 	}
 	return err

@@ -142,13 +142,15 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 		return d, err
 	}
 	d.to = scan.To
+	scan.Amendments = "" // the copy has the records as stored
 	takes := func(name string) bool {
 		return slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == name })
 	}
 	if takes("partial") {
 		return d, nil // the result depends on all earlier records
 	}
-	if takes("amendments") && query.HoldsExecutions(s.d.history, s.d.schema) {
+	amends := takes("amendments") && (r.Name != "query" || r.Args["amendments"] == "apply")
+	if amends && query.HoldsExecutions(s.d.history, s.d.schema) {
 		return d, nil // an amendment can be stored anywhere, also before its fill
 	}
 	h, err := s.openHandle(ctx)
@@ -170,7 +172,7 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 				return problem
 			})
 	}
-	d.amended = takes("amendments") && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
+	d.amended = amends && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
 	warns := r.Name == "query" && query.AmendmentsBySchema.Applies(s.d.schema)
 	if !d.amended && !warns { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to

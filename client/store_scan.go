@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -69,6 +70,13 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 				step, err = item.Step(s.d.schema)
 				sessions.Set(step.Cursor)
 				r.Last = nil
+				pinAmendments(r, step.Cursor)
+			case wirecall.KindEvent:
+				var e report.Event
+				if err = item.JSON(&e); err == nil && r.OnNote != nil {
+					r.OnNote(e.Note)
+				}
+				return err
 			case wirecall.KindProblem:
 				var p wirecall.Problem
 				err = item.JSON(&p)
@@ -95,6 +103,16 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 		}
 		return progress, err
 	})
+}
+
+// pinAmendments makes a scan that continues on another connection apply the same amendments.
+func pinAmendments(r *store.ScanRequest, first store.Cursor) {
+	if r.Amendments != "apply" || r.AmendmentsTo != nil {
+		return
+	}
+	for _, span := range first {
+		r.AmendmentsTo = append(r.AmendmentsTo, span.End)
+	}
 }
 
 // endScan emits the last checkpoint of a scan that has reached its limit.

@@ -85,6 +85,7 @@ func TestPackage(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{
 		"python/src", "python/tests", "docs/python.md", "docs/sql.md", "examples/python/slippage.py",
+		"docs/back-office.md",
 	} {
 		copyFiles(t, root, name)
 	}
@@ -98,7 +99,7 @@ func TestPackage(t *testing.T) {
 	needs := map[string][]string{
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
 		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
-		"test_slippage": {"pyarrow", "duckdb", "matplotlib"},
+		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")
 	check(t, err)

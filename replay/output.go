@@ -109,7 +109,7 @@ func (o *output) compare(ctx context.Context, rows []byte) error {
 		return err
 	}
 	var stored []byte
-	for records, err := range o.Scan(ctx, store.ScanRequest{From: &o.next, To: &end}) {
+	for records, err := range o.Scan(ctx, store.ScanRequest{From: &o.next, To: &end, OnNote: noNotes}) {
 		if err == nil {
 			stored, err = records.AppendRows(stored[:0])
 		}

@@ -75,7 +75,7 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 	work, cancel := follow.Grace(ctx, stopTimeout)
 	defer cancel()
 
-	request := store.ScanRequest{Resume: store.Cursor{{Next: r.next, End: r.end}}, Follow: r.Follow}
+	request := store.ScanRequest{Resume: store.Cursor{{Next: r.next, End: r.end}}, Follow: r.Follow, OnNote: noNotes}
 	for records, err := range r.in.Stream().Scan(ctx, request) {
 		var inputs []In
 		if err == nil {

@@ -80,9 +80,12 @@ func describe(ctx context.Context, s *store.Stream) (store.Config, error) {
 	return all[0].Config, nil
 }
 
+// noNotes drops the warning about busts and corrections: a state machine must get them as stored.
+func noNotes(string) {}
+
 // firstSpan returns the range of a scan, and reads no records.
 func firstSpan(ctx context.Context, s *store.Stream, r store.ScanRequest) (span store.Span, err error) {
-	r.Checkpoints = true
+	r.Checkpoints, r.OnNote = true, noNotes
 	for records, err := range s.Scan(ctx, r) {
 		if err != nil {
 			return span, fmt.Errorf("replay: %s: %w", s.Name(), err)

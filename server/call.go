@@ -112,6 +112,7 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 
 func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	x.Scan.Checkpoints = true
+	x.Scan.OnNote = x.note
 	steps := s.Scan(ctx, x.Scan)
 	if x.Arrow == nil {
 		return x.scan(s, steps)

@@ -35,13 +35,17 @@ type response struct {
 	request uint64
 	flow    *reading
 	items   []byte
-	paging  bool // holds one of conn.pages
+	notes   []string // of a scan, for its next step: an Arrow item may be open meanwhile
+	paging  bool     // holds one of conn.pages
 }
 
 func (r *response) add(kind wirecall.Kind, value any) (err error) {
 	r.items, err = wirecall.AppendJSON(r.items, kind, value)
 	return err
 }
+
+// note takes a warning of a scan. Clients that do not expect an event there skip it.
+func (r *response) note(text string) { r.notes = append(r.notes, text) }
 
 // send writes all items, even beyond the client's credit.
 func (r *response) send() error {
@@ -130,6 +134,12 @@ func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error]) 
 		if records.Cursor == nil {
 			return err
 		}
+		for _, text := range r.notes {
+			if err := r.add(wirecall.KindEvent, report.Event{Note: text}); err != nil {
+				return err
+			}
+		}
+		r.notes = nil
 		if err == nil {
 			r.items = sessions.Append(r.items, records.Cursor)
 			if r.items, err = wirecall.AppendStep(r.items, records); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -87,3 +88,6 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	})
 	return s.d.r.memoryFailure(r.Args, err)
 }
+
+// NewBudget returns the memory for the amendments of one scan, which has the limits of a query.
+func (s source) NewBudget() *query.Budget { return query.NewBudget(s.d.r.memory, s.d.r.o.QueryMemory) }

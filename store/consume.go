@@ -67,7 +67,7 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 		span, err := s.firstSpan(ctx, ScanRequest{Resume: *start.cursor, Follow: true})
 		return span.Next.Seq, span.Horizon, err
 	}
-	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true}
+	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true, OnNote: s.noteTombstones}
 	if start.End {
 		r.Last = new(uint64)
 	}
@@ -111,6 +111,9 @@ type ConsumeOptions struct {
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
+	// Amendments is "ignore" if the loop handles busts and corrections itself. Otherwise the first one gives a warning.
+	// "apply" is refused, because a record that was delivered cannot be taken back.
+	Amendments string
 }
 
 // Consume is a following Scan from the position of a named consumer. A step is committed when the
@@ -151,6 +154,9 @@ type consumption struct {
 
 func (c *consumption) loop(ctx context.Context) error {
 	if err := c.options.Start.check(ctx, c.stream); err != nil {
+		return err
+	}
+	if err := (ScanRequest{Follow: true, Amendments: c.options.Amendments}).checkAmendments(); err != nil {
 		return err
 	}
 	if c.options.Spin {
@@ -249,7 +255,7 @@ func (c *consumption) positionOf(ctx context.Context, part *Stream, consumer Con
 
 func (c *consumption) run(ctx context.Context) error {
 	r := ScanRequest{Resume: slices.Clone(c.committed), Where: c.options.Where, Follow: true, Checkpoints: true,
-		Spin: c.options.Spin}
+		Spin: c.options.Spin, Amendments: c.options.Amendments}
 	for records, err := range c.stream.Scan(ctx, r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
 			return err // never commit past corruption

@@ -30,15 +30,24 @@ func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon st
 }
 
 // firstSpan returns the range of a scan of one partition, without reading its records.
-func (s *Stream) firstSpan(ctx context.Context, r ScanRequest) (span Span, err error) {
-	r.Checkpoints = true
+func (s *Stream) firstSpan(ctx context.Context, r ScanRequest) (Span, error) {
+	cursor, err := s.firstCursor(ctx, r)
+	if len(cursor) == 0 {
+		return Span{}, err
+	}
+	return cursor[0], nil
+}
+
+// firstCursor is firstSpan for any number of partitions.
+func (s *Stream) firstCursor(ctx context.Context, r ScanRequest) (Cursor, error) {
+	r.Checkpoints, r.OnNote = true, noNotes
 	for step, err := range s.Scan(ctx, r) {
 		if err != nil {
-			return span, err
+			return nil, err
 		}
-		return step.Cursor[0], nil
+		return step.Cursor, nil
 	}
-	return span, nil
+	return nil, nil
 }
 
 // beforeStep is called before the consumer gets the step that leads from its committed position to span.

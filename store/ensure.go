@@ -115,7 +115,7 @@ func addedAt(h *schema.History, field string) stream.Seq {
 
 // endsBy reports whether the stream is known to have no records from seq on.
 func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
-	for step, err := range s.Scan(ctx, ScanRequest{Limit: 1, Checkpoints: true}) {
+	for step, err := range s.Scan(ctx, ScanRequest{Limit: 1, Checkpoints: true, OnNote: noNotes}) {
 		if err == nil {
 			return !slices.ContainsFunc(step.Cursor, func(span Span) bool { return span.End > max(span.Next.Seq, seq) })
 		}

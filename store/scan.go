@@ -43,12 +43,23 @@ type ScanRequest struct {
 	Checkpoints bool `json:"checkpoints,omitempty"`
 	// Progress, if not nil, may be called with the number of records examined so far and in all.
 	Progress func(done, total int64) `json:"-"`
+
+	// Amendments is "apply" for the net records: without busts, corrections and busted trades, and with the final
+	// values of corrected trades. It cannot be combined with Follow. "ignore" reads the records as they are stored.
+	// So does "", with a warning if there are amendments.
+	Amendments string `json:"amendments,omitempty"`
+	// AmendmentsTo has, for each partition of the whole set, the sequence number from which amendments do not apply.
+	// The default is the end of the scan's range. Several scans with the same value see the same net records. Resume
+	// needs it in reverse and on one partition, where the cursor does not have those ends.
+	AmendmentsTo []stream.Seq `json:"amendments_to,omitempty"`
+	// OnNote receives warnings about the records. If it is nil, the store's OnNote gets each once for a Stream.
+	OnNote func(text string) `json:"-"`
 }
 
 // ScanRequestOf returns the request that the arguments of report.RangeParams describe.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 	c, err := args.Condition(unit)
-	r := ScanRequest{Where: c.Where, Since: c.Since, Until: c.Until}
+	r := ScanRequest{Where: c.Where, Since: c.Since, Until: c.Until, Amendments: args["amendments"]}
 	for name, field := range map[string]**stream.Seq{"from": &r.From, "to": &r.To} {
 		if args[name] == "" {
 			continue
@@ -73,13 +84,23 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 //
 // On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
 // From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
+// Since gives a warning if one of those may be of its period.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	err := s.usable(ctx)
+	if err == nil {
+		err = r.checkAmendments()
+	}
 	if err == nil && r.Spin {
 		err = s.checkSpin(ctx)
 	}
 	if err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
+	}
+	if r.OnNote == nil {
+		r.OnNote = s.noteOnce
+	}
+	if r.applies() && s.member != whole {
+		return s.scanWithinSet(ctx, r)
 	}
 	r.Where = report.ResolveWhere(r.Where, s.Schema().Unit())
 	r.Resume = r.Resume.withSpanHorizons()
@@ -106,7 +127,8 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 		return nil, err
 	}
 	compacted := false
-	for records, err := range s.Scan(ctx, ScanRequest{From: &seq, To: new(seq + 1), Checkpoints: true}) {
+	r := ScanRequest{From: &seq, To: new(seq + 1), Checkpoints: true, OnNote: noNotes}
+	for records, err := range s.Scan(ctx, r) {
 		if err != nil {
 			return nil, err
 		}
@@ -127,6 +149,7 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report.Admit) iter.Seq2[Records, error] {
 	return func(yield func(Records, error) bool) {
 		s := &scanner{source: source, request: r, admit: admit, yield: yield, left: cmp.Or(r.Limit, math.MaxUint64)}
+		defer s.releaseAmendments()
 		if err := s.run(ctx); err != nil && !errors.Is(err, errStopped) {
 			yield(Records{}, err)
 		}

@@ -47,6 +47,11 @@ type scanner struct {
 
 	examined, total int64
 
+	amended      []*query.Filter   // by partition, if amendments apply: see scan_amendments.go
+	pinned       []stream.Position // the ends of the amendments that they apply
+	memory       *query.Budget     // that they use; may be nil
+	watchesFlags bool              // the first amendment that is delivered gives a warning
+
 	all      positions // these two are reused by the steps of followRecent
 	selected []uint32
 }
@@ -166,6 +171,9 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 }
 
 func (s *scanner) emit(r Records, err error) error {
+	if s.watchesFlags && r.Len() > 0 {
+		s.noteFollowed(r)
+	}
 	r.Cursor = s.copyCursor()
 	if !s.yield(r, err) {
 		return errStopped
@@ -208,9 +216,15 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	if err := s.update(ctx, v); err != nil {
 		return err
 	}
-	if s.total = int64(s.cursor.Remaining()); r.Last != nil {
-		return s.seekLast(ctx, v, *r.Last)
+	if err := s.findAmendments(ctx, v); err != nil {
+		return err
 	}
+	if s.total = int64(s.cursor.Remaining()); r.Last != nil {
+		if err := s.seekLast(ctx, v, *r.Last); err != nil {
+			return err
+		}
+	}
+	s.noteRange(ctx, v)
 	return nil
 }
 
@@ -229,7 +243,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		span, snap := &s.cursor[i], v.Snapshots[i]
 		err := snap.Check(span.Next)
 		rewound, ok := errors.AsType[*stream.RewoundError](err)
-		if err != nil && !ok {
+		if err != nil && (!ok || s.request.applies()) { // amendments that were applied may be gone
 			return err
 		}
 		now := snap.Position(span.Next.Seq)
@@ -280,6 +294,9 @@ func (s *scanner) seekLast(ctx context.Context, v *report.View, n uint64) error 
 }
 
 func (s *scanner) page(ctx context.Context, v *report.View) error {
+	if err := s.checkPinned(v); err != nil {
+		return err
+	}
 	if err := s.update(ctx, v); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
@@ -28,6 +29,7 @@ type Stream struct {
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool
 	warned  *atomic.Bool // of a producer's batch without a number
+	noted   *sync.Map    // the warnings that scans have given
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller named none
 	chosen  bool // the caller named the version

@@ -141,7 +141,10 @@ func (w *walker) missing(d *stream.DroppedError) error {
 }
 
 func (w *walker) scan(from, to stream.Seq) error {
-	if r, _ := w.view.Snapshots[w.index].Compacted(); !w.request.Reverse && r.From <= from && to <= r.To {
+	filter := w.filter
+	if w.amended != nil {
+		filter = w.amended[w.index]
+	} else if r, _ := w.view.Snapshots[w.index].Compacted(); !w.request.Reverse && r.From <= from && to <= r.To {
 		return w.scanBase(from, to)
 	}
 	o := query.Scan{From: from, To: to, Records: blockRecords, Reverse: w.request.Reverse, Missing: w.missing}
@@ -155,7 +158,7 @@ func (w *walker) scan(from, to stream.Seq) error {
 			w.request.Progress(w.examined, w.total)
 		}
 	}
-	for found, err := range w.filter.Scan(w.ctx, w.view.Snapshots[w.index], o) {
+	for found, err := range filter.Scan(w.ctx, w.view.Snapshots[w.index], o) {
 		if err != nil {
 			return err
 		}

@@ -93,5 +93,8 @@ func (c *call) conditionHash(r store.ScanRequest) (*uint32, error) {
 	}
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(query.And(terms...).String())) // a hash never fails
+	if r.Amendments == "apply" {
+		_, _ = h.Write([]byte(r.Amendments))
+	}
 	return new(h.Sum32()), nil
 }

@@ -34,6 +34,8 @@ var samples = map[string]string{
 	"ignore": "qty", "right_where": "qty > 0",
 	"learn": "id", "time_format": "auto", "date": "2026-10-12", "fold": "later", "decimal": ".", "thousands": "'",
 	"currency": "1", "round": "1", "signed_qty": "0",
+	"exec": "0", "history": "1", "carry": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
+	"instruments": "symbol,multiplier\n1,50",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.

@@ -21,7 +21,9 @@ func queryRoutes() (routes []route) {
 		r := route{path: cmp.Or(d.Path, "/"+d.Name), summary: d.Summary, produces: rowTypes, answer: "Rows",
 			serve: func(c *call) error { return c.query(d) }}
 		for _, p := range d.Params {
-			if p.Type != report.Input && p.Type != report.Output && !slices.Contains(pathParams(r.path), p.Name) {
+			// A table of instruments or positions fits a URL. The state of a book does not.
+			isState := p.Type == report.Output || p.Type == report.Input && d.Name != "positions"
+			if !isState && !slices.Contains(pathParams(r.path), p.Name) {
 				r.params = append(r.params, paramOf(p))
 			}
 		}
@@ -143,11 +145,16 @@ func (w *resultWriter) Event(e report.Event) error {
 	case e.Gap != nil:
 		return w.gap(*e.Gap)
 	case e.Note != "":
-		w.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(withoutDashes(e.Note)))
+		w.note(e.Note)
 	case e.Resume != nil:
 		return w.flush()
 	}
 	return nil
+}
+
+// note adds a warning to the headers. It is lost if those have been sent.
+func (c *call) note(text string) {
+	c.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(withoutDashes(text)))
 }
 
 var flagName = regexp.MustCompile(`(^| )--[a-z][a-z-]*`)

@@ -58,6 +58,7 @@ func (p *page) parse() (err error) {
 	if *r, err = store.ScanRequestOf(p.args(report.RangeParams()), p.stream.Schema().Unit()); err != nil {
 		return err
 	}
+	r.Amendments, r.OnNote = p.params.Get("amendments"), p.note
 	limit, limited, limitErr := p.uint("limit", math.MaxUint64)
 	last, _, err := p.uint("last", lastMax)
 	r.Limit, r.Follow, r.Checkpoints = limit, p.follow, true

@@ -127,6 +127,7 @@ func recordRoutes() []route {
 			{"limit", "integer", "at most this many records, 0 for all; without it 1000 in JSON, else all"},
 			{"last", "integer", "the last records of the range, this many"},
 			{"next", "string", "go on after an answer that was not complete, with the same condition"},
+			{"amendments", "string", "apply: the net records, after busts and corrections; ignore: no warning of them"},
 			paramGaps,
 			{"follow", "boolean", "1: go on with new records as they come, in JSON lines"},
 			paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape,

@@ -103,6 +103,7 @@ func (t *tail) run(ctx context.Context) (err error) {
 }
 
 func (t *tail) scan(ctx context.Context) error {
+	t.request.Amendments = "ignore" // the headers are sent, so a warning would only reach the server's log
 	t.rows.Reset()
 	t.count, t.sink.w = 0, listing.New(&t.rows, listing.JSON, t.sink.p.Head())
 	for step, err := range t.stream.Scan(ctx, t.request) {

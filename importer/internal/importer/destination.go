@@ -116,7 +116,7 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 	var rows []byte
 	im.compared = make([]stream.Seq, len(parts))
 	for i, part := range parts {
-		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true}) {
+		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true, OnNote: func(string) {}}) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
 				if errors.Is(err, stream.ErrTiered) {
 					im.o.Note("%s cannot check all of %s, and may append duplicates: %v",

@@ -82,6 +82,7 @@ func (im *importer) scanStored(ctx context.Context, r store.ScanRequest) iter.Se
 
 // scanRows yields the records of one scan, and reports whether to continue.
 func scanRows(ctx context.Context, s *store.Stream, r store.ScanRequest, yield func([]byte, error) bool) bool {
+	r.OnNote = func(string) {} // an import compares records as they are stored
 	var rows []byte
 	for found, err := range s.Scan(ctx, r) {
 		if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {

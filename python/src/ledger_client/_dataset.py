@@ -30,10 +30,11 @@ _NO_FILES = "a Ledger dataset has no files or fragments: use its scanner(), to_b
 class _Source:
     """What the datasets that come from one call of Stream.dataset have in common."""
 
-    def __init__(self, nodes: Nodes, target: Target, nulls: dict[str, int]) -> None:
+    def __init__(self, nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any]) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
         self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
+        self.options = options  # of each scan request
         self.columns = Columns(target, self.now().dictionary, nulls)
 
     def now(self) -> Snapshot:
@@ -42,8 +43,8 @@ class _Source:
         return snapshot
 
 
-def open_dataset(nodes: Nodes, target: Target, nulls: dict[str, int]) -> "Dataset":
-    return Dataset(_Source(nodes, target, nulls), None, None)
+def open_dataset(nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any]) -> "Dataset":
+    return Dataset(_Source(nodes, target, nulls, options), None, None)
 
 
 class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore]
@@ -147,7 +148,8 @@ class Scanner:
         snapshot = self._pinned or self._source.now()
         columns.check(self._needed, snapshot.dictionary)
         fields = list(dict.fromkeys(c.field.name for c in self._needed if c.field is not PARTITION)) or ["seq"]
-        with contextlib.closing(snapshot.read(fields, Ranges(columns, self._condition))) as batches:
+        ranges = Ranges(columns, self._condition)
+        with contextlib.closing(snapshot.read(fields, ranges, self._source.options)) as batches:
             for batch in batches:
                 table = self._evaluate(columns.convert(batch.stored, self._needed, batch.dictionary, batch.partition))
                 if table.num_rows:

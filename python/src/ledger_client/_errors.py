@@ -14,6 +14,10 @@ class LedgerError(Exception):
         return type(self).__new__, (type(self), *self.args), self.__dict__  # subclasses have other constructors
 
 
+class LedgerWarning(UserWarning):
+    """A result may not be what was meant, as when it has busts or corrections that were not applied."""
+
+
 class UnavailableError(LedgerError):
     """No node could serve the request in time."""
 

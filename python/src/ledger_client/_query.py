@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from decimal import Decimal
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
@@ -60,8 +61,10 @@ def format_argument(name: str, value: object) -> str:
         return str(value)
     if isinstance(value, Decimal):
         return format(value, "f")
+    if isinstance(value, Path):
+        value = value.read_bytes() or b"\n"  # an empty file is not an absent argument
     if isinstance(value, bytes):
-        return value.decode()
+        return value.decode("utf-16" if value[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
     if isinstance(value, datetime):
         return Timestamp.from_epoch_ns(epoch_ns(value)).isoformat()
     if isinstance(value, timedelta):

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, NamedTuple
 
-from . import _call, _dictionary
+from . import _call, _dictionary, _notes
 from ._call import Item
 from ._connection import Connection
 from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json, with_sessions
@@ -50,7 +50,7 @@ class Scan:
     start: int | None = None
     end: int | None = None
     last: int | None = None
-    filters: dict[str, Any] = field(default_factory=dict)  # where, since and until
+    filters: dict[str, Any] = field(default_factory=dict)  # where, since, until and those of amendments
     cursor: Cursor = ()
     by_handle: bool = False  # use Read and Tail even if the server has Call, until compaction requires it
     columns: list[str] | None = None  # asks for these as Arrow; a server without Arrow sends whole rows
@@ -129,6 +129,8 @@ class Scan:
                     yield Pause.IDLE
                 elif kind == Item.SESSIONS:
                     sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
+                elif kind == Item.EVENT:
+                    _notes.warn(self.target.name, json.loads(content)["note"])
                 elif kind == Item.ARROW:
                     arrow = content
                 elif kind == Item.STEP:
@@ -144,7 +146,7 @@ class Scan:
     def _by_handle(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
         """Uses Read and Tail, for servers without Call."""
         if self.filters:
-            raise UnsupportedError(f"{c.address} is too old for where, since and until: upgrade the server")
+            raise UnsupportedError(f"{c.address} is too old for where, since, until and amendments: upgrade the server")
         opened = open_handle(c, self.target.name, retry.deadline, of=self.target, max_staleness=max_staleness)
         try:
             yield from self._ranges(c, opened)

@@ -61,13 +61,17 @@ class Snapshot:
             pinned._pins.append(_Pin(start, self._count(index) if compacted else None))
         return pinned
 
-    def read(self, fields: list[str], ranges: Ranges) -> Generator[Batch, None, None]:
-        """Yields at least the records within the ranges."""
+    def read(self, fields: list[str], ranges: Ranges, options: dict[str, Any]) -> Generator[Batch, None, None]:
+        """Yields at least the records within the ranges. options are further members of each scan request."""
+        if options.get("amendments") == "apply":  # the same ones, whatever the range and however late the request
+            options = {**options, "amendments_to": [span.end for span in self._ends]}
         for index in range(len(self._ends)):
             if ranges.is_empty or (self._is_set and index not in ranges.of(PARTITION)):
                 continue
             self._check_pin(index)
-            yield from self._batches(index, self._scan(index, fields, ranges), fields)
+            scan = self._scan(index, fields, ranges)
+            scan.filters |= options
+            yield from self._batches(index, scan, fields)
             self._check_pin(index)
 
     def _scan(self, index: int, fields: list[str], ranges: Ranges) -> Scan:

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
-from . import _arrow, _query
+from . import _arrow, _notes, _query
 from ._consumer import Consumer
 from ._cursor import parse_cursor
 from ._encoder import Encoder, Record
@@ -114,14 +114,17 @@ class Stream:
         raw: bool = False,
         nulls: Mapping[str, Any] | None = None,
         on_gap: Callable[[GapError], object] | None = None,
+        amendments: str | None = None,
     ) -> Reader:
         """Reads the records in [start, end) and [since, until) that match where. The default is all that exist.
 
         last keeps only that many of the newest. resume is a Reader.cursor, in place of start, end and last.
         raw returns the stored integers. nulls names the value that means null, by field.
         on_gap receives each GapError, which is otherwise raised.
+        amendments is "apply" for the net records after busts and corrections, or "ignore" for no warning of them.
         """
-        scan = self._scan(False, start, end, last, resume, raw, since=since, until=until, where=where)
+        filters = {"since": since, "until": until, "where": where, "amendments": amendments}
+        scan = self._scan(False, start, end, last, resume, raw, **filters)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
 
     def tail(
@@ -136,24 +139,28 @@ class Stream:
         nulls: Mapping[str, Any] | None = None,
         on_gap: Callable[[GapError], object] | None = None,
         idle_timeout: float | None = None,
+        amendments: str | None = None,
     ) -> Reader:
         """Is like read, but then waits for new records. last=0 returns only those appended after this call.
 
-        It ends when it is closed, or after idle_timeout seconds without a record.
+        It ends when it is closed, or after idle_timeout seconds without a record. It cannot apply amendments.
         """
-        scan = self._scan(True, start, None, last, resume, raw, since=since, where=where)
+        scan = self._scan(True, start, None, last, resume, raw, since=since, where=where, amendments=amendments)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, idle_timeout)
 
-    def dataset(self, *, nulls: Mapping[str, Any] | None = None) -> "Dataset":
+    def dataset(self, *, nulls: Mapping[str, Any] | None = None, amendments: str | None = None) -> "Dataset":
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
         A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
-        columns such as ts_ns have the nanoseconds. nulls is as for read. See docs/sql.md.
+        columns such as ts_ns have the nanoseconds. nulls and amendments are as for read. See docs/sql.md.
         """
         _arrow.load()
         from ._dataset import open_dataset  # which imports pyarrow
 
-        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False))
+        if amendments not in (None, "apply", "ignore"):
+            raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
+        options = {"amendments": amendments} if amendments else {}
+        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False), options)
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
@@ -169,6 +176,9 @@ class Stream:
             raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
         call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
         result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
+        for note in result.notes:
+            if "--amendments apply" in note or "--carry" in note:
+                _notes.warn(self.name, note)
         for gap in result.gaps:
             if on_gap:
                 on_gap(gap)

@@ -38,6 +38,8 @@ RFC 3339 in UTC and scaled fields as decimals; append accepts this output.
 
 ` + report.ConditionHelp + values.IDHelp + `
 
+` + amendmentsHelp + `
+
 dump writes nothing, so it works beside a writer and on read-only media.
 Dropped, lost and unreadable records are reported on standard error and skipped.
 The exit code is 3 if any are unreadable.
@@ -54,7 +56,7 @@ records are then an error: see ledgerctl latest --help.
   ledgerctl dump data/fills --reverse --limit 1
   ledgerctl dump data/quotes --latest-by sym`,
 	}, func(ctx context.Context, args []string) error { return a.dump(ctx, args[0], f) })
-	f.ranges = addParams(cmd, report.RangeParams())
+	f.ranges = addParams(cmd, scanParams())
 	f.latest = addParams(cmd, latestParams())
 	f.addFormat(cmd)
 	f.recordFlags.add(cmd)
@@ -88,6 +90,17 @@ func seqRange(from, to uint64) string { return fmt.Sprintf("[%d, %d)", from, to)
 func latestDefinition() report.Definition {
 	all := report.Definitions()
 	return all[slices.IndexFunc(all, func(d report.Definition) bool { return d.Name == "latest" })]
+}
+
+const amendmentsHelp = `Busts and corrections are copied as stored, with a warning. --amendments apply
+gives the net records: it leaves out busts and their trades, and gives corrected
+trades their final values.`
+
+// scanParams returns the parameters that store.ScanRequestOf reads.
+func scanParams() []report.Param {
+	all := latestDefinition().Params
+	amendments := slices.IndexFunc(all, func(p report.Param) bool { return p.Name == "amendments" })
+	return append(report.RangeParams(), all[amendments])
 }
 
 // latestParams returns the parameters of the query "latest" that become additional flags of dump.

@@ -61,6 +61,8 @@ every string as it is.
 Spark cannot read timestamps in nanoseconds. With --portable, Parquet has ts in
 microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 
+` + amendmentsHelp + `
+
 The file is replaced atomically. Export takes no lock, and omits records that
 are appended while it runs. Dropped and lost records are reported and skipped.
 See ledgerctl dump --help for the syntax of --where.
@@ -80,7 +82,7 @@ See ledgerctl dump --help for the syntax of --where.
 		"override the extension's format: csv, jsonl, arrow, arrows, parquet or seg")
 	cmd.Flags().BoolVar(&f.portable, "portable", false, "write Parquet that Spark can read, with exact times in ts_ns")
 	complete(cmd, "format", exporter.Names()...)
-	f.ranges = addParams(cmd, report.RangeParams())
+	f.ranges = addParams(cmd, scanParams())
 	f.add(cmd)
 	f.addNoEscape(cmd)
 	return cmd
@@ -104,6 +106,8 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 	switch {
 	case format == exporter.Segment && len(f.columns) > 0:
 		return usagef("a .seg file has all columns: leave out --columns")
+	case format == exporter.Segment && f.ranges["amendments"] == "apply":
+		return usagef("a .seg file has consecutive records as stored: leave out --amendments apply")
 	case f.portable && format != exporter.Parquet:
 		return usagef("--portable applies only to Parquet, not to %s", format)
 	case f.noEscape && format != exporter.CSV:
@@ -112,8 +116,12 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 		return usagef("--portable and --raw-values choose different types: leave out one")
 	}
 	hint := format == exporter.Parquet && !f.portable && !f.rawValues
+	pinned, err := a.pinAmendments(ctx, dir, f.ranges)
+	if err != nil {
+		return err
+	}
 	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
-		e := &exportRun{app: a, flags: f, format: format, source: part}
+		e := &exportRun{app: a, flags: f, format: format, source: part, pinned: pinned}
 		path, extension := f.out, filepath.Ext(f.out)
 		switch {
 		case a.part != nil && path == "-":
@@ -137,19 +145,47 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 	})
 }
 
+// pinAmendments returns the ends of a set's partitions, if their files must agree on which amendments apply.
+func (a *app) pinAmendments(ctx context.Context, location string, args report.Args) (ends []stream.Seq, _ error) {
+	if args["amendments"] != "apply" {
+		return nil, nil
+	}
+	err := a.withStream(ctx, location, func(s *store.Stream) error {
+		if s.Partitions() == 0 {
+			return nil
+		}
+		for step, err := range s.Scan(ctx, store.ScanRequest{Checkpoints: true, Amendments: "ignore"}) {
+			for _, span := range step.Cursor {
+				ends = append(ends, span.End)
+			}
+			return err
+		}
+		return nil
+	})
+	return ends, err
+}
+
 // An exportRun writes one file.
 type exportRun struct {
 	*app
 	flags   *exportFlags
 	source  *store.Stream
 	format  exporter.Format
-	records uint64 // that were written
+	pinned  []stream.Seq // see pinAmendments
+	records uint64       // that were written
 }
 
 func (e *exportRun) write(ctx context.Context, w io.Writer) error {
 	r, err := store.ScanRequestOf(e.flags.ranges, e.source.Schema().Unit())
 	if err != nil {
 		return err
+	}
+	if e.pinned != nil {
+		var end stream.Seq // of a partition that was added meanwhile
+		if e.part.partition < len(e.pinned) {
+			end = e.pinned[e.part.partition]
+		}
+		r.AmendmentsTo, r.To = e.pinned, new(min(end, *cmp.Or(r.To, &end)))
 	}
 	bar := e.progress("records", 1, true)
 	defer bar.end()

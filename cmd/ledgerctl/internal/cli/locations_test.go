@@ -35,28 +35,31 @@ var flagClasses = map[string]string{
 		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
 		"durability map set empty only skip time-column date-column symbol file-name " +
-		"columns delimiter skip-lines sheet skip-checks multileg" +
+		"columns delimiter skip-lines sheet skip-checks multileg rules/" +
 		valueFlagNames + listingFlagNames + signingFlagNames,
-	"dump":      "columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
-	"get":       "schema-version columns null max-staleness" + listingFlagNames,
-	"tail":      "schema-version lines follow spin since where columns null max-staleness" + listingFlagNames,
-	"query":     "memory select top having asof on tolerance asof-offset asof-where asof-partial" + groupFlagNames,
-	"candles":   "memory amendments price quantity order empty plot follow" + groupFlagNames,
-	"levels":    "memory amendments price quantity tick sides by output/" + rangeFlagNames,
-	"positions": "memory amendments method order taker maker opening/ save/ partial output/" + rangeFlagNames,
-	"book":      "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
-	"bars":      "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
+	"dump": "amendments columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
+	"get":  "schema-version columns null max-staleness" + listingFlagNames,
+	"tail": "amendments schema-version lines follow spin since where columns null max-staleness" + listingFlagNames,
+	"query": "memory select top having asof on tolerance asof-offset asof-where asof-partial amendments" +
+		groupFlagNames,
+	"candles": "memory amendments price quantity order empty plot follow" + groupFlagNames,
+	"levels":  "memory amendments price quantity tick sides by output/" + rangeFlagNames,
+	"positions": "memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
+		rangeFlagNames,
+	"book": "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
+	"bars": "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		listingFlagNames,
-	"latest": "memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
+		" exec history" + listingFlagNames,
+	"latest": "amendments memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":   "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
+		" amendments" + listingFlagNames,
+	"export": "schema-version output/ portable columns null from to since until where max-staleness amendments" +
 		listingFlagNames,
-	"export":    "schema-version output/ portable columns null from to since until where max-staleness" + listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key" + signingFlagNames,
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
-	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes" +
+	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes compress" +
 		signingFlagNames,
 	"serve": "wire http advertise-http host read-only spin access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
@@ -69,7 +72,7 @@ var flagClasses = map[string]string{
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
 	"backup":       "quick self-contained",
 	"tier status":  "format no-escape",
-	"tier restore": "endpoint region path-style stream salvage", "tier verify": "deep orphans",
+	"tier restore": "endpoint region path-style stream salvage thin", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes" + signingFlagNames, "tier heal": "dry-run bucket", "tier adopt": "yes",
 	"tier tables":    "records remainder newest-schema",
 	"cluster create": nodeFlagNames + signingFlagNames, "cluster join": "member learner replace wait" + nodeFlagNames,

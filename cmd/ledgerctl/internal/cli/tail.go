@@ -51,8 +51,8 @@ syntax.`,
 	cmd.Flags().Uint64VarP(&f.lines, "lines", "n", 10, "begin with the last `n` records")
 	cmd.Flags().BoolVarP(&f.follow, "follow", "f", false, "continue with new records as they arrive")
 	cmd.Flags().BoolVar(&f.spin, "spin", false, "with --follow, wait in a busy loop, which occupies a core")
-	f.ranges = addParams(cmd, slices.DeleteFunc(report.RangeParams(),
-		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" }))
+	f.ranges = addParams(cmd, slices.DeleteFunc(scanParams(),
+		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" && p.Name != "amendments" }))
 	f.addFormat(cmd)
 	f.add(cmd)
 	return cmd

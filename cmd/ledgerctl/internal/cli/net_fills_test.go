@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// backOffice creates the stream s. Account A buys 10 futures on Monday, and sells 4 on Tuesday at a price that is
+// corrected to 5002. The only fill of order O3 is busted by a report that names no order.
+func backOffice(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeInput(t, "in.csv", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
+2026-10-12T15:00:00Z,20261012,execute,E1,,0,O1,A,ES,buy,5000,10
+2026-10-13T15:00:00Z,20261013,execute,E2,,0,O2,A,ES,sell,5001,4
+2026-10-13T15:01:00Z,20261013,execute,E3,,0,O3,A,ES,buy,9,7
+2026-10-14T15:00:00Z,20261014,execute,E4,E2,256,O2,A,ES,sell,5002,4
+2026-10-14T15:01:00Z,20261014,execute,E5,E3,512,,A,ES,buy,9,7
+`)
+	succeeds(t, "create s --shape execution --capacity 64 --durability os")
+	succeeds(t, "import s in.csv -p csv --time-column ts --map account=account:text --map sym=sym:text")
+}
+
+func notesThat(t *testing.T, line, want string) {
+	t.Helper()
+	if _, notes := succeeds(t, line); !strings.Contains(notes, want) {
+		t.Errorf("%s: notes %q, want %q", line, notes, want)
+	}
+}
+
+func failsWith(t *testing.T, line, want string) {
+	t.Helper()
+	if code, _, errs := command(t, strings.Fields(line)...); code == 0 || !strings.Contains(errs, want) {
+		t.Errorf("%s: exit code %d, %q; want %q", line, code, errs, want)
+	}
+}
+
+func TestCommandsApplyAmendmentsOrWarn(t *testing.T) {
+	backOffice(t)
+	for line, want := range map[string]string{
+		"dump s --columns px":                                       "5000 5002",
+		"dump s --columns px --until 2026-10-14 -r":                 "5002 5000",
+		"dump s --columns px --to 4":                                "5000 5002 9",
+		"dump s --columns px --where px==5002":                      "5002",
+		"tail s --columns px -n 1":                                  "5002",
+		"export s --columns px -o - --format csv":                   "5000 5002",
+		"dump s --columns px --latest-by sym":                       "5002",
+		"query s -s count()":                                        "2",
+		"query s -s count() --asof b=s --on sym --where b.px==5002": "1",
+	} {
+		prints(t, line+" --amendments apply", want)
+		notesThat(t, line, "--amendments apply")
+		if _, notes := succeeds(t, line+" --amendments ignore"); strings.Contains(notes, "bust") {
+			t.Errorf("%s: %s", line, notes)
+		}
+	}
+	failsWith(t, "tail s -f --amendments apply", "cannot be taken back")
+	failsWith(t, "export s -o s.seg --amendments apply", "as stored")
+	succeeds(t, "create plain --field qty:u8 --capacity 64")
+	failsWith(t, "dump plain --amendments apply", "need a field trade")
+}
+
+func TestStoryOfAnOrder(t *testing.T) {
+	backOffice(t)
+	for flags, want := range map[string]string{
+		"O2":                  "execute:5002:4",
+		"E4 --exec --history": "execute:5001:4 correct:5002:4",
+		"O3":                  "execute:9:7 bust:9:0",
+		"E5 --exec":           "execute:9:7 bust:9:0",
+		"E1 --exec":           "execute:5000:10",
+		"E1":                  "",
+	} {
+		out, _ := succeeds(t, "lifecycle s "+flags)
+		var got []string
+		for _, line := range strings.Fields(strings.ReplaceAll(out, ".00000000,", ","))[1:] {
+			cells := strings.Split(line, ",")
+			got = append(got, cells[1]+":"+cells[3]+":"+cells[5])
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: %v, want %s", flags, got, want)
+		}
+	}
+}
+
+func TestPositionsForABackOffice(t *testing.T) {
+	backOffice(t)
+	const tuesday = "positions s --since 2026-10-13"
+	notesThat(t, tuesday, "--carry")
+	prints(t, tuesday+" --carry", "A,ES,6,30000,8,0,4,1")
+	for _, text := range []string{
+		"symbol,multiplier,price_factor,currency\nES,50,,USD\n",
+		"\ufeffInstruments\r\n\r\nCurrency;Price Factor;Symbol;Multiplier\r\nUSD;0,01; ES ;5.000,0\r\n",
+	} {
+		writeInput(t, "i.csv", text)
+		prints(t, "positions s --instruments i.csv --save p.json", "A,ES,6,1500000,400,10,4,2,USD")
+		prints(t, "positions s --opening p.json", "A,ES,6,30000,8,10,4,2")
+	}
+	const header = "account,symbol,quantity,cost\n"
+	writeInput(t, "o.csv", header+"A,ES,3,\"749,950.00\"\nA,ES,7,1750000\nB,NEW,(2),30\n")
+	const opened = tuesday + " --opening o.csv --instruments i.csv"
+	prints(t, opened+` --where sym=="ES"`, "A,ES,6,1500000,450,0,4,1,USD")
+	notesThat(t, opened, `"NEW"`)
+	for row, reason := range map[string]string{
+		"A,ES,x,1": "not a number", `A,ES,"1,000",1`: "decimals or thousands", "A,,1,1": "symbol", "A,ES,1,": "empty",
+		"A,ES,-1,1": "opposite", "A,ES,1": "cells",
+	} {
+		writeInput(t, "o.csv", header+"A,ES,1,1\n"+row+"\n")
+		failsWith(t, opened, "line 3: ")
+		failsWith(t, opened, reason)
+	}
+	failsWith(t, "positions s --opening o.csv --save o.csv", "overwrite")
+}

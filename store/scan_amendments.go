@@ -1,0 +1,146 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/stream"
+)
+
+// A scan finds its amendments once, when it begins, and keeps their edits for all its pages. Records never change,
+// so the edits fit each later view, and a bust that arrives meanwhile cannot give a mixed result.
+
+var queries = query.Internal(access.Key{})
+
+func (r ScanRequest) applies() bool { return r.Amendments == "apply" }
+
+func (r ScanRequest) checkAmendments() error {
+	var problem string
+	switch {
+	case !r.applies() && r.Amendments != "" && r.Amendments != "ignore":
+		problem = fmt.Sprintf("--amendments: %.40q is neither apply nor ignore", r.Amendments)
+	case !r.applies() && r.AmendmentsTo != nil:
+		problem = "AmendmentsTo needs --amendments apply"
+	case r.applies() && r.Follow:
+		problem = "--amendments apply cannot be combined with --follow or a consumer: " +
+			"a record that was delivered cannot be taken back"
+	case r.applies() && r.Reverse && len(r.Resume) > 0 && r.AmendmentsTo == nil:
+		problem = "a reverse scan with --amendments apply needs AmendmentsTo to resume"
+	default:
+		return nil
+	}
+	return &report.ArgumentError{Message: problem}
+}
+
+// A budgetedSource is a report.Source that limits the memory of each request.
+type budgetedSource interface{ NewBudget() *query.Budget }
+
+// findAmendments prepares the filters that yield the net records of the scan's range.
+func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error) {
+	if !s.request.applies() {
+		return nil
+	}
+	if len(s.request.AmendmentsTo) > len(v.Snapshots) {
+		return errLagging
+	}
+	ends := make([]stream.Seq, len(v.Snapshots))
+	copy(ends, s.request.AmendmentsTo)
+	for i, span := range s.cursor {
+		ends[i] = max(ends[i], span.End)
+		if ends[i] > v.Snapshots[i].End() {
+			return errLagging
+		}
+	}
+	for i, snap := range v.Snapshots {
+		s.pinned = append(s.pinned, snap.Position(ends[i]))
+	}
+	if source, ok := s.source.(budgetedSource); ok {
+		s.memory = source.NewBudget()
+	}
+	q := query.From(v.Snapshots...).Within(s.memory)
+	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
+	if len(v.Snapshots) == 1 {
+		q.Seqs(s.cursor[0].Next.Seq, s.cursor[0].End)
+	}
+	s.amended, err = queries.AmendedFilters(ctx, s.filter, q, ends)
+	if errors.Is(err, query.ErrInvalid) {
+		return &report.ArgumentError{Message: strings.TrimPrefix(err.Error(), query.ErrInvalid.Error()+": ")}
+	}
+	return err
+}
+
+// checkPinned ends the scan if a restore or a power loss has taken back records, among which amendments may be.
+func (s *scanner) checkPinned(v *report.View) error {
+	for i := range min(len(s.pinned), len(v.Snapshots)) {
+		if err := v.Snapshots[i].Check(s.pinned[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *scanner) releaseAmendments() {
+	if s.memory != nil {
+		s.memory.Reset()
+	}
+}
+
+// scanWithinSet scans the net records of one partition. A bust may be in another one, so this is a scan of the set
+// in which the others have empty ranges.
+func (s *Stream) scanWithinSet(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
+	return func(yield func(Records, error) bool) {
+		set := *s
+		set.member = whole
+		r, err := s.requestForSet(ctx, &set, r)
+		if err != nil {
+			yield(Records{}, err)
+			return
+		}
+		for step, err := range set.Scan(ctx, r) {
+			step.Partitions = nil
+			if step.Cursor != nil {
+				step.Cursor = Cursor{step.Cursor[s.member]}
+			}
+			if !yield(step, err) {
+				return
+			}
+		}
+	}
+}
+
+func (s *Stream) requestForSet(ctx context.Context, set *Stream, r ScanRequest) (ScanRequest, error) {
+	if len(r.Resume) > 0 && r.AmendmentsTo == nil {
+		return r, &report.ArgumentError{Message: "one partition with --amendments apply cannot be read in pages, " +
+			"because the others may get a bust in between: read the whole set, or all records at once"}
+	}
+	own, err := s.firstSpan(ctx, ScanRequest{From: r.From, To: r.To, Resume: r.Resume})
+	if err != nil {
+		return r, err
+	}
+	cursor, err := set.firstCursor(ctx, ScanRequest{})
+	if err != nil {
+		return r, err
+	}
+	if s.member >= len(cursor) {
+		return r, errLagging
+	}
+	cursor[s.member] = own
+	ends := make([]stream.Seq, len(cursor))
+	for i := range cursor {
+		ends[i] = cursor[i].End
+		if i != s.member {
+			cursor[i].Next.Seq, cursor[i].End = 0, 0
+		}
+	}
+	if r.AmendmentsTo == nil {
+		r.AmendmentsTo = ends
+	}
+	r.From, r.To, r.Resume = nil, nil, cursor
+	return r, nil
+}

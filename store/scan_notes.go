@@ -1,0 +1,120 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// The warnings of a scan. Those about its range come before its first step, so that HTTP can send them as headers.
+const (
+	storedNote = "there are busts or corrections, and all records are read as stored; " +
+		"--amendments apply gives the net records"
+	followedNote = "a bust or correction is passed on as stored; " +
+		"a read that does not follow gives the net records with --amendments apply"
+	tombstonesNote = "compaction has removed expired tombstones, which may be later than --since; " +
+		"a reader that continues from that time may miss deletions, and should start again from the beginning"
+)
+
+func noNotes(string) {}
+
+// noteOnce passes a warning to the store's user. A service that repeats a scan must not fill its log.
+func (s *Stream) noteOnce(text string) {
+	if w, ok := s.store.backend.(warner); ok {
+		if _, given := s.noted.LoadOrStore(text, true); !given {
+			w.Warn(s.name + ": " + text)
+		}
+	}
+}
+
+// noteTombstones is noteOnce for a scan that only finds a position.
+func (s *Stream) noteTombstones(text string) {
+	if text == tombstonesNote {
+		s.noteOnce(text)
+	}
+}
+
+// noteRange gives the warnings about the scan's range.
+func (s *scanner) noteRange(ctx context.Context, v *report.View) {
+	r := s.request
+	if r.OnNote == nil {
+		return
+	}
+	if r.Since != nil && len(r.Resume) == 0 && r.From == nil && r.To == nil && !r.Reverse {
+		expired := func(snap *stream.Snapshot) bool { return expiredSince(ctx, snap, *r.Since) }
+		if slices.ContainsFunc(v.Snapshots, expired) {
+			r.OnNote(tombstonesNote)
+		}
+	}
+	if r.Amendments != "" || !canBeAmended(v.Snapshots[0]) {
+		return
+	}
+	if r.Follow {
+		s.watchesFlags = true
+		return
+	}
+	for i, span := range s.cursor {
+		if queries.MayBeAmended(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
+			r.OnNote(storedNote)
+			return
+		}
+	}
+}
+
+func canBeAmended(snap *stream.Snapshot) bool {
+	s := snap.Schema()
+	_, hasFlags := s.Index("flags")
+	return hasFlags && (query.AmendmentsBySchema.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
+}
+
+// expiredSince reports whether a tombstone has expired that no record before a time follows.
+func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
+	base, err := snap.Base()
+	if err != nil || base.Purge == 0 { // the scan reports the error
+		return false
+	}
+	earlier := query.From(snap).Seqs(base.Purge, snap.End()).Where(query.Lt("ts", since))
+	for _, err := range earlier.Limit(1).Rows(ctx, "ts") {
+		return err != nil
+	}
+	return true
+}
+
+// noteFollowed warns of the first amendment that a following scan delivers.
+func (s *scanner) noteFollowed(r Records) {
+	_ = disk.Guard(func() error { // the caller meets the same error when it reads the records
+		field, _ := r.Segment.Schema().Index("flags")
+		flags, err := r.Segment.Values(field)
+		if err != nil {
+			return err
+		}
+		s.watchesFlags = !slices.ContainsFunc(r.At, func(i uint32) bool {
+			return flags.At(int(i))&(shapes.FlagBust|shapes.FlagCorrect) != 0
+		})
+		return nil
+	})
+	if !s.watchesFlags {
+		s.request.OnNote(followedNote)
+	}
+}
+
+// noteDoubtful returns a function that warns of the first amendment of each kind that cannot be applied with certainty.
+func (s *scanner) noteDoubtful() func(query.Amendment) {
+	given := map[string]bool{}
+	return func(a query.Amendment) {
+		what := "is applied to the likeliest of several trades"
+		if !a.Matched {
+			what = "is left out, because its trade is unknown or was dropped"
+		}
+		if s.request.OnNote != nil && a.Selected && (a.Ambiguous || !a.Matched) && !given[what] {
+			given[what] = true
+			s.request.OnNote(fmt.Sprintf("a bust or correction %s (see record %d)", what, a.Seq))
+		}
+	}
+}
