@@ -42,7 +42,7 @@ func idOf(f *schema.Member, rec []byte) []byte {
 }
 
 func (h *History) tradeOf(rec []byte, hashed *hashes) trade {
-	return trade{lot: hashed.lot, exec: maphash.Bytes(h.seed, idOf(&h.exec, rec)), order: hashed.orderID,
+	return trade{lot: hashed.lot, exec: hashed.exec, order: hashed.orderID,
 		ts: schema.Time(rec), session: uint32(h.get(rec, &h.session)), account: uint32(h.get(rec, &h.account)),
 		form: formOf(uint64(h.get(rec, &h.flags)))}
 }

@@ -109,6 +109,7 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	if err != nil {
 		return 0, err
 	}
+	today.trades.prefetch(&hashed)
 	if r.Kind == shapes.Memo && (r.Leg || r.Summary) {
 		asTrade := h.hashAs(rec, shapes.Execute, uint64(r.TradeFlags))
 		if e := today.executions.find(asTrade.identity); e != nil && e.Stored {

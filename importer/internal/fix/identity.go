@@ -39,6 +39,7 @@ type hasher struct {
 type hashes struct {
 	order    uint64 // of the session and the OrderID
 	orderID  uint64 // 0 for a placeholder
+	exec     uint64 // of the ExecID's text
 	lot      uint64 // of the symbol, side, price and quantity
 	identity uint64 // of the order, and of what identifies the execution within its order and day
 	values   uint32 // of what a repetition must have too
@@ -75,7 +76,8 @@ func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 	key = le.AppendUint64(key[:0], flags&(amendmentFlags|flagCapture)<<8|uint64(kind))
 	key = le.AppendUint64(key, order)
 	key = le.AppendUint64(key, side)
-	key = append(key, h.exec.Bytes(rec)...)
+	exec := maphash.Bytes(h.seed, idOf(&h.exec, rec))
+	key = le.AppendUint64(key, exec)
 	switch {
 	case kind != shapes.Execute: // order events often have the ExecID 0, and nothing is counted twice if one repeats
 		key = le.AppendUint64(key, values)
@@ -90,7 +92,7 @@ func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 		key = append(key, h.client.Bytes(rec)...)
 	}
 	h.key = key
-	return hashes{order, orderID, lot, maphash.Bytes(h.seed, key), uint32(values)}
+	return hashes{order, orderID, exec, lot, maphash.Bytes(h.seed, key), uint32(values)}
 }
 
 // spread is an odd factor that scatters small numbers over a hash.

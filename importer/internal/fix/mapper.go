@@ -263,6 +263,10 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 func (p *Mapper) putIDs(rec []byte, m *Message) error {
 	for i := range p.ids {
 		f := &p.ids[i]
+		if !m.has(f.from) {
+			clear(f.Bytes(rec))
+			continue
+		}
 		err := values.PutID(f.Field, f.Bytes(rec), m.value(f.from))
 		if errors.Is(err, schema.ErrRange) {
 			err = fmt.Errorf("%w; import into a stream that was created with a wider field", err)

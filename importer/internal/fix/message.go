@@ -12,16 +12,19 @@ import (
 type Message struct {
 	raw    []byte
 	fields []field // all but the first and the last, in order
-	slots  [slotCount]extent
 	// repeated has a bit for each slot whose tag appears with different values. The slot has the first of them.
 	repeated uint64
 	unusual  bool // it has one of the slots after partyRole, which many logs never need
+	// traits has a hash of the instrumentTraits and one of the accountTraits, or 0 for none.
+	traits [2]uint64
 
 	// Mapper.Reports sets these.
 	isEntry bool   // it was made of one entry of a group
 	source  uint32 // some of formFlags
 	habits  *habits
 	err     error // why it cannot be mapped
+
+	slots [slotCount]extent // last, because an Ahead passes it between processors, and most of it is never read
 }
 
 // An extent is the place of a value in a message. That of a missing tag is zero.
@@ -75,6 +78,7 @@ func (m *Message) fill(s slot, value extent) {
 	case m.slots[s].start == 0:
 		m.slots[s] = value
 		m.unusual = m.unusual || s > partyRole
+		m.hashTrait(s)
 	case !bytes.Equal(m.value(s), m.text(value)):
 		m.repeated |= 1 << s
 	}
@@ -86,6 +90,7 @@ func (m *Message) put(s slot, text string) {
 	m.raw = append(m.raw[:start:start], text...)
 	m.slots[s] = extent{int32(start), int32(len(m.raw))}
 	m.repeated &^= 1 << s
+	m.hashTrait(s)
 }
 
 // hasGroups reports whether Mapper.Reports may need the fields.

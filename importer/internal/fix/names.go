@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"hash/maphash"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,33 @@ var instrumentTraits = []slot{securityID, securityExchange, currency, settlCurre
 
 // accountTraits name the owner of a trade, the most specific one first.
 var accountTraits = []slot{customerAccount, positionAccount, clientParty, clientID, clearingParty, clearingAccount}
+
+// The indexes of Message.traits.
+const (
+	ofInstrument = iota
+	ofAccount
+)
+
+var traitSeed = maphash.MakeSeed()
+
+// traitIndexes has for each slot its index in Message.traits plus 1, or 0.
+var traitIndexes = func() (table [slotCount]uint8) {
+	table[securityIDSource] = ofInstrument + 1
+	for _, s := range instrumentTraits {
+		table[s] = ofInstrument + 1
+	}
+	for _, s := range accountTraits {
+		table[s] = ofAccount + 1
+	}
+	return table
+}()
+
+// hashTrait adds a slot to Message.traits. The scanner does that, because it has the text at hand and time to spare.
+func (m *Message) hashTrait(s slot) {
+	if i := traitIndexes[s]; i > 0 {
+		m.traits[i-1] += maphash.Bytes(traitSeed, m.value(s)) * (2*uint64(s) + 1)
+	}
+}
 
 // A variant is one description that a name has had.
 type variant struct {

@@ -43,7 +43,7 @@ type parser struct {
 func (p *parser) parse(at int) (length int, err error) {
 	m := p.m
 	m.raw, m.fields, m.repeated = p.text, m.fields[:0], 0
-	m.unusual, m.source = false, 0
+	m.unusual, m.source, m.traits = false, 0, [2]uint64{}
 	clear(m.slots[:])
 	if err := p.findTrailer(at); err != nil {
 		return 0, err
@@ -188,6 +188,7 @@ func (p *parser) continueValue(start, end int) {
 	}
 	if s := roles[last.tag].slot; s != noSlot && m.slots[s].start == last.start {
 		m.slots[s] = last.extent
+		m.hashTrait(s)
 	}
 }
 

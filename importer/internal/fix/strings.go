@@ -2,6 +2,7 @@ package fix
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"strings"
 
@@ -41,7 +42,7 @@ func (p *Mapper) putStrings(rec []byte, m *Message, r *Report) error {
 	}
 	size := len(key)
 	if r.Kind == shapes.Execute {
-		key = appendTraitKey(key, m, accountTraits)
+		key = appendTraitKey(key, m, r, ofAccount)
 	}
 	if err := p.putString(rec, &p.accounts, key, size, m, r); err != nil {
 		return err
@@ -50,12 +51,8 @@ func (p *Mapper) putStrings(rec []byte, m *Message, r *Report) error {
 	day := Day(p.get(rec, &p.day))
 	key = appendSymbol(key[:0], m, day, original)
 	size = len(key)
-	if r.Kind != shapes.Execute {
-		// An order may name a router as its exchange, and have a limit in other terms than its fills.
-		m.slots[securityExchange], m.slots[priceType] = extent{}, extent{}
-	}
 	if size > 0 && r.Kind != shapes.Reject && !m.has(symbolName) {
-		key = appendTraitKey(key, m, instrumentTraits)
+		key = appendTraitKey(key, m, r, ofInstrument)
 		if original && (len(key) > size || m.has(settlDate) || m.has(securityDesc)) {
 			key = appendSymbol(append(key, 0), m, day, false)
 		}
@@ -65,22 +62,16 @@ func (p *Mapper) putStrings(rec []byte, m *Message, r *Report) error {
 }
 
 // appendTraitKey appends all that traitsOf depends on.
-func appendTraitKey(key []byte, m *Message, slots []slot) []byte {
-	if !m.unusual {
+func appendTraitKey(key []byte, m *Message, r *Report, of int) []byte {
+	if m.traits[of] == 0 {
 		return key
 	}
-	size := len(key)
-	for _, s := range slots {
-		if m.has(s) {
-			key = append(key, 0, byte(s))
-			key = append(key, m.value(s)...)
-		}
+	key = append(key, 0)
+	key = binary.LittleEndian.AppendUint64(key, m.traits[of])
+	if r.Kind != shapes.Execute {
+		key = append(key, 0)
 	}
-	if len(key) == size {
-		return key
-	}
-	key = append(key, 0, m.char(securityIDSource))
-	return append(key, m.value(senderCompID)...)
+	return append(key, m.habits.sender...)
 }
 
 // putString fills a field with the name that is the first size bytes of key.
@@ -123,6 +114,10 @@ func (p *Mapper) encode(f *stringField, name string, hasTraits bool, m *Message,
 }
 
 func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day, r *Report) (string, error) {
+	if r.Kind != shapes.Execute {
+		// An order may name a router as its exchange, and have a limit in other terms than its fills.
+		m.slots[securityExchange], m.slots[priceType] = extent{}, extent{}
+	}
 	traits := ""
 	if hasTraits {
 		traits = traitsOf(m, instrumentTraits)

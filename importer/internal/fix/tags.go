@@ -39,24 +39,33 @@ const (
 	execType
 	multiLegReportingType
 
+	// Only rules fill these.
+	symbolName
+	sessionName
+
 	// These two repeat. Message.fill sorts the parties by role.
 	partyID
 	partyRole
 
-	// A message with any of the following is unusual.
+	// A message with any of the following is unusual. Those that are read for each report come first.
+	priceType
+	noFills
+	noLegs
+	securityDesc
+	strikePrice
+	maturityMonthYear
+	maturityDate
+	securityType
+	product
+	settlDate2
+	settlType
+	settlDate
 	currency
 	securityIDSource
 	securityID
-	settlType
-	settlDate
-	securityDesc
 	clientID
 	settlCurrency
-	securityType
-	settlDate2
-	maturityMonthYear
 	putOrCall
-	strikePrice
 	maturityDay
 	optAttribute
 	securityExchange
@@ -64,15 +73,11 @@ const (
 	couponRate
 	issueDate
 	contractMultiplier
-	priceType
 	clearingAccount
-	product
 	cfiCode
 	tradeReportTransType
 	secondaryExecID
-	maturityDate
 	noSides
-	noLegs
 	tradeReportID
 	tradeReportRefID
 	massStatusReqID
@@ -92,7 +97,6 @@ const (
 	origTradeID
 	settlMethod
 	exerciseStyle
-	noFills
 	restructuringType
 	seniority
 
@@ -101,10 +105,6 @@ const (
 	positionAccount
 	clientParty
 	clearingParty
-
-	// Only rules fill these.
-	symbolName
-	sessionName
 
 	slotCount
 )

@@ -145,3 +145,8 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 	}
 	return nil
 }
+
+// prefetch overlaps the cache miss of a search byExec with that for the identity.
+func (all *trades) prefetch(hashed *hashes) {
+	all.indexes[byExec][0].lists.prefetch(hashed.lot ^ hashed.exec)
+}
