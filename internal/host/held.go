@@ -204,11 +204,11 @@ func (d *held) closeWriter() error {
 	return err
 }
 
-// infos returns the settings of each partition at Open, with the schema versions h.
-func (d *held) infos(h *schema.History) (infos []stream.Info) {
+// infos returns the settings of each partition at Open, with the schema of now. After a restore it may be older.
+func (d *held) infos(now stream.Info) (infos []stream.Info) {
 	for _, l := range d.members() {
 		info := l.info
-		info.History = h
+		info.Schema, info.History = now.Schema, now.History
 		infos = append(infos, info)
 	}
 	return infos
@@ -220,7 +220,7 @@ func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionar
 	if err != nil {
 		return nil, err
 	}
-	return load(&d.codes, d.infos(info.History))
+	return load(&d.codes, d.infos(info))
 }
 
 // CodesEpoch implements Holder.
@@ -235,7 +235,7 @@ func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entr
 		return nil, err
 	}
 	defer d.writing.RUnlock()
-	return d.codes.Intern(d.infos(d.Settings(0).History), field, entries)
+	return d.codes.Intern(d.infos(d.Settings(0)), field, entries)
 }
 
 // declare lists a string field without becoming the writer: a consumer that starts first must not shut that one out.

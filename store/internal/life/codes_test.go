@@ -154,3 +154,10 @@ func TestNoStringGetsADefault(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoreUndoesARename(t *testing.T) {
+	eachSetback(t, setbacks, func(l *life) func() {
+		l.changeSchema()
+		return l.trade
+	})
+}

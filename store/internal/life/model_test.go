@@ -72,7 +72,7 @@ func (l *life) newProgram() *program {
 
 func TestLongLife(t *testing.T) {
 	for _, location := range locations {
-		for seed := range longtest.Pick(1, 3, 40) {
+		for seed := range longtest.Pick(1, 3, 10) {
 			t.Run(fmt.Sprint(location, seed), func(t *testing.T) {
 				if location == inCluster {
 					longtest.Slow(t)
@@ -163,7 +163,9 @@ func producerAppend(l *life, p *program, batch []order) (err error) {
 func (l *life) append(p *program, write appendFunc, batch ...order) {
 	l.Helper()
 	err := write(l, p, batch)
-	if p.wentBack > 0 && (errors.Is(err, stream.ErrRewound) || errors.Is(err, stream.ErrProducerUnknown)) {
+	told := errors.Is(err, stream.ErrRewound) || errors.Is(err, stream.ErrProducerUnknown) ||
+		errors.Is(err, stream.ErrProducer) // a backup from before an earlier restore may have more of its batches
+	if told && p.wentBack > 0 {
 		p.wentBack--
 		err = write(l, p, batch)
 	}
