@@ -80,9 +80,10 @@ func TestFoldersOfANewStream(t *testing.T) {
 	s.imports(direct, dataSet(put(t.TempDir(), "day=x/month=11/venue=05/sym=5%/a.parquet", part(2))), 1, 0)
 	s.has("1,'2024-03-04','01',3,'A/B=+'", "1,'2024-03-04','10',-4,'0700'", "2,'x','11',5,'5%'")
 
-	for _, folder := range []string{"sym=__HIVE_DEFAULT_PARTITION__", "venue=XNAS"} {
+	for _, folder := range []string{"venue=__HIVE_DEFAULT_PARTITION__", "venue=XNAS"} {
 		s.fails(direct, dataSet(put(t.TempDir(), folder+"/a.parquet", part(3))), nil)
 	}
+	s.imports(direct, dataSet(put(t.TempDir(), "sym=__HIVE_DEFAULT_PARTITION__/a.parquet", part(3))), 1, 0)
 	put(dir, "_delta_log/0.json", nil)
 	s.fails(direct, dataSet(dir), nil)
 }
