@@ -29,13 +29,16 @@ type output struct {
 	warned     bool       // of outputs that are gone
 }
 
-func openOutput(ctx context.Context, s *store.Stream, log *slog.Logger) (*output, error) {
-	// Sync reaches the writer, which first recovers the stream. Until then the end is not certain.
-	if err := s.Sync(ctx); err != nil {
-		return nil, fmt.Errorf("replay: %s: %w", s.Name(), err)
+// openOutput finds the end of a stream. With writes, it also becomes its writer.
+func openOutput(ctx context.Context, s *store.Stream, log *slog.Logger, writes bool) (*output, error) {
+	if writes {
+		// Sync reaches the writer, which first recovers the stream. Until then the end is not certain.
+		if err := s.Sync(ctx); err != nil {
+			return nil, fmt.Errorf("replay: %s: %w", s.Name(), err)
+		}
 	}
 	span, err := firstSpan(ctx, s, store.ScanRequest{})
-	return &output{Stream: s, log: log, end: span.End}, err
+	return &output{Stream: s, log: log, next: span.End, end: span.End}, err
 }
 
 // check fails with stream.ErrRewound if the stream has lost outputs below p.

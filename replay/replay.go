@@ -11,6 +11,7 @@ import (
 	"encoding"
 	"errors"
 	"log/slog"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/store"
@@ -30,23 +31,47 @@ type State[In, Out any] interface {
 
 // Options configure Run.
 type Options struct {
-	// Dir is a local directory for the snapshots of this state alone. Run creates and locks it. Without one,
-	// every run begins at the first input.
+	// Dir is a local directory for the snapshots of this state alone. Run creates and locks it. Without it and
+	// Snapshots, every run begins at the first input.
 	Dir string
 	// Every is the number of inputs between snapshots. 0 means 100,000.
 	Every int
 	// Follow continues with new inputs until the context ends.
 	Follow bool
-	// Version identifies the encoding and meaning of the state. Snapshots of another version are not used.
+	// Version identifies the encoding and meaning of the state. Snapshots of another version are not used,
+	// except through Convert.
 	Version uint32
 	// Consumer names the consumer of the input that keeps retention from dropping what the snapshots need. The
-	// default is "replay-" and the name of the output, or without an output the last element of Dir.
+	// default is "replay-" and the name of the output, or without an output the last element of Dir, or the name of
+	// Snapshots.
 	Consumer string
 	// OnStep, if not nil, is called at the start, and whenever the outputs of some more inputs are stored. It may
 	// read the state. After a restart, it is called again for the inputs since the snapshot. Its error ends Run.
 	OnStep func(Progress) error
 	// Logger is told of snapshots that cannot be used and outputs that cannot be compared. nil means slog.Default.
 	Logger *slog.Logger
+
+	// Snapshots, from EnsureSnapshots, keeps the snapshots of this state alone in a stream, so that replication,
+	// tiering and backups cover them. The state may have up to 1 GiB. If Dir is set too, it is only read.
+	Snapshots *store.Stream
+	// Standby makes Run wait until no other instance with Standby and the same Consumer is running.
+	Standby bool
+	// Start, if not nil, is where Run begins unless it has a snapshot of these streams from there on.
+	Start *Start
+	// Convert, if not nil, returns the state of a snapshot with an older Version in the present encoding.
+	Convert func(version uint32, state []byte) ([]byte, error)
+	// Rollback is how long after a change of Version the inputs are held that the previous one needs. 0 means a week.
+	Rollback time.Duration
+	// OnOutputs, if not nil, is a func(Progress, []Out) error. It is called before OnStep, with the step's outputs as
+	// they are stored, if it has any. It may keep them.
+	OnOutputs any
+}
+
+// A Start is a state and its position, for an input whose beginning is gone or that was replaced on purpose.
+type Start struct {
+	State  []byte     // as from MarshalBinary; nil leaves the state new
+	Input  stream.Seq // the next input to apply
+	Output stream.Seq // the number of the first output from there on
 }
 
 // Progress tells how far the state is.
@@ -61,7 +86,10 @@ type Progress struct {
 // has appended to the output.
 var ErrDiverged = errors.New("replay: the stored outputs do not follow from the input")
 
-const everyDefault = 100_000
+const (
+	everyDefault    = 100_000
+	rollbackDefault = 7 * 24 * time.Hour
+)
 
 // Run applies each record of in to state, which must be new, and appends the outputs to out. For a state without
 // outputs, out is the zero store.Typed. Each stream is a plain stream or one partition, and only Run appends to out.
@@ -69,7 +97,7 @@ const everyDefault = 100_000
 // Run returns nil at the end of the input, or the context's error when that ends. In both cases it has written a
 // snapshot if it could. After any other error, discard the state. These errors are particular to Run:
 //   - ErrDiverged, with the record and the field.
-//   - stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir or out.
+//   - stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir, Snapshots or out.
 //   - stream.ErrStreamChanged or stream.ErrVersion, for a snapshot of other streams or of a later release.
 //   - stream.ErrDropped, if a necessary input is gone, and stream.ErrRewound, if a stream loses records meanwhile.
 func Run[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out], state State[In, Out],

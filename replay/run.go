@@ -1,12 +1,15 @@
 package replay
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"reflect"
 	"runtime/debug"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/codeguard"
@@ -23,18 +26,24 @@ const (
 	stopTimeout = 5 * time.Second
 )
 
+var errPanicked = errors.New("replay: Apply panicked")
+
 // A runner is one call of Run.
 type runner[In, Out any] struct {
 	Options
 	in        store.Typed[In]
 	out       store.Typed[Out]
 	state     State[In, Out]
-	output    *output    // nil for a state without outputs
-	snapshots *snapshots // nil without a Dir
+	output    *output // nil for a state without outputs
+	onOutputs func(Progress, []Out) error
+	verifying bool // nothing is written
+
+	keeper
+	applied atomic.Uint64 // next.Seq after the last step, for other goroutines
 
 	next  stream.Position // of the input
 	end   stream.Seq      // of the input, as far as known
-	saved stream.Seq      // where the state was at its last snapshot, or at the start
+	saved stream.Seq      // where the last snapshot was due, or the start
 
 	scratch []Out // of one input
 	made    []Out // not yet encoded
@@ -43,30 +52,59 @@ type runner[In, Out any] struct {
 	codes   codeguard.Collector // of rows
 }
 
+func newRunner[In, Out any](in store.Typed[In], out store.Typed[Out], state State[In, Out],
+	o Options) (*runner[In, Out], error) {
+	if in.Stream() == nil || state == nil || o.Every < 0 || o.Rollback < 0 {
+		return nil, fmt.Errorf("%w: replay needs an input and a state, and Every and Rollback cannot be negative",
+			stream.ErrOption)
+	}
+	o.Every = cmp.Or(o.Every, everyDefault)
+	o.Rollback = cmp.Or(o.Rollback, rollbackDefault)
+	o.Logger = cmp.Or(o.Logger, slog.Default())
+	r := &runner[In, Out]{Options: o, in: in, out: out, state: state, mutable: refersToMemory(reflect.TypeFor[Out]())}
+	var ok bool
+	r.onOutputs, ok = o.OnOutputs.(func(Progress, []Out) error)
+	if o.OnOutputs != nil && !ok {
+		return nil, fmt.Errorf("%w: OnOutputs is a %T, not a %T", stream.ErrOption, o.OnOutputs, r.onOutputs)
+	}
+	return r, r.checkStreams()
+}
+
 func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], out store.Typed[Out],
 	state State[In, Out], o Options) error {
-	if in.Stream() == nil || state == nil || o.Every < 0 {
-		return fmt.Errorf("%w: replay needs an input and a state, and Every cannot be negative", stream.ErrOption)
-	}
-	if o.Every == 0 {
-		o.Every = everyDefault
-	}
-	if o.Logger == nil {
-		o.Logger = slog.Default()
-	}
-	r := &runner[In, Out]{Options: o, in: in, out: out, state: state, mutable: refersToMemory(reflect.TypeFor[Out]())}
-	if o.Dir != "" {
-		var err error
-		if r.snapshots, err = openSnapshots(fsys, o.Dir); err != nil {
-			return fmt.Errorf("replay: snapshots: %w", err)
-		}
-		defer r.snapshots.close()
-	}
-	ctx = follow.Patient(ctx)
-	if err := r.start(ctx); err != nil {
+	r, err := newRunner(in, out, state, o)
+	if err != nil {
 		return err
 	}
-	return r.run(ctx)
+	ctx = follow.Patient(ctx)
+	if o.Standby {
+		release, err := r.awaitTurn(ctx)
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
+	defer r.unlockDir()
+	// The last instance may still be closing its store.
+	if err := r.whileBusy(ctx, stream.ErrLocked, func() error { return r.open(ctx, fsys) }); err != nil {
+		return err
+	}
+	if err := r.start(ctx); err != nil {
+		return withWayOn(err)
+	}
+	if o.Follow && r.shelf != nil {
+		defer r.showProgress(ctx)()
+	}
+	return withWayOn(r.run(ctx))
+}
+
+// withWayOn adds the remedy to an error that no restart cures.
+func withWayOn(err error) error {
+	if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrStreamChanged) || errors.Is(err, ErrDiverged) {
+		return fmt.Errorf("%w; unless a backup or the previous program fits these streams, "+
+			"Options.Start begins from a given state and position", err)
+	}
+	return err
 }
 
 // run applies the inputs. Only reading them ends with ctx at once: a step that was cut short would leave the state
@@ -106,7 +144,7 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 
 // step applies inputs and stores their outputs. The snapshot comes last, so that a crash cannot skip OnStep.
 func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
-	first := r.next.Seq
+	first, firstOutput := r.next.Seq, r.progress().Output
 	r.rows = r.rows[:0]
 	size := len(inputs)
 	if r.mutable {
@@ -127,6 +165,9 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 	if err != nil {
 		return fmt.Errorf("%w (from records %d to %d of %s)", err, first, r.next.Seq-1, r.in.Stream().Name())
 	}
+	if err := r.reportOutputs(ctx, firstOutput); err != nil {
+		return err
+	}
 	if err := r.report(); err != nil {
 		return err
 	}
@@ -139,8 +180,8 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 func (r *runner[In, Out]) apply(inputs []In) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("replay: Apply panicked at record %d of %s: %v\n%s",
-				r.next.Seq, r.in.Stream().Name(), p, debug.Stack())
+			err = fmt.Errorf("%w at record %d of %s: %v\n%s",
+				errPanicked, r.next.Seq, r.in.Stream().Name(), p, debug.Stack())
 		}
 	}()
 	r.made = r.made[:0]
@@ -160,6 +201,9 @@ func (r *runner[In, Out]) encode(ctx context.Context) (err error) {
 	}
 	if r.output == nil {
 		return fmt.Errorf("%w: replay has no output stream, and Apply returned outputs", stream.ErrOption)
+	}
+	if r.verifying {
+		return r.encodeStored(ctx)
 	}
 	if r.rows, err = r.out.Encode(r.codes.Collect(ctx), r.rows, r.made); err != nil {
 		return fmt.Errorf("replay: encode for %s: %w", r.output.Name(), err)
@@ -184,41 +228,43 @@ func refersToMemory(t reflect.Type) bool {
 	return false
 }
 
-// report calls OnStep, unless the input has ended before it has explained all stored outputs.
-func (r *runner[In, Out]) report() error {
+func (r *runner[In, Out]) progress() Progress {
 	p := Progress{Input: r.next.Seq, CaughtUp: r.next.Seq >= r.end}
 	if r.output != nil {
 		p.Output = r.output.next
-		if p.CaughtUp && p.Output < r.output.end {
-			return fmt.Errorf("%w: no input makes records %d to %d of %s: %s ends before record %d",
-				ErrDiverged, p.Output, r.output.end-1, r.output.Name(), r.in.Stream().Name(), p.Input)
+	}
+	return p
+}
+
+// reportOutputs calls OnOutputs. It reads them back, because only the stream has their numbers and assigned times.
+func (r *runner[In, Out]) reportOutputs(ctx context.Context, from stream.Seq) error {
+	p := r.progress()
+	if r.onOutputs == nil || from == p.Output {
+		return nil
+	}
+	if _, err := r.output.position(ctx, p.Output); err != nil { // waits for a node that is behind
+		return err
+	}
+	var outputs []Out
+	for some, err := range r.out.Scan(ctx, store.ScanRequest{From: &from, To: &p.Output, OnNote: noNotes}) {
+		if err != nil && !removedOnPurpose(err) {
+			return fmt.Errorf("replay: read %s: %w", r.output.Name(), err)
 		}
+		outputs = append(outputs, some...)
+	}
+	return r.onOutputs(p, outputs)
+}
+
+// report calls OnStep, unless the input has ended before it has explained all stored outputs.
+func (r *runner[In, Out]) report() error {
+	p := r.progress()
+	r.applied.Store(uint64(p.Input))
+	if r.output != nil && p.CaughtUp && p.Output < r.output.end {
+		return fmt.Errorf("%w: no input makes records %d to %d of %s: %s ends before record %d",
+			ErrDiverged, p.Output, r.output.end-1, r.output.Name(), r.in.Stream().Name(), p.Input)
 	}
 	if r.OnStep == nil {
 		return nil
 	}
 	return r.OnStep(p)
-}
-
-// save writes a snapshot if the state has advanced. It keeps the previous one, and the inputs that that one needs.
-func (r *runner[In, Out]) save(ctx context.Context) (err error) {
-	previous := r.saved
-	r.saved = r.next.Seq
-	if r.snapshots == nil || r.saved == previous {
-		return nil
-	}
-	s := snapshot{version: r.Version, input: r.next}
-	if r.output != nil {
-		s.output, err = r.output.durable(ctx)
-	}
-	if err == nil {
-		s.state, err = r.state.MarshalBinary()
-	}
-	if err == nil {
-		err = r.snapshots.write(s, previous)
-	}
-	if err != nil {
-		return fmt.Errorf("replay: write %s: %w", r.snapshots.path(r.saved), err)
-	}
-	return r.hold(ctx, previous)
 }

@@ -1,14 +1,14 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"path/filepath"
-	"regexp"
 	"slices"
 
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -16,10 +16,10 @@ import (
 // errOtherVersion marks a snapshot that was written with another Options.Version.
 var errOtherVersion = errors.New("the state has another version")
 
-// start checks the streams, and restores the newest snapshot that fits them.
-func (r *runner[In, Out]) start(ctx context.Context) (err error) {
+// checkStreams refuses streams that cannot be replayed.
+func (r *runner[In, Out]) checkStreams() error {
 	in, out := r.in.Stream(), r.out.Stream()
-	for _, s := range []*store.Stream{in, out} {
+	for _, s := range []*store.Stream{in, out, r.Snapshots} {
 		if s != nil && s.Partitions() > 0 {
 			return fmt.Errorf("%w: %s is a set of partitions, whose records have no reproducible order: "+
 				"replay each partition by itself, as in %[2]s@0", stream.ErrOption, s.Name())
@@ -28,32 +28,117 @@ func (r *runner[In, Out]) start(ctx context.Context) (err error) {
 	if out != nil && out.ID() == in.ID() {
 		return fmt.Errorf("%w: %s cannot be both the input and the output", stream.ErrOption, in.Name())
 	}
-	// The output's end is read first, so that the input's end covers all that another instance has applied.
-	if out != nil {
-		if r.output, err = openOutput(ctx, out, r.Logger); err != nil {
+	if r.Snapshots != nil && !r.Snapshots.Schema().Equal(snapshotlog.Schema()) {
+		return fmt.Errorf("%w: %s is not from EnsureSnapshots", stream.ErrSchemaMismatch, r.Snapshots.Name())
+	}
+	return nil
+}
+
+// open takes the locks, and finds the ends of the streams. Each is read before those that it follows from, so that
+// they cover all that another instance has done.
+func (r *runner[In, Out]) open(ctx context.Context, fsys disk.FS) (err error) {
+	if err := r.openShelves(ctx, fsys); err != nil {
+		return fmt.Errorf("replay: snapshots: %w", err)
+	}
+	if out := r.out.Stream(); out != nil {
+		if r.output, err = openOutput(ctx, out, r.Logger, !r.verifying); err != nil {
 			return err
 		}
 	}
-	span, err := firstSpan(ctx, in, store.ScanRequest{})
-	if err != nil {
-		return err
-	}
+	span, err := firstSpan(ctx, r.in.Stream(), store.ScanRequest{})
 	r.next, r.end = span.Next, span.End
-	restored, older, err := r.restore(ctx)
-	if err == nil && !restored {
+	return err
+}
+
+// start restores the newest snapshot that fits the streams, and holds the inputs from there on.
+func (r *runner[In, Out]) start(ctx context.Context) error {
+	restored, err := r.restore(ctx, r.found)
+	if err == nil && restored == nil && r.Snapshots != nil { // a backup or a bucket may have more
+		var older []*entry
+		if older, err = r.shelf.list(ctx, true); err == nil {
+			tried := func(e *entry) bool {
+				return slices.ContainsFunc(r.found, func(f *entry) bool { return f.name == e.name })
+			}
+			restored, err = r.restore(ctx, slices.DeleteFunc(older, tried))
+		}
+	}
+	if err == nil && restored == nil {
 		err = r.begin(ctx)
 	}
-	if err == nil && r.snapshots != nil {
-		err = r.hold(ctx, older)
+	if err == nil && r.shelf != nil && !r.verifying {
+		err = r.beginKeeping(ctx, restored)
 	}
 	if err != nil {
 		return err
 	}
 	r.saved = r.next.Seq
-	return r.report()
+	if err := r.report(); err != nil {
+		return err
+	}
+	return r.save(ctx) // a state that was given, converted or moved
 }
 
-// begin moves to the first records that the streams ever had.
+// restore loads the newest usable snapshot of a list, and returns it or nil. Verify takes the oldest.
+func (r *runner[In, Out]) restore(ctx context.Context, list []*entry) (*entry, error) {
+	list = slices.Clone(list)
+	slices.SortStableFunc(list, func(a, b *entry) int {
+		return cmp.Or(cmp.Compare(a.next, b.next), cmp.Compare(a.version(), b.version()))
+	})
+	if !r.verifying {
+		slices.Reverse(list)
+	}
+	for _, e := range list {
+		if r.Start != nil && e.next < r.Start.Input || r.verifying && e.next < r.next.Seq {
+			continue
+		}
+		s, err := e.load(ctx)
+		if err == nil {
+			err = r.check(ctx, s)
+		}
+		replaced := r.Start != nil && errors.Is(err, stream.ErrStreamChanged)
+		if errors.Is(err, errCorrupt) || errors.Is(err, stream.ErrRewound) || errors.Is(err, errOtherVersion) || replaced {
+			r.Logger.Warn("replay: skipping a snapshot", "path", e.name, "error", err)
+			e.useless = !errors.Is(err, errOtherVersion)
+			continue
+		}
+		if err == nil && s.version != r.Version {
+			s.state, err = r.Convert(s.version, s.state)
+		}
+		if err == nil {
+			err = r.state.UnmarshalBinary(s.state)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("replay: load %s: %w", e.name, err)
+		}
+		r.next, r.end = s.input, max(r.end, s.input.Seq)
+		if r.output != nil {
+			r.output.next = s.output.Seq
+		}
+		return e, nil
+	}
+	return nil, nil
+}
+
+// beginAt moves to a given state and position.
+func (r *runner[In, Out]) beginAt(start Start) error {
+	if outputs := r.progress().Output; start.Input > r.end || start.Output > outputs {
+		return fmt.Errorf("%w: Start is at input %d and output %d, but the streams end at %d and %d",
+			stream.ErrRange, start.Input, start.Output, r.end, outputs)
+	}
+	r.next.Seq = start.Input
+	if r.output != nil {
+		r.output.next = start.Output
+	}
+	if start.State == nil {
+		return nil
+	}
+	if err := r.state.UnmarshalBinary(start.State); err != nil {
+		return fmt.Errorf("replay: load Start.State: %w", err)
+	}
+	return nil
+}
+
+// begin moves to Options.Start, or to the first records that the streams ever had.
 func (r *runner[In, Out]) begin(ctx context.Context) error {
 	in := r.in.Stream()
 	config, err := describe(ctx, in)
@@ -62,6 +147,9 @@ func (r *runner[In, Out]) begin(ctx context.Context) error {
 	}
 	if !config.Compaction.IsZero() {
 		return fmt.Errorf("%w: %s is compacted, so a replay would not see the same inputs", stream.ErrOption, in.Name())
+	}
+	if r.Start != nil {
+		return r.beginAt(*r.Start)
 	}
 	r.next.Seq = config.FirstSeq
 	if r.output != nil {
@@ -95,39 +183,6 @@ func firstSpan(ctx context.Context, s *store.Stream, r store.ScanRequest) (span 
 	return span, fmt.Errorf("replay: %s: a scan ended without a checkpoint", s.Name())
 }
 
-// restore loads the newest usable snapshot. It also returns the input at which a fallback would begin.
-func (r *runner[In, Out]) restore(ctx context.Context) (restored bool, older stream.Seq, _ error) {
-	if r.snapshots == nil {
-		return false, 0, nil
-	}
-	for i, seq := range slices.Backward(r.snapshots.found) {
-		path := r.snapshots.path(seq)
-		s, err := r.snapshots.read(seq)
-		if err == nil {
-			err = r.check(ctx, s)
-		}
-		if errors.Is(err, errCorrupt) || errors.Is(err, stream.ErrRewound) || errors.Is(err, errOtherVersion) {
-			r.Logger.Warn("replay: skipping a snapshot", "path", path, "error", err)
-			continue
-		}
-		if err == nil {
-			err = r.state.UnmarshalBinary(s.state)
-		}
-		if err != nil {
-			return false, 0, fmt.Errorf("replay: load %s: %w", path, err)
-		}
-		r.next, r.end = s.input, max(r.end, s.input.Seq)
-		if r.output != nil {
-			r.output.next = s.output.Seq
-		}
-		if i > 0 {
-			older = r.snapshots.found[i-1]
-		}
-		return true, older, nil
-	}
-	return false, 0, nil
-}
-
 // check returns nil if the streams still have the history that a snapshot was made from.
 func (r *runner[In, Out]) check(ctx context.Context, s snapshot) error {
 	var outputID [16]byte
@@ -139,7 +194,7 @@ func (r *runner[In, Out]) check(ctx context.Context, s snapshot) error {
 		return fmt.Errorf("%w: the snapshot belongs to another input stream", stream.ErrStreamChanged)
 	case s.output.Stream != outputID:
 		return fmt.Errorf("%w: the snapshot belongs to another output stream", stream.ErrStreamChanged)
-	case s.version != r.Version:
+	case s.version > r.Version, s.version < r.Version && r.Convert == nil:
 		return fmt.Errorf("%w: %d, not %d", errOtherVersion, s.version, r.Version)
 	}
 	if r.output != nil {
@@ -157,33 +212,4 @@ func checkPosition(ctx context.Context, s *store.Stream, p stream.Position) erro
 		return fmt.Errorf("%w: %s ends before record %d", stream.ErrRewound, s.Name(), p.Seq-1)
 	}
 	return err
-}
-
-// hold keeps retention from dropping the inputs from seq on.
-func (r *runner[In, Out]) hold(ctx context.Context, seq stream.Seq) error {
-	name := r.consumerName()
-	c, err := r.in.Stream().Consumer(ctx, name)
-	if err == nil {
-		err = c.Reset(ctx, seq)
-	}
-	if err == nil {
-		err = c.Hold(ctx, math.MaxInt64)
-	}
-	if err != nil {
-		return fmt.Errorf("replay: consumer %s of %s: %w", name, r.in.Stream().Name(), err)
-	}
-	return nil
-}
-
-var notInConsumerName = regexp.MustCompile(`[^\w.-]`)
-
-func (r *runner[In, Out]) consumerName() string {
-	if r.Consumer != "" {
-		return r.Consumer
-	}
-	name := filepath.Base(r.Dir)
-	if r.output != nil {
-		name = r.output.Name()
-	}
-	return "replay-" + notInConsumerName.ReplaceAllString(name, "-")
 }

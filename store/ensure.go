@@ -133,6 +133,16 @@ func BindByName[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields, shapeOf[T]() != nil, false)
 }
 
+// BindPartial is BindByName for a reader whose struct has only some of the fields, perhaps not even TS. An append
+// through the handle is stream.ErrSchemaMismatch, because it would leave the other fields 0.
+func BindPartial[T any](s *Stream) (Typed[T], error) {
+	fields, err := structs.Of(reflect.TypeFor[T]())
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
+}
+
 // bindByName takes the scales that the tags leave out from the handle's schema, if that is trusted.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}

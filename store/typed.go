@@ -92,6 +92,9 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
+	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
+		return t.codes.forReading(nil).codec.Encode(ctx, dst, structs.ValuesOf(values))
+	}
 	rows, guard, err := t.encode(ctx, dst, values)
 	guard.Deliver(ctx)
 	return rows, err

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,6 +89,22 @@ type readCache struct {
 func (r *readCache) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
 	r.loads.Add(1)
 	return r.Stream.DictionaryOnDemand(ctx)
+}
+
+// Intern implements structs.Stream. A reader adds no string.
+func (r *readCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
+	d, err := r.DictionaryOnDemand(ctx)
+	if err != nil {
+		return nil, err
+	}
+	codes := make([]uint64, len(values))
+	for i, text := range values {
+		var known bool
+		if codes[i], known = d.Number(field, text); !known {
+			return nil, cmp.Or(d.Err(), fmt.Errorf("%w %.80q", codeguard.ErrUnknown, text))
+		}
+	}
+	return codes, nil
 }
 
 func (r *readCache) isNew(span Span) bool {

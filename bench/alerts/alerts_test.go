@@ -5,6 +5,7 @@ package alerts
 import (
 	"errors"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -144,6 +145,9 @@ var scenarios = []struct {
 		s.Consumers[0].At, s.Consumers[0].Lag = time.Unix(0, 0), 0
 	}},
 	{"consumer late", "LedgerConsumerLate", func(s *told, _ int) { s.Consumers[0].LagTime = 301e9 }},
+	{"the hold of a replay", "", func(s *told, _ int) {
+		s.Consumers[0].LagTime, s.Consumers[0].Hold, s.Consumers[0].At = 301e9, math.MaxInt64, time.Unix(-3600, 0)
+	}},
 	{"consumer overtaken", "LedgerConsumerFallsBehind", func(s *told, _ int) { s.Consumers[0].Lag = 81 }},
 	{"consumer without a hold", "", func(s *told, _ int) { s.Consumers[0].Lag, s.Consumers[0].Hold = 81, 0 }},
 	{"no leader", "LedgerNoLeader", func(*told, int) {}},

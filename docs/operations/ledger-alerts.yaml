@@ -229,8 +229,9 @@ groups:
           summary: "Syncs of stream {{ $labels.stream }} take more than 100 ms"
           description: "The disk is busy, or about to fail."
 
+      # A consumer with an unlimited hold marks a snapshot of a replay. Its namesake with ".progress" shows the lag.
       - alert: LedgerConsumerStopped
-        expr: ledger_consumer_lag_records > 0 and time() - ledger_consumer_commit_timestamp_seconds > 600
+        expr: ledger_consumer_lag_records > 0 and time() - ledger_consumer_commit_timestamp_seconds > 600 unless ledger_consumer_hold_records > 9e18
         for: 5m
         labels:
           severity: warning
@@ -239,7 +240,7 @@ groups:
           description: "It is {{ $value }} records behind and has not committed for ten minutes."
 
       - alert: LedgerConsumerLate
-        expr: ledger_consumer_lag_seconds > 300
+        expr: ledger_consumer_lag_seconds > 300 unless ledger_consumer_hold_records > 9e18
         for: 5m
         labels:
           severity: warning

@@ -1,7 +1,9 @@
 // Command broker journals the orders on its standard input, fills each exactly once, and prints the positions.
 // Kill it at any time, and run it again with the same input or a longer one:
 //
-//	broker LOCATION SNAPSHOTS < orders.jsonl
+//	broker LOCATION [DIR] < orders.jsonl
+//
+// Its snapshots are in a stream. DIR is a directory of snapshots to move from.
 package main
 
 import (
@@ -47,8 +49,8 @@ func (p Positions) MarshalBinary() ([]byte, error) { return json.Marshal(p) }
 func (p Positions) UnmarshalBinary(b []byte) error { return json.Unmarshal(b, &p) }
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: broker LOCATION SNAPSHOTS < orders.jsonl")
+	if len(os.Args) < 2 || len(os.Args) > 3 {
+		log.Fatal("usage: broker LOCATION [DIR] < orders.jsonl")
 	}
 	ctx := context.Background()
 	db := must(connect.Open(ctx, os.Args[1], connect.Options{}))
@@ -72,7 +74,11 @@ func main() {
 	check(gateway.Flush(ctx))
 
 	positions := Positions{}
-	check(replay.Run(ctx, orders, fills, positions, replay.Options{Dir: os.Args[2]}))
+	options := replay.Options{Snapshots: must(replay.EnsureSnapshots(ctx, db, "positions"))}
+	if len(os.Args) == 3 {
+		options.Dir = os.Args[2]
+	}
+	check(replay.Run(ctx, orders, fills, positions, options))
 	check(db.Close())
 	fmt.Println(positions)
 }

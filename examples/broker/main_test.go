@@ -34,8 +34,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// startCluster returns the location of three nodes.
-func startCluster(t *testing.T) string {
+// startCluster returns the location of three nodes. The first has the directory first.
+func startCluster(t *testing.T, first string) string {
 	var addresses, members []string
 	for i := range 3 {
 		root, l := t.TempDir(), must(net.Listen("tcp", "127.0.0.1:0"))
@@ -43,6 +43,7 @@ func startCluster(t *testing.T) string {
 			Logger: slog.New(slog.DiscardHandler)}
 		var node *cluster.Node
 		if i == 0 {
+			root = first
 			node = must(cluster.Create(root, o))
 			must(node.Lead(t.Context()))
 		} else {
@@ -81,7 +82,7 @@ func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
 	t.Setenv("LEDGER_TOKEN_FILE", token)
 	input, want, positions := day(3000)
 	lines := bytes.SplitAfter(input, []byte("\n"))
-	for kind, location := range map[string]string{"directory": t.TempDir(), "cluster": startCluster(t)} {
+	for kind, location := range map[string]string{"directory": t.TempDir(), "cluster": startCluster(t, t.TempDir())} {
 		t.Run(kind, func(t *testing.T) {
 			snapshots := t.TempDir()
 			run := func(orders int, limit time.Duration) (string, error) {

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // A Stream is the part of store.Stream that has the strings.
@@ -24,6 +25,7 @@ type Stream interface {
 type Codec struct {
 	stream  Stream
 	schema  *schema.Schema
+	partial bool     // it only decodes
 	stamped bool     // the stream sets ts
 	columns []column // those with a dictionary come last, so that a batch with a bad value adds no string
 }
@@ -39,7 +41,7 @@ type column struct {
 // Codec returns the codec for a schema that Check has accepted. It is nil if the struct's memory is the record.
 func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Codec {
 	columns, _ := s.columns() // Check has reported any error
-	same := !s.skipped && s.field("seq") != nil && int(s.typ.Size()) == version.Width()
+	same := !s.skipped && !s.partial && s.field("seq") != nil && int(s.typ.Size()) == version.Width()
 	var plain, coded []column
 	for _, c := range columns {
 		m, ok := head[c.Name]
@@ -58,7 +60,8 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 	if same {
 		return nil
 	}
-	return &Codec{stream: stream, schema: version, stamped: stamped, columns: append(plain, coded...)}
+	return &Codec{stream: stream, schema: version, stamped: stamped, partial: s.partial,
+		columns: append(plain, coded...)}
 }
 
 // Values is the memory of a slice of structs, or of records.
@@ -88,8 +91,13 @@ func (c *Codec) records(rows []byte, n int) Values {
 	return Values{unsafe.Pointer(unsafe.SliceData(rows[:n*c.schema.Width()])), uintptr(c.schema.Width()), n}
 }
 
+var errPartial = fmt.Errorf("%w: a handle from BindPartial only reads", stream.ErrSchemaMismatch)
+
 // Encode appends the values to dst as records. With an error, the result is dst.
 func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, error) {
+	if c.partial {
+		return dst, errPartial
+	}
 	size := from.n * c.schema.Width()
 	all := slices.Grow(dst, size)[:len(dst)+size]
 	rows := all[len(dst):]

@@ -108,10 +108,17 @@ func (s *Struct) columns() ([]column, error) {
 		errs = append(errs, err)
 		columns[i] = column{field: f, form: form}
 	}
-	if s.field("ts") == nil {
+	if s.field("ts") == nil && !s.partial {
 		errs = append(errs, fmt.Errorf("%w: %v needs a field TS of type time.Time or int64", schema.ErrSchema, s.typ))
 	}
 	return columns, errors.Join(errs...)
+}
+
+// Partial returns s as the struct of a reader, which need not have all fields.
+func (s *Struct) Partial() *Struct {
+	partial := *s
+	partial.partial = true
+	return &partial
 }
 
 // Schema returns the schema that the struct describes. The error is schema.ErrSchema.
@@ -148,7 +155,7 @@ func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 		}
 	}
 	for _, m := range version.Members() {
-		if s.field(m.Name) == nil {
+		if s.field(m.Name) == nil && !s.partial {
 			differences = append(differences, s.lacks(name, version, columns, m))
 		}
 	}
@@ -182,7 +189,7 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 
 // lacks describes a field of the stream that the struct does not have.
 func (s *Struct) lacks(name string, version *schema.Schema, columns []column, m schema.Member) string {
-	text := fmt.Sprintf("%v has no field for %v: add one, or run ledgerctl alter %s --drop %s",
+	text := fmt.Sprintf("%v has no field for %v: add one, read with BindPartial, or run ledgerctl alter %s --drop %s",
 		s.typ, m.Field, name, m.Name)
 	for _, c := range columns {
 		_, inHead := head[c.Name]
@@ -196,7 +203,8 @@ func (s *Struct) lacks(name string, version *schema.Schema, columns []column, m 
 
 // checkUnit compares the time units. A time.Time converts to any, but an integer counts the unit of the tag.
 func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
-	want := s.field("ts").unit
+	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
+	want := ts.unit
 	for _, c := range columns {
 		if want == 0 && !chosen && c.form != instant && (c.Name == "ts" || c.IsTime()) {
 			want = schema.Nanosecond
@@ -206,5 +214,5 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 		return nil
 	}
 	return fmt.Errorf("%w: %s: the times of %v are in %v, and the stream's in %v: tag %s with unit=%v",
-		stream.ErrSchemaMismatch, name, s.typ, want, version.Unit(), s.field("ts").label, version.Unit())
+		stream.ErrSchemaMismatch, name, s.typ, want, version.Unit(), ts.label, version.Unit())
 }

@@ -24,6 +24,7 @@ type Struct struct {
 	typ     reflect.Type
 	fields  []field
 	skipped bool // the type has other fields, except padding
+	partial bool // see Partial
 }
 
 // A field is one field of a Struct. Its Kind is 0 unless the tag has one.

@@ -1,10 +1,15 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -13,9 +18,10 @@ import (
 
 func newBackup(a *app) *cobra.Command {
 	var o stream.BackupOptions
+	var order []string
 	cmd := a.verb(&cobra.Command{
 		Use:   "backup DIR DEST [flags]",
-		Short: "Create or update a backup of a stream",
+		Short: "Create or update a backup of a stream, or of all in a directory",
 		Long: `Copy the stream in DIR, with its consumers, to the directory DEST and verify the
 copy. The writer can keep running. The backup is an ordinary stream.
 
@@ -24,9 +30,14 @@ stream stay in the backup. Each run verifies the whole backup unless you pass
 --quick. Corrupt segments in it are copied again, and the exit code is then 3.
 
 The backup of a tiered stream depends on the bucket for records that are only
-there. --self-contained copies them too, and omits the tier and retention.`,
+there. --self-contained copies them too, and omits the tier and retention.
+
+If DIR is a directory of streams, all of them are copied, so that a replay can
+continue from the copy: snapshots first, then outputs, then inputs. --order
+gives that order for streams that other programs derive from each other.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
-  ledgerctl verify /mnt/backup/fills`,
+  ledgerctl verify /mnt/backup/fills
+  ledgerctl backup data /mnt/backup/data`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] == "" || args[1] == "" {
 				return usagef("expected two arguments: DIR and DEST")
@@ -42,11 +53,51 @@ there. --self-contained copies them too, and omits the tier and retention.`,
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		},
 	}, func(ctx context.Context, args []string) error {
+		if holdsStreams(ctx, args[0]) {
+			return a.backUpAll(ctx, args[0], args[1], o, order)
+		}
+		if order != nil {
+			return usagef("--order needs a directory of streams")
+		}
 		return a.runBackup(ctx, args[0], args[1], o)
 	})
 	cmd.Flags().BoolVar(&o.Quick, "quick", false, "do not verify segments that are already in the backup")
 	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
+	cmd.Flags().StringSliceVar(&order, "order", nil, "copy this `list` of streams in order, outputs before their inputs")
 	return cmd
+}
+
+// holdsStreams reports whether dir is no stream or set itself, and contains some.
+func holdsStreams(ctx context.Context, dir string) bool {
+	if _, err := stream.ReadInfo(dir); !errors.Is(err, stream.ErrNotFound) || isPartitions(dir) {
+		return false
+	}
+	names, _ := dirbackup.Names(ctx, dir) // the backup of one stream reports the error
+	// Partitions without their settings are a damaged set.
+	return len(names) > 0 && !slices.Contains(names, partition.Dir("", 0))
+}
+
+// backUpAll reports on each stream once, in the round that does most of the work.
+func (a *app) backUpAll(ctx context.Context, dir, dest string, o stream.BackupOptions, order []string) error {
+	copyOne := func(name string, again bool) error {
+		from, to, options := filepath.Join(dir, name), filepath.Join(dest, name), o
+		if !again {
+			return a.runBackup(ctx, from, to, options)
+		}
+		options.Quick = true
+		_, _, err := copyWithBucket(ctx, from, to, options)
+		return err
+	}
+	note := func(text string) { a.warnTier("%s", text) }
+	return dirbackup.Backup{Dir: dir, Dest: dest, First: order, Copy: copyOne, Note: note}.Run(ctx)
+}
+
+// copyWithBucket is copyLocation with access to the stream's bucket.
+func copyWithBucket(ctx context.Context, dir, dest string, o stream.BackupOptions) (stream.BackupReport, string, error) {
+	remote := tier.NewRemote(ctx, dir, tier.Options{})
+	o.Remote = remote
+	r, holds, err := copyLocation(ctx, dir, dest, o)
+	return r, holds, cmp.Or(err, remote.Close())
 }
 
 const replicaCopyNote = "the cluster's producer state is not copied, so repeated batches and imports are not " +
@@ -54,14 +105,9 @@ const replicaCopyNote = "the cluster's producer state is not copied, so repeated
 
 // runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
 func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions) error {
-	remote := tier.NewRemote(ctx, dir, tier.Options{})
-	o.Remote = remote
-	r, holds, err := copyLocation(ctx, dir, dest, o)
+	r, holds, err := copyWithBucket(ctx, dir, dest, o)
 	if r.Vanished {
 		a.warnVanished(dest)
-	}
-	if cerr := remote.Close(); err == nil {
-		err = cerr
 	}
 	if err != nil {
 		return err

@@ -70,7 +70,7 @@ var flagClasses = map[string]string{
 	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
 	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
-	"backup":       "quick self-contained",
+	"backup":       "quick self-contained order",
 	"tier status":  "format no-escape",
 	"tier restore": "endpoint region path-style stream salvage thin", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes" + signingFlagNames, "tier heal": "dry-run bucket", "tier adopt": "yes",

@@ -1,0 +1,128 @@
+// Package dirbackup copies all streams of a directory beside their writers, so that a replay continues from the copy.
+//
+// No stream of the copy may be ahead of one that it follows from. So snapshots are copied first, then outputs, then
+// inputs. A first round does the bulk of the work. The second one is short, which keeps the copies close in time, and
+// leaves retention little time to drop inputs that the copied snapshots need. If it does, the round is repeated.
+package dirbackup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/host"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// roundsMax bounds the rounds that retention can spoil.
+const roundsMax = 5
+
+// A Backup is one run.
+type Backup struct {
+	Dir, Dest string
+	// First names streams that are copied in this order: each follows from the next ones.
+	First []string
+	// Copy brings the backup of one stream or set up to date. again means that this run has verified it.
+	Copy func(name string, again bool) error
+	// Note receives warnings.
+	Note func(string)
+}
+
+// Names returns the streams and sets in a directory.
+func Names(ctx context.Context, dir string) ([]string, error) {
+	db := store.New(host.New(dir, host.NoBuckets{}, host.Options{}))
+	names, err := db.List(ctx)
+	return names, errors.Join(err, db.Close())
+}
+
+// Run makes or updates the backup. A stream that fails keeps no other from being copied.
+func (b Backup) Run(ctx context.Context) error {
+	names, err := Names(ctx, b.Dir)
+	if err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		return fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
+	}
+	for _, name := range b.First {
+		if !slices.Contains(names, name) {
+			return fmt.Errorf("%w: %s has no stream %.70q", stream.ErrNotFound, b.Dir, name)
+		}
+	}
+	failures := map[string]error{}
+	for round := range roundsMax {
+		live := survey(ctx, b.Dir, names)
+		order, err := live.order(names, b.First)
+		if err != nil {
+			return err
+		}
+		for _, name := range order {
+			err := b.Copy(name, round > 0)
+			failures[name] = cmp.Or(failures[name], err)
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		copied := survey(ctx, b.Dest, names)
+		if err := copied.lowerHolds(live); err != nil {
+			return err
+		}
+		var failed error
+		for _, name := range names {
+			failed = errors.Join(failed, failures[name])
+		}
+		problem := copied.check()
+		if round > 0 && (problem == nil || failed != nil || round == roundsMax-1) {
+			live.noteUncovered(b.Note)
+			return errors.Join(failed, problem)
+		}
+	}
+	return nil
+}
+
+// order returns the names so that each stream precedes those that it follows from.
+func (all logs) order(names, first []string) ([]string, error) {
+	after := map[string][]string{} // the streams that must be copied before each
+	for i, name := range first {
+		after[name] = slices.Clone(first[:i])
+	}
+	for _, l := range all {
+		if l.replica {
+			return nil, fmt.Errorf("%w: %s belongs to a cluster: use ledgerctl cluster backup", stream.ErrOption, l.dir)
+		}
+		previous := l.name
+		for _, id := range [][16]byte{l.newest.Output, l.newest.Input} {
+			if source := all.find(id); source != nil {
+				after[source.name] = append(after[source.name], previous)
+				previous = source.name
+			}
+		}
+		for _, c := range l.holds {
+			if output, ok := strings.CutPrefix(c.Name, "replay-"); ok && slices.Contains(names, output) {
+				after[l.name] = append(after[l.name], output)
+			}
+		}
+	}
+	// Where nothing else is known, a stream that has consumers is more likely to be an input.
+	rest := slices.Clone(names)
+	slices.SortStableFunc(rest, func(a, b string) int { return cmp.Compare(all.consumed(a), all.consumed(b)) })
+	var order []string
+	for len(rest) > 0 {
+		ready := slices.IndexFunc(rest, func(name string) bool {
+			return !slices.ContainsFunc(after[name], func(other string) bool {
+				return other != name && slices.Contains(rest, other)
+			})
+		})
+		if ready < 0 {
+			return nil, fmt.Errorf("%w: some of %v follow from each other in a circle: stop their writers, "+
+				"and back each up by itself", stream.ErrOption, rest)
+		}
+		order = append(order, rest[ready])
+		rest = slices.Delete(rest, ready, ready+1)
+	}
+	return order, nil
+}

@@ -1,0 +1,135 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// Verify runs a program against the stored history and writes nothing, so it is safe beside the running service.
+// newState returns a new state each time.
+//
+// It begins at the oldest usable snapshot of o, and otherwise where Run would. It applies the inputs twice: as Run does,
+// and then with a state that is saved and loaded after 1, 2, 4 and up to o.Every inputs. The error is ErrDiverged if
+// either makes other outputs than the stored ones, or if they end in different states. Follow, Standby, OnStep and
+// OnOutputs belong to the service, and have no effect.
+func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[In], out store.Typed[Out],
+	newState func() S, o Options) error {
+	if newState == nil {
+		return fmt.Errorf("%w: replay needs a state", stream.ErrOption)
+	}
+	o.Follow, o.Standby, o.OnStep, o.OnOutputs = false, false, nil, nil
+	fresh := func() State[In, Out] { return newState() }
+	first := &recorded[In, Out]{State: fresh()}
+	r, err := newRunner(in, out, first, o)
+	if err != nil {
+		return err
+	}
+	r.verifying = true
+	if err := r.open(ctx, disk.OS()); err != nil {
+		return err
+	}
+	if err := r.start(ctx); err != nil {
+		return err
+	}
+	input, output, end := r.next, r.progress().Output, r.end
+	if err := r.run(ctx); err != nil {
+		return err
+	}
+
+	second := &reloading[In, Out]{State: fresh(), fresh: fresh, interval: 1, every: r.Every}
+	if first.loaded != nil {
+		second.err = second.UnmarshalBinary(first.loaded)
+	}
+	r.state, r.next, r.saved, r.end = second, input, input.Seq, end
+	if r.output != nil {
+		r.output.next = output
+	}
+	err = r.run(ctx)
+	if second.err != nil {
+		return fmt.Errorf("replay: save and load the state: %w", second.err)
+	}
+	if err == nil {
+		err = compareStates(first, second, fresh)
+	}
+	if errors.Is(err, ErrDiverged) || errors.Is(err, errPanicked) {
+		return fmt.Errorf("%w; that happens only after a restart, so a snapshot omits part of the state", err)
+	}
+	return err
+}
+
+// A recorded state remembers the snapshot that it began with, which the service may remove meanwhile.
+type recorded[In, Out any] struct {
+	State[In, Out]
+	loaded []byte
+}
+
+// UnmarshalBinary implements State.
+func (s *recorded[In, Out]) UnmarshalBinary(b []byte) error {
+	s.loaded = slices.Clone(b)
+	return s.State.UnmarshalBinary(b)
+}
+
+// A reloading state goes through a snapshot at growing intervals, as if its program restarted.
+type reloading[In, Out any] struct {
+	State[In, Out]
+	fresh                    func() State[In, Out]
+	applied, interval, every int
+	err                      error
+}
+
+// Apply implements State.
+func (s *reloading[In, Out]) Apply(in *In, out []Out) []Out {
+	if s.applied == s.interval && s.err == nil {
+		s.State, s.err = reload(s.State, s.fresh)
+		s.applied, s.interval = 0, min(2*s.interval, s.every)
+	}
+	s.applied++
+	return s.State.Apply(in, out)
+}
+
+// reload returns a new state from the snapshot of s.
+func reload[In, Out any](s State[In, Out], fresh func() State[In, Out]) (State[In, Out], error) {
+	loaded := fresh()
+	saved, err := s.MarshalBinary()
+	if err != nil {
+		return loaded, err
+	}
+	return loaded, loaded.UnmarshalBinary(slices.Clone(saved))
+}
+
+// compareStates compares what two states save. Their bytes may differ by the order of a map, so it compares the loaded
+// values, unless even two of the same state differ, as they do with a function among their fields.
+func compareStates[In, Out any](a, b State[In, Out], fresh func() State[In, Out]) error {
+	var loaded []State[In, Out]
+	for _, s := range []State[In, Out]{a, a, b} {
+		state, err := reload(s, fresh)
+		if err != nil {
+			return fmt.Errorf("replay: save and load the state: %w", err)
+		}
+		loaded = append(loaded, state)
+	}
+	if reflect.DeepEqual(loaded[0], loaded[1]) && !reflect.DeepEqual(loaded[0], loaded[2]) {
+		return fmt.Errorf("%w: the final state differs", ErrDiverged)
+	}
+	return nil
+}
+
+// encodeStored is encode for Verify. It leaves out the outputs that are not stored yet, and adds no string to the
+// dictionary.
+func (r *runner[In, Out]) encodeStored(ctx context.Context) (err error) {
+	next := r.output.next + stream.Seq(len(r.rows)/r.output.Schema().Width())
+	stored := r.made[:min(stream.Seq(len(r.made)), r.output.end-next)]
+	r.rows, err = r.out.Encode(codeguard.OnlyKnown(ctx), r.rows, stored)
+	if errors.Is(err, codeguard.ErrUnknown) {
+		return fmt.Errorf("%w: %w", ErrDiverged, err)
+	}
+	return err
+}

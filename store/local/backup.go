@@ -1,0 +1,41 @@
+package local
+
+import (
+	"context"
+	"path/filepath"
+
+	"example.com/ledger/internal/host/dirbackup"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// BackupOptions configure Backup.
+type BackupOptions struct {
+	// Quick is that of stream.BackupOptions.
+	Quick bool
+	// Order names streams of which each follows from the later ones, as an output follows from its input. Backup finds
+	// that out by itself for a replay with Snapshots, or with the default Consumer.
+	Order []string
+	// OnNote, if not nil, receives warnings.
+	OnNote func(string)
+}
+
+// Backup makes or updates a copy of all streams of dir in dest, while their writers run. A replay with
+// Options.Snapshots continues from the copy. To restore it, call Backup the other way round, into an empty directory.
+func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
+	if o.OnNote == nil {
+		o.OnNote = func(string) {}
+	}
+	copyOne := func(name string, again bool) error {
+		from, to := filepath.Join(dir, name), filepath.Join(dest, name)
+		options := stream.BackupOptions{Quick: o.Quick || again}
+		isSet, err := partition.Is(from)
+		if isSet {
+			_, err = partition.BackupWith(ctx, from, to, options)
+		} else if err == nil {
+			_, err = stream.BackupWith(ctx, from, to, options)
+		}
+		return err
+	}
+	return dirbackup.Backup{Dir: dir, Dest: dest, First: o.Order, Copy: copyOne, Note: o.OnNote}.Run(ctx)
+}
