@@ -142,8 +142,15 @@ func listRanges(v *stream.Snapshot, from, to uint64, reverse bool) iter.Seq2[uin
 func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take func([]uint32, int),
 	give func() bool) error {
 	more := true
+	lookup := way.lookup
+	if lookup == nil {
+		lookup = indexLookup(v, w.where)
+	}
 	for from, to := range listRanges(v, from, to, way.reverse) {
-		w.parts = parts(w.parts[:0], v, from, to)
+		w.parts = candidateParts(w.parts[:0], v, from, to, w.where, lookup)
+		if way.passed != nil {
+			way.pass(unlisted(w.parts, from, min(to, uint64(v.End()))))
+		}
 		way.parts = way.edits.apply(v.Schema(), w.parts, from, to)
 		if err := w.each(way, take, func() bool { more = give(); return more }); err != nil || !more {
 			return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/kernel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -265,7 +266,8 @@ func (c *cursor) windowFor(n int) int {
 // A walk is a way through the parts of a snapshot.
 type walk struct {
 	parts   []part
-	edits   editList // for eachIn to apply
+	edits   editList      // for eachIn to apply
+	lookup  *index.Lookup // for eachIn, if the caller has begun one
 	reverse bool
 	window  int   // records that are picked at a time, at most
 	stretch bool  // window limits only the selected records

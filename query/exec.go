@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -122,13 +121,11 @@ func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 		return nil
 	}
 	w.parts = w.parts[:0]
-	times := domain(schema.I64)
-	if s, ok := e.p.where.conjunct(colTime); ok {
-		times = s.hull()
-	}
-	first, last := int64(order(times.lo, true)), int64(order(times.hi, true))
+	first, last := e.p.where.times()
+	lookup := indexLookup(q.v, e.p.where)
 	wanted := func(p stream.Part) bool { return w.enter(new(partOf(p))) }
-	for p, err := range streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to), first, last, &e.listed, wanted) {
+	listed := streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to), first, last, lookup, &e.listed, wanted)
+	for p, err := range listed {
 		if err != nil {
 			if err := e.miss(within(err, from, to)); err != nil {
 				return err

@@ -3,6 +3,7 @@ package query
 import (
 	"encoding/binary"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
@@ -16,6 +17,8 @@ type Filter struct {
 	s *schema.Schema
 	t *tree
 	b sync.Pool // of *block
+
+	lookup atomic.Pointer[filterLookup] // the last one
 
 	edits editList // see internalAPI.AmendedFilters
 }

@@ -2,8 +2,10 @@ package query
 
 import (
 	"errors"
+	"math"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -28,7 +30,13 @@ type part struct {
 // in order. A range that is not there is a part with an error. Tiered parts come from the catalogue,
 // so their headers and bounds may rule them out, but only Acquire shows that they still exist.
 func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
-	for p, err := range streamAPI.Outline(v, stream.Seq(from), stream.Seq(to)) {
+	return candidateParts(dst, v, from, to, always, nil)
+}
+
+// candidateParts is parts without those that the times of a condition or its lookup, which may be nil, rule out.
+func candidateParts(dst []part, v *stream.Snapshot, from, to uint64, where *tree, lookup *index.Lookup) []part {
+	first, last := where.times()
+	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), first, last, lookup, nil, nil) {
 		if err != nil {
 			dst = append(dst, part{err: within(err, from, to)})
 			continue
@@ -36,6 +44,27 @@ func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
 		dst = append(dst, partOf(p))
 	}
 	return dst
+}
+
+// times returns the first and the last ts for which t may hold.
+func (t *tree) times() (first, last int64) {
+	times := domain(schema.I64)
+	if s, ok := t.conjunct(colTime); ok {
+		times = s.hull()
+	}
+	return int64(order(times.lo, true)), int64(order(times.hi, true))
+}
+
+// unlisted returns how many records of [from, to) are neither in the parts nor in their gaps.
+func unlisted(list []part, from, to uint64) int {
+	n := int64(to - from)
+	for i := range list {
+		n -= int64(list[i].Len())
+		if d, ok := errors.AsType[*stream.DroppedError](list[i].err); ok {
+			n -= int64(d.To - d.From)
+		}
+	}
+	return int(min(n, math.MaxInt))
 }
 
 func partOf(p stream.Part) part {

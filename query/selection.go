@@ -90,6 +90,7 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 		w.cursor.reset(ctx, f.s, where)
 		way := s.walk()
 		way.edits = f.edits
+		way.lookup = f.lookupIn(v)
 		if err := w.eachIn(v, uint64(s.From), uint64(s.To), way, w.selection(s.Reverse),
 			func() bool { return yield(&w.found, nil) }); err != nil {
 			yield(nil, err)

@@ -7,7 +7,6 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -45,7 +44,8 @@ func (s *scanner) pass(index int, seq uint64) {
 }
 
 // window returns the part of a span to list next. In reverse, the disk comes before the bucket.
-func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq) {
+func (s *scanner) window(snap *stream.Snapshot, from, to stream.Seq) (_, _ stream.Seq) {
+	reverse := s.request.Reverse
 	if from, to, ok := baseWindow(snap, from, to, reverse); ok {
 		return from, to
 	}
@@ -55,13 +55,7 @@ func window(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stre
 		}
 		return from, to
 	}
-	n := 0
-	for part, err := range stream.Internal(access.Key{}).Outline(snap, from, to) {
-		if n++; err == nil && n >= windowSegments {
-			return from, part.End
-		}
-	}
-	return from, to
+	return from, queries.WindowEnd(s.filter, snap, from, to, windowSegments)
 }
 
 // walk yields the pieces of one partition's span. An error ends the scan.
@@ -70,7 +64,7 @@ func (s *scanner) walk(ctx context.Context, v *report.View, index int) iter.Seq2
 		w := &walker{scanner: s, ctx: ctx, view: v, index: index, out: yield}
 		var err error
 		for span := &s.cursor[index]; err == nil && span.Next.Seq < span.End; {
-			from, to := window(v.Snapshots[index], span.Next.Seq, span.End, s.request.Reverse)
+			from, to := s.window(v.Snapshots[index], span.Next.Seq, span.End)
 			if err = w.scan(from, to); err == nil {
 				err = w.send(piece{reached: w.bound(from, to)})
 			}

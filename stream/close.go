@@ -18,6 +18,8 @@ import (
 // recover, and frees the lock. Snapshots live on. After a failure of the disk
 // it closes without marks and returns ErrPoisoned; closing a second time
 // returns ErrClosed.
+//
+// It also indexes the segments that this writer has sealed, for at most 10 seconds.
 func (s *Stream) Close() error {
 	s.stopEvidence()
 	s.stopTier()
@@ -53,6 +55,7 @@ func (s *Stream) Close() error {
 	s.wake.all()
 	if err == nil {
 		s.updateCatalogue()
+		s.finishIndex()
 	}
 	s.closeFiles()
 	disk.Unpin(s.fsys)

@@ -227,5 +227,8 @@ func (internalAPI) CheckPart(ctx context.Context, p Part) error {
 	if err := f.Check(ctx); err != nil {
 		return err
 	}
-	return p.checkCatalogues(f)
+	if err := p.checkCatalogues(f); err != nil {
+		return err
+	}
+	return p.n.checkIndex(ctx, f)
 }

@@ -14,6 +14,7 @@ func (s *Stream) awaitIdle() {
 	s.mu.Unlock()
 	s.deleteObsoleteOrReport()
 	s.updateCatalogue()
+	s.finishIndex()
 	s.events.awaitDelivered()
 }
 

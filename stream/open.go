@@ -202,6 +202,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	s.ticks.done.Go(s.retainPeriodically)
 	s.ticks.done.Go(s.compactInBackground)
 	s.ticks.done.Go(s.catalogueInBackground)
+	s.ticks.done.Go(s.indexInBackground)
 	s.mu.Lock()
 	s.startTicksLocked()
 	s.kickMaker()
@@ -274,6 +275,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 		return nil, err
 	}
 	s.cataloguer.resume(v.catalogue, s.versions.files())
+	s.indexer.resume(s.versions.files())
 	s.takeUpTime()
 	s.saveSchemas(s.info.Versions())
 	return s, nil
@@ -305,6 +307,7 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}
 	s.compactor.sealed = make(chan struct{}, 1)
+	s.indexer.due = make(chan struct{}, 1)
 	s.cataloguer.due = make(chan struct{}, 1)
 	s.events.log, s.events.hook = log, o.OnEvent
 	s.versions.leaked = func() { s.emit(Event{Kind: EventLeaked}) }

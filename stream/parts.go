@@ -3,6 +3,8 @@ package stream
 import (
 	"iter"
 	"math"
+
+	"example.com/ledger/internal/format/index"
 )
 
 // Parts yields the segments that hold records of [from, to), in order, without
@@ -16,13 +18,27 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 // counted in passed, unless it is nil, and for Stats as skipped. Tiered segments that the stream's
 // catalogue rules out cost no request.
 func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
-	return internalAPI{}.PartsWhere(snap, from, to, first, last, passed, func(Part) bool { return true })
+	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }
 
-// PartsWhere is PartsAt, and also passes over a tiered segment if wanted rules it out by its header and bounds.
-func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, passed *int,
+// PartsWhere is PartsAt, and also passes over the segments that lookup rules out, and over a tiered segment if wanted
+// rules it out by its header and bounds. Both may be nil. Without wanted, tiered parts are as those of Outline.
+func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
-	return snap.partsBy(from, to, partFilter{first: first, last: last, passed: passed, catalogue: true, wanted: wanted})
+	return snap.partsBy(from, to,
+		partFilter{first: first, last: last, lookup: lookup, passed: passed, catalogue: true, wanted: wanted})
+}
+
+// CandidatesEnd returns the end of the nth part that PartsWhere yields without wanted, or to if there are fewer.
+func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, n int) Seq {
+	f := partFilter{first: first, last: last, lookup: lookup, catalogue: true, uncounted: true}
+	for p, err := range snap.partsBy(from, to, f) {
+		n--
+		if err == nil && n <= 0 {
+			return p.End
+		}
+	}
+	return to
 }
 
 // Outline is Parts for a caller that rules out segments by Header and Bounds, and acquires the others. Tiered parts
@@ -45,9 +61,10 @@ func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
 
 // A partFilter says which segments a walk passes over, and how it learns of tiered ones.
 type partFilter struct {
-	first, last int64 // times
-	passed      *int  // may be nil
-	uncounted   bool  // in Stats
+	first, last int64         // times
+	lookup      *index.Lookup // may be nil
+	passed      *int          // may be nil
+	uncounted   bool          // in Stats
 
 	catalogue bool            // use that of the bucket
 	wanted    func(Part) bool // chooses the parts to ask the bucket for; with nil, they stay unconfirmed
@@ -105,6 +122,11 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 				seq = snap.v.files[hint-1].end
 				continue
 			}
+			if to, n := f.lookup.Skip(seq, end); n > 0 {
+				f.pass(snap, n)
+				seq = to
+				continue
+			}
 		}
 		p.First, p.End = Seq(seq), min(p.End, Seq(end))
 		if !yield(p, nil) {
@@ -122,6 +144,10 @@ func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint6
 	if t, ok := snap.bucketCatalogue().groupAt(seq, upTo); ok && f.excludes(t.MinTime, t.MaxTime) {
 		f.pass(snap, int(t.Segments))
 		return Part{}, t.End, nil
+	}
+	if to, n := f.lookup.Skip(seq, upTo); n > 0 {
+		f.pass(snap, n)
+		return Part{}, to, nil
 	}
 	p, at, err = snap.catalogued(seq, upTo)
 	if err != nil || f.wanted == nil || !p.unconfirmed() {

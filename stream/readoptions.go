@@ -11,6 +11,7 @@ type ReadOptions struct {
 	// snapshot that touches it, not only the first time that the process does. It
 	// finds what rotted or was overwritten since, and costs that time again.
 	// Segments that are elsewhere are checked when they are brought, and then once.
+	// Queries of such a snapshot do not use the index.
 	Recheck bool
 	// Remote, if not nil, has segments that retention dropped here because they are
 	// there: snapshots show them too, and so do tails. Package tier has one.

@@ -66,12 +66,9 @@ func (c *catalogueView) Find(seq Seq) (f *segment.File, next Seq, err error) {
 	if first := Seq(c.Groups[k].First); first > seq {
 		return nil, first, nil
 	}
-	g := c.groups[k].Load()
-	if g == nil {
-		if g, err = c.Group(c.place.fsys, c.place.dir, c.Groups[k]); err != nil {
-			return nil, 0, err
-		}
-		c.groups[k].Store(g)
+	g, err := c.load(k)
+	if err != nil {
+		return nil, 0, err
 	}
 	i := g.Find(uint64(seq))
 	if first := Seq(g.First(i)); first > seq {
@@ -79,6 +76,36 @@ func (c *catalogueView) Find(seq Seq) (f *segment.File, next Seq, err error) {
 	}
 	f, err = segmentAPI.OpenListed(noFiles{}, "", c.schemas, g, i)
 	return f, 0, err
+}
+
+// load returns group k.
+func (c *catalogueView) load(k int) (*catalogue.Group, error) {
+	if g := c.groups[k].Load(); g != nil {
+		return g, nil
+	}
+	g, err := c.Group(c.place.fsys, c.place.dir, c.Groups[k])
+	if err == nil {
+		c.groups[k].Store(g)
+	}
+	return g, err
+}
+
+// headerAt returns the header of the first segment that ends after seq. c may be nil.
+func (c *catalogueView) headerAt(seq uint64) (h segment.Header, ok bool) {
+	if c == nil {
+		return h, false
+	}
+	k := c.Archive.Find(seq)
+	if k == len(c.Groups) {
+		return h, false
+	}
+	g, err := c.load(k)
+	if err != nil {
+		return h, false
+	}
+	raw := g.Header(g.Find(seq))
+	h, err = segment.DecodeHeader(raw[:])
+	return h, err == nil
 }
 
 // noFiles is the file system of a catalogueView's files, which are at most asked for a footer.

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
@@ -130,7 +131,8 @@ func removeFolders(fsys disk.FS, dir string) (gone int, err error) {
 	if err := removeLocks(fsys, filepath.Join(dir, metafile.Consumers)); err != nil {
 		return 0, err
 	}
-	folders := []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence, catalogue.Folder}
+	folders := []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence, catalogue.Folder,
+		index.Folder}
 	for _, folder := range folders {
 		was, err := removeFolder(fsys, filepath.Join(dir, folder))
 		if err != nil {

@@ -256,6 +256,7 @@ func (s *Stream) replaceDrops(drops metafile.Drops, gone map[uint64]bool) error 
 	s.unsyncedFiles = slices.DeleteFunc(s.unsyncedFiles,
 		func(f *segment.File) bool { return gone[f.Header().First] })
 	s.show(files, out...)
+	s.indexer.noteChange()
 	return nil
 }
 

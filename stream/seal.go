@@ -73,6 +73,7 @@ func (s *Stream) sealSegments() {
 			s.emit(Event{Kind: EventWriteStall, From: Seq(m.first), To: Seq(m.end()), Err: err})
 			continue
 		}
+		s.indexer.noteChange()
 		s.applyPolicyLocked()
 		if s.counts.seals%catalogueEvery == 0 {
 			s.cataloguer.wake()

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
@@ -39,6 +40,8 @@ type Snapshot struct {
 	gone   *gapLookup
 	remote remoteHalf
 	pinned pinnedFiles
+
+	indexChecker atomic.Pointer[index.Checker] // nil until a part is checked
 }
 
 // A gapLookup finds out why a file that a snapshot shows is not there any more: a

@@ -109,6 +109,7 @@ type engine struct {
 	obsoleteFiles obsoleteFiles
 	compactor     compactor
 	cataloguer    cataloguer
+	indexer       indexer
 
 	page      disk.Mapping // the cursors page
 	pageMoves bool         // stores into it may need room on disk

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
@@ -86,6 +87,7 @@ type versions struct {
 	leaked  func()      // told of snapshots that nobody closed; nil: nobody is
 
 	bucketCatalogue atomic.Pointer[catalogueView] // of the last snapshot that needed it
+	index           index.Cache
 
 	mu      sync.Mutex
 	held    []*version // present and older ones with references, by number
@@ -147,6 +149,7 @@ func (v *version) evict() {
 // takes those that it may have made with it.
 func (vs *versions) close() {
 	vs.closed.Store(true)
+	vs.index.Close()
 	if v := vs.present.Load(); v != nil {
 		v.evict()
 	}

@@ -113,6 +113,9 @@ func StreamProgress(ctx context.Context, dir string, progress func(done, total i
 func streamOn(ctx context.Context, fsys disk.FS, dir string,
 	progress func(done, total int64)) (*Report, error) {
 	d, err := examine(ctx, fsys, dir, progress)
+	if err == nil {
+		err = d.auditIndex(ctx, fsys)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("ledger: verify %s: %w", dir, err)
 	}

@@ -1,0 +1,236 @@
+package index
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/segment"
+)
+
+// Runs are merged when they have 16, 256 and 4,096 segments together. Larger merges would take minutes, and ten
+// billion records need only about 50 runs as it is.
+const (
+	fanIn      = 16
+	mergedMax  = 4096
+	batchPairs = 1 << 18 // a new run takes no further segment once it has so many
+)
+
+// Lock creates the folder and takes its lock, which all changes need. It is not the writer's lock, so that a command
+// can build the index of a running server. The error is disk.ErrLocked if another has it.
+func (p Place) Lock() (io.Closer, error) {
+	if err := p.FS.Mkdir(p.folder()); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
+	}
+	return p.FS.Lock(p.folder())
+}
+
+func (p Place) remove(name string) error {
+	err := p.FS.Remove(filepath.Join(p.folder(), name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// A Builder extends an index under its lock: call Begin, then Add for segments in order, then Finish. Each run is
+// complete when it gets its name, so work can end anywhere, and the next Builder continues it.
+type Builder struct {
+	Place
+	Cache    *Cache
+	Source   Source
+	Fields   Fields
+	Capacity int          // of the stream's segments
+	MergeMax uint64       // the most pairs of a merge; 0 for no limit
+	Pause    func() error // is called between small steps; an error ends the work
+
+	runs   []*run
+	head   head // of the run in the making
+	batch  []Segment
+	pairs  []pair
+	sorter sorter
+}
+
+// Begin removes what interrupted work has left, damaged runs, and those for whose range gone is true. With thorough,
+// it reads all runs to find damage, and also removes those that lack one of the fields.
+func (b *Builder) Begin(gone func(from, to uint64) bool, thorough bool) error {
+	l := b.Cache.refresh(b.Place)
+	useless := slices.Concat(l.unusable, l.leftover)
+	for _, r := range l.runs {
+		unwanted := gone(r.First, r.End) || thorough && r.Fields&b.Fields != b.Fields
+		if thorough && !unwanted {
+			if _, err := r.audit(b.Pause); err != nil && !errors.Is(err, ErrUnusable) {
+				return err
+			}
+		}
+		if unwanted || r.damaged.Load() {
+			useless = append(useless, r.file.Name)
+		} else {
+			b.runs = append(b.runs, r)
+		}
+	}
+	for _, name := range useless {
+		if err := b.remove(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Covered returns how far the records from seq on are known to be indexed. It is seq if that record is not.
+func (b *Builder) Covered(seq uint64) uint64 {
+	if r := runAt(b.runs, seq); r != nil {
+		held, _ := r.proven(b.Source) // Add reports the error
+		if s, ok := stretchAt(held, seq); ok {
+			return s.end
+		}
+	}
+	return seq
+}
+
+// Add indexes all the records g of the segment s.
+func (b *Builder) Add(s Segment, g segment.Segment) error {
+	if len(b.batch) > 0 && b.batch[len(b.batch)-1].End() != s.First {
+		if err := b.flush(); err != nil {
+			return err
+		}
+	}
+	if err := b.vacate(s); err != nil {
+		return err
+	}
+	h := head{Fields: b.Fields, HashBits: hashBitsFor(b.Capacity)}
+	pairs, err := h.appendPairs(b.pairs, g, len(b.batch))
+	if err != nil {
+		return err
+	}
+	// The run also has all stored values of fields that are added later, namely none. So it outlasts such a change.
+	h.Fields |= ^Fields(0) << g.Stored().Schema().NumFields()
+	if len(b.batch) > 0 {
+		h.Fields &= b.head.Fields
+	}
+	b.head, b.pairs = h, pairs
+	b.batch = append(b.batch, s)
+	return nil
+}
+
+// Step writes and merges the runs that are due. Call it after each Add, once the segment is released.
+func (b *Builder) Step() error {
+	if len(b.batch) == 0 {
+		return b.Pause()
+	}
+	waiting := len(b.batch) // with the small runs before it, so that merged runs have round sizes
+	for r := runAt(b.runs, b.batch[0].First-1); r != nil && r.Segments < fanIn; r = runAt(b.runs, r.First-1) {
+		waiting += int(r.Segments)
+	}
+	if waiting%fanIn == 0 || len(b.pairs) >= batchPairs {
+		if err := b.Finish(); err != nil {
+			return err
+		}
+	}
+	return b.Pause()
+}
+
+// vacate cuts the runs that list other segments in the range of s, as they do after a repair or a restore.
+func (b *Builder) vacate(s Segment) error {
+	for {
+		rest := runsAfter(b.runs, s.First)
+		if len(rest) == 0 || rest[0].First >= s.End() {
+			return nil
+		}
+		if err := b.rewrite(rest[:1], s.First); err != nil {
+			return err
+		}
+	}
+}
+
+func (b *Builder) flush() error {
+	if len(b.batch) == 0 {
+		return nil
+	}
+	pairs := b.sorter.distinct(b.pairs, 0)
+	b.head.Pairs = uint64(len(pairs))
+	r, err := b.writeRun(b.head, b.batch, func(w *runWriter) error { return w.put(pairs, w.slots()) })
+	b.batch, b.pairs = b.batch[:0], b.pairs[:0]
+	if err != nil {
+		return err
+	}
+	return b.replace(nil, r)
+}
+
+// Finish writes what was added, and merges.
+func (b *Builder) Finish() error {
+	if err := b.flush(); err != nil {
+		return err
+	}
+	for size := uint32(fanIn); size <= mergedMax; size *= fanIn {
+		for runs := b.mergeable(size); runs != nil; runs = b.mergeable(size) {
+			if err := b.rewrite(runs, math.MaxUint64); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// mergeable returns consecutive smaller runs that have at least size segments together, or nil.
+func (b *Builder) mergeable(size uint32) []*run {
+	var segments uint32
+	var pairs uint64
+	start := 0
+	for i, r := range b.runs {
+		if i > 0 && (segments >= size || r.Segments >= size || !b.continues(b.runs[i-1], r)) {
+			start, segments, pairs = i, 0, 0
+		}
+		segments += r.Segments
+		pairs += r.Pairs
+		if i > start && segments >= size && (b.MergeMax == 0 || pairs <= b.MergeMax) && b.hasRoom(pairs) {
+			return b.runs[start : i+1]
+		}
+	}
+	return nil
+}
+
+func (b *Builder) continues(before, r *run) bool {
+	return before.End == r.First && before.HashBits == r.HashBits && (before.Fields^r.Fields)&b.Fields == 0
+}
+
+// hasRoom reports whether a merge would leave most of the free space to appends.
+func (b *Builder) hasRoom(pairs uint64) bool {
+	free, err := b.FS.Free(b.Dir)
+	return err != nil || uint64(free)/16 > pairs
+}
+
+// rewrite replaces runs by one that has their segments up to end. If some are damaged, it removes those instead.
+func (b *Builder) rewrite(runs []*run, end uint64) error {
+	runs = slices.Clone(runs)
+	merged, err := b.merge(runs, end, b.Pause)
+	if err != nil {
+		runs = slices.DeleteFunc(runs, func(r *run) bool { return !r.damaged.Load() })
+		if len(runs) == 0 {
+			return fmt.Errorf("merge: %w", err)
+		}
+	}
+	return b.replace(runs, merged)
+}
+
+// replace puts r, which may be nil, in the place of old runs.
+func (b *Builder) replace(old []*run, r *run) error {
+	b.runs = slices.DeleteFunc(b.runs, func(r *run) bool { return slices.Contains(old, r) })
+	if r != nil {
+		b.runs = append(b.runs, r)
+		slices.SortFunc(b.runs, func(a, b *run) int { return cmp.Compare(a.First, b.First) })
+	}
+	b.Cache.Expire()
+	for _, r := range old {
+		r.release()
+		if err := b.remove(r.file.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package index
+
+import (
+	"errors"
+	"io"
+	"math/bits"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+)
+
+// A run is the head of a run's file, and what has been learned about it. It is safe for concurrent use.
+type run struct {
+	head
+	codec slotCodec
+	fsys  disk.FS
+	path  string
+	file  disk.Entry
+
+	proof   atomic.Pointer[proof]
+	damaged atomic.Bool
+
+	mu       sync.RWMutex
+	mapping  disk.Mapping // nil unless lookups come again and again
+	lookups  atomic.Int64
+	released bool
+}
+
+// Opening a file takes ten times as long as searching it, so runs that are in use stay mapped. But Windows could not
+// remove them, and the mappings of a process are limited.
+const (
+	mayMap      = runtime.GOOS != "windows" && bits.UintSize == 64
+	mapAfter    = 4 // lookups
+	mappingsMax = 2048
+)
+
+var mappings atomic.Int32
+
+func openRun(fsys disk.FS, folder string, file disk.Entry, stream [16]byte) (*run, error) {
+	path := filepath.Join(folder, file.Name)
+	b, size, err := streamdir.ReadHead(fsys, path, headSize)
+	if err != nil {
+		return nil, err
+	}
+	h, digest, err := decodeHead(b, size)
+	if err != nil || h.Stream != stream || h.name() != file.Name {
+		return nil, ErrUnusable
+	}
+	file.Size = size
+	return &run{head: h, codec: newSlotCodec(&h, digest), fsys: fsys, path: path, file: file}, nil
+}
+
+// noteLookup maps the file once that is worth it. Without a mapping, reads open the file.
+func (r *run) noteLookup() {
+	if r.lookups.Add(1) != mapAfter || !mayMap {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.released || mappings.Load() >= mappingsMax {
+		return
+	}
+	if m, err := streamdir.Map(r.fsys, r.path, r.file.Size); err == nil && m != nil {
+		r.mapping = m
+		mappings.Add(1)
+	}
+}
+
+// release ends the mapping for good.
+func (r *run) release() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.released = true
+	if r.mapping != nil {
+		_ = r.mapping.Unmap() // it was only read
+		r.mapping = nil
+		mappings.Add(-1)
+	}
+}
+
+// read calls f with a reader for random access.
+func (r *run) read(f func(*runReader) error) error {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if r.mapping != nil {
+		whole := window{b: r.mapping.Bytes()}
+		return disk.Guard(func() error { return f(&runReader{run: r, offsets: whole, data: whole}) })
+	}
+	in, err := r.open(0)
+	if err != nil {
+		return err
+	}
+	defer in.close()
+	return f(in)
+}
+
+// sequential is how many bytes are read at a time on a pass over a whole run.
+const sequential = 64 << 10
+
+// open returns a reader that reads at least ahead bytes at a time.
+func (r *run) open(ahead int64) (*runReader, error) {
+	f, err := r.fsys.Open(r.path)
+	if err != nil {
+		return nil, err
+	}
+	return &runReader{run: r, from: f, ahead: ahead}, nil
+}
+
+// A runReader reads a run's file, and marks the run if it is damaged.
+type runReader struct {
+	*run
+	from          disk.File // nil if the windows have all of it
+	ahead         int64
+	offsets, data window
+}
+
+// A window has the bytes of a file from an offset on.
+type window struct {
+	at int64
+	b  []byte
+}
+
+func (r *runReader) close() { _ = r.from.Close() } // it was only read
+
+func (r *runReader) noted(err error) error {
+	if errors.Is(err, ErrUnusable) {
+		r.damaged.Store(true)
+	}
+	return err
+}
+
+// bytes returns the bytes [from, to), and moves the window there if it must.
+func (r *runReader) bytes(w *window, from, to int64) ([]byte, error) {
+	if from < 0 || to < from || to > r.file.Size || to-from > slotBytesMax {
+		return nil, r.noted(ErrUnusable)
+	}
+	if from >= w.at && to <= w.at+int64(len(w.b)) {
+		return w.b[from-w.at : to-w.at], nil
+	}
+	if r.from == nil {
+		return nil, r.noted(ErrUnusable)
+	}
+	w.b = append(w.b[:0], make([]byte, min(max(to-from, r.ahead), r.file.Size-from))...)
+	n, err := r.from.ReadAt(w.b, from)
+	w.at, w.b = from, w.b[:n]
+	if int64(n) >= to-from {
+		return w.b[:to-from], nil
+	}
+	if errors.Is(err, io.EOF) {
+		err = ErrUnusable
+	}
+	return nil, r.noted(err)
+}
+
+func (r *runReader) segments() ([]Segment, error) {
+	b, err := r.bytes(&r.offsets, headSize, r.offsetAt(0))
+	if err != nil {
+		return nil, err
+	}
+	list, err := r.decodeSegments(b)
+	return list, r.noted(err)
+}
+
+// slot appends the pairs of a slot to dst.
+func (r *runReader) slot(dst []pair, slot uint64) ([]pair, error) {
+	b, err := r.bytes(&r.offsets, r.offsetAt(slot), r.offsetAt(slot+2))
+	if err != nil {
+		return nil, err
+	}
+	b, err = r.bytes(&r.data, int64(le.Uint64(b)), int64(le.Uint64(b[offsetSize:])))
+	if err != nil {
+		return nil, err
+	}
+	dst, err = r.codec.decode(dst, slot, b)
+	return dst, r.noted(err)
+}

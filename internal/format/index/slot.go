@@ -1,0 +1,109 @@
+package index
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/klauspost/crc32"
+)
+
+// A slotCodec converts between the sorted pairs of a slot and its bytes: a CRC, their number, and the Rice codes of
+// their differences. The CRC is seeded with the run and the slot, so a wrong offset or a replaced file fails it too.
+type slotCodec struct {
+	digest       uint32
+	hashShift    uint // from the top of a pair to the bottom
+	positionBits uint
+	valueBits    uint // of a hash and a position, without the bits that choose the slot
+	riceBits     uint
+	segments     uint64
+}
+
+func newSlotCodec(h *head, digest uint32) slotCodec {
+	c := slotCodec{digest: digest, hashShift: uint(64 - h.HashBits), segments: uint64(h.Segments)}
+	c.positionBits = uint(bits.Len32(h.Segments - 1))
+	c.valueBits = uint(h.HashBits-h.SlotBits) + c.positionBits
+	c.riceBits = c.valueBits - min(c.valueBits, uint(bits.Len64(h.Pairs>>h.SlotBits)))
+	return c
+}
+
+func (c *slotCodec) checksum(slot uint64, b []byte) uint32 {
+	return crc32.Update(c.digest+uint32(slot), castagnoli, b)
+}
+
+// A bitWriter appends bits to bytes, lowest first.
+type bitWriter struct {
+	b       []byte
+	pending uint64
+	n       uint // of pending bits, below 8
+}
+
+// put appends the n ≤ 56 bits of v.
+func (w *bitWriter) put(v uint64, n uint) {
+	w.pending |= v << (w.n & 7)
+	w.n += n
+	w.b = le.AppendUint64(w.b, w.pending)[:len(w.b)+int(w.n/8)]
+	w.pending >>= w.n & 56
+	w.n &= 7
+}
+
+func (c *slotCodec) append(b []byte, slot uint64, pairs []pair) []byte {
+	start := len(b)
+	w := bitWriter{b: binary.AppendUvarint(le.AppendUint32(b, 0), uint64(len(pairs)))}
+	previous, low := slot<<c.valueBits, uint64(1)<<c.riceBits-1
+	for _, p := range pairs {
+		value := p>>c.hashShift<<c.positionBits | uint64(positionOf(p))
+		difference := value - previous
+		previous = value
+		zeros := uint(difference >> c.riceBits)
+		for zeros+1+c.riceBits > 56 {
+			some := min(zeros, 56)
+			w.put(0, some)
+			zeros -= some
+		}
+		w.put((difference&low<<1|1)<<zeros, zeros+1+c.riceBits)
+	}
+	w.put(0, 7)
+	le.PutUint32(w.b[start:], c.checksum(slot, w.b[start+crcSize:]))
+	return w.b
+}
+
+// bitsAt returns at least 57 bits of b from a bit on. Those beyond its end are 0.
+func bitsAt(b []byte, at uint) uint64 {
+	if at/8+8 <= uint(len(b)) {
+		return le.Uint64(b[at/8:]) >> (at % 8)
+	}
+	var rest [8]byte
+	copy(rest[:], b[min(at/8, uint(len(b))):])
+	return le.Uint64(rest[:]) >> (at % 8)
+}
+
+// decode appends the pairs of a slot to dst.
+func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
+	if len(b) <= crcSize || le.Uint32(b) != c.checksum(slot, b[crcSize:]) {
+		return nil, ErrUnusable
+	}
+	count, n := binary.Uvarint(b[crcSize:])
+	if n <= 0 {
+		return nil, ErrUnusable
+	}
+	at, end := 8*uint(crcSize+n), 8*uint(len(b))
+	value, limit := slot<<c.valueBits, (slot+1)<<c.valueBits
+	low, positions := uint64(1)<<c.riceBits-1, uint64(1)<<c.positionBits-1
+	for range count {
+		start := at
+		word := bitsAt(b, at)
+		for word == 0 && at < end {
+			at += 56
+			word = bitsAt(b, at)
+		}
+		at += uint(bits.TrailingZeros64(word))
+		zeros := uint64(at - start)
+		value += zeros<<c.riceBits | bitsAt(b, at+1)&low
+		at += 1 + c.riceBits
+		if at > end || zeros > slotPairs || value >= limit || value&positions >= c.segments {
+			return nil, ErrUnusable
+		}
+		dst = append(dst, value>>c.positionBits<<c.hashShift|value&positions)
+	}
+	return dst, nil
+}

@@ -1,0 +1,158 @@
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"example.com/ledger/internal/format/index"
+	"example.com/ledger/schema"
+)
+
+// IndexOptions are the choices of BuildIndex. The zero value turns the index on, and keeps its fields.
+type IndexOptions struct {
+	// Integers, if not nil, replaces the list of integer fields that are indexed beside the ID fields.
+	Integers []string
+	// Off deletes the index, and keeps writers from building one.
+	Off bool
+	// Rebuild deletes the index first.
+	Rebuild bool
+	// Progress, if not nil, is called with the number of records passed so far and in all.
+	Progress func(done, total int64)
+}
+
+// BuildIndex indexes the sealed segments that the stream's index lacks, including those of ReadOptions.Remote, and
+// replaces damaged index files. It needs write access to the directory, and may run beside the writer. It waits for
+// other work on the index. After an interruption, the next call continues.
+//
+// A writer indexes local segments by itself, so this is for history in a bucket, and to change the settings. Those
+// belong to this copy of the stream. Errors: ErrOption, and that of the first corrupt segment after all others are done.
+func (r *Reader) BuildIndex(ctx context.Context, o IndexOptions) (IndexStatus, error) {
+	status, err := r.buildIndex(ctx, o)
+	if err != nil {
+		return status, fmt.Errorf("ledger: index %s: %w", r.dir, err)
+	}
+	return status, nil
+}
+
+func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStatus, _ error) {
+	info := r.Info()
+	if err := o.check(info.Versions().Newest().Schema); err != nil {
+		return none, err
+	}
+	place := index.Place{FS: r.fsys, Dir: r.dir, Stream: info.ID}
+	lock, err := awaitIndexLock(ctx, place)
+	if err != nil {
+		return none, err
+	}
+	defer lock.Close()
+	snap, err := r.Snapshot() // after the lock, so that no run is newer
+	if err != nil {
+		return none, err
+	}
+	defer snap.Close()
+	internalAPI{}.SnapshotFor(ctx, snap)
+	settings, err := o.save(place)
+	if err != nil {
+		return none, err
+	}
+	b := &index.Builder{Place: place, Cache: &snap.v.owner.index, Source: indexSource{snap},
+		Fields: settings.Fields(snap.Versions()), Capacity: info.Capacity, Pause: ctx.Err}
+	defer b.Cache.Expire()
+	gone := snap.goneForGood()
+	if o.Rebuild || b.Fields == 0 {
+		gone = func(_, _ uint64) bool { return true }
+	}
+	if err := b.Begin(gone, true); err != nil || b.Fields == 0 {
+		return none, err
+	}
+	err = snap.indexAll(b, o.Progress)
+	finished := b.Finish() // also after an error, to keep what was read
+	return internalAPI{}.IndexStatus(snap), cmp.Or(err, finished)
+}
+
+func (o IndexOptions) check(s *schema.Schema) error {
+	if o.Off && (o.Rebuild || o.Integers != nil) {
+		return fmt.Errorf("%w: an index that is turned off takes no other option", ErrOption)
+	}
+	for _, name := range o.Integers {
+		if _, ok := s.Member(name); !ok {
+			return fmt.Errorf("%w: no field %q to index in %v", ErrOption, name, s)
+		}
+	}
+	return nil
+}
+
+// save applies the options to the stored settings. It replaces settings that are corrupt.
+func (o IndexOptions) save(place index.Place) (index.Settings, error) {
+	settings, err := place.ReadSettings()
+	if err != nil && !errors.Is(err, index.ErrUnusable) {
+		return settings, err
+	}
+	settings.Off = o.Off
+	if o.Integers != nil {
+		settings.Integers = o.Integers
+	}
+	return settings, place.WriteSettings(settings)
+}
+
+func awaitIndexLock(ctx context.Context, place index.Place) (io.Closer, error) {
+	for {
+		lock, err := place.Lock()
+		if !errors.Is(err, ErrLocked) {
+			return lock, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		case <-time.After(indexDelay / 5):
+		}
+	}
+}
+
+// indexAll adds the segments that are not covered. progress may be nil.
+func (snap *Snapshot) indexAll(b *index.Builder, progress func(done, total int64)) (damage error) {
+	first := max(snap.First(), snap.Horizon())
+	for p, err := range snap.outline(first, snap.End()) {
+		if err == nil && b.Covered(uint64(p.First)) == uint64(p.First) {
+			err = p.addTo(b)
+		}
+		if err != nil && !unindexable(err) {
+			return err
+		}
+		if damage == nil && !errors.Is(err, ErrDropped) {
+			damage = err
+		}
+		if progress != nil && err == nil {
+			progress(int64(p.End-first), int64(snap.End()-first))
+		}
+		if err := b.Step(); err != nil {
+			return err
+		}
+	}
+	return damage
+}
+
+// addTo indexes the part if it is a whole sealed segment.
+func (p Part) addTo(b *index.Builder) error {
+	h, sealed := p.Header()
+	if !sealed || h.Count != uint64(p.Len()) {
+		return nil
+	}
+	g, err := p.acquireStored()
+	if err != nil {
+		return err
+	}
+	defer p.Release()
+	var columns []int
+	for field := range g.Schema().NumFields() {
+		if b.Fields.Has(g.Schema().MemberOf(field).Index) {
+			columns = append(columns, field)
+		}
+	}
+	g.Ahead(columns)
+	return b.Add(index.SegmentOf(h), g)
+}

@@ -1,0 +1,201 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/index"
+)
+
+// An indexer keeps the index of an open stream up to date. It reads only local segments, and holds nothing for which
+// appends or retention would wait.
+type indexer struct {
+	due     chan struct{} // holds one: there may be work
+	changed atomic.Bool   // this writer has sealed or dropped segments
+	recent  uint64        // Close indexes the segments from this record on
+
+	mu sync.Mutex // one update at a time
+}
+
+const (
+	// indexDelay gathers small segments into one run, and keeps short commands from starting on old history.
+	indexDelay = 250 * time.Millisecond
+	// While the sealer is busy, the indexer rests indexRest times as long as it works, in turns of indexTurn.
+	indexTurn = 10 * time.Millisecond
+	indexRest = 5
+
+	// Close indexes what its writer has sealed and a few segments before, within these limits.
+	closeIndexTime    = 10 * time.Second
+	closeIndexEarlier = 16
+	closeMergeMax     = 1 << 27 // pairs
+)
+
+// resume begins with the files that Open has found.
+func (x *indexer) resume(files []sealed) {
+	if len(files) > 0 {
+		x.recent = files[max(0, len(files)-closeIndexEarlier)].first
+		x.wake()
+	}
+}
+
+func (x *indexer) noteChange() {
+	x.changed.Store(true)
+	x.wake()
+}
+
+func (x *indexer) wake() {
+	select {
+	case x.due <- struct{}{}:
+	default:
+	}
+}
+
+// indexInBackground runs until the stream is closed. After a failure, the next seal makes it try again.
+func (s *Stream) indexInBackground() {
+	failing := false
+	for {
+		select {
+		case <-s.ticks.stop:
+			return
+		case <-s.indexer.due:
+		}
+		if s.rest(indexDelay) != nil {
+			return
+		}
+		err := s.updateIndex(0, 0, s.indexPace())
+		switch {
+		case errors.Is(err, ErrClosed):
+			return
+		case errors.Is(err, ErrLocked):
+			s.indexer.wake()
+		case err != nil && !failing:
+			s.events.log.Warn("the index is not up to date, so lookups scan more", "dir", s.dir, "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+// rest sleeps, or returns ErrClosed.
+func (s *Stream) rest(d time.Duration) error {
+	select {
+	case <-s.ticks.stop:
+		return ErrClosed
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// indexPace returns the Pause of background work, which leaves the processors to a burst of appends.
+func (s *Stream) indexPace() func() error {
+	began, version := time.Now(), s.versions.next()
+	return func() error {
+		worked := time.Since(began)
+		if worked < indexTurn {
+			return nil
+		}
+		var pause time.Duration
+		if s.versions.next() != version {
+			pause = min(indexRest*worked, time.Second)
+		}
+		version = s.versions.next()
+		err := s.rest(pause)
+		began = time.Now()
+		return err
+	}
+}
+
+// finishIndex is the work of Close, by which streams that only short commands write get an index.
+func (s *Stream) finishIndex() {
+	if !s.indexer.changed.Load() {
+		return
+	}
+	began := time.Now()
+	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // a failure costs only time
+		if time.Since(began) > closeIndexTime {
+			return ErrClosed
+		}
+		return nil
+	})
+}
+
+// updateIndex indexes the local segments from a record on.
+func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
+	s.indexer.mu.Lock()
+	defer s.indexer.mu.Unlock()
+	s.mu.Lock()
+	info, lowDisk := s.info, s.lowDisk
+	s.mu.Unlock()
+	b := &index.Builder{Place: s.gone.indexPlace(), Cache: &s.versions.index, Capacity: info.Capacity,
+		MergeMax: mergeMax, Pause: pause}
+	if err := chooseFields(b, info); err != nil || b.Fields == 0 {
+		return err
+	}
+	lock, err := b.Lock()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := chooseFields(b, info); err != nil || b.Fields == 0 { // they may have changed before the lock
+		return err
+	}
+	defer b.Cache.Expire()
+	// This snapshot holds no reference, so it keeps no file from being deleted. It serves only for headers.
+	outline := &Snapshot{v: s.versions.present.Load(), s: info.Schema, end: s.published.Load(), gone: &s.gone}
+	b.Source = indexSource{outline}
+	if err := b.Begin(outline.goneForGood(), false); err != nil || lowDisk {
+		return err
+	}
+	files := outline.v.files
+	for i := locate(files, from); i < len(files); i = locate(files, from) {
+		if from = b.Covered(files[i].first); from > files[i].first {
+			continue
+		}
+		from = files[i].end
+		if err := s.indexFile(b, files[i]); err != nil && !unindexable(err) {
+			return err
+		}
+		if err := b.Step(); err != nil {
+			return err
+		}
+	}
+	return b.Finish()
+}
+
+func chooseFields(b *index.Builder, info Info) error {
+	settings, err := b.ReadSettings()
+	if err != nil {
+		return fmt.Errorf("read the settings of the index: %w", err)
+	}
+	b.Fields = settings.Fields(info.Versions())
+	return nil
+}
+
+// indexFile uses a mapping of its own, so that it changes nothing for readers.
+func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
+	if runtime.GOOS == "windows" { // which cannot delete a mapped file: retention leaves that for later
+		defer s.versions.acquire().release()
+	}
+	f, err := s.reopen(listed.File)
+	if err != nil {
+		return err
+	}
+	g, err := f.Acquire()
+	if err != nil {
+		return err
+	}
+	defer f.Evict()
+	defer f.Release()
+	return b.Add(index.SegmentOf(f.Header()), g)
+}
+
+// unindexable reports whether a segment is gone or damaged. It stays out of the index, so that lookups report it.
+func unindexable(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDropped) || errors.Is(err, ErrCorrupt) ||
+		errors.Is(err, disk.ErrFault)
+}
