@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -167,5 +168,6 @@ func (s source) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits,
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.
 func (s source) openHandle(ctx context.Context) (*Stream, error) {
-	return s.d.client.open(ctx, s.name, StreamOptions{ID: s.id, MaxStaleness: s.d.stale, Schema: s.d.schema}, false)
+	o := StreamOptions{ID: s.id, MaxStaleness: wait.Staleness(ctx, s.d.stale), Schema: s.d.schema}
+	return s.d.client.open(ctx, s.name, o, false)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -53,6 +54,7 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 	limited := r.Limit > 0
 	return s.retryRead(ctx, r.Follow, func(l *link) (progress bool, err error) {
 		call := s.read(wirecall.OpScan)
+		call.MaxStaleness = wait.Staleness(ctx, call.MaxStaleness)
 		call.Scan = *r
 		var sessions wirecall.Sessions
 		if !l.welcome.Sessions { // it would refuse them

@@ -84,7 +84,7 @@ func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) [
 	flags, _ := amendmentFlags(s)
 	var list []part
 	begun, anywhere := false, len(q.several) > 1 || q.holdsExecutions()
-	for _, p := range parts(nil, v, max(from, uint64(v.Oldest())), to) {
+	for _, p := range parts(nil, v, startByTime(v, max(from, uint64(v.Oldest())), to, where), to) {
 		if p.err == nil {
 			begun = begun || never != where.under(func(id int) (span, bool) {
 				if id != colTime && (id != colSeq || anywhere) {

@@ -116,9 +116,9 @@ func (p *part) Count() {
 	}
 }
 
-// editedParts is parts for the query's snapshot, with its edits.
-func (q *Query) editedParts(from, to uint64) []part {
-	return q.edits[q.v].apply(q.s, parts(nil, q.v, from, to), from, to)
+// editedParts is candidateParts for the query's snapshot, with its edits.
+func (q *Query) editedParts(from, to uint64, where *tree) []part {
+	return q.edits[q.v].apply(q.s, candidateParts(nil, q.v, from, to, where, indexLookup(q.v, where)), from, to)
 }
 
 // amendedWhole returns q with the edits that Amend asks for, for a caller that may read any field.

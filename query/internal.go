@@ -36,8 +36,13 @@ func (internalAPI) AmendedFilters(ctx context.Context, f *Filter, q *Query, ends
 // so asks the bucket only for segments that a scan would read, and passes over what it cannot read.
 func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapshot, from, to stream.Seq) bool {
 	list := From(v).flaggedParts(v, f.t, uint64(from), uint64(to))
+	lookup := f.lookupIn(v)
 	list = slices.DeleteFunc(list, func(p part) bool {
-		return p.err != nil || p.Remote() && !p.provesAmendment(f.s) && !f.May(p.Part)
+		if !p.Remote() || p.provesAmendment(f.s) {
+			return p.err != nil
+		}
+		_, ruledOut := lookup.Skip(uint64(p.First), uint64(p.End))
+		return ruledOut > 0 || !f.May(p.Part)
 	})
 	found, _ := anyFlagged(ctx, f.s, list)
 	return found

@@ -136,7 +136,7 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 		return 0, nil // no record was considered, so a reader must not skip any
 	}
 	q.newest = l.unaffected(s)
-	readable, err := q.readableParts(from, to)
+	readable, err := q.readableParts(from, to, s.p.where)
 	possible := l.possibleKeys(s)
 	if err != nil || l.table.Len() == possible {
 		return stream.Seq(to), err
@@ -154,15 +154,15 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 	return stream.Seq(to), err
 }
 
-// readableParts reports all dropped ranges within [from, to), and returns the other parts.
-func (q *Query) readableParts(from, to uint64) (readable []part, err error) {
+// readableParts reports all dropped ranges within [from, to), and returns the parts in which where may hold.
+func (q *Query) readableParts(from, to uint64, where *tree) (readable []part, err error) {
 	if err := q.begin(from, to); err != nil {
 		return nil, err
 	}
 	if q.newest { // scanBase reads the rest
 		from = max(from, uint64(q.v.Horizon()))
 	}
-	for _, pt := range q.editedParts(max(from, uint64(q.v.Oldest())), to) {
+	for _, pt := range q.editedParts(max(from, uint64(q.v.Oldest())), to, where) {
 		if d, ok := errors.AsType[*stream.DroppedError](pt.err); !ok {
 			readable = append(readable, pt)
 		} else if err := q.miss(d); err != nil {

@@ -184,7 +184,7 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 		j, _ := slices.BinarySearch(seqs, uint64(to))
 		return seqs[i:max(i, j)]
 	}
-	for _, pt := range f.q.editedParts(seqs[0], seqs[len(seqs)-1]+1) {
+	for _, pt := range f.q.editedParts(seqs[0], seqs[len(seqs)-1]+1, always) {
 		err := pt.err
 		if wanted := between(pt.First, pt.End); err == nil && len(wanted) > 0 {
 			err = f.part(ctx, pt, wanted)

@@ -1,6 +1,9 @@
 package query
 
-import "strings"
+import (
+	"encoding/hex"
+	"strings"
+)
 
 type tokenKind uint8
 
@@ -30,6 +33,16 @@ func lex(text string) ([]token, error) {
 		switch {
 		case c == ' ' || c == '\t' || c == '\n' || c == '\r':
 			i++
+		case strings.HasPrefix(text[i:], "x'"):
+			digits, _, closed := strings.Cut(text[i+2:], "'")
+			decoded, err := hex.DecodeString(digits)
+			if err != nil || !closed {
+				return nil, badAt(i, "x'…' takes the bytes of a string as pairs of hexadecimal digits")
+			}
+			out = append(out, token{tokString, string(decoded), i})
+			i += len(digits) + len("x''")
+		case c == '?':
+			return nil, badAt(i, `"?" has no meaning here without a parameter`)
 		case isLetter(c):
 			j := i
 			for j < len(text) && (isLetter(text[j]) || isDigit(text[j]) || text[j] == '.') {

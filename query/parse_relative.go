@@ -30,6 +30,9 @@ func ResolveTimes(text string, unit schema.Unit) string {
 			last := value[len(value)-1]
 			fmt.Fprintf(&out, `%s"%d%s"`, text[copied:value[0].pos], ts, unit)
 			copied = last.pos + len(last.text) + 2*int(bit(last.kind == tokString))
+			if last.kind == tokString && text[last.pos] == 'x' { // it has two digits for each byte
+				copied += 1 + len(last.text)
+			}
 		}
 	}
 	return out.String() + text[copied:]

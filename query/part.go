@@ -55,6 +55,12 @@ func (t *tree) times() (first, last int64) {
 	return int64(order(times.lo, true)), int64(order(times.hi, true))
 }
 
+// startByTime moves from past the segments that end before the times of a condition, and past the gaps among them.
+func startByTime(v *stream.Snapshot, from, to uint64, where *tree) uint64 {
+	first, _ := where.times()
+	return streamAPI.StartAt(v, from, to, first)
+}
+
 // unlisted returns how many records of [from, to) are neither in the parts nor in their gaps.
 func unlisted(list []part, from, to uint64) int {
 	n := int64(to - from)

@@ -3,7 +3,6 @@ package query
 import (
 	"fmt"
 	"reflect"
-	"strings"
 	"time"
 )
 
@@ -225,11 +224,7 @@ func (n *node) append(b []byte, inside op) []byte {
 func (l literal) append(b []byte) []byte {
 	switch l.form {
 	case formText:
-		mark := byte('\'')
-		if strings.IndexByte(l.text, mark) >= 0 {
-			mark = '"'
-		}
-		return append(append(append(b, mark), l.text...), mark)
+		return append(b, quoted(l.text)...)
 	case formTime:
 		return l.at.UTC().AppendFormat(b, time.RFC3339Nano)
 	}

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/wait"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"
 )
@@ -17,7 +19,8 @@ import (
 const (
 	groupsMax       = 100_000
 	scanTimeout     = 30 * time.Second
-	expressionMax   = 4 << 10 // bytes
+	expressionMax   = 4 << 10 // bytes, without the values of lists
+	conditionMax    = 1 << 20 // bytes, with them
 	expressionDepth = 32      // of brackets
 	// asideTime is how long a scan keeps its slot while it waits for a bucket.
 	asideTime = 250 * time.Millisecond
@@ -59,6 +62,12 @@ func (j *jobs) admission(who string, running bool) report.Admit {
 }
 
 func checkExpression(name, text string) error {
+	if strings.HasSuffix(name, "where") && strings.Contains(text, "[") {
+		if len(text) > conditionMax {
+			return fmt.Errorf("%w: %s has more than %d bytes", ErrExpression, name, conditionMax)
+		}
+		text = query.Internal(access.Key{}).WithoutLists(text)
+	}
 	if len(text) > expressionMax {
 		return fmt.Errorf("%w: %s has more than %d bytes", ErrExpression, name, expressionMax)
 	}

@@ -80,6 +80,9 @@ type Description struct {
 	// expired nothing, and times and segments cover the disk only.
 	TierError string `json:"tier_error,omitempty"`
 
+	// Index is nil if the copy that was asked indexes no field.
+	Index *stream.IndexStatus `json:"index,omitempty"`
+
 	Evidence bool `json:"evidence,omitempty"` // tamper evidence is enabled: see package store/audit
 
 	Counters bool `json:"counters"` // whether Stats.SinceOpen is known

@@ -26,6 +26,8 @@ type ScanRequest struct {
 	Until *int64 `json:"until,omitempty"`
 	// Where is a condition such as `sym == "AAPL" && qty > 100`.
 	Where string `json:"where,omitempty"`
+	// Params has a value for each ? in Where: see query.Fill. Use them for all text that comes from outside.
+	Params []any `json:"-"`
 	// Resume continues an earlier scan, in place of From and To.
 	Resume Cursor `json:"resume,omitempty"`
 	// Last, if not nil, starts at the last so many matching records.
@@ -90,6 +92,9 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 	if err == nil {
 		err = r.checkAmendments()
 	}
+	if err == nil {
+		r, err = r.withParams()
+	}
 	if err == nil && r.Spin {
 		err = s.checkSpin(ctx)
 	}
@@ -148,6 +153,11 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 // It holds neither a snapshot nor a scan slot at a checkpoint, so a server sends its output there.
 func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report.Admit) iter.Seq2[Records, error] {
 	return func(yield func(Records, error) bool) {
+		r, err := r.withParams()
+		if err != nil {
+			yield(Records{}, err)
+			return
+		}
 		s := &scanner{source: source, request: r, admit: admit, yield: yield, left: cmp.Or(r.Limit, math.MaxUint64)}
 		defer s.releaseAmendments()
 		if err := s.run(ctx); err != nil && !errors.Is(err, errStopped) {

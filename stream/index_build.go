@@ -62,6 +62,9 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 	b := &index.Builder{Place: place, Cache: &snap.v.owner.index, Source: indexSource{snap},
 		Fields: settings.Fields(snap.Versions()), Capacity: info.Capacity, Pause: ctx.Err}
 	defer b.Cache.Expire()
+	if b.Fields != 0 {
+		snap.updateBucketCatalogue()
+	}
 	gone := snap.goneForGood()
 	if o.Rebuild || b.Fields == 0 {
 		gone = func(_, _ uint64) bool { return true }
@@ -97,6 +100,17 @@ func (o IndexOptions) save(place index.Place) (index.Settings, error) {
 		settings.Integers = o.Integers
 	}
 	return settings, place.WriteSettings(settings)
+}
+
+// updateBucketCatalogue gives a catalogue to a stream that has not uploaded since an upgrade, or that is a backup.
+func (snap *Snapshot) updateBucketCatalogue() {
+	if snap.remote.source == nil || len(snap.Tiered()) == 0 {
+		return
+	}
+	view, _ := snap.remote.open(snap.v) // reading a segment reports the error
+	if bucket, ok := view.(interface{ UpdateCatalogue() }); ok {
+		bucket.UpdateCatalogue()
+	}
 }
 
 func awaitIndexLock(ctx context.Context, place index.Place) (io.Closer, error) {

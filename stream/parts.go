@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"errors"
 	"iter"
 	"math"
 
@@ -36,6 +37,20 @@ func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64
 		n--
 		if err == nil && n <= 0 {
 			return p.End
+		}
+	}
+	return to
+}
+
+// StartAt returns a number in [from, to] before which all records are dropped or older than a time.
+func (internalAPI) StartAt(snap *Snapshot, from, to uint64, ts int64) uint64 {
+	f := partFilter{first: ts, last: math.MaxInt64, catalogue: true, uncounted: true}
+	for p, err := range snap.partsBy(Seq(from), Seq(to), f) {
+		if err == nil {
+			return uint64(p.First)
+		}
+		if !errors.Is(err, ErrDropped) {
+			return from
 		}
 	}
 	return to

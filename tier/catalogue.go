@@ -224,3 +224,6 @@ func (t *Tier) cataloguedIn(root *Root) func(segment.Header) bool {
 		return err == nil && listed == h
 	}
 }
+
+// UpdateCatalogue is for package stream, whose index rules out only the tiered segments that the catalogue lists.
+func (v *remoteView) UpdateCatalogue() { v.r.t.updateCatalogue(v.ctx) }

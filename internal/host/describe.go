@@ -41,6 +41,9 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats, Evidence: v.Info().Evidence}
 	d.Config.FirstSeq = stats.StartSeq
 	d.DirectoryBytes = DirectoryBytes(v.Info().Dir)
+	if index := streams.IndexStatus(snap); index.Fields != nil {
+		d.Index = &index
+	}
 	if err == nil && stats.FilesErr == nil {
 		d.Stats.FilesErr = missingPrefix(snap)
 	}

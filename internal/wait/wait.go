@@ -175,3 +175,18 @@ func NoteStandby(ctx context.Context) {
 		refused()
 	}
 }
+
+type linearizableKey struct{}
+
+// Linearizable makes a scan wait until its node has all that was acknowledged, whatever its handle allows.
+func Linearizable(ctx context.Context) context.Context {
+	return context.WithValue(ctx, linearizableKey{}, true)
+}
+
+// Staleness returns the bound of a read through a handle that has the given one.
+func Staleness(ctx context.Context, bound *time.Duration) *time.Duration {
+	if ctx.Value(linearizableKey{}) != nil {
+		return new(time.Duration)
+	}
+	return bound
+}

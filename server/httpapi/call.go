@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/query"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -110,11 +111,29 @@ func (c *call) parseParams() error {
 			return badRequest("no parameter %.40q here; there are %s", name,
 				strings.Join(c.route.names(), ", "))
 		}
-		if len(list) > 1 {
+		if len(list) > 1 && name != paramValue.name {
 			return badRequest("%s is given twice", name)
 		}
 	}
 	c.params = values
+	return c.fillWhere()
+}
+
+// fillWhere puts the values of param into where.
+func (c *call) fillWhere() error {
+	var values []any
+	for _, text := range c.params[paramValue.name] {
+		values = append(values, text)
+	}
+	if values == nil {
+		return nil
+	}
+	where, err := query.Fill(c.params.Get(paramWhere.name), values...)
+	if err != nil {
+		return badRequest("param: %w", err)
+	}
+	c.params.Set(paramWhere.name, where)
+	c.params.Del(paramValue.name)
 	return nil
 }
 

@@ -48,6 +48,8 @@ type facts struct {
 
 	DirectoryBytes *int64 `json:"directory_bytes"` // null if unknown
 
+	Index *stream.IndexStatus `json:"index,omitempty"` // of a plain stream or a partition
+
 	// Only for a set, whose counts and sequence numbers are sums.
 	Key        string   `json:"key,omitempty"`
 	Partitions []*facts `json:"partitions,omitempty"`
@@ -98,7 +100,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 		FirstSeq: s.FirstSeq, NextSeq: s.NextSeq, DurableSeq: s.DurableSeq, Dropped: s.Dropped,
 		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
 		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
-		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes,
+		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes, Index: d.Index,
 		LagTime: status.SpanText(s.LagTime(), i.Schema.Unit()),
 	}
 	if s.Records > 0 {
@@ -211,6 +213,7 @@ func (c *call) facts() error {
 	}
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
 		sum := sumFacts(c.name, layout, all)
+		sum.Index = nil
 		// The set's directory has files of its own.
 		sum.DirectoryBytes = host.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
 		return c.json(sum)

@@ -61,6 +61,7 @@ var (
 	paramUntil = param{"until", "string", "up to this time, itself not included"}
 	paramWhere = param{"where", "string",
 		"only records for which this condition holds, such as: px >= 64000.00"}
+	paramValue = param{"param", "string", "the value of the next ? in where; may be repeated"}
 
 	paramColumns = param{"columns", "string",
 		"these columns, as in ts,px,qty; without it seq, ts and all fields"}
@@ -110,6 +111,9 @@ func ofStream(list ...route) []route {
 		r := &list[i]
 		r.path, r.opens = pathStream+r.path, true
 		r.headers = append(r.headers, headerStream)
+		if r.takes(paramWhere.name) {
+			r.params = append(r.params, paramValue)
+		}
 		if r.method == "" {
 			r.method, r.role = http.MethodGet, server.RoleRead
 			r.params = append(r.params, paramStaleness)

@@ -2,13 +2,14 @@
 
 import struct
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from enum import IntEnum
 from typing import TYPE_CHECKING, Any
 
 from ._connection import Connection
 from ._cursor import Span
 from ._errors import GapError, ServerError
+from ._params import fill
 from ._producer import check_sequence
 from ._reader import Reader
 from ._scan import Scan
@@ -52,6 +53,7 @@ class Consumer:
         self,
         *,
         where: str | None = None,
+        params: Sequence[object] | None = None,
         raw: bool = False,
         nulls: Mapping[str, Any] | None = None,
         on_gap: Callable[[GapError], object] | None = None,
@@ -64,6 +66,7 @@ class Consumer:
         """
         span = self._do(_Action.POSITION, 0)
         scan = Scan(self._target, follow=True, cursor=() if self._absent else (span,), with_dictionary=not raw)
+        where = fill(where, params)
         if where is not None:
             scan.filters["where"] = where
         scan.before_step = TombstoneGuard(self._nodes, self._target, span.horizon, self._store_horizon).before_step

@@ -57,6 +57,7 @@ class Scan:
     with_dictionary: bool = False
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
     before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
+    linearizable: bool = False  # whatever the client's max_staleness
 
     def steps(self, session: Session) -> Steps:
         retry = Retry(session)
@@ -82,7 +83,7 @@ class Scan:
         # A node that is cut off keeps its connections, and would look like a stream without new records.
         probes = self.follow and nodes.cluster_id and (len(nodes.addresses) > 1 or nodes.max_staleness is not None)
         quiet_since, first = time.monotonic(), True
-        with contextlib.closing(source(c, nodes.max_staleness, retry)) as steps:
+        with contextlib.closing(source(c, 0 if self.linearizable else nodes.max_staleness, retry)) as steps:
             for step in steps:
                 if isinstance(step, Pause):
                     if not first and not probes:

@@ -70,7 +70,10 @@ class Snapshot:
                 continue
             self._check_pin(index)
             scan = self._scan(index, fields, ranges)
+            bounds = scan.filters.get("where")
             scan.filters |= options
+            if bounds and "where" in options:
+                scan.filters["where"] = f"({options['where']}) && {bounds}"
             yield from self._batches(index, scan, fields)
             self._check_pin(index)
 

@@ -1,7 +1,7 @@
 """The operations on an open stream."""
 
 import uuid
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
@@ -10,6 +10,7 @@ from ._consumer import Consumer
 from ._cursor import parse_cursor
 from ._encoder import Encoder, Record
 from ._errors import GapError, StreamChangedError, UnsupportedError
+from ._params import as_list, fill
 from ._pipeline import Pipeline
 from ._producer import Producer, check_sequence
 from ._query import QueryResult
@@ -109,6 +110,7 @@ class Stream:
         since: datetime | int | None = None,
         until: datetime | int | None = None,
         where: str | None = None,
+        params: Sequence[object] | None = None,
         last: int | None = None,
         resume: str | bytes | None = None,
         raw: bool = False,
@@ -118,14 +120,33 @@ class Stream:
     ) -> Reader:
         """Reads the records in [start, end) and [since, until) that match where. The default is all that exist.
 
+        params has a value for each ? in where, as in where="client in ? && qty > ?", params=[ids, 100].
         last keeps only that many of the newest. resume is a Reader.cursor, in place of start, end and last.
         raw returns the stored integers. nulls names the value that means null, by field.
         on_gap receives each GapError, which is otherwise raised.
         amendments is "apply" for the net records after busts and corrections, or "ignore" for no warning of them.
         """
-        filters = {"since": since, "until": until, "where": where, "amendments": amendments}
+        filters = {"since": since, "until": until, "where": fill(where, params), "amendments": amendments}
         scan = self._scan(False, start, end, last, resume, raw, **filters)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
+
+    def find(
+        self, field: str, ids: object, *, raw: bool = False, on_gap: Callable[[GapError], object] | None = None
+    ) -> list[dict[str, Any]]:
+        """Returns the stored records in which a field has an ID, or one of a collection of IDs.
+
+        It sees all that was acknowledged before the call, whatever the client's max_staleness.
+        """
+        if all(column.name != field for column in self.schema.columns):
+            raise ValueError(f"{self.name} has no field {field!r:.80}")
+        values = as_list(ids)
+        if values is None:
+            values = [ids]
+        if "" in values:
+            raise ValueError("an empty string is no ID")
+        scan = self._scan(False, None, None, None, None, raw, where=fill(f"{field} in ?", [values]))
+        scan.linearizable = True
+        return list(Reader(self._nodes, scan, {}, on_gap))
 
     def tail(
         self,
@@ -133,6 +154,7 @@ class Stream:
         *,
         since: datetime | int | None = None,
         where: str | None = None,
+        params: Sequence[object] | None = None,
         last: int | None = None,
         resume: str | bytes | None = None,
         raw: bool = False,
@@ -145,14 +167,23 @@ class Stream:
 
         It ends when it is closed, or after idle_timeout seconds without a record. It cannot apply amendments.
         """
+        where = fill(where, params)
         scan = self._scan(True, start, None, last, resume, raw, since=since, where=where, amendments=amendments)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, idle_timeout)
 
-    def dataset(self, *, nulls: Mapping[str, Any] | None = None, amendments: str | None = None) -> "Dataset":
+    def dataset(
+        self,
+        *,
+        where: str | None = None,
+        params: Sequence[object] | None = None,
+        nulls: Mapping[str, Any] | None = None,
+        amendments: str | None = None,
+    ) -> "Dataset":
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
         A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
-        columns such as ts_ns have the nanoseconds. nulls and amendments are as for read. See docs/sql.md.
+        columns such as ts_ns have the nanoseconds. The arguments are as for read. The server applies where, so
+        unlike a filter in SQL it finds IDs by the index. See docs/sql.md.
         """
         _arrow.load()
         from ._dataset import open_dataset  # which imports pyarrow
@@ -160,6 +191,10 @@ class Stream:
         if amendments not in (None, "apply", "ignore"):
             raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
         options = {"amendments": amendments} if amendments else {}
+        where = fill(where, params)
+        if where and where.strip():
+            list(self.read(where=where, last=0))  # raises a mistake now, and not inside an engine
+            options["where"] = where
         return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False), options)
 
     def query(
@@ -167,9 +202,11 @@ class Stream:
     ) -> QueryResult:
         """Runs a query, such as "query", "candles" or "latest", on the server.
 
-        The arguments are the parameters of the HTTP API; write from_ for from. If dropped records are missing
-        from the result, it raises GapError, unless on_gap or partial is given.
+        The arguments are the parameters of the HTTP API; write from_ for from. params is as for read.
+        If dropped records are missing from the result, it raises GapError, unless on_gap or partial is given.
         """
+        if arguments.get("params") is not None:
+            arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
         args = {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}
         follow, raw, partial = (args.get(flag) in ("true", "1") for flag in ("follow", "raw", "partial"))
         if follow:

@@ -55,6 +55,7 @@ func statColumns(r *status.Row) []listing.Column {
 		{Name: "tier", Null: true},
 		{Name: "evidence"},
 		{Name: "directory_bytes", Kind: listing.Number},
+		{Name: "indexed_records", Kind: listing.Number},
 	}
 }
 

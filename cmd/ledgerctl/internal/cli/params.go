@@ -68,6 +68,9 @@ func addParams(cmd *cobra.Command, params []report.Param) report.Args {
 			continue
 		}
 		flag := cmd.Flags().VarPF(paramValue{p, args}, cmp.Or(p.Flag, p.Name), p.Shorthand, p.Help)
+		if p.Name == "where" {
+			cmd.Flags().Var(new(whereParams), "param", "use this `value` for the next ? in --where; may be repeated")
+		}
 		switch p.Type {
 		case report.Bool:
 			flag.NoOptDefVal, flag.DefValue = "true", "false"

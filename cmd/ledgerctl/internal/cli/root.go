@@ -56,7 +56,7 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	listings := []*cobra.Command{newLs(a), newStat(a), newSegments(a), newConsumers(a)}
 	a.addStaleness(listings...)
 	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a)})...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)),
+	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)), newIndex(a),
 		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newRm(a), newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
 	guardPathFlags(root)
@@ -141,6 +141,9 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.began = true
 		if err := a.checkLocations(cmd, args); err != nil {
+			return err
+		}
+		if err := fillWhere(cmd); err != nil {
 			return err
 		}
 		run := a.withQuorum(cmd, run)

@@ -38,6 +38,7 @@ func newStat(a *app) *cobra.Command {
   evidence             whether tamper evidence is enabled
   directory_bytes      total length of all files in the directory, including
                        the write-ahead log and the dictionary; empty if unknown
+  indexed_records      records that the index covers; empty if there is none
 
 Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
@@ -74,6 +75,11 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	row.Text(d.Config.TierURL())
 	row.Text(yesNo(d.Evidence))
 	addSize(&row, d.DirectoryBytes)
+	if d.Index == nil {
+		row.Empty()
+	} else {
+		row.Uint(d.Index.Records)
+	}
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}

@@ -7,8 +7,10 @@ import (
 	"unicode"
 
 	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 )
 
@@ -46,4 +48,32 @@ func excerpt(s string, pos int) (line string, cells int) {
 		after = append(after[:excerptAfter-1:excerptAfter-1], '…')
 	}
 	return string(before) + string(after), text.StringWidth(string(before))
+}
+
+// whereParams is the flag --param.
+type whereParams []any
+
+// String implements pflag.Value.
+func (p *whereParams) String() string { return "" }
+
+// Type implements pflag.Value.
+func (p *whereParams) Type() string { return "stringArray" }
+
+// Set implements pflag.Value.
+func (p *whereParams) Set(text string) error {
+	*p = append(*p, text)
+	return nil
+}
+
+// fillWhere puts the values of --param into --where.
+func fillWhere(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed("param") {
+		return nil
+	}
+	where := cmd.Flag("where").Value
+	filled, err := query.Fill(where.String(), *cmd.Flag("param").Value.(*whereParams)...)
+	if err != nil {
+		return usagef("--param: %w", err)
+	}
+	return where.Set(filled)
 }

@@ -1,0 +1,125 @@
+package query
+
+import (
+	"encoding"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Parameters are filled in where the condition is written, so a server of any release can run the result.
+
+// Fill returns a condition in which each ? outside quotes is replaced by the next parameter:
+//
+//	Fill("client == ? && qty > ?", id, 100)
+//	Fill("client in ?", ids)
+//
+// A parameter is always one value or one list, whatever it contains. It may be a string, a number, an
+// encoding.TextMarshaler such as a time or a UUID, or a slice of those. Numbers are in the field's own terms, as in
+// the text of a condition. The error is ErrInvalid.
+func Fill(condition string, params ...any) (string, error) {
+	var out []byte
+	var open byte // the quote of the string that is being copied
+	used := 0
+	for _, c := range []byte(condition) {
+		switch {
+		case open != 0:
+			if c == open {
+				open = 0
+			}
+		case c == '"' || c == '\'':
+			open = c
+		case c == '?':
+			used++
+			if used > len(params) {
+				continue
+			}
+			text, err := paramText(params[used-1])
+			if err != nil {
+				return "", fmt.Errorf("%w: parameter %d: %v", ErrInvalid, used, err)
+			}
+			out = append(append(out, ' '), text...) // the blanks keep it from joining its neighbours
+			c = ' '
+		}
+		out = append(out, c)
+	}
+	if used != len(params) {
+		return "", fmt.Errorf("%w: the condition takes %d parameters, one for each ? outside quotes, but has got %d",
+			ErrInvalid, used, len(params))
+	}
+	return string(out), nil
+}
+
+func paramText(param any) (string, error) {
+	list := reflect.ValueOf(param)
+	if list.Kind() != reflect.Slice || list.Type().Elem().Kind() == reflect.Uint8 {
+		return valueText(param)
+	}
+	items := make([]string, list.Len())
+	for i := range items {
+		var err error
+		if items[i], err = valueText(list.Index(i).Interface()); err != nil {
+			return "", err
+		}
+	}
+	return "[" + strings.Join(items, ",") + "]", nil
+}
+
+func valueText(param any) (string, error) {
+	v := reflect.ValueOf(param)
+	marshaler, hasText := param.(encoding.TextMarshaler)
+	switch {
+	case param == nil || v.Kind() == reflect.Pointer && v.IsNil():
+	case hasText:
+		text, err := marshaler.MarshalText()
+		return quoted(string(text)), err
+	case v.Kind() == reflect.String:
+		return quoted(v.String()), nil
+	case v.Type() == reflect.TypeFor[time.Duration]():
+		return strconv.FormatInt(v.Int(), 10) + "ns", nil
+	case v.CanInt():
+		return strconv.FormatInt(v.Int(), 10), nil
+	case v.CanUint():
+		return strconv.FormatUint(v.Uint(), 10), nil
+	case v.CanFloat() && !math.IsNaN(v.Float()) && !math.IsInf(v.Float(), 0):
+		return strconv.FormatFloat(v.Float(), 'f', -1, v.Type().Bits()), nil
+	}
+	return "", fmt.Errorf("%.40v (%T) is neither a string nor a number", fmt.Sprint(param), param)
+}
+
+// quoted returns the literal of a string. Literals have no escapes, so one that fits in no quotes is in hexadecimal.
+func quoted(text string) string {
+	for _, mark := range []string{`'`, `"`} {
+		if !strings.Contains(text, mark) && utf8.ValidString(text) {
+			return mark + text + mark
+		}
+	}
+	return "x'" + hex.EncodeToString([]byte(text)) + "'"
+}
+
+// WithoutLists returns a condition whose lists of literals are empty. Their length adds little to its cost.
+func (internalAPI) WithoutLists(condition string) string {
+	toks, _ := lex(condition) // the parser reports the error
+	var out strings.Builder
+	copied := 0
+	for i, t := range toks {
+		if !t.is("[") {
+			continue
+		}
+		for k := i + 1; toks[k].kind == tokValue || toks[k].kind == tokString; k += 2 {
+			if toks[k+1].is("]") {
+				out.WriteString(condition[copied : t.pos+1])
+				copied = toks[k+1].pos
+			}
+			if !toks[k+1].is(",") {
+				break
+			}
+		}
+	}
+	return out.String() + condition[copied:]
+}

@@ -1,0 +1,49 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/internal/wait"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// withParams returns the request with its Params filled into Where.
+func (r ScanRequest) withParams() (_ ScanRequest, err error) {
+	if len(r.Params) > 0 {
+		r.Where, err = query.Fill(r.Where, r.Params...)
+		r.Params = nil
+	}
+	return r, err
+}
+
+// Find returns the records in which a field has one of the IDs, as they are stored and in the order of Scan. It sees
+// all that was acknowledged before the call, whatever the handle's MaxStaleness. Give an integer as its digits.
+//
+// An ID that is empty or does not fit the field is an error. If records in the middle of the stream are gone, it
+// returns what it has found in the others, and a *stream.DroppedError.
+func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, error) {
+	if _, ok := t.s.Schema().Member(field); !ok {
+		return nil, fmt.Errorf("%w: %s has no field %q", query.ErrInvalid, t.s.Name(), field)
+	}
+	if slices.Contains(ids, "") {
+		return nil, fmt.Errorf("%w: an empty string is no ID", query.ErrInvalid)
+	}
+	var found []T
+	var gaps error
+	r := ScanRequest{Where: field + " in ?", Params: []any{ids}, OnNote: noNotes}
+	if _, remote := t.s.Source().(Executor); !remote {
+		r.Amendments = "ignore" // saves the search for a warning; older servers would refuse it
+	}
+	for values, err := range t.Scan(wait.Linearizable(ctx), r) {
+		if err != nil && !errors.Is(err, stream.ErrDropped) {
+			return nil, err
+		}
+		found = append(found, values...)
+		gaps = errors.Join(gaps, err)
+	}
+	return found, gaps
+}
