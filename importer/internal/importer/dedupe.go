@@ -34,6 +34,9 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		return im.judge.admit(ctx, r, rec)
 	}
 	in := r.in
+	if err := im.lookup.cover(ctx, rec); err != nil {
+		return false, err
+	}
 	there, err := im.known.has(rec)
 	if err != nil {
 		return false, err

@@ -45,10 +45,9 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	k := newKeys(im.schema, im.o.Preset.Key)
 	if k != nil && im.o.Dedupe {
-		if err := im.scanKeys(ctx, k); err != nil {
+		if err := im.loadKeys(ctx, k); err != nil {
 			return fmt.Errorf("--dedupe reads the whole stream: %w", err)
 		}
-		im.known = &known{keys: k}
 	} else if im.o.Dedupe {
 		if err := im.findEnds(ctx); err != nil {
 			return fmt.Errorf("%s reads the stream: %w", im.o.comparer(), err)
@@ -110,15 +109,18 @@ func (o Options) noteDurability(ctx context.Context, s *store.Stream) error {
 	return err
 }
 
-// scanKeys adds the keys of all stored records to k, and notes where each partition ended.
-func (im *importer) scanKeys(ctx context.Context, k *keys) error {
+// scanKeys adds the keys of the compared records that a request selects to im.known.
+func (im *importer) scanKeys(ctx context.Context, r store.ScanRequest) error {
 	parts, err := im.dest.Parts(ctx) // one by one, because the order does not matter
 	var rows []byte
-	im.compared = make([]stream.Seq, len(parts))
-	for i, part := range parts {
-		for found, err := range part.Scan(ctx, store.ScanRequest{Checkpoints: true, OnNote: func(string) {}}) {
+	r.OnNote = func(string) {}
+	first := !im.known.scanned
+	im.known.scanned = true
+	for i, part := range parts[:min(len(parts), len(im.compared))] {
+		r.To = &im.compared[i]
+		for found, err := range part.Scan(ctx, r) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
-				if errors.Is(err, stream.ErrTiered) {
+				if first && errors.Is(err, stream.ErrTiered) {
 					im.o.Note("%s cannot check all of %s, and may append duplicates: %v",
 						im.o.comparer(), part.Name(), err)
 				}
@@ -130,9 +132,8 @@ func (im *importer) scanKeys(ctx context.Context, k *keys) error {
 			if err != nil {
 				return err
 			}
-			im.compared[i] = found.Cursor[0].End
 			for record := range slices.Chunk(rows, im.schema.Width()) {
-				if _, err := k.add(record); err != nil {
+				if _, err := im.known.keys.add(record); err != nil {
 					return err
 				}
 			}

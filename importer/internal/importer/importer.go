@@ -100,6 +100,7 @@ type importer struct {
 
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper
+	lookup   *keyLookup // nil if known needs no more keys
 	removed  removals
 	judge    judge // nil unless the protocol has one
 
@@ -189,6 +190,9 @@ func (im *importer) run(ctx context.Context) error {
 	}
 	if im.direct && im.fresh(inputs) {
 		return im.create(ctx, inputs)
+	}
+	if err := im.lookup.prefetch(ctx, inputs); err != nil {
+		return err
 	}
 	for i := range inputs {
 		if in := &inputs[i]; !in.once || im.o.DryRun || !im.direct {

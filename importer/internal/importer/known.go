@@ -17,6 +17,8 @@ type known struct {
 	snap   *stream.Snapshot // nil if keys is complete
 	parts  []stream.Part    // not read yet
 	lo, hi int64            // times for which no part is left to read: lo to hi
+
+	scanned bool // scanKeys has run, and has reported what it cannot read
 }
 
 func newKnown(k *keys, r *stream.Reader) (*known, error) {
