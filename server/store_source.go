@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -40,6 +41,12 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 		if err := cmp.Or(context.Cause(ctx), checkExpression("where", r.Where)); err != nil {
 			yield(store.Records{}, err)
 			return
+		}
+		if bound := wait.Staleness(ctx, nil); bound != nil { // of a caller in this process
+			if err := s.d.r.mode.fresh(ctx, *bound); err != nil {
+				yield(store.Records{}, err)
+				return
+			}
 		}
 		err := s.d.r.mode.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
 			for records, err := range store.Scan(ctx, s, r, s.d.r.scans.admission(s.d.who.Name(), r.Follow)) {

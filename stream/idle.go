@@ -14,7 +14,7 @@ func (s *Stream) awaitIdle() {
 	s.mu.Unlock()
 	s.deleteObsoleteOrReport()
 	s.updateCatalogue()
-	s.finishIndex()
+	_ = s.updateIndex(0, 0, func() error { return nil }) // a failure costs only time
 	s.events.awaitDelivered()
 }
 

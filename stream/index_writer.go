@@ -17,6 +17,7 @@ import (
 // appends or retention would wait.
 type indexer struct {
 	due     chan struct{} // holds one: there may be work
+	pending atomic.Bool   // no update has done that work yet
 	changed atomic.Bool   // this writer has sealed or dropped segments
 	recent  uint64        // Close indexes the segments from this record on
 
@@ -50,6 +51,7 @@ func (x *indexer) noteChange() {
 }
 
 func (x *indexer) wake() {
+	x.pending.Store(true)
 	select {
 	case x.due <- struct{}{}:
 	default:
@@ -124,10 +126,21 @@ func (s *Stream) finishIndex() {
 	})
 }
 
-// updateIndex indexes the local segments from a record on.
+// updateIndex indexes the local segments from a record on, unless nothing has happened since the last update.
 func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
 	s.indexer.mu.Lock()
 	defer s.indexer.mu.Unlock()
+	if !s.indexer.pending.Swap(false) {
+		return nil
+	}
+	err := s.extendIndex(from, mergeMax, pause)
+	if err != nil {
+		s.indexer.pending.Store(true)
+	}
+	return err
+}
+
+func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 	s.mu.Lock()
 	info, lowDisk := s.info, s.lowDisk
 	s.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 // samples are values that each described parameter must take.
 var samples = map[string]string{
-	"from": "1", "to": "5", "since": "2026-10-12", "until": "2026-10-13", "where": "qty > 0",
+	"from": "1", "to": "5", "since": "2026-10-12", "until": "2026-10-13", "where": "qty > 0", "param": "0",
 	"raw": "1", "num": "1", "no_escape": "1", "format": "json",
 	"columns": "seq,px", "by": "sym", "every": "1h", "limit": "2", "last": "2",
 	"gaps": "skip", "price": "px", "quantity": "qty",
@@ -116,6 +116,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 		values := url.Values{name: {cmp.Or(own.Get(name), samples[name])}}
 		if values.Get(name) == "" {
 			a.t.Errorf("the parameter %s has no sample", name)
+		}
+		if name == "param" {
+			values.Set("where", "qty > ?")
 		}
 		if name == "top" {
 			values.Set("by", "sym")

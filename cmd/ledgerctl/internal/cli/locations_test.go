@@ -15,7 +15,7 @@ import (
 
 const (
 	listingFlagNames = " no-escape format raw-values"
-	rangeFlagNames   = " from# to# since until where max-staleness schema-version" + listingFlagNames
+	rangeFlagNames   = " from# to# since until where param max-staleness schema-version" + listingFlagNames
 	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
 	anchorFlagNames  = " anchor anchor-cmd"
@@ -39,7 +39,8 @@ var flagClasses = map[string]string{
 		valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump": "amendments columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":  "schema-version columns null max-staleness" + listingFlagNames,
-	"tail": "amendments schema-version lines follow spin since where columns null max-staleness" + listingFlagNames,
+	"tail": "amendments schema-version lines follow spin since where param columns null max-staleness" +
+		listingFlagNames,
 	"query": "memory select top having asof on tolerance asof-offset asof-where asof-partial amendments" +
 		groupFlagNames,
 	"candles": "memory amendments price quantity order empty plot follow" + groupFlagNames,
@@ -49,12 +50,12 @@ var flagClasses = map[string]string{
 	"book": "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars": "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		" exec history" + listingFlagNames,
+		" exec history param" + listingFlagNames,
 	"latest": "amendments memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":   "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
-		" amendments" + listingFlagNames,
-	"export": "schema-version output/ portable columns null from to since until where max-staleness amendments" +
+		" amendments param" + listingFlagNames,
+	"export": "schema-version output/ portable columns null from to since until where param max-staleness amendments" +
 		listingFlagNames,
 	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key" + signingFlagNames,
@@ -79,6 +80,7 @@ var flagClasses = map[string]string{
 	"cluster status": "format no-escape", "cluster recover": "yes",
 	"bench": "duration format no-escape", "man": "dir/",
 
+	"index":          "integers rebuild off",
 	"cluster backup": "wait stale",
 
 	"seal":          signingFlagNames,
