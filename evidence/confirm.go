@@ -39,7 +39,8 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 	}
 	r := t.records(ctx, snap)
 	defer r.close()
-	err := t.compareRecords(r, max(from, t.index(localFirst(snap))), t.size(), func(x node, err error) error {
+	from = t.skipMatching(r, from, t.index(localFirst(snap)))
+	err := t.compareRecords(r, from, t.size(), func(x node, err error) error {
 		if errors.Is(err, ErrTampered) {
 			return fmt.Errorf("%w; %s", err, rollbackRemedy)
 		}
@@ -56,6 +57,27 @@ func (l *Log) confirm(ctx context.Context, snap *stream.Snapshot) error {
 		l.adoptIntents()
 	}
 	return nil
+}
+
+// skipMatching compares the records with cached nodes, which takes no frame of the log. It returns the leaf from
+// which compareRecords must continue. It reads no record before the leaf local.
+func (t *tree) skipMatching(r *records, from, local int64) int64 {
+	from = max(from, local)
+	for x := (node{cachedLevel, from >> cachedLevel}); x.from() >= local && x.to() <= t.size(); x.n++ {
+		tiles := make([]Hash, 0, 1<<(cachedLevel-tileLevel))
+		for tile := range cover(x.from(), x.to()) {
+			h, err := r.hash(tile)
+			if err != nil {
+				return from
+			}
+			tiles = append(tiles, h)
+		}
+		if fold(tiles) != t.cached[x] {
+			break
+		}
+		from = x.to()
+	}
+	return from
 }
 
 // confirmGeneration returns an ErrTampered if only others have signed a later generation. Starting one needs no

@@ -187,7 +187,7 @@ func (l *Log) refresh(ctx context.Context) error {
 		return err
 	}
 	if l.t == nil || l.t.log.Generation != log.Generation {
-		l.t, l.confirmed, l.dictionary, l.outcomes = newTree(log, l.id), false, disk.Entry{}, nil
+		l.t, l.confirmed, l.dictionary, l.outcomes = l.resume(ctx, log), false, disk.Entry{}, nil
 		l.backlog, l.held = stringBacklog{}, map[string]heldCode{}
 	}
 	if err := l.t.catchUp(ctx); err != nil {

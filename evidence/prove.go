@@ -3,6 +3,7 @@ package evidence
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -55,13 +56,18 @@ func (t *tree) newestWithin(end uint64) (Checkpoint, error) {
 	if t.seq(t.size()) <= end {
 		return t.last, nil
 	}
-	offset := int64(0)
-	for _, ref := range t.frames {
-		if t.seq(ref.to) <= end {
-			offset = ref.offset
+	for _, ref := range slices.Backward(t.framesOver(0, t.index(end))) {
+		frames, err := t.readFrames(ref)
+		if err != nil {
+			return Checkpoint{}, err
+		}
+		for _, f := range slices.Backward(frames) {
+			if t.seq(f.checkpoint.Size) <= end {
+				return f.checkpoint, nil
+			}
 		}
 	}
-	payload, err := t.log.Frame(offset)
+	payload, err := t.log.Frame(0)
 	if err != nil {
 		return Checkpoint{}, err
 	}

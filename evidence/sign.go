@@ -223,5 +223,8 @@ func (l *Log) signFrame(ctx context.Context, end uint64, finish func(*draft) err
 	if err := d.commit(); err != nil {
 		return false, err
 	}
+	if done && finish == nil { // an intent may be about to free a full disk
+		_ = l.saveSummary() // without it, the next process reads more of the log
+	}
 	return done, evidencelog.UnmarkCopy(l.host.FS, l.dir)
 }

@@ -31,10 +31,13 @@ type tree struct {
 	anchoredAt time.Time
 	keyChanges []keyChange
 
+	lastOffset, lastEnd     int64 // of the frame that has last
+	summaryEnd, summarySize int64 // of the last summary that was read or written
+
 	everyRoot bool // check the roots of all checkpoints, not only of the last one
 }
 
-// A frameRef locates the frame that adds the leaves [from, to).
+// A frameRef locates the frame that adds the leaves [from, to). One from a summary locates a run of frames.
 type frameRef struct{ offset, from, to int64 }
 
 // A keyChange is an entry that changes the keys, and the checkpoint that was signed with it.
@@ -98,6 +101,7 @@ func (t *tree) apply(offset int64, payload []byte) error {
 		return nil
 	}
 	t.last, t.signedAt, t.lastKeys = c, f.at, t.audit.keys
+	t.lastOffset, t.lastEnd = offset, offset+evidencelog.FrameSize(payload)
 	changes := len(t.keyChanges)
 	for _, data := range f.entries {
 		e, err := t.audit.add(data)
@@ -162,17 +166,42 @@ func (t *tree) framesOver(from, to int64) []frameRef {
 	return t.frames[lo:max(lo, hi)]
 }
 
-// subtrees reads the nodes that a frame adds.
-func (t *tree) subtrees(ref frameRef) ([]hashed, error) {
-	payload, err := t.log.Frame(ref.offset)
+// readFrames reads the frames of ref that add records.
+func (t *tree) readFrames(ref frameRef) (frames []frame, _ error) {
+	for offset, size := ref.offset, ref.from; size < ref.to; {
+		payload, err := t.log.Frame(offset)
+		if err != nil {
+			return nil, err
+		}
+		f, err := decodeFrame(payload)
+		if err != nil || f.kind == frameSigned && (f.checkpoint.Size < size || f.checkpoint.Size > ref.to) {
+			return nil, tampered("%s has changed since it was read", t.log.Path(offset))
+		}
+		if f.kind == frameSigned && f.checkpoint.Size > size {
+			frames = append(frames, f)
+			size = f.checkpoint.Size
+		}
+		offset += evidencelog.FrameSize(payload)
+	}
+	return frames, nil
+}
+
+// subtrees reads the nodes that the frames of ref add.
+func (t *tree) subtrees(ref frameRef) (all []hashed, _ error) {
+	frames, err := t.readFrames(ref)
 	if err != nil {
 		return nil, err
 	}
-	f, err := decodeFrame(payload)
-	if err != nil || f.checkpoint.Size != ref.to {
-		return nil, tampered("%s has changed since it was read", t.log.Path(ref.offset))
+	size := ref.from
+	for _, f := range frames {
+		added, err := f.subtrees(size)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, added...)
+		size = f.checkpoint.Size
 	}
-	return f.subtrees(ref.from)
+	return all, nil
 }
 
 // trusted returns the keys that follow from a verifier's keys: a trusted key vouches for the keys that it
