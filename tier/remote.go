@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/access"
@@ -53,7 +54,7 @@ func (r *Reader) ViewContext(ctx context.Context, need stream.Seq) (stream.Remot
 	ctx, cancel := wait.Either(ctx, r.ctx)
 	v := r.recent(need)
 	if v != nil {
-		return &remoteView{r, v, ctx, cancel}, nil
+		return r.newView(ctx, cancel, v), nil
 	}
 	err := r.refreshing.take(ctx, r.t.store, func() (err error) {
 		if v = r.recent(need); v == nil {
@@ -65,7 +66,7 @@ func (r *Reader) ViewContext(ctx context.Context, need stream.Seq) (stream.Remot
 		cancel()
 		return nil, r.t.failed("read", err)
 	}
-	return &remoteView{r, v, ctx, cancel}, nil
+	return r.newView(ctx, cancel, v), nil
 }
 
 // recent returns the known view, or nil if it may be too old.
@@ -182,17 +183,46 @@ func (r *Reader) fetch(ctx context.Context, e Entry, piece journal.Range) ([]byt
 // A remoteView is a root as package stream sees it.
 type remoteView struct {
 	r      *Reader
-	v      *view
+	v      atomic.Pointer[view]
 	ctx    context.Context // of its requests
 	cancel context.CancelFunc
 }
 
+func (r *Reader) newView(ctx context.Context, cancel context.CancelFunc, v *view) *remoteView {
+	remote := &remoteView{r: r, ctx: ctx, cancel: cancel}
+	remote.v.Store(v)
+	return remote
+}
+
+// at is view.at. A snapshot can outlive the parts of its root, which are deleted a day after they were merged,
+// rewritten or expired. It then continues with the newest root.
+func (v *remoteView) at(seq uint64) (Entry, bool, error) {
+	old := v.v.Load()
+	e, ok, err := old.at(v.ctx, seq)
+	if !errors.Is(err, bucket.ErrNotFound) {
+		return e, ok, err
+	}
+	var newest *view
+	failure := v.r.refreshing.take(v.ctx, old.store, func() (err error) {
+		newest, err = v.r.refresh(v.ctx)
+		return err
+	})
+	if failure != nil {
+		return Entry{}, false, failure
+	}
+	if newest.root.Number <= old.root.Number {
+		return Entry{}, false, err
+	}
+	v.v.CompareAndSwap(old, newest)
+	return newest.at(v.ctx, seq)
+}
+
 // First is the number below which records have expired. Above it, a missing record is damage.
-func (v *remoteView) First() stream.Seq { return stream.Seq(v.v.root.Floor) }
+func (v *remoteView) First() stream.Seq { return stream.Seq(v.v.Load().root.Floor) }
 
 // Find returns the segment that has record seq: see stream.RemoteView.
 func (v *remoteView) Find(seq stream.Seq) (f *segment.File, next stream.Seq, err error) {
-	e, ok, err := v.v.at(v.ctx, uint64(seq))
+	e, ok, err := v.at(uint64(seq))
 	switch {
 	case err != nil:
 		return nil, 0, v.r.t.failed("read", err)
@@ -209,13 +239,13 @@ var _ stream.ArchiveView = (*remoteView)(nil)
 
 // Start implements stream.ArchiveView.
 func (v *remoteView) Start() (stream.Seq, error) {
-	start, err := v.v.store.start(v.ctx, v.v.root)
+	start, err := v.r.t.store.start(v.ctx, v.v.Load().root)
 	return stream.Seq(start), v.r.t.failed("read", err)
 }
 
 // ReadSegment implements stream.ArchiveView. It bypasses the cache.
 func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
-	e, ok, err := v.v.at(v.ctx, uint64(first))
+	e, ok, err := v.at(uint64(first))
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +253,7 @@ func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
 		return nil, fmt.Errorf("%w: no segment starts at %d", stream.ErrNotFound, first)
 	}
 	var file []byte
-	err = v.v.store.readEntry(v.ctx, e, func(b []byte, _ int64) error {
+	err = v.r.t.store.readEntry(v.ctx, e, func(b []byte, _ int64) error {
 		file = append(file, b...)
 		return nil
 	})

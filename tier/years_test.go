@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -336,5 +337,25 @@ func TestViewFetchesNoPartTwice(t *testing.T) {
 	}
 	if n := h.m.Requests() - requests; n != len(root.Parts) {
 		t.Errorf("%d requests for %d parts", n, len(root.Parts))
+	}
+}
+
+func TestSnapshotOutlivesItsParts(t *testing.T) {
+	h := newHistory(t, segment.Columns, false)
+	h.grow(24)
+	snap := h.snapshot()
+	defer snap.Close()
+	noError(t, errorOf(snap.Get(nil, 40))) // reads the root, and no part
+	small := h.keys(partsPrefix)
+	h.grow(40)
+	for range 3 {
+		h.expire(1)
+	}
+	if len(small) != 1 || slices.Contains(h.keys(partsPrefix), small[0]) {
+		t.Fatalf("the parts %v were not replaced", small)
+	}
+	noError(t, errorOf(snap.Get(nil, 10)))
+	if _, err := snap.Get(nil, 0); !errors.Is(err, stream.ErrDropped) {
+		t.Errorf("an expired record returns %v", err)
 	}
 }
