@@ -86,6 +86,11 @@ func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) e
 			return fmt.Errorf("%w: tier settings: %w", stream.ErrOption, err)
 		}
 		x.Settings = compact.String()
+		if compresses(x.Settings) {
+			if err := t.node.requireLevel(ctx, state.LevelCompressed, "compressed buckets"); err != nil {
+				return err
+			}
+		}
 		if !afresh {
 			if err := t.recognize(ctx, e, x.Settings); err != nil {
 				return err
@@ -98,6 +103,13 @@ func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) e
 	}
 	return e.keepers.alter(ctx, name, stream.Change{Tier: &x.Settings},
 		command.Command{Kind: command.SetTier, Stream: l.number}, x)
+}
+
+// compresses reports whether the settings of a bucket ask for compression.
+func compresses(settings string) bool {
+	var s struct{ Compress bool }
+	_ = json.Unmarshal([]byte(settings), &s) // Probe reports invalid settings
+	return s.Compress
 }
 
 // recognize refuses an empty bucket that a stream of the cluster has: it is the mount point of a missing share.

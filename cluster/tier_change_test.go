@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -187,4 +188,17 @@ func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
 	b.ok(turn.expire(b.ctx))
 	b.await("the second expiry", func() bool { return b.job(n).l.tier.Floor == 192 })
 	b.equal(turn.backlog, uint64(0))
+}
+
+func TestTierCompressionNeedsItsLevel(t *testing.T) {
+	t.Parallel()
+	b := newBenchWith(t, 1, nil, func(o *Options) {
+		withTier(o)
+		o.level = state.LevelExtended
+	})
+	s := b.dirBucket()
+	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
+	b.ok(b.leader().SetTier(b.ctx, "orders", s.String()))
+	s.Compress = true
+	b.is(b.leader().SetTier(b.ctx, "orders", s.String()), ErrLevel)
 }
