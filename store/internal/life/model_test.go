@@ -26,7 +26,7 @@ type order struct {
 // A state is what the stream must have. A restore replaces it as a whole.
 type state struct {
 	orders  []order // by sequence number
-	first   int     // retention has dropped those before
+	first   int     // retention or an expiry has dropped those before
 	changes int     // of the schema
 	bucket  string  // its directory, or ""
 }
@@ -38,6 +38,7 @@ type life struct {
 	rand     *rand.Rand
 	clock    int64
 	accounts []string // all that were ever used, also those that a restore has taken back
+	compress bool     // new uploads
 	copies   []streamCopy
 
 	gateway, other *program // in a directory they are one, because it has one writer
@@ -191,7 +192,7 @@ func (l *life) expect(what string, batches iter.Seq2[[]order, error], want []ord
 	l.Helper()
 	var got []order
 	for batch, err := range batches {
-		l.check(err)
+		l.check(l.unlessExpired(err))
 		got = append(got, batch...)
 	}
 	for i := range min(len(got), len(want)) {

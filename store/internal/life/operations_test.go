@@ -38,6 +38,10 @@ var operations = []operation{
 	{"upload", always, (*life).upload},
 	{"lose the bucket", always, (*life).loseBucket},
 	{"restore from the bucket", standalone, (*life).restoreFromBucket},
+	{"restore thin", standalone, (*life).restoreThin},
+	{"expire", always, (*life).expire},
+	{"switch compression", always, (*life).switchCompression},
+	{"damage the catalogue", always, (*life).damageCatalogue},
 	{"fail over", clustered, (*life).failOver},
 }
 
@@ -179,7 +183,7 @@ func (l *life) upload() {
 		l.bucket = l.newDir()
 		l.check(os.Mkdir(l.bucket, 0o700))
 	}
-	settings := fmt.Sprintf(`{"url":%q}`, l.bucketURL())
+	settings := tier.Settings{URL: l.bucketURL(), Compress: l.compress}.String()
 	if clustered(l) {
 		leader := l.leader().member
 		l.check(leader.SetTier(l.ctx, streamName, settings))
@@ -210,7 +214,9 @@ func (l *life) loseBucket() {
 	l.check(os.Rename(away, l.bucket))
 }
 
-func (l *life) restoreFromBucket() {
+func (l *life) restoreFromBucket() { l.restoreWith(tier.Options{}) }
+
+func (l *life) restoreWith(o tier.Options) (report tier.RestoreReport) {
 	l.upload()
 	l.stopped(func() {
 		info, err := stream.ReadInfo(l.dir())
@@ -218,10 +224,12 @@ func (l *life) restoreFromBucket() {
 		b, err := bucket.Open(l.bucketURL(), bucket.Options{})
 		l.check(err)
 		l.check(os.Rename(l.dir(), l.newDir()))
-		l.ok(tier.Restore(l.ctx, b, metafile.FormatID(info.ID), l.dir(), tier.Options{}))
+		report, err = tier.Restore(l.ctx, b, metafile.FormatID(info.ID), l.dir(), o)
+		l.check(err)
 		l.check(l.tier().Adopt(l.ctx))
 		l.goBack(l.state)
 	})
+	return report
 }
 
 func (l *life) failOver() {
