@@ -80,7 +80,8 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 // following, a record waits partition.DelayDefault for earlier records of other partitions.
 //
 // After three kinds of error the loop may continue, and Records.Cursor is set:
-//   - *stream.DroppedError, for a gap. A dropped prefix is reported only if From or Resume is in it.
+//   - *stream.DroppedError, for a gap. A dropped prefix is reported only if From or Resume is in it,
+//     or if it has expired in the bucket.
 //   - *stream.RewoundError, if sequence numbers that were passed now belong to other records.
 //   - stream.ErrCorrupt or stream.ErrFault, for a segment that cannot be read.
 //
