@@ -74,13 +74,45 @@ func (l *chainLink) cancelsBothSides() bool {
 	return l.capture && l.side == shapes.NoSide && l.flags&shapes.FlagBust != 0
 }
 
+// offerSide makes t a candidate for its side of a cancelled trade. The sides do not compete, because each has its own
+// order.
+func (l *chainLink) offerSide(t *chainLink) {
+	if !l.cancelsBothSides() || t.side != shapes.Buy && t.side != shapes.Sell {
+		return
+	}
+	if l.sides == nil {
+		l.sides = make([]choice, 2)
+	}
+	l.sides[t.side].consider(l, t)
+}
+
+// findCopiedSides completes the cancels of trades of which one side is a copy. Their search has ended at the other.
+func (c *executionChains) findCopiedSides(ctx context.Context, list []*chainLink) error {
+	var cancels, targets []*chainLink
+	for _, l := range list {
+		if l.sides != nil && l.target.link != nil {
+			cancels = append(cancels, l)
+			targets = append(targets, l.target.link)
+		}
+	}
+	way := reference{c.roles.ref, c.roles.exec, func(l, t *chainLink) bool {
+		return c.roles.isCopy(t.rec) && l.session == t.session && t.day == l.target.link.day
+	}}
+	return c.eachReferred(ctx, way, cancels, c.near(targets), (*chainLink).offerSide)
+}
+
 // splitCancel makes two busts of a cancel whose trade has two sides.
 func (c *executionChains) splitCancel(l *chainLink) {
 	if l.sides == nil {
 		return
 	}
 	bought, sold := l.sides[shapes.Buy].link, l.sides[shapes.Sell].link
-	if bought == nil || sold == nil || bought.side == sold.side || bought.day != sold.day {
+	if bought == nil || sold == nil || bought.sym != sold.sym || bought.day != sold.day {
+		return
+	}
+	// Where each order counts its own IDs, a fill of another order at another time is another trade.
+	strangers := l.order != "" && bought.order != sold.order && schema.Time(bought.rec) != schema.Time(sold.rec)
+	if strangers || l.target.link != bought && l.target.link != sold {
 		return
 	}
 	second := *l

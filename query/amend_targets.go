@@ -64,9 +64,9 @@ func (l *chainLink) choices() []*choice {
 	return all
 }
 
-// consider offers t as the target of l. Of the two sides of a captured trade, the given one is preferred.
-func (c *choice) consider(l, t *chainLink, side shapes.Side) {
-	prefers := func(x, y *chainLink) bool { return l.capture && x.side == side && y.side != side }
+// consider offers t as the target of l. Of the two sides of a captured trade, that of l is preferred.
+func (c *choice) consider(l, t *chainLink) {
+	prefers := func(x, y *chainLink) bool { return l.capture && x.side == l.side && y.side != l.side }
 	switch fit := l.fit(t); {
 	case fit == fitsNot:
 	case fit == c.fit && (t.place() == c.link.place() || prefers(c.link, t)):
@@ -83,16 +83,11 @@ func (c *choice) consider(l, t *chainLink, side shapes.Side) {
 
 // offer makes t a candidate for each of the targets of l.
 func (c *executionChains) offer(l, t *chainLink) {
-	l.target.consider(l, t, l.side)
+	l.target.consider(l, t)
 	if c.inOpening(&t.tradeRecord) {
-		l.opened.consider(l, t, l.side)
+		l.opened.consider(l, t)
 	}
-	if l.sides == nil && l.cancelsBothSides() {
-		l.sides = make([]choice, 2)
-	}
-	for side := range l.sides {
-		l.sides[side].consider(l, t, shapes.Side(side))
-	}
+	l.offerSide(t)
 }
 
 // findTargets sets the targets of amendments.
@@ -113,6 +108,9 @@ func (c *executionChains) findTargets(ctx context.Context, list []*chainLink) er
 		if err := c.eachReferred(ctx, way, open, Pred{}, c.offer); err != nil {
 			return err
 		}
+	}
+	if err := c.findCopiedSides(ctx, list); err != nil {
+		return err
 	}
 	return c.replaceCopies(ctx, list)
 }
