@@ -166,7 +166,7 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
-	all, err := x.readInstruments()
+	all, err := x.readInstruments(names)
 	if err != nil {
 		return err
 	}

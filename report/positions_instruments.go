@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"slices"
 	"strconv"
+	"strings"
 
 	"example.com/ledger/query"
 )
@@ -34,7 +35,7 @@ var instrumentColumns = []inputColumn{
 }
 
 // readInstruments returns nil without the argument.
-func (x *execution) readInstruments() (instruments, error) {
+func (x *execution) readInstruments(names accountNames) (instruments, error) {
 	if !x.args.has("instruments") {
 		return nil, nil
 	}
@@ -56,6 +57,9 @@ func (x *execution) readInstruments() (instruments, error) {
 			case n == nil:
 			case n.Sign() <= 0:
 				return fmt.Errorf("%s: %.40q is not above 0", column, t.text(column))
+			case column == "price_factor" && n.Cmp(big.NewRat(1, 100)) == 0 && names.hasDividedPrices(symbol):
+				return fmt.Errorf("price_factor: the FIX import has divided the prices of %.60q by 100 already, "+
+					"so write 1", symbol)
 			default:
 				read.worth.Mul(read.worth, n)
 			}
@@ -70,6 +74,15 @@ func (x *execution) readInstruments() (instruments, error) {
 		return nil
 	})
 	return all, err
+}
+
+var escapeEntry = strings.NewReplacer("%", "%25", "|", "%7C")
+
+// hasDividedPrices reports whether a FIX import has stored a symbol's quotes in percent as prices per unit.
+// docs/reference/fix.md describes the entry.
+func (n accountNames) hasDividedPrices(symbol string) bool {
+	_, found := n.Number("session", "(fix) price|"+escapeEntry.Replace(symbol)+"|divided")
+	return found
 }
 
 // of returns a symbol's instrument. One that is not listed is worth its price.

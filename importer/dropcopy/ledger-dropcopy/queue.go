@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,7 +41,7 @@ type queue struct {
 	fail    context.CancelCauseFunc
 
 	rejected, unread atomic.Int64
-	printed          []string // notes
+	printed          map[string]bool // the lines of the notes
 	wake             chan struct{}
 
 	mu          sync.Mutex
@@ -213,12 +214,20 @@ func persist(items []item) error {
 	return nil
 }
 
+// printNotes prints the notes that have changed. Of one with a list, it repeats only the first line.
 func (q *queue) printNotes() {
-	notes := q.live.Notes()
-	for _, note := range notes {
-		if !slices.Contains(q.printed, note) {
-			log.Print(note)
+	printed := map[string]bool{}
+	for _, note := range q.live.Notes() {
+		var lines []string
+		for i, line := range strings.Split(note, "\n") {
+			printed[line] = true
+			if i == 0 || !q.printed[line] {
+				lines = append(lines, line)
+			}
+		}
+		if len(lines) > 1 || !q.printed[lines[0]] {
+			log.Print(strings.Join(lines, "\n"))
 		}
 	}
-	q.printed = notes
+	q.printed = printed
 }

@@ -60,22 +60,26 @@ func (p *Mapper) complete(m *Message) {
 }
 
 // convertPrice makes the price of a bond that of one unit, so that its product with the quantity is the cost.
-func (p *Mapper) convertPrice(m *Message) {
-	if _, chosen := m.habits.replacements[lastPx]; chosen {
-		return
-	}
+func (p *Mapper) convertPrice(m *Message) priceForm {
+	_, chosen := m.habits.replacements[lastPx]
+	divides := !chosen && !p.memory.original
 	switch kind := m.char(priceType); {
 	case kind == '2' || kind == '?':
-	case kind == '1' && !p.memory.original:
+	case kind == '1' && divides:
 		m.put(lastPx, hundredth(m.value(lastPx)))
 		m.put(price, hundredth(m.value(price)))
-	case m.has(lastParPx) && !p.memory.original:
+		return dividedPrice
+	case m.has(lastParPx) && divides:
 		m.put(lastPx, hundredth(m.value(lastParPx)))
 		m.put(priceType, "1")
-	case !isZero(m.value(lastQty)):
+		return dividedPrice
+	case kind == '1', m.has(lastParPx) && bytes.Equal(m.value(lastPx), m.value(lastParPx)):
+		return percentPrice
+	case !chosen && !isZero(m.value(lastQty)):
 		p.Doubts.add("fills whose PriceType (423) is not per unit",
 			"their price times their quantity is not their cost")
 	}
+	return otherPrice
 }
 
 // hundredth moves the decimal point of a number.

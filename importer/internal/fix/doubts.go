@@ -8,7 +8,10 @@ const doubtsMax = 64
 // Doubts collects the signs that the records do not count all trades of a log in the way that the user expects. None of
 // them is an error, because each also occurs in logs that are read correctly. The zero value is ready to use, and a nil
 // pointer discards them.
-type Doubts struct{ all []doubt }
+type Doubts struct {
+	all    []doubt
+	worths map[string]worth // by symbol
+}
 
 type doubt struct {
 	subject string

@@ -19,6 +19,8 @@ type MapperOptions struct {
 	Parser func(f schema.Field, strings bool) *values.Parser
 	// Mapped reports whether the caller fills a field itself. That is possible for IDs and strings.
 	Mapped func(field string) bool
+	// Symbol returns the name that a value of the field sym stands for.
+	Symbol func(code uint64) string
 	Rules  *Rules
 	Memory *Memory
 	// Round rounds times that are finer than the stream's unit.
@@ -39,6 +41,9 @@ type Mapper struct {
 	inner   Scanner // of wrapped messages
 
 	accounts, symbols, sessions stringField
+
+	symbolOf func(code uint64) string
+	priced   table[priceForm] // of the last fill, by symbol and traits
 
 	prices, quantities *values.Parser
 	cumulative         *values.Parser
@@ -63,7 +68,7 @@ type sender struct {
 
 // NewMapper returns a mapper for a stream's layout.
 func NewMapper(l *Layout, o MapperOptions) *Mapper {
-	p := &Mapper{Layout: l, rules: o.Rules, memory: o.Memory, senders: map[string]sender{},
+	p := &Mapper{Layout: l, rules: o.Rules, memory: o.Memory, senders: map[string]sender{}, symbolOf: o.Symbol,
 		clock: clock{unit: l.schema.Unit(), round: o.Round}}
 	p.prices = o.Parser(l.px.Field, false)
 	p.quantities = o.Parser(l.qty.Field, false)
@@ -107,7 +112,10 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 		return err
 	}
 	p.Doubts.see(m, r)
-	return p.memory.see(m.habits, r)
+	if err := p.memory.see(m.habits, r); err != nil {
+		return err
+	}
+	return p.seeWorth(rec, m, r)
 }
 
 // Excuses reports whether a report with a bad tag only gets a note. A status report does unless a rule asks for it,
@@ -134,7 +142,7 @@ func (p *Mapper) rewrite(m *Message, r *Report) error {
 	}
 	p.complete(m)
 	if m.has(priceType) {
-		p.convertPrice(m)
+		r.price = p.convertPrice(m)
 	}
 	return nil
 }

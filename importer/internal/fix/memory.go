@@ -20,6 +20,7 @@ const (
 	fillsEntry   = "fills"   // a SenderCompID that sends ordinary fills
 	symbolEntry  = "symbol"  // a name, its traits, and the suffix that they get
 	accountEntry = "account" // the same
+	priceEntry   = "price"   // a symbol, and a priceForm of its fills; package report reads these too
 
 	currentReading = "2"
 )
@@ -44,14 +45,15 @@ type Memory struct {
 	senders     map[string][]string
 	hasRules    bool
 	sendsFills  map[string]bool
-	names       map[string]names // by the kind of entry
+	names       map[string]names       // by the kind of entry
+	prices      map[string][]priceForm // by symbol
 }
 
 // NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
 // adds an entry.
 func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
-		names: map[string]names{symbolEntry: {}, accountEntry: {}}}
+		names: map[string]names{symbolEntry: {}, accountEntry: {}}, prices: map[string][]priceForm{}}
 	for _, text := range texts {
 		rest, ok := strings.CutPrefix(text, entryPrefix)
 		if !ok {
@@ -84,6 +86,8 @@ func (m *Memory) learn(parts []string) bool {
 		}
 		m.senders[parts[1]] = parts[2:]
 		m.hasRules = m.hasRules || len(parts) > 2
+	case kind == priceEntry && len(parts) == 3:
+		m.prices[parts[1]] = append(m.prices[parts[1]], priceForm(parts[2]))
 	case m.names[kind] != nil && len(parts) == 4:
 		return m.names[kind].add(parts[1], variant{parts[2], parts[3]})
 	}

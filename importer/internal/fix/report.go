@@ -49,6 +49,7 @@ type Report struct {
 	// Copy is set by History.Admit if it has made the record a memo.
 	Copy   *Copy
 	habits *habits
+	price  priceForm
 }
 
 // orderEvents are the kinds by ExecType, or by OrdStatus in FIX 4.0, which shares its codes.

@@ -63,7 +63,7 @@ func openFIX(r *rowReader, p Preset, rules *fix.Rules, skipChecks bool) (decoder
 		return p.hasRule(field) && !rules.IsDefault(field) || slices.Contains(p.Drop, field)
 	}
 	d.mapper = fix.NewMapper(layout, fix.MapperOptions{Parser: r.env.parser, Mapped: mapped, Rules: rules,
-		Memory: memory, Round: p.Round})
+		Memory: memory, Round: p.Round, Symbol: d.symbol})
 	j.watch(d)
 	if !r.in.once {
 		ahead := fix.ScanAhead(scanner, len(d.tags) > 0 || d.mapper.NeedsColumns())
@@ -71,6 +71,14 @@ func openFIX(r *rowReader, p Preset, rules *fix.Rules, skipChecks bool) (decoder
 		r.src = closers{r.src, []func() error{ahead.Close, r.src.Close}}
 	}
 	return d, nil
+}
+
+// symbol returns the name of a value of the field sym, or its number if it has none.
+func (d *fixDecoder) symbol(code uint64) string {
+	if name, ok := d.r.env.dict.Text(d.r.versions.current("sym"), code); ok {
+		return name
+	}
+	return fmt.Sprint(code)
 }
 
 // bind finds the fields of the user's mappings. A report that lacks a mapped tag leaves the field at its default.

@@ -123,7 +123,7 @@ func (j *fixJudge) notes() []string {
 	if j.history == nil {
 		return notes
 	}
-	return append(notes, j.history.Notes()...)
+	return slices.Concat(notes, j.history.Notes(), j.doubts.InstrumentNotes())
 }
 
 func (j *fixJudge) close() error {
