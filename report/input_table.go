@@ -127,6 +127,8 @@ var (
 	plainNumber   = regexp.MustCompile(`^[+-]?(\d{1,30}\.?\d{0,30}|\.\d{1,30})([eE][+-]?[012]?\d)?$`)
 	commaGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`)
 	pointGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(\.\d{3})+(,\d+)?$`)
+	otherGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}([\pZ'’]\d{3})+([.,]\d+)?$`)
+	otherMarks    = regexp.MustCompile(`[\pZ'’]`)
 	twoReadings   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}[.,]\d{3}$`)
 	roundedNumber = regexp.MustCompile(`\d\.\d{4,}[eE]\+\d`)
 )
@@ -148,6 +150,8 @@ func (t *inputTable) number(column string) (*big.Rat, error) {
 	case twoReadings.MatchString(text):
 	case commaGroups.MatchString(text):
 		text = strings.ReplaceAll(text, ",", "")
+	case otherGroups.MatchString(text):
+		text = otherMarks.ReplaceAllString(text, "")
 	case pointGroups.MatchString(text):
 		text = strings.ReplaceAll(text, ".", "")
 	}

@@ -57,6 +57,9 @@ func (x *execution) noteFlatStart(ctx context.Context) {
 	const advice = "positions start flat, so a sale of an earlier purchase looks like a short position; "
 	since, _ := x.args.time("since", x.schema.Unit()) // the selection has checked it
 	switch {
+	case x.args.isStatement() && x.args.flag("carry"):
+		x.note("--carry adds the fills before --since to the positions of --opening; " +
+			"leave it out if the file includes them")
 	case x.args.isStatement():
 	case x.args.has("opening") && since != nil:
 		x.note("fills between --opening and --since are left out; --carry includes them")

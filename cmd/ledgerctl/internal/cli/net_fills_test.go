@@ -88,6 +88,7 @@ func TestPositionsForABackOffice(t *testing.T) {
 	prints(t, tuesday+" --carry", "A,ES,6,30000,8,0,4,1")
 	for _, text := range []string{
 		"symbol,multiplier,price_factor,currency\nES,50,,USD\n",
+		"symbol,multiplier,price_factor,currency\nES,5\u00a0000,0.01,USD\nES,5'000.0,0.01,USD\n",
 		"\ufeffInstruments\r\n\r\nCurrency;Price Factor;Symbol;Multiplier\r\nUSD;0,01; ES ;5.000,0\r\n",
 	} {
 		writeInput(t, "i.csv", text)
@@ -99,6 +100,7 @@ func TestPositionsForABackOffice(t *testing.T) {
 	const opened = tuesday + " --opening o.csv --instruments i.csv"
 	prints(t, opened+` --where sym=="ES"`, "A,ES,6,1500000,450,0,4,1,USD")
 	notesThat(t, opened, `"NEW"`)
+	notesThat(t, opened+" --carry", "if the file includes them")
 	for row, reason := range map[string]string{
 		"A,ES,x,1": "not a number", `A,ES,"1,000",1`: "decimals or thousands", "A,,1,1": "symbol", "A,ES,1,": "empty",
 		"A,ES,-1,1": "opposite", "A,ES,1": "cells",
