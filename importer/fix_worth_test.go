@@ -30,6 +30,7 @@ func TestFIXPrintsInstruments(t *testing.T) {
 		{name: "a later rule", earlier: reports(bond), log: reports(bond + "17=X"), rules: "map px=31", note: mixed},
 		{name: "a bare correction", earlier: reports(bond), log: reports("17=X|150=G|19=E1|31=99"), note: mixed},
 		{name: "a bare fill first", log: reports("31=99", bond), note: mixed},
+		{name: "a pool", log: reports("228=0.5", "228=1.0"), note: "Factor (228): 1;"},
 		{name: "one name", log: reports("231=5", "231=50"), rules: "map sym=55", note: "several multipliers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -37,6 +37,7 @@ type chainLink struct {
 	session  uint64
 	side     shapes.Side
 	capture  bool // it comes from a trade capture report
+	vague    bool // it has vagueFlag
 
 	kept bool // it is in executionChains.byPlace
 	// An amendment's target among all records, and among those of the opening.
@@ -110,7 +111,8 @@ func (c *executionChains) link(at recordPlace, rec []byte) *chainLink {
 		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
 	return &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec),
 		sym: numberOf(c.roles.sym, rec), session: numberOf(c.roles.session, rec),
-		side: shapes.Side(numberOf(c.roles.side, rec)), capture: numberOf(c.roles.flags, rec)&captureFlag != 0}
+		side: shapes.Side(numberOf(c.roles.side, rec)), capture: numberOf(c.roles.flags, rec)&captureFlag != 0,
+		vague: numberOf(c.roles.flags, rec)&vagueFlag != 0}
 }
 
 // follow returns the end of each amendment's chain. It visits each link once.

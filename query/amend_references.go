@@ -18,6 +18,9 @@ const shortRefMin = 4
 // captureFlag is the bit of shapes.FlagsVenue with which a FIX import marks the records of trade capture reports.
 const captureFlag = 1 << 16
 
+// vagueFlag is the bit with which it marks an amendment whose fill may have further terms in its symbol.
+const vagueFlag = 1 << 22
+
 // A reference is a way in which a record names another.
 type reference struct {
 	from, to schema.Member // the fields that have the same ID

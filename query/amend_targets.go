@@ -27,7 +27,7 @@ func (l *chainLink) fit(t *chainLink) int {
 	order, day := t.order == l.order, t.day == l.day
 	otherSymbol := t.sym != l.sym && !l.fitsAnySymbol()
 	if schema.Time(t.rec) > schema.Time(l.rec) || otherSymbol || t.flags&shapes.FlagBust != 0 {
-		if order && l.order != "" && (day || t.day < l.day && t.sym == l.sym) {
+		if order && l.order != "" && (day || t.day < l.day && (t.sym == l.sym || l.vague)) {
 			return fitsDespiteRecord
 		}
 		return fitsNot

@@ -44,12 +44,19 @@ func (d *Doubts) see(m *Message, r *Report) {
 	if r.Unclear {
 		d.add("reports that have a LastQty but not the ExecType of a trade", "they are stored as memos")
 	}
+	if m.unusual && hasFactor(m) && !isZero(m.value(lastQty)) {
+		d.add("fills with a Factor (228)", "their cost lacks it; multiply the price_factor in --instruments by it")
+	}
 	if r.Emptied {
 		d.add("corrections with a LastQty of 0", "they are stored as busts")
 	}
 	if r.Flags&flagCapture != 0 && m.char(execType) == 'F' && !m.has(side) {
 		d.add("trade capture reports without a side", "they are stored, and change no position")
 	}
+}
+
+func hasFactor(m *Message) bool {
+	return !isZero(m.value(factor)) && string(trimDecimal(m.value(factor))) != "1"
 }
 
 // Notes returns a note for each kind of doubt.

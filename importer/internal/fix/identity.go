@@ -19,6 +19,7 @@ const (
 	flagStopped  = 1 << 19 // with the OrdStatus stopped, so a confirmation may follow
 	flagConfirms = 1 << 20 // as a copy within its session and order
 	flagLate     = 1 << 21 // in a resend that has no time but its own
+	flagVague    = 1 << 22 // an amendment whose fill may have further terms in its symbol
 
 	formFlags = flagCapture | flagOwnID | flagStatus | flagStopped
 )

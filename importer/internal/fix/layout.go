@@ -71,6 +71,6 @@ func (l *Layout) DayFilter(day Day) string {
 	if !l.holdsCopies() {
 		return fmt.Sprintf("%s == %d", l.day.Name, day)
 	}
-	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s >= %[5]d)",
-		l.day.Name, day, day.Add(resendDays), l.flags.Name, flagLate)
+	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s >= %[5]d && %[4]s < %[6]d)",
+		l.day.Name, day, day.Add(resendDays), l.flags.Name, flagLate, flagVague)
 }

@@ -169,6 +169,9 @@ func (p *Mapper) putAll(rec []byte, m *Message, r *Report) error {
 	if err := p.putStrings(rec, m, r); err != nil {
 		return err
 	}
+	if err := p.markVague(rec, m, r); err != nil {
+		return err
+	}
 	return p.checkTrade(rec, m, r)
 }
 

@@ -47,13 +47,15 @@ type Memory struct {
 	sendsFills  map[string]bool
 	names       map[string]names       // by the kind of entry
 	prices      map[string][]priceForm // by symbol
+	roots       map[string]bool        // the first words of longer symbols
 }
 
 // NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
 // adds an entry.
 func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
-		names: map[string]names{symbolEntry: {}, accountEntry: {}}, prices: map[string][]priceForm{}}
+		names: map[string]names{symbolEntry: {}, accountEntry: {}}, prices: map[string][]priceForm{},
+		roots: map[string]bool{}}
 	for _, text := range texts {
 		rest, ok := strings.CutPrefix(text, entryPrefix)
 		if !ok {
@@ -89,9 +91,20 @@ func (m *Memory) learn(parts []string) bool {
 	case kind == priceEntry && len(parts) == 3:
 		m.prices[parts[1]] = append(m.prices[parts[1]], priceForm(parts[2]))
 	case m.names[kind] != nil && len(parts) == 4:
+		if kind == symbolEntry {
+			m.addRoots(strings.TrimSpace(parts[1] + " " + parts[3]))
+		}
 		return m.names[kind].add(parts[1], variant{parts[2], parts[3]})
 	}
 	return true
+}
+
+func (m *Memory) addRoots(name string) {
+	for i, c := range name {
+		if c == ' ' {
+			m.roots[name[:i]] = true
+		}
+	}
 }
 
 func (m *Memory) add(parts ...string) error {

@@ -184,6 +184,9 @@ func traitsOf(m *Message, slots []slot) string {
 	var traits []string
 	for _, s := range slots {
 		key, value := strconv.Itoa(tags[s]), m.value(s)
+		if s == putOrCall {
+			value = rightOf(m)
+		}
 		if len(value) == 0 || slices.Contains(m.habits.ignored, tags[s]) {
 			continue
 		}

@@ -144,6 +144,20 @@ func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day
 	return string(appendWord([]byte(name), []byte(n.suffix))), nil
 }
 
+// markVague lets queries look for the fill of an amendment under another symbol. A bust often omits the currency or
+// the maturity, and that of a forward may come so late that its date looks like spot.
+func (p *Mapper) markVague(rec []byte, m *Message, r *Report) error {
+	if r.Flags&amendmentFlags == 0 || p.memory.original || !p.holdsCopies() {
+		return nil
+	}
+	name := p.symbolOf(uint64(p.get(rec, &p.sym)))
+	if !p.memory.roots[name] && !isSlashedPair([]byte(name)) && !isJoinedPair([]byte(name)) {
+		return nil
+	}
+	r.Flags |= flagVague
+	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
+}
+
 // checkAccount warns of an account with several owners. That may be intended, as in an omnibus account.
 func (p *Mapper) checkAccount(name string, m *Message) error {
 	if _, chosen := m.habits.replacements[account]; chosen {

@@ -64,15 +64,14 @@ func describesContract(m *Message) bool {
 // one of a pair. Spot trades get no date, because those of different days make one position.
 func appendSettlement(b []byte, m *Message, day Day) []byte {
 	root, kind := m.value(symbol), string(m.value(securityType))
-	isPair := len(root) == len("EUR/USD") && root[3] == '/' || kind == "FOR" || strings.HasPrefix(kind, "FX") ||
-		m.char(product) == '4'
+	isPair := isSlashedPair(root) || kind == "FOR" || strings.HasPrefix(kind, "FX") || m.char(product) == '4'
 	switch {
 	case m.has(settlDate2):
 		b = appendWord(b, m.value(settlDate))
 		b = appendWord(b, m.value(settlDate2))
 	case m.char(settlType) == '7':
 		b = append(b, " WI"...)
-	case !isForward(m, day, isPair):
+	case !isForward(m, day, isPair || isJoinedPair(root)):
 	case m.has(settlDate):
 		b = appendWord(b, m.value(settlDate))
 	default:
@@ -82,6 +81,33 @@ func appendSettlement(b []byte, m *Message, day Day) []byte {
 		b = appendWord(b, m.value(currency))
 	}
 	return b
+}
+
+func isSlashedPair(symbol []byte) bool { return len(symbol) == len("EUR/USD") && symbol[3] == '/' }
+
+// isJoinedPair reports whether a symbol looks like EURUSD. Nearly every traded pair has a major currency.
+func isJoinedPair(symbol []byte) bool {
+	return len(symbol) == len("EURUSD") && (isMajorCurrency(symbol[:3]) || isMajorCurrency(symbol[3:]))
+}
+
+func isMajorCurrency(code []byte) bool {
+	switch string(code) {
+	case "USD", "EUR", "JPY", "GBP", "CHF", "CAD", "AUD", "NZD":
+		return true
+	}
+	return false
+}
+
+// rightOf returns PutOrCall, or its value for the CFICode of an option.
+func rightOf(m *Message) []byte {
+	switch cfi := m.value(cfiCode); {
+	case m.has(putOrCall):
+	case bytes.HasPrefix(cfi, []byte("OP")):
+		return []byte("0")
+	case bytes.HasPrefix(cfi, []byte("OC")):
+		return []byte("1")
+	}
+	return m.value(putOrCall)
 }
 
 func isForward(m *Message, day Day, isPair bool) bool {

@@ -49,6 +49,7 @@ const (
 
 	// A message with any of the following is unusual. Those that are read for each report come first.
 	priceType
+	factor
 	noFills
 	noLegs
 	securityDesc
@@ -130,6 +131,7 @@ var tags = [slotCount]int{
 	pool: 691, securitySubType: 762, ordStatusReqID: 790, qtyType: 854, tradeReportType: 856, trdMatchID: 880,
 	endDate: 917, trdRptStatus: 939, strikeCurrency: 947, unitOfMeasure: 996, tradeID: 1003, origTradeID: 1126,
 	settlMethod: 1193, exerciseStyle: 1194, noFills: 1362, restructuringType: 1449, seniority: 1450,
+	factor: 228,
 }
 
 // dataTags are the tags of FIX 5.0 SP2 whose values may contain any byte, by the tag of the length that precedes them.

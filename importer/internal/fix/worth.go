@@ -75,7 +75,7 @@ func worthOf(m *Message, form priceForm) (w worth) {
 		return w
 	}
 	w.currency = plainWord(m.value(currency))
-	if pair := m.value(symbol); len(pair) == len("EUR/USD") && pair[3] == '/' {
+	if pair := m.value(symbol); isSlashedPair(pair) {
 		w.currency = plainWord(pair[4:]) // Currency is that of the quantity
 	}
 	return w
@@ -123,7 +123,7 @@ func (d *Doubts) addWorth(name string, w worth) {
 	}
 }
 
-// InstrumentNotes returns the lines as one note, which from its second line on is a complete file.
+// InstrumentNotes returns a note, and then each line of a file for --instruments as a further one.
 func (d *Doubts) InstrumentNotes() []string {
 	rows := [][]string{{"symbol", "multiplier", "price_factor", "currency"}}
 	divided := ""
@@ -141,6 +141,7 @@ func (d *Doubts) InstrumentNotes() []string {
 	}
 	var lines strings.Builder
 	_ = csv.NewWriter(&lines).WriteAll(rows) // a Builder does not fail
-	return []string{fmt.Sprintf("fills have a multiplier (231) or a price in percent (423)%s; for positions in money, "+
-		"add these lines to the file of --instruments:\n%s", divided, strings.TrimSuffix(lines.String(), "\n"))}
+	note := fmt.Sprintf("fills have a multiplier (231) or a price in percent (423)%s; for positions in money, "+
+		"add these lines to the file of --instruments:\n%s", divided, lines.String())
+	return strings.Split(strings.TrimSuffix(note, "\n"), "\n")
 }

@@ -209,7 +209,11 @@ func (l *Live) Notes() []string {
 	if l.handle == nil {
 		return nil
 	}
-	return l.handle.judge.notes()
+	notes := l.handle.judge.warnings()
+	if lines := l.handle.judge.doubts.InstrumentNotes(); lines != nil {
+		notes = append(notes, strings.Join(lines, "\n"))
+	}
+	return notes
 }
 
 // Close closes the stream. A later Append opens it again.

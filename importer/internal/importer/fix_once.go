@@ -115,7 +115,9 @@ func (j *fixJudge) checkInputs() error {
 	return nil
 }
 
-func (j *fixJudge) notes() []string {
+func (j *fixJudge) notes() []string { return append(j.warnings(), j.doubts.InstrumentNotes()...) }
+
+func (j *fixJudge) warnings() []string {
 	notes := j.doubts.Notes()
 	if gaps := j.sequences.Note(); gaps != "" {
 		notes = append(notes, gaps)
@@ -123,7 +125,7 @@ func (j *fixJudge) notes() []string {
 	if j.history == nil {
 		return notes
 	}
-	return slices.Concat(notes, j.history.Notes(), j.doubts.InstrumentNotes())
+	return append(notes, j.history.Notes()...)
 }
 
 func (j *fixJudge) close() error {
