@@ -36,6 +36,15 @@ func (r *executionRoles) directReference() reference {
 	}}
 }
 
+// sameDayCopy is the usual way for a fill whose report in the amendment's session is a copy. It is tried before other
+// days, on which that session may have had a fill with the same IDs.
+func (r *executionRoles) sameDayCopy() reference {
+	return reference{r.ref, r.exec, func(l, t *chainLink) bool {
+		sameSide := l.side == t.side || l.side == shapes.NoSide
+		return r.isCopy(t.rec) && l.session == t.session && sameSide && l.fit(t) == fitsOrderAndDay
+	}}
+}
+
 // indirectReferences returns the other ways, in the order in which they are tried.
 func (r *executionRoles) indirectReferences() []reference {
 	usable := func(t *chainLink) bool {

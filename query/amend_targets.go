@@ -96,9 +96,14 @@ func (c *executionChains) findTargets(ctx context.Context, list []*chainLink) er
 	if err := c.eachReferred(ctx, direct, list, near, c.offer); err != nil {
 		return err
 	}
-	open := slices.DeleteFunc(slices.Clone(list), func(l *chainLink) bool {
+	settled := func(l *chainLink) bool {
 		return l.target.fit == fitsOrderAndDay && (!c.inOpening(&l.tradeRecord) || l.opened.fit == fitsOrderAndDay)
-	})
+	}
+	open := slices.DeleteFunc(slices.Clone(list), settled)
+	if err := c.eachReferred(ctx, c.roles.sameDayCopy(), open, near, c.offer); err != nil {
+		return err
+	}
+	open = slices.DeleteFunc(open, settled)
 	if err := c.eachReferred(ctx, direct, open, Not(near), c.offer); err != nil {
 		return err
 	}
