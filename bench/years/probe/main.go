@@ -87,10 +87,10 @@ func create(dir string, ids, capacity int) *stream.Stream {
 
 // write appends one record for each second.
 func write(s *stream.Stream, records int, putIDs func(i int, ids []byte)) {
-	width := s.Schema().Width()
-	batch := make([]byte, batchRecords*width)
+	width, most := s.Schema().Width(), min(batchRecords, s.Info().Capacity)
+	batch := make([]byte, most*width)
 	for i := 0; i < records; {
-		rows := batch[:min(batchRecords, records-i)*width]
+		rows := batch[:min(most, records-i)*width]
 		for rec := range slices.Chunk(rows, width) {
 			le.PutUint64(rec[8:], uint64(firstSecond+i)*1e9)
 			le.PutUint64(rec[16:], uint64(i%100))
