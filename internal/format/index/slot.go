@@ -88,22 +88,31 @@ func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
 	}
 	at, end := 8*uint(crcSize+n), 8*uint(len(b))
 	value, limit := slot<<c.valueBits, (slot+1)<<c.valueBits
-	low, positions := uint64(1)<<c.riceBits-1, uint64(1)<<c.positionBits-1
+	// The masks change no count. They save the compiler a check in each shift of this loop, where lookups spend most.
+	riceBits, positionBits, hashShift := c.riceBits&63, c.positionBits&63, c.hashShift&63
+	low, positions := uint64(1)<<riceBits-1, uint64(1)<<positionBits-1
 	for range count {
-		start := at
 		word := bitsAt(b, at)
-		for word == 0 && at < end {
-			at += 56
-			word = bitsAt(b, at)
+		zeros := uint(bits.TrailingZeros64(word))
+		word >>= (zeros + 1) & 63
+		if zeros+riceBits > 56 { // the code does not fit in one load
+			zeros = zerosAt(b, at)
+			word = bitsAt(b, at+zeros+1)
 		}
-		at += uint(bits.TrailingZeros64(word))
-		zeros := uint64(at - start)
-		value += zeros<<c.riceBits | bitsAt(b, at+1)&low
-		at += 1 + c.riceBits
+		value += uint64(zeros)<<riceBits | word&low
+		at += zeros + 1 + riceBits
 		if at > end || zeros > slotPairs || value >= limit || value&positions >= c.segments {
 			return nil, ErrUnusable
 		}
-		dst = append(dst, value>>c.positionBits<<c.hashShift|value&positions)
+		dst = append(dst, value>>positionBits<<hashShift|value&positions)
 	}
 	return dst, nil
+}
+
+// zerosAt counts the zeros from a bit on, until they are more than a code can have.
+func zerosAt(b []byte, at uint) (zeros uint) {
+	for zeros <= slotPairs && bitsAt(b, at+zeros)&1 == 0 {
+		zeros++
+	}
+	return zeros
 }
