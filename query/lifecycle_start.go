@@ -26,6 +26,9 @@ func (s *orderSearch) narrowDays(ctx context.Context, asked Pred) error {
 	}
 	day := s.roles.day.Name
 	selected := p.where.on(append(s.q.columnsOf(s.roles.day), colSeq, colTime))
+	if seqs, ok := selected.conjunct(colSeq); ok && len(seqs) == 1 && seqs[0].lo == 0 {
+		selected = selected.without(colSeq) // a report always has such a range, and its days would cost a whole scan
+	}
 	if selected == always {
 		return nil
 	}

@@ -29,7 +29,8 @@ type IndexOptions struct {
 // other work on the index. After an interruption, the next call continues.
 //
 // A writer indexes local segments by itself, so this is for history in a bucket, and to change the settings. Those
-// belong to this copy of the stream. Errors: ErrOption, and that of the first corrupt segment after all others are done.
+// belong to this copy of the stream. Errors: ErrOption, and that of the first corrupt segment after all others
+// are done.
 func (r *Reader) BuildIndex(ctx context.Context, o IndexOptions) (IndexStatus, error) {
 	status, err := r.buildIndex(ctx, o)
 	if err != nil {
