@@ -7,12 +7,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"example.com/ledger/bench/internal/measure"
+	"example.com/ledger/report"
 )
 
 // exchangeBaseline is the commit whose exchange recovers by hand, on package stream.
@@ -44,10 +46,11 @@ func exchangeBuild(b *testing.B, commit string) (program string) {
 }
 
 // exchangeUntilKilled runs a day until it kills itself after so many acknowledgements, and returns the milliseconds.
-func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int) float64 {
+func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int, flags ...string) float64 {
 	began := time.Now()
-	out, _ := exec.CommandContext(b.Context(), program, "--dir", dir, "--orders", "20000000",
-		"--batch", strconv.Itoa(batch), "--kill-after", strconv.Itoa(acks)).CombinedOutput() // it dies of a signal
+	flags = append(flags, "--dir", dir, "--orders", "20000000", "--batch", strconv.Itoa(batch),
+		"--kill-after", strconv.Itoa(acks))
+	out, _ := exec.CommandContext(b.Context(), program, flags...).CombinedOutput() // it dies of a signal
 	took := time.Since(began)
 	if !bytes.Contains(out, []byte("SIGKILL")) {
 		b.Fatalf("the exchange ended with:\n%s", out)
@@ -91,17 +94,43 @@ func BenchmarkExchangeRestart(b *testing.B) {
 // BenchmarkExchangeThroughput compares the rates that the exchange reports for a million orders. Both programs
 // must end with the same fingerprint, which covers every byte of the fills.
 func BenchmarkExchangeThroughput(b *testing.B) {
-	programs := [2]string{exchangeBuild(b, exchangeBaseline), exchangeBuild(b, "")}
+	steady := []string{exchangeBuild(b, ""), "--flow", "steady"} // the baseline's only flow
+	exchangeCompare(b, "replay/baseline", []string{exchangeBuild(b, exchangeBaseline)}, steady)
+}
+
+// BenchmarkSnapshotStream compares the exchange's rate with its snapshots in a stream and in a folder, and the time
+// of a restart from such a stream after 5 million orders and after a tenth of them.
+func BenchmarkSnapshotStream(b *testing.B) {
+	const inStream = "--snapshot-stream"
+	program := exchangeBuild(b, "")
+	b.Run("throughput", func(b *testing.B) {
+		exchangeCompare(b, "stream/folder", []string{program}, []string{program, inStream})
+	})
+	b.Run("restart", func(b *testing.B) {
+		days := [2]string{b.TempDir(), b.TempDir()}
+		for i, orders := range []int{500_000, 5_000_000} {
+			exchangeUntilKilled(b, program, days[i], 256, orders+1, inStream)
+			exchangeUntilKilled(b, program, days[i], 256, 8*256+1, inStream)
+		}
+		var times [2]measure.Series
+		for b.Loop() {
+			for i, day := range days {
+				times[i] = append(times[i], exchangeUntilKilled(b, program, day, 16, 8*16+1, inStream))
+			}
+		}
+		b.ReportMetric(measure.Ratios(times[1], times[0]).Median(), "5M/500k")
+	})
+}
+
+// exchangeCompare reports the rate of the second command, and its ratio to that of the first.
+func exchangeCompare(b *testing.B, ratio string, programs ...[]string) {
 	report := regexp.MustCompile(`(?s)([\d,]+) orders/s.*fingerprint (\w+)`)
 	var rates [2]measure.Series
 	for b.Loop() {
 		var fingerprints [2]string
 		for i, program := range programs {
 			dir := b.TempDir()
-			args := []string{program, "--dir", dir, "-n", "1000000"}
-			if i == 1 {
-				args = append(args, "--flow", "steady") // the baseline's only flow
-			}
+			args := slices.Concat(program, []string{"--dir", dir, "-n", "1000000"})
 			found := report.FindStringSubmatch(string(exchangeCommand(b, dir, args...)))
 			if found == nil {
 				b.Fatal("the report has no throughput or no fingerprint")
@@ -120,5 +149,5 @@ func BenchmarkExchangeThroughput(b *testing.B) {
 		}
 	}
 	b.ReportMetric(rates[1].Median(), "orders/s")
-	b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), "replay/baseline")
+	b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), ratio)
 }

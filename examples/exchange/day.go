@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/examples/exchange/book"
+	"example.com/ledger/replay"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -31,6 +32,11 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, x.db.Close()) }()
+	if s.booksStream {
+		if x.books, err = replay.EnsureSnapshots(ctx, x.db, "books"); err != nil {
+			return err
+		}
+	}
 	if x.acks, err = openAcks(filepath.Join(s.dir, "acks")); err != nil {
 		return err
 	}

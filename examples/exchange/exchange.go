@@ -98,6 +98,7 @@ func (x *exchange) trade(ctx context.Context, r *report) error {
 	}
 	err := replay.Run(matching, x.orders, x.fills, x, replay.Options{
 		Dir: x.snapshotsDir(), Every: snapshotEvery, Follow: true, Consumer: matcherName, OnStep: onStep,
+		Snapshots: x.books,
 	})
 	if errors.Is(err, matching.Err()) { // the gateway has ended, and tells why
 		return <-ended

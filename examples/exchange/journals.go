@@ -32,6 +32,7 @@ type journals struct {
 	db     *store.Store
 	orders store.Typed[shapes.Order] // Commit: an order is on disk before it is matched
 	fills  store.Typed[shapes.Fill]  // Sealed: what a power loss takes is made again from the orders
+	books  *store.Stream             // has the snapshots; nil if they are in a folder
 	// over means that the day has been audited and retention has begun: the books can't be made again.
 	over bool
 }
@@ -56,6 +57,9 @@ func (j *journals) open(ctx context.Context, scale uint8) (err error) {
 	}
 	if _, err := os.Stat(j.fillsDir()); errors.Is(err, fs.ErrNotExist) {
 		if err := os.RemoveAll(j.snapshotsDir()); err != nil { // they belong to the fills that are gone
+			return err
+		}
+		if err := j.db.Remove(ctx, "books"); err != nil && !errors.Is(err, stream.ErrNotFound) {
 			return err
 		}
 	}

@@ -32,7 +32,8 @@ type settings struct {
 	quotes    bool
 	quiet     bool
 
-	day time.Time // noon of date in tz, because daylight saving can skip midnight
+	day         time.Time // noon of date in tz, because daylight saving can skip midnight
+	booksStream bool
 }
 
 // The generator's day, unless --date says another.
@@ -65,6 +66,7 @@ func (s *settings) flags(cmd *cobra.Command) {
 		"retention at the end of the day: full segments to keep of each journal; 0 drops none")
 	f.BoolVar(&s.trades, "trades", false, "also write the stream trades: the fills with their accounts")
 	f.BoolVar(&s.quotes, "quotes", false, "also write the stream quotes: each change of the best bid and ask")
+	f.BoolVar(&s.booksStream, "snapshot-stream", false, "keep the snapshots in the stream books, not in a folder")
 	f.BoolVarP(&s.quiet, "quiet", "q", false, "print only the end state, and what is wrong")
 	cmd.MarkFlagRequired("dir")
 }
