@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/format/producer"
@@ -30,6 +31,12 @@ type ProducerOptions struct {
 	// New declares that the name has never stored a batch. It is the answer to stream.ErrProducerUnknown for
 	// a name that the stream mistakes for a forgotten one. For a name that was forgotten, it causes duplicates.
 	New bool
+	// Unique names an ID or integer field, such as a client order ID. Send then refuses a batch with ErrDuplicate if it
+	// repeats a key of this producer, or one that was stored before it was opened. An empty ID and 0 are no keys.
+	Unique string
+	// Window limits Unique to the records whose ts is less than this before the new record's, or later. 0 means all
+	// that retention has left, which costs a lookup for each batch.
+	Window time.Duration
 }
 
 // A Producer appends batches in order and each once, without waiting for one before it sends the next. It

@@ -28,6 +28,7 @@ type sender struct {
 
 	turn   chan struct{} // held during a Send
 	buffer []byte        // guarded by turn
+	keys   *uniqueKeys   // guarded by turn; nil without ProducerOptions.Unique
 
 	mu        sync.Mutex
 	pipelines []Pipeline           // by partition; changed only with the turn
@@ -50,10 +51,18 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 			return nil, err
 		}
 	}
-	p := &sender{s: s, name: name, options: o, turn: make(chan struct{}, 1)}
+	keys, err := s.newUniqueKeys(o)
+	if err != nil {
+		return nil, err
+	}
+	p := &sender{s: s, name: name, options: o, keys: keys, turn: make(chan struct{}, 1)}
 	p.close = sync.OnceValue(p.shut)
 	s.store.senders.Store(p, nil)
-	if err := p.openPipelines(ctx); err != nil {
+	err = p.openPipelines(ctx)
+	if err == nil && keys != nil { // after an earlier producer is fenced
+		err = keys.load(ctx)
+	}
+	if err != nil {
 		_ = p.close() // it has no batches
 		return nil, p.named(err)
 	}
@@ -124,6 +133,11 @@ func (p *sender) refusal(ctx context.Context) error {
 func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 	if err := p.s.checkWidth(rows); err != nil {
 		return nil, err
+	}
+	if p.keys != nil {
+		if err := p.keys.check(ctx, rows, p.drain); err != nil {
+			return nil, p.named(err)
+		}
 	}
 	pending := &Pending{sender: p, index: p.taken}
 	var err error
@@ -208,6 +222,12 @@ func (p *sender) settle(ctx context.Context, n uint64) bool {
 		p.settled = max(p.settled, oldest.index+1)
 	}
 	return true
+}
+
+// drain is flush for a batch that is not taken yet, whose fate is therefore known. The caller has the turn.
+func (p *sender) drain(ctx context.Context) error {
+	p.settle(ctx, p.taken)
+	return p.refusal(ctx)
 }
 
 func (p *sender) flush(ctx context.Context) error {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"log/slog"
 	"math/big"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/replay"
@@ -92,6 +94,50 @@ func TestReadersChangeNothing(t *testing.T) {
 		names := must(out.Stream().Dictionary(ctx)).Len("account")
 		if got := scanAll(t, reader); !slices.Equal(got, []part{{"house"}}) || names != 1 {
 			t.Errorf("read %v, and the dictionary has %d names", got, names)
+		}
+	})
+}
+
+// The times sometimes go back, producers restart, and runs of new keys fill their tables.
+func TestUniqueKeysAgainstModel(t *testing.T) {
+	t.Parallel()
+	atEachLocation(t, func(t *testing.T, db *store.Store) {
+		for i, o := range []store.ProducerOptions{{Unique: "id"}, {Unique: "id", Window: 40}, {Unique: "qty", Window: 40}} {
+			ctx, random := t.Context(), rand.New(rand.NewPCG(73, uint64(i)))
+			orders := must(store.Ensure[clientOrder](ctx, db, fmt.Sprint("s", i), store.Config{Capacity: 4096}))
+			o.Takeover = true
+			p := must(orders.OpenProducer(ctx, "gateway", o))
+			used, stored := map[int64]int64{}, 0
+			for step := range longtest.Short[int64](30, 90) {
+				if step%28 == 27 {
+					check(t, p.Close())
+					p = must(orders.OpenProducer(ctx, "gateway", o))
+				}
+				ts := 100 + 5*step - 60*int64(random.IntN(8)/7)
+				keys := []int64{1 + random.Int64N(30), 1 + random.Int64N(30)}
+				repeated := keys[0] == keys[1] || slices.ContainsFunc(keys, func(key int64) bool {
+					return used[key] != 0 && (o.Window == 0 || used[key] > ts-int64(o.Window))
+				})
+				for n := int64(0); step%12 == 0 && i == 1 && n < 4096; n++ {
+					keys = append(keys, (step+1)*10000+n)
+				}
+				batch := []clientOrder{{TS: ts}, {TS: ts}} // without keys
+				for _, key := range keys {
+					batch = append(batch, clientOrder{TS: ts, ID: fmt.Sprint(`"\`, key), Qty: key})
+				}
+				_, err := p.Send(ctx, batch)
+				if repeated {
+					wantError(t, err, store.ErrDuplicate)
+					continue
+				}
+				check(t, err)
+				used[keys[0]], used[keys[1]] = ts, ts
+				stored += len(batch)
+			}
+			check(t, p.Close())
+			if end := must(orders.Stream().Locate(ctx, store.Start{End: true})); int(end) != stored {
+				t.Errorf("%+v: %d records, want %d", o, end, stored)
+			}
 		}
 	})
 }
