@@ -83,7 +83,10 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	bin/ledgerctl retain $(DEMO)-retention/fills --keep-records 10000 --yes --format table | sed -n '1,4p'
 	bin/ledgerctl query $(DEMO)-retention/fills --select 'count(), min(seq)' --format table
 	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills $(DEMO)/trades $(DEMO)/quotes $(DEMO)-retention/fills --format table
-	@echo "== The day in a browser: bin/ledgerctl serve $(DEMO)"
+	@echo "== A broker's FIX log, and an order with a replacement, a bust and a correction."
+	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --preset fix --quiet > /dev/null
+	bin/ledgerctl lifecycle $(DEMO)/executions DESK-1 --history --format table
+	@echo "== The day in a browser: run bin/ledgerctl serve $(DEMO), and search for DESK-1."
 
 demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the machine, restore, verify; BUCKET=URL
 	@rm -rf data/tier && mkdir -p data/tier/archive data/tier/disk bin
@@ -231,6 +234,7 @@ bench-record: ## the run that docs/internals/performance.md reports; needs an id
 bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
 	$(PYTHON) -B bench/sql/ratios.py $(ARGS)
+	$(PYTHON) -B bench/sql/appends.py
 
 bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver

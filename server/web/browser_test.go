@@ -47,11 +47,16 @@ func serve(t *testing.T, root string) *site {
 
 func serveWith(t *testing.T, root string, o server.RegistryOptions) *site {
 	t.Helper()
+	return serveTo(t, root, o, server.TokenAccess(token))
+}
+
+func serveTo(t *testing.T, root string, o server.RegistryOptions, access *server.Access) *site {
+	t.Helper()
 	r, err := server.OpenRegistry(root, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	api := httpapi.New(r, httpapi.Options{Access: server.TokenAccess(token)})
+	api := httpapi.New(r, httpapi.Options{Access: access})
 	view := New(api, Options{})
 	s := &site{registry: r}
 	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

@@ -66,7 +66,7 @@ func (b *tab) submit(pairs ...string) {
 	for i := 0; i < len(pairs); i += 2 {
 		b.eval(`document.getElementById(%q).value = %q`, pairs[i], pairs[i+1])
 	}
-	b.eval(`document.querySelector('form').requestSubmit()`)
+	b.eval(`document.querySelector('main form').requestSubmit()`)
 }
 
 // choose selects an option of a drop-down list.

@@ -29,7 +29,7 @@ func (b *tab) download(name string) string {
 	_, err := chromedp.Call(b.ctx, cdpbrowser.SetDownloadBehavior,
 		cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
 	must(b.t, err)
-	b.do(chromedp.Click("#csv"))
+	b.do(chromedp.Click("#csv, caption button"))
 	var content []byte
 	poll.Until(b.t, name+" is downloaded", func() bool { // the browser renames the file when it is complete
 		content, err = os.ReadFile(filepath.Join(dir, name))
@@ -106,7 +106,7 @@ func TestQueryValues(t *testing.T) {
 			`0700|9007199254740993|0|-A1|0|0`)
 		b.shows(".bars .mono", `=1+1|<b>"é",x</b>|0700|-A1`)
 		want := "\ufeff" + strings.ReplaceAll(`"sym","sum(px)","max(trade)"
-"'=1+1",18446744073709551614,18446744073709551615
+"'=1+1",18446744073709551614,"'18446744073709551615"
 "<b>""é"",x</b>",-9223372036854775808,0
 "'0700",9007199254740993,0
 "'-A1",0,0

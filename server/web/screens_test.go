@@ -293,10 +293,10 @@ func TestSignIn(t *testing.T) {
 	b.do(chromedp.Evaluate[chromedp.Void](`sessionStorage.clear()`), chromedp.Reload())
 	b.wait(`document.querySelector('#token')`)
 	b.check("sign-in")
-	b.do(chromedp.SendKeys("#token", "wrong"), chromedp.Click("form button"))
+	b.do(chromedp.SendKeys("#token", "wrong"), chromedp.Click("main form button"))
 	b.wait(`document.querySelector('[role=alert]').textContent`)
 	b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector('#token').value = ''`),
-		chromedp.SendKeys("#token", token), chromedp.Click("form button"))
+		chromedp.SendKeys("#token", token), chromedp.Click("main form button"))
 	b.wait(`document.querySelector('tbody a')`)
 	b.goTo("#/fills", `document.querySelector('.tape tbody tr')`)
 	b.do(chromedp.KeyEvent("2"))

@@ -50,7 +50,7 @@ func TestTapeFilterAndJump(t *testing.T) {
 		b.do(chromedp.Reload())
 		b.shows(markedTime, "09:35:00")
 		b.submit("at", "23:00")
-		b.mentions("form", "No records at or after this time")
+		b.mentions("main form", "No records at or after this time")
 		b.submit("at", "noon")
 		b.mentions(".notice", "noon")
 		b.do(chromedp.Click("#live"))

@@ -1,8 +1,8 @@
 // The page: signing in, screens by the address's fragment, theme, zone and keys.
 
 import { ApiError, onState, signIn, streamPath, get } from './api.js';
-import { isID } from './codes.js';
-import { h, notice } from './dom.js';
+import { holdsExecutions, isID } from './codes.js';
+import { address, h, notice } from './dom.js';
 import { zonePicker } from './time.js';
 
 const all = [
@@ -17,6 +17,15 @@ const all = [
   { path: 'consumers', name: 'Consumers', load: () => import('./consumers.js') },
   { path: 'verify', name: 'Verify', load: () => import('./verify.js') },
   { path: 'query', name: 'Query', load: () => import('./query.js'), sets: true },
+  {
+    path: 'positions',
+    name: 'Positions',
+    load: () => import('./positions.js'),
+    sets: true,
+    needs: ['px', 'qty'],
+    listed: hasPositions,
+  },
+  { path: 'order', load: () => import('./order.js'), listed: () => false }, // the search box leads there
 ];
 let screens = all; // those that the present stream has
 
@@ -31,7 +40,17 @@ function place() {
   return { name, screen, params: new URLSearchParams(search) };
 }
 
-const address = (name, screen = '') => `#/${encodeURIComponent(name)}${screen && `/${screen}`}`;
+// hasPositions reports whether fields are those of fills with accounts. Order events have accounts too.
+function hasPositions(fields) {
+  const has = (name) => fields.some((f) => f.name === name);
+  return holdsExecutions(fields) || has('taker_acct') || (has('account') && !has('kind'));
+}
+
+// reload shows an address, even if it is the present one.
+function reload(hash) {
+  if (hash === location.hash) show();
+  else location.hash = hash;
+}
 
 async function show() {
   leave.abort();
@@ -39,11 +58,12 @@ async function show() {
   const { signal } = leave;
   const { name, screen, params } = place();
   document.title = name ? `${name} · Ledger` : 'Ledger';
+  $('find').value = params.get('id') ?? '';
   try {
     if (!name) {
       $('path').replaceChildren();
-      const m = await import('./streams.js');
-      return await m.show(main, { signal, address });
+      const m = await (screen === 'order' ? import('./order.js') : import('./streams.js'));
+      return await m.show(main, { params, signal, address });
     }
     const [m, facts] = await Promise.all([
       (all.find((s) => s.path === screen) || all[0]).load(),
@@ -52,6 +72,7 @@ async function show() {
     if (signal.aborted) return;
     const fields = new Set((facts.schema.fields ?? []).filter((f) => !isID(f)).map((f) => f.name));
     screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
+    screens = screens.filter((s) => !s.listed || s.listed(facts.schema.fields));
     $('path').replaceChildren(
       h('strong', {}, name),
       ...screens.map((s) =>
@@ -65,7 +86,7 @@ async function show() {
         ),
       ),
     );
-    await m.show(main, { name, facts, params, signal, failed });
+    await m.show(main, { name, facts, params, signal, failed, reload });
   } catch (err) {
     if (!signal.aborted) failed(err);
   }
@@ -142,6 +163,10 @@ addEventListener('keydown', (e) => {
 async function start() {
   theme(false);
   $('theme').addEventListener('click', () => theme(true));
+  $('find').form.addEventListener('submit', (e) => {
+    e.preventDefault();
+    reload(address(place().name, 'order', { id: $('find').value.trim() }));
+  });
   zonePicker($('zone'), show);
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
   if (token) {

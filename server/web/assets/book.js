@@ -3,7 +3,8 @@
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
 import { appendCommand, empty, group, h, notice, row, table } from './dom.js';
-import { symbolOptions, warnings, WarningList } from './form.js';
+import { warnings, WarningList } from './form.js';
+import { listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
 
 const before = 30; // records shown before the number
@@ -60,12 +61,12 @@ export async function show(main, { name, facts, signal }) {
     h('div', { class: 'market book' }, book, h('div', {}, requests, life)),
   );
 
-  symbol.append(...(await symbolOptions(name, signal).catch(() => [])));
+  await listSymbols(symbol, { name, facts, signal }).catch(() => {}); // the stream may have no symbols
   symbol.parentElement.hidden = symbol.length === 0;
 
   // follow shows what happened to an order.
   const follow = async (order) => {
-    const response = await get(streamPath(name, `orders/${order}`), { partial: 1 }, signal);
+    const response = await get(streamPath(name, `orders/${encodeURIComponent(order)}`), { partial: 1 }, signal);
     const columns = [
       { name: 'Time', mono: true },
       { name: 'Event' },

@@ -102,6 +102,7 @@ export class Chart {
     const step = toSeconds(every) * 1000;
     const edge = (n) => time && new Date((Math.floor(Date.parse(time) / step) + n) * step).toISOString();
     const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
+    if (query.since > range.since) range.since = query.since;
     const response = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
     const { rows } = response;

@@ -1,5 +1,7 @@
 // The names of the codes in the fields side and kind, as package shapes defines them.
 
+import { isLongInteger, isNumber } from './csv.js';
+
 const sides = 'buy,sell,none';
 const kinds = ',limit,reduce,cancel,ioc,print,market,halt,resume,replace,fok,post-only,execute,clear' +
   ',new,reject,expire,pending,memo';
@@ -19,3 +21,26 @@ export const executions = 'kind in ["execute", "print"]';
 
 // amends reports whether a record corrects or voids an earlier trade: FlagCorrect or FlagBust.
 export const amends = (record) => (record.flags & 0x300) !== 0;
+
+// amendment names what a record does to an earlier trade. Only a stream with trade IDs has these flags.
+export function amendment(record) {
+  if (!amends(record) || !('trade' in record || 'ref' in record)) return '';
+  return record.flags & 0x200 ? 'bust' : 'correction';
+}
+
+// holdsExecutions reports whether fields are those of the shape execution.
+export const holdsExecutions = (fields) => ['exec', 'ref'].every((n) => fields.some((f) => f.name === n && isID(f)));
+
+// isText reports whether a field's value is a name and not an amount. JSON has 64-bit numbers as strings too.
+export function isText(field, value) {
+  if (!field || field.scale || typeof value !== 'string') return false;
+  return !/^[iu]64$/.test(field.kind) || !isNumber(value) || value.includes('.') || isLongInteger(value);
+}
+
+// literal writes a value for a condition. Strings have no escapes there, so an unusual one is written by its bytes.
+export function literal(value) {
+  if (typeof value === 'number') return String(value);
+  if (!/["\p{Cc}]/u.test(value ?? '')) return `"${value ?? ''}"`;
+  const digits = Array.from(new TextEncoder().encode(value), (byte) => byte.toString(16).padStart(2, '0'));
+  return `x'${digits.join('')}'`;
+}

@@ -1,20 +1,33 @@
 // CSV files that are safe to open in a spreadsheet.
 
-import { h } from './dom.js';
-
 export const isNumber = (text) => /^-?(0|[1-9]\d*)(\.\d+)?$/.test(text);
 
-// cell puts an apostrophe before text that a spreadsheet would evaluate or convert, such as =A1 or 0700.
-function cell(text) {
-  if (text === '' || isNumber(text)) return text;
-  const converted = /^\s|^'*[=+\-@＝＋－＠]|^[\d.][\d.,:/e%+\- ]*$|^(true|false)$/i.test(text);
-  return `"${converted ? "'" : ''}${text.replaceAll('"', '""')}"`;
+// A spreadsheet keeps 15 digits of a number.
+export const isLongInteger = (text) => /^-?\d{16,}$/.test(text);
+
+// What a spreadsheet evaluates or converts: formulas, numbers and times in any notation, truth values, and dates with
+// the name of a month in the usual European languages.
+const converted = [
+  /^\s|^'*[=+\-@#＝＋－＠]/,
+  /^[($€£¥]*[\d.,][\d.,:/e%+\- $€£¥)]*([ap]m?)?$/i,
+  /^(true|false)$/i,
+  /^(?=.*\d)[\d ./-]*(jan|ene|gen|f[eé][bv]|m[aä][riyg]|mrz|a[pvb]r|ju[nli]|aug|ago|se[pt]|o[ckt]t|nov|d[eéi][cz])\p{L}*[\d ,./-]*$/iu,
+];
+
+// cell puts an apostrophe before text that a spreadsheet would not keep, such as =A1, 0700 or MAR-26.
+function cell({ value, isText }) {
+  if (value === '' || (!isText && isNumber(value))) return value;
+  const mark = converted.some((pattern) => pattern.test(value)) ? "'" : '';
+  return `"${mark}${value.replaceAll('"', '""')}"`;
 }
 
-// download saves rows of strings. The byte order mark tells spreadsheets that the file is UTF-8.
-export function download(file, rows) {
-  const text = rows.map((r) => `${r.map(cell).join()}\r\n`).join('');
-  const href = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
-  h('a', { href, download: file }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+// download saves rows of {value, isText}. The byte order mark tells spreadsheets that the file is UTF-8.
+export function download(file, names, rows) {
+  const header = names.map((value) => ({ value, isText: true }));
+  const text = [header, ...rows].map((r) => `${r.map(cell).join()}\r\n`).join('');
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
+  link.download = file;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

@@ -1,5 +1,7 @@
 // Elements, and the few shapes that all screens share. Text is never parsed as HTML.
 
+import { download, isLongInteger } from './csv.js';
+
 // h makes an element: h('td', {class: 'num'}, text, child, …).
 export function h(tag, props = {}, ...children) {
   const e = document.createElement(tag);
@@ -15,8 +17,8 @@ export function h(tag, props = {}, ...children) {
 const kind = (c) => [c.num ? 'num' : c.mono && 'mono', c.kind].filter(Boolean).join(' ') || null;
 
 // table makes a table in a box that scrolls, also by keyboard. Columns are
-// {name, num, mono, kind}, rows are lists of texts or elements.
-export function table(label, columns, rows, boxKind = '') {
+// {name, num, mono, kind}, rows are lists of texts or elements. Its button downloads the rows that it has at the time.
+export function table(label, columns, rows, boxKind = '', downloads = true) {
   const body = h(
     'tbody',
     {},
@@ -31,12 +33,44 @@ export function table(label, columns, rows, boxKind = '') {
       columns.map((c) => h('th', { scope: 'col', class: kind(c) }, c.name)),
     ),
   );
+  const onclick = () => saveRows(label, columns, body.rows);
+  const caption = downloads && h('caption', {}, h('button', { type: 'button', onclick }, 'Download CSV'));
   const box = h(
     'div',
     { class: `scroll ${boxKind}`, role: 'region', 'aria-label': label, tabindex: 0 },
-    h('table', {}, head, body),
+    h('table', {}, caption, head, body),
   );
   return { box, body };
+}
+
+// exact shows content that a download has as the text value, such as a time of day for a time with its date and zone.
+export const exact = (value, content = value) => h('data', { value }, content);
+
+// saveRows downloads the rows of a table.
+export function saveRows(label, columns, lines) {
+  const saved = (cell, i) => {
+    const data = cell.querySelector('data');
+    if (data || !columns[i].num) return { value: data?.value ?? cell.textContent, isText: true };
+    const value = cell.textContent.replaceAll(',', '');
+    return { value, isText: isLongInteger(value) };
+  };
+  const rows = Array.from(lines, (line) => Array.from(line.cells, saved));
+  download(`${label.split(',')[0]}.csv`, columns.map((c) => c.name), rows);
+}
+
+export async function copyLink({ target }) {
+  try {
+    await navigator.clipboard.writeText(location.href);
+    target.textContent = 'Link copied';
+  } catch {
+    target.textContent = 'Copy the link from the address bar';
+  }
+}
+
+// address returns the link to a screen of a stream.
+export function address(name, screen = '', params = {}) {
+  const search = new URLSearchParams(params).toString();
+  return `#/${encodeURIComponent(name)}${screen && `/${screen}`}${search && `?${search}`}`;
 }
 
 export function row(columns, cells) {

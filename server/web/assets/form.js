@@ -1,6 +1,5 @@
 // Inputs whose values are kept in the URL, and the errors and warnings that a request returns.
 
-import { get, streamPath } from './api.js';
 import { group, h, notice } from './dom.js';
 import { toUTC } from './time.js';
 
@@ -9,16 +8,6 @@ export const input = (name, params, placeholder) =>
   h('input', { id: name, name, value: params.get(name), placeholder, spellcheck: 'false', autocapitalize: 'off' });
 
 export const field = (label, control, size = '') => h('label', { class: size }, label, control);
-
-// symbolOptions returns the symbols that have most records, as conditions.
-export async function symbolOptions(name, signal) {
-  const params = { select: 'count()', by: 'sym', top: 100 };
-  const { rows } = await get(streamPath(name, 'query'), params, signal).catch((err) => {
-    if (err.code !== 'corrupt') throw err;
-    return { rows: [] }; // the records on the screen may be intact
-  });
-  return rows.map((r) => h('option', { value: `sym == ${JSON.stringify(r.sym ?? '')}` }, String(r.sym ?? 'none')));
-}
 
 // values returns the inputs of a form that are not blank.
 export const values = (form) => Object.fromEntries([...new FormData(form)].filter(([, v]) => v.trim()));

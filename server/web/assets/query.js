@@ -29,6 +29,7 @@ const advanced = [
   ['offset', 'Day starts after', '17h'],
   ['session', 'Session', '09:30-16:00'],
   ['null', 'Null value', 'px=0'],
+  ['amendments', 'Busts and corrections', 'apply'],
 ];
 
 function queryForm(facts, params, ...tools) {
@@ -87,7 +88,7 @@ export async function show(main, { name, facts, params, signal, failed }) {
       status.textContent = `${Math.round(performance.now() - start)} ms`;
       cancel.hidden = true;
       output.replaceChildren(...warnings(response));
-      await showResult(output, response.rows, { name, args, chart, onChart: share, signal: turn });
+      await showResult(output, response.rows, { name, facts, args, chart, onChart: share, signal: turn });
     } catch (err) {
       if (turn.aborted) return;
       if (err.status === 401) return failed(err);

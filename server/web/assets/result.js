@@ -1,47 +1,24 @@
 // A query's result as a table, a chart and a file. Values stay strings; only the chart's geometry is rounded.
 
-import { named } from './codes.js';
+import { isText, named } from './codes.js';
 import { download, isNumber } from './csv.js';
-import { button, group, h, notice, row, table } from './dom.js';
+import { h, notice } from './dom.js';
+import { pagedTable } from './paged.js';
 import { drawBars, drawLines } from './plot.js';
 import { full } from './time.js';
-
-const pageRows = 200;
 
 // coded returns side or kind if a column holds one value of that field.
 const coded = (column) => column.match(/^(?:first|last|earliest|latest|min|max)\((side|kind)\)$/)?.[1];
 
-function pagedTable(columns, rows, text) {
-  const { box, body } = table('Result', columns, [], 'rows');
-  const position = h('span', { id: 'position', role: 'status' });
-  const previous = button('previous', 'Previous', () => turn(-pageRows));
-  const next = button('next', 'Next', () => turn(pageRows));
-  const cells = (r) => columns.map((c) => (c.time ? full(r.ts) : text(r, c.name)));
-  let first = 0;
-  function turn(by) {
-    first += by;
-    const end = Math.min(first + pageRows, rows.length);
-    body.replaceChildren(...rows.slice(first, end).map((r) => row(columns, cells(r))));
-    box.scrollTop = 0;
-    position.textContent = `Rows ${group(first + 1)}–${group(end)} of ${group(rows.length)}`;
-    previous.disabled = first === 0;
-    next.disabled = end === rows.length;
-  }
-  turn(0);
-  return { box, pager: rows.length > pageRows ? [position, previous, next] : [position] };
-}
-
-async function copyLink({ target }) {
-  try {
-    await navigator.clipboard.writeText(location.href);
-    target.textContent = 'Link copied';
-  } catch {
-    target.textContent = 'Copy the link from the address bar';
-  }
+// fieldOf returns the field of which a column holds single values, also under an alias.
+function fieldOf(column, select, facts) {
+  const picks = /\b(?:first|last|earliest|latest|min|max)\s*\(\s*(\w+)\s*\)(?:\s+as\s+(\w+))?/gi;
+  const pick = [...select.matchAll(picks)].find(([text, , alias]) => column === (alias ?? text.replace(/\s/g, '')));
+  return facts.schema.fields?.find((f) => f.name === (pick?.[1] ?? column));
 }
 
 // showResult appends the rows of the query args. chart names the column to draw; onChart reports a new choice.
-export async function showResult(output, rows, { name, args, chart, onChart, signal }) {
+export async function showResult(output, rows, { name, facts, args, chart, onChart, signal }) {
   if (!rows.length) return output.append(notice('The query returned no rows.'));
   const names = Object.keys(rows[0]);
   const by = (args.by ?? '').split(',').map((key) => key.trim()).filter(Boolean);
@@ -49,10 +26,11 @@ export async function showResult(output, rows, { name, args, chart, onChart, sig
   const numeric = names.filter((n) => !keys.includes(n) && !coded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
   const columns = names.map((n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' }));
   const text = (r, n) => named(by.includes(n) ? n : coded(n), r[n]);
-  const { box, pager } = pagedTable(columns, rows, text);
-  const save = () => download(`${name}.csv`, [names, ...rows.map((r) => names.map((n) => text(r, n)))]);
-  const tools = [pager, button('csv', 'Download CSV', save), button('share', 'Copy link', copyLink)];
-  const panes = h('div', { class: 'pair' }, h('div', {}, h('div', { class: 'tools' }, ...tools), box));
+  const cells = (r) => columns.map((c) => (c.time ? full(r.ts) : text(r, c.name)));
+  const fields = names.map((n) => fieldOf(n, args.select, facts));
+  const saved = (r) => names.map((n, i) => ({ value: text(r, n), isText: isText(fields[i], r[n]) }));
+  const save = () => download(`${name}.csv`, names, rows.map(saved));
+  const panes = h('div', { class: 'pair' }, pagedTable('Result', columns, rows, cells, save));
   output.append(panes);
   if (!keys.length || !numeric.length) return;
 

@@ -1,17 +1,17 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, streamPath, tail } from './api.js';
-import { amends, executions, isID, named } from './codes.js';
+import { amends, executions, holdsExecutions, isID } from './codes.js';
 import { appendCommand, button, empty, h, row, table } from './dom.js';
-import { clearError, explain, field, input, remember, symbolOptions, timeOf, values, WarningList } from './form.js';
-import { clock, full, timeCell } from './time.js';
+import { clearError, explain, field, input, remember, timeOf, values, WarningList } from './form.js';
+import { recordCell, recordColumns } from './records.js';
+import { listSymbols } from './symbols.js';
+import { clock, full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
 const lengths = ['1s', '10s', '1m', '5m', '1h', '1d']; // of candles
-const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
-const lastNames = ['flags', 'venue_seq', 'venue_ts'];
 const burstMax = 10_000; // records that a filter examines per event before the tail skips ahead
 const noMatch = 'No records match';
 
@@ -21,25 +21,17 @@ const staleNote = () =>
 
 const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
 
-// columnsOf returns the names of all columns. Prices come first, where even a phone shows them without scrolling.
-function columnsOf(facts, market) {
-  const fields = (facts.schema.fields ?? []).map((f) => f.name);
-  const place = market ? [] : [...(facts.partitions ? ['partition'] : []), 'seq'];
-  if (!fields.includes('px') && !fields.includes('bid_px')) return [...place, 'ts', ...fields];
-  const own = fields.filter((name) => !firstNames.includes(name) && !lastNames.includes(name));
-  const present = (name) => name === 'ts' || fields.includes(name);
-  return [...firstNames.filter(present), ...own, ...lastNames.filter(present), ...place];
-}
-
 export async function show(main, context) {
   const screen = new Screen(context);
   const { symbol, form } = screen;
   main.replaceChildren(h('h1', {}, screen.chart ? 'Tape and prices' : 'Tape'), form, ...screen.parts);
   if (form.contains(symbol)) {
-    symbol.append(...(await symbolOptions(context.name, context.signal)), h('option', { value: '' }, 'all'));
+    await listSymbols(symbol, context);
+    symbol.append(h('option', { value: '' }, 'all'));
     const chosen = context.params.get('symbol') ?? (screen.chart && !context.params.size ? symbol.value : '');
     if (![...symbol.options].some((o) => o.value === chosen)) symbol.append(h('option', { value: chosen }, chosen));
     symbol.value = chosen;
+    if (!context.params.has('symbol')) screen.suggested = chosen;
   }
   await screen.run(false);
 }
@@ -53,9 +45,11 @@ class Screen {
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
     const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
-    const reports = ids.includes('exec') && ids.includes('ref'); // the shape execution
+    const reports = holdsExecutions(fields);
     const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
-    this.tape = new Tape(columnsOf(facts, market), fields);
+    this.tape = new Tape(name, recordColumns(facts, market));
+    this.ids = [...ids, 'order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
+    this.since = params.size ? undefined : newestDay(facts); // until the user asks for something
     this.trades = events ? executions : '';
     this.warnings = new WarningList();
     this.chart = market || events ? new Chart(name, signal, this.warnings) : null;
@@ -79,7 +73,7 @@ class Screen {
     this.symbol = h('select', { id: 'symbol', name: 'symbol', onchange: onsubmit });
     this.every = h(
       'select',
-      { id: 'every', onchange: () => this.drawCandles() },
+      { id: 'every', onchange: (e) => (this.since ? onsubmit(e) : this.drawCandles()) },
       lengths.map((d) => h('option', { value: d, selected: d === length(this.facts) }, d)),
     );
     this.pause = button('pause', 'Pause', () => (this.paused ? this.run(true) : this.setPaused(true)));
@@ -121,6 +115,10 @@ class Screen {
     this.turn?.abort();
     this.turn = new AbortController();
     const signal = AbortSignal.any([this.signal, this.turn.signal]);
+    if (submitted) this.since = undefined;
+    // A symbol that the user did not choose must not hide the order that they look for.
+    const seeksID = this.form.elements.where.value.split(/\W+/).some((word) => this.ids.includes(word));
+    if (seeksID && this.symbol.value === this.suggested) this.symbol.value = this.suggested = '';
     const args = values(this.form);
     this.limit = limit;
     this.where = both(args.where, args.symbol);
@@ -149,11 +147,13 @@ class Screen {
   }
 
   records(params, signal) {
-    return get(streamPath(this.name, 'records'), { where: this.where, ...params }, signal);
+    const selection = { where: this.where, since: this.since, amendments: 'ignore' }; // the table names amendments
+    return get(streamPath(this.name, 'records'), { ...selection, ...params }, signal);
   }
 
   drawCandles() {
-    return this.chart?.load({ every: this.every.value, where: both(this.where, this.trades), around: this.around });
+    const { around, since } = this;
+    return this.chart?.load({ every: this.every.value, where: both(this.where, this.trades), around, since });
   }
 
   arrived() {
@@ -166,6 +166,7 @@ class Screen {
     this.tape.replace(rows);
     if (rows.length) this.arrived();
     else if (this.where) this.tape.note.textContent = noMatch;
+    if (this.since) this.tape.note.textContent = `Since ${full(this.since)}. Apply includes earlier days.`;
   }
 
   async showAround(time, signal) {
@@ -214,23 +215,18 @@ class Screen {
   }
 }
 
-// length is the shortest one of which not too many show all records.
+// length is the shortest one of which not too many show the newest day.
 const candlesEnough = 480;
-const length = (facts) =>
-  lengths.find(
-    (d) => (Date.parse(facts.max_ts) - Date.parse(facts.min_ts)) / 1000 <= candlesEnough * toSeconds(d),
-  ) ?? (facts.records ? '1d' : '1m');
+function length(facts) {
+  const seconds = (Date.parse(facts.max_ts) - Date.parse(newestDay(facts) ?? facts.min_ts)) / 1000;
+  return lengths.find((d) => seconds <= candlesEnough * toSeconds(d)) ?? (facts.records ? '1d' : '1m');
+}
 
 // A Tape is a table of the newest records, the newest first.
 class Tape {
-  constructor(names, fields) {
-    this.names = names;
-    this.columns = names.map((n) => ({
-      name: { ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side', kind: 'Kind' }[n] ?? n,
-      num: !['sym', 'side', 'kind'].includes(n) && (n === 'seq' || fields.some((f) => f.name === n && !isID(f))),
-      mono: n === 'ts' || fields.some((f) => f.name === n && isID(f)),
-      kind: n === 'sym' && n,
-    }));
+  constructor(stream, columns) {
+    this.stream = stream;
+    this.columns = columns;
     this.table = table('Records, newest first', this.columns, [], 'tape');
     this.note = h('span', { class: 'faint', role: 'status' });
     this.last = new Map(); // the price before, by symbol
@@ -245,12 +241,12 @@ class Tape {
       if (before !== undefined && px !== before) kind = px > before ? 'up' : 'down';
       this.last.set(r.sym, px);
     }
-    const cell = (n) => {
-      if (n === 'ts') return timeCell(r.ts);
-      if (n === 'px') return h('span', { class: kind }, r.px);
-      return named(n, r[n]);
+    const cell = (column) => {
+      if (column.key === 'ts') return timeCell(r.ts);
+      if (column.key === 'px') return h('span', { class: kind }, r.px);
+      return recordCell(this.stream, r, column);
     };
-    return row(this.columns, this.names.map(cell));
+    return row(this.columns, this.columns.map(cell));
   }
 
   replace(rows) {

@@ -58,7 +58,7 @@ export function clock(text) {
 // timeCell is clock for a table. A phone hides the digits after the millisecond, to have room for the prices.
 export function timeCell(text) {
   const [, coarse, fine = ''] = clock(text).match(/^(.*?\.\d{3}|.*)(.*)$/);
-  return h('span', { title: full(text) }, coarse, h('span', { class: 'fine' }, fine));
+  return h('data', { title: full(text), value: text }, coarse, h('span', { class: 'fine' }, fine));
 }
 
 // full shows date and time.
@@ -111,4 +111,15 @@ export function toUTC(text, near) {
     .find((t) => wallClock(t) === wall && day(t) === date);
   if (ms === undefined) throw new RangeError(`The time ${text} does not exist in ${zone}.`);
   return `${new Date(ms).toISOString().slice(0, 19)}${digits}Z`;
+}
+
+// newestDay returns the start of the day of a stream's newest record, if there are earlier days. They may be in an
+// archive, which a screen reads only on request.
+export function newestDay({ min_ts: oldest, max_ts: newest }) {
+  const end = Date.parse(newest);
+  if (Number.isNaN(end)) return undefined;
+  const step = 15 * 60_000; // every zone's offset is a multiple of it, and a clock change can skip midnight
+  let start = Math.floor(end / step) * step;
+  while (day(start - 1) === day(end)) start -= step;
+  return Date.parse(oldest) >= start ? undefined : new Date(start).toISOString();
 }

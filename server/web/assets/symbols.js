@@ -1,0 +1,31 @@
+// The choice of a symbol.
+
+import { get, streamPath } from './api.js';
+import { literal } from './codes.js';
+import { h } from './dom.js';
+import { newestDay } from './time.js';
+
+const symbolsMax = 5000; // in the list, which a browser opens slowly beyond that
+const other = 'other';
+
+// listSymbols fills a select with conditions for the symbols of the newest day, those with most records first.
+// If the stream may have more, the last option asks for a name.
+export async function listSymbols(select, { name, facts, signal }) {
+  const since = newestDay(facts);
+  const params = { select: 'count()', by: 'sym', top: symbolsMax, since, amendments: 'ignore' };
+  const { rows } = await get(streamPath(name, 'query'), params, signal).catch((err) => {
+    if (err.code !== 'corrupt') throw err;
+    return { rows: [] }; // the records on the screen may be intact
+  });
+  const option = (sym) => h('option', { value: `sym == ${literal(sym)}` }, String(sym ?? 'none'));
+  select.append(...rows.map((r) => option(r.sym)));
+  if (!rows.length || (!since && rows.length < symbolsMax)) return;
+  select.append(h('option', { value: other }, 'another…'));
+  const ask = () => {
+    if (select.value !== other) return;
+    const sym = prompt('Symbol');
+    if (sym) select.prepend(option(sym));
+    select.selectedIndex = 0;
+  };
+  select.addEventListener('change', ask, { capture: true }); // before the screen reads the value
+}
