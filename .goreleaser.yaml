@@ -58,6 +58,7 @@ archives:
       - store/example_ids_test.go
       - wire/testdata/frames.golden
       - python/pyproject.toml # pip install ./python works in the unpacked archive
+      - python/LICENSE
       - python/src/ledger_client/*.py
       - python/src/ledger_client/py.typed
 

@@ -99,6 +99,7 @@ func TestPackage(t *testing.T) {
 	needs := map[string][]string{
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
 		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_table":    {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")
@@ -129,6 +130,7 @@ assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
 	clone, site, elsewhere := t.TempDir(), t.TempDir(), t.TempDir()
 	copyFiles(t, clone, "python/pyproject.toml")
 	copyFiles(t, clone, "python/src")
+	copyFiles(t, clone, "python/LICENSE")
 	copyFiles(t, elsewhere, "examples/python/ledger.py")
 	elsewhere = filepath.Join(elsewhere, "examples", "python")
 
@@ -149,4 +151,10 @@ assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
 	}
 	_, err = os.Stat(filepath.Join(site, "ledger_client", "py.typed"))
 	check(t, err)
+	licence, err := os.ReadFile("../LICENSE")
+	check(t, err)
+	out, err = python(t, site, nil, "-c", "import pathlib; print(next(pathlib.Path().rglob('LICENSE')).read_text())")
+	if err != nil || out != string(licence)+"\n" {
+		t.Errorf("the package lacks the project's licence: %v: %.200s", err, out)
+	}
 }

@@ -58,7 +58,7 @@ def generate(path: Path, records: int) -> None:
 @contextlib.contextmanager
 def serve(ledgerctl: str, home: Path) -> Iterator[tuple[str, int]]:
     """Yields the address and the process ID of a server."""
-    access = f"bench sha256:{hashlib.sha256(TOKEN.encode()).hexdigest()} read *\n"
+    access = f"bench sha256:{hashlib.sha256(TOKEN.encode()).hexdigest()} admin *\n"
     for name, text in ("access", access), ("token", TOKEN):
         (home / name).touch(0o600)
         (home / name).write_text(text)

@@ -19,6 +19,7 @@ from ._errors import (
     NotLeaderError,
     OutcomeUnknownError,
     PartialAppendError,
+    PartialTableError,
     ProducerBusyError,
     ProtocolError,
     RewoundError,
@@ -28,6 +29,7 @@ from ._errors import (
     UnsupportedError,
 )
 from ._pipeline import PendingAppend
+from ._private import open as open  # not in __all__, because "import *" would replace the builtin
 from ._producer import Producer
 from ._query import QueryResult
 from ._reader import Reader
@@ -52,6 +54,7 @@ __all__ = [
     "NotLeaderError",
     "OutcomeUnknownError",
     "PartialAppendError",
+    "PartialTableError",
     "PendingAppend",
     "Producer",
     "ProducerBusyError",

@@ -24,7 +24,7 @@ def load() -> Any:
         raise ImportError("Arrow tables need pyarrow: pip install pyarrow") from e
 
 
-def _integer_type(field: Field) -> Any:
+def integer_type(field: Field) -> Any:
     return getattr(load(), ("uint" if field.kind[0] == "u" else "int") + field.kind[1:])()
 
 
@@ -34,7 +34,7 @@ def field_type(field: Field, unit: str) -> Any:
         return load().timestamp(unit, "UTC")
     if field.scale:
         return load().decimal128(max(_DIGITS[field.kind], field.scale), field.scale)
-    return _integer_type(field)
+    return integer_type(field)
 
 
 def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
@@ -50,7 +50,7 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
             arrays.append(_ids(rows, field, offset, schema.record.size))
             continue
         data = rows.cast(_UNSIGNED[field.size])[offset // field.size :: schema.record.size // field.size].tobytes()
-        array = pa.Array.from_buffers(_integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
+        array = pa.Array.from_buffers(integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
         array = with_nulls(array, nulls.get(field.name))
         if not raw:
             array = typed(array, field, schema.unit, dictionary.texts.get(field.name))

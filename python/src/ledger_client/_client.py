@@ -1,12 +1,14 @@
 """The entry point."""
 
 import json
+import os
 import ssl
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
 
 from . import _create
 from ._address import Path, parse_addresses, tls_context
+from ._errors import LedgerError
 from ._schema import Field, Schema
 from ._session import Nodes
 from ._stream import Stream
@@ -17,10 +19,11 @@ _TOKEN_MAX = 4096 - 10  # Hello is limited to 4 KiB
 
 
 class Client:
-    """The connections to one server or cluster. Create it with connect. It is thread safe."""
+    """The connections to one server or cluster. Create it with connect or open. It is thread safe."""
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
+        self._on_close: Callable[[], object] = lambda: None
 
     @property
     def cluster_id(self) -> str | None:
@@ -105,6 +108,7 @@ class Client:
     def close(self) -> None:
         """Closes all connections. Calls in other threads fail. Flush producers first."""
         self._nodes.close()
+        self._on_close()
 
     def __enter__(self) -> "Client":
         return self
@@ -136,7 +140,13 @@ def connect(
         raise ValueError(f"max_staleness must be from 0 to {STALENESS_MAX_MS // 1000} or None, got {max_staleness}")
     if len(token.encode()) > _TOKEN_MAX:
         raise ValueError(f"the token is longer than {_TOKEN_MAX} bytes")
-    nodes = Nodes(parse_addresses(addresses), token, tls_context(tls, ca, cert, key), timeout, max_staleness)
-    with nodes.borrow() as session:
-        session.connection()
+    try:
+        nodes = Nodes(parse_addresses(addresses), token, tls_context(tls, ca, cert, key), timeout, max_staleness)
+        with nodes.borrow() as session:
+            session.connection()
+    except (LedgerError, TypeError, ValueError) as e:
+        # Only now, because a host may have the name of a directory.
+        if isinstance(addresses, (str, os.PathLike)) and os.path.isdir(addresses):
+            e.args = (f"{e}; to read that directory, use ledger_client.open({os.fspath(addresses)!r})",)
+        raise
     return Client(nodes)

@@ -13,7 +13,7 @@ from ._dictionary import StringCode
 from ._errors import LedgerError
 from ._target import Target
 
-_REQUEST_MAX = 4096  # so many strings fit in one request, however they are escaped
+REQUEST_MAX = 4096  # so many strings fit in one request, however they are escaped
 
 
 class ConfirmedCodes:
@@ -37,8 +37,8 @@ class ConfirmedCodes:
     def _confirm(self, c: Connection, at: int, texts: list[str], deadline: float) -> dict[str, int]:
         field, codes = self._target.schema.columns[at + 1], self._codes.setdefault(at, {})
         missing = [text for text in dict.fromkeys(texts) if text not in codes]
-        for start in range(0, len(missing), _REQUEST_MAX):
-            more = _dictionary.intern(c, self._target, field.name, missing[start : start + _REQUEST_MAX], deadline)
+        for start in range(0, len(missing), REQUEST_MAX):
+            more = _dictionary.intern(c, self._target, field.name, missing[start : start + REQUEST_MAX], deadline)
             if max(more.values()) not in field.limits:
                 raise LedgerError(f"{self._target.name}: a code no longer fits {field}; use a newer version")
             codes.update(more)

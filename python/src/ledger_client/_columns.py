@@ -36,16 +36,26 @@ class Column(NamedTuple):
         return pyarrow.scalar(min(stored, 2**63 - 1), self.type)  # seq is stored without a sign
 
 
+def _for_engine(kind: Any, decimals: str | None) -> Any:
+    """Returns a decimal type with which an engine can compute. No type suits both: DuckDB cannot read 256 bits."""
+    if not decimals or not pyarrow.types.is_decimal(kind):
+        return kind
+    if decimals == "pandas":  # a product has the digits of both factors, and Arrow does not widen the type for them
+        return pyarrow.decimal256(kind.precision, kind.scale)
+    # Up to 18 digits, DuckDB 1.5 converts to a narrower integer. Products then overflow, and some filters fail.
+    return pyarrow.decimal128(max(kind.precision, 19), kind.scale)
+
+
 class Columns:
     """The types never change, because an engine plans a query with the types before it scans."""
 
-    def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int]) -> None:
+    def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None) -> None:
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
         portable = portable_table(_arrow.records_table(target, [], dictionary, nulls, raw=False)).schema
         # Polars adds up an int32 column in 32 bits, and wraps without an error.
         narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}
         widened = [f.with_type(pyarrow.int64()) if f.name in narrow else f for f in portable]
-        self.schema = pyarrow.schema(widened, portable.metadata)
+        self.schema = pyarrow.schema([f.with_type(_for_engine(f.type, decimals)) for f in widened], portable.metadata)
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
         self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]

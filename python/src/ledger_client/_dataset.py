@@ -30,12 +30,14 @@ _NO_FILES = "a Ledger dataset has no files or fragments: use its scanner(), to_b
 class _Source:
     """What the datasets that come from one call of Stream.dataset have in common."""
 
-    def __init__(self, nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any]) -> None:
+    def __init__(
+        self, nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None
+    ) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
         self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
         self.options = options  # of each scan request
-        self.columns = Columns(target, self.now().dictionary, nulls)
+        self.columns = Columns(target, self.now().dictionary, nulls, decimals)
 
     def now(self) -> Snapshot:
         snapshot = Snapshot(self._nodes, self._target, self._dictionary)
@@ -43,8 +45,10 @@ class _Source:
         return snapshot
 
 
-def open_dataset(nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any]) -> "Dataset":
-    return Dataset(_Source(nodes, target, nulls, options), None, None)
+def open_dataset(
+    nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None
+) -> "Dataset":
+    return Dataset(_Source(nodes, target, nulls, options, decimals), None, None)
 
 
 class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore]

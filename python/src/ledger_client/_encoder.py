@@ -1,7 +1,7 @@
 """Validation of records, and their conversion to stored integers and the bytes of IDs."""
 
 import threading
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
@@ -33,8 +33,14 @@ NAMED_CODES = {
 }
 
 
+def placed(error: Exception, place: str) -> Exception:
+    """Returns the error of a value with its place in front."""
+    kind = TypeError if isinstance(error, TypeError) else ValueError
+    return kind(f"{place}: {error}")
+
+
 class Encoder:
-    """Caches the stream's dictionary, whose codes a Pipeline confirms. It is thread safe."""
+    """Caches the stream's dictionary, whose codes a Pipeline confirms. Only encode and forget are thread safe."""
 
     def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
         self._nodes, self._target, self._schema = nodes, target, target.schema
@@ -64,18 +70,18 @@ class Encoder:
         self._nodes.check()
         with self._lock:
             if not raw and rows and (self._dictionary is None or self._has_unknown_field(rows)):
-                self._refresh()
+                self.refresh()
             new: dict[str, dict[str, None]] = {}
             for i, row in enumerate(rows):
                 self._convert(i, row, raw, new)
             if not raw:
-                self._check_ticks(rows)
+                self.check_ticks(lambda at: [row[at] for row in rows], "record {}, field {}")
             for name, texts in new.items():
-                self._codes.setdefault(name, {}).update(self._nodes.run(partial(self._intern, name, list(texts))))
+                codes = self.add_strings(name, list(texts))
                 at = self._schema.index(name) - 1
                 for row in rows:
                     if isinstance(row[at], str):
-                        row[at] = self._codes[name][row[at]]
+                        row[at] = codes[row[at]]
         return rows
 
     def forget(self) -> None:
@@ -83,11 +89,23 @@ class Encoder:
         with self._lock:
             self._dictionary = None
 
+    def add_strings(self, name: str, texts: list[str]) -> dict[str, int]:
+        """Stores new strings, and returns all codes of the field."""
+        added = self._nodes.run(partial(self._intern, name, texts))
+        self._codes.setdefault(name, {}).update(added)
+        return self._codes[name]
+
+    def free_codes(self, field: Field) -> int:
+        return field.limits.stop - 1 - len(self._codes.get(field.name, ()))
+
+    def holds_strings(self, field: Field) -> bool:
+        return field.name in self._codes or field.name in self.learn
+
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
         codes = _dictionary.intern(c, self._target, name, texts, deadline)
         return {text: StringCode.of(text, code) for text, code in codes.items()}
 
-    def _refresh(self) -> None:
+    def refresh(self) -> None:
         known = self._dictionary or Dictionary()
         self._dictionary = self._nodes.run(lambda c, deadline: _dictionary.fetch(c, self._target, known, 0, deadline))
         if self._dictionary is not known:
@@ -124,22 +142,20 @@ class Encoder:
     def _convert(self, i: int, row: list[Any], raw: bool, new: dict[str, dict[str, None]]) -> None:
         for at, field in enumerate(self._schema.columns[1:]):
             try:
-                if field.is_id:
-                    row[at] = to_id(None if is_missing(row[at]) else row[at], field)
-                elif raw:
-                    row[at] = to_integer(row[at], field, self._schema.unit, raw)
-                elif isinstance(stored := self._stored(row[at], field), str):
-                    new.setdefault(field.name, {})[stored] = None
-                else:
-                    row[at] = stored
+                row[at] = stored = self.convert(row[at], field, raw)
             except (TypeError, ValueError) as e:
-                kind = TypeError if isinstance(e, TypeError) else ValueError
-                raise kind(f"record {i}, field {field.name}: {e}") from None
+                raise placed(e, f"record {i}, field {field.name}") from None
+            if isinstance(stored, str):
+                new.setdefault(field.name, {})[stored] = None
 
-    def _stored(self, value: Any, field: Field) -> int | str:
-        """Returns a string if it still needs a code."""
+    def convert(self, value: Any, field: Field, raw: bool) -> int | bytes | str:
+        """Returns what the field stores for a value, or a string that still needs a code."""
+        if field.is_id:
+            return to_id(None if is_missing(value) else value, field)
+        if raw:
+            return to_integer(value, field, self._schema.unit, raw)
         name = field.name
-        strings = name in self._codes or name in self.learn
+        strings = self.holds_strings(field)
         optional = strings or name == "sym" or field.is_time and name != "ts"
         if optional and (not value if isinstance(value, str) else is_missing(value)):
             return 0
@@ -158,14 +174,20 @@ class Encoder:
             raise TypeError(f"expected a string, got {type(value).__name__}; to append codes, use raw=True")
         return to_integer(value, field, self._schema.unit)
 
-    def _check_ticks(self, rows: list[list[int]]) -> None:
+    def check_ticks(self, column: Callable[[int], list[Any]], place: str, first: int = 0) -> None:
+        """column returns the stored values at a position of the rows. place is a format for a row and a field."""
         symbols, prices = self._target.name_of("sym"), self._target.name_of("px")
         if not self._dictionary or not self._dictionary.ticks or not {symbols, prices} <= set(self._schema.names):
             return
         sym, px = self._schema.index(symbols) - 1, self._schema.index(prices) - 1
         scale = self._schema.columns[px + 1].scale
-        for i, row in enumerate(rows):
-            tick = self._dictionary.ticks.get(row[sym])
-            if tick and Fraction(row[px], 10**scale) % Fraction(Decimal(tick)):
-                price = to_decimal(row[px], scale)
-                raise ValueError(f"record {i}, field {prices}: {price} is not a multiple of the symbol's tick, {tick}")
+        steps: dict[str, int] = {}  # by tick: the least stored price that is a multiple of it
+        for i, (symbol, stored) in enumerate(zip(column(sym), column(px), strict=True), first):
+            tick = self._dictionary.ticks.get(symbol)
+            if not tick:
+                continue
+            if tick not in steps:
+                steps[tick] = (Fraction(Decimal(tick)) * 10**scale).numerator
+            if stored % steps[tick]:
+                price = to_decimal(stored, scale)
+                raise ValueError(f"{place.format(i, prices)}: {price} is not a multiple of the symbol's tick, {tick}")

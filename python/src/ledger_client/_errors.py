@@ -58,6 +58,19 @@ class PartialAppendError(LedgerError):
         self.cause, self.appended, self.unknown, self.remaining = cause, appended, unknown, remaining
 
 
+class PartialTableError(LedgerError):
+    """The server or the network failed after a part of a table was sent.
+
+    unknown and remaining are ranges of the table's rows: those that may have been appended, which Stream.flush retries,
+    and those that were not. All other rows were appended.
+    """
+
+    def __init__(self, cause: LedgerError, unknown: list[range], remaining: list[range]):
+        doubtful, left = sum(map(len, unknown)), sum(map(len, remaining))
+        super().__init__(f"{left} rows of the table were not appended, and {doubtful} more are in doubt: {cause}")
+        self.cause, self.unknown, self.remaining = cause, unknown, remaining
+
+
 class ServerError(LedgerError):
     """A request was refused. docs/wire.md defines code, a, b and kinds."""
 

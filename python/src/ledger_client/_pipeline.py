@@ -60,6 +60,9 @@ class PendingAppend:
         pack = self._pipeline.target.schema.record.pack
         return b"".join([pack(0, *r) for r in self._records])
 
+    def _changes(self, codes: ConfirmedCodes, c: Connection, deadline: float) -> list[tuple[int, int, int]]:
+        return codes.changes(c, self._records, deadline)
+
     def _settle(self, outcome: range | LedgerError) -> None:
         self._outcome, self._rows, self._records = outcome, b"", ()
 
@@ -207,7 +210,7 @@ class Pipeline:
 
     def _confirm_codes(self, c: Connection, batch: PendingAppend, deadline: float) -> None:
         """Encodes a batch again if its codes have changed, unless an earlier attempt may have appended it."""
-        changes = self._codes.changes(c, batch._records, deadline)
+        changes = batch._changes(self._codes, c, deadline)
         if not changes:
             return
         self.on_other_codes()

@@ -5,7 +5,7 @@ from typing import Any
 
 from ._target import Target
 
-_POSITIONS = ("seq", "partition")  # which the stream decides again
+POSITIONS = ("seq", "partition")  # which the stream decides again
 
 
 def by_name(i: int, record: Any, target: Target) -> Any:
@@ -32,7 +32,7 @@ def values_of(i: int, record: Any, target: Target) -> list[Any]:
     names = target.schema.names[1:]
     if isinstance(record, Mapping):
         for name in record:
-            if name not in names and name not in _POSITIONS:
+            if name not in names and name not in POSITIONS:
                 raise ValueError(f"record {i}: no field {name!r}; {target.name} has {', '.join(names)}")
         if missing := [name for name in names if name not in record]:
             raise ValueError(f"record {i} lacks {', '.join(missing)}")

@@ -67,11 +67,31 @@ class Stream:
 
         It is atomic within each partition. PartialAppendError tells which records remain.
         """
-        if not self._target.key:
-            reason = "is routed by a Go function: use partition(i)" if self._target.parts else "is not a partition set"
-            raise UnsupportedError(f"{self.name} {reason}")
+        self._require_key()
         rows = self._encoder.encode(records, raw, self.batch_max)
         return self._writer.append_by_key(self._target, rows, self._reopen)
+
+    def append_table(
+        self, table: Any, *, raw: bool = False, nulls: Mapping[str, Any] | None = None, exported: bool | None = None
+    ) -> int:
+        """Appends an Arrow table, reader or dataset, or a pandas or Polars frame, and returns the number of rows.
+
+        Columns go by name. Every value is checked before anything is stored. The rows are then sent in batches, and
+        PartialTableError tells which remain after a failure. A partition set routes them by its key.
+        raw and nulls are as for read. exported says whether the table was read from Ledger, which spells no string
+        as "0". An Arrow table says so itself.
+        """
+        _arrow.load()
+        from . import _frames, _table, _table_encoder  # which import pyarrow
+
+        frame, target = _frames.read_frame(table), self._target
+        if target.parts:
+            self._require_key()
+            target = self._reopen()  # the set may have grown
+        values = Encoder(self._nodes, target, self._encoder.learn)
+        null_values = stored_nulls(self.schema, nulls, raw)
+        encoder = _table_encoder.TableEncoder(values, target, frame, raw, null_values, exported)
+        return _table.append_table(self._writer, target, encoder)
 
     def flush(self) -> None:
         """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""
@@ -178,24 +198,28 @@ class Stream:
         params: Sequence[object] | None = None,
         nulls: Mapping[str, Any] | None = None,
         amendments: str | None = None,
+        decimals: str | None = None,
     ) -> "Dataset":
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
         A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
         columns such as ts_ns have the nanoseconds. The arguments are as for read. The server applies where, so
         unlike a filter in SQL it finds IDs by the index. See docs/sql.md.
+        decimals is "duckdb" or "pandas", for wider decimal types with which that engine can compute.
         """
         _arrow.load()
         from ._dataset import open_dataset  # which imports pyarrow
 
         if amendments not in (None, "apply", "ignore"):
             raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
+        if decimals not in (None, "duckdb", "pandas"):
+            raise ValueError(f'decimals is "duckdb" or "pandas", got {decimals!r}')
         options = {"amendments": amendments} if amendments else {}
         where = fill(where, params)
         if where and where.strip():
             list(self.read(where=where, last=0))  # raises a mistake now, and not inside an engine
             options["where"] = where
-        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False), options)
+        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False), options, decimals)
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
@@ -222,6 +246,11 @@ class Stream:
             elif not partial:
                 raise gap
         return result
+
+    def _require_key(self) -> None:
+        if not self._target.key:
+            reason = "is routed by a Go function: use partition(i)" if self._target.parts else "is not a partition set"
+            raise UnsupportedError(f"{self.name} {reason}")
 
     def _reopen(self) -> Target:
         self._target = self._nodes.run(lambda c, deadline: describe(c, self.name, self._target, 0, deadline))

@@ -7,7 +7,7 @@ from typing import Any, SupportsIndex
 NANOSECONDS = {"ns": 1, "us": 1000, "ms": 1_000_000}
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
-_PLAUSIBLE = range(946_684_800 * 10**9, 4_102_444_800 * 10**9)  # 2000 to 2099, where no count is a time in two units
+PLAUSIBLE = range(946_684_800 * 10**9, 4_102_444_800 * 10**9)  # 2000 to 2099, where no count is a time in two units
 _RFC3339 = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)")
 
 
@@ -105,7 +105,7 @@ def to_stored(value: datetime, unit: str) -> int:
 def from_unix(count: int, unit: str) -> int:
     """Converts a count that is a plausible date in seconds or in any unit. Any other count is in the unit already."""
     for nanoseconds in (*NANOSECONDS.values(), 10**9):
-        if count * nanoseconds in _PLAUSIBLE:
+        if count * nanoseconds in PLAUSIBLE:
             stored, rest = divmod(count * nanoseconds, NANOSECONDS[unit])
             if rest:
                 raise ValueError(f"the Unix time {count} is more precise than the stream's unit, {unit}")

@@ -4,7 +4,7 @@ import threading
 from collections.abc import Callable, Iterable
 
 from ._errors import LedgerError, OutcomeUnknownError, PartialAppendError, ServerError
-from ._pipeline import Pipeline
+from ._pipeline import PendingAppend, Pipeline
 from ._session import Nodes, Session
 from ._target import Target
 from ._wire import ANY, Code
@@ -34,13 +34,16 @@ class Writer:
         self._pipelines: dict[bytes, Pipeline] = {}
 
     def append(self, target: Target, rows: list[list[int]], at: int | None = None) -> range:
+        return self.send(target, lambda pipeline: pipeline.submit(rows, at))
+
+    def send(self, target: Target, submit: Callable[[Pipeline], PendingAppend]) -> range:
         with self._lock:
             try:
-                return self._pipeline(target).submit(rows, at).result()
+                return submit(self._pipeline(target)).result()
             except ServerError as e:
                 if e.code not in (Code.FORGOTTEN, Code.NUMBER_GAP):  # a gap is left by a stream that went back
                     raise
-            return self._pipeline(target).submit(rows, at).result()  # not appended, so a new producer may send it
+            return submit(self._pipeline(target)).result()  # not appended, so a new producer may send it
 
     def flush(self) -> None:
         with self._lock:

@@ -25,6 +25,7 @@ import (
 type serveFlags struct {
 	wire, http string
 	readOnly   bool
+	private    bool
 	spin       bool
 	config     string
 	check      bool
@@ -48,19 +49,7 @@ type serveFlags struct {
 	signEvery *flagValue[time.Duration]
 }
 
-const serveExamples = `  ledgerctl create data/fills --shape fill
-  ledgerctl serve data
-  ledgerctl serve data --read-only --no-auth
-  ledgerctl serve data --wire :7481 --cert cert.pem --key key.pem \
-    --client-ca ca.pem --access access
-  ledgerctl serve data --config ledger.conf --check`
-
-func newServe(a *app) *cobra.Command {
-	f := &serveFlags{}
-	cmd := &cobra.Command{
-		Use:   "serve ROOT [flags]",
-		Short: "Serve the streams below a directory over the network",
-		Long: `Serve the streams below ROOT over the wire protocol and HTTP. On SIGINT or
+const serveHelp = `Serve the streams below ROOT over the wire protocol and HTTP. On SIGINT or
 SIGTERM, finish the requests in progress and exit. With --read-only, other
 processes can keep writing the streams.
 
@@ -79,7 +68,24 @@ token.
 
 Settings can also come from the environment (LEDGER_DRAIN_DELAY=5s) or from the
 --config file (drain-delay = 5s). Flags override the environment, which
-overrides the file.`,
+overrides the file.
+
+--private is for a program that starts its own server. It reads neither of them,
+and prints the address and the token as one line of JSON.`
+
+const serveExamples = `  ledgerctl create data/fills --shape fill
+  ledgerctl serve data
+  ledgerctl serve data --read-only --no-auth
+  ledgerctl serve data --wire :7481 --cert cert.pem --key key.pem \
+    --client-ca ca.pem --access access
+  ledgerctl serve data --config ledger.conf --check`
+
+func newServe(a *app) *cobra.Command {
+	f := &serveFlags{}
+	cmd := &cobra.Command{
+		Use:     "serve ROOT [flags]",
+		Short:   "Serve the streams below a directory over the network",
+		Long:    serveHelp,
 		Example: serveExamples,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "" {
@@ -90,6 +96,12 @@ overrides the file.`,
 		ValidArgsFunction: directories(true),
 	}
 	a.verb(cmd, func(ctx context.Context, args []string) error {
+		if f.private {
+			if err := checkPrivateFlags(cmd.Flags()); err != nil {
+				return err
+			}
+			return a.servePrivately(ctx, args[0], f)
+		}
 		if err := configure(cmd.Flags(), f.config); err != nil {
 			return &usageError{err}
 		}
@@ -104,6 +116,7 @@ overrides the file.`,
 	flags.StringVar(&f.http, "http", "127.0.0.1:7480", "listen `address` of the HTTP API and web view, or none")
 	flags.StringSliceVar(&f.hosts, "host", nil, "host `names` to accept in HTTP requests, besides localhost")
 	flags.BoolVar(&f.readOnly, "read-only", false, "serve reads only, and take no writer locks")
+	flags.BoolVar(&f.private, "private", false, "serve reads to the parent process only, until standard input ends")
 	flags.BoolVar(&f.spin, "spin", false, "with --read-only, wait for records in busy loops, which occupy cores")
 	flags.StringVar(&f.access, "access", "", "access control `file`")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with one token that has full access")

@@ -19,7 +19,7 @@ func configure(flags *pflag.FlagSet, path string) error {
 	}
 	flags.VisitAll(func(f *pflag.Flag) {
 		switch f.Name {
-		case "help", "config", "check", "quiet", "no-color":
+		case "help", "config", "check", "private", "quiet", "no-color":
 			return
 		}
 		text, found := file[f.Name]

@@ -193,6 +193,9 @@ func listen(address string) (net.Listener, error) {
 
 // announce prints where the server is, and how to ask it something.
 func (a *app) announce(s *service, doors []door) error {
+	if s.f.private {
+		return a.announcePrivately(s, doors[0])
+	}
 	for _, d := range doors {
 		listening := reachable(d.listener.Addr())
 		if d.listener.Addr().Network() == "unix" {

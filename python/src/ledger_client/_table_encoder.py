@@ -1,0 +1,191 @@
+"""Validation of a table, and the conversion of its slices to stored values."""
+
+from collections.abc import Iterator
+from functools import partial
+from typing import Any, NamedTuple
+
+import pyarrow
+import pyarrow.compute as pc
+
+from ._arrow import integer_type
+from ._codes import REQUEST_MAX
+from ._dictionary import SPELLING, StringCode
+from ._encoder import NAMED_CODES, Encoder, placed
+from ._frames import Frame
+from ._portable import nanos_name, portable_column
+from ._records import POSITIONS
+from ._schema import Field
+from ._target import Target
+from ._time import Timestamp
+from ._values import is_missing
+from ._vector import UNITS, stored_column
+
+_PLACE = "row {}, column {}"
+
+
+class Stored(NamedTuple):
+    """A column of stored values. Codes can still change, so a column with strings holds positions in a list of them."""
+
+    array: Any
+    codes: list[Any]  # empty if the array has the values themselves
+
+
+class TableEncoder:
+    """Belongs to one table, as does its Encoder."""
+
+    def __init__(
+        self, encoder: Encoder, target: Target, frame: Frame, raw: bool, nulls: dict[str, int], exported: bool | None
+    ) -> None:
+        self._encoder, self._target, self._frame, self._raw, self._nulls = encoder, target, frame, raw, nulls
+        self._fields = target.schema.columns[1:]
+        self._names = [target.name_of(name) for name in frame.names]
+        self._nanos = {f.name: nanos_name(f.name, target.schema.names) for f in self._fields if f.is_time}
+        self._check_names()
+        self._exported = frame.from_ledger if exported is None else exported
+        self._ambiguous = exported is None and not frame.from_ledger and "seq" in self._names
+        self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
+        self._new: dict[str, dict[str, None]] = {}
+        self.rows = 0  # in the slices before the current one
+        if not raw:
+            encoder.refresh()
+
+    def slices(self) -> Iterator[list[Stored]]:
+        """Yields ts and the fields. New strings stand in the place of their codes."""
+        for arrays in self._frame.slices:
+            named = dict(zip(self._names, arrays, strict=True))
+            columns = [self._convert(self._source(named, field), field) for field in self._fields]
+            self._encoder.check_ticks(partial(_as_list, columns), _PLACE, self.rows)
+            yield columns
+            self.rows += len(arrays[0])
+
+    def add_strings(self) -> dict[str, dict[str, int]]:
+        """Stores the new strings of all slices, and returns the codes of their fields."""
+        codes = {}
+        for name, new in self._new.items():
+            texts = list(new)
+            for start in range(0, len(texts), REQUEST_MAX):
+                codes[name] = self._encoder.add_strings(name, texts[start : start + REQUEST_MAX])
+        return codes
+
+    def _check_names(self) -> None:
+        fields = self._target.schema.names[1:]
+        for name in self._names:
+            if name not in (*fields, *POSITIONS, *self._nanos.values()):
+                raise ValueError(f"column {name!r} is no field; {self._target.name} has {', '.join(fields)}")
+            if self._names.count(name) > 1:
+                raise ValueError(f"the table has two columns for {name}")
+        if missing := [name for name in fields if name not in self._names and self._nanos.get(name) not in self._names]:
+            raise ValueError(f"the table lacks {', '.join(missing)}")
+
+    def _source(self, named: dict[str, Any], field: Field) -> Any:
+        """Returns the column of a field. A dataset's times are rounded, so ts_ns goes before ts."""
+        column = named.get(field.name)
+        kind = getattr(column, "type", pyarrow.null())
+        place = _PLACE.format(self.rows, field.name)
+        if pyarrow.types.is_timestamp(kind) and not kind.tz and named[field.name].null_count < len(named[field.name]):
+            raise ValueError(f"{place}: the times have no time zone; in pandas, add it with dt.tz_localize()")
+        if field.name == "ts" and self._exported and not self._raw and pyarrow.types.is_integer(kind):
+            raise ValueError(f"{place}: the table was read with raw=True, so append it with raw=True")
+        name = self._nanos.get(field.name, "")
+        if name not in named:
+            return column
+        if getattr(named[name], "type", None) != pyarrow.int64():
+            raise TypeError(f"{_PLACE.format(self.rows, name)}: expected int64, which holds nanoseconds exactly")
+        exact = named[name].view(pyarrow.timestamp("ns", "UTC"))
+        if column is None:
+            return exact
+        row = _first_difference(column, exact) if pyarrow.types.is_timestamp(kind) else 0
+        if row >= 0:
+            place = _PLACE.format(self.rows + row, field.name)
+            raise ValueError(f"{place}: it differs from {name}; drop the column that is out of date")
+        return exact
+
+    def _convert(self, column: Any, field: Field) -> Stored:
+        stored = self._at_once(column, field)
+        if stored is not None:
+            return Stored(stored, [])
+        values, positions = _distinct(column)
+        converted = []
+        for position, value in enumerate(values):
+            try:
+                converted.append(self._value(value, field))
+            except (TypeError, ValueError, OverflowError) as e:
+                row = self.rows + positions.index(position).as_py()
+                raise placed(e, _PLACE.format(row, field.name)) from None
+        if any(isinstance(value, (str, StringCode)) for value in converted):
+            return Stored(positions, converted)
+        if field.is_id:
+            array = pyarrow.array([value.ljust(field.size, b"\0") for value in converted], pyarrow.binary(field.size))
+        else:
+            array = pyarrow.array(converted, integer_type(field))
+        return Stored(array.take(positions), [])
+
+    def _at_once(self, column: Any, field: Field) -> Any | None:
+        only_strings = self._encoder.holds_strings(field) and field.name not in NAMED_CODES and not self._raw
+        if isinstance(column, list) or only_strings:
+            return None
+        stored = stored_column(column, field, self._target.schema.unit, self._raw)
+        if stored is None or not stored.null_count:
+            return stored
+        try:
+            return stored.fill_null(pyarrow.scalar(self._value(None, field), stored.type))
+        except (TypeError, ValueError):
+            return None
+
+    def _value(self, value: Any, field: Field) -> Any:
+        if isinstance(value, str) and not field.is_id and not field.scale:
+            known = self._strings[field.name]
+            if value not in known:
+                known[value] = self._string(value, field)
+            return known[value]
+        if isinstance(value, pyarrow.TimestampScalar):  # as_py() would need pandas for nanoseconds
+            value = Timestamp.from_epoch_ns(value.value * UNITS[value.type.unit]) if value.is_valid else None
+        if field.name in self._nulls and is_missing(value):
+            return self._nulls[field.name]
+        return self._encoder.convert(value, field, self._raw)
+
+    def _string(self, text: str, field: Field) -> Any:
+        if self._ambiguous and SPELLING.fullmatch(text):
+            raise ValueError(
+                f"{text!r} may be a string, or how Ledger spells a code in a table: "
+                "pass exported=True if the table was read from Ledger, or else exported=False"
+            )
+        if self._exported and SPELLING.fullmatch(text):
+            if text == "0":
+                return 0
+            if text.startswith("(code "):
+                raise ValueError(f"{text} has no string, and could mean any string in another stream")
+            text = text.removeprefix("(string ").removesuffix(")")
+        stored = self._encoder.convert(text, field, self._raw)
+        if isinstance(stored, str):
+            new = self._new.setdefault(field.name, {})
+            new[stored] = None
+            if len(new) > self._encoder.free_codes(field):
+                raise ValueError(f"{field} has no code left for {text!r}")
+        return stored
+
+
+def _as_list(columns: list[Stored], at: int) -> list[Any]:
+    array, codes = columns[at]
+    return [codes[position] for position in array.to_pylist()] if codes else list(array.to_pylist())
+
+
+def _first_difference(rounded: Any, exact: Any) -> int:
+    """Returns the first row in which two columns of times differ by their microseconds, or -1."""
+    same = pc.equal(portable_column("ts", rounded), portable_column("ts", exact))
+    both_null = pc.and_(rounded.is_null(), exact.is_null())
+    return int(pc.coalesce(same, both_null).index(False).as_py())
+
+
+def _distinct(column: Any) -> tuple[list[Any], Any]:
+    """Returns a column's values in the order of their first rows, and the position of each row's value among them."""
+    if isinstance(column, list):
+        return column, pyarrow.array(range(len(column)), pyarrow.int32())
+    if column.null_count == len(column):
+        return [None], pyarrow.repeat(0, len(column))
+    try:
+        encoded = column.dictionary_encode(null_encoding="encode")
+    except pyarrow.ArrowNotImplementedError:
+        return _distinct(column.to_pylist())
+    is_time = pyarrow.types.is_timestamp(column.type)
+    return list(encoded.dictionary) if is_time else encoded.dictionary.to_pylist(), encoded.indices

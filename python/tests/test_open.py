@@ -1,0 +1,63 @@
+"""Reading a directory through a private server."""
+
+import gc
+import os
+import stat
+import subprocess
+import sys
+from pathlib import Path
+from unittest import mock
+
+import ledger_client
+from harness import ServerTest, until
+
+
+def socket_dir(client):
+    return Path(client._nodes.addresses[0].host).parent
+
+
+class OpenTest(ServerTest):
+    def test_beside_a_writer(self):
+        written = self.create("sym:u16")
+        settings = {"LEDGER_ACCESS": "missing", "LEDGER_CONFIG": "missing", "TMPDIR": "/" + "x" * 100}
+        with mock.patch.dict(os.environ, settings), ledger_client.open(self.servers[0].dir) as client:
+            read = client.stream(written.name)
+            self.assertEqual(list(read.read()), [])
+            written.append([(1, "ACME")])
+            self.assertEqual([r["sym"] for r in read.read()], ["ACME"])
+            self.assertRaisesRegex(ledger_client.LedgerError, "read.only", read.append, [(2, "ACME")])
+            self.assertEqual(stat.S_IMODE(socket_dir(client).stat().st_mode), 0o700)
+            self.assertRaises(ledger_client.AccessError, ledger_client.connect, str(client._nodes.addresses[0]))
+        self.assertFalse(socket_dir(client).exists())
+
+    def test_server_lives_as_long_as_a_stream(self):
+        stream = ledger_client.open(self.servers[0].dir).stream(self.create().name)
+        gc.collect()
+        self.assertEqual(list(stream.read()), [])
+        directory = socket_dir(stream)
+        del stream
+        until(lambda: gc.collect() >= 0 and not directory.exists())
+
+    def test_server_ends_after_a_kill(self):
+        program = """import ledger_client, os, sys
+client = ledger_client.open(sys.argv[1])
+if os.fork():  # the child outlives the kill
+    print(client._nodes.addresses[0].host, flush=True)
+sys.stdin.read()"""
+        command = [sys.executable, "-c", program, self.servers[0].dir]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as python:
+            socket = Path(python.stdout.readline().strip())
+            self.assertTrue(socket.is_socket())
+            python.kill()
+            until(lambda: not socket.parent.exists())
+
+    def test_errors(self):
+        root = self.servers[0].dir
+        self.assertRaisesRegex(FileNotFoundError, "go build", ledger_client.open, root, ledgerctl=root / "none")
+        self.assertRaisesRegex(FileNotFoundError, "not a directory", ledger_client.open, root / "none")
+        self.assertRaisesRegex(ledger_client.LedgerError, "query-memory", ledger_client.open, root, query_memory=-1)
+        self.assertRaisesRegex(ValueError, "ledger_client.open", ledger_client.connect, str(root))
+        self.assertRaisesRegex(TypeError, "ledger_client.open", ledger_client.connect, root)
+        self.assertRaisesRegex(AssertionError, "cannot be combined", self.ctl, "serve", root, "--private", "--no-auth")
+        self.assertRaisesRegex(ValueError, "is a stream", ledger_client.open, root / self.create().name)
+        self.assertNotIn("open", ledger_client.__all__)
