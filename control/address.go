@@ -30,5 +30,32 @@ func address(path string) (short string, done func(), err error) {
 			return rel, done, nil
 		}
 	}
-	return "", done, fmt.Errorf("%s is longer than the %d bytes that a socket's path may have: reach the directory through a short link", path, addressMax)
+	if short, done, err = throughLink(path); err != nil {
+		return "", func() {}, fmt.Errorf("%s is longer than the %d bytes that a socket's path may have: %w",
+			path, addressMax, err)
+	}
+	return short, done, nil
+}
+
+// throughLink reaches a socket's directory by a link that no other account can replace. It is in /tmp, because the
+// TMPDIR of macOS is long itself.
+func throughLink(path string) (short string, done func(), err error) {
+	target, err := filepath.Abs(filepath.Dir(path))
+	if err != nil {
+		return "", nil, err
+	}
+	private, err := os.MkdirTemp("/tmp", "ledger-")
+	if err != nil {
+		return "", nil, err
+	}
+	link := filepath.Join(private, "d")
+	done = func() {
+		_ = os.Remove(link)
+		_ = os.Remove(private)
+	}
+	if err := os.Symlink(target, link); err != nil {
+		done()
+		return "", nil, err
+	}
+	return filepath.Join(link, filepath.Base(path)), done, nil
 }

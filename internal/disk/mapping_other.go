@@ -94,7 +94,15 @@ func (f *osFile) Sync() error {
 	return Classify(f.f.Sync())
 }
 
-// DataSync is Sync: only Linux is trusted to do with less.
-func (f *osFile) DataSync() error { return f.Sync() }
+// DataSync is Sync: only Linux is trusted to do with less. As there, it fails with ErrUnlinked for a deleted file.
+func (f *osFile) DataSync() error {
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	if info, err := f.f.Stat(); err == nil && linksOf(info) == 0 {
+		return &os.PathError{Op: "sync", Path: f.f.Name(), Err: ErrUnlinked}
+	}
+	return nil
+}
 
 func populate([]byte) {}

@@ -186,3 +186,14 @@ func TestDataSyncAllocatesNothing(t *testing.T) {
 		t.Errorf("DataSync allocates %v times", n)
 	}
 }
+
+func TestDataSyncOfDeletedFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a")
+	f := create(t, path, []byte("a record"))
+	if err := os.Remove(path); err != nil {
+		t.Skipf("this system cannot delete an open file: %v", err)
+	}
+	if err := f.DataSync(); !errors.Is(err, ErrUnlinked) {
+		t.Errorf("got %v, want ErrUnlinked", err)
+	}
+}

@@ -132,7 +132,8 @@ class ServerTest(unittest.TestCase):
             raise unittest.SkipTest("openssl is not installed")
         command = (
             f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN={name} "
-            f"-keyout {name}.key -out {name}.pem -addext subjectAltName={alternative}"
+            f"-pkeyopt ec_param_enc:named_curve -keyout {name}.key -out {name}.pem "
+            f"-addext subjectAltName={alternative}"
         )
         subprocess.run(command.split(), cwd=cls.home, check=True, capture_output=True)
 

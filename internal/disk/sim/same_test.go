@@ -116,7 +116,7 @@ func (m *machine) step(rng *rand.Rand) {
 	}
 }
 
-// dataSync syncs a file, removed or not: that it was removed is an error on Linux alone.
+// dataSync syncs a file, removed or not: that it was removed is an error on Unix alone.
 func dataSync(f disk.File) error {
 	if err := f.DataSync(); !errors.Is(err, disk.ErrUnlinked) {
 		return err
