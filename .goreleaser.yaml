@@ -50,7 +50,6 @@ archives:
       # Files that the pages link to. TestArchiveLinks checks that none is missing.
       - bench/README.md
       - bench/queries/*.py
-      - bench/results/*.*
       - cmd/ledgerctl/internal/querydriver/main.go
       - examples/**/*
       - importer/example_test.go
