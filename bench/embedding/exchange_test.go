@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"example.com/ledger/bench/internal/measure"
-	"example.com/ledger/report"
 )
 
 // exchangeBaseline is the commit whose exchange recovers by hand, on package stream.
