@@ -46,6 +46,7 @@ type uniqueKeys struct {
 	field  schema.Member
 	window int64 // in the stream's unit; 0 is no limit
 	seed   maphash.Seed
+	stamps bool // there is a window, and the stream sets ts
 
 	newer, older keyGeneration
 	forgotten    int64 // records with a ts up to this may be in neither
@@ -73,12 +74,12 @@ func (s *Stream) newUniqueKeys(o ProducerOptions) (*uniqueKeys, error) {
 		older: newKeyGeneration(), forgotten: math.MinInt64}, nil
 }
 
-// timeOf returns a record's ts, or the present if the stream has yet to set it.
-func (u *uniqueKeys) timeOf(record []byte) int64 {
-	if ts := schema.Time(record); ts != 0 {
-		return ts
+// stamp gives records about the time that a stream with AppendTime will, whatever their sender has put there.
+func (u *uniqueKeys) stamp(rows []byte) {
+	now := time.Now().UnixNano() / (int64(time.Second) / u.s.Schema().Unit().PerSecond())
+	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
+		schema.PutTime(record, now)
 	}
-	return time.Now().UnixNano() / (int64(time.Second) / u.s.Schema().Unit().PerSecond())
 }
 
 // expiredBy returns the latest ts whose key a record at ts may use again.
@@ -100,7 +101,7 @@ func (u *uniqueKeys) eachStored(ctx context.Context, r ScanRequest, visit func(r
 		if err == nil {
 			rows, err = step.AppendRows(rows[:0])
 		}
-		if err == nil {
+		if err == nil && len(rows) > 0 {
 			err = visit(rows)
 		}
 		if err != nil {
@@ -118,6 +119,13 @@ func (u *uniqueKeys) load(ctx context.Context) error {
 	}
 	if d.Has(u.field.Name) {
 		return fmt.Errorf("%w: %s holds dictionary strings; store a unique key as an ID", stream.ErrOption, u.field.Name)
+	}
+	if u.window != 0 {
+		described, err := u.s.log().Describe(ctx)
+		if err != nil {
+			return err
+		}
+		u.stamps = described.Config.AppendTime
 	}
 	var since *int64
 	err = u.eachStored(ctx, ScanRequest{Reverse: true, Limit: 1}, func(last []byte) error {
@@ -146,7 +154,7 @@ func (u *uniqueKeys) remember(rows []byte) (known bool, _ error) {
 	u.hashes[0] = u.hashes[0][:0]
 	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
 		if key := u.keyOf(record); key != nil {
-			ts := u.timeOf(record)
+			ts := schema.Time(record)
 			g.earliest, g.latest = min(g.earliest, ts), max(g.latest, ts)
 			u.hashes[0] = append(u.hashes[0], maphash.Bytes(u.seed, key))
 		}
@@ -174,6 +182,9 @@ func (u *uniqueKeys) keyOf(record []byte) []byte {
 
 // check fails with ErrDuplicate. drain waits until the earlier batches are stored, so that a lookup sees them.
 func (u *uniqueKeys) check(ctx context.Context, rows []byte, drain func(context.Context) error) error {
+	if u.stamps {
+		u.stamp(rows)
+	}
 	spansWindow := u.newer.earliest <= u.expiredBy(u.newer.latest)
 	if n := u.newer.hashes.Len(); n >= generationKeys || n >= lookupKeys && spansWindow {
 		if err := drain(ctx); err != nil {
@@ -191,7 +202,7 @@ func (u *uniqueKeys) check(ctx context.Context, rows []byte, drain func(context.
 	}
 	earliest := int64(math.MaxInt64)
 	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
-		earliest = min(earliest, u.timeOf(record))
+		earliest = min(earliest, schema.Time(record))
 	}
 	if !known && u.expiredBy(earliest) >= u.forgotten {
 		return nil
@@ -210,7 +221,7 @@ func (u *uniqueKeys) lookUp(ctx context.Context, rows []byte, after int64) error
 	}
 	latest := map[string]int64{}
 	use := func(record []byte) {
-		key, ts := u.text(record), u.timeOf(record)
+		key, ts := u.text(record), schema.Time(record)
 		if last, used := latest[key]; !used || ts > last {
 			latest[key] = ts
 		}
@@ -229,7 +240,8 @@ func (u *uniqueKeys) lookUp(ctx context.Context, rows []byte, after int64) error
 	}
 	for i := range len(rows) / width {
 		record := rows[i*width:]
-		if last, used := latest[u.text(record)]; used && u.keyOf(record) != nil && last > u.expiredBy(u.timeOf(record)) {
+		last, used := latest[u.text(record)]
+		if used && u.keyOf(record) != nil && last > u.expiredBy(schema.Time(record)) {
 			return fmt.Errorf("%w: record %d of the batch has the %s %q", ErrDuplicate, i, u.field.Name, u.text(record))
 		}
 		use(record)

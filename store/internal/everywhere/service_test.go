@@ -9,12 +9,14 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/replay"
 	"example.com/ledger/store"
+	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 )
 
@@ -140,4 +142,22 @@ func TestUniqueKeysAgainstModel(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A ts of 0 is a time like any other, and one that the stream replaces does not count.
+func TestUniqueKeysGoByTheStoredTime(t *testing.T) {
+	t.Parallel()
+	ctx, db := t.Context(), must(local.Open(t.TempDir(), local.Options{}))
+	defer func() { check(t, db.Close()) }()
+	for appendTime, ts := range map[bool]int64{false: 0, true: 1 << 62} {
+		config := store.Config{Capacity: 64, AppendTime: appendTime}
+		orders := must(store.Ensure[clientOrder](ctx, db, fmt.Sprint(appendTime), config))
+		for _, id := range []string{"before a restart", "after it"} {
+			p := must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{Unique: "id", Window: time.Hour}))
+			must(p.Send(ctx, []clientOrder{{ID: id}}))
+			_, err := p.Send(ctx, []clientOrder{{TS: ts, ID: "before a restart"}})
+			wantError(t, err, store.ErrDuplicate)
+			check(t, p.Close())
+		}
+	}
 }
