@@ -10,10 +10,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -39,6 +43,27 @@ func Names(ctx context.Context, dir string) ([]string, error) {
 	return names, errors.Join(err, db.Close())
 }
 
+// unlisted returns the streams that a store does not list, because they are damaged or have a name that it refuses.
+// Copying them works or reports why not. It warns of other directories, so that none is left out silently.
+func (b Backup) unlisted(names []string) (streams []string, _ error) {
+	entries, err := os.ReadDir(b.Dir)
+	for _, e := range entries {
+		name, dir := e.Name(), filepath.Join(b.Dir, e.Name())
+		has := func(file string) bool {
+			_, err := os.Stat(filepath.Join(dir, file))
+			return err == nil
+		}
+		switch {
+		case slices.Contains(names, name), e.Type().IsRegular(), strings.HasPrefix(name, "."), name == "lost+found":
+		case has(metafile.StreamFile), has(metafile.PartitionsFile), has(metafile.CursorFile):
+			streams = append(streams, name)
+		case (e.IsDir() || e.Type() == fs.ModeSymlink) && dir != filepath.Clean(b.Dest):
+			b.Note(dir + " is not a stream, so the backup has nothing of it")
+		}
+	}
+	return streams, err
+}
+
 // Run makes or updates the backup. A stream that fails keeps no other from being copied.
 func (b Backup) Run(ctx context.Context) error {
 	names, err := Names(ctx, b.Dir)
@@ -48,6 +73,11 @@ func (b Backup) Run(ctx context.Context) error {
 	if len(names) == 0 {
 		return fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
 	}
+	unlisted, err := b.unlisted(names)
+	if err != nil {
+		return err
+	}
+	names = append(names, unlisted...)
 	for _, name := range b.First {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("%w: %s has no stream %.70q", stream.ErrNotFound, b.Dir, name)
