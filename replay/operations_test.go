@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
+	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 )
 
@@ -79,6 +81,47 @@ func TestStartFromAGivenState(t *testing.T) {
 		o.Start.Input, o.Start.Output = 20, stream.Seq(len(fills))
 		w.wantApplied(o, 5)
 		w.wantApplied(o, 0)
+	})
+}
+
+// The output is ahead of the input, as after a restore from a bucket, and the snapshot is at the input's end.
+func TestStartOverridesASnapshotAtItsInput(t *testing.T) {
+	onEachShelf(t, func(t *testing.T, w *world, o Options) {
+		w.add(1, 1)
+		w.finish(o)
+		must(w.out.Append(t.Context(), []shapes.Fill{{TS: 1}}))
+		wantError(t, failure(w.run(o)), ErrDiverged, "Options.Start")
+		given := o
+		given.Start = &Start{State: must((&mixer{Orders: 77}).MarshalBinary()), Input: 2, Output: 3}
+		for _, options := range []Options{given, given, o} {
+			if state := must(w.run(options)); state.Orders != 77 {
+				t.Errorf("the state is %+v", state)
+			}
+		}
+	})
+}
+
+func TestVerifyChecksTheInputsBeforeTheSnapshots(t *testing.T) {
+	onEachShelf(t, func(t *testing.T, w *world, o Options) {
+		ctx, right := t.Context(), func() *mixer { return new(mixer) }
+		check(Verify(ctx, w.in, w.out, right, o))
+		w.add(1, 1, 1, 1, 1, 1, 1)
+		w.finish(o)
+		forgetful := func() *mixer {
+			armed := false // by one input, for the next
+			return &mixer{tamper: func(order *shapes.Order, out []shapes.Fill) []shapes.Fill {
+				if order.Seq == 5 && !armed {
+					return nil
+				}
+				armed = order.Seq == 4
+				return out
+			}}
+		}
+		wantError(t, Verify(ctx, w.in, w.out, forgetful, o), ErrDiverged, "a snapshot omits")
+		w.advance(o, 25)
+		w.advance(o, 25)
+		check(Verify(ctx, w.in, w.out, right, o))
+		w.logged("only the inputs after a snapshot")
 	})
 }
 
@@ -208,4 +251,19 @@ func TestReplayContinuesFromALiveBackup(t *testing.T) {
 	defer func() { check(after.db.Close()) }()
 	dropAll(t.Context(), after.in.Stream())
 	after.wantApplied(after.inStream(), 30)
+}
+
+func TestBackupLeavesNothingOutSilently(t *testing.T) {
+	w := newWorld(t, store.Config{}, store.Config{})
+	options := stream.Options{Schema: w.in.Stream().Schema(), Capacity: 64}
+	for _, name := range []string{"my orders", "damaged", "eu/orders"} {
+		check(must(stream.Create(filepath.Join(w.root, name), options)).Close())
+	}
+	check(os.Remove(filepath.Join(w.root, "damaged", "stream.json")))
+	dest, notes := t.TempDir(), ""
+	err := local.Backup(t.Context(), w.root, dest, local.BackupOptions{OnNote: func(s string) { notes += s }})
+	if err == nil || !strings.Contains(err.Error(), "damaged") || !strings.Contains(notes, "eu is not a stream") {
+		t.Errorf("the error is %v, and the notes are %q", err, notes)
+	}
+	must(stream.ReadInfo(filepath.Join(dest, "my orders")))
 }

@@ -56,7 +56,7 @@ type Options struct {
 	Snapshots *store.Stream
 	// Standby makes Run wait until no other instance with Standby and the same Consumer is running.
 	Standby bool
-	// Start, if not nil, is where Run begins unless it has a snapshot of these streams from there on.
+	// Start, if not nil, is where Run begins unless it has a snapshot of these streams at a later input.
 	Start *Start
 	// Convert, if not nil, returns the state of a snapshot with an older Version in the present encoding.
 	Convert func(version uint32, state []byte) ([]byte, error)

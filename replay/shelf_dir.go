@@ -3,11 +3,6 @@ package replay
 import (
 	"context"
 	"errors"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/stream"
 	"fmt"
 	"io"
 	"io/fs"
@@ -16,6 +11,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/snapshotlog"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/stream"
 )
 
 // snapshotName matches a snapshot, which is named after its next input, and what a crash leaves of one. The name

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"example.com/ledger/internal/disk"
@@ -88,10 +89,13 @@ func (r *runner[In, Out]) restore(ctx context.Context, list []*entry) (*entry, e
 		slices.Reverse(list)
 	}
 	for _, e := range list {
-		if r.Start != nil && e.next < r.Start.Input || r.verifying && e.next < r.next.Seq {
+		if r.Start != nil && e.next <= r.Start.Input || r.verifying && e.next < r.next.Seq {
 			continue
 		}
 		s, err := e.load(ctx)
+		if r.verifying && errors.Is(err, fs.ErrNotExist) { // the service has removed it meanwhile
+			continue
+		}
 		if err == nil {
 			err = r.check(ctx, s)
 		}

@@ -16,10 +16,10 @@ import (
 // Verify runs a program against the stored history and writes nothing, so it is safe beside the running service.
 // newState returns a new state each time.
 //
-// It begins at the oldest usable snapshot of o, and otherwise where Run would. It applies the inputs twice: as Run does,
-// and then with a state that is saved and loaded after 1, 2, 4 and up to o.Every inputs. The error is ErrDiverged if
-// either makes other outputs than the stored ones, or if they end in different states. Follow, Standby, OnStep and
-// OnOutputs belong to the service, and have no effect.
+// It checks the inputs from the oldest usable snapshot of o, and those from o.Start or the first input if they still
+// exist. It applies them twice: as Run does, and then with a state that is often saved and loaded. The error is
+// ErrDiverged if either makes other outputs than the stored ones, or if they end in different states. Follow, Standby,
+// OnStep and OnOutputs belong to the service, and have no effect.
 func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[In], out store.Typed[Out],
 	newState func() S, o Options) error {
 	if newState == nil {
@@ -27,24 +27,58 @@ func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[I
 	}
 	o.Follow, o.Standby, o.OnStep, o.OnOutputs = false, false, nil, nil
 	fresh := func() State[In, Out] { return newState() }
-	first := &recorded[In, Out]{State: fresh()}
-	r, err := newRunner(in, out, first, o)
+	fromSnapshot, err := newVerifier(ctx, in, out, fresh, o)
 	if err != nil {
 		return err
 	}
+	checked := fromSnapshot.next.Seq
+	if err := fromSnapshot.verify(ctx); err != nil {
+		return err
+	}
+
+	// That alone may prove nothing: after a clean stop, the only snapshot can be at the end of the input.
+	o.Dir, o.Snapshots = "", nil
+	whole, err := newVerifier(ctx, in, out, fresh, o)
+	if err == nil && whole.next.Seq < checked {
+		err = whole.verify(ctx)
+	}
+	if errors.Is(err, stream.ErrDropped) {
+		fromSnapshot.Logger.Warn("replay: only the inputs after a snapshot are verified",
+			"from", checked, "to", fromSnapshot.next.Seq, "error", err)
+		return nil
+	}
+	return err
+}
+
+// A verifier checks the inputs from one starting point.
+type verifier[In, Out any] struct {
+	*runner[In, Out]
+	first *recorded[In, Out]
+	fresh func() State[In, Out]
+}
+
+func newVerifier[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out],
+	fresh func() State[In, Out], o Options) (*verifier[In, Out], error) {
+	first := &recorded[In, Out]{State: fresh()}
+	r, err := newRunner(in, out, first, o)
+	if err != nil {
+		return nil, err
+	}
 	r.verifying = true
 	if err := r.open(ctx, disk.OS()); err != nil {
-		return err
+		return nil, err
 	}
-	if err := r.start(ctx); err != nil {
-		return err
-	}
+	return &verifier[In, Out]{runner: r, first: first, fresh: fresh}, r.start(ctx)
+}
+
+func (v *verifier[In, Out]) verify(ctx context.Context) error {
+	r, first, fresh := v.runner, v.first, v.fresh
 	input, output, end := r.next, r.progress().Output, r.end
 	if err := r.run(ctx); err != nil {
 		return err
 	}
 
-	second := &reloading[In, Out]{State: fresh(), fresh: fresh, interval: 1, every: r.Every}
+	second := &reloading[In, Out]{State: fresh(), fresh: fresh, due: 1, every: r.Every}
 	if first.loaded != nil {
 		second.err = second.UnmarshalBinary(first.loaded)
 	}
@@ -52,7 +86,7 @@ func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[I
 	if r.output != nil {
 		r.output.next = output
 	}
-	err = r.run(ctx)
+	err := r.run(ctx)
 	if second.err != nil {
 		return fmt.Errorf("replay: save and load the state: %w", second.err)
 	}
@@ -77,32 +111,40 @@ func (s *recorded[In, Out]) UnmarshalBinary(b []byte) error {
 	return s.State.UnmarshalBinary(b)
 }
 
+// A part of the state may matter for only a few inputs, so restarts are as frequent as their cost allows. The interval
+// grows by one input for so many bytes of the snapshot, or so many inputs before it. It at most doubles.
+const (
+	reloadBytes  = 256
+	reloadInputs = 256
+)
+
 // A reloading state goes through a snapshot at growing intervals, as if its program restarted.
 type reloading[In, Out any] struct {
 	State[In, Out]
-	fresh                    func() State[In, Out]
-	applied, interval, every int
-	err                      error
+	fresh               func() State[In, Out]
+	applied, due, every int
+	err                 error
 }
 
 // Apply implements State.
 func (s *reloading[In, Out]) Apply(in *In, out []Out) []Out {
-	if s.applied == s.interval && s.err == nil {
-		s.State, s.err = reload(s.State, s.fresh)
-		s.applied, s.interval = 0, min(2*s.interval, s.every)
+	if s.applied == s.due && s.err == nil {
+		var size int
+		s.State, size, s.err = reload(s.State, s.fresh)
+		s.due += min(1+max(size/reloadBytes, s.applied/reloadInputs), s.applied, s.every)
 	}
 	s.applied++
 	return s.State.Apply(in, out)
 }
 
-// reload returns a new state from the snapshot of s.
-func reload[In, Out any](s State[In, Out], fresh func() State[In, Out]) (State[In, Out], error) {
+// reload returns a new state from the snapshot of s, and the size of that.
+func reload[In, Out any](s State[In, Out], fresh func() State[In, Out]) (State[In, Out], int, error) {
 	loaded := fresh()
 	saved, err := s.MarshalBinary()
 	if err != nil {
-		return loaded, err
+		return loaded, 0, err
 	}
-	return loaded, loaded.UnmarshalBinary(slices.Clone(saved))
+	return loaded, len(saved), loaded.UnmarshalBinary(slices.Clone(saved))
 }
 
 // compareStates compares what two states save. Their bytes may differ by the order of a map, so it compares the loaded
@@ -110,7 +152,7 @@ func reload[In, Out any](s State[In, Out], fresh func() State[In, Out]) (State[I
 func compareStates[In, Out any](a, b State[In, Out], fresh func() State[In, Out]) error {
 	var loaded []State[In, Out]
 	for _, s := range []State[In, Out]{a, a, b} {
-		state, err := reload(s, fresh)
+		state, _, err := reload(s, fresh)
 		if err != nil {
 			return fmt.Errorf("replay: save and load the state: %w", err)
 		}
