@@ -7,8 +7,10 @@ import os
 import random
 import re
 import warnings
+from collections.abc import Iterator
 from decimal import Decimal
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 import duckdb
@@ -20,9 +22,11 @@ from harness import ServerTest
 HEADER = "ts,day,kind,exec,ref,flags,order,account,sym,px,qty\n"
 
 
-def seeded_log(seed):
+def seeded_log(seed: int) -> tuple[str, dict[str, tuple[int, int]]]:
     """Returns days in random order, with ExecIDs that restart, and the final price and quantity of each order."""
-    rng, days, net, newest = random.Random(seed), [], {}, {}
+    rng, days = random.Random(seed), []
+    net: dict[str, tuple[int, int]] = {}
+    newest: dict[str, list[int]] = {}
     for day in range(1, 13):
         days.append("")
         for n in range(30):
@@ -30,7 +34,7 @@ def seeded_log(seed):
             amendable = [o for o in net if n not in newest[o]]
             if amendable and rng.random() < 0.4:
                 order, flags = rng.choice(amendable), rng.choice((256, 256, 512))
-                ref = newest[order][-1]
+                ref = str(newest[order][-1])
             newest.setdefault(order, []).append(n)
             px, qty = net[order] = rng.randint(1, 99), rng.randint(1, 9)
             if flags == 512:
@@ -42,12 +46,12 @@ def seeded_log(seed):
 
 
 class NetFillsTest(ServerTest):
-    def load(self, name, text, *flags):
+    def load(self, name: str, text: str, *flags: str) -> lc.Stream:
         self.ctl("create", self.url(name), "--shape=execution", "--capacity=64", *flags)
         self.ctl("append", self.url(name), "--defaults", "--learn=account,sym", stdin=text)
         return self.connect().stream(name)
 
-    def pages(self, name):
+    def pages(self, name: str) -> Iterator[Any]:
         after = ""
         for _ in range(100):
             path = f"/api/v1/streams/{name}/records?amendments=apply&limit=50&columns=order,px,qty{after}"
@@ -57,7 +61,7 @@ class NetFillsTest(ServerTest):
                 return
             after = "&next=" + page["next"]
 
-    def test_all_paths_agree(self):
+    def test_all_paths_agree(self) -> None:
         for seed, flags in enumerate([(), ("--partitions=3", "--key=account")]):
             text, net = seeded_log(seed)
             name = f"net{seed}"
@@ -66,7 +70,7 @@ class NetFillsTest(ServerTest):
             self.ctl("export", self.url(name), "--amendments=apply", "-o", str(self.home / f"{name}.parquet"))
             db = duckdb.connect()
             db.register("fills", s.dataset(amendments="apply").snapshot())
-            paths = {
+            paths: dict[str, list[Any]] = {
                 "dump": list(csv.DictReader(io.StringIO(dumped))),
                 "http": list(self.pages(name)),
                 "parquet": pyarrow.parquet.read_table([str(p) for p in self.home.glob(f"{name}*.parquet")]).to_pylist(),
@@ -83,23 +87,24 @@ class NetFillsTest(ServerTest):
                 got = sorted((r["order"], (Decimal(r["px"]), Decimal(r["qty"]))) for r in rows)
                 self.assertEqual(got, sorted(net.items()), (path, flags))
 
-    def test_warnings(self):
+    def test_warnings(self) -> None:
         s = self.load("warned", seeded_log(2)[0])
-        for read in (lambda **o: list(s.read(**o)), lambda **o: s.dataset(**o).to_table(), s.query):
+        reads: list[Any] = [lambda **o: list(s.read(**o)), lambda **o: s.dataset(**o).to_table(), s.query]
+        for read in reads:
             with self.assertWarnsRegex(lc.LedgerWarning, 'amendments="apply"'):
                 read()
             with warnings.catch_warnings():
                 warnings.simplefilter("error")
                 read(amendments="ignore")
 
-    def test_recipes(self):
+    def test_recipes(self) -> None:
         page = (Path(__file__).parents[2] / "docs" / "back-office.md").read_text()
         files = dict(re.findall(r"cat > (\S+) <<EOF\n(.*?)EOF", page, re.DOTALL))
         self.load("executions", files["reports.csv"])
         (self.home / "instruments.csv").write_text(files["instruments.csv"])
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.home)
-        names = {}
+        names: dict[str, Any] = {}
         with mock.patch.dict(os.environ, LEDGER_NODES=self.addresses(), LEDGER_TOKEN="ops"):
             exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)  # noqa: S102
         names["client"].close()

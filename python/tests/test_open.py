@@ -12,12 +12,12 @@ import ledger_client
 from harness import ServerTest, until
 
 
-def socket_dir(client):
+def socket_dir(client: ledger_client.Client | ledger_client.Stream) -> Path:
     return Path(client._nodes.addresses[0].host).parent
 
 
 class OpenTest(ServerTest):
-    def test_beside_a_writer(self):
+    def test_beside_a_writer(self) -> None:
         written = self.create("sym:u16")
         settings = {"LEDGER_ACCESS": "missing", "LEDGER_CONFIG": "missing", "TMPDIR": "/" + "x" * 100}
         with mock.patch.dict(os.environ, settings), ledger_client.open(self.servers[0].dir) as client:
@@ -30,7 +30,7 @@ class OpenTest(ServerTest):
             self.assertRaises(ledger_client.AccessError, ledger_client.connect, str(client._nodes.addresses[0]))
         self.assertFalse(socket_dir(client).exists())
 
-    def test_server_lives_as_long_as_a_stream(self):
+    def test_server_lives_as_long_as_a_stream(self) -> None:
         stream = ledger_client.open(self.servers[0].dir).stream(self.create().name)
         gc.collect()
         self.assertEqual(list(stream.read()), [])
@@ -38,20 +38,21 @@ class OpenTest(ServerTest):
         del stream
         until(lambda: gc.collect() >= 0 and not directory.exists())
 
-    def test_server_ends_after_a_kill(self):
+    def test_server_ends_after_a_kill(self) -> None:
         program = """import ledger_client, os, sys
 client = ledger_client.open(sys.argv[1])
 if os.fork():  # the child outlives the kill
     print(client._nodes.addresses[0].host, flush=True)
 sys.stdin.read()"""
-        command = [sys.executable, "-c", program, self.servers[0].dir]
+        command = [sys.executable, "-c", program, str(self.servers[0].dir)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as python:
+            assert python.stdout is not None
             socket = Path(python.stdout.readline().strip())
             self.assertTrue(socket.is_socket())
             python.kill()
             until(lambda: not socket.parent.exists())
 
-    def test_errors(self):
+    def test_errors(self) -> None:
         root = self.servers[0].dir
         self.assertRaisesRegex(FileNotFoundError, "go build", ledger_client.open, root, ledgerctl=root / "none")
         self.assertRaisesRegex(FileNotFoundError, "not a directory", ledger_client.open, root / "none")
@@ -59,5 +60,6 @@ sys.stdin.read()"""
         self.assertRaisesRegex(ValueError, "ledger_client.open", ledger_client.connect, str(root))
         self.assertRaisesRegex(TypeError, "ledger_client.open", ledger_client.connect, root)
         self.assertRaisesRegex(AssertionError, "cannot be combined", self.ctl, "serve", root, "--private", "--no-auth")
-        self.assertRaisesRegex(ValueError, "is a stream", ledger_client.open, root / self.create().name)
+        for stream in (self.create(), self.create("id:u64", "--partitions=2", "--key=id")):
+            self.assertRaisesRegex(ValueError, "is a stream", ledger_client.open, root / stream.name)
         self.assertNotIn("open", ledger_client.__all__)

@@ -26,7 +26,7 @@ def open(directory: Path, *, ledgerctl: Path | None = None, query_memory: int = 
     if not os.path.isdir(root):
         kind = NotADirectoryError if os.path.exists(root) else FileNotFoundError
         raise kind(f"{root} is not a directory; for a server, use ledger_client.connect()")
-    if os.path.exists(os.path.join(root, "stream.json")):
+    if any(os.path.exists(os.path.join(root, name)) for name in ("stream.json", "partitions.json")):
         parent, name = os.path.split(root)
         raise ValueError(f"{root} is a stream: use ledger_client.open({parent!r}).stream({name!r})")
     server, address, token = _start([_find(ledgerctl), "serve", root, "--private", f"--query-memory={query_memory}"])
@@ -37,7 +37,8 @@ def open(directory: Path, *, ledgerctl: Path | None = None, query_memory: int = 
         raise
     # Streams and datasets refer to the nodes and not to the client, so they keep the server alive.
     stop = weakref.finalize(client._nodes, _stop, server)
-    stop.atexit = False  # other exit handlers may still read, and the server notices the exit itself
+    # Other exit handlers may still read, and the server notices the exit itself.
+    stop.atexit = False  # type: ignore[misc, unused-ignore]  # some stubs lack the setter
     client._on_close = stop
     return client
 

@@ -90,8 +90,11 @@ class Stream:
             target = self._reopen()  # the set may have grown
         values = Encoder(self._nodes, target, self._encoder.learn)
         null_values = stored_nulls(self.schema, nulls, raw)
-        encoder = _table_encoder.TableEncoder(values, target, frame, raw, null_values, exported)
-        return _table.append_table(self._writer, target, encoder)
+        encoder = _table_encoder.TableEncoder(values, target, frame, raw, null_values, exported, self._is_empty)
+        return _table.append_table(self._writer, target, self._reopen, encoder)
+
+    def _is_empty(self) -> bool:
+        return not list(self.read(last=1, raw=True))
 
     def flush(self) -> None:
         """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""

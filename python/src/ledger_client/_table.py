@@ -6,7 +6,8 @@ and a source that can be read only once works too.
 
 import pickle
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import zip_longest
 from typing import Any
@@ -17,11 +18,12 @@ import pyarrow.compute as pc
 from ._arrow import integer_type
 from ._codes import ConfirmedCodes
 from ._connection import Connection
-from ._errors import LedgerError, OutcomeUnknownError, PartialTableError
+from ._errors import LedgerError, OutcomeUnknownError, PartialTableError, ServerError
 from ._pipeline import PendingAppend, Pipeline
 from ._schema import Schema
 from ._table_encoder import Stored, TableEncoder
 from ._target import Target
+from ._wire import Code
 from ._writer import Writer, partition_of
 
 _IN_MEMORY = 16 << 20  # bytes; a smaller table needs no file
@@ -86,7 +88,7 @@ class _Batch(PendingAppend):
         return changes
 
 
-def append_table(writer: Writer, target: Target, encoder: TableEncoder) -> int:
+def append_table(writer: Writer, target: Target, reopen: Callable[[], Target], encoder: TableEncoder) -> int:
     with tempfile.SpooledTemporaryFile(_IN_MEMORY) as spool:
         for columns in encoder.slices():
             pickle.dump(columns, spool, pickle.HIGHEST_PROTOCOL)
@@ -95,28 +97,45 @@ def append_table(writer: Writer, target: Target, encoder: TableEncoder) -> int:
         first = 0
         while first < encoder.rows:
             part = _Slice(target.schema, pickle.load(spool), new)
-            _append_slice(writer, target, part, range(first, encoder.rows))
+            target = _append_slice(writer, target, reopen, part, range(first, encoder.rows))
             first += part.count
     return encoder.rows
 
 
-def _append_slice(writer: Writer, target: Target, part: _Slice, unsent: range) -> None:
-    """unsent are the table's rows from the start of the slice on."""
-    batches = [
-        (destination, rows.slice(start, target.batch_max))
-        for destination, rows in _route(target, part)
-        for start in range(0, len(rows), target.batch_max)
-    ]
-    for done, (destination, rows) in enumerate(batches):
+def _append_slice(writer: Writer, target: Target, reopen: Callable[[], Target], part: _Slice, unsent: range) -> Target:
+    """unsent are the table's rows from the start of the slice on. It returns the target for the next slice."""
+    batches = _batches(target, part, pc.indices_nonzero(pyarrow.repeat(True, part.count)))
+    begun = unsent.start > 0
+    while batches:
+        destination, rows = batches[0]
         try:
-            writer.send(destination, partial(_submit, part, rows))
+            try:
+                writer.send(destination, partial(_submit, part, rows))
+                batches.popleft()
+                begun = True
+            except ServerError as e:
+                if e.code != Code.WRONG_PARTITION or not target.parts:
+                    raise
+                target = reopen()  # the set has grown, or a key has got another code
+                if all(moved.id == destination.id for moved, _ in _route(target, part, rows)):
+                    raise
+                batches = _batches(target, part, pyarrow.concat_arrays([rest for _, rest in batches]).sort())
         except LedgerError as e:
-            left = [positions for _, positions in batches[done:]]
+            left = [positions for _, positions in batches]
             doubtful = [left.pop(0)] if isinstance(e, OutcomeUnknownError) else []
-            if not unsent.start and not done and not doubtful:
+            if not begun and not doubtful:
                 raise
             unknown = _ranges(doubtful, unsent.start, range(0))
             raise PartialTableError(e, unknown, _ranges(left, unsent.start, unsent[part.count :])) from e
+    return target
+
+
+def _batches(target: Target, part: _Slice, rows: Any) -> deque[tuple[Target, Any]]:
+    return deque(
+        (destination, routed.slice(start, target.batch_max))
+        for destination, routed in _route(target, part, rows)
+        for start in range(0, len(routed), target.batch_max)
+    )
 
 
 def _submit(part: _Slice, rows: Any, pipeline: Pipeline) -> PendingAppend:
@@ -125,16 +144,16 @@ def _submit(part: _Slice, rows: Any, pipeline: Pipeline) -> PendingAppend:
     return batch
 
 
-def _route(target: Target, part: _Slice) -> Iterator[tuple[Target, Any]]:
-    """Yields the stream or each partition, with the positions of its rows."""
+def _route(target: Target, part: _Slice, rows: Any) -> Iterator[tuple[Target, Any]]:
+    """Yields the stream or each partition, with its share of some positions."""
     if not target.parts:
-        yield target, pc.indices_nonzero(pyarrow.repeat(True, part.count))
+        yield target, rows
         return
-    keys = part.column(target.schema.index(target.name_of(target.key)) - 1).dictionary_encode()
+    keys = part.column(target.schema.index(target.name_of(target.key)) - 1).take(rows).dictionary_encode()
     by_key = [partition_of(key, len(target.parts)) for key in keys.dictionary.to_pylist()]
     by_row = pyarrow.array(by_key).take(keys.indices)
     for index in sorted(set(by_key)):
-        yield target.parts[index], pc.indices_nonzero(pc.equal(by_row, index))
+        yield target.parts[index], rows.filter(pc.equal(by_row, index))
 
 
 def _ranges(batches: Iterable[Any], first: int, rest: range) -> list[range]:

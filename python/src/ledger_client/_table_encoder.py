@@ -1,6 +1,6 @@
 """Validation of a table, and the conversion of its slices to stored values."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -34,8 +34,16 @@ class TableEncoder:
     """Belongs to one table, as does its Encoder."""
 
     def __init__(
-        self, encoder: Encoder, target: Target, frame: Frame, raw: bool, nulls: dict[str, int], exported: bool | None
+        self,
+        encoder: Encoder,
+        target: Target,
+        frame: Frame,
+        raw: bool,
+        nulls: dict[str, int],
+        exported: bool | None,
+        is_empty: Callable[[], bool],
     ) -> None:
+        self._is_empty = is_empty
         self._encoder, self._target, self._frame, self._raw, self._nulls = encoder, target, frame, raw, nulls
         self._fields = target.schema.columns[1:]
         self._names = [target.name_of(name) for name in frame.names]
@@ -100,7 +108,19 @@ class TableEncoder:
             raise ValueError(f"{place}: it differs from {name}; drop the column that is out of date")
         return exact
 
+    def _learn_from_source(self, column: Any, field: Field) -> None:
+        """Gives a copy strings in the same fields as its source, unless it already has numbers there."""
+        if not self._exported or self._raw or self.rows or getattr(column, "type", None) != pyarrow.string():
+            return
+        if field.is_id or field.scale or field.is_time or field.name == "sym" or self._encoder.holds_strings(field):
+            return
+        if field.name in NAMED_CODES and not self._frame.from_ledger:  # SQL may have put "buy" for its code
+            return
+        if self._is_empty():
+            self._encoder.learn |= {field.name}
+
     def _convert(self, column: Any, field: Field) -> Stored:
+        self._learn_from_source(column, field)
         stored = self._at_once(column, field)
         if stored is not None:
             return Stored(stored, [])
