@@ -20,6 +20,7 @@ import (
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"
+	"example.com/ledger/stream"
 )
 
 const drainTimeDefault = 10 * time.Second
@@ -38,6 +39,9 @@ func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
 	s, err := a.newService(root, f)
 	if err != nil {
 		return err
+	}
+	if _, err := stream.ReadInfo(root); err == nil {
+		s.log.Warn("this directory is itself a stream: serve the one that contains it", "dir", root)
 	}
 	if f.check {
 		names, err := s.registry.Names()
