@@ -110,6 +110,25 @@ func TestPositionsScreen(t *testing.T) {
 	}
 }
 
+// One fill has no symbol, which is listed much like the string "0".
+func TestFillsOfPositionsWithoutAString(t *testing.T) {
+	var trades []shapes.Trade
+	for sym := range uint32(2) {
+		trades = append(trades, shapes.Trade{TS: begin, Px: int64(sym + 1), Qty: 1, Sym: sym, TakerAcct: 7})
+	}
+	root := t.TempDir()
+	create(t, filepath.Join(root, "plain"), "trade", trades, "ACME")
+	create(t, filepath.Join(root, "zero"), "trade", trades, "0")
+	b := open(t, browser(t), serve(t, root), 1280)
+	const links = `[...document.querySelectorAll('.rows td:nth-child(2) a')]`
+	for _, c := range [][3]string{{"plain", "0", "1"}, {"zero", "0", "2"}, {"zero", "(code 0)", "1"}} {
+		link := fmt.Sprintf(`%s.find((a) => a.text === %q)`, links, c[1])
+		b.goTo("#/"+c[0]+"/positions", link)
+		b.eval("%s.click()", link)
+		b.shows(".rows td:nth-child(2)", c[2])
+	}
+}
+
 // TestAnySymbol has a symbol of yesterday, and more of today than a tape has lines.
 func TestAnySymbol(t *testing.T) {
 	symbols := []string{"OLD", `12" A\B`, `'"?`, "1234.10", "MAR-26"}

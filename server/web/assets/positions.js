@@ -1,11 +1,12 @@
 // Positions by account and symbol, and the net fills of one of them.
 
 import { get, streamPath } from './api.js';
-import { holdsExecutions, literal } from './codes.js';
+import { holdsExecutions } from './codes.js';
 import { address, group, h, notice } from './dom.js';
 import { explain, field, input, timeOf, values, warnings } from './form.js';
 import { pagedTable } from './paged.js';
 import { recordCell, recordColumns } from './records.js';
+import { equalsFor } from './symbols.js';
 
 const fillsMax = 10_000;
 const amounts = { quantity: 'Quantity', cost: 'Cost', realised: 'Realised', bought: 'Bought', sold: 'Sold' };
@@ -15,14 +16,19 @@ const columns = [
   ...[...Object.values(amounts), 'Fills'].map((name) => ({ name, num: true })),
 ];
 
-// fillsOf returns the condition for the fills of a position.
-function fillsOf(position, fields) {
+// fillsFor returns a function that writes the condition for the fills of one of some positions.
+async function fillsFor(stream, rows) {
+  const { fields } = stream.facts.schema;
   const has = (name) => fields.some((f) => f.name === name);
-  const accounts = [takerOf(fields), 'maker_acct'].filter(has);
-  const conditions = [`(${accounts.map((name) => `${name} == ${literal(position.account)}`).join(' || ')})`];
-  if (has('sym')) conditions.push(`sym == ${literal(position.sym)}`);
-  if (holdsExecutions(fields)) conditions.push('kind == "execute"');
-  return conditions.join(' && ');
+  const equalsOf = (name, key) => equalsFor(stream, name, rows.map((p) => p[key]));
+  const accounts = await Promise.all([takerOf(fields), 'maker_acct'].filter(has).map((n) => equalsOf(n, 'account')));
+  const symbol = has('sym') && (await equalsOf('sym', 'sym'));
+  return (position) => {
+    const conditions = [`(${accounts.map((equals) => equals(position.account)).join(' || ')})`];
+    if (symbol) conditions.push(symbol(position.sym));
+    if (holdsExecutions(fields)) conditions.push('kind == "execute"');
+    return conditions.join(' && ');
+  };
 }
 
 const takerOf = (fields) => (fields.some((f) => f.name === 'taker_acct') ? 'taker_acct' : 'account');
@@ -31,8 +37,9 @@ async function positions({ name, facts, signal }, args) {
   const { fields } = facts.schema;
   const options = { ...args, taker: takerOf(fields), carry: args.since && 1 };
   const response = await get(streamPath(name, 'positions'), options, signal);
+  const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
   const cells = (p) => {
-    const href = address(name, 'positions', { ...args, fills: fillsOf(p, fields) });
+    const href = address(name, 'positions', { ...args, fills: fillsOf(p) });
     const link = (text) => h('a', { href, title: 'Show the fills' }, text ?? 'none');
     return [link(p.account), link(p.sym), ...Object.keys(amounts).map((key) => p[key]), link(p.trades)];
   };

@@ -1,12 +1,26 @@
 // The choice of a symbol.
 
 import { get, streamPath } from './api.js';
-import { literal } from './codes.js';
+import { isID, literal } from './codes.js';
 import { h } from './dom.js';
 import { newestDay } from './time.js';
 
 const symbolsMax = 5000; // in the list, which a browser opens slowly beyond that
 const other = 'other';
+
+// equalsFor returns a function that writes the condition for one of a field's values in a result. There, "0" is no
+// value unless the field has that string, in which case the server refuses a bare 0.
+export async function equalsFor({ name, facts, signal }, field, values) {
+  let bare = values.includes('0') && !facts.schema.fields.some((f) => f.name === field && isID(f));
+  if (bare) {
+    const probe = { where: `${field} == 0`, limit: 1, until: '0ns', amendments: 'ignore' };
+    await get(streamPath(name, 'records'), probe, signal).catch((err) => {
+      if (err.status !== 400) throw err;
+      bare = false;
+    });
+  }
+  return (value) => `${field} == ${bare && value === '0' ? 0 : literal(value)}`;
+}
 
 // listSymbols fills a select with conditions for the symbols of the newest day, those with most records first.
 // If the stream may have more, the last option asks for a name.
@@ -17,7 +31,8 @@ export async function listSymbols(select, { name, facts, signal }) {
     if (err.code !== 'corrupt') throw err;
     return { rows: [] }; // the records on the screen may be intact
   });
-  const option = (sym) => h('option', { value: `sym == ${literal(sym)}` }, String(sym ?? 'none'));
+  const equals = await equalsFor({ name, facts, signal }, 'sym', rows.map((r) => r.sym));
+  const option = (sym) => h('option', { value: equals(sym) }, String(sym ?? 'none'));
   select.append(...rows.map((r) => option(r.sym)));
   if (!rows.length || (!since && rows.length < symbolsMax)) return;
   select.append(h('option', { value: other }, 'another…'));
