@@ -22,6 +22,7 @@ const (
 	// A scope of up to lookedUpMax fills is cheaper to look up by ID than more than scannedMax segments are to scan.
 	lookedUpMax = 4096
 	scannedMax  = 8
+	listedMax   = 64 // to rule out by their bounds, if the index serves the scope
 	// roundsMax bounds the searches for further links. After them, all amendments are read at once.
 	roundsMax = 8
 )
@@ -66,22 +67,29 @@ func (c *executionChains) inScope(l *chainLink) bool { return c.filter.match(c.s
 // firstRound finds the amendments in the scope, and those that refer to it. complete means that it kept all
 // amendments of the stream.
 func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ error) {
-	lists := make([][]part, len(c.q.snapshots()))
-	for i, v := range c.q.snapshots() {
-		lists[i] = c.q.flaggedParts(v, always, 0, c.end(i))
-	}
-	flagged := countParts(lists)
-	if flagged == 0 {
+	anyPart := func(int, part) bool { return true }
+	if _, none := c.listFlagged(anyPart, 0); none {
 		return true, nil
 	}
-	records, err := c.dropUnreachable(ctx, lists)
+	records, reaches, err := c.measureScope(ctx)
 	if err != nil {
 		return false, err
 	}
-	if records <= lookedUpMax && countParts(lists) > scannedMax && c.q.watched == nil {
+	limit := math.MaxInt
+	if records <= lookedUpMax && c.q.watched == nil {
+		limit = scannedMax
+		if c.scopeIsIndexed() { // then even ruling out the older parts would cost more
+			if few, _ := c.listFlagged(anyPart, listedMax); few == nil {
+				return false, c.startFromScope(ctx)
+			}
+		}
+	}
+	lists, complete := c.listFlagged(func(i int, p part) bool {
+		return p.err != nil || c.isWatched(i, p.End-1) || records > 0 && reaches(p.Part)
+	}, limit)
+	if lists == nil {
 		return false, c.startFromScope(ctx)
 	}
-	complete = countParts(lists) == flagged
 	batch := &amendmentBatch{executionChains: c}
 	for i, list := range lists {
 		err := eachFlaggedIn(ctx, c.q.s, list, c.linkReader(i, func(l *chainLink) error {
@@ -120,20 +128,37 @@ func (c *executionChains) copies() Pred {
 	return And(Eq(r.kind.Name, int(shapes.Memo)), Not(Between(r.flags.Name, 0, shapes.FlagReplay-1)), c.days)
 }
 
-func countParts(lists [][]part) (n int) {
-	for _, list := range lists {
-		n += len(list)
+// listFlagged returns the wanted parts of each snapshot that may have amendments, and whether there are no others.
+// It returns nil if they are more than limit.
+func (c *executionChains) listFlagged(wanted func(snapshot int, p part) bool, limit int) (lists [][]part, all bool) {
+	lists, all = make([][]part, len(c.q.snapshots())), true
+	for i, v := range c.q.snapshots() {
+		for p := range c.q.flaggedParts(v, always, 0, c.end(i)) {
+			if !wanted(i, p) {
+				all = false
+				continue
+			}
+			if limit == 0 {
+				return nil, false
+			}
+			limit--
+			lists[i] = append(lists[i], p)
+		}
 	}
-	return n
+	return lists, all
+}
+
+func (c *executionChains) scopeIsIndexed() bool {
+	return !slices.ContainsFunc(c.q.snapshots(), func(v *stream.Snapshot) bool { return indexLookup(v, c.scope) == nil })
 }
 
 func (c *executionChains) isWatched(snapshot int, seq stream.Seq) bool {
 	return snapshot < len(c.q.watched) && seq >= c.q.watched[snapshot]
 }
 
-// dropUnreachable removes the parts whose amendments are too old for the scope. It returns how many records the
-// scope has at most.
-func (c *executionChains) dropUnreachable(ctx context.Context, lists [][]part) (records int64, _ error) {
+// measureScope returns how many records the scope has at most, and a function that is false for the parts whose
+// amendments are too old for it.
+func (c *executionChains) measureScope(ctx context.Context) (records int64, reaches func(stream.Part) bool, _ error) {
 	// Ranges and IDs are cheap to evaluate. A symbol would cost a scan, and exclude no period.
 	cols := []int{colSeq, colTime}
 	for _, m := range []schema.Member{c.roles.day, c.roles.exec, c.roles.order, c.roles.client, c.roles.prior} {
@@ -144,12 +169,12 @@ func (c *executionChains) dropUnreachable(ctx context.Context, lists [][]part) (
 		narrow = narrow.without(colSeq)
 	}
 	if narrow == always {
-		return math.MaxInt64, nil
+		return math.MaxInt64, func(stream.Part) bool { return true }, nil
 	}
 	r, err := From(c.q.snapshots()...).Workers(c.q.workers).Where(narrow.pred()).
 		Run(ctx, Count(), Min("ts"), Min(c.roles.day.Name), Max(c.roles.day.Name))
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	var from reach
 	records, _ = r.At(0, 0).Int64()
@@ -159,14 +184,9 @@ func (c *executionChains) dropUnreachable(ctx context.Context, lists [][]part) (
 	c.days = Between(c.roles.day.Name, from.day, lastDay)
 	reachable, err := NewFilter(c.q.s, c.amendersOf(from))
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	for i := range lists {
-		lists[i] = slices.DeleteFunc(lists[i], func(p part) bool {
-			return p.err == nil && !c.isWatched(i, p.End-1) && (records == 0 || !reachable.May(p.Part))
-		})
-	}
-	return records, nil
+	return records, reachable.May, nil
 }
 
 // nextRound finds the amendments that refer to the frontier.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"iter"
 	"math/bits"
 	"slices"
 
@@ -39,7 +40,7 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	}
 	from, to := p.seqs()
 	for _, v := range q.snapshots() {
-		found, err := anyFlagged(ctx, q.s, q.flaggedParts(v, p.where, q.firstAmendment(from), to))
+		found, err := anyFlagged(ctx, q.s, q.flaggedParts(v, p.where, q.firstAmendment(from), to), nil)
 		if found || err != nil {
 			return found, err
 		}
@@ -75,40 +76,71 @@ func (q *Query) firstAmendment(from uint64) uint64 {
 // for which where holds. That trade can be in another snapshot. row is a position in the block's segment.
 func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
 	visit func(b *block, row int) error) error {
-	return eachFlaggedIn(ctx, v.Schema(), q.flaggedParts(v, where, from, to), visit)
+	return eachFlaggedIn(ctx, v.Schema(), slices.Collect(q.flaggedParts(v, where, from, to)), visit)
 }
 
-// flaggedParts returns the parts that eachFlagged has to read.
-func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) []part {
-	s := v.Schema()
-	flags, _ := amendmentFlags(s)
-	var list []part
-	begun, anywhere := false, len(q.several) > 1 || q.holdsExecutions()
-	for _, p := range parts(nil, v, startByTime(v, max(from, uint64(v.Oldest())), to, where), to) {
-		if p.err == nil {
-			begun = begun || never != where.under(func(id int) (span, bool) {
-				if id != colTime && (id != colSeq || anywhere) {
-					return span{}, false
-				}
-				bounds, ok := p.bounds(id, columnAt(s, id).kind)
-				return span{0, bounds.hi}, ok
-			})
-			if !begun || p.Len() == 0 {
-				continue
+// flaggedParts yields the parts that eachFlagged has to read.
+func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) iter.Seq[part] {
+	flags, _ := amendmentFlags(v.Schema())
+	return func(yield func(part) bool) {
+		start := to
+		for p := range outline(v, startByTime(v, max(from, uint64(v.Oldest())), to, where), to) {
+			if p.err != nil && !yield(p) {
+				return
 			}
-			if lo, hi, ok := p.Bounds(flags); ok && lo>>8 == hi>>8 && lo&amendmentBits == 0 {
-				continue
+			if p.err == nil && q.mayFollow(v.Schema(), &p, where) {
+				start = uint64(p.First)
+				break
 			}
 		}
-		list = append(list, p)
+		for lo, hi := range streamAPI.FlaggedRanges(v, start, to, flags, amendmentBits) {
+			for p := range outline(v, lo, hi) {
+				wanted := p.err != nil || p.Len() > 0 && !streamAPI.LacksFlags(p.Part, flags, amendmentBits)
+				if wanted && !yield(p) {
+					return
+				}
+			}
+		}
 	}
-	return list
+}
+
+// outline is parts for a caller that may stop early.
+func outline(v *stream.Snapshot, from, to uint64) iter.Seq[part] {
+	return func(yield func(part) bool) {
+		for p, err := range streamAPI.Outline(v, stream.Seq(from), stream.Seq(to)) {
+			next := part{err: within(err, from, to)}
+			if err == nil {
+				next = partOf(p)
+			}
+			if !yield(next) {
+				return
+			}
+		}
+	}
+}
+
+// mayFollow reports whether a record of p may follow a trade for which where holds.
+func (q *Query) mayFollow(s *schema.Schema, p *part, where *tree) bool {
+	return never != where.under(func(id int) (span, bool) {
+		if id != colTime && (id != colSeq || len(q.several) > 1 || q.holdsExecutions()) {
+			return span{}, false
+		}
+		bounds, ok := p.bounds(id, columnAt(s, id).kind)
+		return span{0, bounds.hi}, ok
+	})
 }
 
 // anyFlagged reports whether one of the parts has an amendment. Its bounds usually show that without a read.
-func anyFlagged(ctx context.Context, s *schema.Schema, list []part) (bool, error) {
-	if slices.ContainsFunc(list, func(p part) bool { return p.provesAmendment(s) }) {
-		return true, nil
+// unread, which may be nil, selects parts of which only the bounds count.
+func anyFlagged(ctx context.Context, s *schema.Schema, flagged iter.Seq[part], unread func(part) bool) (bool, error) {
+	var list []part
+	for p := range flagged {
+		if p.provesAmendment(s) {
+			return true, nil
+		}
+		if unread == nil || !unread(p) {
+			list = append(list, p)
+		}
 	}
 	found := errors.New("found")
 	err := eachFlaggedIn(ctx, s, list, func(*block, int) error { return found })

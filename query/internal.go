@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"slices"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
@@ -35,16 +34,15 @@ func (internalAPI) AmendedFilters(ctx context.Context, f *Filter, q *Query, ends
 // MayBeAmended reports whether an amendment in [from, to) follows a record that f may select. It is for a warning, and
 // so asks the bucket only for segments that a scan would read, and passes over what it cannot read.
 func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapshot, from, to stream.Seq) bool {
-	list := From(v).flaggedParts(v, f.t, uint64(from), uint64(to))
+	flagged := From(v).flaggedParts(v, f.t, uint64(from), uint64(to))
 	lookup := f.lookupIn(v)
-	list = slices.DeleteFunc(list, func(p part) bool {
-		if !p.Remote() || p.provesAmendment(f.s) {
+	found, _ := anyFlagged(ctx, f.s, flagged, func(p part) bool {
+		if !p.Remote() {
 			return p.err != nil
 		}
 		_, ruledOut := lookup.Skip(uint64(p.First), uint64(p.End))
 		return ruledOut > 0 || !f.May(p.Part)
 	})
-	found, _ := anyFlagged(ctx, f.s, list)
 	return found
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"weak"
 
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
@@ -34,7 +35,7 @@ func (s indexSource) Holds(g index.Segment) bool {
 
 // An indexState identifies the segments of a range without visiting them.
 type indexState struct {
-	local    *sealed // the first one; versions share an array, whose elements never change
+	local    weak.Pointer[sealed] // the first one; versions share an array, whose elements never change
 	files    int
 	from, to uint64 // without what is compacted or unsealed
 	tiered   uint64 // a hash of the catalogue's groups
@@ -47,7 +48,7 @@ func (s indexSource) State(from, to uint64) any {
 		state.to = min(state.to, v.mems[0].first)
 	}
 	if files := filesIn(v.files, journal.Range{From: from, To: to}); len(files) > 0 {
-		state.local, state.files = &files[0], len(files)
+		state.local, state.files = weak.Make(&files[0]), len(files)
 	}
 	if len(v.drops) == 0 && state.files > 0 {
 		return state

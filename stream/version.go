@@ -88,6 +88,7 @@ type versions struct {
 
 	bucketCatalogue atomic.Pointer[catalogueView] // of the last snapshot that needed it
 	index           index.Cache
+	flags           flagMemo
 
 	mu      sync.Mutex
 	held    []*version // present and older ones with references, by number

@@ -1,0 +1,95 @@
+package stream
+
+import (
+	"iter"
+	"math/bits"
+	"sync/atomic"
+
+	"example.com/ledger/internal/format/journal"
+)
+
+// Every query of trades or executions asks which segments may have a bust or a correction. Asking each segment would
+// make the lookup of one ID linear in the history. So the history is divided into a few blocks, and the answer for
+// each is kept for as long as it has the same segments.
+
+const (
+	flagBlocks   = 16
+	flagFilesMin = 32 // fewer are cheaper to ask each time
+)
+
+// A flagMemo has the last answer for each block.
+type flagMemo [flagBlocks]atomic.Pointer[unflagged]
+
+// unflagged lists the records of a block whose segments have none of some flags.
+type unflagged struct {
+	question flagQuestion
+	ranges   []journal.Range
+}
+
+type flagQuestion struct {
+	segments any // an indexState
+	slot     int
+	mask     int64
+}
+
+// LacksFlags reports whether the bounds of a part show that no value of a field has a bit of mask.
+func (internalAPI) LacksFlags(p Part, field int, mask int64) bool {
+	lo, hi, ok := p.Bounds(field)
+	below := bits.TrailingZeros64(uint64(mask))
+	return ok && lo>>below == hi>>below && lo&mask == 0
+}
+
+// FlaggedRanges yields [from, to) in order, without most of the segments for which LacksFlags holds.
+func (internalAPI) FlaggedRanges(snap *Snapshot, from, to uint64, field int, mask int64) iter.Seq2[uint64, uint64] {
+	return func(yield func(from, to uint64) bool) {
+		next, end := from, min(to, snap.end)
+		worthwhile := snap.base == nil && (len(snap.v.files) >= flagFilesMin || len(snap.v.drops) > 0)
+		shift := bits.Len64((snap.end - uint64(snap.Oldest())) / (flagBlocks / 2))
+		for at := from; worthwhile && at < end; {
+			block := journal.Range{From: at, To: min(at|(1<<shift-1), end-1) + 1}
+			memo := &snap.v.owner.flags[at>>shift%flagBlocks]
+			for _, r := range snap.unflaggedIn(block, field, mask, memo) {
+				if next < r.From && !yield(next, r.From) {
+					return
+				}
+				next = r.To
+			}
+			at = max(block.To, next)
+		}
+		if next < end {
+			yield(next, end)
+		}
+	}
+}
+
+// unflaggedIn returns the ranges of those segments that begin in a block and lack the flags.
+func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
+	memo *atomic.Pointer[unflagged]) []journal.Range {
+	slot, _ := snap.Versions().Slot(snap.Schema().Field(field).Name)
+	question := flagQuestion{segments: indexSource{snap}.State(block.From, block.To), slot: slot, mask: mask}
+	if known := memo.Load(); known != nil && known.question == question {
+		return known.ranges
+	}
+	var ranges []journal.Range
+	for p, err := range snap.outline(Seq(block.From), Seq(block.To)) {
+		if err != nil || !p.inIndexState() || !(internalAPI{}).LacksFlags(p, field, mask) {
+			continue
+		}
+		h := p.file.Header()
+		if last := len(ranges) - 1; last >= 0 && ranges[last].To == h.First {
+			ranges[last].To = h.End()
+		} else {
+			ranges = append(ranges, journal.Range{From: h.First, To: h.End()})
+		}
+	}
+	memo.Store(&unflagged{question: question, ranges: ranges})
+	return ranges
+}
+
+// inIndexState reports whether the part begins a segment that the indexState of its range identifies.
+func (p Part) inIndexState() bool {
+	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
+		return false
+	}
+	return !p.far || segmentAPI.Listed(p.file)
+}
