@@ -117,7 +117,7 @@ func (l log) Verify(ctx context.Context, progress func(done, total int64)) (*ver
 		if err != nil {
 			return nil, err
 		}
-		r, err := verify.StreamProgress(ctx, dir, progress)
+		r, err := VerifyDir(ctx, dir, progress)
 		if err == nil {
 			r.Dir = p.Name()
 		}

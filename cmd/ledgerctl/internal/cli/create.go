@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -23,6 +25,7 @@ var layouts = []string{"columns", "packed", "rows"}
 type createFlags struct {
 	shape      string
 	fields     []string
+	strings    []string
 	like       string
 	unit       flagValue[schema.Unit]
 	capacity   int
@@ -52,7 +55,9 @@ NAME has up to 64 of a-z, 0-9 and _. KIND is i8, u8, i16, u16, i32, u32, i64 or
 u64. SCALE is the number of decimals: px:i32:2 stores 64123.50 as 6412350.
 
 For IDs that do not repeat, KIND is uuid, or charN for text of up to N bytes:
-char8, char16 and so on to char64, as in order_id:char24.
+char8, char16 and so on to char64, as in order_id:char24. Strings that repeat
+are codes in an integer field. --strings declares such fields, so that filters
+on them work before the first record.
 
 --durability sets what an acknowledged append survives:
   commit  power loss: the batch is synced before it is acknowledged
@@ -79,7 +84,12 @@ lists the settings that a cluster rejects.`,
 	}, func(ctx context.Context, args []string) error {
 		return a.create(ctx, args[0], f)
 	})
+	f.add(cmd)
+	a.addSigning(cmd).explicit = true
+	return cmd
+}
 
+func (f *createFlags) add(cmd *cobra.Command) {
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	f.layout = flagValue[segment.Layout]{name: "layout", parse: segment.ParseLayout}
@@ -88,6 +98,7 @@ lists the settings that a cluster rejects.`,
 	flags.StringVar(&f.shape, "shape", "", "`name` of a predefined schema: "+
 		strings.Join(shapes.Names(), ", "))
 	flags.StringArrayVar(&f.fields, "field", nil, "define a `field`, as in px:i32:2; repeatable")
+	flags.StringSliceVar(&f.strings, "strings", nil, "declare that these `fields` hold strings")
 	flags.StringVar(&f.like, "like", "", "copy the schema of the stream in `dir`")
 	flags.Var(&f.unit, "unit", "unit of ts: ns, us or ms (ns)")
 	flags.IntVar(&f.capacity, "capacity", stream.CapacityDefault, "`records` per segment")
@@ -102,19 +113,20 @@ lists the settings that a cluster rejects.`,
 	f.policy.add(cmd)
 	f.backlog.add(cmd)
 	f.compaction.add(cmd)
-	a.addSigning(cmd).explicit = true
 	complete(cmd, "shape", shapes.Names()...)
 	_ = cmd.MarkFlagDirname("like") // it is there
 	complete(cmd, "unit", "ns", "us", "ms")
 	complete(cmd, "durability", "commit", "sealed", "os")
 	complete(cmd, "layout", layouts...)
-	return cmd
 }
 
 func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	s, err := a.newSchema(ctx, f)
 	if err != nil {
 		return err
+	}
+	if err := records.NewEncoder(s, dictionary.New([16]byte{})).Learn(f.strings...); err != nil {
+		return usagef("--strings: %w", err)
 	}
 	policy, err := f.policy.policy(s.Unit())
 	if err != nil {
@@ -148,6 +160,9 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	} else if err != nil {
 		return asUsage(err)
 	}
+	if err := declareStrings(ctx, db, name, f.strings); err != nil {
+		return fmt.Errorf("%s was created, but --strings failed: %w", dir, err)
+	}
 	if created, err := db.Open(ctx, name, store.OpenOptions{}); err == nil {
 		if d, err := describe(ctx, created); err == nil {
 			c = d.Config // as the location applied it
@@ -159,6 +174,22 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
 	return nil
+}
+
+func declareStrings(ctx context.Context, db *store.Store, name string, fields []string) error {
+	if len(fields) == 0 {
+		return nil
+	}
+	s, err := db.Open(ctx, name, store.OpenOptions{Write: true})
+	if err != nil {
+		return err
+	}
+	for _, field := range fields {
+		if _, err := s.Intern(ctx, field); err != nil {
+			return errors.Join(err, s.Close())
+		}
+	}
+	return s.Close()
 }
 
 // journalsUsage describes --journals. Cobra takes the word in backquotes for the value.

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestVerifyNotesOlderDictionary(t *testing.T) {
+	for _, capacity := range []string{"1", "8"} {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --durability os --capacity " + capacity)
+		w.feed(byAppend, "1Z,A")
+		older := w.read("s/dictionary.json")
+		w.feed(byAppend, "2Z,B", "3Z,C")
+		w.run("backup s newer")
+		w.write("s/dictionary.json", older)
+		if got := w.run("verify s --format json"); !strings.Contains(got, "2 of the codes in sym, from 2 on") {
+			t.Errorf("with the older copy: %s", got)
+		}
+		w.run("repair s --from newer --apply")
+		w.wantSymbols("A B C")
+		if got := w.run("verify s --format json"); strings.Contains(got, "of the codes") {
+			t.Errorf("after the repair: %s", got)
+		}
+	}
+}
+
+func TestCreateDeclaresStrings(t *testing.T) {
+	for _, flags := range []string{"", " --partitions 2 --key sym"} {
+		w := newWorkspace(t)
+		w.exits(2, "cannot hold strings", "create s --field sym:u16:2 --strings sym"+flags)
+		w.exits(2, "no field", "create s --field sym:u16 --strings other"+flags)
+		w.run("create s --field sym:u16 --capacity 8 --strings sym" + flags)
+		w.run(`dump s --where sym=="A"`)
+		if failure := w.tryFeed("append s", "1Z,700"); !strings.Contains(failure, "--learn") {
+			t.Errorf("digits without --learn: %q", failure)
+		}
+		w.feed(byAppend, "1Z,0700")
+		w.wantSymbols("0700")
+	}
+}

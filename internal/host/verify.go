@@ -1,0 +1,51 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/reading/codes"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+// VerifyDir is verify.StreamProgress, and also compares the records of a sound stream with its dictionary. An older
+// copy of that file is valid by itself. The result is only a note, because raw rows may hold any code.
+func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)) (*verify.Report, error) {
+	r, err := verify.StreamProgress(ctx, dir, progress)
+	if err != nil || !r.OK {
+		return r, err
+	}
+	listed, _ := streamdir.ReadStrings(disk.OS(), dir) // it was just verified
+	if len(listed.InUse()) == 0 {
+		return r, nil
+	}
+	found, err := codes.Beyond(ctx, dir, func(info stream.Info) (map[string]int, error) {
+		d, err := dictionary.Load(dir, info.ID)
+		if err != nil {
+			return nil, err
+		}
+		lengths := map[string]int{}
+		for _, field := range listed.InUse() {
+			lengths[field] = d.Len(field)
+		}
+		return lengths, nil
+	})
+	note := func(format string, args ...any) {
+		r.Notes = append(r.Notes, verify.Note{File: metafile.DictionaryFile, Detail: fmt.Sprintf(format, args...)})
+	}
+	if err != nil {
+		note("was not compared with the records: %v", err)
+	}
+	for _, field := range slices.Sorted(maps.Keys(found)) {
+		note("has no string for %d of the codes in %s, from %d on; if it is an older copy, "+
+			"ledgerctl repair --from a newer backup restores them", len(found[field]), field, found[field][0])
+	}
+	return r, nil
+}
