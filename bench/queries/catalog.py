@@ -1,5 +1,6 @@
 """The queries as ledgerctl arguments and DuckDB SQL. frames.py has their Polars versions."""
 
+import json
 from dataclasses import dataclass, replace
 
 OPEN = 1_791_811_800 * 10**9  # 2026-10-12T13:30:00Z
@@ -15,6 +16,12 @@ SINCE, UNTIL = OPEN + 60 * MINUTE, OPEN + 120 * MINUTE
 BOOK_TIME = OPEN + 380 * MINUTE
 WANTED_ID = "GW04-20261012-0000007777"
 WANTED_UUID = "123e4567-e89b-12d3-a456-426614174000"
+
+NEW, EXECUTE = 14, 12  # shapes.Kind
+CORRECT, BUST = 256, 512
+EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
+WANTED_ORDER = f"{ORDER_PREFIX}000001234"
+WANTED_EXECS = [f"{EXEC_PREFIX}{i:09}" for i in DENSE_IDS]
 
 
 @dataclass(frozen=True)
@@ -102,6 +109,32 @@ SELECT trade, l.seq, r.seq FROM day l FULL JOIN {copy} r USING (trade)
 WHERE l.seq IS NULL OR r.seq IS NULL OR l.px != r.px OR l.qty != r.qty OR l.sym != r.sym OR l.side != r.side
 ORDER BY l.seq NULLS LAST, r.seq"""
     return Query(name, "day", args, sql, ("day", copy), ("trade", "left_seq", "right_seq"), status=4)
+
+
+def on_executions(name: str, select: str, by: str = "", where: str = "", *, sql: str = "") -> Query:
+    return replace(aggregate(name, select, by, where, sql=sql, table="executions"), kind="broker")
+
+
+def with_orders(name: str, where: str) -> Query:
+    """Describe the slippage of fills against their orders. An order is new once, so the peers use a plain join."""
+    query = on_executions(name, "count(), sum(px - o.px)", where=where)
+    fills = f"(FROM executions WHERE {where.replace('&&', 'AND')})"
+    orders = f"(FROM executions WHERE kind = {NEW})"
+    sql = f'SELECT count(), sum(f.px - o.px) FROM {fills} f JOIN {orders} o USING ("order")'
+    return extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where=kind == {NEW}", sql=sql)
+
+
+def report(name: str, command: str, *args: str, compared: str, sql: str) -> Query:
+    args = (command, "{data}/executions", "--raw-values", "-q", *args)
+    return Query(name, "broker", args, sql, ("executions",), tuple(compared.split(",")))
+
+
+def amended(where: str, *fields: str) -> str:
+    """Return SQL for the fills after amendments. It relies on this day's never changing a symbol or an account."""
+    values = (f"coalesce(a.{f}, f.{f}) AS {f}" if f in ("px", "qty") else f"f.{f}" for f in fields)
+    return f"""(
+SELECT {", ".join(values)} FROM (FROM executions WHERE kind = {EXECUTE} AND flags = 0 AND {where}) f
+LEFT JOIN (FROM executions WHERE flags != 0 AND {where}) a ON f.exec = a.ref WHERE a.flags IS DISTINCT FROM {BUST})"""
 
 
 TOTALS = "count(), sum(qty)"
@@ -250,4 +283,57 @@ QUERIES = [
     reconciled("day-reconcile-shuffled", "shuffled_copy"),
     extend(on_day("day-latencies", LATENCIES, "venue"), sql=LATENCIES_SQL),
     on_day("day-median-latency", "median(ts - venue_ts)", "venue"),
+    on_day("day-round-lots", TOTALS, where="qty % 100 == 0"),
+    with_orders("broker-join-account", f"kind == {EXECUTE} && account == 40"),
+    with_orders("broker-join-all", f"kind == {EXECUTE}"),
+    report(
+        "broker-candles",
+        "candles",
+        "--every=1m",
+        "--where=sym == 40",
+        compared="open,high,low,close,volume",
+        sql="SELECT arg_min(px, ts), max(px), min(px), arg_max(px, ts), sum(qty)"
+        f" FROM {amended('sym = 40', 'ts', 'px', 'qty')} GROUP BY ts // {MINUTE} ORDER BY ts // {MINUTE}",
+    ),
+    report(
+        "broker-positions",
+        "positions",
+        "--where=account == 40",
+        compared="sym,quantity",
+        sql="SELECT sym, sum(if(side = 0, qty, -qty))"
+        f" FROM {amended('account = 40', 'sym', 'side', 'qty')} GROUP BY sym ORDER BY sym",
+    ),
+    report(
+        "broker-lifecycle",
+        "lifecycle",
+        WANTED_ORDER,
+        compared="seq,px,qty",
+        sql=f"""SELECT seq, px, qty FROM executions WHERE "order" = '{WANTED_ORDER}' OR client = '{WANTED_ORDER}'""",
+    ),
+    report(
+        "broker-1000-ids",
+        "dump",
+        "--columns=seq,qty",
+        f"--where=exec in {json.dumps(WANTED_EXECS)}",
+        compared="seq,qty",
+        sql=f"SELECT seq, qty FROM executions WHERE exec IN {tuple(WANTED_EXECS)} ORDER BY seq",
+    ),
+    Query(
+        "broker-reconcile",
+        "broker",
+        ("reconcile", "{data}/executions", "{data}/statement", "--raw-values", "-q"),
+        f"SELECT exec, l.seq, r.seq FROM {amended('true', 'seq', 'exec', 'qty')} l FULL JOIN statement r USING (exec)"
+        " WHERE l.qty IS DISTINCT FROM r.qty ORDER BY l.seq NULLS LAST, r.seq",
+        ("executions", "statement"),
+        ("exec", "left_seq", "right_seq"),
+        status=4,
+    ),
+    on_executions("broker-by-order", TOTALS, "client"),
+    extend(
+        on_executions("broker-top-orders", "sum(qty)", "client"),
+        "--top=10",
+        sql="SELECT client, sum(qty) FROM executions GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+    ),
+    on_executions("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
+    on_executions("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
 ]

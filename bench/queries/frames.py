@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+import catalog
 import polars as pl
 from catalog import BOOK_TIME, DENSE_IDS, FEW_SYMBOLS, MINUTE, SECOND, SINCE, SPARSE_IDS, UNTIL, WANTED_ID, WANTED_UUID
 from polars import col
@@ -12,6 +13,7 @@ TOTALS = pl.len(), qty.sum()
 VWAP = (px * qty).sum() / qty.sum()
 HELD = ts.shift(-1) - ts
 LATENCY = ts - col.venue_ts
+FILL = col.kind == catalog.EXECUTE
 
 
 def aggregate(*values: pl.Expr, by: str = "", where: pl.Expr | None = None, every: int = 0) -> Plan:
@@ -29,8 +31,8 @@ def aggregate(*values: pl.Expr, by: str = "", where: pl.Expr | None = None, ever
     return plan
 
 
-def top(rows: pl.LazyFrame) -> pl.LazyFrame:
-    return rows.group_by("parent").agg(qty.sum()).sort("qty", "parent", descending=[True, False]).head(10)
+def top(rows: pl.LazyFrame, key: str = "parent") -> pl.LazyFrame:
+    return rows.group_by(key).agg(qty.sum()).sort("qty", key, descending=[True, False]).head(10)
 
 
 def latest(rows: pl.LazyFrame) -> pl.LazyFrame:
@@ -70,6 +72,37 @@ def reconciled(left: pl.LazyFrame, right: pl.LazyFrame) -> pl.LazyFrame:
     differs = pl.any_horizontal(col(f).ne_missing(col(f + "_right")) for f in ("px", "qty", "sym", "side"))
     pairs = left.join(right, on="trade", how="full", coalesce=True).filter(differs)
     return pairs.select("trade", "seq", "seq_right").sort("seq", "seq_right", nulls_last=True)
+
+
+def with_orders(where: pl.Expr) -> Plan:
+    def plan(rows: pl.LazyFrame) -> pl.LazyFrame:
+        pairs = rows.filter(where).join(rows.filter(col.kind == catalog.NEW), on="order")
+        return pairs.select(pl.len(), (px - col.px_right).sum())
+
+    return plan
+
+
+def amended(rows: pl.LazyFrame, *corrected: str) -> pl.LazyFrame:
+    fills, amendments = rows.filter(FILL & (col.flags == 0)), rows.filter(col.flags != 0)
+    pairs = fills.join(amendments, left_on="exec", right_on="ref", how="left")
+    kept = pairs.filter(col.flags_right.ne_missing(catalog.BUST))
+    return kept.with_columns(pl.coalesce(f + "_right", f).alias(f) for f in corrected)
+
+
+def candles(rows: pl.LazyFrame) -> pl.LazyFrame:
+    plan = aggregate(px.min_by("time"), px.max(), px.min(), px.max_by("time"), qty.sum(), every=MINUTE)
+    return plan(amended(rows.filter(col.sym == 40), "px", "qty").with_columns(time=ts)).drop("ts")
+
+
+def positions(rows: pl.LazyFrame) -> pl.LazyFrame:
+    plan = aggregate(pl.when(col.side == 0).then(qty).otherwise(-qty).sum(), by="sym")
+    return plan(amended(rows.filter(col.account == 40), "qty"))
+
+
+def against_statement(rows: pl.LazyFrame, statement: pl.LazyFrame) -> pl.LazyFrame:
+    fills = amended(rows, "qty").select("seq", "exec", "qty")
+    pairs = fills.join(statement, on="exec", how="full", coalesce=True).filter(qty.ne_missing(col.qty_right))
+    return pairs.select("exec", "seq", "seq_right").sort("seq", "seq_right", nulls_last=True)
 
 
 PLANS: dict[str, Plan] = {
@@ -147,4 +180,16 @@ PLANS: dict[str, Plan] = {
     "day-reconcile-shuffled": reconciled,
     "day-latencies": aggregate(*(LATENCY.quantile(q, "linear") for q in (0.5, 0.99, 0.999)), by="venue"),
     "day-median-latency": aggregate(LATENCY.median(), by="venue"),
+    "day-round-lots": aggregate(*TOTALS, where=qty % 100 == 0),
+    "broker-join-account": with_orders(FILL & (col.account == 40)),
+    "broker-join-all": with_orders(FILL),
+    "broker-candles": candles,
+    "broker-positions": positions,
+    "broker-lifecycle": listed("seq,px,qty", pl.any_horizontal(col("order", "client") == catalog.WANTED_ORDER)),
+    "broker-1000-ids": listed("seq,qty", col.exec.is_in(catalog.WANTED_EXECS)),
+    "broker-reconcile": against_statement,
+    "broker-by-order": aggregate(*TOTALS, by="client"),
+    "broker-top-orders": lambda rows: top(rows, "client"),
+    "broker-distinct": aggregate(col.exec.n_unique()),
+    "broker-account-orders": aggregate(col.client.n_unique(), by="account"),
 }

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 from uuid import UUID
 
+import broker
 import day
 import duckdb
 import numpy as np
@@ -19,6 +20,12 @@ from numpy.typing import NDArray
 Table = dict[str, NDArray[Any]]
 SYMBOLS = 200
 LIMIT, CANCEL = 1, 3  # shapes.Kind
+SCHEMAS = {
+    "fills": ["--shape=fill"],
+    "orders": ["--shape=order"],
+    "executions": ["--shape=execution"],
+    "statement": ["--field=qty:i64:8", "--field=exec:char24"],
+}
 
 
 def times(rng: np.random.Generator, n: int) -> NDArray[np.int64]:
@@ -135,7 +142,7 @@ def series(values: NDArray[Any]) -> pl.Series:
 
 def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
     fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
-    schema = {"fills": ["--shape=fill"], "orders": ["--shape=order"]}.get(name, fields)
+    schema = SCHEMAS.get(name, fields)
     rows = np.zeros(len(table["ts"]), np.dtype([("seq", "u8"), *((f, v.dtype) for f, v in table.items())], align=True))
     for field, values in table.items():
         rows[field] = values
@@ -175,6 +182,8 @@ def generate(data: Path, records: int, names: list[str], stores: list[str], ledg
         "quotes": quotes,
         "orders": orders,
         "reports": reports,
+        "executions": broker.executions,
+        "statement": broker.statement,
         "day": day.trades,
         "day_quotes": day.quotes,
         "same_copy": partial(day.copy, delay=0),

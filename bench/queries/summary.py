@@ -39,6 +39,8 @@ TARGETS = [
     Target("grouping by an ID faster than DuckDB", "by-id", ("duckdb",), 1),
     Target("grouping by an ID in less memory than DuckDB", "by-id", ("duckdb",), 1, lambda c: c.mib),
     Target("each query of the realistic day 1.2 times as fast as the faster peer", "day", PEERS, 1.2),
+    Target("each query of the broker's day 1.2 times as fast as the faster peer", "broker", PEERS, 1.2),
+    Target("the broker's day 2 times as fast as the faster peer, geometric mean", "broker", PEERS, 2, mean=True),
     Target("peak memory below DuckDB's", "", ("duckdb",), 1, lambda c: c.mib),
 ]
 
