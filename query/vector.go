@@ -169,7 +169,11 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 	if t.op == xRound {
 		return b.quotient(t, sel, depth)
 	}
-	x, y := b.compute(t.a, sel, depth), b.compute(t.b, sel, depth+1)
+	x := b.compute(t.a, sel, depth)
+	if t.op == '%' && x.narrow != nil && t.b.op == xNumber && t.b.narrow() && t.b.k.sign() > 0 {
+		return r.remainder(x, t.b.k[0])
+	}
+	y := b.compute(t.b, sel, depth+1)
 	switch t.op {
 	case xIf:
 		mask := b.maskAt(depth + 2)

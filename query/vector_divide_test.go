@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"math/big"
 	"math/rand/v2"
 	"testing"
@@ -36,6 +37,22 @@ func TestRoundedQuotients(t *testing.T) {
 			if q != want[i] || got.at(i).approximate() > got.max {
 				t.Fatalf("%d / %d: got %d within %v, want %d",
 					int64(x.narrow[i]), y.narrow[i], int64(q), got.max, int64(want[i]))
+			}
+		}
+	}
+}
+
+func TestRemaindersOfAConstant(t *testing.T) {
+	r := rand.New(rand.NewPCG(4, 5))
+	for range 2000 {
+		d := max(1, pickOne(r, r.Int64(), math.MaxInt64, 1<<62)>>r.IntN(63))
+		multiple := r.Int64() / d * d
+		values := []int64{0, d, -d, multiple, multiple - 1, -multiple, r.Int64(), math.MaxInt64, math.MinInt64}
+		x := vector{narrow: make([]uint64, len(values))}
+		copy(signed64(x.narrow), values)
+		for i, got := range new(register).remainder(x, uint64(d)).narrow {
+			if int64(got) != values[i]%d {
+				t.Fatalf("%d %% %d: got %d", values[i], d, int64(got))
 			}
 		}
 	}
