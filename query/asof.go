@@ -68,6 +68,7 @@ type joinKey struct {
 type joinPlan struct {
 	right           Query
 	keys            []joinKey
+	idPairs         []joinedID
 	fields          []string // to read: ts, the keys, then the values
 	leftBy, rightBy int64    // factors to the common unit
 	offset          int64
@@ -158,6 +159,7 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	}
 	if left.kind.IsID() {
 		j.right.Where(Ne(right.name, ""))
+		j.idPairs = append(j.idPairs, joinedID{left: left, right: right, key: len(j.keys)})
 		for i, word := range words {
 			j.keys, j.fields = append(j.keys, joinKey{left: left.id + i}), append(j.fields, word.name)
 		}

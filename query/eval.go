@@ -36,7 +36,7 @@ func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 		b.leafInto(t, b.values(t.col), m, depth)
 		return
 	case opIDs:
-		b.idsInto(t.ids, m, depth)
+		b.idsInto(t.ids, m, among, depth)
 		return
 	case opTest:
 		if !b.testDifference(t.test, m, among, depth) {

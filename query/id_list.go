@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+
+	"example.com/ledger/internal/kernel"
 )
 
 // An idList tests an ID against a list. Testing each word by itself would also accept mixtures of the
@@ -14,6 +16,10 @@ type idList struct {
 	words    []*tree // each word has one of the listed values; the most selective comes first
 	stored   map[string]bool
 	opposite bool
+
+	used   int           // the words that are not padding in all listed IDs
+	hashes kernel.Bitmap // of those words
+	loose  bool          // a scan may also accept a few other IDs
 }
 
 // idIn returns the condition that the columns from first on hold one of the IDs.
@@ -27,10 +33,14 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 		var stored []byte
 		for i, word := range id {
 			values[i] = append(values[i], span{word, word})
+			if word != 0 {
+				s.used = max(s.used, i+1)
+			}
 			stored = binary.LittleEndian.AppendUint64(stored, word)
 		}
 		s.stored[string(stored)] = true
 	}
+	s.hashes = foldedBitmap(len(ids), func(i int) []uint64 { return ids[i][:s.used] })
 	for i, x := range slices.Backward(values) {
 		s.words = append(s.words, wordIn(first+i, set(nil).or(x), false))
 	}
@@ -60,9 +70,44 @@ func (s *idList) match(f *Filter, rec []byte) bool {
 	return s.stored[string(f.s.MemberOf(s.first).Bytes(rec))] != s.opposite
 }
 
-// idsInto sets the bits of the window's records for which s holds.
-func (b *block) idsInto(s *idList, m []uint64, depth int) {
-	b.evalInto(s.words[0], m, nil, depth)
+// keepHashes clears the bits of the records whose ID has none of the list's hashes. One word of a counter in decimal
+// digits has few values, so it may leave many candidates.
+func (b *block) keepHashes(s *idList, m []uint64) {
+	columns := make([][]uint64, 0, idSizeMax/wordSize)
+	for w := range s.used {
+		columns = append(columns, b.values64(s.first+w))
+	}
+	for i, candidates := range m {
+		var kept uint64
+		for ; candidates != 0; candidates &= candidates - 1 {
+			place := bits.TrailingZeros64(candidates)
+			var folded uint64
+			for _, column := range columns {
+				folded = fold(folded, column[64*i+place])
+			}
+			at := s.hashes.Position(folded)
+			kept |= s.hashes.Words[at/64] >> (at % 64) & 1 << place
+		}
+		m[i] = kept
+	}
+}
+
+// idsInto is evalInto for a list of IDs.
+func (b *block) idsInto(s *idList, m, among []uint64, depth int) {
+	if s.loose { // the list of a join is too long for one word to rule out much
+		kernel.FillMask(m, b.n)
+	} else {
+		b.evalInto(s.words[0], m, nil, depth)
+	}
+	for i, wanted := range among {
+		m[i] &= wanted
+	}
+	if !isZero(m) {
+		b.keepHashes(s, m)
+	}
+	if s.loose {
+		return
+	}
 	var stored [idSizeMax]byte
 	for i, candidates := range m {
 		for ; candidates != 0; candidates &= candidates - 1 {

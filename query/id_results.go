@@ -23,14 +23,19 @@ func (r *Result) AppendID(b []byte, row, column int) []byte {
 	return appendID(b, kind, func(i int) uint64 { return r.g.words(group, a.id[i])[0] })
 }
 
-// A swappedID is an ID in a key after swapIDs.
+// A swappedID is an ID in a key after swapIDs. It may lack its padding.
 type swappedID []uint64
 
 // word returns a word as it is stored.
-func (id swappedID) word(i int) uint64 { return bits.ReverseBytes64(id[i]) }
+func (id swappedID) word(i int) uint64 {
+	if i >= len(id) {
+		return 0
+	}
+	return bits.ReverseBytes64(id[i])
+}
 
 func (r *Result) keyID(group uint32, column int) swappedID {
-	return r.g.table.Key(group)[r.p.keyWord(column):]
+	return r.g.table.Key(group)[r.p.keyWord(column):r.p.keyWord(column+1)]
 }
 
 // AppendID appends the text of record i in a column whose Kind is that of an ID, where At returns null
@@ -83,6 +88,11 @@ func (q *Query) idRows(ctx context.Context, fields []string) iter.Seq2[*Rows, er
 // distinctIDs counts each group's different IDs, in one table of all pairs of an ID and a group.
 func (r *revisit) distinctIDs() error {
 	words := r.a.words
+	if first := words[0]; first.op == xField {
+		if c := (column{id: first.col, kind: r.q.s.MemberOf(first.col).Kind}); c.mayBePadded() {
+			words = words[:wordCount(r.q.survey(r.g.p.where).usedKind(c))]
+		}
+	}
 	keys := make([][]uint64, len(words)+int(bit(r.g.len() > 1)))
 	pairs := keytable.New(len(keys), nil, r.mem)
 	defer pairs.Free()

@@ -46,7 +46,7 @@ const (
 type plan struct {
 	s            *schema.Schema
 	where        *tree
-	by           []column   // the fields to group by
+	by           []column   // the fields to group by; an ID has the kind that its values need
 	keys         []column   // the same with the words of each ID
 	cut          *intervals // nil: none
 	accumulators []accumulator

@@ -194,6 +194,9 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		if err != nil {
 			return nil, err
 		}
+		if c.mayBePadded() {
+			c.kind = q.survey(p.where).usedKind(c)
+		}
 		p.by, p.keys = append(p.by, c), append(p.keys, c.words(q.s)...)
 	}
 	if q.cuts() {

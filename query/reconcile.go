@@ -77,6 +77,9 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 			return nil, err
 		}
 	}
+	if err := c.dropPadding(len(o.Keys)); err != nil {
+		return nil, err
+	}
 	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
 	c.open = keytable.NewCounts(len(c.left.fields)+1, c.mem)
 	if err := c.balance(ctx); err != nil {

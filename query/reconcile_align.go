@@ -57,8 +57,11 @@ func (r tupleReader) commonPrefix(o tupleReader) (n int) {
 
 // distance returns the position of o's first tuple in r, or 0 if it is not there.
 func (r tupleReader) distance(o tupleReader) int {
-	for i, word := range r.tuples[0] {
-		if word == o.tuples[0][0] &&
+	// IDs tend to share their first words, so the search goes by a word that varies.
+	varying := max(0, slices.IndexFunc(r.tuples, func(words []uint64) bool { return words[0] != words[len(words)-1] }))
+	wanted := o.tuples[varying][0]
+	for i, word := range r.tuples[varying] {
+		if word == wanted &&
 			slices.EqualFunc(r.tuples, o.tuples, func(a, b []uint64) bool { return a[i] == b[0] }) {
 			return i
 		}

@@ -34,7 +34,7 @@ func (s *reconcileSide) amendFills(ctx context.Context, mem *Budget, onAmendment
 // rows yields the compared words of the records of q, which is s.q in either direction.
 func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, error] {
 	stored := q.storedRows(ctx, s.names...)
-	if s.recodings == nil {
+	if len(s.recodings) == 0 {
 		return stored
 	}
 	return func(yield func(*Rows, error) bool) {
@@ -76,7 +76,6 @@ type recoding struct {
 
 // commonID returns the kind in which an ID of executions is compared with a field of another kind.
 func (c *reconciler) commonID(left, right column) (schema.Kind, bool) {
-	isText := func(k schema.Kind) bool { return k.IsID() && k != schema.UUID }
 	switch {
 	case left.kind == right.kind, !c.left.q.holdsExecutions() && !c.right.q.holdsExecutions():
 		return 0, false
@@ -102,6 +101,12 @@ func (s *reconcileSide) addID(c column, kind schema.Kind, v Vocabulary) {
 
 func (r *recoding) apply(rows *Rows) error {
 	words := rows.vals[r.first:][:wordCount(r.to.Kind)]
+	if isText(r.from.Kind) {
+		for _, padding := range words[wordCount(r.from.Kind):] {
+			clear(padding)
+		}
+		return nil
+	}
 	stored := make([]byte, r.to.Kind.Size())
 	var text []byte
 	for i := range rows.Len() {

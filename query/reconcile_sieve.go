@@ -32,18 +32,24 @@ func newTupleSieve(table *keytable.Table, keys, width int) *tupleSieve {
 	if table.Len() >= sievedMax {
 		return s
 	}
-	length := bits.Len(uint(table.Len())) + sieveBits
-	s.bitmap = kernel.Bitmap{Factor: memberHash, Shift: uint(64 - length), Last: 1<<length - 1}
-	s.bitmap.Words = make([]uint64, s.bitmap.Last/64+1)
-	for id := range uint32(table.Len()) {
+	s.bitmap = foldedBitmap(table.Len(), func(i int) []uint64 { return table.Key(uint32(i))[:keys] })
+	return s
+}
+
+// foldedBitmap returns a bitmap that has the folded words of n keys.
+func foldedBitmap(n int, key func(i int) []uint64) kernel.Bitmap {
+	length := bits.Len(uint(n)) + sieveBits
+	b := kernel.Bitmap{Factor: memberHash, Shift: uint(64 - length), Last: 1<<length - 1}
+	b.Words = make([]uint64, b.Last/64+1)
+	for i := range n {
 		var folded uint64
-		for _, word := range table.Key(id)[:keys] {
+		for _, word := range key(i) {
 			folded = fold(folded, word)
 		}
-		at := s.bitmap.Position(folded)
-		s.bitmap.Words[at/64] |= 1 << (at % 64)
+		at := b.Position(folded)
+		b.Words[at/64] |= 1 << (at % 64)
 	}
-	return s
+	return b
 }
 
 // fold adds a word to the hash of a key's earlier words.

@@ -32,6 +32,9 @@ func (p *plan) keyColumns() []Column {
 		columns = append(columns, Column{Name: t.name, Kind: t.kind, Time: true})
 	}
 	for _, k := range p.by {
+		if k.kind.IsID() {
+			k.kind = p.s.MemberOf(k.id).Kind
+		}
 		columns = append(columns, k.head())
 	}
 	return columns

@@ -68,6 +68,9 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 	if err != nil {
 		return nil, err
 	}
+	if p.join != nil {
+		p.join.fitIDs(ctx, &q.Query, p.where, mem)
+	}
 	if p.mem = mem; q.indexed {
 		if err := p.join.buildIndex(ctx, mem); err != nil {
 			return nil, err

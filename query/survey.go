@@ -1,0 +1,126 @@
+package query
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A survey lists the parts that a scan will read, so that a plan can be fitted to them. It only saves work. Where it
+// would be costly or meets an error, it has no parts and knows nothing, and the scan reports the error.
+type survey struct {
+	s       *schema.Schema
+	where   *tree
+	parts   []part
+	records int64
+}
+
+// survey covers the records for which where holds, as q has edited them.
+func (q *Query) survey(where *tree) survey {
+	if q.pending != nil || where == never {
+		return survey{}
+	}
+	x := survey{s: q.s, where: where}
+	first, last := where.times()
+	for _, v := range q.snapshots() {
+		from, to := (&plan{where: where}).seqs()
+		from = max(from, uint64(v.Oldest()))
+		if stream.Seq(from) < v.Horizon() || indexLookup(v, where) != nil {
+			return survey{}
+		}
+		var list []part
+		for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), first, last, nil, nil, nil) {
+			if err != nil || p.Remote() {
+				return survey{}
+			}
+			list = append(list, partOf(p))
+			x.records += int64(p.Len())
+		}
+		x.parts = append(x.parts, q.edits[v].apply(q.s, list, from, to)...)
+	}
+	return x
+}
+
+func isText(k schema.Kind) bool { return k.IsID() && k != schema.UUID }
+
+// mayBePadded reports whether the last words of c may be 0 in all records.
+func (c column) mayBePadded() bool { return isText(c.kind) && wordCount(c.kind) > 1 }
+
+// usedKind returns the narrowest kind that holds all values of c. The further words of a text ID are 0, so they need
+// not be read, hashed or kept.
+func (x survey) usedKind(c column) schema.Kind {
+	var unsealed int64
+	for i := range x.parts {
+		if !x.parts[i].sealed {
+			unsealed += int64(x.parts[i].Len())
+		}
+	}
+	if 2*unsealed >= x.records { // they have no bounds, and to read them would cost what it saves
+		return c.kind
+	}
+	for c.mayBePadded() && x.allZero(c.id+wordCount(c.kind)-1) {
+		c.kind--
+	}
+	return c.kind
+}
+
+func (x survey) allZero(word int) bool {
+	for i := range x.parts {
+		if !x.parts[i].allZero(word) {
+			return false
+		}
+	}
+	return true
+}
+
+// allZero reports whether a word of an ID is known to be 0 in the whole part.
+func (p *part) allZero(word int) bool {
+	if p.sealed {
+		bounds, known := p.bounds(word, schema.U64)
+		return known && bounds.hi == 0
+	}
+	g, err := p.Acquire()
+	if err != nil {
+		return false
+	}
+	defer p.Release()
+	var seen int64
+	err = disk.Guard(func() error {
+		values, err := g.Values(word)
+		for i := 0; err == nil && seen == 0 && i < g.Len(); i++ {
+			seen = values.At(i)
+		}
+		return err
+	})
+	return err == nil && seen == 0
+}
+
+// estimate guesses from one part how many records are selected.
+func (x survey) estimate(ctx context.Context) int64 {
+	if x.records == 0 || len(x.parts) == 0 {
+		return 0
+	}
+	sample := slices.MaxFunc(x.parts[len(x.parts)/2:], func(a, b part) int { return a.Len() - b.Len() })
+	x.parts = []part{sample}
+	var selected int64
+	x.each(ctx, nil, func(_ *block, _ []uint32, n int) bool {
+		selected += int64(n)
+		return true
+	})
+	return selected * x.records / int64(max(1, sample.Len()))
+}
+
+// each passes the selected records to visit until it returns false. It reports whether it has passed them all.
+func (x survey) each(ctx context.Context, cols []int, visit func(b *block, sel []uint32, n int) bool) bool {
+	w := workerPool.Get().(*worker)
+	defer w.finish()
+	w.cursor.reset(ctx, x.s, x.where)
+	more := true
+	take := func(sel []uint32, n int) { more = visit(w.b, sel, n) }
+	way := &walk{parts: x.parts, window: rowsWindow, stretch: true, cols: cols}
+	err := w.each(way, take, func() bool { return more })
+	return err == nil && more
+}
