@@ -15,9 +15,9 @@ const (
 	rightPerListed = 8
 	// scannedPerRight is how many left records can be scanned again in the time that one right record saves.
 	scannedPerRight = 32
-	// listedMax limits the left records, and listedBytes is the memory that each may take.
-	listedMax   = 1 << 17
-	listedBytes = 512
+	// listedIDsMax limits the left records, and listedBytes is the memory that each may take.
+	listedIDsMax = 1 << 17
+	listedBytes  = 512
 )
 
 // A joinedID is a pair of IDs that must be equal.
@@ -42,7 +42,7 @@ func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budge
 		j.fields = slices.Delete(j.fields, 1+from, 1+to)
 	}
 	selected := right.estimate(ctx)
-	most := min(selected/rightPerListed, listedMax, mem.Limit()/16/listedBytes)
+	most := min(selected/rightPerListed, listedIDsMax, mem.Limit()/16/listedBytes)
 	if left.records > selected*scannedPerRight || left.estimate(ctx) > most {
 		return
 	}
