@@ -89,9 +89,10 @@ func sideRule(s *Message) string {
 	}
 	party := ""
 	for _, f := range s.fields {
-		if f.tag == 448 {
+		switch f.tag {
+		case 448:
 			party = string(s.text(f.extent))
-		} else if f.tag == 452 {
+		case 452:
 			return "sides 448[452=" + string(s.text(f.extent)) + "]=" + party
 		}
 	}

@@ -62,7 +62,7 @@ var flagClasses = map[string]string{
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
 	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes compress" +
 		signingFlagNames,
-	"serve": "wire http advertise-http host read-only spin access/ token-file/ no-auth cert/ key/ client-ca/ " +
+	"serve": "wire http advertise-http host read-only private spin access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
 		" evidence-interval" + signingFlagNames,
