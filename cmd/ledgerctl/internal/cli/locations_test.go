@@ -26,7 +26,7 @@ const (
 // flagClasses classifies every flag. A plain name is carried out wherever its command works.
 // The marks are: / a path, # refused on partitions. The conformance suite has what a cluster refuses.
 var flagClasses = map[string]string{
-	"create": "shape field like/ unit capacity journals durability layout sync-every first-seq append-time " +
+	"create": "shape field strings like/ unit capacity journals durability layout sync-every first-seq append-time " +
 		"compact-by tombstone tombstone-lifetime " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames + signingFlagNames,
 	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
