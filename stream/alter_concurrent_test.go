@@ -44,5 +44,7 @@ func TestAlterBesideOtherOperations(t *testing.T) {
 	if end := s.Cursors().Appended; end != rounds {
 		t.Errorf("%d records, want %d", end, rounds)
 	}
-	succeeds(t, s.Close())
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
 }
