@@ -145,14 +145,14 @@ test-32-quick: ## the same for the short tier of the core and the encodings, on 
 test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
 	$(EMULATED) -timeout 60m $(or $(PKG),$(CORE))
 
-test-arm64-quick: ## the same for the short tier
-	$(EMULATED) -short -timeout 20m $(or $(PKG),$(CORE))
+test-arm64-quick: ## the same for the short tier of the assembly and of the code that calls it
+	$(EMULATED) -short -timeout 20m $(or $(PKG),./internal/kernel ./internal/packed ./segment ./query)
 
 test-generators: ## the assembly is what its generators write
 	for module in internal/*/gen; do (cd $$module && $(TEST) ./...) || exit 1; done
 
 test-bench: ## the benchmarks build, and Ledger and its peers give equal results
-	cd bench && CGO_ENABLED=0 $(FAST) $(TIER) $(ALL)
+	cd bench && CGO_ENABLED=0 $(TIER) $(ALL)
 
 test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
@@ -210,7 +210,7 @@ mutants: ## plant known faults, one at a time, and see each found by its test: O
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
-mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
+mutants-rotating: ## the same for the 10 faults that are due at TURN, and at most 5 of changed files; needs git
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 
