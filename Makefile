@@ -210,7 +210,7 @@ mutants: ## plant known faults, one at a time, and see each found by its test: O
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
-mutants-rotating: ## the same for the 10 faults that are due at TURN, and at most 5 of changed files; needs git
+mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 

@@ -14,7 +14,7 @@ var plantTurn = flag.Int("plant.turn", 0,
 // the list, slowly enough that landings of up to commitsPerFault × windowFaults commits skip no fault.
 const (
 	commitsPerFault  = 3
-	windowFaults     = 10
+	windowFaults     = 30
 	changedFaultsMax = 5 // bounds the time of a landing that changes many files
 )
 
