@@ -165,7 +165,8 @@ func TestEveryBit(t *testing.T) {
 		}
 	})
 	t.Logf("%d bits flipped, %d of them in free bytes", flips.Load(), free.Load())
-	if flips.Load() < 1_000 || free.Load() == 0 {
+	// How many spare journals there are, and so how many free bytes, depends on the pace of the sealer.
+	if flips.Load()-free.Load() < 1_000 || free.Load() == 0 {
 		t.Error("the test saw too little")
 	}
 }
@@ -176,7 +177,7 @@ func (x *small) flipAll(t *testing.T, name string, flips, free *atomic.Int64) {
 	m := x.files.Clone()
 	bad := 0
 	for _, r := range l.Ranges {
-		step := int64(sample(longtest.Short(113, 37), 1))
+		step := int64(sample(longtest.Short(59, 37), 1))
 		if r.Class == verify.Free {
 			step = int64(sample(longtest.Short(16381, 2039), 31))
 		}
@@ -221,7 +222,7 @@ func TestRandomDamage(t *testing.T) {
 		err := x.judge(m, "")
 		grew := float64(allocated()-before) / float64(m.Size())
 		did := ""
-		if err == nil && i%sample(10, 50) == 0 {
+		if err == nil && i%sample(longtest.Short(2, 10), 50) == 0 {
 			did, err = x.write(t, m)
 		}
 		if err != nil {
