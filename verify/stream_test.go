@@ -97,6 +97,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 			})
 		}
 	})
+	t.Logf("%d bits flipped", flips.Load()) // each spare journal adds some, and their number varies
 	if flips.Load() < longtest.Short[int64](2_000, 10_000) {
 		t.Fatalf("only %d bits were flipped", flips.Load())
 	}
@@ -105,7 +106,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 func flipAll(t *testing.T, k kind, m memory, name string) (flips int) {
 	for _, r := range must(verify.InspectOn(m, filepath.Join("s", name))).Ranges {
 		step := int64(1)
-		if r.Length > 4 {
+		if r.Length > 8 {
 			step = longtest.Pick[int64](3, 3, 1)
 		}
 		if r.Class == verify.Free {
