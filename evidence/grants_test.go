@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -84,13 +85,15 @@ func TestPoisonedActionIsNotCancelled(t *testing.T) {
 	} {
 		r, c := signedRig(t, stream.Options{})
 		r.reopen(r.fs)
-		renamed := false
+		engine.AwaitIdle(r.s) // or a new journal's sync could take the failure
+		var renamed atomic.Bool
 		r.disk.SetHook(func(op sim.Op) error {
-			if renamed && op.Kind == sim.OpSyncDir {
-				renamed = false
+			if op.Kind == sim.OpSyncDir && renamed.Swap(false) {
 				return syscall.EIO
 			}
-			renamed = renamed || op.Kind == sim.OpRename && strings.Contains(op.Path, name)
+			if op.Kind == sim.OpRename && strings.Contains(op.Path, name) {
+				renamed.Store(true)
+			}
 			return nil
 		})
 		if err := action(r.s); !errors.Is(err, syscall.EIO) {

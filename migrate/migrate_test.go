@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"example.com/ledger/dictionary"
@@ -308,15 +309,15 @@ func TestInterrupted(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		ops := 0
+		var ops atomic.Int64 // background work calls the hook too
 		d.SetHook(func(sim.Op) error {
-			if ops++; ops >= cut {
+			if ops.Add(1) >= int64(cut) {
 				d.Crash()
 			}
 			return nil
 		})
 		_, err = runOn(t.Context(), d.FS(), "/old", "/new", changes(t))
-		complete := err == nil && ops < cut
+		complete := err == nil && ops.Load() < int64(cut)
 		d = d.CutRandom(rng, 0.5)
 		if s, err = openOn(d.FS(), "/old", stream.OpenOptions{}); err == nil { // its writer starts again
 			err = s.Close()

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"example.com/ledger/internal/disk"
@@ -79,15 +80,15 @@ func TestSpreadInterrupted(t *testing.T) {
 			spreadContent(t, d.FS(), to, next)
 			appendTurn(t, d.FS(), &next, "/a", 13)
 		}
-		ops := 0
+		var ops atomic.Int64 // background work calls the hook too
 		d.SetHook(func(sim.Op) error {
-			if ops++; ops >= cut {
+			if ops.Add(1) >= int64(cut) {
 				d.Crash()
 			}
 			return nil
 		})
 		_, err := spreadOn(t.Context(), d.FS(), from, to, by, o)
-		complete := err == nil && ops < cut
+		complete := err == nil && ops.Load() < int64(cut)
 		d = d.CutRandom(rng, 0.5)
 		for _, dir := range from { // their writers start again
 			appendTurn(t, d.FS(), &next, dir, 0)

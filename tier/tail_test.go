@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -152,6 +153,7 @@ func TestTailForked(t *testing.T) {
 	m := new(storetest.Memory)
 	tr, s := newLive(t, m, 0)
 	clone := filepath.Join(t.TempDir(), "clone")
+	stream.Internal(access.Key{}).AwaitIdle(s)
 	if err := os.CopyFS(clone, os.DirFS(tr.dir)); err != nil {
 		t.Fatal(err)
 	}

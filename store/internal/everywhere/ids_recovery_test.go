@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
@@ -49,6 +50,7 @@ func newWideStream(t *testing.T, o stream.Options) wideStream {
 func (w wideStream) killed(t *testing.T) (dir string) {
 	dir = filepath.Join(t.TempDir(), "s")
 	must(w.Alter(stream.Change{Journals: new(stream.JournalsMin)}))
+	stream.Internal(access.Key{}).AwaitIdle(w.Stream) // the indexer renames and removes files
 	check(t, os.CopyFS(dir, os.DirFS(w.dir)))
 	return dir
 }
