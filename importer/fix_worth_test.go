@@ -1,6 +1,7 @@
 package importer_test
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -8,8 +9,9 @@ import (
 	"example.com/ledger/store"
 )
 
+const bond, mixed = "423=1|31=99.5|", "only some prices are divided"
+
 func TestFIXPrintsInstruments(t *testing.T) {
-	const bond, mixed = "423=1|31=99.5|", "only some prices are divided"
 	for _, c := range []struct {
 		name, earlier, log, rules string
 		original                  bool
@@ -30,6 +32,10 @@ func TestFIXPrintsInstruments(t *testing.T) {
 		{name: "a later rule", earlier: reports(bond), log: reports(bond + "17=X"), rules: "map px=31", note: mixed},
 		{name: "a bare correction", earlier: reports(bond), log: reports("17=X|150=G|19=E1|31=99"), note: mixed},
 		{name: "a bare fill first", log: reports("31=99", bond), note: mixed},
+		{name: "a bare fill earlier", earlier: reports("31=99"), log: reports(bond + "17=X"), note: mixed},
+		{name: "a bare fill before a yield", earlier: reports("15=USD"), log: reports("17=X|423=9|669=98"), note: mixed},
+		{name: "bare reports that are no fills", earlier: reports("55=B", "150=0", "150=I|790=Q", "150=H|19=Y"),
+			log: reports(bond+"17=X", "17=X|150=I|31=99.5"), lines: "ACME,1,1,\n"},
 		{name: "a pool", log: reports("228=0.5", "228=1.0"), note: "Factor (228): 1;"},
 		{name: "one name", log: reports("231=5", "231=50"), rules: "map sym=55", note: "several multipliers"},
 	} {
@@ -48,4 +54,58 @@ func TestFIXPrintsInstruments(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The rule that the note prints gives all fills of a bond one unit.
+func TestFIXMixedPricesHaveARemedy(t *testing.T) {
+	bare, tagged := reports("31=99"), reports(bond+"17=X")
+	for _, logs := range [][]string{{bare, tagged}, {tagged, bare}} {
+		s := smallSite(t)
+		s.load(direct, importer.Options{}, logs[0])
+		notes := s.load(direct, importer.Options{}, logs[1])
+		rule := printedRule.FindStringSubmatch(notes)
+		if rule == nil {
+			t.Fatalf("no rule in %q", notes)
+		}
+		s = smallSite(t)
+		notes = s.load(direct, s.rules(rule[1]), logs[0])
+		notes += s.load(direct, s.rules(rule[1]), logs[1])
+		if strings.Contains(notes, mixed) || !strings.Contains(notes, "ACME,1,0.01,") {
+			t.Errorf("notes with the rule: %q", notes)
+		}
+		s.holdsPositions(",ACME,200,19850")
+	}
+}
+
+// Another client stores a bare fill between the check and the append of an import.
+func TestFIXPricesThatAreMixedAtOnce(t *testing.T) {
+	s := smallSite(t)
+	s.load(direct, importer.Options{}, reports("150=0|37=N"))
+	s.with(served, func(db *store.Store) {
+		options := func(text string) importer.Options {
+			return importer.Options{Preset: "fix", Files: []string{put(t.TempDir(), "a.log", []byte(reports(text)))}}
+		}
+		slow, notes := options(bond), ""
+		slow.Map = []string{"prior=41"} // for a note at the end of the check
+		slow.Note = func(text string) {
+			if notes == "" {
+				must(importer.Import(t.Context(), db, "s", options("31=99|37=P")))
+			}
+			notes += text + "\n"
+		}
+		must(importer.Import(t.Context(), db, "s", slow))
+		if !strings.Contains(notes, mixed) {
+			t.Errorf("notes: %q", notes)
+		}
+	})
+}
+
+// Only the report is refused, so that a live session can go on.
+func TestFIXSymbolThatIsTooLongToRemember(t *testing.T) {
+	s, long := smallSite(t), "55="+strings.Repeat("A", 250)
+	report, _, err := s.importLogs(direct, importer.Options{Rejects: io.Discard}, reports(long, long, ""))
+	if err != nil || report.Rejected != 2 {
+		t.Fatalf("%+v, %v", report, err)
+	}
+	s.holdsPositions(oneFill)
 }

@@ -138,6 +138,11 @@ func (m *Memory) Confirm(texts []string) (bool, error) {
 			return false, nil
 		}
 	}
+	for name := range stored.prices {
+		if stored.mixesPrices(name) && !m.mixesPrices(name) {
+			return false, nil // neither client may have seen both forms, and a new attempt warns of them
+		}
+	}
 	m.unconfirmed = nil
 	return true, nil
 }

@@ -33,17 +33,21 @@ type worth struct{ multiplier, factor, currency string }
 
 // seeWorth examines the first fill of each symbol with given traits.
 func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
-	if r.Kind != shapes.Execute || r.Flags&shapes.FlagBust != 0 {
+	if r.Kind != shapes.Execute || r.Flags&shapes.FlagBust != 0 || r.Status && !r.Counts {
 		return nil
 	}
 	code := uint64(p.get(rec, &p.sym))
-	form, seen := p.priced.put(code*spread + m.traits[ofInstrument])
-	if seen && *form == r.price {
+	key := code*spread + m.traits[ofInstrument]
+	if last := p.priced.find(key); last != nil && *last == r.price {
 		return nil
 	}
-	*form = r.price
 	name := p.symbolOf(code)
-	if p.memory.mixesPrices(name, r.price) {
+	if err := p.memory.seePrice(name, r.price); err != nil {
+		return m.wrong(symbol, err)
+	}
+	last, _ := p.priced.put(key)
+	*last = r.price
+	if p.memory.mixesPrices(name) {
 		p.Doubts.add("symbols of which only some prices are divided by 100", fmt.Sprintf("the cost of %q is wrong "+
 			"if all are quoted in percent, because some fills lack PriceType (423) or have a rule for px; "+
 			"to keep all as quoted, use a new stream and %s", name, advice("", "map px=31")))
@@ -51,7 +55,7 @@ func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 	} else if w := worthOf(m, r.price); w != (worth{}) {
 		p.Doubts.addWorth(name, w)
 	}
-	return p.memory.seePrice(name, r.price)
+	return nil
 }
 
 // worthOf returns the zero value for a fill that needs no line.
@@ -82,21 +86,18 @@ func worthOf(m *Message, form priceForm) (w worth) {
 }
 
 // mixesPrices reports whether a symbol has both divided prices and others that may be in percent.
-func (m *Memory) mixesPrices(name string, form priceForm) bool {
-	has := func(f priceForm) bool { return f == form || slices.Contains(m.prices[name], f) }
+func (m *Memory) mixesPrices(name string) bool {
+	has := func(f priceForm) bool { return slices.Contains(m.prices[name], f) }
 	return has(dividedPrice) && (has(percentPrice) || has(unstatedPrice))
 }
 
-// seePrice remembers the form of a price. Only those of quotes in percent are worth an entry.
+// seePrice remembers the form of a price that may be in percent. That includes every price without a PriceType, because
+// only a later import may show that the symbol is a bond.
 func (m *Memory) seePrice(name string, form priceForm) error {
-	switch {
-	case m.original, slices.Contains(m.prices[name], form):
-	case form == percentPrice, form == dividedPrice:
-		return m.add(priceEntry, name, string(form))
-	default:
-		m.prices[name] = append(m.prices[name], form)
+	if m.original || form == otherPrice {
+		return nil
 	}
-	return nil
+	return m.add(priceEntry, name, string(form))
 }
 
 // addWorth completes the line of a symbol. The zero value withdraws it for good, because no line would be right.
