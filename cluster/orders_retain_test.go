@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -29,7 +30,7 @@ func TestRetentionFreesOrderIDs(t *testing.T) {
 	const batch, kept, diskMax, heapGrowthMax = 1000, 10_000, 12 << 20, 16 << 20
 	count := *ordersCount / batch * batch
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.CheckpointBytes = 1 << 20 })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(count)*100*time.Microsecond)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Patience+time.Duration(count)*time.Millisecond)
 	defer cancel()
 	b.ctx = ctx
 	s := schematest.Parse("qty:i64 client_order_id:char24 id:uuid")
@@ -68,9 +69,12 @@ func TestRetentionFreesOrderIDs(t *testing.T) {
 		b.expectOrders(n, false, 0, count/2)
 		t.Logf("node %d has %d KiB of files afterwards", i, b.diskUse(i)>>10)
 	}
-	if growth := liveHeap() - earlyHeap; growth > heapGrowthMax {
-		t.Errorf("the heap grew by %d KiB", growth>>10)
-	}
+	poll.UntilNil(t, "the indexers have freed their buffers", func() error {
+		if growth := liveHeap() - earlyHeap; growth > heapGrowthMax {
+			return fmt.Errorf("the heap grew by %d KiB", growth>>10)
+		}
+		return nil
+	})
 	for i, dir := range b.dirs {
 		b.stop(i)
 		b.verified(filepath.Join(dir, "orders"))
