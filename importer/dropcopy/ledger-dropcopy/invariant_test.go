@@ -152,20 +152,23 @@ func TestBacklogAtEndTime(t *testing.T) {
 	}
 }
 
+// awaitPage waits until a page of --http has a status and a text.
+func (r *rig) awaitPage(page string, code int, want string) {
+	r.Helper()
+	poll.Until(r.T, want, func() bool {
+		request := must(http.NewRequestWithContext(r.Context(), "GET", "http://"+page, nil))
+		response := must(http.DefaultClient.Do(request))
+		defer response.Body.Close()
+		return response.StatusCode == code && strings.Contains(string(must(io.ReadAll(response.Body))), want)
+	})
+}
+
 func TestGapThatStaysOpen(t *testing.T) {
 	v := plainRig(t, true).startFake()
 	address := fmt.Sprint("127.0.0.1:", freePort(t))
-	answers := func(path string, code int, want string) {
-		poll.Until(t, want, func() bool {
-			request := must(http.NewRequestWithContext(t.Context(), "GET", "http://"+address+path, nil))
-			response := must(http.DefaultClient.Do(request))
-			defer response.Body.Close()
-			return response.StatusCode == code && strings.Contains(string(must(io.ReadAll(response.Body))), want)
-		})
-	}
 	v.startCopy("--http="+address, "ResendTimeout=50ms", "--rejects="+filepath.Join(v.dir, "rejects"))
 	v.awaitAll()
-	answers("/healthz", http.StatusOK, "logged on: true")
+	v.awaitPage(address+"/healthz", http.StatusOK, "logged on: true")
 	v.do(func() {
 		v.ignores = 1 << 30
 		v.report("U7", true)
@@ -173,8 +176,8 @@ func TestGapThatStaysOpen(t *testing.T) {
 		v.report("8", true)
 	})
 	v.awaitStored(1)
-	answers("/healthz", http.StatusServiceUnavailable, "open gaps: 1")
-	answers("/metrics", http.StatusOK, "ledger_dropcopy_rejects_total 1\n")
+	v.awaitPage(address+"/healthz", http.StatusServiceUnavailable, "open gaps: 1")
+	v.awaitPage(address+"/metrics", http.StatusOK, "ledger_dropcopy_rejects_total 1\n")
 
 	second := start(t, os.Args[0], filepath.Join(v.dir, "DESK.cfg"), v.location+"2")
 	if second.exitCode() != 1 || second.count("another process") != 1 {
@@ -185,7 +188,7 @@ func TestGapThatStaysOpen(t *testing.T) {
 	v.startCopy("--http=" + address)
 	v.copy.await("are missing; the next Logon")
 	v.awaitStored(2)
-	answers("/metrics", http.StatusOK, `open_gaps{session="FIX.4.4:DESK->VENUE"} 0`)
+	v.awaitPage(address+"/metrics", http.StatusOK, `open_gaps{session="FIX.4.4:DESK->VENUE"} 0`)
 }
 
 // The venue's new numbers have passed the expected one. Only its request for our first message shows the restart.

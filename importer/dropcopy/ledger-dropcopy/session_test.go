@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -209,13 +210,16 @@ func TestEngineValidation(t *testing.T) {
 func TestPasswords(t *testing.T) {
 	t.Run("acceptor", func(t *testing.T) {
 		r := newRig(t, true)
-		r.startCopy(" Password = right ")
+		address := fmt.Sprint("127.0.0.1:", freePort(t))
+		r.startCopy("--http="+address, " Password = right ")
 		r.startVenue("Password=right")
 		r.venue.await("logon")
 		r.holdsAll()
 		r.venue.kill()
 		numbers := must(filepath.Glob(filepath.Join(r.dir, "DESK", "*.targetseqnums")))[0]
 		r.copy.await("Disconnected")
+		// The number is persisted only after the records are visible.
+		r.awaitPage(address+"/metrics", http.StatusOK, "queued_messages 0\n")
 		before := string(must(os.ReadFile(numbers)))
 		r.startVenue("Password=wrong")
 		r.venue.await("logout")
