@@ -77,7 +77,7 @@ func TestGather(t *testing.T) {
 
 // TestGatheredDeposed: appends that wait for a write that doesn't end hear that another node leads.
 func TestGatheredDeposed(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	n := b.leader()
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: stream.CapacityDefault}); err != nil {

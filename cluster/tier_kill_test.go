@@ -104,7 +104,7 @@ func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, floor uin
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 	t.Parallel()
 	const expired, sealed, total = 64, 128, 150
-	lastRequest := longtest.Short(95, 57) // lives differ in length, so several streams must be able to finish
+	lastRequest := longtest.Short(95, 75) // lives differ in length, so several streams must be able to finish
 	step := longtest.Pick(19, 3, 1)
 	streams := 2 * (lastRequest/step + 1)
 	server := &trap{step: step, requests: make(map[int]int), held: make(map[int]bool), latest: make(map[int]time.Time)}

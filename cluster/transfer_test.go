@@ -25,7 +25,7 @@ func TestTransferToItself(t *testing.T) {
 // TestTransferPastTheDead: the node that was to lead dies. Whoever asked for it hears so, and one who
 // doesn't mind gets another one.
 func TestTransferPastTheDead(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	first := b.leader()
 	var others []int
@@ -50,7 +50,7 @@ func TestTransferPastTheDead(t *testing.T) {
 // TestTransferHoldsAppends: while one node hands over to the next, appends hear of the new leader,
 // and of no other trouble.
 func TestTransferHoldsAppends(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func TestTransferHoldsAppends(t *testing.T) {
 
 // TestHandover: appends that arrive while another node is to lead wait, and hear then which one does.
 func TestHandover(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestHandover(t *testing.T) {
 
 // TestDrain: a node is let go only if the others can do without it, and it doesn't lead then.
 func TestDrain(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	old := b.leader()
 	if err := old.Drain(b.ctx, old.id.Node); err != nil || b.leader() == old {
