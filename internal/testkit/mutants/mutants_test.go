@@ -185,6 +185,9 @@ func (m mutant) run(t *testing.T) {
 		"-count=1", "-timeout=3m", "-run", "^"+m.test+"$", "./"+m.dir)
 	cmd.Dir = root
 	cmd.Env = append(cmd.Environ(), "RAPID_NOFAILFILE=true") // expected failures leave no files in the tree
+	// A property test's usual 100 random cases miss some faults in one run of five. It stops at its first failure,
+	// which nobody reads, so more cases cost little and shrinking is of no use.
+	cmd.Env = append(cmd.Env, "RAPID_SEED=1", "RAPID_CHECKS=5000", "RAPID_SHRINKTIME=1ms")
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err == nil:
