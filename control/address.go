@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
+
+	"example.com/ledger/internal/disk"
 )
 
 // addressMax is how long a socket's path may be, in bytes, on the system that takes the
@@ -18,7 +19,7 @@ func address(path string) (short string, done func(), err error) {
 	if len(path) <= addressMax {
 		return path, done, nil
 	}
-	if runtime.GOOS == "linux" {
+	if disk.Linux {
 		dir, err := os.Open(filepath.Dir(path))
 		if err != nil {
 			return "", done, err

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ func TestFirstSchemaChangeDuringABackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	fsys := beforeCreate{FS: d.FS(), do: func(path string) {
-		if strings.HasPrefix(path, "/copy/0") { // a segment, so the backup has its snapshot
+		if strings.HasPrefix(filepath.ToSlash(path), "/copy/0") { // a segment, so the backup has its snapshot
 			must[Info](t)(s.Alter(Change{Schema: &schema.Change{Rename: []schema.Rename{{From: "a", To: "b"}}}}))
 		}
 	}}

@@ -3,9 +3,10 @@ package stream
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"testing"
+
+	"example.com/ledger/internal/disk/volumetest"
 )
 
 // TestBackupOntoItself: a stream is no place for its own copy, whatever names it,
@@ -14,9 +15,8 @@ func TestBackupOntoItself(t *testing.T) {
 	root := t.TempDir()
 	dir, link := filepath.Join(root, "s"), filepath.Join(root, "link")
 	s := must[*Stream](t)(Create(dir, Options{Schema: small(t)}))
-	if err := os.Symlink(dir, link); err != nil {
-		t.Fatal(err)
-	}
+	defer s.Close() // in case of a skip
+	volumetest.Symlink(t, dir, link)
 	refused := func(state string) {
 		t.Helper()
 		for _, dest := range []string{dir, dir + "/.", link, filepath.Join(dir, "copy"),

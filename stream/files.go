@@ -59,7 +59,8 @@ func openCursors(fsys disk.FS, dir string) (m disk.Mapping, moves bool, err erro
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		// A page that a reader keeps from being removed is emptied in place.
+		if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrInUse) {
 			return nil, false, err
 		}
 		if err := makeCursors(fsys, dir); err != nil {

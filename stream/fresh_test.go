@@ -5,9 +5,11 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -164,6 +166,9 @@ func TestReaderFindsLaterDamage(t *testing.T) {
 // TestReaderStreamChanged: when another stream takes the directory, the reader, its
 // tail and its older snapshots say so, and give no record of the other.
 func TestReaderStreamChanged(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot remove a stream that has a reader")
+	}
 	dir, s := onDisk(t, Commit, 4, 4, 4, 2)
 	r := must[*Reader](t)(OpenReader(dir))
 	defer r.Close()
@@ -280,9 +285,7 @@ func TestStatsSayWhatIsMissing(t *testing.T) {
 func TestConsumersStayInside(t *testing.T) {
 	dir, _ := onDisk(t, Commit, 4, 4)
 	outside := t.TempDir()
-	if err := os.Symlink(outside, filepath.Join(dir, metafile.Consumers)); err != nil {
-		t.Skipf("no links here: %v", err)
-	}
+	volumetest.Symlink(t, outside, filepath.Join(dir, metafile.Consumers))
 	c := must[*Consumer](t)(OpenConsumer(dir, "risk"))
 	if err := c.Commit(1); err == nil {
 		t.Error("a consumer went through a link")

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -191,7 +190,7 @@ func chooseFields(b *index.Builder, info Info) error {
 
 // indexFile uses a mapping of its own, so that it changes nothing for readers.
 func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
-	if runtime.GOOS == "windows" { // which cannot delete a mapped file: retention leaves that for later
+	if disk.KeepsOpenFiles(s.fsys) { // retention then deletes the file as soon as it is unmapped
 		defer s.versions.acquire().release()
 	}
 	f, err := s.reopen(listed.File)

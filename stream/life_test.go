@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/retention"
 )
 
@@ -167,9 +168,7 @@ func TestRemove(t *testing.T) {
 	if err := os.Remove(last); err != nil && !errors.Is(err, os.ErrNotExist) { // it is made if the sealer is slow
 		t.Fatal(err)
 	}
-	if err := os.Symlink(outside, last); err != nil {
-		t.Fatal(err)
-	}
+	volumetest.Symlink(t, outside, last)
 	if err := Remove(dir); err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/disk/volumetest"
 )
 
 func init() { childRoles["race"] = raceChild }
@@ -55,8 +58,10 @@ func TestWritersRace(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(dir, link); err != nil {
-		t.Fatal(err)
+	if runtime.GOOS == "windows" { // where links need a privilege
+		link = dir
+	} else {
+		volumetest.Symlink(t, dir, link)
 	}
 	a, b := startChild(t, "race", dir), startChild(t, "race", link)
 	tell := func(c *child) {

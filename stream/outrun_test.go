@@ -2,6 +2,7 @@ package stream
 
 import (
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -32,7 +33,10 @@ func (o *outrun) ReadDir(path string) ([]disk.Entry, error) {
 // TestReaderOutrun: a writer that rolls and seals while a reader looks may make no
 // sense of that look. It is tried again, and no snapshot shows a gap or damage.
 func TestReaderOutrun(t *testing.T) {
-	const snapshots = 25
+	snapshots := 25
+	if runtime.GOOS == "windows" {
+		snapshots = 5 // Wine would take many minutes for thousands of files
+	}
 	again := 0
 	for _, mode := range modes {
 		dir := filepath.Join(t.TempDir(), "s")

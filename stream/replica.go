@@ -127,6 +127,9 @@ func (s *Stream) replaceFile(tmp string) error {
 	if err := s.vacate(filepath.Base(path), streamdir.Regular); err != nil {
 		return err
 	}
+	if disk.KeepsOpenFiles(s.fsys) {
+		s.versions.files()[i].Evict()
+	}
 	if err := s.fsys.Rename(tmp, path); err != nil {
 		return err
 	}

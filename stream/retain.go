@@ -52,6 +52,13 @@ func (o *obsoleteFiles) add(f retiredFile) {
 	}
 }
 
+// postpone takes back a file that a reader has open, for a later attempt.
+func (o *obsoleteFiles) postpone(f retiredFile) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.files = append(o.files, f)
+}
+
 func (o *obsoleteFiles) take() []retiredFile {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -79,6 +86,8 @@ func (o *obsoleteFiles) end(late func(retiredFile)) {
 // last of them is closed. With dryRun it only returns what it would drop.
 // Appends go on meanwhile. After an error nothing is dropped, or the rest of it
 // at the next Open. What consumers hold (Consumer.Hold) is kept.
+//
+// On Windows, a file that a Reader has mapped stays until that reader takes its next snapshot or is closed.
 //
 // It waits for segments that are full, or were ended by Seal, to be sealed: they count. If
 // one can't be, on a full disk say, what is sealed is dropped.
@@ -263,11 +272,16 @@ func (s *Stream) replaceDrops(drops metafile.Drops, gone map[uint64]bool) error 
 // deleteObsoleteFiles unlinks in the background what snapshots have given back.
 func (s *Stream) deleteObsoleteFiles() {
 	defer close(s.obsoleteFiles.done)
+	var retry <-chan time.Time
+	if disk.KeepsOpenFiles(s.fsys) { // nothing tells the writer when a reader closes a file
+		retry = time.Tick(retainInterval)
+	}
 	for {
 		select {
 		case <-s.obsoleteFiles.stop:
 			return
 		case <-s.obsoleteFiles.work:
+		case <-retry:
 		}
 		s.deleteObsoleteOrReport()
 	}
@@ -309,7 +323,10 @@ func (s *Stream) deleteObsolete() error {
 	var errs []error
 	for _, f := range files {
 		f.Evict()
-		if err := s.fsys.Remove(f.Path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		err := s.fsys.Remove(f.Path())
+		if errors.Is(err, disk.ErrInUse) {
+			s.obsoleteFiles.postpone(f)
+		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
 	}

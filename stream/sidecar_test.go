@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"example.com/ledger/internal/metafile"
@@ -86,7 +87,7 @@ func TestSidecars(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, metafile.DictionaryFile)); err != nil {
 		t.Fatal(err)
 	}
-	linked := os.Symlink(outside, filepath.Join(dir, metafile.DictionaryFile)) == nil
+	linked := runtime.GOOS != "windows" && os.Symlink(outside, filepath.Join(dir, metafile.DictionaryFile)) == nil
 	if err := os.Remove(filepath.Join(dir, "notes.json")); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -27,10 +28,8 @@ func TestLinks(t *testing.T) {
 		copyDir(dir, original)
 		path, moved := filepath.Join(dir, name), filepath.Join(t.TempDir(), "moved")
 		check(os.Rename(path, moved))
-		if err := os.Symlink(moved, path); err != nil {
-			t.Skip(err)
-		}
-		check(os.Symlink("/dev/null", filepath.Join(dir, segment.Name(4000))))
+		volumetest.Symlink(t, moved, path)
+		volumetest.Symlink(t, "/dev/null", filepath.Join(dir, segment.Name(4000)))
 		if report(t, dir).OK {
 			t.Errorf("%s: a link is no problem", name)
 		}

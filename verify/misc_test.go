@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -127,13 +128,13 @@ func stringsOf(m memory) map[string]string {
 func TestForeignTypes(t *testing.T) {
 	dir, rows := commitCols.make(t)
 	check(os.Mkdir(filepath.Join(dir, "00000000000000000032.seg"), 0o750))
-	check(os.Symlink(filepath.Join(dir, seg0), filepath.Join(dir, "00000000000000000040.seg")))
+	volumetest.Symlink(t, filepath.Join(dir, seg0), filepath.Join(dir, "00000000000000000040.seg"))
 	makePipe(t, filepath.Join(dir, "00000000000000000048.seg"))
 	check(os.Remove(filepath.Join(dir, "cursors")))
 	check(os.Mkdir(filepath.Join(dir, "cursors"), 0o750))
 	check(os.Mkdir(filepath.Join(dir, "lost+found"), 0o750))
 	outside := t.TempDir()
-	check(os.Symlink(outside, filepath.Join(dir, "consumers")))
+	volumetest.Symlink(t, outside, filepath.Join(dir, "consumers"))
 	r := report(t, dir)
 	for _, name := range []string{"00000000000000000032.seg", "00000000000000000040.seg",
 		"cursors", "consumers"} {

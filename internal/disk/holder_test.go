@@ -2,13 +2,12 @@ package disk
 
 import (
 	"os"
-	"runtime"
 	"testing"
 )
 
 // TestHolder: the process that has a directory locked is named, where the system tells.
 func TestHolder(t *testing.T) {
-	if runtime.GOOS != "linux" {
+	if !Linux {
 		t.Skip("only Linux tells who holds a lock")
 	}
 	dir := t.TempDir()

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"testing"
 )
 
@@ -74,7 +75,9 @@ func lockOutcome(err error) string {
 func TestLock(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
-	if err := os.Symlink(dir, link); err != nil {
+	if runtime.GOOS == "windows" { // where links need a privilege
+		link = dir
+	} else if err := os.Symlink(dir, link); err != nil {
 		t.Fatal(err)
 	}
 	expect := func(when, path, want string) io.Closer {

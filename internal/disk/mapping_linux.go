@@ -1,3 +1,5 @@
+//go:build !portable
+
 package disk
 
 import (
@@ -5,6 +7,10 @@ import (
 
 	"golang.org/x/sys/unix"
 )
+
+// Linux reports whether this build uses what only Linux has. The build tag portable turns that off, so that the code
+// of other systems can be tested on Linux.
+const Linux = true
 
 // Coherent: a mapping for reading shows what was written in any way, and its file can be
 // replaced and removed.

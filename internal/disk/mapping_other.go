@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build !linux || portable
 
 package disk
 
@@ -6,6 +6,9 @@ import (
 	"os"
 	"sync"
 )
+
+// Linux is false on other systems, and with the build tag portable.
+const Linux = false
 
 // Coherent is not known to hold here: see it for Linux.
 const Coherent = false

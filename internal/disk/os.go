@@ -134,7 +134,7 @@ func (osFS) Mkdir(path string) error {
 
 func (osFS) Rename(oldpath, newpath string) error { return Classify(rename(oldpath, newpath)) }
 
-func (osFS) Remove(path string) error { return Classify(os.Remove(path)) }
+func (osFS) Remove(path string) error { return Classify(remove(path)) }
 
 func (osFS) Stat(path string) (Entry, error) {
 	info, err := os.Lstat(path)

@@ -62,8 +62,10 @@ func TestNames(t *testing.T) {
 	dir := t.TempDir()
 	fsys := OS()
 	path := func(name string) string { return filepath.Join(dir, name) }
-	create(t, path("b"), []byte("12345"))
-	create(t, path("a"), nil)
+	// Windows renames only closed files.
+	if err := errors.Join(create(t, path("b"), []byte("12345")).Close(), create(t, path("a"), nil).Close()); err != nil {
+		t.Fatal(err)
+	}
 	if err := fsys.Mkdir(path("d")); err != nil {
 		t.Fatal(err)
 	}
@@ -176,6 +178,9 @@ func TestMapping(t *testing.T) {
 }
 
 func TestDataSyncAllocatesNothing(t *testing.T) {
+	if !Linux {
+		t.Skip("other systems allocate a FileInfo, to see whether the file was deleted")
+	}
 	f := create(t, filepath.Join(t.TempDir(), "a"), []byte("x"))
 	// Race builds discard a random quarter of pooled objects. The mean is then 0.5, but a few runs can reach 1.
 	if n := testing.AllocsPerRun(300, func() {

@@ -21,6 +21,8 @@ var exhaustedErrnos = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.EN
 
 func rename(oldpath, newpath string) error { return os.Rename(oldpath, newpath) }
 
+func remove(path string) error { return os.Remove(path) }
+
 // uninterrupted calls f again as long as a signal cuts it short.
 func uninterrupted(f func() error) error {
 	for {

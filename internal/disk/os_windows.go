@@ -16,7 +16,7 @@ const (
 
 var noSpaceErrnos = []syscall.Errno{
 	windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED,
-	windows.ERROR_FILE_TOO_LARGE,
+	windows.ERROR_FILE_TOO_LARGE, syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG,
 }
 
 var exhaustedErrnos = []syscall.Errno{

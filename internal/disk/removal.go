@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"slices"
 )
 
@@ -35,6 +36,13 @@ var ErrInUse = errors.New("a program has the file open")
 // An inUseReporter is an FS that cannot delete open files.
 type inUseReporter interface {
 	InUse(path string) bool
+}
+
+// KeepsOpenFiles reports whether a file that is open or mapped can be neither removed nor replaced, as on Windows.
+// Remove fails with ErrInUse for such a file.
+func KeepsOpenFiles(fsys FS) bool {
+	_, keeps := fsys.(inUseReporter)
+	return keeps || runtime.GOOS == "windows" // where fsys may be a wrapper
 }
 
 // CheckRemovable returns ErrInUse if a file below dir cannot be deleted because it is open. The caller holds

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"errors"
+	"os"
 
 	"golang.org/x/sys/windows"
 )
@@ -18,4 +19,13 @@ func (osFS) InUse(path string) bool {
 		_ = windows.CloseHandle(h)
 	}
 	return errors.Is(err, windows.ERROR_SHARING_VIOLATION)
+}
+
+// remove does not wait for a file that is in use, because a reader can keep a segment mapped for hours.
+func remove(path string) error {
+	err := os.Remove(path)
+	if errors.Is(err, windows.ERROR_SHARING_VIOLATION) {
+		return &classedError{ErrInUse, err}
+	}
+	return err
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"io"
 	"os"
+	slashpath "path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,12 +12,15 @@ import (
 	"example.com/ledger/internal/disk"
 )
 
-type fsys struct{ d *Disk }
+type fsys struct {
+	d       *Disk
+	windows bool // see WindowsFS
+}
 
 // parts returns the names on the way from the root to path.
 func parts(path string) []string {
 	path = strings.TrimPrefix(path, filepath.VolumeName(path))
-	path = strings.Trim(filepath.ToSlash(filepath.Clean("/"+path)), "/")
+	path = strings.Trim(slashpath.Clean("/"+filepath.ToSlash(path)), "/")
 	if path == "" {
 		return nil
 	}
@@ -148,6 +152,8 @@ func (s fsys) Rename(oldpath, newpath string) error {
 		case n.dir && slices.Equal(parts(oldpath),
 			parts(newpath)[:min(len(parts(oldpath)), len(parts(newpath)))]):
 			return syscall.EINVAL // into itself
+		case s.windows && (n.inUse() || was.inUse()):
+			return disk.ErrInUse
 		}
 		s.d.set(to, newName, n)
 		s.d.set(from, oldName, nil)
@@ -165,6 +171,8 @@ func (s fsys) Remove(path string) error {
 			return syscall.ENOENT
 		case n.dir && !n.isEmpty():
 			return syscall.ENOTEMPTY
+		case s.windows && n.inUse():
+			return disk.ErrInUse
 		}
 		s.d.set(dir, last, nil)
 		return nil
@@ -179,7 +187,7 @@ func (s fsys) ReadDir(path string) (entries []disk.Entry, err error) {
 		}
 		for _, e := range n.names {
 			if e.now != nil {
-				entries = append(entries, e.now.entry(e.name))
+				entries = append(entries, s.entry(e.now, e.name))
 			}
 		}
 		return nil
@@ -190,15 +198,19 @@ func (s fsys) ReadDir(path string) (entries []disk.Entry, err error) {
 	return entries, nil
 }
 
-func (n *node) entry(name string) disk.Entry {
-	return disk.Entry{Name: name, Size: int64(len(n.data)), Regular: !n.dir, Dir: n.dir}
+func (s fsys) entry(n *node, name string) disk.Entry {
+	e := disk.Entry{Name: name, Size: int64(len(n.data)), Regular: !n.dir, Dir: n.dir}
+	if s.windows && e.Regular {
+		e.ID = uint64(n.id)
+	}
+	return e
 }
 
 func (s fsys) Stat(path string) (e disk.Entry, err error) {
 	err = s.d.do(Op{Kind: OpStat, Path: path}, func() error {
 		n, err := s.d.lookup(path)
 		if err == nil {
-			e = n.entry(filepath.Base(path))
+			e = s.entry(n, filepath.Base(path))
 		}
 		return err
 	})

@@ -96,7 +96,7 @@ func newDisk(sector int, capacity int64) *Disk {
 }
 
 // FS returns the disk's files for the engine.
-func (d *Disk) FS() disk.FS { return fsys{d} }
+func (d *Disk) FS() disk.FS { return fsys{d: d} }
 
 // SetHook makes every operation of the FS and its files call hook first; nil
 // ends that. If hook returns an error, the operation fails with it and has no

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/segment"
 )
 
@@ -75,11 +76,21 @@ func (b *Builder) Begin(gone func(from, to uint64) bool, thorough bool) error {
 		}
 	}
 	for _, name := range useless {
-		if err := b.remove(name); err != nil {
+		if err := b.discard(name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// discard removes a file that the index no longer needs. One that a lookup has open on Windows stays, as it would
+// after a crash, and the next Builder removes it.
+func (b *Builder) discard(name string) error {
+	err := b.remove(name)
+	if errors.Is(err, disk.ErrInUse) {
+		return nil
+	}
+	return err
 }
 
 // Covered returns how far the records from seq on are known to be indexed. It is seq if that record is not.
@@ -228,7 +239,7 @@ func (b *Builder) replace(old []*run, r *run) error {
 	b.Cache.Expire()
 	for _, r := range old {
 		r.release()
-		if err := b.remove(r.file.Name); err != nil {
+		if err := b.discard(r.file.Name); err != nil {
 			return err
 		}
 	}

@@ -247,3 +247,25 @@ func FuzzSlot(f *testing.F) {
 		}
 	})
 }
+
+// On Windows, neither an idle reader nor a lookup that is under way may stop a merge.
+func TestMergeWhereOpenFilesStay(t *testing.T) {
+	m, p := newModel(fanIn, 4, 1<<40), Place{FS: sim.New().WindowsFS(), Dir: "/"}
+	check(t, m[:3].build(p))
+	check(t, m[:6].build(p))
+	runs := p.list(nil).runs
+	for range mapAfter {
+		runs[0].noteLookup()
+	}
+	lookup := must(runs[1].open(0))
+	check(t, m.build(p))
+	m.wantComplete(t, p)
+	if l := p.list(nil); len(l.runs) != 1 || !slices.Equal(l.leftover, []string{runs[1].file.Name}) {
+		t.Fatalf("%d runs and the leftovers %v, want one run and the open file", len(l.runs), l.leftover)
+	}
+	lookup.close()
+	m.wantComplete(t, p)
+	if left := p.list(nil).leftover; len(left) > 0 {
+		t.Errorf("%v stay after the lookup", left)
+	}
+}

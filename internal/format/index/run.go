@@ -5,7 +5,6 @@ import (
 	"io"
 	"math/bits"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -33,7 +32,7 @@ type run struct {
 // Opening a file takes ten times as long as searching it, so runs that are in use stay mapped. But Windows could not
 // remove them, and the mappings of a process are limited.
 const (
-	mayMap      = runtime.GOOS != "windows" && bits.UintSize == 64
+	mayMap      = bits.UintSize == 64
 	mapAfter    = 4 // lookups
 	mappingsMax = 2048
 )
@@ -56,7 +55,7 @@ func openRun(fsys disk.FS, folder string, file disk.Entry, stream [16]byte) (*ru
 
 // noteLookup maps the file once that is worth it. Without a mapping, reads open the file.
 func (r *run) noteLookup() {
-	if r.lookups.Add(1) != mapAfter || !mayMap {
+	if r.lookups.Add(1) != mapAfter || !mayMap || disk.KeepsOpenFiles(r.fsys) {
 		return
 	}
 	r.mu.Lock()

@@ -18,7 +18,9 @@ import (
 // appends. It copies bytes before it believes them: a frame counts when the copy's
 // checksum and numbers hold and, read after it, the header is still the same.
 type Follower struct {
-	f      disk.File
+	fsys   disk.FS
+	path   string
+	f      disk.File // nil between calls where it would keep the writer from replacing the journal
 	size   int64
 	header Header
 	seed   uint32
@@ -36,7 +38,8 @@ type Follower struct {
 
 // Follow opens the journal of a scan for reading on.
 func Follow(fsys disk.FS, dir string, s *Scan) (*Follower, error) {
-	f, err := fsys.Open(filepath.Join(dir, Name(s.N)))
+	path := filepath.Join(dir, Name(s.N))
+	f, err := fsys.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -45,8 +48,12 @@ func Follow(fsys disk.FS, dir string, s *Scan) (*Follower, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	room := size / int64(s.Header.Width+FrameSize)
-	return &Follower{f: f, size: size, header: s.Header, seed: seed(s.Header.Salt), end: s.Header.First + uint64(room),
-		off: s.Stop, seq: s.End}, nil
+	if disk.KeepsOpenFiles(fsys) {
+		_ = f.Close() // it was only read
+		f = nil
+	}
+	return &Follower{fsys: fsys, path: path, f: f, size: size, header: s.Header, seed: seed(s.Header.Salt),
+		end: s.Header.First + uint64(room), off: s.Stop, seq: s.End}, nil
 }
 
 // followStep is how much is read at once where a frame doesn't need more.
@@ -58,7 +65,7 @@ var ErrMoved = errors.New("ledger: journal was started again")
 // Map lets Next work without system calls. The writer must be on this machine. If the file cannot be mapped,
 // it is read as before.
 func (f *Follower) Map() {
-	if f.mapping != nil || f.size > math.MaxInt {
+	if f.mapping != nil || f.f == nil || f.size > math.MaxInt {
 		return
 	}
 	if m, err := f.f.Map(int(f.size), false); err == nil {
@@ -68,6 +75,9 @@ func (f *Follower) Map() {
 
 // Close closes the file.
 func (f *Follower) Close() error {
+	if f.f == nil {
+		return nil
+	}
 	if f.mapping != nil {
 		_ = f.mapping.Unmap() // it was only read
 	}
@@ -99,6 +109,9 @@ func (f *Follower) Successor(fsys disk.FS, dir string) (*Follower, error) {
 // until, and so leaves alone the memory that the writer is about to fill. It returns rows as they were if nothing is
 // new. The error is ErrMoved, or that of reading.
 func (f *Follower) Next(rows []byte, until uint64) ([]byte, error) {
+	if f.f == nil {
+		return f.openForNext(rows, until)
+	}
 	out, off, seq := rows, f.off, f.seq
 	err := disk.Guard(func() error { // others can truncate a mapped file
 		f.forgetWindow()
@@ -122,6 +135,20 @@ func (f *Follower) Next(rows []byte, until uint64) ([]byte, error) {
 	}
 	f.off, f.seq = off, seq
 	return out, nil
+}
+
+// openForNext is Next with the file open only meanwhile. If another file has the name by now, its frames have another
+// salt, and none of them counts.
+func (f *Follower) openForNext(rows []byte, until uint64) ([]byte, error) {
+	file, err := f.fsys.Open(f.path)
+	if err != nil {
+		return rows, err
+	}
+	f.f = file
+	rows, err = f.Next(rows, until)
+	f.f = nil
+	_ = file.Close() // it was only read
+	return rows, err
 }
 
 // forgetWindow makes the next access see the file as it is then.

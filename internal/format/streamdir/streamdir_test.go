@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/metafile"
 )
 
@@ -88,9 +89,7 @@ func TestSetAside(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(dir, metafile.Quarantine)); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(outside, filepath.Join(dir, metafile.Quarantine)); err != nil {
-		t.Skip("no symbolic links here: ", err)
-	}
+	volumetest.Symlink(t, outside, filepath.Join(dir, metafile.Quarantine))
 	put("cursors", "stays")
 	if to, err := SetAside(disk.OS(), dir, "cursors"); err == nil {
 		t.Errorf("set aside as %s through a link", to)

@@ -1,3 +1,5 @@
+//go:build darwin || portable
+
 package disk
 
 // InPlace is false: APFS shares blocks with clones and snapshots.
