@@ -196,6 +196,7 @@ func (m *migration) written(from, to uint64) (rows []byte, err error) {
 		}
 		rows, err = g.Rows(rows, int(at-h.First), int(end-h.First))
 		f.Release()
+		f.Evict()
 		if err != nil {
 			return nil, err
 		}

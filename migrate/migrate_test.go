@@ -386,3 +386,16 @@ func TestAppendTime(t *testing.T) {
 		t.Error("the engine doesn't set times any more")
 	}
 }
+
+// A file that stayed mapped could not be replaced by the next run on Windows.
+func TestRunLeavesNoFileMapped(t *testing.T) {
+	fsys := sim.New().WindowsFS()
+	from := fields(t, schema.Nanosecond, "px:i64:2", "qty:i32", "sym:u16")
+	s, err := createOn(fsys, "/old", stream.Options{Schema: from, Capacity: 4})
+	noError(t, err)
+	_, _, err = s.AppendOnce(stream.ProducerID{1}, 1, row(from, 7))
+	noError(t, errors.Join(err, s.Close()))
+	_, err = runOn(t.Context(), fsys, "/old", "/new", Options{Capacity: 8})
+	noError(t, err)
+	noError(t, disk.CheckRemovable(fsys, "/"))
+}

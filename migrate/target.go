@@ -95,6 +95,7 @@ func (t *target) resume(x *spreading) error {
 
 // checked returns a segment's records below end from the disk.
 func (t *target) checked(f *segment.File, end uint64) ([]byte, error) {
+	defer f.Evict()
 	if err := f.Check(t.ctx); err != nil {
 		return nil, err
 	}
