@@ -141,6 +141,13 @@ func flagError(err error) error {
 func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.began = true
+		if runtime.GOOS == "windows" {
+			expanded, err := expandWildcards(commandName(cmd), args)
+			if err != nil {
+				return err
+			}
+			args = expanded
+		}
 		if err := a.checkLocations(cmd, args); err != nil {
 			return err
 		}
