@@ -46,6 +46,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
+.PHONY: test-portable test-windows
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
@@ -126,6 +127,12 @@ test-long: ## the same with more seeds and cases
 
 test-invariants: ## the core's short tier, with the checks of stale batches that other builds omit
 	$(FAST) $(TIER) -short -tags invariants -timeout 20m $(or $(PKG),$(CORE))
+
+test-portable: ## the same with the code of macOS in place of Linux's own, and a TMPDIR as long as a Mac's
+	$(FAST) .ci/long-tmpdir $(TIER) -short -tags invariants,portable -timeout 20m $(or $(PKG),$(CORE) ./control)
+
+test-windows: ## the core's short tier as Windows programs; needs Debian's wine, wine64 and binutils-mingw-w64-x86-64
+	$(FAST) .ci/wine $(TIER) -short -exec wine -timeout 30m $(or $(PKG),$(CORE))
 
 stress: ## the short tier ROUNDS=10 times, beside a busy loop for each core; TARGET=test-all for another tier
 	.ci/stress $(or $(ROUNDS),10) $(or $(TARGET),test)
