@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"example.com/ledger/internal/disk"
@@ -73,6 +74,9 @@ func allQuestions(v *stream.Snapshot, f *Filter) map[string]error {
 // column, and nothing for those that don't; a file cut short after it was mapped
 // and checked is an error, and no crash.
 func TestDamage(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot truncate a mapped file")
+	}
 	longtest.NotEmulated(t, longtest.TruncatesMapping)
 	recs := makeRows(allKinds, 0, 12_000, "small", "sorted", 3)
 	for _, layout := range []segment.Layout{segment.Columns, segment.Rows} {

@@ -208,6 +208,7 @@ func tree(dir string) map[string]string {
 		}
 		return err
 	}))
+	delete(m, "LOCK") // on Windows, this empty file stands for the lock of the directory
 	return m
 }
 

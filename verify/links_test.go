@@ -22,7 +22,9 @@ func TestLinks(t *testing.T) {
 	original := k.makeIn(t.TempDir())
 	must(stream.Alter(original, stream.Change{Retention: &retention.Policy{KeepRecords: 1000}}, stream.OpenOptions{}))
 	rows, first, next := readAll(t, original)
-	info := must(stream.OpenReader(original)).Info()
+	r := must(stream.OpenReader(original))
+	info := r.Info()
+	check(r.Close())
 	for _, name := range names(original) {
 		dir := filepath.Join(t.TempDir(), "s")
 		copyDir(dir, original)
@@ -41,7 +43,10 @@ func TestLinks(t *testing.T) {
 		if string(got) != string(rows) || gotFirst != first || gotNext != next {
 			t.Errorf("%s: records [%d, %d) are [%d, %d) after %v", name, first, next, gotFirst, gotNext, rep.Actions)
 		}
-		if now := must(stream.OpenReader(dir)).Info(); now.Retention != info.Retention || now.CreatedAt != info.CreatedAt {
+		r = must(stream.OpenReader(dir))
+		now := r.Info()
+		check(r.Close())
+		if now.Retention != info.Retention || now.CreatedAt != info.CreatedAt {
 			t.Errorf("%s: the settings are %+v, were %+v", name, now, info)
 		}
 		if e := must(os.Lstat(moved)); !e.Mode().IsRegular() {
