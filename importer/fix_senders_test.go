@@ -159,6 +159,8 @@ var senderHabits = []habit{
 		"49=W|150=H|19=E1", "49=W|150=H|19=E3")},
 	{name: "failover with daily IDs", want: ",ACME,7,70", log: reports("49=W|32=7|60=20261009-12:00:00", noon+"17=E1",
 		noon+"49=W|17=E1", "49=W|150=H|19=E1")},
+	{name: "failover with daily IDs and no copy", want: ",ACME,7,70", log: reports("49=W|32=7|60=20261009-12:00:00",
+		noon+"17=E1", "49=W|150=H|19=E1")},
 	{name: "a second session", log: reports("", "49=W|17=E1"), want: oneFill, advised: true},
 	{name: "a router", log: reports("", "49=D|56=K|37=P", "", "49=D|56=K|37=P"), want: twoFills},
 	{name: "after a weekend", log: reports("52=20261009-15:00:00", "17=E1|97=Y"), want: oneFill},

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -47,25 +48,73 @@ func (r *executionRoles) sameDayCopy() reference {
 
 // indirectReferences returns the other ways, in the order in which they are tried.
 func (r *executionRoles) indirectReferences() []reference {
-	usable := func(t *chainLink) bool {
-		ownTarget := t.flags != 0 && strings.HasSuffix(textOf(r.exec, t.rec), textOf(r.ref, t.rec))
-		return t.flags&shapes.FlagBust == 0 && !ownTarget
-	}
-	sameOrder := func(l, t *chainLink) bool {
-		return l.order != "" && l.fit(t) == fitsOrderAndDay && textOf(r.client, l.rec) == textOf(r.client, t.rec)
-	}
 	return []reference{
 		// The exec of a copy, or of a fill that came through another gateway.
-		{r.ref, r.exec, func(l, t *chainLink) bool { return usable(t) && (l.session == t.session || sameOrder(l, t)) }},
+		{r.ref, r.exec, func(l, t *chainLink) bool {
+			return r.amendable(t) && (l.session == t.session || r.sameOrderAndDay(l, t))
+		}},
 		// The ID of a trade capture report, which its fill keeps in ref.
 		{r.ref, r.ref, func(l, t *chainLink) bool { return t.capture && t.flags == 0 && l.session == t.session }},
 		// The end of an exec.
 		{r.order, r.order, func(l, t *chainLink) bool {
 			ref := textOf(r.ref, l.rec)
-			return l.order != "" && len(ref) >= shortRefMin && l.session == t.session && usable(t) &&
+			return l.order != "" && len(ref) >= shortRefMin && l.session == t.session && r.amendable(t) &&
 				strings.HasSuffix(textOf(r.exec, t.rec), ref)
 		}},
 	}
+}
+
+// amendable reports whether a record can be the target of an indirect reference.
+func (r *executionRoles) amendable(t *chainLink) bool {
+	ownTarget := t.flags != 0 && strings.HasSuffix(textOf(r.exec, t.rec), textOf(r.ref, t.rec))
+	return t.flags&shapes.FlagBust == 0 && !ownTarget
+}
+
+// sameOrderAndDay reports whether t fits well enough to be the target of an amendment from another session.
+func (r *executionRoles) sameOrderAndDay(l, t *chainLink) bool {
+	return l.order != "" && l.fit(t) == fitsOrderAndDay && textOf(r.client, l.rec) == textOf(r.client, t.rec)
+}
+
+// rivalReference finds the records of other sessions that nothing in an amendment contradicts.
+func (r *executionRoles) rivalReference() reference {
+	agree := func(x, y string) bool { return x == y || x == "" || y == "" }
+	return reference{r.ref, r.exec, func(l, t *chainLink) bool {
+		sameIDs := agree(l.order, t.order) && agree(textOf(r.client, l.rec), textOf(r.client, t.rec))
+		sameSide := l.side == t.side || l.side == shapes.NoSide
+		return l.session != t.session && sameIDs && sameSide && r.amendable(t) && l.fit(t) != fitsNot
+	}}
+}
+
+// findRivals examines the targets of earlier days. A backup gateway may amend a fill that it never sent, and have had
+// the same IDs before. No record says which sessions belong together, so a newer fill elsewhere is always a doubt.
+func (c *executionChains) findRivals(ctx context.Context, list []*chainLink) error {
+	var late []*chainLink
+	days, first := map[*choice]uint64{}, int64(math.MaxInt64)
+	for _, l := range list {
+		known := len(days)
+		for _, chosen := range l.choices() {
+			if chosen.link != nil && chosen.link.day < l.day {
+				days[chosen] = chosen.link.day
+				first = min(first, storedBits(c.q.s, chosen.link.rec, c.roles.day.Index))
+			}
+		}
+		if len(days) > known {
+			late = append(late, l)
+		}
+	}
+	return c.eachReferred(ctx, c.roles.rivalReference(), late, Gt(c.roles.day.Name, first), func(l, t *chainLink) {
+		for _, chosen := range l.choices() {
+			day, isLate := days[chosen]
+			if !isLate || t.day <= day || chosen == &l.opened && !c.inOpening(&t.tradeRecord) {
+				continue
+			}
+			// The sides of a cancelled trade must stay together.
+			if l.sides == nil && c.roles.sameOrderAndDay(l, t) {
+				chosen.consider(l, t)
+			}
+			chosen.ambiguous = true
+		}
+	})
 }
 
 // copyReference is how a copy names the fill that counts.

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -101,6 +102,53 @@ func TestIndirectReferencesInEveryScope(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("seed %d, where %v:\n got %q\nwant %q", seed, where, got, want)
 			}
+		}
+	}
+}
+
+// Session 2 has a fill of 7 on day 1, and amends those IDs on day 2, when only session 1 has them in a fill of 100.
+func TestAmendmentFromABackupGateway(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(newer, amendment *shapes.Execution)
+		bought    [2]int64 // on each day
+		ambiguous bool
+	}{
+		"a bust":         {func(_, _ *shapes.Execution) {}, [2]int64{7, 0}, true},
+		"a correction":   {func(_, a *shapes.Execution) { a.Flags = shapes.FlagCorrect }, [2]int64{7, 30}, true},
+		"no client":      {func(_, a *shapes.Execution) { a.Client = id40("") }, [2]int64{0, 100}, true},
+		"no order":       {func(_, a *shapes.Execution) { a.Order = id40("") }, [2]int64{0, 100}, true},
+		"a day later":    {func(_, a *shapes.Execution) { a.Day = 3 }, [2]int64{0, 100}, true},
+		"its trade date": {func(_, a *shapes.Execution) { a.Day = 1 }, [2]int64{0, 100}, false},
+		"another client": {func(n, _ *shapes.Execution) { n.Client = id40("D") }, [2]int64{0, 100}, false},
+		"another order":  {func(n, _ *shapes.Execution) { n.Order = id40("P") }, [2]int64{0, 100}, false},
+		"one session":    {func(n, _ *shapes.Execution) { n.Session = 2 }, [2]int64{7, 0}, false},
+	} {
+		older := shapes.Execution{TS: 10, Day: 1, Session: 2, Px: 1, Qty: 7, Kind: shapes.Execute, Side: shapes.Buy,
+			Exec: id40("E"), Order: id40("O"), Client: id40("C")}
+		newer, amendment := older, older
+		newer.TS, newer.Day, newer.Session, newer.Qty = 20, 2, 1, 100
+		amendment.TS, amendment.Day, amendment.Qty = 30, 2, 30
+		amendment.Exec, amendment.Ref, amendment.Flags = id40("A"), older.Exec, shapes.FlagBust
+		c.change(&newer, &amendment)
+		stored := executionsOf(t, []shapes.Execution{older, amendment, newer})
+
+		var bought [2]int64
+		ambiguous := false
+		o := AmendmentOptions{OnAmendment: func(a Amendment) { ambiguous = ambiguous || a.Ambiguous }}
+		for i := range bought {
+			q := stored().Where(Eq("day", i+1))
+			for _, p := range orPanic(q.Positions(t.Context(), PositionOptions{Amendments: &o})) {
+				bought[i] += int64(p.Bought.num[0])
+			}
+		}
+		if bought != c.bought || ambiguous != c.ambiguous {
+			t.Errorf("%s: bought %v, ambiguous: %v", name, bought, ambiguous)
+		}
+
+		before := orPanic(stored().Seqs(0, 2).Positions(t.Context(), PositionOptions{Lots: true}))
+		_, err := stored().Positions(t.Context(), PositionOptions{Opening: &Opening{Seq: 2, Positions: before}})
+		if moved := c.bought[0] != 0; errors.Is(err, ErrOpeningAmended) != moved {
+			t.Errorf("%s: an opening without the newer fill: %v", name, err)
 		}
 	}
 }
