@@ -185,6 +185,7 @@ func positions(ctx context.Context, x *execution) error {
 	}
 	x.noteFlatStart(ctx)
 	x.noteSidelessFills(ctx)
+	x.noteMixedPrices(names, list)
 	x.noteUnpriced(ctx, "px", unpricedAsZero)
 	if empty && !x.holdsExecutions() {
 		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])

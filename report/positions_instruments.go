@@ -57,7 +57,7 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 			case n == nil:
 			case n.Sign() <= 0:
 				return fmt.Errorf("%s: %.40q is not above 0", column, t.text(column))
-			case column == "price_factor" && n.Cmp(big.NewRat(1, 100)) == 0 && names.hasDividedPrices(symbol):
+			case column == "price_factor" && n.Cmp(big.NewRat(1, 100)) == 0 && names.hasPrices(symbol, dividedPrice):
 				return fmt.Errorf("price_factor: the FIX import has divided the prices of %.60q by 100 already, "+
 					"so write 1", symbol)
 			default:
@@ -78,11 +78,37 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 
 var escapeEntry = strings.NewReplacer("%", "%25", "|", "%7C")
 
-// hasDividedPrices reports whether a FIX import has stored a symbol's quotes in percent as prices per unit.
-// docs/reference/fix.md describes the entry.
-func (n accountNames) hasDividedPrices(symbol string) bool {
-	_, found := n.Number("session", "(fix) price|"+escapeEntry.Replace(symbol)+"|divided")
+// The forms in which a FIX import stores prices. docs/reference/fix.md describes its entries.
+const (
+	dividedPrice  = "divided" // quoted in percent, and stored per unit
+	percentPrice  = "percent" // quoted and stored in percent
+	unstatedPrice = ""        // without a PriceType, and stored as quoted
+)
+
+// hasPrices reports whether a FIX import has stored prices of a symbol in a form.
+func (n accountNames) hasPrices(symbol, form string) bool {
+	_, found := n.Number("session", "(fix) price|"+escapeEntry.Replace(symbol)+"|"+form)
 	return found
+}
+
+// noteMixedPrices warns of a symbol whose prices may be in two units. The import has said so too, perhaps long ago.
+func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Position]) {
+	if !x.holdsExecutions() || !names.Has("session") {
+		return
+	}
+	seen := map[uint64]bool{}
+	for p := range list {
+		if seen[p.Instrument] {
+			continue
+		}
+		seen[p.Instrument] = true
+		symbol := names.symbol(p)
+		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
+		if undivided && names.hasPrices(symbol, dividedPrice) {
+			x.note("only some prices of %.60q were divided by 100, so its cost and profit are wrong if all are quoted "+
+				"in percent; in that case, import the logs into a new stream with --map px=31", symbol)
+		}
+	}
 }
 
 // of returns a symbol's instrument. One that is not listed is worth its price.

@@ -125,3 +125,16 @@ func TestInstrumentsThatAnImportPrints(t *testing.T) {
 	}
 	failsWith(t, "positions divided --instruments i.csv", "by 100 already")
 }
+
+func TestPositionsWarnOfPricesInTwoUnits(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const fill = "8=FIX.4.4|9=0|35=8|49=V|56=D|52=20261012-14:30:00|150=F|54=1|1=A|55=T4%|32=2|31=99|"
+	for i, tags := range []string{"34=1|17=E1|37=O1|", "34=2|17=E2|37=O2|423=1|"} {
+		writeInput(t, "a.log", fill+tags+"10=000|\n")
+		succeeds(t, "import s a.log -p fix --skip-checks")
+		_, notes := succeeds(t, "positions s")
+		if warned := strings.Contains(notes, "only some prices"); warned != (i == 1) {
+			t.Errorf("after import %d: %q", i+1, notes)
+		}
+	}
+}
