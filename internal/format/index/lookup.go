@@ -207,6 +207,9 @@ func (l *Lookup) search(in *runReader, m *Match) (candidates, error) {
 			return other, err
 		}
 		c.positions = inOrder(append(c.positions, other.positions...))
+		if len(c.positions) == int(in.Segments) {
+			break
+		}
 	}
 	return c, nil
 }
@@ -226,16 +229,15 @@ func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) 
 		}
 		i, _ := slices.BinarySearch(l.pairs, hash)
 		for ; i < len(l.pairs) && in.cut(l.pairs[i]) == hash; i++ {
-			c.positions = append(c.positions, positionOf(l.pairs[i]))
-		}
-		if len(c.positions) > 2*int(in.Segments) {
-			c.positions = inOrder(c.positions)
-			if len(c.positions) == int(in.Segments) {
-				break
+			position := positionOf(l.pairs[i])
+			if at, known := slices.BinarySearch(c.positions, position); !known {
+				c.positions = slices.Insert(c.positions, at, position)
 			}
 		}
+		if len(c.positions) == int(in.Segments) {
+			break // nothing is left to rule out
+		}
 	}
-	c.positions = inOrder(c.positions)
 	return c, nil
 }
 
