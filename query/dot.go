@@ -23,6 +23,10 @@ func (c *cursor) dotSum(s step, mask []uint64, slots []int192) {
 	if b.blocks != nil && c.dotPacked(s, mask, slots) {
 		return
 	}
+	if b.col(s.b).stored != nil && b.col(s.a).kind.Size() == wordSize && b.listFew(mask, s.a) {
+		b.dotFew(s, slots)
+		return
+	}
 	va, vb := b.values(s.a), b.values(s.b)
 	n := va.n
 	ma := c.largest(s.a, math.MaxInt32)
@@ -47,6 +51,19 @@ func (c *cursor) dotSum(s step, mask []uint64, slots []int192) {
 	slots[s.x].addInt(dot)
 	if s.y >= 0 {
 		slots[s.y].addInt(sum)
+	}
+}
+
+// dotFew is dotSum for the positions of listFew. Exact arithmetic costs them less than a search for bounds would.
+func (b *block) dotFew(s step, slots []int192) {
+	x, y := b.takeFew(s.a, 0), b.takeFew(s.b, 1)
+	xSigned, ySigned := x.kind.Signed(), y.kind.Signed()
+	for i, first := range words[uint64](x) {
+		second := bitsAt(y, i)
+		slots[s.x].addMul(first, second, xSigned, ySigned)
+		if s.y >= 0 {
+			slots[s.y].addMul(1, second, false, ySigned)
+		}
 	}
 }
 
