@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"example.com/ledger/schema"
-	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -159,11 +158,17 @@ func (p *part) provesAmendment(s *schema.Schema) bool {
 func eachFlaggedIn(ctx context.Context, s *schema.Schema, list []part, visit func(b *block, row int) error) error {
 	flags, _ := amendmentFlags(s)
 	return eachWindow(ctx, s, list, []int{flags}, func(b *block) error {
-		if values := b.values(flags); values.kind.Size() == 4 && unionOf(words[uint32](values))&amendmentBits == 0 {
-			return nil
-		}
-		for i, value := range b.values64(flags) {
-			if value&amendmentBits != 0 {
+		const run = 128 // records that are passed over together
+		values := b.values(flags)
+		for from := 0; from < b.n; from += run {
+			to := min(from+run, b.n)
+			if values.kind.Size() == 4 && unionOf(words[uint32](values)[from:to])&amendmentBits == 0 {
+				continue
+			}
+			for i := from; i < to; i++ {
+				if bitsAt(values, i)&amendmentBits == 0 {
+					continue
+				}
 				if err := visit(b, b.lo+i); err != nil {
 					return err
 				}
@@ -343,52 +348,4 @@ func (s *idSieve) next(ids []uint64, i int) int {
 		}
 	}
 	return i
-}
-
-// A fieldReader reads fields of single records in one walk. It opens a segment's columns on first use.
-type fieldReader struct {
-	fields []int
-	first  uint64 // of the segment that values belongs to
-	values []segment.Values
-	buf    []byte
-}
-
-func (r *fieldReader) open(g *segment.Segment) error {
-	if len(r.values) > 0 && r.first == g.First() {
-		return nil
-	}
-	r.first, r.values = g.First(), r.values[:0]
-	for _, id := range r.fields {
-		v, err := g.Values(id)
-		if err != nil {
-			return err
-		}
-		r.values = append(r.values, v)
-	}
-	return nil
-}
-
-// key returns the bytes of a tradeKey, which are valid until the next call.
-func (r *fieldReader) key(b *block, row int) ([]byte, error) {
-	err := r.open(&b.g)
-	r.buf = r.buf[:0]
-	for i := range r.values {
-		r.buf = binary.LittleEndian.AppendUint64(r.buf, uint64(r.values[i].At(row)))
-	}
-	return r.buf, err
-}
-
-// record stores the fields in rec. The first one must be ts.
-func (r *fieldReader) record(rec []byte, b *block, row int) error {
-	if err := r.open(&b.g); err != nil {
-		return err
-	}
-	schema.PutSeq(rec, b.g.SeqAt(row))
-	schema.PutTime(rec, r.values[0].At(row))
-	var word [8]byte
-	for i, id := range r.fields[1:] {
-		binary.LittleEndian.PutUint64(word[:], uint64(r.values[i+1].At(row)))
-		copy(rec[b.s.Offset(id):], word[:b.s.Field(id).Kind.Size()])
-	}
-	return nil
 }

@@ -25,9 +25,10 @@ const (
 type block struct {
 	s    *schema.Schema
 	g    segment.Segment
-	size int // records of a window
-	lo   int // the window's first record in g
-	n    int // records in the window
+	part *part // that g comes from, if a cursor has opened it
+	size int   // records of a window
+	lo   int   // the window's first record in g
+	n    int   // records in the window
 	cols []buffer
 	mask [][]uint64 // one for each depth of a condition
 	mid  [2]int     // the fields of midColumn
@@ -108,7 +109,7 @@ func (b *block) open(g segment.Segment, cols []int) error {
 
 // close releases the segment.
 func (b *block) close() {
-	b.g, b.blocks, b.matches = segment.Segment{}, nil, nil
+	b.g, b.part, b.blocks, b.matches = segment.Segment{}, nil, nil, nil
 	if len(b.registers) > registersKept {
 		b.registers = nil
 	}

@@ -129,6 +129,7 @@ func (c *cursor) acquire(cols []int) (err error) {
 	if c.g, err = c.part.Acquire(); err != nil {
 		return within(err, uint64(c.part.First), uint64(c.part.End))
 	}
+	c.b.part = c.part
 	c.cols = append(c.cols[:0], cols...)
 	return nil
 }

@@ -13,9 +13,12 @@ import (
 // listed IDs, so that only finds candidates. Unlike a key table, it may be shared by goroutines.
 type idList struct {
 	first    int     // the column of the ID's first word
-	words    []*tree // each word has one of the listed values; the most selective comes first
+	words    []*tree // each word that must be read has one of the listed values; the most selective comes first
 	stored   map[string]bool
 	opposite bool
+
+	size   int                          // the words of an ID
+	shared [idSizeMax / wordSize]uint64 // the values of those that need not be read
 
 	used   int           // the words that are not padding in all listed IDs
 	hashes kernel.Bitmap // of those words
@@ -27,7 +30,7 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 	if len(ids) == 0 {
 		return allOf(nil, !opposite)
 	}
-	s := &idList{first: first, stored: make(map[string]bool, len(ids)), opposite: opposite}
+	s := &idList{first: first, stored: make(map[string]bool, len(ids)), opposite: opposite, size: len(ids[0])}
 	values := make([]set, len(ids[0]))
 	for _, id := range ids {
 		var stored []byte
@@ -48,21 +51,40 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 	slices.SortStableFunc(s.words, func(a, b *tree) int {
 		return cmp.Or(padding(a)-padding(b), len(b.set)-len(a.set))
 	})
+	return s.tree()
+}
+
+func (s *idList) tree() *tree {
 	t := &tree{op: opIDs, ids: s}
-	if !opposite {
+	if !s.opposite {
 		t.sieve = s.words[0]
 	}
 	return t
 }
 
-// under is tree.under for t, which holds s.
+// under is tree.under for t, which holds s. A word that is the same in all records, such as a prefix or padding, is
+// taken from its bounds. One word is always read.
 func (s *idList) under(t *tree, known func(col int) (span, bool)) *tree {
+	rest := *s
 	for _, word := range s.words {
-		if b, ok := known(word.col); ok && word.set.against(b) == none {
+		b, ok := known(word.col)
+		if ok && word.set.against(b) == none {
 			return allOf(nil, !s.opposite)
 		}
+		if ok && b.lo == b.hi && len(rest.words) > 1 {
+			rest.shared[word.col-s.first] = b.lo
+			rest.words = slices.DeleteFunc(slices.Clone(rest.words), func(other *tree) bool { return other == word })
+		}
 	}
-	return t
+	if len(rest.words) == len(s.words) {
+		return t
+	}
+	return new(rest).tree()
+}
+
+// reads reports whether the values of a word come from its column.
+func (s *idList) reads(word int) bool {
+	return slices.ContainsFunc(s.words, func(t *tree) bool { return t.col == s.first+word })
 }
 
 // match reports whether the condition holds for a record in row form.
@@ -70,52 +92,72 @@ func (s *idList) match(f *Filter, rec []byte) bool {
 	return s.stored[string(f.s.MemberOf(s.first).Bytes(rec))] != s.opposite
 }
 
-// keepHashes clears the bits of the records whose ID has none of the list's hashes. One word of a counter in decimal
-// digits has few values, so it may leave many candidates.
-func (b *block) keepHashes(s *idList, m []uint64) {
-	columns := make([][]uint64, 0, idSizeMax/wordSize)
-	for w := range s.used {
-		columns = append(columns, b.values64(s.first+w))
+// idCandidates fills m with the records that are worth hashing.
+func (b *block) idCandidates(s *idList, m, among []uint64, depth int) {
+	word := s.words[0]
+	switch {
+	case s.loose: // the list of a join is too long for one word to rule out much
+		kernel.FillMask(m, b.n)
+	case among != nil && kernel.Count(among, b.n)*sparseBytes <= b.n*wordSize:
+		kernel.FillMask(m, b.n)
+	case word.members != nil && word.members() != nil && !word.members().inverted:
+		word.members().bitmap.Test(m, b.values64(word.col)) // its false hits need no check of their own
+	default:
+		b.evalInto(word, m, nil, depth)
 	}
-	for i, candidates := range m {
-		var kept uint64
-		for ; candidates != 0; candidates &= candidates - 1 {
-			place := bits.TrailingZeros64(candidates)
-			var folded uint64
-			for _, column := range columns {
-				folded = fold(folded, column[64*i+place])
+	for i, wanted := range among {
+		m[i] &= wanted
+	}
+}
+
+// keepHashes clears the bits of the records whose ID has none of the list's hashes. One word of a counter in decimal
+// digits has few values, so it may leave many candidates. It goes word by word, so that cache misses overlap.
+func (b *block) keepHashes(s *idList, m []uint64, depth int) {
+	b.among = kernel.Select(b.among[:0], m, b.n)
+	folded := sized(&b.amongValues[1], len(b.among))
+	clear(folded)
+	for w := range s.used {
+		if !s.reads(w) {
+			for i, hash := range folded {
+				folded[i] = fold(hash, s.shared[w])
 			}
-			at := s.hashes.Position(folded)
-			kept |= s.hashes.Words[at/64] >> (at % 64) & 1 << place
+			continue
 		}
-		m[i] = kept
+		for i, word := range words[uint64](b.takeFew(s.first+w, 0)) {
+			folded[i] = fold(folded[i], word)
+		}
+	}
+	found := b.maskAt(depth)[:kernel.Words(len(folded))]
+	s.hashes.Test(found, folded)
+	clear(m)
+	for i, hits := range found {
+		for ; hits != 0; hits &= hits - 1 {
+			row := b.among[64*i+bits.TrailingZeros64(hits)]
+			m[row/64] |= 1 << (row % 64)
+		}
 	}
 }
 
 // idsInto is evalInto for a list of IDs.
 func (b *block) idsInto(s *idList, m, among []uint64, depth int) {
-	if s.loose { // the list of a join is too long for one word to rule out much
-		kernel.FillMask(m, b.n)
-	} else {
-		b.evalInto(s.words[0], m, nil, depth)
-	}
-	for i, wanted := range among {
-		m[i] &= wanted
-	}
+	b.idCandidates(s, m, among, depth)
 	if !isZero(m) {
-		b.keepHashes(s, m)
+		b.keepHashes(s, m, depth)
 	}
 	if s.loose {
 		return
 	}
 	var stored [idSizeMax]byte
+	for w, word := range s.shared {
+		binary.LittleEndian.PutUint64(stored[wordSize*w:], word)
+	}
 	for i, candidates := range m {
 		for ; candidates != 0; candidates &= candidates - 1 {
 			row := 64*i + bits.TrailingZeros64(candidates)
-			for w := range s.words {
-				binary.LittleEndian.PutUint64(stored[wordSize*w:], b.values64(s.first + w)[row])
+			for _, word := range s.words {
+				binary.LittleEndian.PutUint64(stored[wordSize*(word.col-s.first):], b.values64(word.col)[row])
 			}
-			if !s.stored[string(stored[:wordSize*len(s.words)])] {
+			if !s.stored[string(stored[:wordSize*s.size])] {
 				m[i] &^= candidates & -candidates
 			}
 		}

@@ -145,7 +145,7 @@ func (t *tree) window() int {
 		return windowComputed
 	}
 	n := blockColumns
-	for _, k := range t.branches() {
+	for _, k := range t.kids {
 		n = min(n, k.window())
 	}
 	return n
