@@ -55,6 +55,7 @@ type executionChains struct {
 	byPlace    map[recordPlace]*chainLink // the amendments and their targets
 	unlinked   []*chainLink               // amendments whose targets are still to be kept
 	frontier   []*chainLink               // records whose amendments are still to be found
+	passedOver bool                       // a fill in the scope may have amendments that are not kept: see amend_scope.go
 }
 
 // A chainEnd is where an amendment's chain leads. fill is nil if the chain breaks off or is a cycle.

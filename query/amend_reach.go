@@ -90,11 +90,11 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	if lists == nil {
 		return false, c.startFromScope(ctx)
 	}
-	batch := &amendmentBatch{executionChains: c}
+	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
 	for i, list := range lists {
 		err := eachFlaggedIn(ctx, c.q.s, list, c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
-				return c.keepAmendment(l)
+				return inside.add(ctx, l)
 			}
 			complete = false
 			return batch.add(ctx, l)
@@ -103,7 +103,10 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 			return false, err
 		}
 	}
-	return complete, batch.examine(ctx)
+	if err := inside.examine(ctx); err != nil {
+		return false, err
+	}
+	return complete && !c.passedOver, batch.examine(ctx)
 }
 
 // startFromScope makes all fills of the scope the frontier, with their copies.
@@ -227,16 +230,10 @@ func (b *amendmentBatch) examine(ctx context.Context) error {
 	list := b.list
 	b.list = nil
 	if !b.named { // the scope is far smaller than the days that findTargets would search
-		possible := map[*chainLink]bool{}
-		for _, way := range append(b.roles.indirectReferences(), b.roles.directReference()) {
-			err := b.eachReferred(ctx, way, list, Or(b.scope.pred(), b.copies()), func(l, t *chainLink) {
-				possible[l] = possible[l] || l.fit(t) != fitsNot
-			})
-			if err != nil {
-				return err
-			}
+		var err error
+		if list, err = b.mayReferTo(ctx, list, b.scope); err != nil {
+			return err
 		}
-		list = slices.DeleteFunc(list, func(l *chainLink) bool { return !possible[l] })
 	}
 	if err := b.findTargets(ctx, list); err != nil {
 		return err
@@ -253,6 +250,16 @@ func (b *amendmentBatch) examine(ctx context.Context) error {
 	return nil
 }
 
+// mayReferTo returns the amendments that name a record for which where holds, or a copy. It takes a single scan.
+func (c *executionChains) mayReferTo(ctx context.Context, list []*chainLink, where *tree) ([]*chainLink, error) {
+	possible := map[*chainLink]bool{}
+	ways := append(c.roles.indirectReferences(), c.roles.directReference())
+	err := c.eachReferredBy(ctx, ways, list, Or(where.pred(), c.copies()), func(l, t *chainLink) {
+		possible[l] = possible[l] || l.fit(t) != fitsNot
+	})
+	return slices.DeleteFunc(list, func(l *chainLink) bool { return !possible[l] }), err
+}
+
 // keep returns the one link that stands for a record from now on. l may be nil.
 func (c *executionChains) keep(l *chainLink) (*chainLink, error) {
 	if l == nil {
@@ -266,6 +273,8 @@ func (c *executionChains) keep(l *chainLink) (*chainLink, error) {
 	if l.flags != 0 {
 		c.amendments = append(c.amendments, l)
 		c.unlinked = append(c.unlinked, l)
+	}
+	if l.flags != 0 || c.passedOver && c.inScope(l) {
 		c.frontier = append(c.frontier, l)
 	}
 	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(l.rec)))

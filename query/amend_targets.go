@@ -140,22 +140,47 @@ func (c *executionChains) near(list []*chainLink) Pred {
 // eachReferred visits each pair of a listed record and one that it names, and that satisfies a condition.
 func (c *executionChains) eachReferred(ctx context.Context, way reference, list []*chainLink, where Pred,
 	visit func(l, t *chainLink)) error {
+	return c.eachReferredBy(ctx, []reference{way}, list, where, visit)
+}
+
+// eachReferredBy is eachReferred for several ways in one scan.
+func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, list []*chainLink, where Pred,
+	visit func(l, t *chainLink)) error {
 	if len(list) == 0 {
 		return nil
 	}
-	referring := map[string][]*chainLink{}
-	for _, l := range list {
-		id := textOf(way.from, l.rec)
-		referring[id] = append(referring[id], l)
+	var named []Pred
+	referring := make([]map[string][]*chainLink, len(ways))
+	for i, way := range ways {
+		same := slices.IndexFunc(ways[:i], func(r reference) bool { return r.from == way.from && r.to == way.to })
+		if same >= 0 {
+			referring[i] = referring[same]
+			continue
+		}
+		named = append(named, hasOneOf(way.to, way.from, list))
+		referring[i] = linksByID(way.from, list)
 	}
-	return c.eachExecution(ctx, And(where, hasOneOf(way.to, way.from, list)), func(t *chainLink) error {
-		for _, l := range referring[textOf(way.to, t.rec)] {
-			if way.accepts(l, t) {
-				visit(l, t)
+	return c.eachExecution(ctx, And(where, Or(named...)), func(t *chainLink) error {
+		for i, way := range ways {
+			for _, l := range referring[i][textOf(way.to, t.rec)] {
+				if way.accepts(l, t) {
+					visit(l, t)
+				}
 			}
 		}
 		return ctx.Err()
 	})
+}
+
+// linksByID groups the records that have an ID in a field.
+func linksByID(field schema.Member, list []*chainLink) map[string][]*chainLink {
+	links := make(map[string][]*chainLink, len(list))
+	for _, l := range list {
+		if id := textOf(field, l.rec); id != "" {
+			links[id] = append(links[id], l)
+		}
+	}
+	return links
 }
 
 // hasOneOf returns the condition that a field has an ID that one of the records has in the field source.

@@ -1,0 +1,74 @@
+package query
+
+import (
+	"context"
+	"slices"
+)
+
+// A correction can change the account, the price, the quantity and the side, so a condition on those leaves every
+// fill in the scope. Yet a chain matters only if its fill is selected as it is stored, or if one of its amendments has
+// values that are selected. The other amendments are passed over, which saves the search for their targets. If a chain
+// is kept because of one amendment, the later rounds find its other ones from the fill.
+
+// passedPerKept is how many amendments must be passed over for each one that is kept, to pay for the further scans.
+const passedPerKept = 7
+
+// A scopeBatch holds amendments in the scope until it is known whether they concern the query.
+type scopeBatch struct {
+	*executionChains
+	values *Filter // the query's condition on the fields that a correction replaces
+	list   []*chainLink
+}
+
+func (c *executionChains) newScopeBatch() *scopeBatch {
+	b := &scopeBatch{executionChains: c, values: &Filter{s: c.q.s, t: always}}
+	if c.opening != nil || c.q.watched != nil || c.onMatched != nil { // these need unselected amendments too
+		return b
+	}
+	var replaced []int
+	for _, m := range c.q.s.Members() {
+		if m.Index != c.flags && !slices.Contains(c.roles.inherited(), m) {
+			replaced = append(replaced, c.q.columnsOf(m)...)
+		}
+	}
+	b.values.t = c.filter.t.on(replaced)
+	return b
+}
+
+func (b *scopeBatch) add(ctx context.Context, l *chainLink) error {
+	if b.values.t == always {
+		return b.keepAmendment(l)
+	}
+	b.list = append(b.list, l)
+	if len(b.list) < examinedAtOnce {
+		return nil
+	}
+	return b.examine(ctx)
+}
+
+// examine keeps the amendments that may matter, and empties the batch.
+func (b *scopeBatch) examine(ctx context.Context) error {
+	var wanted, others []*chainLink
+	for _, l := range b.list {
+		inheritsAccount := textOf(b.roles.account, l.rec) == ""
+		if inheritsAccount || b.values.selects(l.rec) {
+			wanted = append(wanted, l)
+		} else {
+			others = append(others, l)
+		}
+	}
+	b.list = nil
+	if len(others) > passedPerKept*len(wanted) {
+		b.passedOver = true
+		var err error
+		if others, err = b.mayReferTo(ctx, others, b.filter.t); err != nil {
+			return err
+		}
+	}
+	for _, l := range append(wanted, others...) {
+		if err := b.keepAmendment(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
