@@ -13,13 +13,18 @@ from typing import Literal
 
 from catalog import Query
 
-ENOUGH_MS = 500  # a query is not repeated after it has used this much CPU time
+ENOUGH_MS = 500  # a query is not repeated after it has used this much time
+THREADS = "LEDGER_BENCH_THREADS"  # carries --threads to the processes that measure the peers
 
 
 @dataclass(frozen=True, order=True)
 class Cost:
-    ms: float  # user and system CPU time
+    ms: float  # user and system CPU time on one thread; elapsed time on more
     mib: float  # peak resident memory
+
+
+def threads() -> int:
+    return int(os.environ.get(THREADS, "1"))
 
 
 def best(runs: int, out: Path, run: Callable[[], Cost]) -> Cost:
@@ -38,14 +43,16 @@ def command(ledgerctl: str, query: Query, data: Path, out: Path) -> list[str]:
 def process(args: list[str], stdout: Path, expected: int = 0) -> Cost:
     """Return what a new process uses from its start to its end."""
     with open(stdout, "wb") as out, tempfile.TemporaryFile("w+") as log:
-        env = {**os.environ, "GOMAXPROCS": "1"}
+        env = {**os.environ, "GOMAXPROCS": str(threads())}
+        start = time.monotonic()
         child = subprocess.Popen(args, stdin=subprocess.DEVNULL, stdout=out, stderr=log, env=env)
         _, status, used = os.wait4(child.pid, 0)
+        seconds = used.ru_utime + used.ru_stime if threads() == 1 else time.monotonic() - start
         child.returncode = os.waitstatus_to_exitcode(status)
         if child.returncode != expected:
             log.seek(0)
             raise RuntimeError(f"exit status {child.returncode}: {log.readline().strip()}")
-    return Cost(1000 * (used.ru_utime + used.ru_stime), used.ru_maxrss / 1024)
+    return Cost(1000 * seconds, used.ru_maxrss / 1024)
 
 
 def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
@@ -54,7 +61,7 @@ def ledger(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Co
 
 
 def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
-    env = {**os.environ, "GOMAXPROCS": "1"}
+    env = {**os.environ, "GOMAXPROCS": str(threads())}
     with subprocess.Popen([driver], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as child:
 
         def execute(args: list[str], stdout: str = os.devnull, status: int = 0) -> None:
@@ -86,6 +93,8 @@ def peak_mib(pid: int = 0) -> float:
 def timed(run: Callable[[], object], interpreter_mib: float, pid: int = 0) -> Cost:
     """Return what a process, by default this one, uses during run."""
     clock = ~pid << 3 | 2  # clock_getcpuclockid(3), which Python lacks
+    if threads() > 1:
+        clock = time.CLOCK_MONOTONIC
     Path(f"/proc/{pid or 'self'}/clear_refs").write_text("5")  # resets the peak, which loading may have raised
     start = time.clock_gettime(clock)
     run()
@@ -112,7 +121,7 @@ def copy_to(query: Query, out: Path) -> str:
 
 
 def duckdb_new(client: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
-    settings = "SET threads = 1; SET autoinstall_known_extensions = false; SET enable_progress_bar = false"
+    settings = f"SET threads = {threads()}; SET autoinstall_known_extensions = false; SET enable_progress_bar = false"
     script = "; ".join([settings, *(attach(data, table) for table in query.tables), copy_to(query, out)])
     return best(runs, out, lambda: process([client, "-init", os.devnull, "-bail", "-c", script], Path(os.devnull)))
 
@@ -121,7 +130,7 @@ def duckdb(query: Query, data: Path, out: Path, runs: int) -> Cost:
     interpreter = peak_mib()
     from duckdb import connect
 
-    with connect(config={"threads": 1, "autoinstall_known_extensions": False}) as db:
+    with connect(config={"threads": threads(), "autoinstall_known_extensions": False}) as db:
         db.execute("SET enable_progress_bar = false")
         for table in query.tables:
             db.execute(attach(data, table))
@@ -132,7 +141,7 @@ def duckdb(query: Query, data: Path, out: Path, runs: int) -> Cost:
 
 def polars(query: Query, data: Path, out: Path, runs: int, engine: Literal["streaming", "in-memory"]) -> Cost:
     interpreter = peak_mib()
-    os.environ["POLARS_MAX_THREADS"] = "1"
+    os.environ["POLARS_MAX_THREADS"] = str(threads())
     from frames import PLANS
     from polars import scan_ipc
 

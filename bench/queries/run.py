@@ -1,7 +1,8 @@
-"""Run the same queries on Ledger, DuckDB and Polars, on one thread, and compare the results."""
+"""Run the same queries on Ledger, DuckDB and Polars, and compare the results."""
 
 import argparse
 import filecmp
+import os
 import re
 import shlex
 import shutil
@@ -36,6 +37,7 @@ def options() -> argparse.Namespace:
     add("--layouts", type=subset("columns", "packed", "rows"), default="columns,packed", help="Ledger's layouts")
     add("--modes", type=subset(*MODES), default="new,warm", help="compare new processes, warm ones, or both")
     add("--runs", type=int, default=3, help="maximum runs per query and engine; the fastest counts")
+    add("--threads", type=int, default=1, help="threads of every engine; with more than one, times are elapsed")
     add("--records", type=int, default=10_000_000, help="records per table")
     add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
     add("--driver", default="bin/querydriver", help="the binary to measure in warm mode")
@@ -49,8 +51,8 @@ def options() -> argparse.Namespace:
         parser.error(f"--only: {err}")
     if not o.queries:
         parser.error(f"--only matches none of {', '.join(q.name for q in QUERIES)}")
-    if o.runs < 1 or o.records < 10_000:
-        parser.error("--runs must be at least 1, and --records at least 10000")
+    if o.runs < 1 or o.threads < 1 or o.records < 10_000:
+        parser.error("--runs and --threads must be at least 1, and --records at least 10000")
     if "ledger" not in o.engines:
         o.layouts = []
     elif not o.commands and not shutil.which(o.ledgerctl):
@@ -143,11 +145,12 @@ def print_commands(o: argparse.Namespace) -> None:
     for query in o.queries:
         for layout in o.layouts:
             args = measure.command(o.ledgerctl, query, data / layout, Path(f"out.{query.suffix}"))
-            print(f"GOMAXPROCS=1 {shlex.join(args)}  # {query.name}")
+            print(f"GOMAXPROCS={o.threads} {shlex.join(args)}  # {query.name}")
 
 
 def main() -> int:
     o = options()
+    os.environ[measure.THREADS] = str(o.threads)
     if o.commands:
         print_commands(o)
         return 0

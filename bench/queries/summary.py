@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from statistics import geometric_mean
 
 from catalog import Query
-from measure import Cost
+from measure import Cost, threads
 
 PEERS = ("duckdb", "polars")
 DUCKDB_NEW = "duckdb-new"
@@ -53,7 +53,8 @@ def rival(peer: str, variant: str) -> str:
 def print_header(stores: list[str]) -> None:
     for mode, text in MODES.items():
         print(f"{mode}: Ledger as {text}.")
-    print("ms: CPU time. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
+    clock = "CPU time" if threads() == 1 else f"elapsed time on {threads()} threads"
+    print(f"ms: {clock}. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
     cells = (f"{s + ' ms':>16}{'MiB':>6}" + ("" if s in OTHERS else f"{'xD':>7}{'xP':>7}") for s in stores)
     print(f"{'query':24}" + "".join(cells), flush=True)
 
