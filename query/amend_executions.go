@@ -44,6 +44,7 @@ type chainLink struct {
 	target, opened choice
 	sides          []choice // of a cancel of both sides of a trade: its targets as a purchase and as a sale
 	resolved       bool     // they have been searched for
+	rivalInScope   bool     // the query must warn of it, wherever its target is: see findRivals
 }
 
 // executionChains finds the fills of amendments.

@@ -240,7 +240,7 @@ func (b *amendmentBatch) examine(ctx context.Context) error {
 	}
 	concerns := func(c *choice) bool { return c.link != nil && (c.link.kept || b.inScope(c.link)) }
 	for _, l := range list {
-		if slices.ContainsFunc(l.choices(), concerns) {
+		if l.rivalInScope || slices.ContainsFunc(l.choices(), concerns) {
 			l.resolved = true
 			if err := b.keepAmendment(l); err != nil {
 				return err
@@ -253,7 +253,7 @@ func (b *amendmentBatch) examine(ctx context.Context) error {
 // mayReferTo returns the amendments that name a record for which where holds, or a copy. It takes a single scan.
 func (c *executionChains) mayReferTo(ctx context.Context, list []*chainLink, where *tree) ([]*chainLink, error) {
 	possible := map[*chainLink]bool{}
-	ways := append(c.roles.indirectReferences(), c.roles.directReference())
+	ways := append(c.roles.references(), c.roles.rivalReference())
 	err := c.eachReferredBy(ctx, ways, list, Or(where.pred(), c.copies()), func(l, t *chainLink) {
 		possible[l] = possible[l] || l.fit(t) != fitsNot
 	})

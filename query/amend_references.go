@@ -64,6 +64,11 @@ func (r *executionRoles) indirectReferences() []reference {
 	}
 }
 
+// references returns all ways in which an amendment can name its target.
+func (r *executionRoles) references() []reference {
+	return append(r.indirectReferences(), r.directReference())
+}
+
 // amendable reports whether a record can be the target of an indirect reference.
 func (r *executionRoles) amendable(t *chainLink) bool {
 	ownTarget := t.flags != 0 && strings.HasSuffix(textOf(r.exec, t.rec), textOf(r.ref, t.rec))
@@ -113,6 +118,7 @@ func (c *executionChains) findRivals(ctx context.Context, list []*chainLink) err
 				chosen.consider(l, t)
 			}
 			chosen.ambiguous = true
+			l.rivalInScope = l.rivalInScope || c.inScope(t)
 		}
 	})
 }
@@ -145,6 +151,26 @@ func (l *chainLink) offerSide(t *chainLink) {
 		l.sides = make([]choice, 2)
 	}
 	l.sides[t.side].consider(l, t)
+}
+
+// findStraySides searches again for the sides whose best candidate is not of the target's trade. With IDs that restart,
+// the cancel's own order on another day fits better than the other side's order.
+func (c *executionChains) findStraySides(ctx context.Context, list []*chainLink) error {
+	ofTrade := func(l, t *chainLink) bool { return t.day == l.target.link.day && t.sym == l.target.link.sym }
+	var cancels, targets []*chainLink
+	for _, l := range list {
+		strays := func(side choice) bool { return side.link != nil && !ofTrade(l, side.link) }
+		if l.target.link != nil && slices.ContainsFunc(l.sides, strays) {
+			clear(l.sides)
+			cancels = append(cancels, l)
+			targets = append(targets, l.target.link)
+		}
+	}
+	return c.eachReferredBy(ctx, c.roles.references(), cancels, c.near(targets), func(l, t *chainLink) {
+		if ofTrade(l, t) {
+			l.offerSide(t)
+		}
+	})
 }
 
 // findCopiedSides completes the cancels of trades of which one side is a copy. Their search has ended at the other.

@@ -46,3 +46,41 @@ func TestOtherAccountsAmendmentsArePassedOver(t *testing.T) {
 		t.Errorf("quantity %d after %d amendments", qty, examined)
 	}
 }
+
+// The sale of day 1 has the IDs of the cancel, which names the order of day 2's purchase.
+func TestCancelFindsBothSidesAmongDailyIDs(t *testing.T) {
+	older := shapes.Execution{TS: 10, Day: 1, Qty: 1, Account: 6, Kind: shapes.Execute, Side: shapes.Sell,
+		Exec: id40("T"), Order: id40("O1"), Flags: captureFlag}
+	bought := older
+	bought.TS, bought.Day, bought.Qty, bought.Account, bought.Side = 20, 2, 10, 7, shapes.Buy
+	sold, cancel := bought, bought
+	sold.Account, sold.Side, sold.Order = 8, shapes.Sell, id40("O2")
+	cancel.Side, cancel.Exec, cancel.Ref = shapes.NoSide, id40("C"), bought.Exec
+	cancel.Flags |= shapes.FlagBust
+	unrelated := shapes.Execution{TS: 11, Day: 1, Account: 9, Kind: shapes.Execute, Ref: id40("X"),
+		Flags: shapes.FlagBust}
+	stored := executionsOf(t, []shapes.Execution{older, unrelated, bought, sold, cancel})
+	for _, where := range []Pred{{}, In("account", 6, 8), Eq("side", int(shapes.Sell))} {
+		r := orPanic(stored().Where(where).Amend(AmendmentOptions{}).Run(t.Context(), Sum("qty")))
+		if qty, _ := r.At(0, 0).Int64(); qty != 1 {
+			t.Errorf("where %v: quantity %d", where, qty)
+		}
+	}
+}
+
+func TestSelectedRivalIsAmbiguous(t *testing.T) {
+	older := shapes.Execution{TS: 10, Day: 1, Session: 2, Account: 6, Kind: shapes.Execute, Exec: id40("E"),
+		Order: id40("O")}
+	rival, bust := older, older
+	rival.TS, rival.Day, rival.Session, rival.Account = 20, 2, 1, 7
+	bust.TS, bust.Day, bust.Exec, bust.Ref, bust.Flags = 30, 3, id40("B"), older.Exec, shapes.FlagBust
+	stored := executionsOf(t, []shapes.Execution{older, rival, bust})
+	for _, where := range []Pred{{}, Eq("account", 7), Eq("day", 2)} {
+		ambiguous := false
+		o := AmendmentOptions{OnAmendment: func(a Amendment) { ambiguous = a.Ambiguous }}
+		orPanic(stored().Where(where).Amend(o).Run(t.Context(), Count()))
+		if !ambiguous {
+			t.Errorf("where %v: no doubt", where)
+		}
+	}
+}

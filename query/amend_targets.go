@@ -114,6 +114,9 @@ func (c *executionChains) findTargets(ctx context.Context, list []*chainLink) er
 			return err
 		}
 	}
+	if err := c.findStraySides(ctx, list); err != nil {
+		return err
+	}
 	if err := c.findRivals(ctx, list); err != nil {
 		return err
 	}
