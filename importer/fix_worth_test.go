@@ -100,12 +100,13 @@ func TestFIXPricesThatAreMixedAtOnce(t *testing.T) {
 	})
 }
 
-// Only the report is refused, so that a live session can go on.
+// Only a report with a price in percent is refused, so that a live session can go on.
 func TestFIXSymbolThatIsTooLongToRemember(t *testing.T) {
 	s, long := smallSite(t), "55="+strings.Repeat("A", 250)
-	report, _, err := s.importLogs(direct, importer.Options{Rejects: io.Discard}, reports(long, long, ""))
+	log := reports(bond+long, bond+long, long)
+	report, _, err := s.importLogs(direct, importer.Options{Rejects: io.Discard}, log)
 	if err != nil || report.Rejected != 2 {
 		t.Fatalf("%+v, %v", report, err)
 	}
-	s.holdsPositions(oneFill)
+	s.holdsPositions(strings.Replace(oneFill, "ACME", strings.TrimPrefix(long, "55="), 1))
 }

@@ -107,12 +107,19 @@ func (m *Memory) addRoots(name string) {
 	}
 }
 
-func (m *Memory) add(parts ...string) error {
+// entryMax is the length of the longest string in a dictionary.
+const entryMax = 256
+
+func entryOf(parts ...string) string {
 	escaped := make([]string, len(parts))
 	for i, part := range parts {
 		escaped[i] = escapePart.Replace(part)
 	}
-	entry := entryPrefix + strings.Join(escaped, "|")
+	return entryPrefix + strings.Join(escaped, "|")
+}
+
+func (m *Memory) add(parts ...string) error {
+	entry := entryOf(parts...)
 	if m.held[entry] {
 		return nil
 	}

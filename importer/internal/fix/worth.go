@@ -97,6 +97,9 @@ func (m *Memory) seePrice(name string, form priceForm) error {
 	if m.original || form == otherPrice {
 		return nil
 	}
+	if form == unstatedPrice && len(entryOf(priceEntry, name, string(form))) > entryMax {
+		return nil // the symbol cannot get divided prices, whose entry is longer still
+	}
 	return m.add(priceEntry, name, string(form))
 }
 
