@@ -12,7 +12,8 @@ GOTEST ?= $(GO) test
 TEST = $(GOTEST) -count=1 -vet=off
 # The targets of the tiers take PKG=./stream and RUN=TestName. Many tests wait, so four run at once even on two cores.
 TIER = $(TEST) -parallel $(PARALLEL) $(if $(RUN),-run '$(value RUN)')
-PARALLEL ?= 4
+# Under the race detector they compute more than they wait, and four clusters at once would miss their heartbeats.
+PARALLEL ?= $(if $(filter race%,$@),2,4)
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
