@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -22,6 +23,7 @@ type clock struct {
 	every time.Duration // between two ticks
 	heard time.Time     // when the leader was last
 	given int           // ticks that the core has had since
+	total int           // and in all
 
 	wake    time.Time // when the timer is to ring
 	stopped bool      // it has rung late since: the node was kept from running, and its leader maybe not
@@ -58,6 +60,7 @@ func (c *clock) due(lead core.Leadership, now time.Time) int {
 		ticks = max(1, restTicks-c.given)
 	}
 	c.given += ticks
+	c.total += ticks
 	return ticks
 }
 
@@ -110,4 +113,23 @@ func (e *engine) tick() {
 	if ticks > 0 {
 		e.step(core.Input{Ticks: ticks}, true)
 	}
+}
+
+// leadFor waits until the core has had so many more ticks, which takes longer on an overloaded machine. It reports
+// false if the node stops leading first, or if ctx ends.
+func (e *engine) leadFor(ctx context.Context, ticks int) bool {
+	read := func() (total int, leads bool) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return e.clock.total, e.lead.Leads
+	}
+	start, _ := read()
+	for ctx.Err() == nil && e.ctx.Err() == nil {
+		now, leads := read()
+		if !leads || now-start >= ticks {
+			return leads
+		}
+		pause(ctx, e.n.o.ElectionTimeout/ticksPerElection)
+	}
+	return false
 }

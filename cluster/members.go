@@ -327,7 +327,9 @@ func (e *engine) succeed(ctx context.Context, m *state.Member) (refused string, 
 		return "", nil
 	}
 	// Until then one that has just died counts as up, and one that is up as down where another node led.
-	pause(ctx, 3*e.n.o.ElectionTimeout/2)
+	if !e.leadFor(ctx, 3*ticksPerElection/2) {
+		return "", cmp.Or(ctx.Err(), ErrNotLeader) // the node asks again
+	}
 	members := e.n.members()
 	for _, old := range members.All {
 		switch {

@@ -39,3 +39,20 @@ func TestSetVotersStillWaitsAfterAPause(t *testing.T) {
 		t.Errorf("the node was refused %v after the pause, want about %v", waited, allowance)
 	}
 }
+
+// On an overloaded machine the leader's clock is slow, so a node that has stopped counts as up for longer.
+func TestJoinAtTheAddressOfAStoppedNodeWithASlowClock(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, 1)
+	i := b.addNode(JoinOptions{Learner: true})
+	e := b.leader().running()
+	e.mu.Lock()
+	e.clock.every *= 4
+	e.mu.Unlock()
+	b.await("the learner is up", func() bool { return e.active(b.nodes[i].ID()) })
+	b.stop(i)
+	successor := identity{Address: b.addr[i], Token: randomID()}
+	if _, err := askToJoin(b.ctx, JoinOptions{Members: b.addr[:1]}, successor, b.o); err != nil {
+		t.Error(err)
+	}
+}
