@@ -11,7 +11,15 @@ import (
 
 // Corrections move fills between many accounts, so that most amendments are passed over.
 func TestRareValuesMatchNaiveFills(t *testing.T) {
+	longtest.Sequential(t)
 	const accounts = 24
+	fillsOf := func(q *Query) (cells []string) {
+		r := orPanic(q.By("ts", "side").Run(t.Context(), Count(), Sum("px"), Sum("qty")))
+		for i := range r.Len() * len(r.Columns) {
+			cells = append(cells, r.At(i/len(r.Columns), i%len(r.Columns)).String())
+		}
+		return cells
+	}
 	for seed := range longtest.Pick[uint64](1, 2, 30) {
 		r := rand.New(rand.NewPCG(seed, 72))
 		log := dailyExecutions(r, 6)
@@ -22,10 +30,9 @@ func TestRareValuesMatchNaiveFills(t *testing.T) {
 		for account := range accounts {
 			narrower := pickOne(r, Pred{}, Pred{}, Lt("day", 3), Eq("sym", 1), Gt("px", 2), Eq("flags", 0))
 			where := And(Eq("account", account), narrower)
-			got := viewResults(t, func() *Query { return stored().Where(where).Amend(AmendmentOptions{}) })
-			want := viewResults(t, func() *Query { return model().Where(where) })
+			got, want := fillsOf(stored().Where(where).Amend(AmendmentOptions{})), fillsOf(model().Where(where))
 			if !slices.Equal(got, want) {
-				t.Fatalf("seed %d, where %v:\n got %.300s\nwant %.300s", seed, where, got, want)
+				t.Fatalf("seed %d, where %v:\n got %s\nwant %s", seed, where, got, want)
 			}
 		}
 	}
