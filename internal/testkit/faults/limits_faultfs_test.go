@@ -72,7 +72,9 @@ func runtimeDeath(stderr string) bool {
 			return true
 		}
 	}
-	return false
+	// The collector of Go 1.26 does not check the mapping of its queue, and stores at address 0 if it got none.
+	return strings.HasPrefix(stderr, "SIGSEGV") && strings.Contains(stderr, "addr=0x0\n") &&
+		strings.Contains(stderr, "runtime.(*spanQueue).")
 }
 
 // TestReadOnly: on a mount that can't be written a stream is read and verified,
