@@ -2,7 +2,6 @@ package keytable
 
 import (
 	"fmt"
-	"math/bits"
 
 	"example.com/ledger/internal/budget"
 )
@@ -18,19 +17,16 @@ type Counts struct {
 	rows []uint64 // as in a Table: the key, then the count. A free row has the count 0.
 	free uint32   // id+1 of a free row, whose first word has the next one; 0 if there is none
 
-	slots []uint64 // as in a Table, but probing starts at any slot
-	shift uint
-
+	index  lines
 	hashes [countsBatch]uint64 // scratch
-	key    []uint64            // scratch
 }
 
-// countsBatch is the number of keys whose slots and rows are prefetched together.
+// countsBatch is the number of keys that are hashed together.
 const countsBatch = 128
 
 // NewCounts returns counts for keys of width words, at least one.
 func NewCounts(width int, mem *budget.Budget) *Counts {
-	return &Counts{mem: mem, width: width, key: make([]uint64, width)}
+	return &Counts{mem: mem, width: width}
 }
 
 // Add adds delta, which is not 0, to the counts of the first n keys. They are given as for Table.Insert.
@@ -41,14 +37,12 @@ func (c *Counts) Add(keys [][]uint64, n int, delta int64) error {
 			return err
 		}
 		hashColumns(hashes, keys, from)
-		if len(c.slots) > cachedSlots {
-			c.prefetch(hashes)
+		if len(c.index.words) > cachedSlots {
+			c.addAhead(hashes, keys, from, uint64(delta))
+			continue
 		}
 		for i, h := range hashes {
-			for word, column := range keys {
-				c.key[word] = column[from+i]
-			}
-			c.add(h, uint64(delta))
+			c.add(h, keys, from+i, uint64(delta))
 		}
 	}
 	return nil
@@ -60,26 +54,16 @@ func (c *Counts) reserve(more int) (err error) {
 		return fmt.Errorf("%w: more than %d", budget.ErrTooMany, keysMax-countsBatch)
 	}
 	c.rows, err = budget.Move(c.mem, c.rows, (c.n+more)*(c.width+1)-len(c.rows))
-	if err != nil || c.n+more <= hashCapacity(len(c.slots)) {
+	if err != nil || c.n+more <= hashCapacity(len(c.index.words)) {
 		return err
 	}
-	slots, err := budget.Make[uint64](c.mem, slotsFor(c.n+more))
+	words, err := budget.Make[uint64](c.mem, slotsFor(c.n+more))
 	if err != nil {
 		return err
 	}
-	c.shift = uint(bits.LeadingZeros64(uint64(len(slots) - 1)))
-	for _, slot := range c.slots {
-		if slot == 0 {
-			continue
-		}
-		at := slot >> c.shift
-		for slots[at] != 0 {
-			at = (at + 1) & uint64(len(slots)-1)
-		}
-		slots[at] = slot
-	}
-	budget.Free(c.mem, c.slots)
-	c.slots = slots
+	larger := c.index.copyTo(words)
+	budget.Free(c.mem, c.index.words)
+	c.index = larger
 	return nil
 }
 
@@ -88,56 +72,65 @@ func (c *Counts) row(slot uint64) []uint64 {
 	return c.rows[int(uint32(slot)-1)*(c.width+1):][:c.width+1]
 }
 
-// prefetch loads the slots of a batch, and then the rows that they refer to.
-func (c *Counts) prefetch(hashes []uint64) {
-	for _, h := range hashes {
-		prefetch(&c.slots[h>>(c.shift&63)])
-	}
-	for _, h := range hashes {
-		if slot := c.slots[c.nextWith(h, h>>(c.shift&63))]; slot != 0 {
-			row := c.row(slot)
-			prefetch(&row[0])
-			prefetch(&row[c.width])
+// addAhead adds to the keys of a batch while it loads the rows of later keys, and the lines of yet later ones.
+func (c *Counts) addAhead(hashes []uint64, keys [][]uint64, from int, delta uint64) {
+	rows := c.rows[:cap(c.rows)]
+	for i := -2 * prefetchAhead; i < len(hashes); i++ {
+		if far := i + 2*prefetchAhead; far < len(hashes) {
+			prefetch(&c.index.words[c.index.home(hashes[far])])
+		}
+		if near := i + prefetchAhead; near >= 0 && near < len(hashes) {
+			l := c.index.line(c.index.home(hashes[near]))
+			found := l.matching(hashes[near])
+			id := uint32(l[firstSlot(found)]) - 1
+			id &= uint32(-int64(found) >> 63) // without a match, loading row 0 is cheaper than a branch
+			row := int(id) * (c.width + 1)
+			prefetch(&rows[row])
+			prefetch(&rows[row+c.width])
+		}
+		if i >= 0 {
+			c.add(hashes[i], keys, from+i, delta)
 		}
 	}
 }
 
-// nextWith returns the first position from at on whose slot is empty or has the hash.
-func (c *Counts) nextWith(hash, at uint64) uint64 {
-	slots := c.slots
-	for (slots[at]^hash)>>32 != 0 && slots[at] != 0 {
-		at = (at + 1) & uint64(len(slots)-1)
-	}
-	return at
-}
-
-// add adds to the count of c.key.
-func (c *Counts) add(hash, delta uint64) {
-	for at := hash >> (c.shift & 63); ; at = (at + 1) & uint64(len(c.slots)-1) {
-		at = c.nextWith(hash, at)
-		if c.slots[at] == 0 {
-			c.slots[at] = hash&tagMask | uint64(c.newRow(delta))
+// add adds to the count of key i.
+func (c *Counts) add(hash uint64, keys [][]uint64, i int, delta uint64) {
+	home := c.index.home(hash)
+	for at := home; ; {
+		l := c.index.line(at)
+		for found := l.matching(hash); found != 0; found &= found - 1 {
+			slot := l[firstSlot(found)]
+			row := c.row(slot)
+			if (slot^hash)&tagMask != 0 || !hasKey(row, keys, i) {
+				continue
+			}
+			row[c.width] += delta
+			if row[c.width] == 0 {
+				row[0], c.free = uint64(c.free), uint32(slot)
+				c.index.remove(at, firstSlot(found))
+				c.n--
+			}
 			return
 		}
-		row := c.row(c.slots[at])
-		var different uint64
-		for i, word := range c.key {
-			different |= word ^ row[i]
+		at = c.index.next(at)
+		if !l.wasPassed() || at == home {
+			c.index.put(hash&tagMask | uint64(c.newRow(keys, i, delta)))
+			return
 		}
-		if different != 0 {
-			continue
-		}
-		row[c.width] += delta
-		if row[c.width] == 0 {
-			row[0], c.free = uint64(c.free), uint32(c.slots[at])
-			c.remove(at)
-		}
-		return
 	}
 }
 
-// newRow stores c.key with a count, and returns its id+1.
-func (c *Counts) newRow(count uint64) uint32 {
+func hasKey(row []uint64, keys [][]uint64, i int) bool {
+	var different uint64
+	for c, word := range row[:len(keys)] {
+		different |= word ^ keys[c][i]
+	}
+	return different == 0
+}
+
+// newRow stores key i with a count, and returns its id+1.
+func (c *Counts) newRow(keys [][]uint64, i int, count uint64) uint32 {
 	c.n++
 	id := c.free
 	if id == 0 {
@@ -147,27 +140,16 @@ func (c *Counts) newRow(count uint64) uint32 {
 		c.free = uint32(c.row(uint64(id))[0])
 	}
 	row := c.row(uint64(id))
-	copy(row, c.key)
+	for word, column := range keys {
+		row[word] = column[i]
+	}
 	row[c.width] = count
 	return id
 }
 
-// remove empties a slot. It moves up the following ones that probing would no longer reach.
-func (c *Counts) remove(hole uint64) {
-	slots, mask := c.slots, uint64(len(c.slots)-1)
-	for at := (hole + 1) & mask; slots[at] != 0; at = (at + 1) & mask {
-		home := slots[at] >> (c.shift & 63)
-		if (at-home)&mask >= (at-hole)&mask {
-			slots[hole], hole = slots[at], at
-		}
-	}
-	slots[hole] = 0
-	c.n--
-}
-
 // Table ends the counting. It returns the keys that are left, with their counts as values, for Lookup only.
 func (c *Counts) Table() (*Table, error) {
-	budget.Free(c.mem, c.slots)
+	budget.Free(c.mem, c.index.words)
 	t := New(c.width, []uint64{0}, c.mem)
 	t.rows, t.n = c.rows[:0], c.n
 	for at := 0; at < len(c.rows); at += t.Stride() {

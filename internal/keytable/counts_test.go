@@ -72,3 +72,24 @@ func TestCountsNeedMemoryOnlyForKeysThatStay(t *testing.T) {
 		t.Errorf("keys that stay: %v", err)
 	}
 }
+
+// Keys with one hash fill many lines, and more of them pass the first line than it can count.
+func TestCountsOfCollidingKeys(t *testing.T) {
+	const n = 400
+	for _, hash := range []uint64{0, tagMask} {
+		counts, keys := NewCounts(1, budget.New(nil, 1<<20)), [][]uint64{make([]uint64, n)}
+		if err := counts.reserve(n); err != nil {
+			t.Fatal(err)
+		}
+		for i := range n {
+			keys[0][i] = uint64(i)
+			counts.add(hash, keys, i, 1)
+		}
+		for done, i := range rand.New(rand.NewPCG(3, 4)).Perm(n) {
+			counts.add(hash, keys, i, ^uint64(0))
+			if counts.n != n-done-1 {
+				t.Fatalf("hash %x: %d keys are left after %d removals", hash, counts.n, done+1)
+			}
+		}
+	}
+}

@@ -74,24 +74,42 @@ func (t *Table) buildHashed(n int) error {
 		return err
 	}
 	shift := uint(bits.LeadingZeros64(uint64(size - 1)))
-	put := func(slot uint64) {
-		at := Home(slot, shift)
-		for slots[at] != 0 {
-			at = (at + 1) & uint64(size-1)
-		}
-		slots[at] = slot
-	}
-	for _, slot := range t.slots {
-		if slot != 0 {
-			put(slot)
+	for piece := range slices.Chunk(t.slots, Batch) {
+		for _, slot := range moveUsedFirst(piece) {
+			put(slots, shift, slot)
 		}
 	}
 	for id := uint32(0); t.slots == nil && int(id) < t.n; id++ {
-		put(hashKey(t.Key(id))&tagMask | uint64(id+1))
+		put(slots, shift, hashKey(t.Key(id))&tagMask|uint64(id+1))
 	}
 	t.FreeIndex()
 	t.slots, t.shift = slots, shift
 	return nil
+}
+
+// isUsed returns 1 for a slot with an id, and 0 for an empty one. No processor could predict a branch on that.
+func isUsed(slot uint64) uint64 { return -(slot &^ tagMask) >> 63 }
+
+// moveUsedFirst overwrites the first slots with those that are not empty, and returns them.
+func moveUsedFirst(slots []uint64) []uint64 {
+	var n uint64
+	for _, slot := range slots {
+		slots[n] = slot
+		n += isUsed(slot)
+	}
+	return slots[:n]
+}
+
+// firstEmpty returns that slot of a bucket that is not full. Buckets fill from their start.
+func firstEmpty(b *kernel.Bucket) *uint64 { return &b[isUsed(b[0])+isUsed(b[1])+isUsed(b[2])] }
+
+// put stores a slot where probing will find it.
+func put(slots []uint64, shift uint, slot uint64) {
+	at := Home(slot, shift)
+	for slots[at+BucketSlots-1] != 0 {
+		at = (at + BucketSlots) & uint64(len(slots)-1)
+	}
+	*firstEmpty(BucketAt(slots, at)) = slot
 }
 
 // hashColumns sets hashes to those of the keys from one on.
@@ -152,21 +170,49 @@ func (t *Table) searchBuckets(ids []uint32) (missing bool) {
 
 // searchSlots probes further for the ids that are Absent.
 func (t *Table) searchSlots(ids []uint32, insert bool) {
-	slots := t.slots
-	for i, id := range ids {
-		if id != Absent {
-			continue
+	var places [Batch]uint16
+	absent := listAbsent(&places, ids)
+	slots, shift, hashes := t.slots, t.shift, t.scratch
+	last := uint64(len(slots) - 1)
+	added := 0 // their places replace the first of absent
+	for k, i := range absent {
+		if k+prefetchAhead < len(absent) { // searchBuckets has loaded only the first bucket
+			home := Home(hashes[absent[k+prefetchAhead]], shift)
+			prefetch(&slots[(home+BucketSlots*isUsed(slots[home+BucketSlots-1]))&last])
 		}
-		h := t.scratch[i]
-		at := Home(h, t.shift)
-		for (slots[at]^h)>>32 != 0 && slots[at] != 0 {
-			at = (at + 1) & uint64(len(slots)-1)
+		tag := hashes[i] & tagMask
+		for at := Home(tag, shift); ; at = (at + BucketSlots) & last {
+			b := BucketAt(slots, at)
+			if id := min((b[0]^tag)-1, (b[1]^tag)-1, (b[2]^tag)-1, (b[3]^tag)-1); id < Absent {
+				ids[i] = uint32(id)
+				break
+			}
+			if b[BucketSlots-1] != 0 {
+				continue
+			}
+			if insert {
+				ids[i] = uint32(t.n + added)
+				places[added] = i
+				added++
+				*firstEmpty(b) = tag | uint64(t.n+added)
+			}
+			break
 		}
-		if slots[at] == 0 && insert {
-			slots[at] = h&tagMask | uint64(t.add(i))
-		}
-		ids[i] = uint32(slots[at]) - 1
 	}
+	t.addAll(places[:added])
+}
+
+// prefetchAhead is how many keys take about as long as a cache miss.
+const prefetchAhead = 8
+
+// listAbsent returns the places of the ids that are Absent.
+func listAbsent(places *[Batch]uint16, ids []uint32) []uint16 {
+	var n uint64
+	for i, id := range ids {
+		places[n] = uint16(i)
+		n += (uint64(id) + 1) >> 32
+	}
+	return places[:n]
 }
 
 // probe finds key i of the batch by comparing whole keys.

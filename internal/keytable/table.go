@@ -139,6 +139,24 @@ func (t *Table) add(i int) uint32 {
 	return uint32(t.n)
 }
 
+// addAll is add for several keys of the batch. It goes column by column, which keeps its loops simple.
+func (t *Table) addAll(places []uint16) {
+	first, stride := len(t.rows), t.Stride()
+	t.rows = t.rows[:first+len(places)*stride]
+	t.n += len(places)
+	rows := t.rows[first:]
+	for c, column := range t.keys {
+		for k, i := range places {
+			rows[k*stride+c] = column[i]
+		}
+	}
+	for c, word := range t.initial {
+		for at := t.width + c; at < len(rows); at += stride {
+			rows[at] = word
+		}
+	}
+}
+
 // prepare makes the index fit the batch.
 func (t *Table) prepare(more int) error {
 	inside := t.direct != nil
