@@ -39,7 +39,7 @@ func (r *run) audit(pause func() error) (*audit, error) {
 		if err := pause(); err != nil {
 			return nil, err
 		}
-		pairs, err = in.slot(pairs[:0], slot)
+		pairs, err = in.slot(pairs[:0], slot, allHashes)
 		if errors.Is(err, ErrUnusable) {
 			a.corrupt[slot] = true
 		} else if err != nil {

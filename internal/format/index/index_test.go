@@ -236,12 +236,12 @@ func FuzzSlot(f *testing.F) {
 		h := head{HashBits: min(hashBitsMin+hashBits%32, hashBitsMax), Segments: 1 + uint32(segments)%segmentsMax,
 			Pairs: uint64(count), SlotBits: slotBitsFor(uint64(count))}
 		c, slot := newSlotCodec(&h, 7), h.slots()-1
-		pairs, err := c.decode(nil, slot, append(le.AppendUint32(nil, c.checksum(slot, body)), body...))
+		pairs, err := c.decode(nil, slot, allHashes, append(le.AppendUint32(nil, c.checksum(slot, body)), body...))
 		if err != nil {
 			return
 		}
 		outside := func(p pair) bool { return h.slotOf(p) != slot || positionOf(p) >= int(h.Segments) }
-		again := must(c.decode(nil, slot, c.append(nil, slot, pairs)))
+		again := must(c.decode(nil, slot, allHashes, c.append(nil, slot, pairs)))
 		if !slices.IsSorted(pairs) || slices.ContainsFunc(pairs, outside) || !slices.Equal(pairs, again) {
 			t.Fatalf("%x, and encoded again %x", pairs, again)
 		}

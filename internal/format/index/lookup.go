@@ -219,10 +219,14 @@ func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) 
 		return candidates{all: true}, nil
 	}
 	loaded := in.slots()
-	for _, hash := range m.Hashes {
+	for k, hash := range m.Hashes {
 		hash = in.cut(hash)
 		if slot := in.slotOf(hash); slot != loaded {
-			if l.pairs, err = in.slot(l.pairs[:0], slot); err != nil {
+			last := k
+			for last+1 < len(m.Hashes) && in.slotOf(m.Hashes[last+1]) == slot {
+				last++
+			}
+			if l.pairs, err = in.slot(l.pairs[:0], slot, m.Hashes[last]); err != nil {
 				return c, err
 			}
 			loaded = slot
@@ -234,11 +238,18 @@ func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) 
 				c.positions = slices.Insert(c.positions, at, position)
 			}
 		}
-		if len(c.positions) == int(in.Segments) {
-			break // nothing is left to rule out
+		if isHopeless(len(c.positions), int(in.Segments), k+1, len(m.Hashes)) {
+			return candidates{all: true}, nil
 		}
 	}
 	return c, nil
+}
+
+// isHopeless reports whether the rest of a list is not worth looking up. Hashes come in no order of time. If a tenth
+// of a long list has found half of the segments, the rest will probably find the others. At worst the scan doubles.
+func isHopeless(found, segments, done, hashes int) bool {
+	const long = 256
+	return found == segments || hashes >= long && 10*done <= hashes && 2*found > segments
 }
 
 func inOrder(positions []int) []int {

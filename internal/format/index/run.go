@@ -165,7 +165,7 @@ func (r *runReader) segments() ([]Segment, error) {
 }
 
 // slot appends the pairs of a slot to dst.
-func (r *runReader) slot(dst []pair, slot uint64) ([]pair, error) {
+func (r *runReader) slot(dst []pair, slot, last uint64) ([]pair, error) {
 	b, err := r.bytes(&r.offsets, r.offsetAt(slot), r.offsetAt(slot+2))
 	if err != nil {
 		return nil, err
@@ -174,6 +174,6 @@ func (r *runReader) slot(dst []pair, slot uint64) ([]pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	dst, err = r.codec.decode(dst, slot, b)
+	dst, err = r.codec.decode(dst, slot, last, b)
 	return dst, r.noted(err)
 }

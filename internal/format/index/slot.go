@@ -2,6 +2,7 @@ package index
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 
 	"github.com/klauspost/crc32"
@@ -77,8 +78,11 @@ func bitsAt(b []byte, at uint) uint64 {
 	return le.Uint64(rest[:]) >> (at % 8)
 }
 
-// decode appends the pairs of a slot to dst.
-func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
+// allHashes makes decode read a whole slot.
+const allHashes = math.MaxUint64
+
+// decode appends the pairs of a slot to dst, up to those of the hash last.
+func (c *slotCodec) decode(dst []pair, slot, last uint64, b []byte) ([]pair, error) {
 	if len(b) <= crcSize || le.Uint32(b) != c.checksum(slot, b[crcSize:]) {
 		return nil, ErrUnusable
 	}
@@ -91,6 +95,7 @@ func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
 	// The masks change no count. They save the compiler a check in each shift of this loop, where lookups spend most.
 	riceBits, positionBits, hashShift := c.riceBits&63, c.positionBits&63, c.hashShift&63
 	low, positions := uint64(1)<<riceBits-1, uint64(1)<<positionBits-1
+	highest := last>>hashShift<<positionBits | positions
 	for range count {
 		word := bitsAt(b, at)
 		zeros := uint(bits.TrailingZeros64(word))
@@ -103,6 +108,9 @@ func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
 		at += zeros + 1 + riceBits
 		if at > end || zeros > slotPairs || value >= limit || value&positions >= c.segments {
 			return nil, ErrUnusable
+		}
+		if value > highest {
+			break
 		}
 		dst = append(dst, value>>positionBits<<hashShift|value&positions)
 	}

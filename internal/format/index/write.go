@@ -101,7 +101,7 @@ func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
 		if in.next == in.slots() {
 			return dst, nil
 		}
-		if in.decoded, err = in.slot(in.decoded, in.next); err != nil {
+		if in.decoded, err = in.slot(in.decoded, in.next, allHashes); err != nil {
 			return nil, err
 		}
 		in.next++
