@@ -2,7 +2,6 @@ package query
 
 import (
 	"math"
-	"math/bits"
 
 	"example.com/ledger/internal/kernel"
 )
@@ -128,15 +127,8 @@ func exactQuotient(x, y *estimate, i int) uint64 {
 }
 
 // remainder returns x % d for narrow values and a constant above 0. The result is in r, where x may be too.
-// Multiplying by the reciprocal gives a quotient that is too small by at most 1.
 func (r *register) remainder(x vector, d uint64) vector {
-	out, reciprocal := sized(&r.narrow, len(x.narrow)), math.MaxUint64/d
-	for i, a := range x.narrow {
-		sign := uint64(int64(a) >> 63)
-		size := (a ^ sign) - sign
-		quotient, _ := bits.Mul64(size, reciprocal)
-		rest := size - quotient*d
-		out[i] = (min(rest, rest-d) ^ sign) - sign
-	}
+	out := sized(&r.narrow, len(x.narrow))
+	kernel.Remainder(out, x.narrow, d, x.max)
 	return vector{narrow: out, null: x.null, max: min(x.max, float64(d))}
 }

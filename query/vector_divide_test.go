@@ -48,7 +48,7 @@ func TestRemaindersOfAConstant(t *testing.T) {
 		d := max(1, pickOne(r, r.Int64(), math.MaxInt64, 1<<62)>>r.IntN(63))
 		multiple := r.Int64() / d * d
 		values := []int64{0, d, -d, multiple, multiple - 1, -multiple, r.Int64(), math.MaxInt64, math.MinInt64}
-		x := vector{narrow: make([]uint64, len(values))}
+		x := vector{narrow: make([]uint64, len(values)), max: 1 << 63}
 		copy(signed64(x.narrow), values)
 		for i, got := range new(register).remainder(x, uint64(d)).narrow {
 			if int64(got) != values[i]%d {

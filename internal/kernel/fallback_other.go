@@ -8,6 +8,8 @@ func widenFast[T Word]([]uint64, []T, bool) int { return 0 }
 
 func combineFast[T Word](byte, []T, []T, []T) int { return 0 }
 
+func remainderSmallFast([]uint64, []uint64, float64) int { return 0 }
+
 func differenceInRangeFast[T Word]([]uint64, []T, []T, T, T) int { return 0 }
 
 func appendDigitsFast([]uint64, []uint64, uint32, uint64) int { return 0 }

@@ -5398,6 +5398,167 @@ DATA integers64<>+16(SB)/8, $0x4338000000000000
 DATA integers64<>+24(SB)/8, $0x4338000000000000
 GLOBL integers64<>(SB), RODATA|NOPTR, $32
 
+// func remainderSmallAVX2(dst *uint64, src *uint64, n int, divisor uint64, reciprocal uint64)
+// Requires: AVX, AVX2, MMX+
+TEXT ·remainderSmallAVX2(SB), NOSPLIT, $0-40
+	MOVQ         n+16(FP), AX
+	XORQ         CX, CX
+	MOVQ         dst+0(FP), DX
+	MOVQ         src+8(FP), BX
+	MOVQ         divisor+24(FP), SI
+	VMOVQ        SI, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         reciprocal+32(FP), SI
+	VMOVQ        SI, X1
+	VPBROADCASTQ X1, Y1
+	VMOVDQU      integers64<>+0(SB), Y2
+
+loop:
+	CMPQ       CX, AX
+	JGE        done
+	PREFETCHT0 4096(BX)(CX*8)
+	PREFETCHT0 4160(BX)(CX*8)
+	PREFETCHT0 4224(BX)(CX*8)
+	PREFETCHT0 4288(BX)(CX*8)
+	PREFETCHT0 4352(BX)(CX*8)
+	PREFETCHT0 4416(BX)(CX*8)
+	PREFETCHT0 4480(BX)(CX*8)
+	PREFETCHT0 4544(BX)(CX*8)
+	VPADDQ     (BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, (DX)(CX*8)
+	VPADDQ     32(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 32(DX)(CX*8)
+	VPADDQ     64(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 64(DX)(CX*8)
+	VPADDQ     96(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 96(DX)(CX*8)
+	VPADDQ     128(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 128(DX)(CX*8)
+	VPADDQ     160(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 160(DX)(CX*8)
+	VPADDQ     192(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 192(DX)(CX*8)
+	VPADDQ     224(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 224(DX)(CX*8)
+	VPADDQ     256(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 256(DX)(CX*8)
+	VPADDQ     288(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 288(DX)(CX*8)
+	VPADDQ     320(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 320(DX)(CX*8)
+	VPADDQ     352(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 352(DX)(CX*8)
+	VPADDQ     384(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 384(DX)(CX*8)
+	VPADDQ     416(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 416(DX)(CX*8)
+	VPADDQ     448(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 448(DX)(CX*8)
+	VPADDQ     480(BX)(CX*8), Y2, Y3
+	VSUBPD     Y2, Y3, Y4
+	VMULPD     Y1, Y4, Y4
+	VROUNDPD   $0x0b, Y4, Y4
+	VMULPD     Y0, Y4, Y4
+	VSUBPD     Y4, Y3, Y3
+	VPSUBQ     Y2, Y3, Y3
+	VMOVDQU    Y3, 480(DX)(CX*8)
+	ADDQ       $0x40, CX
+	JMP        loop
+
+done:
+	VZEROUPPER
+	RET
+
 // func blendAVX2(dst *uint64, bits *uint64, yes *uint64, no *uint64, n int)
 // Requires: AVX, AVX2, MMX+
 TEXT ·blendAVX2(SB), NOSPLIT, $0-40

@@ -249,6 +249,11 @@ func absoluteAVX2(dst *uint64, a *uint64, b *uint64, n int)
 //go:noescape
 func divideSmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
 
+// remainderSmallAVX2 subtracts from each value the divisor times its truncated product with the reciprocal. Both are floats.
+//
+//go:noescape
+func remainderSmallAVX2(dst *uint64, src *uint64, n int, divisor uint64, reciprocal uint64)
+
 // blendAVX2 takes yes where a bit is set, and no elsewhere.
 //
 //go:noescape

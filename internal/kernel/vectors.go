@@ -1,6 +1,9 @@
 package kernel
 
-import "math"
+import (
+	"math"
+	"math/bits"
+)
 
 // Widen extends the values of src to 64 bits.
 func Widen[T uint8 | uint16 | uint32](dst []uint64, src []T, isSigned bool) {
@@ -48,6 +51,26 @@ func DivideSmall(dst, a, b []uint64) {
 	for i := combineFast('/', dst, a, b); i < len(dst); i++ {
 		quotient := float64(int64(a[i])) / float64(int64(b[i]))
 		dst[i] = uint64(int64(math.RoundToEven(quotient)))
+	}
+}
+
+// remainderSmallMax is the magnitude below which remainders are exact in floating point.
+const remainderSmallMax = 1 << 50
+
+// Remainder sets dst[i] to the signed src[i] % d, for d > 0. No magnitude in src exceeds largest. dst may be src.
+func Remainder(dst, src []uint64, d uint64, largest float64) {
+	src = src[:len(dst)]
+	if largest < remainderSmallMax && d < remainderSmallMax {
+		n := remainderSmallFast(dst, src, float64(d))
+		dst, src = dst[n:], src[n:]
+	}
+	reciprocal := math.MaxUint64 / d
+	for i, a := range src {
+		sign := uint64(int64(a) >> 63)
+		size := (a ^ sign) - sign
+		quotient, _ := bits.Mul64(size, reciprocal) // too small by at most 1
+		rest := size - quotient*d
+		dst[i] = (min(rest, rest-d) ^ sign) - sign
 	}
 }
 

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"math"
 	"math/bits"
 	"unsafe"
 )
@@ -57,6 +58,16 @@ func combineFast[T Word](op byte, dst, a, b []T) int {
 		orAVX2(to, x, y, n)
 	}
 	return 8 * n >> size
+}
+
+// remainderSmallFast rounds the reciprocal up, so that no product is below the true quotient's integer part. The
+// product errs by less than 2^-50 of itself. That is less than 1/d, the least distance to the next integer.
+func remainderSmallFast(dst, src []uint64, d float64) int {
+	n := fast(len(dst))
+	if n > 0 {
+		remainderSmallAVX2(&dst[0], &src[0], n, math.Float64bits(d), math.Float64bits(math.Nextafter(1/d, 2)))
+	}
+	return n
 }
 
 func differenceInRangeFast[T Word](dst []uint64, a, b []T, lo, span T) int {

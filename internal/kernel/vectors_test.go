@@ -165,3 +165,21 @@ func TestDivideSmall(t *testing.T) {
 		}
 	})
 }
+
+// Most dividends are at or next to a multiple of the divisor.
+func TestRemainder(t *testing.T) {
+	eachForm(func(r *rand.Rand, n int) {
+		for _, largest := range []int64{1000, remainderSmallMax - 1, 1 << 62} {
+			d := 1 + r.Int64N(largest)>>r.IntN(52)
+			a, want := make([]uint64, n), make([]uint64, n)
+			for i := range n {
+				x := min(r.Int64N(largest)/d*d+r.Int64N(3)-1, largest) * (1 - 2*r.Int64N(2))
+				a[i], want[i] = uint64(x), uint64(x%d)
+			}
+			Remainder(a, a, uint64(d), float64(largest))
+			if !slices.Equal(a, want) {
+				t.Errorf("%d values up to %d: wrong remainders of %d", n, largest, d)
+			}
+		}
+	})
+}

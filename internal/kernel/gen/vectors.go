@@ -34,6 +34,7 @@ func vectors() {
 		build.VPSUBQ(sign, a, a)
 	})
 	divideSmall()
+	remainderSmall()
 	blend()
 	appendDigits()
 	for _, bits := range []int{8, 16, 32, 64} {
@@ -79,8 +80,7 @@ func combine(name string, apply func(b, a operand.Op)) {
 func divideSmall() {
 	k := begin("divideSmallAVX2", "dst, a, b *uint64, n int", "sets dst[i] to a[i]/b[i], rounded half to even.", false)
 	dst, a, b := pointer("dst"), pointer("a"), pointer("b")
-	const upper = 0x43380000
-	magic := constant("integers64", dwords(0, upper, 0, upper, 0, upper, 0, upper))
+	magic := integerOffset()
 	load := func(from operand.Mem) reg.VecVirtual {
 		v := build.YMM()
 		build.VPADDQ(from, magic, v)
@@ -94,6 +94,37 @@ func divideSmall() {
 			v := load(k.at(a, 8, i*8))
 			build.VDIVPD(load(k.at(b, 8, i*8)), v, v)
 			build.VADDPD(magic, v, v)
+			build.VPSUBQ(magic, v, v)
+			build.VMOVDQU(v, k.at(dst, 8, i*8))
+		}
+	})
+	build.VZEROUPPER()
+	build.RET()
+}
+
+// integerOffset loads 1.5×2^52.
+func integerOffset() reg.VecVirtual {
+	const upper = 0x43380000
+	return constant("integers64", dwords(0, upper, 0, upper, 0, upper, 0, upper))
+}
+
+// remainderSmall converts as divideSmall does.
+func remainderSmall() {
+	k := begin("remainderSmallAVX2", "dst, src *uint64, n int, divisor, reciprocal uint64",
+		"subtracts from each value the divisor times its truncated product with the reciprocal. Both are floats.", false)
+	dst, src := pointer("dst"), pointer("src")
+	divisor, reciprocal, magic := broadcast("divisor", 64), broadcast("reciprocal", 64), integerOffset()
+	const towardsZero = operand.U8(0xb)
+	k.loop(func() {
+		k.prefetch(src, 8)
+		for i := 0; i < step; i += 4 {
+			v, multiple := build.YMM(), build.YMM()
+			build.VPADDQ(k.at(src, 8, i*8), magic, v)
+			build.VSUBPD(magic, v, multiple)
+			build.VMULPD(reciprocal, multiple, multiple)
+			build.VROUNDPD(towardsZero, multiple, multiple)
+			build.VMULPD(divisor, multiple, multiple)
+			build.VSUBPD(multiple, v, v)
 			build.VPSUBQ(magic, v, v)
 			build.VMOVDQU(v, k.at(dst, 8, i*8))
 		}
