@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"iter"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -158,10 +159,16 @@ func (p *part) provesAmendment(s *schema.Schema) bool {
 func eachFlaggedIn(ctx context.Context, s *schema.Schema, list []part, visit func(b *block, row int) error) error {
 	flags, _ := amendmentFlags(s)
 	return eachWindow(ctx, s, list, []int{flags}, func(b *block) error {
-		const run = 128 // records that are passed over together
-		values := b.values(flags)
-		for from := 0; from < b.n; from += run {
-			to := min(from+run, b.n)
+		// A kernel rules out the records that have only lower flags. In some streams all have a higher one.
+		values, high := b.values(flags), b.maskAt(0)
+		signed := values.kind.Signed()
+		compareSpan(span{order(shapes.FlagCorrect, signed), order(math.MaxUint64, signed)}, values, high)
+		for word, candidates := range high {
+			if candidates == 0 {
+				continue
+			}
+			from := 64*word + bits.TrailingZeros64(candidates)
+			to := 64*word + bits.Len64(candidates)
 			if values.kind.Size() == 4 && unionOf(words[uint32](values)[from:to])&amendmentBits == 0 {
 				continue
 			}

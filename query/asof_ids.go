@@ -26,7 +26,12 @@ type joinedID struct {
 	key         int // the place of its first word among the keys
 }
 
-// fitIDs removes the padding of IDs from the keys, and narrows the right side to the IDs that where selects.
+func (j *joinPlan) dropKeys(from, to int) {
+	j.keys = slices.Delete(j.keys, from, to)
+	j.fields = slices.Delete(j.fields, 1+from, 1+to)
+}
+
+// fitIDs removes from the keys the words that all IDs share, and narrows the right side to the IDs that where selects.
 func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budget) {
 	if len(j.idPairs) == 0 {
 		return
@@ -37,9 +42,11 @@ func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budge
 	}
 	for _, id := range slices.Backward(j.idPairs) {
 		used := max(left.usedKind(id.left), right.usedKind(id.right))
-		from, to := id.key+wordCount(used), id.key+wordCount(id.left.kind)
-		j.keys = slices.Delete(j.keys, from, to)
-		j.fields = slices.Delete(j.fields, 1+from, 1+to)
+		j.dropKeys(id.key+wordCount(used), id.key+wordCount(id.left.kind))
+		id.left.kind, id.right.kind = used, used
+		if prefix := left.prefix(id.left); slices.Equal(prefix, right.prefix(id.right)) {
+			j.dropKeys(id.key, id.key+len(prefix))
+		}
 	}
 	selected := right.estimate(ctx)
 	most := min(selected/rightPerListed, listedIDsMax, mem.Limit()/16/listedBytes)
@@ -57,7 +64,7 @@ func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budge
 	}
 	listed := idIn(id.right.id, ids, false)
 	listed.ids.loose = true
-	j.right.Where(listed.pred())
+	j.right.Where(listed.ids.tree().pred())
 }
 
 // listIDs returns the different IDs of the selected records. It is false if it cannot read them all, or if there

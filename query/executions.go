@@ -114,7 +114,8 @@ func textOf(m schema.Member, rec []byte) string {
 	case isZeroBytes(stored):
 		return ""
 	case m.Kind.IsID():
-		return string(m.AppendID(nil, stored))
+		var text [idSizeMax]byte
+		return string(m.AppendID(text[:0], stored))
 	}
 	return fmt.Sprint(numberOf(m, rec))
 }

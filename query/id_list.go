@@ -32,10 +32,13 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 	}
 	s := &idList{first: first, stored: make(map[string]bool, len(ids)), opposite: opposite, size: len(ids[0])}
 	values := make([]set, len(ids[0]))
-	for _, id := range ids {
-		var stored []byte
+	var stored []byte
+	for k, id := range ids {
+		stored = stored[:0]
 		for i, word := range id {
-			values[i] = append(values[i], span{word, word})
+			if k == 0 || word != ids[k-1][i] {
+				values[i] = append(values[i], span{word, word})
+			}
 			if word != 0 {
 				s.used = max(s.used, i+1)
 			}
@@ -56,7 +59,7 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 
 func (s *idList) tree() *tree {
 	t := &tree{op: opIDs, ids: s}
-	if !s.opposite {
+	if !s.opposite && !s.loose {
 		t.sieve = s.words[0]
 	}
 	return t
@@ -115,8 +118,12 @@ func (b *block) idCandidates(s *idList, m, among []uint64, depth int) {
 func (b *block) keepHashes(s *idList, m []uint64, depth int) {
 	b.among = kernel.Select(b.among[:0], m, b.n)
 	folded := sized(&b.amongValues[1], len(b.among))
-	clear(folded)
-	for w := range s.used {
+	first, prefix := 0, uint64(0)
+	for ; first < s.used && !s.reads(first); first++ {
+		prefix = fold(prefix, s.shared[first])
+	}
+	fillWith(folded, prefix)
+	for w := first; w < s.used; w++ {
 		if !s.reads(w) {
 			for i, hash := range folded {
 				folded[i] = fold(hash, s.shared[w])

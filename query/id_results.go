@@ -88,9 +88,13 @@ func (q *Query) idRows(ctx context.Context, fields []string) iter.Seq2[*Rows, er
 // distinctIDs counts each group's different IDs, in one table of all pairs of an ID and a group.
 func (r *revisit) distinctIDs() error {
 	words := r.a.words
+	var prefix []uint64
 	if first := words[0]; first.op == xField {
 		if c := (column{id: first.col, kind: r.q.s.MemberOf(first.col).Kind}); c.mayBePadded() {
-			words = words[:wordCount(r.q.survey(r.g.p.where).usedKind(c))]
+			read := r.q.survey(r.g.p.where)
+			c.kind = read.usedKind(c)
+			prefix = read.prefix(c)
+			words = words[len(prefix):wordCount(c.kind)]
 		}
 	}
 	keys := make([][]uint64, len(words)+int(bit(r.g.len() > 1)))
@@ -126,7 +130,7 @@ func (r *revisit) distinctIDs() error {
 		if len(keys) > len(words) {
 			group = key[len(words)]
 		}
-		if !isZero(key[:len(words)]) { // dropping no ID here is cheaper than testing each record
+		if !isZero(prefix) || !isZero(key[:len(words)]) { // dropping no ID here is cheaper than testing each record
 			r.a.values[group].num[0]++
 		}
 	}

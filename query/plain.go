@@ -84,7 +84,7 @@ func (c *cursor) minMax(s step, mask []uint64, slots []int192) {
 		return // they can't change
 	}
 	if !ok || mask != nil || !c.b.complete() {
-		z.lo, z.hi = extremes(c.b.values(s.a), mask)
+		z.lo, z.hi = c.b.extremesAmong(s.a, mask)
 	}
 	if s.x >= 0 {
 		slots[s.x][0] = min(slots[s.x][0], z.lo)
@@ -92,6 +92,14 @@ func (c *cursor) minMax(s step, mask []uint64, slots []int192) {
 	if s.y >= 0 {
 		slots[s.y][0] = max(slots[s.y][0], z.hi)
 	}
+}
+
+// extremesAmong is extremes for a column. If few records are selected, it fetches only those.
+func (b *block) extremesAmong(col int, mask []uint64) (lo, hi uint64) {
+	if b.listFew(mask, col) {
+		return extremes(b.takeFew(col, 0), nil)
+	}
+	return extremes(b.values(col), mask)
 }
 
 // endOf returns the first or the last selected position of the window.

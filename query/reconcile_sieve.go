@@ -15,6 +15,8 @@ const (
 	sievedMax = 1 << 18
 	// sieveBits is the logarithm of the bitmap's size for each tuple, without the rounding up.
 	sieveBits = 5
+	// cachedSieveBits is the logarithm of the size up to which a bitmap is made sparser than that.
+	cachedSieveBits = 19
 )
 
 // A tupleSieve finds the tuples of a batch that a table may have.
@@ -39,6 +41,7 @@ func newTupleSieve(table *keytable.Table, keys, width int) *tupleSieve {
 // foldedBitmap returns a bitmap that has the folded words of n keys.
 func foldedBitmap(n int, key func(i int) []uint64) kernel.Bitmap {
 	length := bits.Len(uint(n)) + sieveBits
+	length = max(length, min(length+3, cachedSieveBits))
 	b := kernel.Bitmap{Factor: memberHash, Shift: uint(64 - length), Last: 1<<length - 1}
 	b.Words = make([]uint64, b.Last/64+1)
 	for i := range n {

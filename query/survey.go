@@ -52,6 +52,28 @@ func (c column) mayBePadded() bool { return isText(c.kind) && wordCount(c.kind) 
 // usedKind returns the narrowest kind that holds all values of c. The further words of a text ID are 0, so they need
 // not be read, hashed or kept.
 func (x survey) usedKind(c column) schema.Kind {
+	for c.mayBePadded() && x.allAre(c.id+wordCount(c.kind)-1, 0) {
+		c.kind--
+	}
+	return c.kind
+}
+
+// prefix returns the first words of the ID c if all records share them, such as a sender's name or a date. They do
+// not help to tell IDs apart. The last word of c is never among them.
+func (x survey) prefix(c column) (words []uint64) {
+	sealed := slices.IndexFunc(x.parts, func(p part) bool { return p.sealed })
+	for word := c.id; sealed >= 0 && word < c.id+wordCount(c.kind)-1; word++ {
+		bounds, known := x.parts[sealed].bounds(word, schema.U64)
+		if !known || !x.allAre(word, bounds.lo) {
+			break
+		}
+		words = append(words, bounds.lo)
+	}
+	return words
+}
+
+// allAre reports whether a word of an ID is known to have a value in all records.
+func (x survey) allAre(word int, value uint64) bool {
 	var unsealed int64
 	for i := range x.parts {
 		if !x.parts[i].sealed {
@@ -59,43 +81,35 @@ func (x survey) usedKind(c column) schema.Kind {
 		}
 	}
 	if 2*unsealed >= x.records { // they have no bounds, and to read them would cost what it saves
-		return c.kind
+		return false
 	}
-	for c.mayBePadded() && x.allZero(c.id+wordCount(c.kind)-1) {
-		c.kind--
-	}
-	return c.kind
-}
-
-func (x survey) allZero(word int) bool {
 	for i := range x.parts {
-		if !x.parts[i].allZero(word) {
+		if !x.parts[i].allAre(word, value) {
 			return false
 		}
 	}
 	return true
 }
 
-// allZero reports whether a word of an ID is known to be 0 in the whole part.
-func (p *part) allZero(word int) bool {
+func (p *part) allAre(word int, value uint64) bool {
 	if p.sealed {
 		bounds, known := p.bounds(word, schema.U64)
-		return known && bounds.hi == 0
+		return known && bounds == span{value, value}
 	}
 	g, err := p.Acquire()
 	if err != nil {
 		return false
 	}
 	defer p.Release()
-	var seen int64
+	seen := value
 	err = disk.Guard(func() error {
 		values, err := g.Values(word)
-		for i := 0; err == nil && seen == 0 && i < g.Len(); i++ {
-			seen = values.At(i)
+		for i := 0; err == nil && seen == value && i < g.Len(); i++ {
+			seen = uint64(values.At(i))
 		}
 		return err
 	})
-	return err == nil && seen == 0
+	return err == nil && seen == value
 }
 
 // estimate guesses from one part how many records are selected.

@@ -81,6 +81,35 @@ func TestShortIDsMatchModel(t *testing.T) {
 	}
 }
 
+// The first word of these IDs is left out of keys, unless one record or one side has another.
+func TestSharedPrefixesMatchModel(t *testing.T) {
+	for seed := range longtest.Short[uint64](16, 60) {
+		w := &idWorld{r: rand.New(rand.NewPCG(seed, 74)), s: idSchema(schema.Char40, false)}
+		side := func(prefix string) []idRecord {
+			records := make([]idRecord, 1000)
+			for i := range records {
+				records[i] = idRecord{ts: int64(i), id: prefix + pickOne(w.r, "", "1", "2", "123456789")}
+			}
+			records[pickOne(w.r, 0, 500, 999)].id = pickOne(w.r, prefix, prefix, "", "GATEWAY31")
+			return records
+		}
+		left, right := side("GATEWAY1"), side(pickOne(w.r, "GATEWAY1", "GATEWAY1", "GATEWAY2"))
+		different, latest := map[string]bool{}, map[string]string{}
+		var matches []string
+		for i, rec := range left {
+			different[rec.id] = true
+			latest[right[i].id] = fmt.Sprint(i)
+			delete(latest, "")
+			matches = append(matches, idLine(i, latest[rec.id]))
+		}
+		delete(different, "")
+		w.views = []*stream.Snapshot{w.storeWithBounds(t, left, seed%2 == 0)}
+		wantLines(t, "distinct", idResult(w.from().Run(t.Context(), Distinct("id"))), []string{idLine(len(different))})
+		j := Join{Name: "q", Right: From(w.storeWithBounds(t, right, seed%3 == 0)), On: []string{"id"}}
+		wantLines(t, "join", idResult(runText(w.from().AsOf(j).By("ts"), "last(q.ts)", "", "")), matches)
+	}
+}
+
 // The IDs of executions and of a statement have different widths, and either side may have one that is longer.
 func TestShortIDsReconcile(t *testing.T) {
 	for seed := range longtest.Short[uint64](12, 60) {
