@@ -75,6 +75,9 @@ func (e *engine) applyLoop() {
 			}
 			e.step(core.Input{Applied: batch[i : i+1]}, true)
 		}
+		if bytes := e.applier.load.bytes; bytes > lightBytes {
+			disk.Appended(bytes)
+		}
 		if e.applier.load.endRound() {
 			disk.Foreground()
 		}

@@ -8,7 +8,7 @@ const (
 )
 
 // A load tells a light load, whose callers notice each delay, from bulk appends and catching up, which need
-// sealing and the disk at full speed.
+// more of sealing and the disk than a fixed pace allows.
 type load struct {
 	bytes int64 // of the records appended in this round
 	light int   // rounds in a row

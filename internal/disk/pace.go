@@ -46,7 +46,13 @@ func Paced() bool { return processPacer.paces(time.Since(processStart)) }
 func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart), bytes)) }
 
 // PaceMemory is Pace for bytes that are only encoded or checked.
-func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
+func PaceMemory(bytes int) {
+	if Paced() {
+		Pace(bytes / memoryDiscount)
+	} else {
+		awaitSpread(bytes / memoryDiscount)
+	}
+}
 
 // paces is false for a time before the start of the process, which only a test's clock shows.
 func (p *pacer) paces(now time.Duration) bool { return now >= 0 && int64(now) < p.until.Load() }
@@ -69,16 +75,12 @@ func (p *pacer) reserve(now time.Duration, bytes int) time.Duration {
 // is on its way to the disk before the next, so that the file's sync has little left to do.
 func writePieces(f File, size int64, write func(from, to int64) error) error {
 	host, ok := f.(*osFile)
-	if !ok || size <= PieceBytes || processPacer.until.Load() == 0 {
+	if !ok || size <= PieceBytes || processPacer.until.Load() == 0 && processSpreader.until.Load() == 0 {
 		return write(0, size)
 	}
 	for from, to := int64(0), int64(0); from < size; from = to {
-		paced := Paced()
-		to = min(size, from+unpacedBytes)
-		if paced {
-			to = min(size, from+PieceBytes)
-			Pace(PieceBytes)
-		}
+		bytes, paced := awaitPiece()
+		to = min(size, from+bytes)
 		if err := write(from, to); err != nil {
 			return err
 		}
@@ -87,6 +89,19 @@ func writePieces(f File, size int64, write func(from, to int64) error) error {
 		}
 	}
 	return nil
+}
+
+// awaitPiece waits for the turn of a write, and returns its size.
+func awaitPiece() (bytes int64, paced bool) {
+	switch {
+	case Paced():
+		Pace(PieceBytes)
+		return PieceBytes, true
+	case processSpreader.spreads(time.Since(processStart)):
+		awaitSpread(spreadBytes)
+		return spreadBytes, true
+	}
+	return unpacedBytes, false
 }
 
 // StartWriteback asks the system to write a range of f to the disk now. It is a hint and makes nothing durable.

@@ -31,8 +31,11 @@ func TestPacerSpacesPiecesOnlyAfterForeground(t *testing.T) {
 func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 	t.Cleanup(func() { processPacer.until.Store(0) })
 	path := filepath.Join(t.TempDir(), "file")
-	for _, until := range []time.Duration{1, 24 * time.Hour} { // pacing that has ended, and that lasts
-		processPacer.until.Store(int64(until))
+	t.Cleanup(func() { processSpreader.until.Store(0) })
+	const ended, lasts = 1, int64(24 * time.Hour)
+	for _, until := range [][2]int64{{ended, 0}, {lasts, 0}, {0, lasts}} {
+		processPacer.until.Store(until[0])
+		processSpreader.until.Store(until[1])
 		for _, size := range []int{1, PieceBytes, PieceBytes + 1, unpacedBytes + zeroPiece + 1} {
 			content := make([]byte, size)
 			_, _ = rand.NewChaCha8([32]byte{}).Read(content)

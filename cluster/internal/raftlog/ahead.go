@@ -18,12 +18,12 @@ type ahead struct {
 // anything, and the next file is made ahead from then on.
 const firstFileBytes = 1 << 20
 
-// makeAhead begins to make a file when three quarters of the current one are full and there is no other,
+// makeAhead begins to make a file when half of the current one is full and there is no other,
 // nor one that was made before: the log may have gone on in one that became free meanwhile.
 func (l *Log) makeAhead() {
 	now := l.live[len(l.live)-1].number
 	if !l.options.Ahead || l.ahead.made != nil || l.ahead.last == now || l.LastIndex() == 0 ||
-		l.room() > l.fileSectors()/4 || len(l.freeFiles()) > 0 {
+		l.room() > l.fileSectors()/2 || len(l.freeFiles()) > 0 {
 		return
 	}
 	made, n := make(chan *file, 1), l.freeNumber()

@@ -85,7 +85,7 @@ func TestAhead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for l.room() > l.fileSectors()/4 {
+	for l.room() > l.fileSectors()/2 {
 		add()
 	}
 	if name := <-g.asked; name != Name(1)+disk.TempSuffix {
