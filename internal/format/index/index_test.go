@@ -255,7 +255,7 @@ func TestMergeWhereOpenFilesStay(t *testing.T) {
 	check(t, m[:6].build(p))
 	runs := p.list(nil).runs
 	for range mapAfter {
-		runs[0].noteLookup()
+		runs[0].noteLookup(1)
 	}
 	lookup := must(runs[1].open(0))
 	check(t, m.build(p))

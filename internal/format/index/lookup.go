@@ -107,6 +107,18 @@ type Match struct {
 	Hashes []uint64 // of those values, in order
 }
 
+// hashes counts those of all terms.
+func (m *Match) hashes() int {
+	n := len(m.Hashes)
+	for _, term := range m.All {
+		n += term.hashes()
+	}
+	for _, term := range m.Any {
+		n += term.hashes()
+	}
+	return n
+}
+
 // A Lookup finds the segments in which no record meets a Match. It searches a run when it is first asked about it.
 // It is safe for concurrent use.
 type Lookup struct {
@@ -169,7 +181,7 @@ func (l *Lookup) enter(r *run) candidates {
 	if known {
 		return c
 	}
-	r.noteLookup()
+	r.noteLookup(l.match.hashes())
 	err := r.read(func(in *runReader) (err error) {
 		c, err = l.search(in, l.match)
 		return err

@@ -34,6 +34,7 @@ type run struct {
 const (
 	mayMap      = bits.UintSize == 64
 	mapAfter    = 4 // lookups
+	longList    = 64 // hashes, whose reads cost more than a mapping
 	mappingsMax = 2048
 )
 
@@ -54,8 +55,14 @@ func openRun(fsys disk.FS, folder string, file disk.Entry, stream [16]byte) (*ru
 }
 
 // noteLookup maps the file once that is worth it. Without a mapping, reads open the file.
-func (r *run) noteLookup() {
-	if r.lookups.Add(1) != mapAfter || !mayMap || disk.KeepsOpenFiles(r.fsys) {
+func (r *run) noteLookup(hashes int) {
+	weight := int64(1)
+	if hashes >= longList {
+		weight = mapAfter
+	}
+	total := r.lookups.Add(weight)
+	reached := total >= mapAfter && total-weight < mapAfter
+	if !reached || !mayMap || disk.KeepsOpenFiles(r.fsys) {
 		return
 	}
 	r.mu.Lock()
