@@ -37,6 +37,8 @@ type Snapshot struct {
 	closed  atomic.Bool
 	lease   lease.Lease // ends at Close
 
+	unaltered atomic.Pointer[schema.History] // what Versions returns if v has no history
+
 	gone   *gapLookup
 	remote remoteHalf
 	pinned pinnedFiles

@@ -103,7 +103,10 @@ func (snap *Snapshot) Versions() *schema.History {
 	if snap.v.history != nil {
 		return snap.v.history
 	}
-	return schema.NewHistory(snap.s)
+	if snap.unaltered.Load() == nil {
+		snap.unaltered.Store(schema.NewHistory(snap.s))
+	}
+	return snap.unaltered.Load()
 }
 
 // snapshotIn takes a snapshot of the present version in the view v, unless o names another schema.
