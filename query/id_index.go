@@ -125,7 +125,7 @@ func (x indexMatcher) matchList(list *idList) *index.Match {
 	if !ok || list.opposite {
 		return nil
 	}
-	var keys []uint64
+	keys := make([]uint64, 0, len(list.stored)*list.size)
 	for id := range list.stored {
 		for word := range slices.Chunk([]byte(id), wordSize) {
 			keys = append(keys, binary.LittleEndian.Uint64(word))

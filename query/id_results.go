@@ -4,8 +4,6 @@ import (
 	"context"
 	"iter"
 	"math/bits"
-
-	"example.com/ledger/internal/keytable"
 )
 
 // AppendID appends the text in a row and a column whose Kind is that of an ID, where At returns null.
@@ -83,56 +81,4 @@ func (q *Query) idRows(ctx context.Context, fields []string) iter.Seq2[*Rows, er
 			}
 		}
 	}
-}
-
-// distinctIDs counts each group's different IDs, in one table of all pairs of an ID and a group.
-func (r *revisit) distinctIDs() error {
-	words := r.a.words
-	var prefix []uint64
-	if first := words[0]; first.op == xField {
-		if c := (column{id: first.col, kind: r.q.s.MemberOf(first.col).Kind}); c.mayBePadded() {
-			read := r.q.survey(r.g.p.where)
-			c.kind = read.usedKind(c)
-			prefix = read.prefix(c)
-			words = words[len(prefix):wordCount(c.kind)]
-		}
-	}
-	keys := make([][]uint64, len(words)+int(bit(r.g.len() > 1)))
-	pairs := keytable.New(len(keys), nil, r.mem)
-	defer pairs.Free()
-	var cols []int
-	for _, word := range words {
-		cols = word.columns(cols)
-	}
-	var ids []uint32
-	err := r.pass(cols, func(h *hashAggregation, all batch) (int, error) {
-		var groups []uint32
-		for i, word := range words {
-			valid, v := h.evaluate([2]*term{word}, all)
-			groups, keys[i] = valid.ids, append(keys[i][:0], v[0].narrow...)
-		}
-		if len(keys) > len(words) {
-			column := sized(&keys[len(words)], len(groups))
-			for i, group := range groups {
-				column[i] = uint64(group)
-			}
-		}
-		return len(groups), pairs.Insert(keys, sized(&ids, len(groups)))
-	})
-	if err != nil {
-		return err
-	}
-	for group := range r.a.values {
-		r.a.values[group] = intValue(int192{}, 0)
-	}
-	for id := range uint32(pairs.Len()) {
-		key, group := pairs.Key(id), uint64(0)
-		if len(keys) > len(words) {
-			group = key[len(words)]
-		}
-		if !isZero(prefix) || !isZero(key[:len(words)]) { // dropping no ID here is cheaper than testing each record
-			r.a.values[group].num[0]++
-		}
-	}
-	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/keytable"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -236,15 +237,28 @@ func (q *Query) workersFor(parts []part) int {
 	if q.join != nil {
 		return 1
 	}
-	n := q.workers
-	if n <= 0 {
-		n = runtime.GOMAXPROCS(0)
-	}
 	records := 0
 	for i := range parts {
 		records += parts[i].Len()
 	}
-	return max(1, min(n, len(parts), 1+records/q.share))
+	return max(1, min(q.workersMax(), len(parts), 1+records/q.share))
+}
+
+func (q *Query) workersMax() int {
+	if q.workers <= 0 {
+		return runtime.GOMAXPROCS(0)
+	}
+	return q.workers
+}
+
+// sharesFor returns among how many tables to divide a number of keys, each of so many words. Several tables can take
+// more memory than one, so they are used only if the budget would hold all keys with room to grow.
+func (q *Query) sharesFor(keys uint64, words int, mem *Budget) int {
+	const slotWords, growth = 2, 4
+	if keys > uint64(mem.Limit())/uint64(growth*wordSize*(words+slotWords)) {
+		return 1
+	}
+	return min(q.workersMax(), keytable.SharesMax, 1+int(min(keys/uint64(q.share), math.MaxInt16)))
 }
 
 // seqs returns the range of numbers outside of which the condition can't hold.

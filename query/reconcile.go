@@ -81,7 +81,8 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 		return nil, err
 	}
 	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
-	c.open = keytable.NewCounts(len(c.left.fields)+1, c.mem)
+	c.open = c.newOpenTuples()
+	defer c.open.splitter.Close()
 	if err := c.balance(ctx); err != nil {
 		return nil, err
 	}
@@ -130,10 +131,10 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 type reconciler struct {
 	mem         *Budget
 	left, right *reconcileSide
-	keys        int              // words
-	open        *keytable.Counts // in the first pass: the tuples whose count is not 0
-	counts      *keytable.Table  // the same in the second pass
-	sieve       *tupleSieve      // of counts
+	keys        int             // words
+	open        *openTuples     // in the first pass: the tuples whose count is not 0
+	counts      *keytable.Table // the same in the second pass
+	sieve       *tupleSieve     // of counts
 	ids         [rowsWindow]uint32
 }
 
@@ -249,7 +250,7 @@ func (s *reconcileSide) load(rows *Rows) {
 
 // count moves a reader's next n tuples to the open ones.
 func (c *reconciler) count(s tupleReader, n int) error {
-	if err := c.open.Add(s.tuples, n, s.sign); err != nil {
+	if err := c.open.add(s.tuples, n, s.sign); err != nil {
 		return err
 	}
 	s.skip(n)

@@ -92,7 +92,7 @@ func (s *reconcileSide) compared(n uint64) *ComparedRecord {
 
 // explain is the second pass.
 func (c *reconciler) explain(ctx context.Context, r *Reconciliation) (err error) {
-	c.counts, err = c.open.Table()
+	c.counts, err = c.open.table()
 	if err != nil {
 		return err
 	}

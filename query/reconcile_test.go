@@ -56,12 +56,15 @@ func TestReconcileMatchesModel(t *testing.T) {
 		}
 	}
 	v := largeKeyed.snapshot(t, left)
-	for _, shuffled := range []bool{false, true} {
+	for round, workers := range []int{1, 3, 1, 3} {
+		own := From(v).Workers(workers)
+		own.share = 1
+		shuffled := round >= 2
 		if shuffled {
 			random.Shuffle(len(right), func(i, j int) { right[i], right[j] = right[j], right[i] })
 		}
 		other := From(keyedStream{capacity: 7000, kind: schema.I32, scale: 1}.snapshot(t, right))
-		r, want := orPanic(Reconcile(t.Context(), From(v), other, reconcileByKey)), modelDifferences(left, right)
+		r, want := orPanic(Reconcile(t.Context(), own, other, reconcileByKey)), modelDifferences(left, right)
 		if paired := r.Equal + r.Differing; r.Len() != len(want) ||
 			int(paired+r.Missing) != len(left) || int(paired+r.Extra) != len(right) {
 			t.Fatalf("got %d differences and %d pairs, want %d differences", r.Len(), paired, len(want))

@@ -43,7 +43,7 @@ func leaf(col int, kind schema.Kind, x set) *tree {
 	if len(x) > spansMax {
 		t.members = sync.OnceValue(func() *members { return newMembers(x, kind) })
 	}
-	if len(x) > 1 {
+	if len(x) > 1 && x.hull().lo <= domain(kind).lo {
 		if rest := x.not(domain(kind)); len(rest) < len(x) {
 			t.rest = rest
 		}

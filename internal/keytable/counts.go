@@ -2,6 +2,7 @@ package keytable
 
 import (
 	"fmt"
+	"slices"
 
 	"example.com/ledger/internal/budget"
 )
@@ -147,15 +148,37 @@ func (c *Counts) newRow(keys [][]uint64, i int, count uint64) uint32 {
 	return id
 }
 
-// Table ends the counting. It returns the keys that are left, with their counts as values, for Lookup only.
-func (c *Counts) Table() (*Table, error) {
+// finish frees the index, and returns the rows that are in use.
+func (c *Counts) finish() []uint64 {
 	budget.Free(c.mem, c.index.words)
-	t := New(c.width, []uint64{0}, c.mem)
-	t.rows, t.n = c.rows[:0], c.n
-	for at := 0; at < len(c.rows); at += t.Stride() {
-		if c.rows[at+c.width] != 0 {
-			t.rows = append(t.rows, c.rows[at:at+t.Stride()]...)
+	used := c.rows[:0]
+	for row := range slices.Chunk(c.rows, c.width+1) {
+		if row[c.width] != 0 {
+			used = append(used, row...)
 		}
+	}
+	return used
+}
+
+// Table ends the counting, also of others, which share no keys with c or each other. It returns the keys that are
+// left, with their counts as values, for Lookup only.
+func (c *Counts) Table(others ...*Counts) (_ *Table, err error) {
+	t := New(c.width, []uint64{0}, c.mem)
+	t.rows, t.n = c.finish(), c.n
+	for _, o := range others {
+		o.rows = o.finish()
+		if o.n > keysMax-t.n {
+			return nil, fmt.Errorf("%w: more than %d", budget.ErrTooMany, keysMax)
+		}
+		t.n += o.n
+	}
+	t.rows, err = budget.Move(c.mem, t.rows, t.n*t.Stride()-len(t.rows))
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range others {
+		t.rows = append(t.rows, o.rows...)
+		budget.Free(o.mem, o.rows)
 	}
 	if len(t.rows) < cap(t.rows)/4 {
 		few, err := budget.Make[uint64](c.mem, len(t.rows))
