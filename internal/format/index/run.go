@@ -33,7 +33,7 @@ type run struct {
 // remove them, and the mappings of a process are limited.
 const (
 	mayMap      = bits.UintSize == 64
-	mapAfter    = 4 // lookups
+	mapAfter    = 4  // lookups
 	longList    = 64 // hashes, whose reads cost more than a mapping
 	mappingsMax = 2048
 )
