@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"slices"
 
 	"example.com/ledger/internal/keytable"
@@ -11,7 +10,7 @@ import (
 func (r *revisit) distinctIDs() error {
 	prefix, words := r.varyingWords()
 	width := len(words) + int(bit(r.g.len() > 1))
-	tables := make([]*keytable.Table, r.q.sharesFor(r.total, width, r.mem))
+	tables := make([]*keytable.Table, r.q.reserveShares(r.total, width, r.mem))
 	for i := range tables {
 		tables[i] = keytable.New(width, nil, r.mem)
 		defer tables[i].Free()
@@ -80,5 +79,8 @@ func (r *revisit) insertPairs(tables []*keytable.Table, words []*term, width int
 		}
 		return len(groups), splitter.Add(keys)
 	})
-	return cmp.Or(err, splitter.Close())
+	if err != nil {
+		return err
+	}
+	return splitter.Close()
 }

@@ -251,14 +251,21 @@ func (q *Query) workersMax() int {
 	return q.workers
 }
 
-// sharesFor returns among how many tables to divide a number of keys, each of so many words. Several tables can take
-// more memory than one, so they are used only if the budget would hold all keys with room to grow.
-func (q *Query) sharesFor(keys uint64, words int, mem *Budget) int {
+// reserveShares returns among how many tables to divide a number of keys, each of so many words, and reserves the
+// splitter's buffers. Several tables can take more memory than one, so they are used only if the budget would hold all
+// keys with room to grow.
+func (q *Query) reserveShares(keys uint64, words int, mem *Budget) int {
 	const slotWords, growth = 2, 4
-	if keys > uint64(mem.Limit())/uint64(growth*wordSize*(words+slotWords)) {
+	shares := min(q.workersMax(), 1+int(min(keys/uint64(q.share), keytable.SharesMax-1)))
+	buffers := keytable.SplitterBytes(shares, words)
+	room := uint64(max(0, mem.Limit()-growth*buffers))
+	if shares == 1 || keys > room/uint64(growth*wordSize*(words+slotWords)) {
 		return 1
 	}
-	return min(q.workersMax(), keytable.SharesMax, 1+int(min(keys/uint64(q.share), math.MaxInt16)))
+	if err := mem.Reserve(buffers); err != nil {
+		return 1 // which needs no buffers
+	}
+	return shares
 }
 
 // seqs returns the range of numbers outside of which the condition can't hold.

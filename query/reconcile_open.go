@@ -10,6 +10,7 @@ import (
 type openTuples struct {
 	shares   []*keytable.Counts
 	splitter *keytable.Splitter // of tuples, each followed by the sign of its side
+	buffers  *Budget            // of the splitter
 
 	columns [][]uint64 // scratch
 	signs   []uint64   // scratch
@@ -22,8 +23,9 @@ func (c *reconciler) newOpenTuples() *openTuples {
 			records += uint64(v.End() - v.Oldest())
 		}
 	}
-	o, width := &openTuples{}, len(c.left.tuples)
-	for range c.left.q.sharesFor(records, width+1, c.mem) {
+	o, width := &openTuples{buffers: c.mem.Step()}, len(c.left.tuples)
+	shares := c.left.q.reserveShares(records, width+1, o.buffers)
+	for range shares {
 		o.shares = append(o.shares, keytable.NewCounts(width, c.mem))
 	}
 	o.splitter = keytable.NewSplitter(len(o.shares), c.keys, o.take)
@@ -70,5 +72,6 @@ func (o *openTuples) table() (*keytable.Table, error) {
 	if err := o.splitter.Close(); err != nil {
 		return nil, err
 	}
+	o.buffers.Reset()
 	return o.shares[0].Table(o.shares[1:]...)
 }

@@ -18,6 +18,11 @@ const (
 	parcelsPerShare = 4
 )
 
+// SplitterBytes returns the most memory that a Splitter takes for its parcels.
+func SplitterBytes(shares, columns int) int64 {
+	return int64(shares*columns) * parcelsPerShare * parcelKeys * 8
+}
+
 // A Splitter divides keys among goroutines. Its methods belong to one goroutine.
 type Splitter struct {
 	hashed int
