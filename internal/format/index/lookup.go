@@ -250,18 +250,11 @@ func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) 
 				c.positions = slices.Insert(c.positions, at, position)
 			}
 		}
-		if isHopeless(len(c.positions), int(in.Segments), k+1, len(m.Hashes)) {
-			return candidates{all: true}, nil
+		if len(c.positions) == int(in.Segments) {
+			break // nothing is left to rule out
 		}
 	}
 	return c, nil
-}
-
-// isHopeless reports whether the rest of a list is not worth looking up. Hashes come in no order of time. If a tenth
-// of a long list has found half of the segments, the rest will probably find the others. At worst the scan doubles.
-func isHopeless(found, segments, done, hashes int) bool {
-	const long = 256
-	return found == segments || hashes >= long && 10*done <= hashes && 2*found > segments
 }
 
 func inOrder(positions []int) []int {
