@@ -134,7 +134,12 @@ func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, rig
 // that stream, of which snap is a snapshot. effect says what the query does with them.
 func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
 	effect string) {
-	if x.args.has("amendments") || !amends(query.AmendmentsBySchema, snap) {
+	if x.args.has("amendments") || !amends(query.ApplyAmendments, snap) {
+		return
+	}
+	if !amends(query.AmendmentsBySchema, snap) {
+		bySchema := amendmentLog{x: x}
+		bySchema.noteUnapplied(ctx, snap, q)
 		return
 	}
 	// An error here concerns values that the result does not depend on.
