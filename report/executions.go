@@ -121,7 +121,11 @@ func (x *execution) noteOrders(events []query.Event) {
 		}
 	}
 	if orders == 0 {
-		x.note("no selected record has the id %.70q", x.args["order"])
+		hint := "; --exec also searches ExecIDs"
+		if x.args.flag("exec") {
+			hint = ""
+		}
+		x.note("no selected record has the id %.70q%s", x.args["order"], hint)
 	}
 	if orders > 1 {
 		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s, %s or %s",

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -128,6 +130,24 @@ func oneLine(err error) string {
 	return strings.ReplaceAll(strings.Join(lines, "; "), ": ledger: ", ": ")
 }
 
+// streamWithin returns the first stream of a data directory, or "" if dir is not one.
+func streamWithin(dir string) string {
+	if connect.IsRemote(dir) || isPartitions(dir) {
+		return ""
+	}
+	entries, _ := os.ReadDir(dir) // without them there is no hint
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		if !entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
+			continue
+		}
+		if _, err := stream.ReadInfo(path); err == nil || isPartitions(path) {
+			return path
+		}
+	}
+	return ""
+}
+
 // hint says what to do next about an error.
 func (a *app) hint(err error) string {
 	var hinted *hintedError
@@ -156,6 +176,8 @@ func (a *app) hint(err error) string {
 		return "check the bucket's URL; ledgerctl tier upload stores a stream there"
 	case errors.Is(err, stream.ErrNotFound) && awaitedAtNode(dir):
 		return "if the cluster has this stream, the node is still catching up: see ledgerctl cluster status"
+	case errors.Is(err, stream.ErrNotFound) && streamWithin(dir) != "":
+		return "name a stream in that directory, such as " + streamWithin(dir)
 	case errors.Is(err, stream.ErrNotFound):
 		return "list streams with ledgerctl ls, or create one with ledgerctl create"
 	case errors.Is(err, stream.ErrExists):

@@ -79,6 +79,7 @@ func TestStoryOfAnOrder(t *testing.T) {
 			t.Errorf("%s: %v, want %s", flags, got, want)
 		}
 	}
+	notesThat(t, "lifecycle s E4", "--exec")
 }
 
 func TestPositionsForABackOffice(t *testing.T) {
