@@ -40,6 +40,7 @@ var processSpreader spreader
 // Appended says that callers have waited for batches of so many bytes.
 func Appended(bytes int64) { processSpreader.appended(time.Since(processStart), bytes) }
 
+// awaitSpread sleeps until the turn of so many bytes, which leaves the disk and the processor to appends.
 func awaitSpread(bytes int) { time.Sleep(processSpreader.reserve(time.Since(processStart), bytes)) }
 
 func (s *spreader) appended(now time.Duration, bytes int64) {

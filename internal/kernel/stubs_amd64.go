@@ -249,7 +249,7 @@ func absoluteAVX2(dst *uint64, a *uint64, b *uint64, n int)
 //go:noescape
 func divideSmallAVX2(dst *uint64, a *uint64, b *uint64, n int)
 
-// remainderSmallAVX2 subtracts from each value the divisor times its truncated product with the reciprocal. Both are floats.
+// remainderSmallAVX2 sets dst[i] to the remainder of src[i]. The divisor and its reciprocal are floats.
 //
 //go:noescape
 func remainderSmallAVX2(dst *uint64, src *uint64, n int, divisor uint64, reciprocal uint64)

@@ -111,7 +111,7 @@ func integerOffset() reg.VecVirtual {
 // remainderSmall converts as divideSmall does.
 func remainderSmall() {
 	k := begin("remainderSmallAVX2", "dst, src *uint64, n int, divisor, reciprocal uint64",
-		"subtracts from each value the divisor times its truncated product with the reciprocal. Both are floats.", false)
+		"sets dst[i] to the remainder of src[i]. The divisor and its reciprocal are floats.", false)
 	dst, src := pointer("dst"), pointer("src")
 	divisor, reciprocal, magic := broadcast("divisor", 64), broadcast("reciprocal", 64), integerOffset()
 	const towardsZero = operand.U8(0xb)
