@@ -228,10 +228,22 @@ func (b *tab) wait(expression string) {
 	}
 }
 
-// goTo opens a screen and waits for a heading and for what must be there then.
+// goTo opens a screen and waits until ready holds for it. The previous screen stays until the new one has loaded, and
+// may satisfy ready too, so goTo first waits for its removal.
 func (b *tab) goTo(fragment, ready string) {
 	b.t.Helper()
-	b.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf("location.hash = %q", fragment)))
+	const leave = `(fragment) => new Promise((resolve) => {
+		const before = location.href;
+		window.previousScreen = null;
+		location.hash = fragment;
+		if (location.href === before) return resolve(true);
+		addEventListener('hashchange', () => {
+			window.previousScreen = document.querySelector('main').firstElementChild;
+			resolve(true);
+		}, { once: true });
+	})`
+	value(b, chromedp.Evaluate[bool](fmt.Sprintf("(%s)(%q)", leave, fragment), chromedp.EvalAwaitPromise))
+	b.wait(`!window.previousScreen?.isConnected`)
 	b.wait(ready)
 }
 
