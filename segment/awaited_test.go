@@ -43,6 +43,14 @@ func TestFilesAskedForAheadAreMappedOnce(t *testing.T) {
 			t.Fatalf("%d mappings at file %d", n, i)
 		}
 	}
+	for _, f := range files[len(files)-ahead:] {
+		if _, err := acquireRows(f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := segment.Maps(); n > 2 {
+		t.Errorf("%d mappings after the last file was read", n)
+	}
 	// Scans that end early leave theirs behind.
 	for _, f := range files {
 		askAhead(t, f)

@@ -98,8 +98,9 @@ func (f *File) hold() bool {
 			return false
 		}
 		if f.refs.CompareAndSwap(n, n+1) {
-			if f.use.Load() != used {
-				f.use.Store(used)
+			// Near its end a scan maps no further files, so nothing else would unmap those that it has read.
+			if f.use.Load() != used && f.use.Swap(used) == awaited {
+				maps.trim()
 			}
 			return true
 		}

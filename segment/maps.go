@@ -62,6 +62,13 @@ func (l *mapList) add(f *File) {
 	l.mu.Lock()
 	f.slot = len(l.files)
 	l.files = append(l.files, f)
+	l.mu.Unlock()
+	l.trim()
+}
+
+// trim unmaps unused files while there are more than the limit.
+func (l *mapList) trim() {
+	l.mu.Lock()
 	over := len(l.files) - l.max
 	l.mu.Unlock()
 	const tries = 64 // where nearly all are in use, don't search long
