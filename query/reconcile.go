@@ -77,16 +77,20 @@ func Reconcile(ctx context.Context, left, right *Query, o ReconcileOptions) (*Re
 			return nil, err
 		}
 	}
-	if err := c.dropPadding(len(o.Keys)); err != nil {
+	if err := c.fitIDs(len(o.Keys)); err != nil {
 		return nil, err
 	}
-	c.right.keyIDs = idWordsOf(c.right.columns[:len(o.Keys)])
+	c.right.keyIDs = c.nullableKeyWords(len(o.Keys))
+	c.marksFailures = c.right.mayFail()
+	if c.marksFailures {
+		c.left.tuples, c.right.tuples = append(c.left.tuples, nil), append(c.right.tuples, nil)
+	}
 	c.open = c.newOpenTuples()
 	defer c.open.splitter.Close()
 	if err := c.balance(ctx); err != nil {
 		return nil, err
 	}
-	r := &Reconciliation{Fields: pairs, Keys: len(o.Keys), left: c.left, right: c.right}
+	r := &Reconciliation{Fields: pairs, Keys: len(o.Keys), left: c.left, right: c.right, prefixes: c.prefixes}
 	if err := c.explain(ctx, r); err != nil {
 		return nil, err
 	}
@@ -124,7 +128,7 @@ func (o ReconcileOptions) pairs(left, right *Query) ([]FieldPair, error) {
 }
 
 // A reconciler works on tuples: a record's keys and compared fields as the left stream would store
-// them, and one more word with a bit for each value that has no such form.
+// them. If a value may have no such form, one more word has a bit for each value that fails.
 //
 // The first pass counts each tuple up for the left stream and down for the right one. The second
 // pass, which equal streams do not need, finds the records behind the counts that are not 0.
@@ -136,6 +140,9 @@ type reconciler struct {
 	counts      *keytable.Table // the same in the second pass
 	sieve       *tupleSieve     // of counts
 	ids         [rowsWindow]uint32
+
+	prefixes      [][]uint64 // for each pair: the first words of its IDs, which the tuples leave out
+	marksFailures bool       // the tuples have the word for that
 }
 
 // A reconcileSide is one of the two streams.
@@ -158,7 +165,7 @@ type reconcileSide struct {
 }
 
 func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
-	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place, tuples: make([][]uint64, 1)}
+	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place}
 	if q.missing != nil {
 		reported := map[stream.DroppedError]bool{} // both passes find them
 		s.q.missing = func(d *stream.DroppedError) {
@@ -222,11 +229,18 @@ func (s *reconcileSide) addField(f comparedField, convert fieldConverter) {
 	s.tuples = append(s.tuples, nil)
 }
 
+// mayFail reports whether a record of the right side may have a value that equals none on the left.
+func (s *reconcileSide) mayFail() bool {
+	return s.keyIDs != nil || slices.ContainsFunc(s.converters, func(c fieldConverter) bool { return c != nil })
+}
+
 // load sets s.tuples to those of the rows.
 func (s *reconcileSide) load(rows *Rows) {
 	failed := s.failed[:rows.n]
-	clear(failed)
-	s.tuples[len(s.fields)] = failed
+	if len(s.tuples) > len(s.fields) {
+		clear(failed)
+		s.tuples[len(s.fields)] = failed
+	}
 	for column, convert := range s.converters {
 		if s.tuples[column] = rows.keyWords(column); convert == nil {
 			continue

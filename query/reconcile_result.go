@@ -19,6 +19,7 @@ type Reconciliation struct {
 	Equal, Differing, Missing, Extra int64
 
 	left, right *reconcileSide
+	prefixes    [][]uint64 // see reconciler
 	breaks      []reconcileBreak
 }
 
@@ -51,9 +52,9 @@ func (r *Reconciliation) Len() int { return len(r.breaks) }
 // At returns difference i. They are in the order of the left stream, followed by the extra records.
 func (r *Reconciliation) At(i int) Difference {
 	b := r.breaks[i]
-	d := Difference{Left: r.left.compared(b.left), Right: r.right.compared(b.right)}
+	d := Difference{Left: r.compared(r.left, b.left), Right: r.compared(r.right, b.right)}
 	for field, c := range r.left.columns {
-		words := wordCount(c.kind)
+		words := wordCount(c.kind) - len(r.prefixes[field])
 		if b.fields&(1<<words-1) != 0 {
 			d.Fields = append(d.Fields, field)
 		}
@@ -81,12 +82,19 @@ func (s *reconcileSide) surplusAt(n uint64) []uint64 {
 	return s.surplus[int(n-1)*(surplusValues+len(s.fields)):]
 }
 
-func (s *reconcileSide) compared(n uint64) *ComparedRecord {
+func (r *Reconciliation) compared(s *reconcileSide, n uint64) *ComparedRecord {
 	if n == 0 {
 		return nil
 	}
 	record := s.surplusAt(n)
-	values, ids := valuesOf(s.columns, record[surplusValues:])
+	words, kept := make([]uint64, 0, pairsMax), record[surplusValues:]
+	for pair, c := range s.columns {
+		varying := wordCount(c.kind) - len(r.prefixes[pair])
+		words = append(words, r.prefixes[pair]...)
+		words = append(words, kept[:varying]...)
+		kept = kept[varying:]
+	}
+	values, ids := valuesOf(s.columns, words)
 	return &ComparedRecord{int(record[surplusSnapshot]), stream.Seq(record[surplusSeq]), values, ids}
 }
 
@@ -132,11 +140,19 @@ func (c *reconciler) explain(ctx context.Context, r *Reconciliation) (err error)
 	return nil
 }
 
+// failures returns a bit for each word of a tuple that the left stream could not store.
+func (c *reconciler) failures(tuple []uint64) uint64 {
+	if !c.marksFailures {
+		return 0
+	}
+	return tuple[len(tuple)-1]
+}
+
 // differing returns a bit for each field in which two tuples differ.
 func (c *reconciler) differing(left, right uint32) uint64 {
 	a, b := c.counts.Key(left), c.counts.Key(right)
-	fields := b[len(b)-1]
-	for i := range len(b) - 1 {
+	fields := c.failures(b)
+	for i := range c.left.fields {
 		if a[i] != b[i] {
 			fields |= 1 << i
 		}
@@ -207,7 +223,7 @@ func (c *reconciler) link(s *reconcileSide, before uint64, queues *keytable.Tabl
 		for column, word := range tuple[:c.keys] {
 			keys[column][i] = word
 		}
-		keys[c.keys][i] = tuple[len(tuple)-1] & (1<<c.keys - 1)
+		keys[c.keys][i] = c.failures(tuple) & (1<<c.keys - 1)
 	}
 	if err := queues.Insert(keys, ids); err != nil {
 		return err

@@ -157,6 +157,67 @@ func TestShortIDsReconcile(t *testing.T) {
 	}
 }
 
+// Both IDs of a tuple may lose a prefix. A record without an ID matches nothing, and prevents that for its field.
+func TestSharedPrefixesReconcile(t *testing.T) {
+	s := mustSchema(schema.New(schema.Nanosecond, schema.Field{Name: "id", Kind: schema.Char32},
+		schema.Field{Name: "order", Kind: schema.Char32}, schema.Field{Name: "qty", Kind: schema.U8}))
+	type record struct {
+		id, order string
+		qty       byte
+	}
+	for seed := range longtest.Short[uint64](24, 100) {
+		r := rand.New(rand.NewPCG(seed, 76))
+		side := func() (*Query, []record) {
+			records := make([]record, 40)
+			for i := range records {
+				records[i] = record{fmt.Sprint("GATEWAY1", i), fmt.Sprint("ORDERS-OF-DESK-1", i), 1}
+			}
+			records[r.IntN(40)].qty = 2
+			records[r.IntN(40)].order = pickOne(r, "ORDERS-OF-DESK-1", "ORDERS-OF-DESK-1x", "ORDERS-OF-DESK-2", "")
+			records[39].id = pickOne(r, records[39].id, "GATEWAY1", "GATEWAY239", "")
+			var rows []byte
+			for _, rec := range records {
+				row := make([]byte, s.Width())
+				for i, value := range []string{rec.id, rec.order, string(rec.qty)} {
+					copy(s.Members()[i].Bytes(row), value)
+				}
+				rows = append(rows, row...)
+			}
+			v, done := snapshot(t, s, rows, stream.Options{Capacity: 8}, r.IntN(2) == 0)
+			t.Cleanup(done)
+			return From(v), records
+		}
+		left, own := side()
+		right, other := side()
+		var got, want []string
+		for i, a := range own {
+			b := other[i]
+			var fields []int
+			if a.order != b.order {
+				fields = append(fields, 1)
+			}
+			if a.qty != b.qty {
+				fields = append(fields, 2)
+			}
+			if a.id != b.id || a.id == "" {
+				want = append(want, idLine(a.id, a.order, "[]"), idLine(b.id, b.order, "[]"))
+			} else if fields != nil {
+				want = append(want, idLine(a.id, a.order, fields), idLine(b.id, b.order, fields))
+			}
+		}
+		result := orPanic(Reconcile(t.Context(), left, right, ReconcileOptions{Keys: []FieldPair{{Left: "id"}}}))
+		for i := range result.Len() {
+			d := result.At(i)
+			for _, rec := range []*ComparedRecord{d.Left, d.Right} {
+				if rec != nil {
+					got = append(got, idLine(rec.IDs[0], rec.IDs[1], d.Fields))
+				}
+			}
+		}
+		wantLines(t, fmt.Sprint("differences, seed ", seed), got, want)
+	}
+}
+
 func TestASurveySeesCorrectedIDs(t *testing.T) {
 	w := &idWorld{r: rand.New(rand.NewPCG(1, 74)), s: idSchema(schema.Char40, false)}
 	q := From(w.storeWithBounds(t, slices.Repeat([]idRecord{{id: "a"}}, 2500), true))
