@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 
@@ -60,6 +61,12 @@ func (s indexSource) State(from, to uint64) any {
 		}
 	}
 	return state
+}
+
+func (s indexSource) Local(from, to uint64) bool {
+	return !slices.ContainsFunc(s.snap.v.drops, func(d metafile.Drop) bool {
+		return tiered(d) && d.From < to && from < d.To
+	})
 }
 
 // Index returns the index as it applies to a snapshot. One that checks everything again trusts no index.

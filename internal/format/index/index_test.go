@@ -55,6 +55,8 @@ func (m model) segment(i int) Segment {
 
 func (m model) State(_, _ uint64) any { return &m[0] }
 
+func (m model) Local(_, _ uint64) bool { return true }
+
 func (m model) Holds(s Segment) bool {
 	i := s.First / m.each()
 	return i < uint64(len(m)) && m.segment(int(i)) == s
@@ -136,6 +138,36 @@ func TestRunsAreMergedAndExact(t *testing.T) {
 		}
 		if !slices.Equal(sizes, []uint32{4096, 256, 16, 3}) {
 			t.Errorf("runs of %v segments", sizes)
+		}
+	}
+}
+
+// An inBucket is a model whose segments must be fetched.
+type inBucket struct{ model }
+
+func (inBucket) Local(_, _ uint64) bool { return false }
+
+func TestOnlyALocalRunIsScannedInPlaceOfALongList(t *testing.T) {
+	m, p := newModel(16, 100, 1000), placeOn(sim.New())
+	check(t, m.build(p))
+	var absent []uint64
+	for key := range uint64(longList) {
+		absent = append(absent, Hash(0, 1000+key))
+	}
+	slices.Sort(absent)
+	for name, c := range map[string]struct {
+		source       Source
+		hashes, want int
+	}{
+		"a short list":            {m, longList - 1, 16},
+		"a long list":             {m, longList, 0},
+		"a long list in a bucket": {inBucket{m}, longList, 16},
+	} {
+		var cache Cache
+		_, skipped := cache.View(p, c.source).Lookup(&Match{Hashes: absent[:c.hashes]}).Skip(0, math.MaxUint64)
+		cache.Close()
+		if skipped != c.want {
+			t.Errorf("%s skips %d segments, want %d", name, skipped, c.want)
 		}
 	}
 }

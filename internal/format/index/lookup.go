@@ -14,6 +14,8 @@ type Source interface {
 	Holds(Segment) bool
 	// State returns a comparable value. Two sources with the same value hold the same segments in [from, to).
 	State(from, to uint64) any
+	// Local reports whether [from, to) can be read without a bucket.
+	Local(from, to uint64) bool
 }
 
 // A proof lists the segments of a run that a source holds. It is kept for later sources in the same state, so that a
@@ -226,8 +228,16 @@ func (l *Lookup) search(in *runReader, m *Match) (candidates, error) {
 	return c, nil
 }
 
+// scannedPerHash is how many records can be scanned in the time that the search for one hash takes, at least.
+const scannedPerHash = 256
+
+// costsMoreThanScan reports whether a list is too long for a run. A segment in a bucket is always worth ruling out.
+func (l *Lookup) costsMoreThanScan(r *run, hashes int) bool {
+	return hashes >= longList && r.End-r.First <= uint64(hashes)*scannedPerHash && l.view.source.Local(r.First, r.End)
+}
+
 func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) {
-	if !in.Fields.Has(m.Field) {
+	if !in.Fields.Has(m.Field) || l.costsMoreThanScan(in.run, len(m.Hashes)) {
 		return candidates{all: true}, nil
 	}
 	loaded := in.slots()
