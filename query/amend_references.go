@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"context"
 	"math"
 	"slices"
@@ -26,12 +27,15 @@ const vagueFlag = 1 << 22
 type reference struct {
 	from, to schema.Member // the fields that have the same ID
 	accepts  func(l, t *chainLink) bool
+	// within, if not nil, returns a condition that holds for the records which the list may name in only this way.
+	// In most streams the bounds of every segment contradict it, and the field to is then not read.
+	within func(list []*chainLink) Pred
 }
 
 // directReference is the usual way. A record that repeats the ID of its target is no target itself, because a
 // reference to that ID finds the other one.
 func (r *executionRoles) directReference() reference {
-	return reference{r.ref, r.exec, func(l, t *chainLink) bool {
+	return reference{from: r.ref, to: r.exec, accepts: func(l, t *chainLink) bool {
 		repeats := t.flags != 0 && textOf(r.exec, t.rec) == textOf(r.ref, t.rec)
 		return l.session == t.session && !repeats && !r.isCopy(t.rec)
 	}}
@@ -40,7 +44,7 @@ func (r *executionRoles) directReference() reference {
 // sameDayCopy is the usual way for a fill whose report in the amendment's session is a copy. It is tried before other
 // days, on which that session may have had a fill with the same IDs.
 func (r *executionRoles) sameDayCopy() reference {
-	return reference{r.ref, r.exec, func(l, t *chainLink) bool {
+	return reference{from: r.ref, to: r.exec, accepts: func(l, t *chainLink) bool {
 		sameSide := l.side == t.side || l.side == shapes.NoSide
 		return r.isCopy(t.rec) && l.session == t.session && sameSide && l.fit(t) == fitsOrderAndDay
 	}}
@@ -50,18 +54,46 @@ func (r *executionRoles) sameDayCopy() reference {
 func (r *executionRoles) indirectReferences() []reference {
 	return []reference{
 		// The exec of a copy, or of a fill that came through another gateway.
-		{r.ref, r.exec, func(l, t *chainLink) bool {
+		{from: r.ref, to: r.exec, accepts: func(l, t *chainLink) bool {
 			return r.amendable(t) && (l.session == t.session || r.sameOrderAndDay(l, t))
 		}},
 		// The ID of a trade capture report, which its fill keeps in ref.
-		{r.ref, r.ref, func(l, t *chainLink) bool { return t.capture && t.flags == 0 && l.session == t.session }},
+		{from: r.ref, to: r.ref, within: r.captured, accepts: func(l, t *chainLink) bool {
+			return t.capture && t.flags == 0 && l.session == t.session
+		}},
 		// The end of an exec.
-		{r.order, r.order, func(l, t *chainLink) bool {
+		{from: r.order, to: r.order, within: r.longerThanRefs, accepts: func(l, t *chainLink) bool {
 			ref := textOf(r.ref, l.rec)
 			return l.order != "" && len(ref) >= shortRefMin && l.session == t.session && r.amendable(t) &&
 				strings.HasSuffix(textOf(r.exec, t.rec), ref)
 		}},
 	}
+}
+
+// captured holds for all records of trade capture reports.
+func (r *executionRoles) captured([]*chainLink) Pred {
+	return Not(Between(r.flags.Name, 0, captureFlag-1))
+}
+
+// longerThanRefs holds for the records whose exec is longer than one of the refs. Any other exec that ends with a ref
+// equals it, which the first indirect reference covers.
+func (r *executionRoles) longerThanRefs(list []*chainLink) Pred {
+	if !isText(r.exec.Kind) || !isText(r.ref.Kind) {
+		return Pred{}
+	}
+	shortest := r.exec.Kind.Size()
+	for _, l := range list {
+		if len(textOf(r.ref, l.rec)) >= shortRefMin {
+			stored := bytes.TrimRight(r.ref.Bytes(l.rec), "\x00")
+			shortest = min(shortest, len(stored))
+		}
+	}
+	if shortest == r.exec.Kind.Size() {
+		return Or()
+	}
+	// Words are little-endian, so one that has a further byte is at least this large.
+	least := uint64(1) << (8 * (shortest % wordSize))
+	return wordIn(r.exec.Index+shortest/wordSize, set{{least, math.MaxUint64}}, false).pred()
 }
 
 // references returns all ways in which an amendment can name its target.
@@ -83,7 +115,7 @@ func (r *executionRoles) sameOrderAndDay(l, t *chainLink) bool {
 // rivalReference finds the records of other sessions that nothing in an amendment contradicts.
 func (r *executionRoles) rivalReference() reference {
 	agree := func(x, y string) bool { return x == y || x == "" || y == "" }
-	return reference{r.ref, r.exec, func(l, t *chainLink) bool {
+	return reference{from: r.ref, to: r.exec, accepts: func(l, t *chainLink) bool {
 		sameIDs := agree(l.order, t.order) && agree(textOf(r.client, l.rec), textOf(r.client, t.rec))
 		sameSide := l.side == t.side || l.side == shapes.NoSide
 		return l.session != t.session && sameIDs && sameSide && r.amendable(t) && l.fit(t) != fitsNot
@@ -125,7 +157,7 @@ func (c *executionChains) findRivals(ctx context.Context, list []*chainLink) err
 
 // copyReference is how a copy names the fill that counts.
 func (r *executionRoles) copyReference() reference {
-	return reference{r.prior, r.exec, func(l, t *chainLink) bool {
+	return reference{from: r.prior, to: r.exec, accepts: func(l, t *chainLink) bool {
 		return t.flags == 0 && !r.isCopy(t.rec) && t.day == l.day && t.sym == l.sym && t.side == l.side
 	}}
 }
@@ -182,7 +214,7 @@ func (c *executionChains) findCopiedSides(ctx context.Context, list []*chainLink
 			targets = append(targets, l.target.link)
 		}
 	}
-	way := reference{c.roles.ref, c.roles.exec, func(l, t *chainLink) bool {
+	way := reference{from: c.roles.ref, to: c.roles.exec, accepts: func(l, t *chainLink) bool {
 		return c.roles.isCopy(t.rec) && l.session == t.session && t.day == l.target.link.day
 	}}
 	return c.eachReferred(ctx, way, cancels, c.near(targets), (*chainLink).offerSide)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
@@ -101,6 +102,24 @@ func TestIndirectReferencesInEveryScope(t *testing.T) {
 			got, want := fillsOf(stored().Where(where).Amend(AmendmentOptions{})), fillsOf(model().Where(where))
 			if !slices.Equal(got, want) {
 				t.Fatalf("seed %d, where %v:\n got %q\nwant %q", seed, where, got, want)
+			}
+		}
+	}
+}
+
+// Sealed segments are searched for the end of an exec only if their bounds allow one that is longer than the ref.
+func TestEndOfAnExecOfEveryLength(t *testing.T) {
+	for length := shortRefMin; length < 40; length++ {
+		ref := strings.Repeat("7", length)
+		log := slices.Repeat([]shapes.Execution{{Kind: shapes.New}}, 256)
+		log[0] = shapes.Execution{Kind: shapes.Execute, Exec: id40("!%s", ref), Order: id40("O"), Sym: 1, Qty: 5}
+		log[1] = shapes.Execution{Kind: shapes.Execute, Exec: id40("F"), Order: id40("P"), Sym: 1, Qty: 2}
+		log[200] = shapes.Execution{Kind: shapes.Execute, Exec: id40("B"), Order: id40("O"), Sym: 2,
+			Ref: id40("%s", ref), Flags: shapes.FlagBust}
+		for _, where := range []Pred{{}, Eq("sym", 1)} {
+			r := orPanic(executionsOf(t, log)().Where(where).Amend(AmendmentOptions{}).Run(t.Context(), Sum("qty")))
+			if got := r.At(0, 0).String(); got != "0.00000002" {
+				t.Errorf("a ref of %d bytes, where %v: the quantity is %s, want 0.00000002", length, where, got)
 			}
 		}
 	}

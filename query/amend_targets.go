@@ -156,11 +156,15 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 	referring := make([]map[string][]*chainLink, len(ways))
 	for i, way := range ways {
 		same := slices.IndexFunc(ways[:i], func(r reference) bool { return r.from == way.from && r.to == way.to })
-		if same >= 0 {
+		if same >= 0 && ways[same].within == nil {
 			referring[i] = referring[same]
 			continue
 		}
-		named = append(named, hasOneOf(way.to, way.from, list))
+		wanted := hasOneOf(way.to, way.from, list)
+		if way.within != nil {
+			wanted = And(way.within(list), wanted)
+		}
+		named = append(named, wanted)
 		referring[i] = linksByID(way.from, list)
 	}
 	return c.eachExecution(ctx, And(where, Or(named...)), func(t *chainLink) error {

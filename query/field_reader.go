@@ -19,6 +19,8 @@ type fieldReader struct {
 // value, such as the padding of an ID, is taken from its bounds.
 type fieldValues struct {
 	column   segment.Values
+	stored   []byte // the column's bytes, if it is a plain one
+	size     int    // of a value there
 	constant bool
 	value    int64
 }
@@ -45,7 +47,8 @@ func (r *fieldReader) open(b *block) error {
 		if err != nil {
 			return err
 		}
-		r.values = append(r.values, fieldValues{column: column})
+		stored, _ := column.Slice()
+		r.values = append(r.values, fieldValues{column: column, stored: stored, size: kind.Size()})
 	}
 	return nil
 }
@@ -60,11 +63,24 @@ func (r *fieldReader) key(b *block, row int) ([]byte, error) {
 	return r.buf, err
 }
 
+// prefetch reads a byte of each field of a record, so that their cache misses overlap.
+//
+//go:noinline
+func (r *fieldReader) prefetch(row int) (sum byte) {
+	for i := range r.values {
+		if v := &r.values[i]; v.stored != nil {
+			sum += v.stored[row*v.size]
+		}
+	}
+	return sum
+}
+
 // record stores the fields in rec. The first one must be ts.
 func (r *fieldReader) record(rec []byte, b *block, row int) error {
 	if err := r.open(b); err != nil {
 		return err
 	}
+	r.prefetch(row)
 	schema.PutSeq(rec, b.g.SeqAt(row))
 	schema.PutTime(rec, r.values[0].at(row))
 	var word [8]byte
