@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"iter"
-	"math"
 	"math/bits"
 	"slices"
 
@@ -48,18 +47,21 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// eachWindow calls visit for each window of some columns. It skips gaps, which the query itself reports.
-func eachWindow(ctx context.Context, s *schema.Schema, list []part, fields []int, visit func(*block) error) error {
-	if len(list) == 0 {
+// ignoreGap is for the walks that precede a query, which reports the gaps itself.
+func ignoreGap(*stream.DroppedError) error { return nil }
+
+// eachWindow calls visit for each window of a walk that has records for which where holds, with the result of pick.
+func eachWindow(ctx context.Context, s *schema.Schema, where *tree, way walk,
+	visit func(b *block, sel []uint32, n int) error) error {
+	if len(way.parts) == 0 {
 		return nil
 	}
-	var c cursor
-	c.init()
-	c.reset(ctx, s, always)
-	w := &walk{parts: list, window: 4096, cols: fields, ahead: true,
-		missing: func(*stream.DroppedError) error { return nil }}
+	w := workerPool.Get().(*worker)
+	defer w.finish()
+	w.cursor.reset(ctx, s, where)
+	way.window, way.stretch, way.ahead, way.missing = 4096, true, true, ignoreGap
 	var failed error
-	err := c.each(w, func([]uint32, int) { failed = visit(c.b) }, func() bool { return failed == nil })
+	err := w.each(&way, func(sel []uint32, n int) { failed = visit(w.b, sel, n) }, func() bool { return failed == nil })
 	return cmp.Or(err, failed)
 }
 
@@ -76,7 +78,7 @@ func (q *Query) firstAmendment(from uint64) uint64 {
 // for which where holds. That trade can be in another snapshot. row is a position in the block's segment.
 func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
 	visit func(b *block, row int) error) error {
-	return eachFlaggedIn(ctx, v.Schema(), slices.Collect(q.flaggedParts(v, where, from, to)), visit)
+	return eachFlaggedIn(ctx, v.Schema(), slices.Collect(q.flaggedParts(v, where, from, to)), q.preselector(), visit)
 }
 
 // flaggedParts yields the parts that eachFlagged has to read.
@@ -143,7 +145,7 @@ func anyFlagged(ctx context.Context, s *schema.Schema, flagged iter.Seq[part], u
 		}
 	}
 	found := errors.New("found")
-	err := eachFlaggedIn(ctx, s, list, func(*block, int) error { return found })
+	err := eachFlaggedIn(ctx, s, list, nil, func(*block, int) error { return found })
 	if errors.Is(err, found) {
 		return true, nil
 	}
@@ -156,23 +158,27 @@ func (p *part) provesAmendment(s *schema.Schema) bool {
 	return ok && p.whole() && highest&amendmentBits != 0
 }
 
-func eachFlaggedIn(ctx context.Context, s *schema.Schema, list []part, visit func(b *block, row int) error) error {
+// eachFlaggedIn visits the amendments in a list of parts. threads may be nil.
+func eachFlaggedIn(ctx context.Context, s *schema.Schema, list []part, threads *preselector,
+	visit func(b *block, row int) error) error {
 	flags, _ := amendmentFlags(s)
-	return eachWindow(ctx, s, list, []int{flags}, func(b *block) error {
-		// A kernel rules out the records that have only lower flags. In some streams all have a higher one.
-		values, high := b.values(flags), b.maskAt(0)
-		signed := values.kind.Signed()
-		compareSpan(span{order(shapes.FlagCorrect, signed), order(math.MaxUint64, signed)}, values, high)
-		for word, candidates := range high {
-			if candidates == 0 {
+	kind := s.Field(flags).Kind
+	lower := set{{order(0, kind.Signed()), order(shapes.FlagCorrect-1, kind.Signed())}}
+	higher := leaf(flags, kind, lower.not(domain(kind)))
+	way := walk{parts: list, cols: []int{flags}, threads: threads}
+	return eachWindow(ctx, s, higher, way, func(b *block, sel []uint32, n int) error {
+		// In some streams most records have a higher flag, so neighbours are ruled out together.
+		const together = 64
+		values := b.values(flags)
+		for from := 0; from < n; from += together {
+			to := min(n, from+together)
+			first, end := selectedAt(sel, from), selectedAt(sel, to-1)+1
+			dense := kind.Size() == 4 && end-first <= 8*together
+			if dense && unionOf(words[uint32](values)[first:end])&amendmentBits == 0 {
 				continue
 			}
-			from := 64*word + bits.TrailingZeros64(candidates)
-			to := 64*word + bits.Len64(candidates)
-			if values.kind.Size() == 4 && unionOf(words[uint32](values)[from:to])&amendmentBits == 0 {
-				continue
-			}
-			for i := from; i < to; i++ {
+			for k := from; k < to; k++ {
+				i := selectedAt(sel, k)
 				if bitsAt(values, i)&amendmentBits == 0 {
 					continue
 				}
@@ -272,7 +278,7 @@ func (a *amender) eachCandidate(ctx context.Context, snapshot int, sieve *idSiev
 		return ok && !sieve.overlaps(uint64(lo), uint64(hi))
 	})
 	var folded []uint64
-	return eachWindow(ctx, a.q.s, list, words, func(b *block) error {
+	return eachWindow(ctx, a.q.s, always, walk{parts: list, cols: words}, func(b *block, _ []uint32, _ int) error {
 		ids := b.values64(words[0])
 		if len(words) > 1 {
 			folded = append(folded[:0], ids...)

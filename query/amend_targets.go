@@ -219,14 +219,10 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 		var failed error
 		take := func(sel []uint32, n int) {
 			for k := 0; k < n && failed == nil; k++ {
-				row := k
-				if sel != nil {
-					row = int(sel[k])
-				}
-				failed = read(w.b, w.b.lo+row)
+				failed = read(w.b, w.b.lo+selectedAt(sel, k))
 			}
 		}
-		way := &walk{window: rowsWindow, stretch: true, missing: func(*stream.DroppedError) error { return nil }}
+		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.q.preselector()}
 		err := w.eachIn(v, uint64(v.Oldest()), c.end(i), way, take, func() bool { return failed == nil })
 		if err != nil || failed != nil {
 			return cmp.Or(err, failed)

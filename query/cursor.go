@@ -28,7 +28,9 @@ type cursor struct {
 	long  []uint32 // scratch: the same of a window longer than a block
 	cols  []int    // scratch: columns to open
 
-	sparse bool // few records of the last window were selected
+	sparse      bool // few records of the last window were selected
+	selectedFew bool // the same for the last part that a walk has read
+	indexed     bool // the index has chosen the parts
 
 	found Selection // the one that Filter.Scan yields
 
@@ -59,7 +61,8 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.where, c.sparse = ctx, where, false
+	c.ctx, c.where = ctx, where
+	c.sparse, c.selectedFew, c.indexed = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
 	}
@@ -255,6 +258,14 @@ func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
 	return c.sel, n
 }
 
+// selectedAt returns the kth of the positions that pick has returned.
+func selectedAt(sel []uint32, k int) int {
+	if sel == nil {
+		return k
+	}
+	return int(sel[k])
+}
+
 // windowFor returns how many records to pick next, for a caller that wants up to n at a time. Where few are
 // selected, a longer window lets the cache misses of fetching their values overlap.
 func (c *cursor) windowFor(n int) int {
@@ -277,6 +288,7 @@ type walk struct {
 	missing func(*stream.DroppedError) error
 	damaged func(error) error // may be nil
 	passed  func(records int) // may be nil
+	threads *preselector      // may be nil, and must be with reverse or passed
 }
 
 // each goes through the windows that have records for which the condition
@@ -292,7 +304,11 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 			asked = c.askAhead(w, k, asked)
 		}
 		more, err := true, w.parts[i].err
-		if err == nil {
+		if found := w.threads.of(c, w, k); found.known {
+			began := time.Now()
+			more, err = c.listedWindows(&w.parts[i], found.rows, w, take, give)
+			slow = countSlow(slow, began, &w.parts[i], len(found.rows) == 0)
+		} else if err == nil {
 			began := time.Now()
 			more, err = c.windows(&w.parts[i], w, take, give)
 			slow = countSlow(slow, began, &w.parts[i], c.left == never)
@@ -365,7 +381,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	if err := disk.Guard(c.openPart); err != nil {
 		return false, err
 	}
-	lo, hi := c.lo, c.hi
+	lo, hi, selected := c.lo, c.hi, 0
 	w.pass(pt.Len() - (hi - lo))
 	for more = true; more && lo < hi; {
 		if err := c.ctx.Err(); err != nil {
@@ -398,6 +414,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 		if n > 0 {
 			more = give()
 		}
+		selected += n
 		w.pass(j - i)
 		if w.reverse {
 			hi = i
@@ -405,6 +422,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 			lo = j
 		}
 	}
+	c.selectedFew = selected <= pt.Len()/preselectedStride
 	return more, nil
 }
 
@@ -418,10 +436,7 @@ func (c *cursor) pickLong(lo, hi int) (sel []uint32, n int) {
 		end = c.b.windowEnd(i, hi)
 		sel, n := c.pick(i, end, c.left)
 		for k := range n {
-			if sel != nil {
-				k = int(sel[k])
-			}
-			c.long = append(c.long, uint32(i-lo+k))
+			c.long = append(c.long, uint32(i-lo+selectedAt(sel, k)))
 		}
 	}
 	if len(c.long) == hi-lo {

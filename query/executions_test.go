@@ -31,7 +31,11 @@ func executionsOf(t *testing.T, lists ...[]shapes.Execution) func() *Query {
 		t.Cleanup(done)
 		all = append(all, v)
 	}
-	return func() *Query { return From(all...) }
+	return func() *Query {
+		q := From(all...).Workers(2)
+		q.share = 128 // so that the search for amendments is divided
+		return q
+	}
 }
 
 // randomExecutions draws from few IDs and times, so that there are reused IDs, chains, cycles and ties. The records

@@ -179,7 +179,10 @@ func (b *block) idsInto(s *idList, m, among []uint64, depth int) {
 func (c *cursor) sift() error {
 	sieve := c.left.sieve
 	for i := 0; sieve == nil && c.left.op == opAnd && i < len(c.left.kids); i++ {
-		sieve = c.left.kids[i].sieve
+		// A part that the index has chosen has a listed ID. The cheaper conditions are then better tested first.
+		if k := c.left.kids[i]; !c.indexed || k.op != opIDs {
+			sieve = k.sieve
+		}
 	}
 	if sieve == nil || c.lo == c.hi {
 		return nil

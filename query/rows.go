@@ -254,12 +254,16 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 	if s.p.where == never {
 		return nil
 	}
-	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, &walk{
+	way := &walk{
 		reverse: reverse, window: rowsWindow, stretch: true, cols: cols,
 		ahead:   s.left < 0, // a short answer is found without more
 		missing: s.missing,
 		edits:   s.q.edits[s.q.v],
-	}, take, give)
+	}
+	if way.ahead && !reverse {
+		way.threads = s.q.preselector()
+	}
+	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, way, take, give)
 }
 
 // take copies the selected records of the window to out, in the order wanted.

@@ -16,6 +16,7 @@ type survey struct {
 	where   *tree
 	parts   []part
 	records int64
+	threads *preselector
 }
 
 // survey covers the records for which where holds, as q has edited them.
@@ -23,7 +24,7 @@ func (q *Query) survey(where *tree) survey {
 	if q.pending != nil || where == never {
 		return survey{}
 	}
-	x := survey{s: q.s, where: where}
+	x := survey{s: q.s, where: where, threads: q.preselector()}
 	first, last := where.times()
 	for _, v := range q.snapshots() {
 		from, to := (&plan{where: where}).seqs()
@@ -134,7 +135,7 @@ func (x survey) each(ctx context.Context, cols []int, visit func(b *block, sel [
 	w.cursor.reset(ctx, x.s, x.where)
 	more := true
 	take := func(sel []uint32, n int) { more = visit(w.b, sel, n) }
-	way := &walk{parts: x.parts, window: rowsWindow, stretch: true, cols: cols}
+	way := &walk{parts: x.parts, window: rowsWindow, stretch: true, cols: cols, threads: x.threads}
 	err := w.each(way, take, func() bool { return more })
 	return err == nil && more
 }
