@@ -24,9 +24,10 @@ type entry struct {
 
 	evidence atomic.Pointer[evidence.Log] // for requests while no writer signs the stream
 
-	id        [16]byte    // of the stream
-	versioned bool        // its schema had several versions when it was opened
-	directory os.FileInfo // that it was opened in; nil if unknown
+	id        [16]byte                  // of the stream
+	versioned bool                      // its schema had several versions when it was opened
+	directory os.FileInfo               // that it was opened in; nil if unknown
+	inPlace   atomic.Pointer[time.Time] // when a wire handle last found it there
 
 	owners     host.Owners
 	layout     partition.Layout // of the set, for a partition that is open for writing

@@ -54,18 +54,27 @@ func (r *Registry) checkIdentity(e *entry) error {
 	return nil // the operation itself reports any other failure
 }
 
-// identityPeriod limits how often a wire handle checks its directory: the system call costs more
-// than a small append.
+// identityPeriod limits how often the wire handles of a stream check its directory: the system call costs more
+// than a small append. They share the result, because each of many gateways appends less often than this.
 const identityPeriod = time.Millisecond
 
 // moved reports whether the directory of the stream in use was removed or replaced, and if so closes
 // the stream. Only a writer needs this: a reader checks with each snapshot. The caller holds o.mu.
 func (o *opened) moved() bool {
-	if _, writes := o.use.View.(*stream.Stream); !writes || time.Since(o.checked) < identityPeriod {
+	if _, writes := o.use.View.(*stream.Stream); !writes {
 		return false
 	}
-	o.checked = time.Now()
-	return o.use.registry.outdated(o.use.entry)
+	e := o.use.entry
+	if at := e.inPlace.Load(); o.checked && at != nil && time.Since(*at) < identityPeriod {
+		return false
+	}
+	now := time.Now()
+	if o.use.registry.outdated(e) {
+		return true
+	}
+	o.checked = true
+	e.inPlace.Store(&now)
+	return false
 }
 
 // identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves

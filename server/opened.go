@@ -33,7 +33,7 @@ type opened struct {
 
 	consumer consumerLock
 
-	checked time.Time // when moved last looked at the directory; guarded by mu
+	checked bool // moved has looked at the directory for this handle; guarded by mu
 
 	bounded bool // its reads lack nothing that was acknowledged longer ago than stale
 	stale   time.Duration
