@@ -57,6 +57,19 @@ func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int, fla
 	return took.Seconds() * 1000
 }
 
+// exchangeUntilSaved acknowledges what was in flight, until a snapshot exists. A kill can come before it is saved.
+func exchangeUntilSaved(b *testing.B, program, dir, snapshot string) {
+	var err error
+	for range 10 {
+		exchangeUntilKilled(b, program, dir, 256, 8*256+1)
+		_, err = os.Stat(snapshot)
+		if err == nil {
+			return
+		}
+	}
+	b.Fatal(err)
+}
+
 // BenchmarkExchangeRestart times whole processes, from their start until they acknowledge a new order, on days that
 // were killed after 100,000 and after 10 million orders. The generator keeps the books at a steady size.
 //
@@ -65,11 +78,12 @@ func exchangeUntilKilled(b *testing.B, program, dir string, batch, acks int, fla
 func BenchmarkExchangeRestart(b *testing.B) {
 	program := exchangeBuild(b, "")
 	orders := [2]int{100_000, 10_000_000}
-	var days [2]string
+	var days, snapshots [2]string
 	for i := range days {
 		days[i] = b.TempDir()
 		exchangeUntilKilled(b, program, days[i], 256, orders[i]+1)
-		exchangeUntilKilled(b, program, days[i], 256, 8*256+1) // acknowledges what was in flight
+		snapshots[i] = filepath.Join(days[i], "snapshots", fmt.Sprintf("%020d.snapshot", orders[i]))
+		exchangeUntilSaved(b, program, days[i], snapshots[i])
 	}
 	for _, since := range []string{"0", "100000"} {
 		b.Run("since-snapshot="+since, func(b *testing.B) {
@@ -77,7 +91,7 @@ func BenchmarkExchangeRestart(b *testing.B) {
 			for b.Loop() {
 				for i, day := range days {
 					if since != "0" {
-						exchangeCommand(b, day, "rm", fmt.Sprintf("snapshots/%020d.snapshot", orders[i]))
+						exchangeCommand(b, day, "rm", "-f", snapshots[i]) // the last run may not have saved it again
 					}
 					// At most 8 batches are in flight, so the last of these orders is a new one.
 					times[i] = append(times[i], exchangeUntilKilled(b, program, day, 16, 8*16+1))
