@@ -222,7 +222,7 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 				failed = read(w.b, w.b.lo+selectedAt(sel, k))
 			}
 		}
-		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.q.preselector()}
+		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.q.preselector(), spreadIDs: true}
 		err := w.eachIn(v, uint64(v.Oldest()), c.end(i), way, take, func() bool { return failed == nil })
 		if err != nil || failed != nil {
 			return cmp.Or(err, failed)

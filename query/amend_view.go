@@ -168,7 +168,8 @@ func (q *Query) amendedFor(ctx context.Context, aggs []Agg) (*Query, error) {
 		}
 	}
 	own := p.where.relaxed(func(t *tree) bool { return !t.readsJoin() })
-	left, err := From(q.snapshots()...).Within(out.budget).Where(own.pred()).amended(ctx, q.pending, fields, nil)
+	stored := From(q.snapshots()...).Workers(q.workers).Within(out.budget).Where(own.pred())
+	left, err := stored.amended(ctx, q.pending, fields, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -146,7 +146,7 @@ func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take fun
 	if lookup == nil {
 		lookup = indexLookup(v, w.where)
 	}
-	w.indexed = lookup != nil
+	w.listsUnsifted = way.spreadIDs && lookup != nil
 	for from, to := range listRanges(v, from, to, way.reverse) {
 		w.parts = candidateParts(w.parts[:0], v, from, to, w.where, lookup)
 		if way.passed != nil {

@@ -28,9 +28,9 @@ type cursor struct {
 	long  []uint32 // scratch: the same of a window longer than a block
 	cols  []int    // scratch: columns to open
 
-	sparse      bool // few records of the last window were selected
-	selectedFew bool // the same for the last part that a walk has read
-	indexed     bool // the index has chosen the parts
+	sparse        bool // few records of the last window were selected
+	selectedFew   bool // the same for the last part that a walk has read
+	listsUnsifted bool // see walk.spreadIDs
 
 	found Selection // the one that Filter.Scan yields
 
@@ -62,7 +62,7 @@ func (c *cursor) init() {
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 	c.ctx, c.where = ctx, where
-	c.sparse, c.selectedFew, c.indexed = false, false, false
+	c.sparse, c.selectedFew, c.listsUnsifted = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
 	}
@@ -288,7 +288,11 @@ type walk struct {
 	missing func(*stream.DroppedError) error
 	damaged func(error) error // may be nil
 	passed  func(records int) // may be nil
-	threads *preselector      // may be nil, and must be with reverse or passed
+	threads *preselector      // may be nil; unused with reverse or passed
+
+	// spreadIDs says that the condition lists IDs from all over a period. With an index, most listed parts then have
+	// one, and it is cheaper to test the narrow columns first than to sift.
+	spreadIDs bool
 }
 
 // each goes through the windows that have records for which the condition
@@ -304,7 +308,7 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 			asked = c.askAhead(w, k, asked)
 		}
 		more, err := true, w.parts[i].err
-		if found := w.threads.of(c, w, k); found.known {
+		if found := w.threads.of(c, w, k, slow >= slowParts); found.known {
 			began := time.Now()
 			more, err = c.listedWindows(&w.parts[i], found.rows, w, take, give)
 			slow = countSlow(slow, began, &w.parts[i], len(found.rows) == 0)

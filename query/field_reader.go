@@ -63,7 +63,8 @@ func (r *fieldReader) key(b *block, row int) ([]byte, error) {
 	return r.buf, err
 }
 
-// prefetch reads a byte of each field of a record, so that their cache misses overlap.
+// prefetch reads a byte of each field of a record, so that their cache misses overlap. The compiler keeps the loads
+// only because it cannot see that the caller ignores the sum.
 //
 //go:noinline
 func (r *fieldReader) prefetch(row int) (sum byte) {

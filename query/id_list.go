@@ -179,8 +179,8 @@ func (b *block) idsInto(s *idList, m, among []uint64, depth int) {
 func (c *cursor) sift() error {
 	sieve := c.left.sieve
 	for i := 0; sieve == nil && c.left.op == opAnd && i < len(c.left.kids); i++ {
-		// A part that the index has chosen has a listed ID. The cheaper conditions are then better tested first.
-		if k := c.left.kids[i]; !c.indexed || k.op != opIDs {
+		k := c.left.kids[i]
+		if k.op != opIDs || !c.listsUnsifted {
 			sieve = k.sieve
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // query returns the records of the searched days for which p holds, whatever the caller's condition.
 func (s *orderSearch) query(p Pred) *Query {
-	return From(s.q.snapshots()...).Within(s.q.budget).Where(And(s.days, p))
+	return From(s.q.snapshots()...).Workers(s.q.workers).Within(s.q.budget).Where(And(s.days, p))
 }
 
 // namesakeDays is how many other days with the ID are searched on each side of the selected ones.

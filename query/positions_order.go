@@ -104,7 +104,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 	harmless := uint64(o.Latest-earliest) <= r.tolerance && !r.line.anyFalling()
 	for i, v := range r.q.snapshots() {
 		included := func(p Pred) *Query {
-			return From(v).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
+			return From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
 				OnMissing(func(*stream.DroppedError) {})
 		}
 		err := included(Gt("ts", earliest)).eachRows(ctx, r.fields, func(run *Rows) error {

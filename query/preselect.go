@@ -23,10 +23,9 @@ const (
 	preselectorsMax = 8
 )
 
-// A preselector belongs to one forward walk. A nil one finds nothing.
+// A preselector belongs to one walk. A nil one finds nothing.
 type preselector struct {
 	workers, share int
-	stopped        bool
 
 	first int            // the walk's part for round[0]
 	round []preselection // of consecutive parts
@@ -47,14 +46,15 @@ func (q *Query) preselector() *preselector {
 	return &preselector{workers: workers, share: q.share}
 }
 
-// of returns what is known of part k of a walk. It is called for each part in turn, while c has that walk.
-func (p *preselector) of(c *cursor, w *walk, k int) preselection {
-	if p == nil {
+// of returns what is known of part k of a walk. It is called for each part in turn, while c has that walk. fromDisk
+// means that the walk asks for columns ahead, which the rounds do not.
+func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection {
+	if p == nil || w.reverse || w.passed != nil {
 		return preselection{}
 	}
 	if k == 0 || k >= p.first+len(p.round) {
 		p.first, p.round = k, nil
-		if c.selectedFew && !p.stopped {
+		if c.selectedFew && !fromDisk {
 			p.runRound(c, w.parts[k:])
 		}
 	}
@@ -84,7 +84,7 @@ func (p *preselector) runRound(c *cursor, list []part) {
 		w := workerPool.Get().(*worker)
 		defer w.finish()
 		w.cursor.reset(c.ctx, c.b.s, c.where)
-		w.indexed = c.indexed
+		w.listsUnsifted = c.listsUnsifted
 		for i := int(next.Add(1) - 1); i < n && c.ctx.Err() == nil; i = int(next.Add(1) - 1) {
 			p.round[i] = w.preselect(&list[i])
 		}
@@ -96,8 +96,10 @@ func (p *preselector) runRound(c *cursor, list []part) {
 	}
 	work()
 	wg.Wait()
-	// The columns may come from a disk, and only the walk asks for them ahead.
-	p.stopped = time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord
+	if time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord {
+		// The walk reads the next parts itself, and so finds out whether they come from a disk.
+		p.round = append(p.round, make([]preselection, slowParts)...)
+	}
 }
 
 // preselect finds the rows of a part for which the condition holds.

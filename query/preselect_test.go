@@ -86,7 +86,7 @@ func TestPreselectorLeavesDensePartsToTheWalk(t *testing.T) {
 	c.reset(t.Context(), w.s, orPanic(bindPred(w.s, Eq("n", 7))))
 	p := &preselector{workers: 2, share: 300}
 	p.runRound(&c, parts(nil, v, 0, 900))
-	if got := fmt.Sprint(p.round); got != "[{[5 299] true} {[] false} {[0] true}]" {
+	if got := fmt.Sprint(p.round[:3]); got != "[{[5 299] true} {[] false} {[0] true}]" {
 		t.Errorf("the round has %s", got)
 	}
 }

@@ -260,7 +260,7 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 		missing: s.missing,
 		edits:   s.q.edits[s.q.v],
 	}
-	if way.ahead && !reverse {
+	if s.left < 0 { // a round would be wasted on a short answer
 		way.threads = s.q.preselector()
 	}
 	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, way, take, give)

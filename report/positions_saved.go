@@ -176,7 +176,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	had := ends(&s.Opening)
 	for i, snap := range x.view.Snapshots[:min(len(had), len(x.view.Snapshots))] {
 		mem, missing := x.memory.Step(), false
-		q := query.From(snap).Within(mem).Seqs(0, had[i]).Where(x.holds).
+		q := query.From(snap).Workers(x.workers).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
 		differ, err := byCode, error(nil)
 		if !differ && s.Amended != amends(o.Amendments.Mode, x.view.Snapshots[0]) {

@@ -63,7 +63,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if source, ok := s.source.(budgetedSource); ok {
 		s.memory = source.NewBudget()
 	}
-	q := query.From(v.Snapshots...).Within(s.memory)
+	q := query.From(v.Snapshots...).Workers(1).Within(s.memory) // like the scan itself
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if len(v.Snapshots) == 1 {
 		q.Seqs(s.cursor[0].Next.Seq, s.cursor[0].End)
