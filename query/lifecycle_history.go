@@ -50,7 +50,19 @@ func withAmendments(events, amendments []Event) []Event {
 		events = append(events, e)
 	}
 	slices.SortStableFunc(events, func(x, y Event) int { return cmp.Compare(x.Time, y.Time) })
+	// The sort has left each amendment behind all other events of its time. A rebooked fill would then count twice.
+	for i := range events {
+		for k := i; k > 0 && events[k].precedes(&events[k-1]); k-- {
+			events[k-1], events[k] = events[k], events[k-1]
+		}
+	}
 	return events
+}
+
+// precedes reports whether e is an amendment that was stored before an event of the same time and of another trade.
+func (e *Event) precedes(other *Event) bool {
+	storedBefore := e.Stream == other.Stream && e.Seq < other.Seq
+	return e.Amendment != nil && e.Time == other.Time && storedBefore && e.place() != other.place()
 }
 
 // place returns where an event's record is, or for an amendment that of its trade.
