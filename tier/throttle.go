@@ -12,8 +12,7 @@ import (
 )
 
 // Uploads rest for a moment after so many bytes. Reading and hashing would keep a processor busy for
-// milliseconds otherwise, and appends whose syncs have ended wait for it: docs/internals/performance.md
-// has the figures.
+// milliseconds otherwise, and appends whose syncs have ended wait for it: see docs/adr/0050.
 const (
 	restEvery = 256 << 10 // bytes
 	restFor   = 50 * time.Microsecond
