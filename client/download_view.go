@@ -173,7 +173,7 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 			})
 	}
 	d.amended = amends && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
-	warns := r.Name == "query" && query.AmendmentsBySchema.Applies(s.d.schema)
+	warns := r.Name == "query" && query.ApplyAmendments.Applies(s.d.schema)
 	if !d.amended && !warns { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to
 	}

@@ -70,7 +70,7 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 func canBeAmended(snap *stream.Snapshot) bool {
 	s := snap.Schema()
 	_, hasFlags := s.Index("flags")
-	return hasFlags && (query.AmendmentsBySchema.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
+	return hasFlags && (query.ApplyAmendments.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
 }
 
 // expiredSince reports whether a tombstone has expired that no record before a time follows.
