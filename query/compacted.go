@@ -147,6 +147,9 @@ func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take fun
 		lookup = indexLookup(v, w.where)
 	}
 	w.listsUnsifted = way.spreadIDs && lookup != nil
+	if w.listsUnsifted {
+		lookup.ScanShortRuns = true
+	}
 	for from, to := range listRanges(v, from, to, way.reverse) {
 		w.parts = candidateParts(w.parts[:0], v, from, to, w.where, lookup)
 		if way.passed != nil {

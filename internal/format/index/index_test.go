@@ -157,14 +157,18 @@ func TestOnlyALocalRunIsScannedInPlaceOfALongList(t *testing.T) {
 	slices.Sort(absent)
 	for name, c := range map[string]struct {
 		source       Source
+		mayScan      bool
 		hashes, want int
 	}{
-		"a short list":            {m, longList - 1, 16},
-		"a long list":             {m, longList, 0},
-		"a long list in a bucket": {inBucket{m}, longList, 16},
+		"a short list":            {m, true, longList - 1, 16},
+		"a long list":             {m, true, longList, 0},
+		"the same by default":     {m, false, longList, 16},
+		"a long list in a bucket": {inBucket{m}, true, longList, 16},
 	} {
 		var cache Cache
-		_, skipped := cache.View(p, c.source).Lookup(&Match{Hashes: absent[:c.hashes]}).Skip(0, math.MaxUint64)
+		l := cache.View(p, c.source).Lookup(&Match{Hashes: absent[:c.hashes]})
+		l.ScanShortRuns = c.mayScan
+		_, skipped := l.Skip(0, math.MaxUint64)
 		cache.Close()
 		if skipped != c.want {
 			t.Errorf("%s skips %d segments, want %d", name, skipped, c.want)

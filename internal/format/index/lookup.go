@@ -124,6 +124,10 @@ func (m *Match) hashes() int {
 // A Lookup finds the segments in which no record meets a Match. It searches a run when it is first asked about it.
 // It is safe for concurrent use.
 type Lookup struct {
+	// ScanShortRuns gives up the search in short local runs if a list is long. Set it before the first use, and only
+	// if the list's values are expected in most segments.
+	ScanShortRuns bool
+
 	view  View
 	match *Match
 
@@ -233,7 +237,8 @@ const scannedPerHash = 256
 
 // costsMoreThanScan reports whether a list is too long for a run. A segment in a bucket is always worth ruling out.
 func (l *Lookup) costsMoreThanScan(r *run, hashes int) bool {
-	return hashes >= longList && r.End-r.First <= uint64(hashes)*scannedPerHash && l.view.source.Local(r.First, r.End)
+	short := hashes >= longList && r.End-r.First <= uint64(hashes)*scannedPerHash
+	return l.ScanShortRuns && short && l.view.source.Local(r.First, r.End)
 }
 
 func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) {
