@@ -30,31 +30,16 @@ func TestImportKilled(t *testing.T) {
 	if err := os.WriteFile(path, []byte(b.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "create", dir, "--field", "n:u32", "--field", "sym:u32", "--capacity", "512",
-		"--durability", "commit", "-q") // a sync for each batch leaves time for a kill
 	args := []string{"import", dir, path, "--preset", "csv", "--time-column", "time", "--map",
 		"sym=name:text", "-q"}
-	kills, last := 0, stream.Seq(0)
-	for i := 0; ; i++ {
-		cmd := ledgerctl(t, args...)
-		if err := cmd.Start(); err != nil {
+	kills := 0
+	for try := 0; kills == 0 && try < 50; try++ { // where a sync costs nothing, an import can end before its kill
+		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
 		}
-		ended := make(chan error, 1)
-		go func() { ended <- cmd.Wait() }()
-		// The append has gone on a little since the last run: that is when to kill.
-		grown := waitGrown(t, dir, last+stream.Seq(1+i*1009%9000), ended)
-		if !grown {
-			break
-		}
-		if err := cmd.Process.Signal(syscall.SIGKILL); err != nil {
-			break // it has just ended
-		}
-		if <-ended == nil {
-			break
-		}
-		kills++
-		last = end(t, dir)
+		run(t, "create", dir, "--field", "n:u32", "--field", "sym:u32", "--capacity", "512",
+			"--durability", "commit", "-q") // a sync for each batch leaves time for a kill
+		kills = killUntilDone(t, dir, args)
 	}
 	out := run(t, append(args, "--format", "jsonl")...)
 	if !strings.Contains(out, fmt.Sprintf(`"appended":"0","there":"%d"`, rows)) {
@@ -92,6 +77,34 @@ func TestImportKilled(t *testing.T) {
 		}
 	}
 	t.Logf("%d kills", kills)
+}
+
+// killUntilDone repeats a command that appends, until it ends before it is killed. It returns the number of kills.
+func killUntilDone(t *testing.T, dir string, args []string) int {
+	t.Helper()
+	kills, last := 0, stream.Seq(0)
+	for i := 0; ; i++ {
+		cmd := ledgerctl(t, args...)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		ended := make(chan error, 1)
+		go func() { ended <- cmd.Wait() }()
+		// The append has gone on a little since the last run: that is when to kill.
+		grown := waitGrown(t, dir, last+stream.Seq(1+i*1009%9000), ended)
+		if !grown {
+			break
+		}
+		if err := cmd.Process.Signal(syscall.SIGKILL); err != nil {
+			break // it has just ended
+		}
+		if <-ended == nil {
+			break
+		}
+		kills++
+		last = end(t, dir)
+	}
+	return kills
 }
 
 // end returns the number after the last record, read alongside a writer or none.
