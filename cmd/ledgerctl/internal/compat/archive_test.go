@@ -112,6 +112,9 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"addresses.json 1", "level 8"},
 		"4aa0460": {"stream.json 6", "schemas.json 2", "root 5", "manifest part", "tail 4", "proof 2",
 			"checkpoint.json 2", "replay snapshot 1", "level 9"},
+		"c68f28e3": {"root 6", "compressed segment 1", "group 1 in catalogue", "group 1 in tier", "bucket catalogue 1",
+			"index run 1", "index settings", "evidence summary 1", "replay snapshot 1 in a stream", "FIX reading 2",
+			"level 10"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -129,11 +132,17 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if len(b) < 8 {
 		return nil
 	}
+	if format := markedFormat(name, b); format != "" {
+		return []string{format}
+	}
 	if kind, ok := magics[string(b[:4])]; ok {
 		found := []string{fmt.Sprint(kind, " ", binary.LittleEndian.Uint16(b[4:]))}
 		if kind == "journal" {
 			first := b[4096+7] >> 4 & 7 // the kind of the first frame
 			found = append(found, map[byte]string{3: "producer frame", 4: "packed frame"}[first])
+			if _, file, ok := bytes.Cut(b, []byte("LDGRSNAP")); ok {
+				found = append(found, fmt.Sprint("replay snapshot ", binary.LittleEndian.Uint32(file), " in a stream"))
+			}
 		}
 		return found
 	}
@@ -179,5 +188,28 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if kind == "checkpoint.json" {
 		return []string{format, fmt.Sprint("level ", max(1, head.Level))}
 	}
+	if _, reading, ok := bytes.Cut(b, []byte("(fix) reading|")); ok {
+		return []string{format, "FIX reading " + string(reading[:1])}
+	}
 	return []string{format}
+}
+
+// markedFormat names a compressed segment or a derived file, and returns "" for other files.
+func markedFormat(name string, b []byte) string {
+	folder, version := path.Base(path.Dir(name)), string(b[3:4])
+	switch {
+	case bytes.HasPrefix(b, []byte("LSZ")):
+		return "compressed segment " + version
+	case bytes.HasPrefix(b, []byte("LCG")):
+		return "group " + version + " in " + folder
+	case bytes.HasPrefix(b, []byte("LCA")):
+		return "bucket catalogue " + version
+	case bytes.HasPrefix(b, []byte("LIX")):
+		return "index run " + version
+	case strings.HasSuffix(name, "/index/settings.json"):
+		return "index settings"
+	case strings.HasSuffix(name, "/evidence/summary"): // TestFrozenSummary checks the version, which is only signed
+		return "evidence summary 1"
+	}
+	return ""
 }

@@ -215,6 +215,74 @@ service() {
 	killed service
 	ctl retain data/orders --before-seq 100 --yes
 }
+compressed() { # NAME FLAG...: uploads 600 records of input.csv, of which the first 100 are not compressed
+	ctl tier set "$1" "file://$PWD/bucket" "${@:2}"
+	head -101 input.csv | ctl append "$1" --batch 100 --learn sym
+	ctl tier upload "$1"
+	ctl tier set "$1" "file://$PWD/bucket" --compress "${@:2}"
+	sed '2,101d; 652,$d' input.csv | ctl append "$1" --batch 100
+	ctl tier upload "$1"
+}
+expired() { # the first 200 records are from 1970, and have expired; the key protects nothing but this store
+	local key=(--evidence-key venue.key) settings=(--capacity 100 "${fields[@]/#/--field=}") name
+	orders 0 700 | sed -E '2,201s/^[0-9]+/1970-01-02/' >input.csv
+	ctl evidence keygen venue
+	mkdir bucket
+	ctl create signed "${settings[@]}" --field client_order_id:char16 "${key[@]}"
+	ctl create unsigned "${settings[@]}" --field client_order_id:char16
+	compressed signed "${key[@]}"
+	compressed unsigned
+	"$source/ctl" evidence checkpoint signed --key venue.key >early.checkpoint
+	# One stream expires by its setting. The other is told to, and still has the expired records on its disk.
+	ctl retain signed --before-seq 400 --yes "${key[@]}"
+	ctl tier set signed "file://$PWD/bucket" --compress --keep-days 20000 "${key[@]}"
+	ctl tier expire signed --yes "${key[@]}"
+	ctl tier expire unsigned --keep-days 20000 --yes
+	"$source/ctl" evidence checkpoint signed --key venue.key >signed.checkpoint
+	for name in signed unsigned; do
+		sed '2,651d' input.csv | ctl append $name
+	done
+	rm input.csv
+}
+catalogued() { # the writer's catalogue begins with the 257th segment
+	ctl create orders --capacity 2 "${fields[@]/#/--field=}" --field client_order_id:char16
+	orders 0 520 | ctl append orders --batch 2 --learn sym
+	ctl alter orders --capacity 64
+	orders 520 700 | ctl append orders --batch 4
+	ctl index orders --integers px
+}
+summarized() { # the keys protect nothing but this store
+	ctl evidence keygen old
+	ctl evidence keygen venue
+	create fills
+	ctl evidence init fills --key old.key
+	records | sed -n 1,301p | ctl append fills --evidence-key old.key
+	ctl evidence rotate fills --key old.key --new-key venue.key
+	"$source/ctl" evidence checkpoint fills --key venue.key >early.checkpoint
+	ctl retain fills --before-seq 256 --yes --evidence-key venue.key
+	program summarized fills 300
+	"$source/ctl" evidence checkpoint fills --key venue.key >fills.checkpoint
+	"$source/ctl" evidence prove fills 401 >record.proof
+}
+snapshots() {
+	killed snapshots upgraded 3:100 3:200 4:250
+	killed snapshots rolled-back 3:100 3:200 4:250 3:250
+	ctl retain upgraded/orders --before-seq 100 --yes
+	ctl retain rolled-back/orders --before-seq 100 --yes
+}
+rules() { # second.fix is left for the test to import
+	executions
+	cp "$here"/../fix/rules/* .
+	ctl create ruled --shape execution --capacity 16
+	ctl import ruled first.fix --preset fix --rules senders.rules
+	ctl create slices --shape execution --capacity 16
+	ctl import slices slices.fix --preset fix
+}
+cluster() { # the key protects nothing but this store
+	ctl evidence keygen venue
+	mkdir bucket
+	killed cluster "file://$PWD/bucket" "${fields[@]}" desk:u8
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -263,3 +331,10 @@ freeze 4aa0460 ids
 freeze 4aa0460 executions
 freeze 4aa0460 years
 freeze 4aa0460 service
+freeze c68f28e3 streams
+freeze c68f28e3 expired
+freeze c68f28e3 catalogued
+freeze c68f28e3 summarized
+freeze c68f28e3 snapshots
+freeze c68f28e3 rules
+freeze c68f28e3 cluster

@@ -1,0 +1,101 @@
+//go:build unix
+
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/replay"
+	"example.com/ledger/store"
+	"example.com/ledger/store/local"
+)
+
+// versionedTotals is totals with an encoding that names the version of the service.
+type versionedTotals struct {
+	totals
+	version uint32
+}
+
+type encodedTotals struct {
+	Version uint32
+	Sums    map[string]int64
+}
+
+func (s *versionedTotals) MarshalBinary() ([]byte, error) {
+	return json.Marshal(encodedTotals{s.version, s.sums})
+}
+
+func (s *versionedTotals) UnmarshalBinary(b []byte) error {
+	var encoded encodedTotals
+	if err := json.Unmarshal(b, &encoded); err != nil {
+		return err
+	}
+	if encoded.Version != s.version {
+		return fmt.Errorf("version %d was given a state of version %d", s.version, encoded.Version)
+	}
+	s.sums = encoded.Sums
+	return nil
+}
+
+// In both directories, version 3 of a service ran to input 200 and version 4 to input 250. In rolled-back, version 3
+// then ran again, so both versions have a snapshot at 250. Retention has dropped the first 100 inputs, so only a
+// snapshot accounts for them.
+func TestFrozenSnapshotsInAStream(t *testing.T) {
+	cases := []struct {
+		root     string
+		version  uint32
+		snapshot int
+	}{{"upgraded", 4, 250}, {"upgraded", 3, 200}, {"rolled-back", 3, 250}, {"rolled-back", 4, 250}}
+	for _, c := range longtest.Short(cases[:1], cases) {
+		t.Run(fmt.Sprint(c.root, " in version ", c.version), func(t *testing.T) {
+			p := unpack(t, "c68f28e3-snapshots")
+			p.expect("dump --columns seq "+c.root+"/orders", lines("seq", 100, 250, strconv.Itoa))
+			p.runVersion(c.root, c.version, c.snapshot, 250, 300)
+			p.runVersion(c.root, c.version, 300, 300, 310)
+			p.expect("dump --columns seq,id,account,qty "+c.root+"/totals", lines("seq,id,account,qty", 0, 310,
+				func(i int) string { return fmt.Sprintf("%d,ORDER-%d,A%d,%d", i, i, i%3, (1+i%3)*(1+i/3)) }))
+			p.run(fmt.Sprintf("verify %s/orders %[1]s/totals %[1]s/state", c.root))
+		})
+	}
+}
+
+// runVersion appends the orders [from, to), and requires that version of the service to start at the given snapshot.
+func (p program) runVersion(root string, version uint32, snapshot, from, to int) {
+	t, ctx := p.t, p.t.Context()
+	db, err := local.Open(filepath.Join(p.dir, root), local.Options{})
+	check(t, err)
+	defer func() { check(t, db.Close()) }()
+	in, err := store.Ensure[order](ctx, db, "orders", store.Config{})
+	check(t, err)
+	out, err := store.Ensure[order](ctx, db, "totals", store.Config{})
+	check(t, err)
+	var orders []order
+	for i := from; i < to; i++ {
+		orders = append(orders, order{int64(i), fmt.Sprint("ORDER-", i), fmt.Sprint("A", i%3), int64(1 + i%3)})
+	}
+	_, err = in.Append(ctx, orders)
+	check(t, err)
+
+	options := replay.Options{Version: version, Logger: slog.New(slog.DiscardHandler)}
+	options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
+	check(t, err)
+	options.Convert = func(older uint32, b []byte) ([]byte, error) {
+		state := versionedTotals{version: older}
+		if err := state.UnmarshalBinary(b); err != nil {
+			return nil, err
+		}
+		state.version = version
+		return state.MarshalBinary()
+	}
+	state := &versionedTotals{totals{sums: map[string]int64{}}, version}
+	check(t, replay.Run(ctx, in, out, state, options))
+	if start := to - state.applied; start != snapshot {
+		t.Errorf("the service started at input %d, want %d", start, snapshot)
+	}
+}
