@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -80,6 +81,47 @@ func TestReleaseDropCopyUpgrade(t *testing.T) {
 	p.path = *newPath
 	v.session(p, "E2", "E3")
 	p.expect("dump executions --columns exec,sym", "exec,sym\nE1,ACME\nE2,ACME\nE3,ACME\n")
+}
+
+// Before its venue has logged on, the drop copy is unhealthy and has all its metrics.
+func TestReleaseDropCopyMonitoring(t *testing.T) {
+	lastReleaseOnly(t)
+	observe := func(path string) facts {
+		p, s := newProgram(t, path).sibling(dropCopy), server{http: ports.Reserve(t)}
+		host, port, err := net.SplitHostPort(ports.Reserve(t))
+		check(t, err)
+		p.write("dropcopy.cfg", fmt.Sprintf(acceptorSettings, host, port))
+		var log strings.Builder
+		cmd := p.command("--http " + s.http + " dropcopy.cfg executions")
+		cmd.Stderr = &log
+		check(t, cmd.Start())
+		exited := make(chan error, 1)
+		go func() { exited <- cmd.Wait() }()
+		stop := p.stopper(cmd, exited, &log)
+		for _, address := range []string{s.http, net.JoinHostPort(host, port)} {
+			poll.UntilNil(t, "the drop copy listens", func() error {
+				conn, err := net.Dial("tcp", address)
+				if err != nil {
+					return err
+				}
+				return conn.Close()
+			})
+		}
+		s.request(t, "GET /healthz", "", http.StatusServiceUnavailable)
+		f := facts{}
+		f.addMetrics(t, s)
+		stop()
+		return f
+	}
+	want, got := observe(*oldPath), observe(*newPath)
+	if len(want) == 0 {
+		t.Fatal("the release has no metrics")
+	}
+	for fact := range want {
+		if !got[fact] {
+			t.Errorf("no longer holds: %s", fact)
+		}
+	}
 }
 
 // A venue is the sending side of a drop copy.

@@ -101,6 +101,9 @@ func (p program) observeFeatures(root, keys string, f facts) {
 		p.observeExecutions(root, f)
 		p.observeIDs(root, f)
 	}
+	if atLeast("c68f28e3") {
+		p.observeBackOffice(root, f)
+	}
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -138,17 +141,23 @@ func TestReleaseFeatureResponses(t *testing.T) {
 		}
 		f.addJSON(t, "append of IDs", s.request(t, "POST /api/v1/streams/ids/records", withIDs, http.StatusOK), shape)
 		f.addJSON(t, "verify", s.request(t, "POST /api/v1/streams/signed/verify", "", http.StatusOK), shape)
+		f.addBackOffice(t, s)
 		f.addMetrics(t, s)
 	})
 }
 
-// python runs a script of testdata/client with the Python package of the program's version.
-func (p program) python(name string, s server) string {
-	script, err := os.ReadFile("testdata/client/" + name)
-	check(p.t, err)
-	p.env = []string{"PYTHONPATH=" + p.sibling("python").path}
+// python runs scripts of testdata/client with the Python package of the program's version. They share one process,
+// because importing pyarrow takes longer than they do.
+func (p program) python(location string, names ...string) string {
+	var script []byte
+	for _, name := range names {
+		part, err := os.ReadFile("testdata/client/" + name)
+		check(p.t, err)
+		script = append(script, part...)
+	}
+	p.env = append(p.env, "PYTHONPATH="+p.sibling("python").path)
 	p.path = cmp.Or(os.Getenv("PYTHON"), "python3")
-	return p.pipe(string(script), "- "+s.wire, 0)
+	return p.pipe(string(script), "- "+location, 0)
 }
 
 // observeClients uses a server with ledgerctl, and then with the libraries of the same version.
@@ -156,11 +165,16 @@ func (p program) observeClients(s server, keys string) facts {
 	f, url := facts{}, "ledger://"+s.wire
 	p.observeFeatures(url, keys, f)
 	printed := p.sibling("client").run(url + " " + keys + ".pub")
-	printed += p.python("client.py", s)
+	scripts := []string{"client.py"}
 	if atLeast("4aa0460") {
 		printed += p.sibling("service").run(url)
-		printed += p.python("service.py", s)
+		scripts = append(scripts, "service.py")
 	}
+	if atLeast("c68f28e3") {
+		printed += p.sibling("service").run(url + " c68f28e3")
+		scripts = append(scripts, "lookups.py")
+	}
+	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {
 		f.add("a library printed %s", line)
 	}

@@ -1,5 +1,6 @@
 // Command service LOCATION uses what package store gained in 4aa0460, and package replay, and prints what it sees.
-// .ci/compat builds it with the release and with the working tree.
+// With a release as a further argument, it uses what they gained in that one instead. .ci/compat builds it with the
+// release and with the working tree.
 package main
 
 import (
@@ -51,8 +52,16 @@ func ensure(db *store.Store, name string) store.Typed[order] {
 	return must(store.Ensure[order](ctx, db, name, store.Config{Capacity: 16}))
 }
 
+// additions has what later releases added, by release.
+var additions = map[string]func(*store.Store){}
+
 func main() {
 	db := must(connect.Open(ctx, os.Args[1], connect.Options{}))
+	if len(os.Args) > 2 {
+		additions[os.Args[2]](db)
+		check(db.Close())
+		return
+	}
 	orders := ensure(db, "go-orders")
 	produce(orders)
 	read(orders)
