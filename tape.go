@@ -1,8 +1,6 @@
 package ledger
 
 import (
-	"context"
-	"errors"
 	"iter"
 
 	"example.com/ledger/internal/reading/tape"
@@ -27,21 +25,8 @@ type Entry struct {
 // its stream. The exception is stream.ErrTiered: tiered ranges that a snapshot cannot read are
 // reported first, and the loop may continue after them.
 func Tape(snapshots ...*stream.Snapshot) iter.Seq2[Entry, error] {
-	from := make([]stream.Seq, len(snapshots))
-	for i, n := range snapshots {
-		from[i] = n.First()
-	}
 	return func(yield func(Entry, error) bool) {
-		for i, n := range snapshots {
-			for _, r := range n.Tiered() {
-				for _, err := range n.Parts(r.From, r.To) {
-					if errors.Is(err, stream.ErrTiered) && !yield(Entry{Stream: i}, err) {
-						return
-					}
-				}
-			}
-		}
-		for e, err := range tape.Merge(context.Background(), from, snapshots, nil) {
+		for e, err := range tape.All(snapshots) {
 			if !yield(Entry(e), err) {
 				return
 			}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"iter"
 
-	"example.com/ledger"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -107,7 +107,7 @@ func (s Snapshot) Close() error {
 // Records yields the records of all partitions by time, as ledger.Tape does.
 func (s Snapshot) Records() iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		for e, err := range ledger.Tape(s...) {
+		for e, err := range tape.All(s) {
 			if !yield(Entry{ID: ID{e.Stream, e.Seq}, Time: e.Time, Record: e.Record}, err) {
 				return
 			}

@@ -4,6 +4,7 @@ package tape
 import (
 	"container/heap"
 	"context"
+	"errors"
 	"iter"
 
 	"example.com/ledger/internal/lease"
@@ -19,6 +20,24 @@ type Entry struct {
 	Seq    stream.Seq
 	Time   int64
 	Record []byte
+}
+
+// All yields all records of the snapshots, and their errors, as ledger.Tape documents.
+func All(snapshots []*stream.Snapshot) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		from := make([]stream.Seq, len(snapshots))
+		for i, n := range snapshots {
+			from[i] = n.First()
+			for _, r := range n.Tiered() {
+				for _, err := range n.Parts(r.From, r.To) {
+					if errors.Is(err, stream.ErrTiered) && !yield(Entry{Stream: i}, err) {
+						return
+					}
+				}
+			}
+		}
+		Merge(context.Background(), from, snapshots, nil)(yield)
+	}
 }
 
 // Merge yields records in the order of ledger.Tape, starting at from[i] in snapshots[i].
