@@ -7,10 +7,8 @@ import (
 
 	apache "github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/memory"
-	"github.com/apache/arrow-go/v18/parquet/file"
-	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
+	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -90,19 +88,7 @@ func write(t testing.TB, s *schema.Schema, recs []byte, o Options) []byte {
 // table reads a file with Arrow's reader, which has nothing in common with the writer.
 func table(t testing.TB, b []byte) apache.Table {
 	t.Helper()
-	r, err := file.NewParquetReader(bytes.NewReader(b))
-	if err != nil {
-		t.Fatal(err)
-	}
-	fr, err := pqarrow.NewFileReader(r, pqarrow.ArrowReadProperties{}, memory.DefaultAllocator)
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, err := fr.ReadTable(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
+	return arrowparquet.Read(t, b)
 }
 
 // want returns the value of a column as an unscaled integer: columns are seq, ts,

@@ -13,11 +13,9 @@ import (
 	apache "github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
-	"github.com/apache/arrow-go/v18/arrow/memory"
-	"github.com/apache/arrow-go/v18/parquet/file"
-	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
@@ -112,17 +110,19 @@ func TestRoundTrip(t *testing.T) {
 			}
 			for format, read := range map[string]func(*testing.T, string,
 				func(apache.RecordBatch)){"arrow": readArrow, "parquet": readParquet} {
-				path, row := dir+"."+format, 0
-				must(t, nil, "export", dir, "-o", path, "-q")
-				read(t, path, func(b apache.RecordBatch) {
-					for i := range int(b.NumRows()) {
-						sameRow(t, s, texts, b, i, recs[row*s.Width():(row+1)*s.Width()])
-						row++
+				t.Run(format, func(t *testing.T) {
+					path, row := dir+"."+format, 0
+					must(t, nil, "export", dir, "-o", path, "-q")
+					read(t, path, func(b apache.RecordBatch) {
+						for i := range int(b.NumRows()) {
+							sameRow(t, s, texts, b, i, recs[row*s.Width():(row+1)*s.Width()])
+							row++
+						}
+					})
+					if row != len(recs)/s.Width() {
+						t.Errorf("%d rows, want %d", row, len(recs)/s.Width())
 					}
 				})
-				if row != len(recs)/s.Width() {
-					t.Errorf("%s: %d rows, want %d", format, row, len(recs)/s.Width())
-				}
 			}
 			sameSegment(t, dir, s, recs)
 		})
@@ -171,20 +171,13 @@ func readArrow(t *testing.T, path string, each func(apache.RecordBatch)) {
 
 func readParquet(t *testing.T, path string, each func(apache.RecordBatch)) {
 	t.Helper()
-	f, err := file.OpenParquetFile(path, false)
+	file, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
-	fr, err := pqarrow.NewFileReader(f, pqarrow.ArrowReadProperties{BatchSize: 1 << 16},
-		memory.DefaultAllocator)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := fr.GetRecordReader(t.Context(), nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	table := arrowparquet.Read(t, file)
+	defer table.Release()
+	r := array.NewTableReader(table, 1<<16)
 	defer r.Release()
 	for r.Next() {
 		each(r.RecordBatch())

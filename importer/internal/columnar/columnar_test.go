@@ -14,10 +14,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
-	"github.com/apache/arrow-go/v18/parquet"
-	"github.com/apache/arrow-go/v18/parquet/compress"
-	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
+	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -115,33 +113,13 @@ func write(out *bytes.Buffer, w batchWriter, batches ...arrow.RecordBatch) []byt
 	return out.Bytes()
 }
 
-func asParquet(b arrow.RecordBatch, options ...parquet.WriterProperty) []byte {
-	out := new(bytes.Buffer)
-	properties := parquet.NewWriterProperties(options...)
-	return write(out, must(pqarrow.NewFileWriter(b.Schema(), out, properties, pqarrow.DefaultWriterProps())), b)
-}
-
 func asStream(option ipc.Option, batches ...arrow.RecordBatch) []byte {
 	out := new(bytes.Buffer)
 	return write(out, ipc.NewWriter(out, ipc.WithSchema(batches[0].Schema()), option), batches...)
 }
 
-// variants writes a batch with every encoding, compression and page version.
-func variants(b arrow.RecordBatch) (files [][]byte) {
-	e, c := parquet.Encodings, compress.Codecs
-	for i, codec := range []compress.Compression{c.Uncompressed, c.Snappy, c.Gzip, c.Brotli, c.Zstd, c.Lz4Raw,
-		c.Snappy, c.Uncompressed} {
-		options := []parquet.WriterProperty{parquet.WithCompression(codec), parquet.WithDictionaryDefault(i%4 == 0),
-			parquet.WithDictionaryPageSizeLimit(9000), parquet.WithDataPageSize(int64(2000 << i)),
-			parquet.WithMaxRowGroupLength(5000), parquet.WithDataPageVersion(parquet.DataPageVersion(i / 4))}
-		for column, encoding := range [4][]parquet.Encoding{
-			2: {e.DeltaBinaryPacked, e.DeltaBinaryPacked, e.DeltaByteArray, e.Plain, e.RLE},
-			3: {e.ByteStreamSplit, e.ByteStreamSplit, e.DeltaLengthByteArray, e.ByteStreamSplit},
-		}[i%4] {
-			options = append(options, parquet.WithEncodingFor(b.ColumnName(column), encoding))
-		}
-		files = append(files, asParquet(b, options...))
-	}
+// arrowVariants writes a batch as an Arrow stream and as an Arrow file, with every compression.
+func arrowVariants(b arrow.RecordBatch) (files [][]byte) {
 	first, rest := b.NewSlice(0, 5), b.NewSlice(5, b.NumRows())
 	for _, option := range []ipc.Option{ipc.WithDictionaryDeltas(false), ipc.WithLZ4(), ipc.WithZstd()} {
 		out := new(bytes.Buffer)
@@ -153,14 +131,18 @@ func variants(b arrow.RecordBatch) (files [][]byte) {
 
 func TestEncodings(t *testing.T) {
 	b, want := randomBatch(1, 6001)
-	for i, file := range variants(b) {
-		if got, err := readRows(file, ""); err != nil || !slices.Equal(got, want) {
-			t.Errorf("variant %d: %d rows differ, %v", i, len(got), err)
-		}
-		if _, err := readRows(file[:len(file)-20], ""); !errors.Is(err, ErrDamaged) {
-			t.Errorf("variant %d without its end: %v", i, err)
+	check := func(t *testing.T, files [][]byte) {
+		for i, file := range files {
+			if got, err := readRows(file, ""); err != nil || !slices.Equal(got, want) {
+				t.Errorf("variant %d: %d rows differ, %v", i, len(got), err)
+			}
+			if _, err := readRows(file[:len(file)-20], ""); !errors.Is(err, ErrDamaged) {
+				t.Errorf("variant %d without its end: %v", i, err)
+			}
 		}
 	}
+	t.Run("arrow", func(t *testing.T) { check(t, arrowVariants(b)) })
+	t.Run("parquet", func(t *testing.T) { check(t, arrowparquet.Variants(t, b)) })
 }
 
 func batchOf(columns ...arrow.Array) arrow.RecordBatch {
@@ -202,7 +184,11 @@ func TestDictionaryDeltasAndReplacements(t *testing.T) {
 // FuzzRead: any input gives rows, ErrDamaged or ErrLimit.
 func FuzzRead(f *testing.F) {
 	b, _ := randomBatch(2, 20)
-	for _, file := range variants(b) {
+	files := arrowVariants(b)
+	if arrowparquet.Available {
+		files = append(files, arrowparquet.Variants(f, b)...)
+	}
+	for _, file := range files {
 		f.Add(file)
 	}
 	f.Add(asStream(ipc.WithDictionaryDeltas(true), indirect()...))
@@ -216,15 +202,23 @@ func FuzzRead(f *testing.F) {
 // Changing any byte of a file is harmless to the reader.
 func TestEveryByteChanged(t *testing.T) {
 	b, _ := randomBatch(2, 20)
-	all := variants(b)
-	deltas := asStream(ipc.WithDictionaryDeltas(true), indirect()...)
-	for _, file := range [][]byte{all[0], all[2], all[7], all[9], deltas} {
-		for at := 0; at < len(file); at += longtest.Short(7, 1) {
-			changed := bytes.Clone(file)
-			changed[at] ^= 0x41 << (at % 2)
-			if _, err := readRows(changed, ""); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLimit) {
-				t.Fatalf("byte %d: %v", at, err)
+	check := func(t *testing.T, files ...[]byte) {
+		for _, file := range files {
+			for at := 0; at < len(file); at += longtest.Short(7, 1) {
+				changed := bytes.Clone(file)
+				changed[at] ^= 0x41 << (at % 2)
+				_, err := readRows(changed, "")
+				if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLimit) {
+					t.Fatalf("byte %d: %v", at, err)
+				}
 			}
 		}
 	}
+	t.Run("arrow", func(t *testing.T) {
+		check(t, arrowVariants(b)[1], asStream(ipc.WithDictionaryDeltas(true), indirect()...))
+	})
+	t.Run("parquet", func(t *testing.T) {
+		all := arrowparquet.Variants(t, b)
+		check(t, all[0], all[2], all[7])
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow"
+
+	"example.com/ledger/internal/testkit/arrowparquet"
 )
 
 func TestFloatsBecomeIDsOnlyIfExact(t *testing.T) {
@@ -23,7 +25,7 @@ func TestFloatsBecomeIDsOnlyIfExact(t *testing.T) {
 		{double, `["+Inf"]`, "", errRoundedFloat},
 		{double, `[1.10]`, "", errFloatID},
 	} {
-		file := parquetFile(batchOf("id", arrayOf(c.kind, c.values)))
+		file := arrowparquet.Write(t, batchOf("id", arrayOf(c.kind, c.values)))
 		got, err := importIDs(t, created(t, "id:char32"), Settings{Preset: "parquet"}, string(file))
 		if !errors.Is(err, c.err) || !strings.Contains(got, c.want) {
 			t.Errorf("%v %s: got %s, %v; want %s, %v", c.kind, c.values, got, err, c.want, c.err)

@@ -17,8 +17,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/extensions"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
-	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
+	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
@@ -81,12 +81,6 @@ func writeBatch(w interface {
 func arrowFile(b arrow.RecordBatch) []byte {
 	var out bytes.Buffer
 	writeBatch(orFail(ipc.NewFileWriter(&out, ipc.WithSchema(b.Schema()))), b)
-	return out.Bytes()
-}
-
-func parquetFile(b arrow.RecordBatch) []byte {
-	var out bytes.Buffer
-	writeBatch(orFail(pqarrow.NewFileWriter(b.Schema(), &out, nil, pqarrow.DefaultWriterProps())), b)
 	return out.Bytes()
 }
 
@@ -246,8 +240,8 @@ func TestColumnTypes(t *testing.T) {
 			name := cmp.Or(c.name, "v")
 			b := batchOf(name, c.values)
 			files := map[string][]byte{"arrow": arrowFile(b)}
-			if !c.arrowOnly {
-				files["parquet"] = parquetFile(b)
+			if !c.arrowOnly && arrowparquet.Available {
+				files["parquet"] = arrowparquet.Write(t, b)
 			}
 			for format, content := range files {
 				got := outcome(t, "", c.flags, name, content)
@@ -262,7 +256,7 @@ func TestColumnTypes(t *testing.T) {
 
 func TestColumnsIntoExistingStream(t *testing.T) {
 	file := func(name string, typ arrow.DataType, values string) []byte {
-		return parquetFile(batchOf(name, arrayOf(typ, values)))
+		return arrowparquet.Write(t, batchOf(name, arrayOf(typ, values)))
 	}
 	dir, _, err := importContent(t, "", Settings{}, file("sym", arrow.BinaryTypes.String, `["0700"]`))
 	if got := outcome(t, dir, Settings{}, "sym", file("sym", arrow.PrimitiveTypes.Int64, `[1]`)); got != "0700 1" {

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/extensions"
 
+	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -134,22 +135,17 @@ func textIDCases() []idCase {
 	}
 }
 
-func columnarIDCases() []idCase {
+const uuidAndNone = `ns id:uuid ["` + someUUID + `" ""]`
+
+func arrowIDCases() []idCase {
 	uuids, texts := string(arrowFile(batchOf("id", uuidArray()))), arrow.BinaryTypes.String
-	parquetOf := func(a arrow.Array) string { return string(parquetFile(batchOf("id", a))) }
-	arrows, parquets := Settings{Preset: "arrow"}, Settings{Preset: "parquet"}
-	const both = `ns id:uuid ["` + someUUID + `" ""]`
+	arrows := Settings{Preset: "arrow"}
 	return []idCase{
 		{"", Settings{Preset: "arrow", Flags: flags{Empty: []string{"id=none"}}}, uuids, "ns id:u32 n:i8 []"},
-		{"", Settings{Preset: "arrow", Maps: []string{"id=id:uuid:inline"}}, uuids, both},
-		{"id:uuid", arrows, uuids, both},
+		{"", Settings{Preset: "arrow", Maps: []string{"id=id:uuid:inline"}}, uuids, uuidAndNone},
+		{"id:uuid", arrows, uuids, uuidAndNone},
 		{"", arrows, string(arrowFile(batchOf("id.1of1", arrayOf(arrow.PrimitiveTypes.Uint64, `[7]`)))),
 			"error: cannot be the name of a field"},
-		{"id:uuid", parquets, parquetOf(uuidArray()), both},
-		{"id:char8", parquets, parquetOf(arrayOf(texts, `["0", null, "007"]`)), `ns id:char8 ["0" "" "007"]`},
-		{"id:char8", parquets, parquetOf(arrayOf(arrow.PrimitiveTypes.Int64, `[17, 0]`)), `ns id:char8 ["17" "0"]`},
-		{"id:char24", parquets, parquetOf(arrayOf(arrow.PrimitiveTypes.Float64, `[17, 12345678901234567890]`)),
-			"error: row 2, column id"},
 		{"", arrows, exportOf("id:char8", "id", arrayOf(texts, `["0", null]`)), `ns id:char8 ["0" ""]`},
 		{"id:char8", arrows, exportOf("id:u32", "id", arrayOf(texts, `["0", "(string 0)", "a"]`)),
 			`ns id:char8 ["" "0" "a"]`},
@@ -159,8 +155,26 @@ func columnarIDCases() []idCase {
 	}
 }
 
+func parquetIDCases(t *testing.T) []idCase {
+	parquetOf := func(a arrow.Array) string { return string(arrowparquet.Write(t, batchOf("id", a))) }
+	parquets, texts := Settings{Preset: "parquet"}, arrow.BinaryTypes.String
+	return []idCase{
+		{"id:uuid", parquets, parquetOf(uuidArray()), uuidAndNone},
+		{"id:char8", parquets, parquetOf(arrayOf(texts, `["0", null, "007"]`)), `ns id:char8 ["0" "" "007"]`},
+		{"id:char8", parquets, parquetOf(arrayOf(arrow.PrimitiveTypes.Int64, `[17, 0]`)), `ns id:char8 ["17" "0"]`},
+		{"id:char24", parquets, parquetOf(arrayOf(arrow.PrimitiveTypes.Float64, `[17, 12345678901234567890]`)),
+			"error: row 2, column id"},
+	}
+}
+
 func TestImportsIntoIDs(t *testing.T) {
-	for _, c := range append(textIDCases(), columnarIDCases()...) {
+	t.Run("text", func(t *testing.T) { checkIDCases(t, textIDCases()) })
+	t.Run("arrow", func(t *testing.T) { checkIDCases(t, arrowIDCases()) })
+	t.Run("parquet", func(t *testing.T) { checkIDCases(t, parquetIDCases(t)) })
+}
+
+func checkIDCases(t *testing.T, cases []idCase) {
+	for _, c := range cases {
 		got, err := importIDs(t, created(t, c.stream), c.settings, c.file)
 		refusal, refused := strings.CutPrefix(c.want, "error: ")
 		if refused && (err == nil || !strings.Contains(err.Error(), refusal)) || !refused && got != c.want {
