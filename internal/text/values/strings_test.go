@@ -5,7 +5,6 @@ import (
 	"io"
 	"testing"
 
-	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
@@ -49,7 +48,8 @@ func TestFailedLookupIsNoUnknownString(t *testing.T) {
 }
 
 func TestUnquotedNumberTakesFewLookups(t *testing.T) {
-	for _, size := range []int{wirecall.BriefMax + 1, 1_000_000} {
+	const fewestRemote = 2049 // a client receives smaller dictionaries whole
+	for _, size := range []int{fewestRemote, 1_000_000} {
 		d := &remote{size: size, text: "order-1"}
 		if code, err := d.parser(false).Parse("7", values.Typed); code != 7 || err != nil || d.lookups > 20 {
 			t.Errorf("%d strings: code %d, %v, after %d lookups", size, code, err, d.lookups)
