@@ -3,6 +3,8 @@ package venue
 import (
 	"testing"
 
+	_ "modernc.org/sqlite" // registers the driver
+
 	"example.com/ledger/internal/testkit/marketdata"
 )
 
