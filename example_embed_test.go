@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/store/local"
 )
 
-// Example_embed is the README's example: internal/testkit/tidy compares the two.
+// Example_embed is the program of the README and of the package comment. internal/testkit/tidy compares them.
 func Example_embed() {
 	dir, err := os.MkdirTemp("", "ledger")
 	if err != nil {
@@ -20,7 +20,6 @@ func Example_embed() {
 	defer os.RemoveAll(dir)
 	defer chdir(dir)()
 
-	ctx := context.Background()
 	type Fill struct {
 		TS      time.Time
 		ClOrdID string `ledger:"client_order_id,char24"`
@@ -28,6 +27,7 @@ func Example_embed() {
 		Px      int64  `ledger:"px,scale=2"`
 		Qty     int64
 	}
+	ctx := context.Background()
 	db, err := local.Open("data", local.Options{})
 	if err != nil {
 		log.Fatal(err)
@@ -37,12 +37,19 @@ func Example_embed() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	done, err := fills.Append(ctx, []Fill{{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}})
-	if err != nil {
+	fill := Fill{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}
+	if _, err := fills.Append(ctx, []Fill{fill}); err != nil { // returns when the fill is on disk
 		log.Fatal(err)
 	}
-	fmt.Printf("records [%d, %d) are on disk\n", done[0].First, done[0].End)
-	// Output: records [0, 1) are on disk
+	for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `sym == "BTC-USD"`}) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		for _, f := range batch {
+			fmt.Println(f.ClOrdID, f.Sym, f.Px, f.Qty)
+		}
+	}
+	// Output: A-17 BTC-USD 6412350 3
 }
 
 // chdir enters dir and returns what leaves it again.

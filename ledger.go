@@ -1,11 +1,3 @@
-// Package ledger opens the streams of one directory: a stream for each symbol,
-// or orders next to fills. It names, lists, creates, opens and closes them, and
-// reads several of them as one tape in the order of time.
-//
-// The engine is package stream; a program that has one stream needs no Ledger.
-//
-// New programs should use package store, opened with store/local or store/connect. It does the same with their own
-// structs, and also on a server or cluster. Use this package for Tape, which merges snapshots of the engine.
 package ledger
 
 import (

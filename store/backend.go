@@ -15,6 +15,8 @@ import (
 
 // Extension is embedded by implementations of Backend, Driver, Log, Pipeline and Consumer. These interfaces
 // connect the packages of this module, and later releases add methods to them.
+//
+// Plumbing: for the locations and front ends of this module.
 type Extension struct{}
 
 func (Extension) extensible() {}
@@ -24,6 +26,8 @@ type extension interface{ extensible() }
 var _ extension = Extension{}
 
 // A Backend is one kind of location. Store and Stream build everything else on it.
+//
+// Plumbing: for the locations and front ends of this module.
 type Backend interface {
 	extension
 	// Split is partition.SplitName, unless a plain stream has exactly that name.
@@ -36,6 +40,8 @@ type Backend interface {
 }
 
 // A Driver is an open stream or set at a Backend.
+//
+// Plumbing: for the locations and front ends of this module.
 type Driver interface {
 	extension
 	// Schema returns the version in which the driver appends and reads: after Open, the newest of Versions.
@@ -62,6 +68,8 @@ type Driver interface {
 
 // An Executor is a report.Source that runs scans and queries itself: within a server's limits, or
 // in another process.
+//
+// Plumbing: for the locations and front ends of this module.
 type Executor interface {
 	// Scan behaves like the function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
@@ -69,6 +77,8 @@ type Executor interface {
 }
 
 // A Pipeline appends a Producer's batches to one Log, in order. It appends none after one that was refused.
+//
+// Plumbing: for the locations and front ends of this module.
 type Pipeline interface {
 	extension
 	Newest() uint64
@@ -79,12 +89,16 @@ type Pipeline interface {
 }
 
 // A Receipt stands for a batch that a Pipeline has taken. It is safe for concurrent use.
+//
+// Plumbing: for the locations and front ends of this module.
 type Receipt interface {
 	// Wait returns the outcome, without a Partition, or ErrFateUnknown with the context's error.
 	Wait(ctx context.Context) (Appended, error)
 }
 
 // A Log is one partition or a plain stream. Stream documents the methods.
+//
+// Plumbing: for the locations and front ends of this module.
 type Log interface {
 	extension
 	ID() [16]byte

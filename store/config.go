@@ -36,6 +36,8 @@ type Config struct {
 }
 
 // ConfigOf returns the settings of one partition or plain stream, except FirstSeq.
+//
+// Plumbing: for the locations and front ends of this module.
 func ConfigOf(i stream.Info) Config {
 	if i.History != nil {
 		i.Schema = i.History.Newest().Schema

@@ -38,6 +38,8 @@ func (r Records) AppendRows(dst []byte) ([]byte, error) {
 }
 
 // FromRows returns all of the given records, which are in row format.
+//
+// Plumbing: for the locations and front ends of this module.
 func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
 	r := Records{Segment: segment.FromRecords(s, rows), Partitions: partitions}
 	r.At = make([]uint32, r.Segment.Len())

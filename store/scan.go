@@ -59,6 +59,8 @@ type ScanRequest struct {
 }
 
 // ScanRequestOf returns the request that the arguments of report.RangeParams describe.
+//
+// Plumbing: for the locations and front ends of this module.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 	c, err := args.Condition(unit)
 	r := ScanRequest{Where: c.Where, Since: c.Since, Until: c.Until, Amendments: args["amendments"]}
@@ -152,6 +154,8 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 
 // Scan is Stream.Scan in this process, for servers. With admit, it works in pages of about 1 MiB.
 // It holds neither a snapshot nor a scan slot at a checkpoint, so a server sends its output there.
+//
+// Plumbing: for the locations and front ends of this module.
 func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report.Admit) iter.Seq2[Records, error] {
 	return func(yield func(Records, error) bool) {
 		r, err := r.withParams()

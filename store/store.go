@@ -18,6 +18,15 @@
 // Scans and queries run where the data is. Errors are those of package stream at every location;
 // an operation that a location does not support fails with the reason. docs/locations.md lists them.
 // A Store and its streams are safe for concurrent use.
+//
+// # Plumbing
+//
+// Programs do not need the following names. They connect this package to the locations and front ends of this module:
+//
+//   - what a location implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [Executor],
+//     [OnDemandSource] and [Extension];
+//   - what a location or front end calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
+//     [CommonVersions] and [KeyIn].
 package store
 
 import (
@@ -40,6 +49,8 @@ type Store struct {
 }
 
 // New returns the Store of a backend. Programs call connect.Open instead.
+//
+// Plumbing: for the locations and front ends of this module.
 func New(b Backend) *Store { return &Store{b, new(sync.Map)} }
 
 // Backend returns the argument of New. It is for the packages of this module.

@@ -175,6 +175,8 @@ func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary
 }
 
 // An OnDemandSource is a report.Source that supports Stream.DictionaryOnDemand.
+//
+// Plumbing: for the locations and front ends of this module.
 type OnDemandSource interface {
 	DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error)
 }

@@ -69,6 +69,8 @@ func (s *Stream) errVersionUnnamed() error {
 }
 
 // CommonVersions returns the history that all partitions have. They differ only during a change.
+//
+// Plumbing: for the locations and front ends of this module.
 func CommonVersions(histories ...*schema.History) *schema.History {
 	shortest := histories[0]
 	for _, h := range histories {
@@ -106,6 +108,8 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 }
 
 // KeyIn returns the name of a set's key in the version s of h. l may have any name of the key.
+//
+// Plumbing: for the locations and front ends of this module.
 func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
 	if h == nil {
 		return l.Key

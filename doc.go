@@ -1,0 +1,119 @@
+// Package ledger is the overview of Ledger, a journal engine for orders, fills and other fixed-width records.
+// Ledger appends records durably, keeps them in columnar files, and queries them in place.
+//
+// A program imports two packages, and this is not one of them:
+//
+//   - example.com/ledger/store has the API.
+//   - example.com/ledger/store/local opens a directory. For a server, a cluster or a stream with a bucket, import
+//     example.com/ledger/store/connect instead. The rest of the program stays the same.
+//
+// # Basics
+//
+// There are only a few types to learn, all in package store:
+//
+//   - A Store is an open location. It holds streams by name.
+//   - A Typed is a stream of your own struct. Ensure creates or checks it, Append writes, Scan reads a range, and
+//     Consume follows the stream from a stored position.
+//   - A Config has the settings of a new stream, such as its durability. The zero value syncs every append.
+//   - A Producer appends without waiting, and stores each batch exactly once.
+//   - A Stream is the same stream without a struct. It is used for queries and maintenance.
+//
+// This program appends a fill and reads it back:
+//
+//	package main
+//
+//	import (
+//		"context"
+//		"fmt"
+//		"log"
+//		"time"
+//
+//		"example.com/ledger/store"
+//		"example.com/ledger/store/local"
+//	)
+//
+//	type Fill struct {
+//		TS      time.Time
+//		ClOrdID string `ledger:"client_order_id,char24"`
+//		Sym     string `ledger:"sym,dict=u16"`
+//		Px      int64  `ledger:"px,scale=2"`
+//		Qty     int64
+//	}
+//
+//	func main() {
+//		ctx := context.Background()
+//		db, err := local.Open("data", local.Options{})
+//		if err != nil {
+//			log.Fatal(err)
+//		}
+//		defer db.Close()
+//		fills, err := store.Ensure[Fill](ctx, db, "fills", store.Config{}) // creates or checks the stream
+//		if err != nil {
+//			log.Fatal(err)
+//		}
+//		fill := Fill{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}
+//		if _, err := fills.Append(ctx, []Fill{fill}); err != nil { // returns when the fill is on disk
+//			log.Fatal(err)
+//		}
+//		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `sym == "BTC-USD"`}) {
+//			if err != nil {
+//				log.Fatal(err)
+//			}
+//			for _, f := range batch {
+//				fmt.Println(f.ClOrdID, f.Sym, f.Px, f.Qty)
+//			}
+//		}
+//	}
+//
+// # Caveats
+//
+//   - Records are never updated. To change one, append a correction. Retention removes whole files of old records.
+//   - A record has a sequence number, a time and up to 16 fields: integers, decimals, strings from a dictionary, and
+//     IDs of up to 64 bytes. There are no floats and no free text. A value that does not fit is an error.
+//   - A decimal is a scaled integer. With scale=2, 6412350 means 64123.50.
+//   - In a directory, one process at a time writes to a stream, and any number read it. Writers in several
+//     processes need a server.
+//   - Each Append waits for the disk by default. For throughput, append batches or use a Producer.
+//   - An append that fails may have been stored, for example if its context ended. A Producer can retry safely.
+//   - Sealed files are mapped into memory. Use a local file system, and do not copy a directory that is being
+//     written: use local.Backup.
+//
+// # Packages
+//
+// For programs:
+//
+//	store          streams of your own structs, at every location
+//	store/local    opens a directory
+//	store/connect  opens a directory, a server or a cluster
+//	store/audit    tamper evidence
+//	replay         a state machine from one stream to another, exactly once
+//	report         the names and arguments of queries
+//	importer       imports FIX logs, CSV, JSON, Parquet and venue files
+//	shapes         ready-made records for orders, fills and quotes
+//
+// The engine. Package store uses its options and errors. Call it directly only for the lowest latency, or to read
+// columns in place:
+//
+//	stream      one stream in one directory; the errors of every location
+//	schema      the fields of a record
+//	segment     the sealed, columnar files
+//	dictionary  the strings that codes stand for
+//	partition   one set of records spread over several streams
+//	query       filters, aggregates and joins
+//	retention   the policies that drop old segments
+//	verify      checks and repairs files without the engine
+//	migrate     copies a stream into another schema or layout
+//
+// The parts of the program ledgerctl, for those who build their own server or tool:
+//
+//	server, cluster  a server, and its replication with Raft
+//	client, wire     the client below store/connect, and its protocol
+//	tier             segments in a bucket
+//	evidence         signed checkpoints and proofs
+//	control          requests to the process that writes a stream
+//	metrics          the engine's metrics for Prometheus
+//	arrow, parquet   exports
+//
+// This package itself has [Tape], which merges snapshots of the engine by time, and [Ledger], which package store
+// replaces. The manual starts at docs/README.md.
+package ledger
