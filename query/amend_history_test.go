@@ -7,6 +7,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -72,6 +73,7 @@ func TestFlaggedPartsWhileSegmentsComeAndGo(t *testing.T) {
 
 // More than listedMax segments have amendments, so the chains of an order are found by the index.
 func TestAmendedLookupInALongHistory(t *testing.T) {
+	longtest.Sequential(t)
 	r := rand.New(rand.NewPCG(2, 70))
 	log := dailyExecutions(r, 8)
 	v, model := appendIndexed(openExecutions(t, 8), log), executionsOf(t, naiveFills(log)...)

@@ -80,6 +80,7 @@ func indirectlyAmended(r *rand.Rand, days int) (log, net []shapes.Execution) {
 }
 
 func TestIndirectReferencesInEveryScope(t *testing.T) {
+	longtest.Sequential(t)
 	fillsOf := func(q *Query) (fills []string) {
 		r := orPanic(q.Where(Eq("kind", int(shapes.Execute))).By("ts", "account").Run(t.Context(), Sum("px")))
 		for i := range r.Len() {

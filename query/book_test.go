@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/examples/exchange/book"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -292,6 +293,7 @@ func lobster(t *testing.T, s *schema.Schema) (recs []byte, model lobsterBook, qu
 // TestBookOfLobster: the best bid and offer after each message of a real hour, and all
 // levels at its end, are those that LOBSTER's description of its messages gives.
 func TestBookOfLobster(t *testing.T) {
+	longtest.Sequential(t)
 	s, err := shapes.Scaled("mbo", 4, 0)
 	if err != nil {
 		t.Fatal(err)

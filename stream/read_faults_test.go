@@ -42,6 +42,7 @@ func readAsReader(fsys disk.FS, dir string) error {
 }
 
 func TestReadFaultsAreNotCorruption(t *testing.T) {
+	longtest.Sequential(t)
 	paths := map[string]func(disk.FS) error{
 		"reader": func(fsys disk.FS) error { return readAsReader(fsys, "/s") },
 		"writer": func(fsys disk.FS) error {
