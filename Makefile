@@ -14,11 +14,13 @@ TEST = $(GOTEST) -count=1 -vet=off
 TIER = $(TEST) -parallel $(PARALLEL) $(if $(RUN),-run '$(value RUN)')
 # Under the race detector they compute more than they wait, and four clusters at once would miss their heartbeats.
 PARALLEL ?= $(if $(filter race%,$@),2,4)
+# Every tier but the short one also compares with Arrow's Parquet library. See internal/testkit/arrowparquet.
+PQARROW = -tags pqarrow
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
 # The last release, which `make compat` compares with.
-RELEASE ?= 4aa0460
+RELEASE ?= c68f28e3
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
@@ -47,7 +49,7 @@ NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT)))))
 FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
-.PHONY: test-portable test-windows
+.PHONY: test-portable test-windows race-concurrent race-others
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
@@ -56,12 +58,18 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 ALL = $(or $(PKG),./...)
 # The core and every package of this module that it links. They map files, compute offsets and have the assembly.
 CORE = $(shell $(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}' \
-	. ./shapes ./partition ./query ./verify ./migrate ./dictionary)
+	. ./shapes ./partition ./query ./verify ./migrate ./dictionary ./stream/...)
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
+# The libraries that start goroutines, and the packages whose tests drive them. internal/testkit/tidy checks the list.
+CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./evidence ./importer ./importer/internal/fix \
+	./importer/internal/importer ./internal/host/... ./internal/keytable ./internal/reading/follow \
+	./internal/remote/framing ./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query \
+	./replay ./report ./server ./server/httpapi ./store/... ./stream/... ./tier ./tier/bucket
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
+RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
 EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(TIER) -exec "'$(CURDIR)/.ci/qemu-arm64'"
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
@@ -70,11 +78,14 @@ help: ## list the targets
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@mkdir -p data bin && rm -rf $(DEMO) $(DEMO)-retention
-	@$(GO) build -o bin/ ./examples/exchange ./cmd/ledgerctl
+	@echo "== Compiling the engine and examples/exchange. The first time, this takes two minutes on two cores."
+	@$(GO) build -o bin/ ./examples/exchange
 	@echo "== A trading day begins. The process is killed (SIGKILL) after $(KILL) acknowledged orders."
 	@bin/exchange $(FLAGS) --kill-after $(KILL) || true
 	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
 	@bin/exchange $(FLAGS)
+	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, three minutes more."
+	@$(GO) build -o bin/ ./cmd/ledgerctl
 	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
 	bin/ledgerctl query $(DEMO)/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym --format table
@@ -121,10 +132,10 @@ test: ## the short tier: one case of each model, crash test and location; PKG=./
 	$(FAST) $(TIER) -short -timeout 20m $(ALL)
 
 test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
-	$(FAST) $(TIER) -timeout 20m $(ALL)
+	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
 test-long: ## the same with more seeds and cases
-	LEDGER_LONG_TESTS=1 $(FAST) $(TIER) -timeout 30m $(ALL)
+	LEDGER_LONG_TESTS=1 $(FAST) $(TIER) $(PQARROW) -timeout 30m $(ALL)
 
 test-invariants: ## the core's short tier, with the checks of stale batches that other builds omit
 	$(FAST) $(TIER) -short -tags invariants -timeout 20m $(or $(PKG),$(CORE))
@@ -139,13 +150,19 @@ stress: ## the short tier ROUNDS=10 times, beside a busy loop for each core; TAR
 	.ci/stress $(or $(ROUNDS),10) $(or $(TARGET),test)
 
 race: ## the long tier under the race detector
-	LEDGER_LONG_TESTS=1 $(RACE) $(TIER) -race -timeout 30m $(ALL)
+	LEDGER_LONG_TESTS=1 $(RACE) $(TIER) $(PQARROW) -race -timeout 30m $(ALL)
 
 race-quick: ## the short tier and every concurrent test under the race detector
-	$(RACE) $(FAST) $(TIER) -race -short -timeout 30m $(ALL)
+	$(RACE_QUICK) $(ALL)
+
+race-concurrent: ## the part of race-quick that is in the concurrent libraries
+	$(RACE_QUICK) $(or $(PKG),$(CONCURRENT))
+
+race-others: ## the rest of race-quick: commands, examples and sequential libraries
+	$(RACE_QUICK) $(or $(PKG),$(filter-out $(shell $(GO) list $(CONCURRENT)),$(shell $(GO) list ./...)))
 
 test-32: ## the long tier as 32-bit programs; needs Linux on x86
-	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(TIER) -timeout 20m $(ALL)
+	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
 test-32-quick: ## the same for the short tier of the core and the encodings, on disk
 	GOARCH=386 CGO_ENABLED=0 $(TIER) -short -timeout 20m $(or $(PKG),$(CORE) $(ENCODINGS))
@@ -172,7 +189,7 @@ tidy: ## the rules for the tree: layers, lengths, links and doc comments
 	$(TEST) ./internal/testkit/tidy
 
 vet: ## vet and gofmt
-	$(GO) vet ./...
+	$(GO) vet $(PQARROW) ./...
 	$(GO) vet -tags faultfs ./internal/testkit/faults/...
 	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
@@ -227,8 +244,8 @@ soak: ## the four programs of examples/desk for TIME=1h, killed at random and ch
 	bin/desk soak data/soak $(or $(TIME),1h) && rm -rf data/soak
 
 fuzz: ## every fuzz target for a while: TIME=10s each
-	@for p in $$($(GO) list ./...); do for f in $$($(GO) test -list '^Fuzz' $$p | grep ^Fuzz); do \
-		echo "$$p $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; done; done
+	@for p in $$($(GO) list ./...); do for f in $$($(GO) test $(PQARROW) -list '^Fuzz' $$p | grep ^Fuzz); do \
+		echo "$$p $$f"; $(GO) test $(PQARROW) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; done; done
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .

@@ -1,5 +1,3 @@
-//go:build race || invariants
-
 package ledger_test
 
 import (
@@ -7,12 +5,16 @@ import (
 	"testing"
 
 	"example.com/ledger"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/partition"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
 func TestStaleEntry(t *testing.T) {
+	if !lease.Strict {
+		t.Skip("tier: the race detector and make test-invariants run it")
+	}
 	ok := func(err error) {
 		t.Helper()
 		if err != nil {

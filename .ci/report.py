@@ -1,4 +1,4 @@
-"""Summarizes the events that `go test -json` wrote during .ci/run.
+"""Summarizes the events that `go test -json` wrote during .ci/run or .ci/full.
 
 Usage: report.py skipped FILE...        the tests that no step ran, with their reasons
        report.py failed COMMAND FILE    for each failed test, the command that repeats only that test

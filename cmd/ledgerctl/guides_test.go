@@ -167,7 +167,7 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 
 // TestGuidesHaveNoHistory: only one page of the manual names releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
-	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|4aa0460|(older|earlier)\s+(release|client|server)`)
+	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|(older|earlier)\s+(release|client|server)`)
 	allowed := []string{"docs/upgrading.md", "docs/guarantees.md", "docs/cli.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))

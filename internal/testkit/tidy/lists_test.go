@@ -91,7 +91,7 @@ func TestRunPatterns(t *testing.T) {
 	tags, dirs := regexp.MustCompile(`-tags[ =](\S+)`), regexp.MustCompile(`\B\./\S+`)
 	builds := make(map[string]map[string][]string)
 	checked := 0
-	for _, file := range []string{"Makefile", ".ci/run"} {
+	for _, file := range []string{"Makefile", ".ci/run", ".ci/full"} {
 		for line := range strings.Lines(readScript(t, file)) {
 			for _, m := range pattern.FindAllStringSubmatch(line, -1) {
 				tagged := ""
@@ -130,7 +130,7 @@ func TestNoTargetUsesCachedResults(t *testing.T) {
 	runsTests := regexp.MustCompile(`\$\(GOTEST\)|(\$\(GO\)|\bgo)( -C \S+)? test `)
 	uncached := regexp.MustCompile(` -count[= ]1\b| -fuzz | test -c `)
 	checked := 0
-	for _, file := range []string{"Makefile", ".ci/run", ".ci/compat"} {
+	for _, file := range []string{"Makefile", ".ci/run", ".ci/full", ".ci/compat"} {
 		for line := range strings.Lines(readScript(t, file)) {
 			if strings.HasPrefix(strings.TrimSpace(line), "#") || !runsTests.MatchString(line) {
 				continue

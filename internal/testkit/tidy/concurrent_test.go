@@ -1,0 +1,41 @@
+package tidy
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestConcurrentLibrariesAreListed: .ci/run uses the race detector only on the Makefile's CONCURRENT, so a library
+// that starts a goroutine must be there. Programs and test helpers are left to .ci/full.
+func TestConcurrentLibrariesAreListed(t *testing.T) {
+	list := regexp.MustCompile(`(?m)^CONCURRENT = (.*)`).FindStringSubmatch(readScript(t, "Makefile"))
+	if list == nil {
+		t.Fatal("the Makefile has no CONCURRENT")
+	}
+	startsGoroutine := regexp.MustCompile(`(?m)^\s*go [\w(]|\.Go\(|\.AfterFunc\(`)
+	elsewhere := []string{"bench", "cmd", "examples", "importer/dropcopy", "tier/iceberg"}
+	concurrent := make(map[string]bool)
+	sources(t, func(name string, content []byte) {
+		pkg := path.Dir(name)
+		isElsewhere := slices.ContainsFunc(elsewhere, func(dir string) bool { return within(pkg, dir) })
+		if isElsewhere || isTestHelper(pkg) || strings.HasSuffix(name, "_test.go") {
+			return
+		}
+		if startsGoroutine.Match(content) {
+			concurrent[pkg] = true
+		}
+	})
+	if !concurrent["stream"] {
+		t.Fatal("no goroutine was found in package stream")
+	}
+	for _, pkg := range slices.Sorted(maps.Keys(concurrent)) {
+		covers := func(pattern string) bool { return matches(strings.TrimPrefix(pattern, "./"), pkg) }
+		if !slices.ContainsFunc(strings.Fields(list[1]), covers) {
+			t.Errorf("%s starts goroutines; add it to CONCURRENT in the Makefile", pkg)
+		}
+	}
+}
