@@ -67,14 +67,17 @@
 //
 // # Caveats
 //
-//   - Records are never updated. To change one, append a correction. Retention removes whole files of old records.
+//   - Records are never updated. To change one, append a correction. Only retention and compaction remove records,
+//     and both are off by default.
 //   - A record has a sequence number, a time and up to 16 fields: integers, decimals, strings from a dictionary, and
-//     IDs of up to 64 bytes. There are no floats and no free text. A value that does not fit is an error.
+//     IDs of up to 64 bytes. It takes at most 512 bytes. There are no floats and no free text, and a value that does
+//     not fit is an error.
 //   - A decimal is a scaled integer. With scale=2, 6412350 means 64123.50.
 //   - In a directory, one process at a time writes to a stream, and any number read it. Writers in several
 //     processes need a server.
 //   - Each Append waits for the disk by default. For throughput, append batches or use a Producer.
-//   - An append that fails may have been stored, for example if its context ended. A Producer can retry safely.
+//   - An append that fails may have been stored, for example if its context ended, so do not simply repeat it.
+//     A Producer resends by itself, and after a restart its Newest says how many batches were stored.
 //   - Sealed files are mapped into memory. Use a local file system, and do not copy a directory that is being
 //     written: use local.Backup.
 //
