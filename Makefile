@@ -62,11 +62,12 @@ CORE = $(shell $(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
-# The libraries that start goroutines, and the packages whose tests drive them. internal/testkit/tidy checks the list.
-CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./evidence ./importer ./importer/internal/fix \
-	./importer/internal/importer ./internal/host/... ./internal/keytable ./internal/reading/follow \
-	./internal/remote/framing ./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query \
-	./replay ./report ./server ./server/httpapi ./store/... ./stream/... ./tier ./tier/bucket
+# The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
+CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer ./importer/internal/fix \
+	./importer/internal/importer ./internal/disk ./internal/format/journal ./internal/host/... ./internal/keytable \
+	./internal/reading/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
+	./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment ./server/... ./store/... \
+	./stream/... ./tier ./tier/bucket ./tier/tables ./verify
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
@@ -209,8 +210,9 @@ compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: 
 cross: ## vet, tests included, for other systems and machines
 	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
 
-cross-quick: ## only type-check for them, which compiles nothing
-	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)'
+cross-quick: ## only type-check for them, and the other modules for Linux, which compiles nothing
+	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)' \
+		-modules 'bench importer/dropcopy tier/iceberg'
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
 	$(TEST) ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)

@@ -1,6 +1,6 @@
 """Summarizes the events that `go test -json` wrote during .ci/run or .ci/full.
 
-Usage: report.py skipped FILE...        the tests that no step ran, with their reasons
+Usage: report.py skipped FILE...        the tests that no step ran and no tier excuses, with their reasons
        report.py failed COMMAND FILE    for each failed test, the command that repeats only that test
 """
 
@@ -40,7 +40,7 @@ def print_skipped(paths: list[str]) -> None:
         name = f"{result.package} {result.test}"
         if result.action != "skip":
             ran.add(name)
-        elif name not in reasons or " tier: " not in result.last_line:  # a missing tool says more than a tier
+        elif " tier: " not in result.last_line:  # such a test belongs to another script or target
             reasons[name] = result.last_line
     never = sorted(reasons.keys() - ran)
     for name in never:

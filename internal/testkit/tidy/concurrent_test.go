@@ -10,7 +10,7 @@ import (
 )
 
 // TestConcurrentLibrariesAreListed: .ci/run uses the race detector only on the Makefile's CONCURRENT, so a library
-// that starts a goroutine must be there. Programs and test helpers are left to .ci/full.
+// must be there if its code or a test starts a goroutine. Programs and test helpers are left to .ci/full.
 func TestConcurrentLibrariesAreListed(t *testing.T) {
 	list := regexp.MustCompile(`(?m)^CONCURRENT = (.*)`).FindStringSubmatch(readScript(t, "Makefile"))
 	if list == nil {
@@ -22,7 +22,7 @@ func TestConcurrentLibrariesAreListed(t *testing.T) {
 	sources(t, func(name string, content []byte) {
 		pkg := path.Dir(name)
 		isElsewhere := slices.ContainsFunc(elsewhere, func(dir string) bool { return within(pkg, dir) })
-		if isElsewhere || isTestHelper(pkg) || strings.HasSuffix(name, "_test.go") {
+		if isElsewhere || isTestHelper(pkg) {
 			return
 		}
 		if startsGoroutine.Match(content) {

@@ -19,6 +19,8 @@ import (
 
 var platforms = flag.String("platforms", "", "type-check the module for these GOOS/GOARCH pairs, separated by spaces")
 
+var modules = flag.String("modules", "", "type-check the modules in these directories for Linux, separated by spaces")
+
 // TestPlatforms type-checks all packages and their tests for other platforms. Unlike go vet, it compiles no
 // dependency and reads only their declarations, so it takes seconds instead of minutes.
 func TestPlatforms(t *testing.T) {
@@ -26,6 +28,14 @@ func TestPlatforms(t *testing.T) {
 		t.Run(platform, func(t *testing.T) {
 			t.Parallel()
 			for _, err := range typeErrors(t, "../../..", platform) {
+				t.Error(err)
+			}
+		})
+	}
+	for dir := range strings.FieldsSeq(*modules) {
+		t.Run(dir, func(t *testing.T) {
+			t.Parallel()
+			for _, err := range typeErrors(t, filepath.Join("../../..", dir), "linux/amd64") {
 				t.Error(err)
 			}
 		})
