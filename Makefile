@@ -79,13 +79,13 @@ help: ## list the targets
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@mkdir -p data bin && rm -rf $(DEMO) $(DEMO)-retention
-	@echo "== Compiling the engine and examples/exchange. The first time, this takes two minutes on two cores."
+	@echo "== Compiling the engine and examples/exchange. The first time, this takes a minute on two cores."
 	@$(GO) build -o bin/ ./examples/exchange
 	@echo "== A trading day begins. The process is killed (SIGKILL) after $(KILL) acknowledged orders."
 	@bin/exchange $(FLAGS) --kill-after $(KILL) || true
 	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
 	@bin/exchange $(FLAGS)
-	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, three minutes more."
+	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, two minutes more."
 	@$(GO) build -o bin/ ./cmd/ledgerctl
 	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
@@ -247,7 +247,9 @@ soak: ## the four programs of examples/desk for TIME=1h, killed at random and ch
 
 fuzz: ## every fuzz target for a while: TIME=10s each
 	@for p in $$($(GO) list ./...); do for f in $$($(GO) test $(PQARROW) -list '^Fuzz' $$p | grep ^Fuzz); do \
-		echo "$$p $$f"; $(GO) test $(PQARROW) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; done; done
+		echo "$$p $$f"; \
+		$(GO) test $(PQARROW) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; \
+		done; done
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .

@@ -48,7 +48,7 @@ func TestFailedLookupIsNoUnknownString(t *testing.T) {
 }
 
 func TestUnquotedNumberTakesFewLookups(t *testing.T) {
-	const fewestRemote = 2049 // a client receives smaller dictionaries whole
+	const fewestRemote = 2049 // wirecall.BriefMax + 1; importing it would compile store and report again
 	for _, size := range []int{fewestRemote, 1_000_000} {
 		d := &remote{size: size, text: "order-1"}
 		if code, err := d.parser(false).Parse("7", values.Typed); code != 7 || err != nil || d.lookups > 20 {
