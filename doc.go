@@ -5,7 +5,7 @@
 //
 //   - example.com/ledger/store has the API.
 //   - example.com/ledger/store/local opens a directory. For a server, a cluster or a stream with a bucket, import
-//     example.com/ledger/store/connect instead. The rest of the program stays the same.
+//     example.com/ledger/store/connect instead, and run go mod tidy again. Only the call to Open changes.
 //
 // # Basics
 //
@@ -69,12 +69,12 @@
 //
 //   - Records are never updated. To change one, append a correction. Only retention and compaction remove records,
 //     and both are off by default.
-//   - A record has a sequence number, a time and up to 16 fields: integers, decimals, strings from a dictionary, and
-//     IDs of up to 64 bytes. It takes at most 512 bytes. There are no floats and no free text, and a value that does
-//     not fit is an error.
+//   - A record has a sequence number, a time and up to 16 fields, in at most 512 bytes. A field is an integer, a
+//     decimal, an ID of up to 64 bytes, or the code of a dictionary string of up to 256 bytes. There are no floats
+//     and no free text, and a value that does not fit is an error.
 //   - A decimal is a scaled integer. With scale=2, 6412350 means 64123.50.
-//   - In a directory, one process at a time writes to a stream, and any number read it. Writers in several
-//     processes need a server.
+//   - In a directory, one process at a time writes to a stream, and any number read it. A second writer fails at
+//     its first Append. Writers in several processes need a server.
 //   - Each Append waits for the disk by default. For throughput, append batches or use a Producer.
 //   - An append that fails may have been stored, for example if its context ended, so do not simply repeat it.
 //     A Producer resends by itself, and after a restart its Newest says how many batches were stored.

@@ -8,6 +8,7 @@
 // Package store/connect opens any location, and store/local opens directories with far fewer modules.
 //
 //   - [Ensure] creates or checks a stream for your own struct, and returns a [Typed].
+//     [BindByName] does the same for an open stream, and creates nothing.
 //   - [Typed.Append] appends a batch and waits. A [Producer] pipelines batches, and stores each exactly once.
 //   - [Typed.Scan] reads a range. [Typed.Consume] follows the stream from a stored position.
 //   - [Query] runs a query, and returns its rows as structs.

@@ -24,6 +24,8 @@ type Typed[T any] struct {
 
 // Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
 // is stream.ErrSchemaMismatch. OpenOptions.Schema also checks scales and the time unit.
+//
+// For a struct whose fields match by name, as with [Ensure], use [BindByName].
 func Bind[T any](s *Stream) (Typed[T], error) {
 	version, err := stream.SchemaFor[T](s.Versions(), s.named())
 	if err != nil && !s.chosen { // the caller did not choose the version, so the struct does
