@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelCompressed
+const LevelMax = LevelUnique
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -47,6 +47,9 @@ const LevelExtended = 9
 
 // LevelCompressed adds compression to the settings of a bucket, which an older node could then not read.
 const LevelCompressed = 10
+
+// LevelUnique adds appends whose keys are checked against the stream.
+const LevelUnique = 11
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
