@@ -94,6 +94,9 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
+	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // with a codec of its own, so that no cache keeps NoCode
+		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
+	}
 	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
 		return t.codes.forReading(nil).codec.Encode(ctx, dst, structs.ValuesOf(values))
 	}

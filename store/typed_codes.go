@@ -100,9 +100,13 @@ func (r *readCache) Intern(ctx context.Context, field string, values ...string) 
 	codes := make([]uint64, len(values))
 	for i, text := range values {
 		var known bool
-		if codes[i], known = d.Number(field, text); !known {
+		if codes[i], known = d.Number(field, text); known {
+			continue
+		}
+		if d.Err() != nil || !codeguard.IsOrNoCode(ctx) {
 			return nil, cmp.Or(d.Err(), fmt.Errorf("%w %.80q", codeguard.ErrUnknown, text))
 		}
+		codes[i] = codeguard.NoCode
 	}
 	return codes, nil
 }

@@ -3,6 +3,7 @@ package codeguard
 import (
 	"context"
 	"errors"
+	"math"
 )
 
 // ErrUnknown means that a string has no code, and OnlyKnown forbids giving it one.
@@ -18,3 +19,16 @@ func OnlyKnown(ctx context.Context) context.Context {
 
 // IsOnlyKnown reports whether ctx comes from OnlyKnown.
 func IsOnlyKnown(ctx context.Context) bool { return ctx.Value(onlyKnownKey{}) != nil }
+
+// NoCode stands for a string that has none. Every field stores it as all ones.
+const NoCode = math.MaxUint64
+
+type noCodeKey struct{}
+
+// OrNoCode is OnlyKnown, except that an unknown string is encoded as NoCode.
+func OrNoCode(ctx context.Context) context.Context {
+	return context.WithValue(OnlyKnown(ctx), noCodeKey{}, true)
+}
+
+// IsOrNoCode reports whether ctx comes from OrNoCode.
+func IsOrNoCode(ctx context.Context) bool { return ctx.Value(noCodeKey{}) != nil }

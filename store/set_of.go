@@ -1,0 +1,18 @@
+package store
+
+import (
+	"example.com/ledger/internal/access"
+	"example.com/ledger/partition"
+)
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+type internalAPI struct{}
+
+// SetOf returns the layout of the set of which s is one partition, and its index. ok is false for any other stream.
+func (internalAPI) SetOf(s *Stream) (l partition.Layout, index int, ok bool) {
+	l = s.driver.Layout()
+	l.Key = KeyIn(l, s.Versions(), s.Schema())
+	return l, s.member, s.member != whole
+}
