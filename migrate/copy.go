@@ -27,6 +27,9 @@ func (m *migration) list() error {
 	if err != nil && !errors.Is(err, stream.ErrCorrupt) {
 		return err
 	}
+	first, second := metafile.MigrationLineages(m.old.ID)
+	own := func(l metafile.Lineage) bool { return l.ID == first || l.ID == second }
+	copied.Lineages = slices.DeleteFunc(copied.Lineages, own)
 	again, _ := metafile.Rewound(m.drops.Lineages, metafile.Current(copied.Lineages), math.MaxUint64)
 	entries, err := m.fsys.ReadDir(m.dest)
 	if err != nil {
@@ -236,6 +239,10 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 		m.report.FirstSeq = stream.Seq(held[0].From)
 	}
 	d := m.withBase(metafile.Drops{ID: m.meta.ID, Lineages: m.drops.Lineages})
+	first, second := metafile.MigrationLineages(m.old.ID)
+	for _, id := range []uint64{first, second} {
+		d = d.Begin(metafile.Lineage{ID: id, From: uint64(n.End()), At: now()})
+	}
 	for _, gap := range held.Gaps(0, uint64(n.End())) {
 		for _, old := range m.drops.Ranges {
 			if old.Compacted() { // withBase has named the range as the snapshot has it

@@ -33,6 +33,14 @@ func (d Drops) Begin(l Lineage) Drops {
 	return d
 }
 
+// MigrationLineages returns the two lineages that a migration of the stream origin begins at the end of the copy.
+// No record belongs to the first. So a position in it is valid exactly as far as the copy has the records of origin,
+// and is unknown to every stream that does not descend from origin. Lineages go with each backup, bucket and further
+// migration, so the proof does too.
+func MigrationLineages(origin [16]byte) (copied, continued uint64) {
+	return binary.LittleEndian.Uint64(origin[:8]) | 1, binary.LittleEndian.Uint64(origin[8:]) | 1
+}
+
 // Current returns the id of the newest of these lineages.
 func Current(ls []Lineage) uint64 {
 	if len(ls) == 0 {
