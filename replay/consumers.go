@@ -7,28 +7,28 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
-	"regexp"
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// A replay has up to three consumers of its input. The one without a suffix holds what its snapshots need, and its
-// lock is what a standby waits for. It always lags, so the shipped alerts pass over unlimited holds.
+// A replay has up to three consumers of its input, which package snapshotlog names. The one without a suffix holds what
+// its snapshots need, and its lock is what a standby waits for. It always lags, so the shipped alerts and a limit on
+// lag pass over it.
 const (
-	rollbackSuffix = ".rollback" // holds what the previous version needs
-	progressSuffix = ".progress" // shows how far the state is, and holds nothing
+	rollbackSuffix = snapshotlog.RollbackSuffix
+	progressSuffix = snapshotlog.ProgressSuffix
 
 	progressEvery = 10 * time.Second
-	standbyPoll   = 100 * time.Millisecond
-	nameMax       = 64
+	// progressEveryLimited applies to an input with a limit on lag, whose writer waits for the progress.
+	progressEveryLimited = 20 * time.Millisecond
+	// settingsEvery is how often a run looks whether its input has such a limit.
+	settingsEvery = time.Minute
 )
-
-var notInConsumerName = regexp.MustCompile(`[^\w.-]`)
 
 func (r *runner[In, Out]) consumerName(suffix string) string {
 	name := filepath.Base(r.Dir)
@@ -37,11 +37,7 @@ func (r *runner[In, Out]) consumerName(suffix string) string {
 	} else if r.Dir == "" && r.Snapshots != nil {
 		name = r.Snapshots.Name()
 	}
-	name = cmp.Or(r.Consumer, "replay-"+notInConsumerName.ReplaceAllString(name, "-"))
-	if suffix == "" {
-		return name
-	}
-	return name[:min(len(name), nameMax-len(suffix))] + suffix
+	return snapshotlog.WithSuffix(cmp.Or(r.Consumer, snapshotlog.DefaultConsumer(name)), suffix)
 }
 
 func (r *runner[In, Out]) withConsumer(ctx context.Context, suffix string, f func(store.Consumer) error) error {
@@ -62,23 +58,41 @@ func (r *runner[In, Out]) hold(ctx context.Context, suffix string, seq stream.Se
 		if err := c.Reset(ctx, seq); err != nil {
 			return err
 		}
-		return c.Hold(ctx, math.MaxInt64)
+		return c.Hold(ctx, snapshotlog.HoldAll)
 	})
 }
 
 // holdAtStart never moves the hold forward. A new one begins at the oldest snapshot.
 func (r *runner[In, Out]) holdAtStart(ctx context.Context, oldest stream.Seq) error {
-	err := r.withConsumer(ctx, "", func(c store.Consumer) error {
-		p, exists, err := c.Position(ctx)
-		if exists {
-			oldest = min(p.Seq, r.next.Seq)
+	return r.withConsumer(ctx, "", func(c store.Consumer) error {
+		before, exists, err := c.Position(ctx)
+		switch {
+		case err != nil:
+		case !exists:
+			r.undoHold = c.Remove
+			err = c.Reset(ctx, oldest)
+		case before.Seq > r.next.Seq:
+			r.undoHold = func(ctx context.Context) error { return c.Reset(ctx, before.Seq) }
+			err = c.Reset(ctx, r.next.Seq)
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return c.Hold(ctx, snapshotlog.HoldAll)
 	})
-	if err != nil {
-		return err
+}
+
+// undoStart puts the hold back after a start that has failed with cause. If another instance is at work, the hold
+// is its own by now.
+func (r *runner[In, Out]) undoStart(ctx context.Context, cause error) {
+	if r.undoHold == nil || r.started.Load() || ctx.Err() != nil || errors.Is(cause, stream.ErrSeqMismatch) {
+		return
 	}
-	return r.hold(ctx, "", oldest)
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	if err := r.undoHold(ctx); err != nil {
+		r.Logger.Warn("replay: the hold of a failed start stays", "consumer", r.consumerName(""), "error", err)
+	}
 }
 
 // findRollback learns when the hold of an earlier upgrade ends.
@@ -104,9 +118,12 @@ func (r *runner[In, Out]) findRollback(ctx context.Context) error {
 func (r *runner[In, Out]) holdForRollback(ctx context.Context) error {
 	if r.upgrading {
 		r.upgrading, r.rollbackEnds = false, time.Now().Add(r.Rollback)
-		return r.hold(ctx, rollbackSuffix, min(r.otherVersion.next, r.next.Seq))
+		return r.hold(ctx, rollbackSuffix, min(r.previousVersion.next, r.next.Seq))
 	}
-	if r.rollbackEnds.IsZero() || time.Now().Before(r.rollbackEnds) {
+	if r.rollbackEnds.IsZero() {
+		return nil
+	}
+	if r.previousVersion != nil && time.Now().Before(r.rollbackEnds) { // after a rollback there is none
 		return nil
 	}
 	r.rollbackEnds = time.Time{}
@@ -132,60 +149,75 @@ func repeat(ctx context.Context, interval time.Duration, f func(context.Context)
 	}
 }
 
-// showProgress keeps a consumer at the state's position, so that a replay that falls behind or stops raises an alert.
+// showProgress keeps a consumer at the state's position, so that a replay that falls behind or stops raises an alert,
+// and delays the writer of an input with a limit on lag. A run that only catches up needs it just for the latter.
 func (r *runner[In, Out]) showProgress(ctx context.Context) (stop func()) {
+	wanted := r.Follow || r.turn != nil
 	shown := stream.Seq(math.MaxUint64)
-	return repeat(ctx, progressEvery, func(ctx context.Context) {
-		seq := stream.Seq(r.applied.Load())
-		if seq == shown {
+	show := func(ctx context.Context) {
+		p := r.applied.load()
+		if !wanted || p.Seq == shown || !r.started.Load() {
 			return
 		}
-		// After an error, the next turn tries again.
-		if r.withConsumer(ctx, progressSuffix, func(c store.Consumer) error { return c.Reset(ctx, seq) }) == nil {
-			shown = seq
+		if r.moveProgress(ctx, p) == nil { // after an error, the next turn tries again
+			shown = p.Seq
+		}
+	}
+	running, cancel := context.WithCancel(ctx)
+	limited := false
+	var done sync.WaitGroup
+	done.Go(func() { // the settings are read here, because that visits every segment
+		for first := true; first || running.Err() == nil; first = false {
+			if config, err := describe(ctx, r.in.Stream()); err == nil {
+				limited = config.Backlog.Records > 0
+			}
+			interval := progressEvery
+			if limited {
+				wanted, interval = true, progressEveryLimited
+			}
+			for began := time.Now(); time.Since(began) < settingsEvery && follow.Sleep(running, interval) == nil; {
+				show(running)
+			}
 		}
 	})
-}
-
-// whileBusy calls f. A standby repeats that while it fails with busy.
-func (r *runner[In, Out]) whileBusy(ctx context.Context, busy error, f func() error) error {
-	for try := 0; ; try++ {
-		err := f()
-		if !r.Standby || !errors.Is(err, busy) {
-			return err
-		}
-		if try == 0 {
-			r.Logger.Info("replay: waiting as a standby", "reason", err)
-		}
-		wait.NoteStandby(ctx)
-		if err := follow.Sleep(ctx, standbyPoll); err != nil {
-			return err
+	return func() {
+		cancel()
+		done.Wait()
+		if limited || r.turn != nil {
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+			defer cancel()
+			show(last)
 		}
 	}
 }
 
-// awaitTurn waits for the lock of the consumer's name, and keeps it until its result is called. The lock is lost with a
-// connection or a leader, and is then taken again. If a standby is quicker, the expected sequence numbers end one of
-// the two instances.
-func (r *runner[In, Out]) awaitTurn(ctx context.Context) (release func(), _ error) {
-	err := r.withConsumer(ctx, "", func(c store.Consumer) error {
-		lock := func(ctx context.Context) error {
-			err := c.Lock(ctx)
-			if err != nil {
-				c.Unlock()
-			}
+// moveProgress commits where instances take turns, because each reset counts as a takeover there.
+func (r *runner[In, Out]) moveProgress(ctx context.Context, to stream.Position) error {
+	return r.withConsumer(ctx, progressSuffix, func(c store.Consumer) error {
+		if r.turn == nil {
+			return c.Reset(ctx, to.Seq)
+		}
+		if err := r.turn.confirm(ctx); err != nil {
 			return err
 		}
-		if err := r.whileBusy(ctx, stream.ErrConsumerBusy, func() error { return lock(ctx) }); err != nil {
-			return err
-		}
-		// The last snapshot is written after ctx has ended.
-		stop := repeat(context.WithoutCancel(ctx), standbyPoll, func(ctx context.Context) { _ = lock(ctx) })
-		release = func() {
-			stop()
-			c.Unlock()
-		}
-		return nil
+		return c.Commit(ctx, to)
 	})
-	return release, err
+}
+
+// A sharedPosition passes the state's position to other goroutines.
+type sharedPosition struct {
+	mu sync.Mutex
+	p  stream.Position
+}
+
+func (s *sharedPosition) store(p stream.Position) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.p = p
+}
+
+func (s *sharedPosition) load() stream.Position {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.p
 }

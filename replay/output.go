@@ -2,6 +2,7 @@ package replay
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,34 @@ type output struct {
 	next       stream.Seq // the number of the next output that the state makes
 	end        stream.Seq // the outputs below are stored
 	warned     bool       // of outputs that are gone
+	appended   bool       // this run has stored an output
+
+	// overtaken, if not nil, returns nil if records that another instance has appended are to be compared.
+	overtaken func(context.Context) error
+
+	members []schema.Member
+	added   map[string]*addedField
+}
+
+// An addedField was added to the schema after the stream's creation. A record has its default if it is older than
+// the field, or comes from a program that does not know the field, so that value says nothing about the program.
+type addedField struct {
+	unset  []byte
+	warned bool
+}
+
+func addedFields(s *store.Stream) map[string]*addedField {
+	h, added := s.Versions(), map[string]*addedField{}
+	for _, m := range s.Schema().Members() {
+		if _, original := h.Member(h.Version(1).Stored, m.Name); original {
+			continue
+		}
+		value, _ := h.Default(m.Name)
+		unset := make([]byte, m.Kind.Size())
+		copy(unset, le.AppendUint64(nil, uint64(value))) // that of an ID is 0
+		added[m.Name] = &addedField{unset: unset}
+	}
+	return added
 }
 
 // openOutput finds the end of a stream. With writes, it also becomes its writer.
@@ -38,15 +67,16 @@ func openOutput(ctx context.Context, s *store.Stream, log *slog.Logger, writes b
 		}
 	}
 	span, err := firstSpan(ctx, s, store.ScanRequest{})
-	return &output{Stream: s, log: log, next: span.End, end: span.End}, err
+	return &output{Stream: s, log: log, next: span.End, end: span.End, members: s.Schema().Members(),
+		added: addedFields(s)}, err
 }
 
 // check fails with stream.ErrRewound if the stream has lost outputs below p.
 func (o *output) check(ctx context.Context, p stream.Position) error {
-	if p.Seq > o.end {
+	if p.Stream == o.ID() && p.Seq > o.end {
 		return fmt.Errorf("%s: %w", o.Name(), &stream.RewoundError{From: p.Seq, To: o.end})
 	}
-	return checkPosition(ctx, o.Stream, p)
+	return checkHistory(ctx, o.Stream, p, "output")
 }
 
 // durable makes the outputs so far survive a power loss, and returns the position after them.
@@ -74,7 +104,13 @@ func (o *output) write(ctx context.Context, rows []byte) error {
 		if o.next < o.end {
 			n, do = int(min(stream.Seq(len(rows)/width), o.end-o.next)), o.compare
 		}
-		if err := do(ctx, rows[:n*width]); err != nil {
+		err := do(ctx, rows[:n*width])
+		if o.overtaken != nil && errors.Is(err, stream.ErrSeqMismatch) {
+			if err = o.acceptStored(ctx, stream.Seq(n), err); err == nil {
+				continue
+			}
+		}
+		if err != nil {
 			return err
 		}
 		rows = rows[n*width:]
@@ -84,12 +120,27 @@ func (o *output) write(ctx context.Context, rows []byte) error {
 	return nil
 }
 
+// acceptStored counts up to n more records as stored, or returns mismatch. An instance that froze may append once more
+// after it has lost its turn, and that must not end its successor.
+func (o *output) acceptStored(ctx context.Context, n stream.Seq, mismatch error) error {
+	if err := o.overtaken(ctx); err != nil {
+		return err
+	}
+	span, err := firstSpan(ctx, o.Stream, store.ScanRequest{})
+	if err != nil || span.End <= o.next {
+		return cmp.Or(err, mismatch)
+	}
+	o.end = min(span.End, o.next+n) // the inputs of later ones may not have been seen yet
+	return nil
+}
+
 // append stores one batch. Its expected number makes it safe to send again when the answer is lost.
 func (o *output) append(ctx context.Context, rows []byte) error {
 	for uncertain := false; ; uncertain = true {
 		_, err := o.AppendWith(ctx, rows, stream.AppendOptions{At: new(o.next)})
 		switch {
 		case err == nil:
+			o.appended = true
 			return nil
 		case errors.Is(err, store.ErrFateUnknown):
 			if follow.Sleep(ctx, retryPause) == nil {
@@ -165,10 +216,19 @@ func (o *output) compareRecord(ctx context.Context, seq stream.Seq, stored, made
 		}
 		o.appendTime = true
 	}
-	for _, m := range o.Schema().Members() {
-		if !bytes.Equal(m.Bytes(stored), m.Bytes(made)) {
+	for _, m := range o.members {
+		if bytes.Equal(m.Bytes(stored), m.Bytes(made)) {
+			continue
+		}
+		added := o.added[m.Name]
+		if added == nil || !bytes.Equal(m.Bytes(stored), added.unset) {
 			return fmt.Errorf(differs, ErrDiverged, seq, o.Name(), m.Name, o.text(m, stored), o.text(m, made))
 		}
+		if !added.warned {
+			o.log.Warn("replay: an added field is not compared where it has its default",
+				"stream", o.Name(), "field", m.Name, "record", seq)
+		}
+		added.warned = true
 	}
 	return nil
 }

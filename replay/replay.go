@@ -54,7 +54,8 @@ type Options struct {
 	// Snapshots, from EnsureSnapshots, keeps the snapshots of this state alone in a stream, so that replication,
 	// tiering and backups cover them. The state may have up to 1 GiB. If Dir is set too, it is only read.
 	Snapshots *store.Stream
-	// Standby makes Run wait until no other instance with Standby and the same Consumer is running.
+	// Standby makes Run wait until no other instance with Standby and the same Consumer is running. An instance that
+	// loses its turn calls OnStep and OnOutputs no more, and ends with ErrReplaced.
 	Standby bool
 	// Start, if not nil, is where Run begins unless it has a snapshot of these streams at a later input.
 	Start *Start
@@ -79,7 +80,15 @@ type Progress struct {
 	Input    stream.Seq // the inputs below are applied
 	Output   stream.Seq // their outputs are stored below this number
 	CaughtUp bool       // no further input was known when these were read
+
+	// Takeover is higher for each instance with Options.Standby than for all before it, and 0 without Standby. A
+	// process can freeze just before it acts, so send the number with each action, and let the receiver refuse
+	// one that is below the highest that it has seen.
+	Takeover uint64
 }
+
+// ErrReplaced means that another instance with Options.Standby has taken over. It is also stream.ErrSeqMismatch.
+var ErrReplaced = disk.Sentinel("replay: another instance has taken over", stream.ErrSeqMismatch)
 
 // ErrDiverged means that the output stream holds records that the state does not make from the input. Apply is not
 // deterministic or has changed, a snapshot omits part of the state, the input has lost records, or another program
@@ -94,10 +103,14 @@ const (
 // Run applies each record of in to state, which must be new, and appends the outputs to out. For a state without
 // outputs, out is the zero store.Typed. Each stream is a plain stream or one partition, and only Run appends to out.
 //
+// Run continues from the state that the last successful start used. A start has succeeded once the state has made all
+// stored outputs again, and has then caught up, appended an output or become due for a snapshot. Until then Run writes
+// and removes no snapshot.
+//
 // Run returns nil at the end of the input, or the context's error when that ends. In both cases it has written a
 // snapshot if it could. After any other error, discard the state. These errors are particular to Run:
 //   - ErrDiverged, with the record and the field.
-//   - stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir, Snapshots or out.
+//   - ErrReplaced, stream.ErrLocked or stream.ErrSeqMismatch, if another instance uses Dir, Snapshots or out.
 //   - stream.ErrStreamChanged or stream.ErrVersion, for a snapshot of other streams or of a later release.
 //   - stream.ErrDropped, if a necessary input is gone, and stream.ErrRewound, if a stream loses records meanwhile.
 func Run[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out], state State[In, Out],

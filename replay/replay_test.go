@@ -44,10 +44,14 @@ func TestCorruptSnapshotsAreSkippedAndReported(t *testing.T) {
 	w.wantApplied(w.options(), 35)
 	w.logged(filepath.Base(files[0]), "not its name", filepath.Base(files[1]))
 
+	w.add(1, 1)
+	must(w.in.Stream().Seal(t.Context()))
+	w.wantApplied(w.options(), 2)
+	files = w.snapshots()
 	w.add(1, 1) // so that retention could take the segment that ends at the newer snapshot
 	dropAll(t.Context(), w.in.Stream())
-	if first := must(w.in.Stream().Locate(t.Context(), store.Start{})); first != 30 {
-		t.Fatalf("retention kept the inputs from %d, and the older snapshot is at 30", first)
+	if first := must(w.in.Stream().Locate(t.Context(), store.Start{})); first != 35 {
+		t.Fatalf("retention kept the inputs from %d, and the older snapshot is at 35", first)
 	}
 	for _, file := range files {
 		check(os.Truncate(file, 100))

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -36,10 +37,17 @@ type runner[In, Out any] struct {
 	state     State[In, Out]
 	output    *output // nil for a state without outputs
 	onOutputs func(Progress, []Out) error
-	verifying bool // nothing is written
+	verifying bool                  // nothing is written
+	fresh     func() State[In, Out] // of Verify
 
 	keeper
-	applied atomic.Uint64 // next.Seq after the last step, for other goroutines
+	turn    *turn          // nil without Standby
+	keys    *sharedKeys    // nil unless a partition is replayed into its namesake
+	marks   []mark         // that are still to be passed, by input
+	applied sharedPosition // next after the last step
+	started atomic.Bool    // the start has succeeded
+
+	unstored stream.Seq // outputs that Verify has made after the stored ones
 
 	next  stream.Position // of the input
 	end   stream.Seq      // of the input, as far as known
@@ -77,25 +85,40 @@ func runOn[In, Out any](ctx context.Context, fsys disk.FS, in store.Typed[In], o
 		return err
 	}
 	ctx = follow.Patient(ctx)
-	if o.Standby {
-		release, err := r.awaitTurn(ctx)
-		if err != nil {
-			return err
-		}
-		defer release()
+	if !o.Standby {
+		return r.runInTurn(ctx, fsys)
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	release, err := r.awaitTurn(ctx, cancel)
+	if err != nil {
+		return err
+	}
+	err = r.runInTurn(ctx, fsys)
+	if replaced := release(); replaced != nil && errors.Is(err, context.Canceled) {
+		return replaced
+	}
+	return err
+}
+
+func (r *runner[In, Out]) runInTurn(ctx context.Context, fsys disk.FS) error {
 	defer r.unlockDir()
 	// The last instance may still be closing its store.
 	if err := r.whileBusy(ctx, stream.ErrLocked, func() error { return r.open(ctx, fsys) }); err != nil {
 		return err
 	}
-	if err := r.start(ctx); err != nil {
-		return withWayOn(err)
-	}
-	if o.Follow && r.shelf != nil {
+	r.keys = newSharedKeys(r.in.Stream(), r.out.Stream())
+	if r.shelf != nil || r.turn != nil {
 		defer r.showProgress(ctx)()
 	}
-	return withWayOn(r.run(ctx))
+	err := r.start(ctx)
+	if err == nil {
+		err = r.run(ctx)
+	}
+	if err != nil {
+		r.undoStart(ctx, err)
+	}
+	return withWayOn(err)
 }
 
 // withWayOn adds the remedy to an error that no restart cures.
@@ -103,6 +126,11 @@ func withWayOn(err error) error {
 	if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrStreamChanged) || errors.Is(err, ErrDiverged) {
 		return fmt.Errorf("%w; unless a backup or the previous program fits these streams, "+
 			"Options.Start begins from a given state and position", err)
+	}
+	if errors.Is(err, partition.ErrKey) {
+		return fmt.Errorf("%w; the sets must have had the same number of partitions from the start, each output "+
+			"needs the key of an input, and only replays may add strings to the output's key: "+
+			"otherwise replay into a new set, or into a plain stream for each partition", err)
 	}
 	return err
 }
@@ -119,6 +147,9 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 		if err == nil {
 			inputs, err = r.in.DecodeContext(ctx, records)
 		}
+		if err == nil && r.keys != nil {
+			err = r.keys.share(ctx, records)
+		}
 		if ctx.Err() != nil {
 			break
 		}
@@ -130,6 +161,9 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 		r.next, r.end = span.Next, max(r.end, span.End) // the scan may have moved to a node that is behind
 		for len(inputs) > 0 && ctx.Err() == nil {
 			n := min(len(inputs), stepInputs, r.Every-int(r.next.Seq-r.saved))
+			if len(r.marks) > 0 {
+				n = int(min(stream.Seq(n), r.marks[0].input-r.next.Seq))
+			}
 			if err := r.step(work, inputs[:n]); err != nil {
 				return err
 			}
@@ -142,7 +176,7 @@ func (r *runner[In, Out]) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// step applies inputs and stores their outputs. The snapshot comes last, so that a crash cannot skip OnStep.
+// step applies inputs and stores their outputs.
 func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 	first, firstOutput := r.next.Seq, r.progress().Output
 	r.rows = r.rows[:0]
@@ -160,6 +194,9 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 		}
 	}
 	if err == nil && len(r.rows) > 0 {
+		err = r.checkBeforeAppend()
+	}
+	if err == nil && len(r.rows) > 0 {
 		err = r.output.write(r.codes.Take().Attach(ctx), r.rows)
 	}
 	if err != nil {
@@ -168,13 +205,18 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 	if err := r.reportOutputs(ctx, firstOutput); err != nil {
 		return err
 	}
-	if err := r.report(); err != nil {
+	return r.endStep(ctx)
+}
+
+// endStep also ends the start. The snapshot comes last, so that a crash cannot skip OnStep.
+func (r *runner[In, Out]) endStep(ctx context.Context) error {
+	if err := r.passMarks(); err != nil {
 		return err
 	}
-	if int(r.next.Seq-r.saved) < r.Every {
-		return nil
+	if err := r.report(ctx); err != nil {
+		return err
 	}
-	return r.save(ctx)
+	return r.saveIfDue(ctx)
 }
 
 func (r *runner[In, Out]) apply(inputs []In) (err error) {
@@ -233,6 +275,9 @@ func (r *runner[In, Out]) progress() Progress {
 	if r.output != nil {
 		p.Output = r.output.next
 	}
+	if r.turn != nil {
+		p.Takeover = r.turn.number
+	}
 	return p
 }
 
@@ -252,19 +297,25 @@ func (r *runner[In, Out]) reportOutputs(ctx context.Context, from stream.Seq) er
 		}
 		outputs = append(outputs, some...)
 	}
+	if err := r.turn.confirm(ctx); err != nil {
+		return err
+	}
 	return r.onOutputs(p, outputs)
 }
 
 // report calls OnStep, unless the input has ended before it has explained all stored outputs.
-func (r *runner[In, Out]) report() error {
+func (r *runner[In, Out]) report(ctx context.Context) error {
 	p := r.progress()
-	r.applied.Store(uint64(p.Input))
+	r.applied.store(r.next)
 	if r.output != nil && p.CaughtUp && p.Output < r.output.end {
 		return fmt.Errorf("%w: no input makes records %d to %d of %s: %s ends before record %d",
 			ErrDiverged, p.Output, r.output.end-1, r.output.Name(), r.in.Stream().Name(), p.Input)
 	}
 	if r.OnStep == nil {
 		return nil
+	}
+	if err := r.turn.confirm(ctx); err != nil {
+		return err
 	}
 	return r.OnStep(p)
 }

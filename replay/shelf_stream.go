@@ -1,10 +1,13 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"example.com/ledger/internal/format/snapshotlog"
@@ -24,7 +27,7 @@ const (
 )
 
 // EnsureSnapshots opens a stream for Options.Snapshots, and creates it first if it does not exist. Run removes its old
-// snapshots, so give it no retention policy.
+// snapshots, so it needs no retention policy. No policy drops those that Run keeps.
 func EnsureSnapshots(ctx context.Context, db *store.Store, name string) (*store.Stream, error) {
 	type record struct {
 		TS                                                              int64
@@ -40,41 +43,59 @@ func EnsureSnapshots(ctx context.Context, db *store.Store, name string) (*store.
 // an expected sequence number, so that the chunks of two instances cannot mix.
 type streamShelf struct {
 	*output
+	turn    *turn  // nil without Options.Standby
 	trimmed uint64 // retention was asked to drop the records below
 }
 
 func (s *streamShelf) entry(c snapshotlog.Commit) *entry {
-	return &entry{shelf: s, name: fmt.Sprintf("%s at record %d", s.Name(), c.End()), next: stream.Seq(c.Next), commit: c}
+	return &entry{shelf: s, id: strconv.FormatUint(c.ID(), 10), name: fmt.Sprintf("%s at record %d", s.Name(), c.End()),
+		next: stream.Seq(c.Next), commit: c}
 }
 
 func (s *streamShelf) list(ctx context.Context, all bool) ([]*entry, error) {
-	newest, err := s.commits(ctx, store.ScanRequest{Reverse: true, Limit: 1})
-	if err != nil || len(newest) == 0 {
-		return nil, err
+	r := store.ScanRequest{Where: fmt.Sprintf("%s != %d", snapshotlog.KindField, snapshotlog.KindChunk)}
+	if !all {
+		where := fmt.Sprintf("%s == %d", snapshotlog.KindField, snapshotlog.KindCommit)
+		newest, _, err := s.records(ctx, store.ScanRequest{Where: where, Reverse: true, Limit: 1})
+		if err != nil || len(newest) == 0 {
+			return nil, err
+		}
+		r.From = new(stream.Seq(newest[0].KeepFrom))
 	}
-	if all {
-		return s.commits(ctx, store.ScanRequest{})
+	commits, discarded, err := s.records(ctx, r)
+	byID := map[uint64]*entry{}
+	for _, c := range commits { // a copy takes the place of its original
+		byID[c.ID()] = s.entry(c)
+		byID[c.ID()].discarded = discarded[c.ID()]
 	}
-	return s.commits(ctx, store.ScanRequest{From: new(stream.Seq(newest[0].commit.KeepFrom))})
+	byOrder := func(a, b *entry) int { return cmp.Compare(a.commit.ID(), b.commit.ID()) }
+	return slices.SortedFunc(maps.Values(byID), byOrder), err
 }
 
-func (s *streamShelf) commits(ctx context.Context, r store.ScanRequest) (found []*entry, _ error) {
-	r.Where = fmt.Sprintf("%s == %d", snapshotlog.KindField, snapshotlog.KindCommit)
+// records returns the commits that a scan finds, and the IDs that it finds discarded.
+func (s *streamShelf) records(ctx context.Context,
+	r store.ScanRequest) (commits []snapshotlog.Commit, discarded map[uint64]bool, _ error) {
+	discarded = map[uint64]bool{}
 	for records, err := range s.Scan(ctx, r) {
 		var rows []byte
 		if err == nil {
 			rows, err = records.AppendRows(nil)
 		}
 		if err != nil && !isLoss(err) {
-			return nil, err
+			return nil, nil, err
 		}
 		for record := range slices.Chunk(rows, snapshotlog.Width) {
-			if c, ok := snapshotlog.DecodeCommit(record); ok {
-				found = append(found, s.entry(c))
+			switch snapshotlog.Kind(record) {
+			case snapshotlog.KindDiscard:
+				discarded[snapshotlog.DecodeDiscard(record)] = true
+			case snapshotlog.KindCommit:
+				if c, ok := snapshotlog.DecodeCommit(record); ok {
+					commits = append(commits, c)
+				}
 			}
 		}
 	}
-	return found, nil
+	return commits, discarded, nil
 }
 
 // isLoss reports whether some records cannot be read for good, which leaves the other snapshots usable.
@@ -109,6 +130,53 @@ func (s *streamShelf) write(ctx context.Context, snap snapshot, keep []*entry) (
 		return nil, fmt.Errorf("%w: the state has %d bytes, and the limit in a stream is 1 GiB",
 			stream.ErrBatchTooLarge, len(snap.state))
 	}
+	for {
+		e, err := s.writeAtEnd(ctx, snap, keep)
+		if !errors.Is(err, stream.ErrSeqMismatch) {
+			return e, err
+		}
+		if err := s.passOthers(ctx, keep, err); err != nil {
+			return nil, err
+		}
+		keep = slices.DeleteFunc(keep, func(e *entry) bool { return e.discarded })
+	}
+}
+
+// passOthers moves behind the records that caused a mismatch, or returns that. They may be an operator's discards, or
+// what an instance wrote that has lost its turn to this one.
+func (s *streamShelf) passOthers(ctx context.Context, keep []*entry, mismatch error) error {
+	span, err := firstSpan(ctx, s.Stream, store.ScanRequest{})
+	if err != nil || span.End <= s.next {
+		return cmp.Or(err, mismatch)
+	}
+	_, discarded, err := s.records(ctx, store.ScanRequest{From: &s.next, To: &span.End})
+	if err != nil {
+		return err
+	}
+	if stream.Seq(len(discarded)) < span.End-s.next {
+		if s.turn == nil {
+			return mismatch
+		}
+		if err := s.turn.confirmLatest(ctx); err != nil {
+			return err
+		}
+	}
+	for _, e := range keep {
+		e.discarded = discarded[e.commit.ID()]
+	}
+	s.next, s.end = span.End, span.End
+	return nil
+}
+
+func (s *streamShelf) discard(ctx context.Context, e *entry) error {
+	// The expected sequence number fails if the list on which the caller has decided is out of date.
+	if err := s.output.write(ctx, snapshotlog.AppendDiscard(nil, time.Now().UnixNano(), e.commit.ID())); err != nil {
+		return err
+	}
+	return s.Sync(ctx)
+}
+
+func (s *streamShelf) writeAtEnd(ctx context.Context, snap snapshot, keep []*entry) (*entry, error) {
 	for _, e := range keep {
 		if err := s.moveIfOld(ctx, e, s.keepFrom(keep)); err != nil {
 			return nil, err
@@ -149,7 +217,7 @@ func (s *streamShelf) moveIfOld(ctx context.Context, e *entry, keepFrom uint64) 
 	if err != nil {
 		return err
 	}
-	c.KeepFrom = keepFrom
+	c.KeepFrom, c.Order = keepFrom, c.ID()+1
 	moved, err := s.store(ctx, c, data)
 	if err == nil {
 		*e = *moved
@@ -160,6 +228,7 @@ func (s *streamShelf) moveIfOld(ctx context.Context, e *entry, keepFrom uint64) 
 // store appends the chunks of data, and then c with their place.
 func (s *streamShelf) store(ctx context.Context, c snapshotlog.Commit, data []byte) (*entry, error) {
 	c.First, c.Size = uint64(s.next), uint64(len(data))
+	c.Order = cmp.Or(c.Order, c.End()+1)
 	now := time.Now().UnixNano()
 	var rows []byte
 	for some := range slices.Chunk(data, s.BatchMax()*snapshotlog.ChunkSize) {

@@ -10,12 +10,16 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/snapshotlog"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// errOtherVersion marks a snapshot that was written with another Options.Version.
-var errOtherVersion = errors.New("the state has another version")
+// Reasons to skip an intact snapshot.
+var (
+	errOtherVersion = errors.New("the state has another version")
+	errAbandoned    = errors.New("a rollback has abandoned this state")
+)
 
 // checkStreams refuses streams that cannot be replayed.
 func (r *runner[In, Out]) checkStreams() error {
@@ -29,8 +33,13 @@ func (r *runner[In, Out]) checkStreams() error {
 	if out != nil && out.ID() == in.ID() {
 		return fmt.Errorf("%w: %s cannot be both the input and the output", stream.ErrOption, in.Name())
 	}
-	if r.Snapshots != nil && !r.Snapshots.Schema().Equal(snapshotlog.Schema()) {
-		return fmt.Errorf("%w: %s is not from EnsureSnapshots", stream.ErrSchemaMismatch, r.Snapshots.Name())
+	return checkSnapshots(r.Snapshots)
+}
+
+// checkSnapshots refuses a stream that cannot hold snapshots. s may be nil.
+func checkSnapshots(s *store.Stream) error {
+	if s != nil && !s.Schema().Equal(snapshotlog.Schema()) {
+		return fmt.Errorf("%w: %s is not from EnsureSnapshots", stream.ErrSchemaMismatch, s.Name())
 	}
 	return nil
 }
@@ -45,22 +54,25 @@ func (r *runner[In, Out]) open(ctx context.Context, fsys disk.FS) (err error) {
 		if r.output, err = openOutput(ctx, out, r.Logger, !r.verifying); err != nil {
 			return err
 		}
+		if r.turn != nil {
+			r.output.overtaken = r.turn.confirmLatest
+		}
 	}
 	span, err := firstSpan(ctx, r.in.Stream(), store.ScanRequest{})
 	r.next, r.end = span.Next, span.End
 	return err
 }
 
-// start restores the newest snapshot that fits the streams, and holds the inputs from there on.
+// start restores the current snapshot, or the newest before it that fits, and holds the inputs from there on.
 func (r *runner[In, Out]) start(ctx context.Context) error {
 	restored, err := r.restore(ctx, r.found)
 	if err == nil && restored == nil && r.Snapshots != nil { // a backup or a bucket may have more
 		var older []*entry
 		if older, err = r.shelf.list(ctx, true); err == nil {
 			tried := func(e *entry) bool {
-				return slices.ContainsFunc(r.found, func(f *entry) bool { return f.name == e.name })
+				return slices.ContainsFunc(r.found, func(f *entry) bool { return f.id == e.id })
 			}
-			restored, err = r.restore(ctx, slices.DeleteFunc(older, tried))
+			restored, err = r.restore(ctx, slices.DeleteFunc(standing(older), tried))
 		}
 	}
 	if err == nil && restored == nil {
@@ -69,58 +81,128 @@ func (r *runner[In, Out]) start(ctx context.Context) error {
 	if err == nil && r.shelf != nil && !r.verifying {
 		err = r.beginKeeping(ctx, restored)
 	}
+	if err == nil && r.turn != nil {
+		err = r.turn.takeNumber(ctx, r.next.Seq)
+	}
 	if err != nil {
 		return err
 	}
-	r.saved = r.next.Seq
-	if err := r.report(); err != nil {
-		return err
-	}
-	return r.save(ctx) // a state that was given, converted or moved
+	r.saved, r.endAtStart = r.next.Seq, r.end
+	return r.endStep(ctx)
 }
 
 // restore loads the newest usable snapshot of a list, and returns it or nil. Verify takes the oldest.
 func (r *runner[In, Out]) restore(ctx context.Context, list []*entry) (*entry, error) {
-	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b *entry) int {
-		return cmp.Or(cmp.Compare(a.next, b.next), cmp.Compare(a.version(), b.version()))
-	})
+	candidates := slices.Clone(list)
 	if !r.verifying {
-		slices.Reverse(list)
+		slices.Reverse(candidates)
 	}
-	for _, e := range list {
-		if r.Start != nil && e.next <= r.Start.Input || r.verifying && e.next < r.next.Seq {
+	for _, e := range candidates {
+		if r.verifying && e.next < r.next.Seq {
 			continue
 		}
-		s, err := e.load(ctx)
-		if r.verifying && errors.Is(err, fs.ErrNotExist) { // the service has removed it meanwhile
+		s, usable, err := r.examine(ctx, e)
+		if err != nil {
+			return nil, err
+		}
+		if !usable {
 			continue
 		}
-		if err == nil {
-			err = r.check(ctx, s)
-		}
-		replaced := r.Start != nil && errors.Is(err, stream.ErrStreamChanged)
-		if errors.Is(err, errCorrupt) || errors.Is(err, stream.ErrRewound) || errors.Is(err, errOtherVersion) || replaced {
-			r.Logger.Warn("replay: skipping a snapshot", "path", e.name, "error", err)
-			e.useless = !errors.Is(err, errOtherVersion)
+		if !r.readable(s) {
+			r.skip(e, fmt.Errorf("%w: %d, not %d", errOtherVersion, s.version, r.Version))
+			r.markForRun(e, s)
 			continue
 		}
-		if err == nil && s.version != r.Version {
-			s.state, err = r.Convert(s.version, s.state)
-		}
-		if err == nil {
+		if s.state, err = r.converted(s); err == nil {
 			err = r.state.UnmarshalBinary(s.state)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("replay: load %s: %w", e.name, err)
 		}
-		r.next, r.end = s.input, max(r.end, s.input.Seq)
-		if r.output != nil {
-			r.output.next = s.output.Seq
-		}
-		return e, nil
+		r.noteGuess(e, list)
+		return e, r.moveTo(ctx, s)
 	}
 	return nil, nil
+}
+
+// examine loads a snapshot, and reports whether the streams continue from it.
+func (r *runner[In, Out]) examine(ctx context.Context, e *entry) (_ snapshot, usable bool, _ error) {
+	if r.Start != nil && e.next <= r.Start.Input {
+		return snapshot{}, false, nil
+	}
+	if e.abandoned {
+		if e.version() <= r.Version && !r.verifying {
+			r.skip(e, errAbandoned)
+		}
+		return snapshot{}, false, nil
+	}
+	s, err := e.load(ctx)
+	if r.verifying && errors.Is(err, fs.ErrNotExist) { // the service has removed it meanwhile
+		return s, false, nil
+	}
+	if err == nil {
+		err = r.check(ctx, s)
+	}
+	replaced := r.Start != nil && errors.Is(err, stream.ErrStreamChanged)
+	if errors.Is(err, errCorrupt) || errors.Is(err, stream.ErrRewound) || replaced {
+		r.skip(e, err)
+		e.useless = true
+		return s, false, nil
+	}
+	if err != nil {
+		return s, false, fmt.Errorf("replay: load %s: %w", e.name, err)
+	}
+	return s, true, nil
+}
+
+func (r *runner[In, Out]) skip(e *entry, reason error) {
+	r.Logger.Warn("replay: skipping a snapshot", "path", e.name, "error", reason)
+}
+
+// readable reports whether this version of the program can load a snapshot's state.
+func (r *runner[In, Out]) readable(s snapshot) bool {
+	return s.version == r.Version || s.version < r.Version && r.Convert != nil
+}
+
+// converted returns the state of a readable snapshot in the present encoding.
+func (r *runner[In, Out]) converted(s snapshot) ([]byte, error) {
+	if s.version == r.Version {
+		return s.state, nil
+	}
+	return r.Convert(s.version, s.state)
+}
+
+// noteGuess warns if another snapshot than the restored one may be the current state. The next one settles it.
+func (r *runner[In, Out]) noteGuess(restored *entry, list []*entry) {
+	rival := rivalOf(restored, list)
+	if rival == nil {
+		return
+	}
+	r.unsaved = true
+	if rival.version() <= r.Version {
+		r.Logger.Warn("replay: guessing the current state, because two snapshots at one input do not record which "+
+			"version ran last; if it is the other one, pass that as Options.Start",
+			"input", restored.next, "using", restored.name, "version", restored.version(),
+			"other", rival.name, "other_version", rival.version())
+	}
+}
+
+// moveTo moves to the positions of a snapshot that has passed check.
+func (r *runner[In, Out]) moveTo(ctx context.Context, s snapshot) error {
+	r.end = max(r.end, s.input.Seq)
+	migrated := s.input.Stream != r.in.Stream().ID()
+	if r.output != nil {
+		r.output.next = s.output.Seq
+		migrated = migrated || s.output.Stream != r.output.ID()
+	}
+	if !migrated {
+		r.next = s.input
+		return nil
+	}
+	r.unsaved = true // backups and buckets find the streams of a replay by the IDs in its newest snapshot
+	span, err := firstSpan(ctx, r.in.Stream(), store.ScanRequest{From: &s.input.Seq, To: &s.input.Seq})
+	r.next = span.Next
+	return err
 }
 
 // beginAt moves to a given state and position.
@@ -189,24 +271,34 @@ func firstSpan(ctx context.Context, s *store.Stream, r store.ScanRequest) (span 
 
 // check returns nil if the streams still have the history that a snapshot was made from.
 func (r *runner[In, Out]) check(ctx context.Context, s snapshot) error {
-	var outputID [16]byte
-	if r.output != nil {
-		outputID = r.output.ID()
-	}
-	switch {
-	case s.input.Stream != r.in.Stream().ID():
-		return fmt.Errorf("%w: the snapshot belongs to another input stream", stream.ErrStreamChanged)
-	case s.output.Stream != outputID:
+	if (r.output == nil) != (s.output.Stream == [16]byte{}) {
 		return fmt.Errorf("%w: the snapshot belongs to another output stream", stream.ErrStreamChanged)
-	case s.version > r.Version, s.version < r.Version && r.Convert == nil:
-		return fmt.Errorf("%w: %d, not %d", errOtherVersion, s.version, r.Version)
 	}
+	var output error
 	if r.output != nil {
-		if err := r.output.check(ctx, s.output); err != nil {
-			return err
-		}
+		output = r.output.check(ctx, s.output)
 	}
-	return checkPosition(ctx, r.in.Stream(), s.input)
+	if output != nil && s.input.Stream == r.in.Stream().ID() {
+		return output
+	}
+	return cmp.Or(checkHistory(ctx, r.in.Stream(), s.input, "input"), output)
+}
+
+// checkHistory is checkPosition that also accepts a position in a stream of which s is a migrated copy. For a position
+// in any other stream, the error is stream.ErrStreamChanged.
+func checkHistory(ctx context.Context, s *store.Stream, p stream.Position, role string) error {
+	if p.Stream == s.ID() {
+		return checkPosition(ctx, s, p)
+	}
+	copied, _ := metafile.MigrationLineages(p.Stream)
+	err := checkPosition(ctx, s, stream.Position{Stream: s.ID(), Lineage: copied, Seq: p.Seq})
+	if rewound, ok := errors.AsType[*stream.RewoundError](err); ok && rewound.To == 0 { // s lacks the lineage
+		return fmt.Errorf("%w: the snapshot belongs to another %s stream", stream.ErrStreamChanged, role)
+	}
+	if err != nil {
+		return err
+	}
+	return checkPosition(ctx, s, stream.Position{Stream: s.ID(), Lineage: p.Lineage, Seq: p.Seq})
 }
 
 // checkPosition fails with stream.ErrRewound if records below p were lost. It waits for a node that is behind.

@@ -1,10 +1,11 @@
 package replay
 
 import (
+	"bytes"
 	"context"
+	"encoding"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"example.com/ledger/internal/codeguard"
@@ -18,8 +19,9 @@ import (
 //
 // It checks the inputs from the oldest usable snapshot of o, and those from o.Start or the first input if they still
 // exist. It applies them twice: as Run does, and then with a state that is often saved and loaded. The error is
-// ErrDiverged if either makes other outputs than the stored ones, or if they end in different states. Follow, Standby,
-// OnStep and OnOutputs belong to the service, and have no effect.
+// ErrDiverged if either makes other outputs than the stored ones, or if they end in different states. It is also
+// ErrDiverged if the program arrives at a stored snapshot with another state or another number of outputs. What cannot
+// be compared is logged. Follow, Standby, OnStep and OnOutputs belong to the service, and have no effect.
 func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[In], out store.Typed[Out],
 	newState func() S, o Options) error {
 	if newState == nil {
@@ -31,16 +33,24 @@ func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[I
 	if err != nil {
 		return err
 	}
-	checked := fromSnapshot.next.Seq
-	if err := fromSnapshot.verify(ctx); err != nil {
+	marks, err := fromSnapshot.storedMarks(ctx)
+	if err != nil {
 		return err
+	}
+	checked := fromSnapshot.next.Seq
+	if err := fromSnapshot.verify(ctx, marks); err != nil {
+		return err
+	}
+	if fromSnapshot.unstored > 0 {
+		fromSnapshot.Logger.Warn("replay: the program makes outputs after the last stored one, which is right only "+
+			"if the service has yet to apply their inputs", "outputs", fromSnapshot.unstored, "stream", out.Stream().Name())
 	}
 
 	// That alone may prove nothing: after a clean stop, the only snapshot can be at the end of the input.
 	o.Dir, o.Snapshots = "", nil
 	whole, err := newVerifier(ctx, in, out, fresh, o)
 	if err == nil && whole.next.Seq < checked {
-		err = whole.verify(ctx)
+		err = whole.verify(ctx, marks)
 	}
 	if errors.Is(err, stream.ErrDropped) {
 		fromSnapshot.Logger.Warn("replay: only the inputs after a snapshot are verified",
@@ -54,7 +64,6 @@ func Verify[In, Out any, S State[In, Out]](ctx context.Context, in store.Typed[I
 type verifier[In, Out any] struct {
 	*runner[In, Out]
 	first *recorded[In, Out]
-	fresh func() State[In, Out]
 }
 
 func newVerifier[In, Out any](ctx context.Context, in store.Typed[In], out store.Typed[Out],
@@ -64,25 +73,31 @@ func newVerifier[In, Out any](ctx context.Context, in store.Typed[In], out store
 	if err != nil {
 		return nil, err
 	}
-	r.verifying = true
+	r.verifying, r.fresh = true, fresh
 	if err := r.open(ctx, disk.OS()); err != nil {
 		return nil, err
 	}
-	return &verifier[In, Out]{runner: r, first: first, fresh: fresh}, r.start(ctx)
+	return &verifier[In, Out]{runner: r, first: first}, r.start(ctx)
 }
 
-func (v *verifier[In, Out]) verify(ctx context.Context) error {
+func (v *verifier[In, Out]) verify(ctx context.Context, marks []mark) error {
 	r, first, fresh := v.runner, v.first, v.fresh
 	input, output, end := r.next, r.progress().Output, r.end
+	r.marks = marks
+	if err := r.passMarks(); err != nil {
+		return err
+	}
 	if err := r.run(ctx); err != nil {
 		return err
 	}
+	firstEnd := r.next.Seq
 
 	second := &reloading[In, Out]{State: fresh(), fresh: fresh, due: 1, every: r.Every}
 	if first.loaded != nil {
 		second.err = second.UnmarshalBinary(first.loaded)
 	}
 	r.state, r.next, r.saved, r.end = second, input, input.Seq, end
+	r.marks, r.unstored = nil, 0
 	if r.output != nil {
 		r.output.next = output
 	}
@@ -90,8 +105,8 @@ func (v *verifier[In, Out]) verify(ctx context.Context) error {
 	if second.err != nil {
 		return fmt.Errorf("replay: save and load the state: %w", second.err)
 	}
-	if err == nil {
-		err = compareStates(first, second, fresh)
+	if err == nil && r.next.Seq == firstEnd {
+		err = r.compareState(first, second, "the final state differs")
 	}
 	if errors.Is(err, ErrDiverged) || errors.Is(err, errPanicked) {
 		return fmt.Errorf("%w; that happens only after a restart, so a snapshot omits part of the state", err)
@@ -147,31 +162,49 @@ func reload[In, Out any](s State[In, Out], fresh func() State[In, Out]) (State[I
 	return loaded, len(saved), loaded.UnmarshalBinary(slices.Clone(saved))
 }
 
-// compareStates compares what two states save. Their bytes may differ by the order of a map, so it compares the loaded
-// values, unless even two of the same state differ, as they do with a function among their fields.
-func compareStates[In, Out any](a, b State[In, Out], fresh func() State[In, Out]) error {
+// compareState returns ErrDiverged with a text if two states save different values. It compares what is loaded from
+// their snapshots, because the bytes may differ, for example by the order of a map.
+func (r *runner[In, Out]) compareState(a, b State[In, Out], differs string) error {
 	var loaded []State[In, Out]
 	for _, s := range []State[In, Out]{a, a, b} {
-		state, _, err := reload(s, fresh)
+		state, _, err := reload(s, r.fresh)
 		if err != nil {
 			return fmt.Errorf("replay: save and load the state: %w", err)
 		}
 		loaded = append(loaded, state)
 	}
-	if reflect.DeepEqual(loaded[0], loaded[1]) && !reflect.DeepEqual(loaded[0], loaded[2]) {
-		return fmt.Errorf("%w: the final state differs", ErrDiverged)
+	place, different := difference(loaded[0], loaded[2])
+	if !different || savesSame(loaded[0], loaded[2]) {
+		return nil
 	}
-	return nil
+	if own, unstable := difference(loaded[0], loaded[1]); unstable {
+		r.Logger.Warn("replay: states cannot be compared, because loading one twice gives different values",
+			"input", r.next.Seq, "field", own)
+		return nil
+	}
+	return fmt.Errorf("%w: %s, in %s", ErrDiverged, differs, place)
+}
+
+// savesSame reports whether two states have the same encoding.
+func savesSame(a, b encoding.BinaryMarshaler) bool {
+	first, errFirst := a.MarshalBinary()
+	second, errSecond := b.MarshalBinary()
+	return errFirst == nil && errSecond == nil && bytes.Equal(first, second)
 }
 
 // encodeStored is encode for Verify. It leaves out the outputs that are not stored yet, and adds no string to the
 // dictionary.
-func (r *runner[In, Out]) encodeStored(ctx context.Context) (err error) {
+func (r *runner[In, Out]) encodeStored(ctx context.Context) error {
 	next := r.output.next + stream.Seq(len(r.rows)/r.output.Schema().Width())
 	stored := r.made[:min(stream.Seq(len(r.made)), r.output.end-next)]
-	r.rows, err = r.out.Encode(codeguard.OnlyKnown(ctx), r.rows, stored)
+	r.unstored += stream.Seq(len(r.made) - len(stored))
+	rows, err := r.out.Encode(codeguard.OnlyKnown(ctx), r.rows, stored)
+	if errors.Is(err, codeguard.ErrUnknown) && len(r.output.added) > 0 { // no record may have that field yet
+		rows, err = r.out.Encode(codeguard.OrNoCode(ctx), r.rows, stored)
+	}
 	if errors.Is(err, codeguard.ErrUnknown) {
 		return fmt.Errorf("%w: %w", ErrDiverged, err)
 	}
+	r.rows = rows
 	return err
 }

@@ -85,6 +85,13 @@ func (c *consumer) Lock(context.Context) error {
 	})
 }
 
+// Moves returns how often the position had been set at the last call, which must have succeeded.
+func (c *consumer) Moves() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return stream.Internal(access.Key{}).ConsumerMoves(c.open)
+}
+
 // Unlock implements store.Consumer.
 func (c *consumer) Unlock() {
 	if c.lock != nil {

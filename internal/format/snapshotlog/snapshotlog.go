@@ -14,13 +14,14 @@ import (
 	"example.com/ledger/schema"
 )
 
-// KindField holds KindChunk or KindCommit.
+// KindField holds the kind of a record.
 const KindField = "snapshot_record"
 
 // The kinds of record. They are stored, so none is ever reused.
 const (
-	KindChunk  = 1
-	KindCommit = 2
+	KindChunk   = 1
+	KindCommit  = 2
+	KindDiscard = 3 // names a snapshot that an operator has withdrawn
 )
 
 // The layout of a record: seq, ts, the kind, and the words of its data.
@@ -45,6 +46,23 @@ var Schema = sync.OnceValue(func() *schema.Schema {
 	return s
 })
 
+// Is reports whether a stream with this schema holds snapshots.
+func Is(s *schema.Schema) bool {
+	i, ok := s.Index(KindField)
+	return ok && s.Offset(i) == offKind && s.Width() >= Width
+}
+
+// Kind returns the kind of a record.
+func Kind(record []byte) uint64 { return binary.LittleEndian.Uint64(record[offKind:]) }
+
+// AppendDiscard appends the record that withdraws the snapshot with this ID.
+func AppendDiscard(rows []byte, ts int64, id uint64) []byte {
+	return appendRecord(rows, ts, KindDiscard, binary.LittleEndian.AppendUint64(nil, id))
+}
+
+// DecodeDiscard returns the ID in a record of KindDiscard.
+func DecodeDiscard(record []byte) uint64 { return binary.LittleEndian.Uint64(record[offData:]) }
+
 // A Commit is the data of a commit record, in the stored order.
 type Commit struct {
 	First    uint64 // the sequence number of the first chunk
@@ -54,6 +72,17 @@ type Commit struct {
 	Next     uint64 // the sequence number of the next input
 	// The IDs of the replay's streams. Output is zero if it has none.
 	Input, Output [16]byte
+	// Order is 1 + the sequence number of the snapshot's first commit record, so a copy keeps its place in the order
+	// of writing. It is 0 if the writer did not record that order.
+	Order uint64
+}
+
+// ID returns the number by which snapshots are named and ordered.
+func (c Commit) ID() uint64 {
+	if c.Order == 0 {
+		return c.End()
+	}
+	return c.Order - 1
 }
 
 // End returns the sequence number after the last chunk, which is that of the commit record.

@@ -87,5 +87,8 @@ func (c *consumer) Lock(ctx context.Context) error {
 	return err
 }
 
+// Moves returns how often the position had been set at the last call, or wire.AnyMoves if that is unknown.
+func (c *consumer) Moves() uint64 { return c.moves.Load() }
+
 // Unlock implements store.Consumer.
 func (c *consumer) Unlock() { c.unlock() }
