@@ -123,6 +123,8 @@ func (s *served) allow(need host.Need, member string) error {
 		return s.mayChange(RoleAppend|RoleAdmin, s.name)
 	case host.NeedVerify:
 		return s.who.Check(RoleAdmin, member)
+	case host.NeedRetain:
+		return s.mayRetain(s.name, s.Settings(0).Schema)
 	}
 	return s.mayManage(s.name)
 }

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -61,12 +63,21 @@ func (b *backend) mayChange(role Role, name string) error {
 	return ErrReadOnly
 }
 
-// mayManage guards creating, sealing, altering, dropping and removing.
+// mayManage guards creating, sealing, altering and removing.
 func (b *backend) mayManage(name string) error {
 	if err := b.mayChange(RoleRead, name); err != nil || b.who.administersAll() {
 		return err
 	}
 	return fmt.Errorf("%w: %s needs the admin role on all streams to change %s", ErrAccess, b.who.Name(), name)
+}
+
+// mayRetain guards dropping. A replay drops its old snapshots itself, so their stream's own admin may do that. No
+// retention drops those that the replay keeps.
+func (b *backend) mayRetain(name string, s *schema.Schema) error {
+	if snapshotlog.Is(s) {
+		return b.mayChange(RoleAdmin, name)
+	}
+	return b.mayManage(name)
 }
 
 // Create implements store.Backend.

@@ -43,7 +43,7 @@ func (s *Stream) awaitConsumersLocked() error {
 	for poll := backlogPollMin; ; poll = min(2*poll, backlogPollMax) {
 		end := s.appended
 		s.mu.Unlock()
-		position, name, ok, err := s.slowest()
+		position, name, ok, err := s.slowest(true)
 		s.mu.Lock()
 		if err := s.usable(); err != nil {
 			return err
@@ -77,9 +77,12 @@ func (s *Stream) awaitConsumersLocked() error {
 }
 
 // slowest returns the position and the name of the consumer that has most to read; ok is
-// false where there is none.
-func (s *Stream) slowest() (position uint64, name string, ok bool, err error) {
+// false where there is none. With readers, the holds of replays do not count.
+func (s *Stream) slowest(readers bool) (position uint64, name string, ok bool, err error) {
 	cs, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	if readers {
+		cs = withoutReplayHolds(cs)
+	}
 	for _, c := range cs {
 		if !ok || uint64(c.Position.Seq) < position {
 			position, name, ok = uint64(c.Position.Seq), c.Name, true

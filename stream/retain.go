@@ -85,7 +85,8 @@ func (o *obsoleteFiles) end(late func(retiredFile)) {
 // back when it returns, but for files that snapshots hold: these go when the
 // last of them is closed. With dryRun it only returns what it would drop.
 // Appends go on meanwhile. After an error nothing is dropped, or the rest of it
-// at the next Open. What consumers hold (Consumer.Hold) is kept.
+// at the next Open. What consumers hold (Consumer.Hold) is kept, and so are
+// the snapshots that a replay keeps in the stream.
 //
 // On Windows, a file that a Reader has mapped stays until that reader takes its next snapshot or is closed.
 //
@@ -177,11 +178,12 @@ func (s *Stream) choose(p retention.Policy) (chosen []retention.Dropped, at time
 	at = s.dropTimeLocked()
 	s.mu.Unlock()
 	if p.Consumed {
-		if total.Consumed, _, _, err = s.slowest(); err != nil {
+		if total.Consumed, _, _, err = s.slowest(false); err != nil {
 			return nil, at, err
 		}
 	}
-	return p.Select(facts, total, s.now(), s.view.schema.Unit()), at, nil
+	chosen, err = s.sparingSnapshots(p.Select(facts, total, s.now(), s.view.schema.Unit()))
+	return chosen, at, err
 }
 
 // unheld takes out of a choice what consumers hold, and reports it as an event.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -154,7 +153,8 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 	}
 	list, listErr := snap.Segments()
 	consumers, err := v.Consumers()
-	if err = errors.Join(listErr, err, snap.Close()); err != nil {
+	held, keptErr := streams.ReplayKeepsFrom(snap, snap.First(), snap.End())
+	if err = errors.Join(listErr, err, keptErr, snap.Close()); err != nil {
 		return nil, err
 	}
 	var sealed []retention.Segment
@@ -166,7 +166,6 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 				MinTime: s.MinTime, MaxTime: s.MaxTime, SealedAt: s.SealedAt, Bytes: s.Bytes})
 		}
 	}
-	held := uint64(math.MaxUint64)
 	for i, c := range consumers {
 		if i == 0 || uint64(c.Position.Seq) < total.Consumed {
 			total.Consumed = uint64(c.Position.Seq)

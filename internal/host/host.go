@@ -35,7 +35,8 @@ const (
 	NeedAppend              // the Part has a Writer
 	NeedSign                // a checkpoint
 	NeedVerify              // a check of all files
-	NeedManage              // seal, retain, compact or alter
+	NeedManage              // seal, compact or alter
+	NeedRetain              // drop segments
 )
 
 // A Holder keeps one stream or set open for a Driver. Partitions are numbered from 0, and a plain stream is

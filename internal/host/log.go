@@ -54,8 +54,8 @@ func read[T any](ctx context.Context, l log, f func(View) (T, error)) (T, error)
 }
 
 // maintain is with for a function that changes segments or settings.
-func maintain[T any](ctx context.Context, l log, f func(Maintainer) (T, error)) (T, error) {
-	return with(ctx, l, NeedManage, func(p Part) (result T, _ error) {
+func maintain[T any](ctx context.Context, l log, need Need, f func(Maintainer) (T, error)) (T, error) {
+	return with(ctx, l, need, func(p Part) (result T, _ error) {
 		err := p.Maintain(ctx, func(m Maintainer) (err error) {
 			result, err = f(m)
 			return err
@@ -126,7 +126,7 @@ func (l log) Verify(ctx context.Context, progress func(done, total int64)) (*ver
 }
 
 func (l log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
-	_, err = maintain(ctx, l, func(m Maintainer) (_ any, err error) {
+	_, err = maintain(ctx, l, NeedManage, func(m Maintainer) (_ any, err error) {
 		from, to, err = m.Seal()
 		return nil, err
 	})
@@ -136,7 +136,8 @@ func (l log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 // Retain makes a dry run without the writer if that would take a lock or a role.
 func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
 	if !dryRun || l.d.Maintains() {
-		return maintain(ctx, l, func(m Maintainer) ([]retention.Dropped, error) { return m.Retain(p, dryRun) })
+		retain := func(m Maintainer) ([]retention.Dropped, error) { return m.Retain(p, dryRun) }
+		return maintain(ctx, l, NeedRetain, retain)
 	}
 	return read(ctx, l, func(v View) ([]retention.Dropped, error) {
 		plan, err := PlanRetention(v, p, time.Now())
@@ -148,7 +149,7 @@ func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]ret
 }
 
 func (l log) Compact(ctx context.Context) (stream.CompactReport, error) {
-	return maintain(ctx, l, func(m Maintainer) (stream.CompactReport, error) { return m.Compact(ctx) })
+	return maintain(ctx, l, NeedManage, func(m Maintainer) (stream.CompactReport, error) { return m.Compact(ctx) })
 }
 
 func (l log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
@@ -159,7 +160,7 @@ func (l log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
 }
 
 func (l log) alter(ctx context.Context, c stream.Change) (store.Config, error) {
-	info, err := maintain(ctx, l, func(m Maintainer) (stream.Info, error) { return m.Alter(c) })
+	info, err := maintain(ctx, l, NeedManage, func(m Maintainer) (stream.Info, error) { return m.Alter(c) })
 	return store.ConfigOf(info), err
 }
 

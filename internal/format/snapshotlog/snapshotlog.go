@@ -63,6 +63,12 @@ func AppendDiscard(rows []byte, ts int64, id uint64) []byte {
 // DecodeDiscard returns the ID in a record of KindDiscard.
 func DecodeDiscard(record []byte) uint64 { return binary.LittleEndian.Uint64(record[offData:]) }
 
+// NextOutput returns the sequence number of the next output from the first chunk of a snapshot.
+func NextOutput(chunk []byte) uint64 {
+	const offNextOutput = 88 // in the file
+	return binary.LittleEndian.Uint64(chunk[offData+offNextOutput:])
+}
+
 // A Commit is the data of a commit record, in the stored order.
 type Commit struct {
 	First    uint64 // the sequence number of the first chunk

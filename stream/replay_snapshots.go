@@ -1,0 +1,94 @@
+package stream
+
+import (
+	"cmp"
+	"errors"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/format/snapshotlog"
+	"example.com/ledger/retention"
+)
+
+// What the engine knows of package replay. A stream of snapshots may be the only copy of a state, so it is protected
+// here, by its own records: that needs no consumer, no role and no particular version of the replay's program.
+
+// replayRecords yields the records of a stream of snapshots in [from, to) that are not chunks, the last one first. It
+// passes over gaps and corruption, as a replay does. A record is valid until the next one.
+func (snap *Snapshot) replayRecords(from, to Seq) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		var rows []byte
+		width := snap.Schema().Width()
+		for b, err := range snap.Backward(from, to) {
+			if err == nil {
+				rows, err = b.Rows(rows[:0])
+			}
+			if errors.Is(err, ErrDropped) || errors.Is(err, ErrCorrupt) {
+				continue
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for at := len(rows) - width; at >= 0; at -= width {
+				if snapshotlog.Kind(rows[at:]) != snapshotlog.KindChunk && !yield(rows[at:at+width], nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// replayKeepsFrom returns the first record that the newest snapshot in [from, to) needs, for itself and for those
+// that it keeps. That is 0 without a snapshot, and the highest number for a stream of anything else.
+func (snap *Snapshot) replayKeepsFrom(from, to Seq) (uint64, error) {
+	if !snapshotlog.Is(snap.Schema()) {
+		return math.MaxUint64, nil
+	}
+	for record, err := range snap.replayRecords(from, to) {
+		if err != nil {
+			return 0, err
+		}
+		if c, ok := snapshotlog.DecodeCommit(record); ok && snapshotlog.Kind(record) == snapshotlog.KindCommit {
+			return c.KeepFrom, nil
+		}
+	}
+	return 0, nil
+}
+
+// sparingSnapshots takes the snapshots that a replay keeps out of a choice.
+func (s *Stream) sparingSnapshots(chosen []retention.Dropped) ([]retention.Dropped, error) {
+	if len(chosen) == 0 || !snapshotlog.Is(s.view.schema) {
+		return chosen, nil
+	}
+	snap, err := s.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	from, err := snap.replayKeepsFrom(snap.First(), snap.End())
+	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > from })
+	return chosen, cmp.Or(err, snap.Close())
+}
+
+// withoutReplayHolds leaves out the consumers that mark the snapshots of a replay. They lag by design, and another
+// consumer shows how far the replay has read.
+func withoutReplayHolds(all []ConsumerInfo) []ConsumerInfo {
+	return slices.DeleteFunc(slices.Clone(all), func(c ConsumerInfo) bool {
+		if c.Hold != snapshotlog.HoldAll {
+			return false
+		}
+		progress := snapshotlog.WithSuffix(c.Name, snapshotlog.ProgressSuffix)
+		return strings.HasSuffix(c.Name, snapshotlog.RollbackSuffix) ||
+			slices.ContainsFunc(all, func(other ConsumerInfo) bool { return other.Name == progress })
+	})
+}
+
+func (internalAPI) ReplayRecords(snap *Snapshot, from, to Seq) iter.Seq2[[]byte, error] {
+	return snap.replayRecords(from, to)
+}
+
+func (internalAPI) ReplayKeepsFrom(snap *Snapshot, from, to Seq) (uint64, error) {
+	return snap.replayKeepsFrom(from, to)
+}
