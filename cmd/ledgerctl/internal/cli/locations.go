@@ -43,6 +43,8 @@ var argKinds = map[string][]argKind{
 	"evidence init": {streamArg}, "evidence checkpoint": {streamArg}, "evidence prove": {streamArg, otherArg},
 	"evidence status": {streamArg}, "evidence log": {streamArg}, "evidence new-generation": {streamArg},
 
+	"snapshots list": {streamArg}, "snapshots read": {streamArg, otherArg}, "snapshots discard": {streamArg, otherArg},
+
 	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg},
 	"cluster status": {otherArg}, "cluster lead": {otherArg}, "cluster drain": {otherArg},
 	"cluster remove": {otherArg}, "cluster members set": {otherArg}, "cluster upgrade": {otherArg},

@@ -57,7 +57,8 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	a.addStaleness(listings...)
 	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a)})...)
 	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)), newIndex(a),
-		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newRm(a), newServe(a), newCluster(a), newBench(a))
+		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
+		newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
 	guardPathFlags(root)
 	return root
