@@ -81,6 +81,7 @@ func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
 		return c, fmt.Errorf("%s: %w", j.l.name, err)
 	}
 	c.Agreed = (&quorumPoll{j: j}).agreed
+	c.ShipOther = j.shipOther
 	c.Snapshot, err = st.Snapshot()
 	return c, err
 }

@@ -63,6 +63,11 @@ func (t *Tier) expireBelow(ctx context.Context, o ExpireOptions, floor uint64) (
 }
 
 func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor uint64, report *ExpireReport) error {
+	kept, keptErr := t.snapshotsKeptFrom(ctx, base)
+	if keptErr != nil {
+		return keptErr
+	}
+	floor = min(floor, kept)
 	next := base.clone()
 	next.Number++
 	forget(next, o.Before, floor, report)

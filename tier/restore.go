@@ -43,6 +43,8 @@ type RestoreReport struct {
 	OpenBatch uint64
 	// Tiered is how many segments a thin restore left in the bucket. First includes them, and Segments does not.
 	Tiered int
+
+	sources *[]sourceEnd // for CheckReplays; nil if there are none. A pointer keeps the report comparable.
 }
 
 // Restore makes the stream of that id, 32 hex digits, in the directory dest of what the bucket

@@ -50,6 +50,7 @@ func (r *restore) tailByVersion(h *schema.History, id [16]byte) (runs []tailRows
 func (r *restore) readTail(ctx context.Context) error {
 	r.end, r.newer, r.extents = r.sealedEnd(), make(map[string][]byte), nil
 	r.consumers = nil
+	r.noteSources(r.root.Sources)
 	chain, gap, err := r.survey.tailGap(ctx, r.end)
 	if err == nil && gap.From < gap.To {
 		err = r.tolerate(Problem{r.store.name(tailPrefix), gap.From, gap.To, errTailGap})
@@ -65,6 +66,7 @@ func (r *restore) readTail(ctx context.Context) error {
 		}
 		r.tail = append(r.tail, tailRows{p.first, p.end, rows, h.Tag}.from(r.end))
 		r.end, r.extents = p.end, append(r.extents, takeExtents(files)...)
+		r.noteSources(h.Sources)
 		for name, b := range files {
 			// Two leaders may have written the chain. The producers always belong to the piece's end.
 			if h.follows(r.root) && h.Index >= indexes[name] || name == metafile.ProducersFile {
@@ -76,6 +78,14 @@ func (r *restore) readTail(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// noteSources keeps what the last records follow from.
+func (r *restore) noteSources(sources []sourceEnd) {
+	r.report.sources = nil
+	if len(sources) > 0 {
+		r.report.sources = &sources
+	}
 }
 
 // follows reports whether a piece's small files take the place of the root's.

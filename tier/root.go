@@ -72,6 +72,9 @@ type Root struct {
 
 	Evidence []EvidenceLog `json:"evidence,omitempty"` // oldest first
 
+	// Sources has where the streams ended that a replay makes this one from, when the last entries were read.
+	Sources []sourceEnd `json:"sources,omitempty"`
+
 	extended   bool // see metafile.Extended; the version records it
 	compressed bool // the stream has used compression; likewise
 }

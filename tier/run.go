@@ -69,6 +69,9 @@ func (w *Worker) attach(s *stream.Stream) *host {
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.remote = NewRemote(h.ctx, w.dir, w.options)
 	w.writer.Store(s)
+	if w.every > 0 {
+		writers.Store(w.key(), w)
+	}
 	return h
 }
 
@@ -113,7 +116,9 @@ func (h *host) Stats() stream.TierStats {
 func (h *host) Close() error {
 	h.cancel()
 	h.loops.Wait()
-	h.writer.CompareAndSwap(h.s, nil)
+	if h.writer.CompareAndSwap(h.s, nil) {
+		writers.CompareAndDelete(h.key(), h.Worker)
+	}
 	return h.remote.Close()
 }
 

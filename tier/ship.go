@@ -130,7 +130,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 		return err
 	}
 	head := tailHead{Stream: t.id(), Owner: root.Owner, Epoch: root.Epoch, First: from, End: to, Index: src.index()}
-	head.Consumers = src.files.consumers()
+	head.Consumers, head.Sources = src.files.consumers(), t.sourcesOf(ctx, src)
 	if src.files.altered() {
 		head.Version, head.Tag = tailVersionAltered, storedAt(src.snap.Versions(), from).Tag(t.info.ID)
 	}

@@ -16,6 +16,8 @@ type source struct {
 	files   *smallFiles
 	shipped uint64       // see Root.Shipped; only an upload sets it
 	cut     *tierapi.Cut // nil unless the stream is replicated
+
+	sources *[]sourceEnd // nil until Tier.sourcesOf has stored them
 }
 
 // withSource calls f with the stream in the Tier's directory. A replica is refused: only its

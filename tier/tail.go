@@ -75,6 +75,8 @@ type tailHead struct {
 
 	// Consumers names the files of all consumers, so that a restore omits a removed one. It is nil if not recorded.
 	Consumers []string `json:"consumers,omitzero"`
+
+	Sources []sourceEnd `json:"sources,omitempty"` // as in Root
 }
 
 type tailFile struct {

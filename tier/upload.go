@@ -104,6 +104,9 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 		return false, uerr
 	}
 	next, err := t.next(ctx, base, stored, files)
+	if err == nil && len(stored) > 0 {
+		next.Sources = t.sourcesOf(ctx, s)
+	}
 	if err == nil {
 		next.Index, next.Shipped = s.index(), max(base.Shipped, s.shipped)
 		err = t.commit(ctx, next)

@@ -72,6 +72,8 @@ type Cut struct {
 	Previous Owner
 	// Agreed reports whether a quorum has this sealed file.
 	Agreed func(context.Context, segment.Header) bool
+	// ShipOther, if not nil, stores the newest records of another stream now, if that has a tail.
+	ShipOther func(ctx context.Context, stream [16]byte)
 }
 
 // A Report is what an operation did.

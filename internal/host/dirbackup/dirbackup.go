@@ -18,6 +18,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/reading/replays"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -86,7 +87,7 @@ func (b Backup) Run(ctx context.Context) error {
 	failures := map[string]error{}
 	for round := range roundsMax {
 		live := survey(ctx, b.Dir, names)
-		order, err := live.order(names, b.First)
+		order, err := live.order(names, b.First, replays.Find(b.Dir, nil).Replays)
 		if err != nil {
 			return err
 		}
@@ -105,7 +106,7 @@ func (b Backup) Run(ctx context.Context) error {
 		for _, name := range names {
 			failed = errors.Join(failed, failures[name])
 		}
-		problem := copied.check()
+		problem := cmp.Or(copied.check(), b.checkOrder(order))
 		if round > 0 && (problem == nil || failed != nil || round == roundsMax-1) {
 			live.noteUncovered(b.Note)
 			return errors.Join(failed, problem)
@@ -114,8 +115,32 @@ func (b Backup) Run(ctx context.Context) error {
 	return nil
 }
 
+// checkOrder fails if a replay has begun during a round, whose streams that round has copied in the wrong order.
+func (b Backup) checkOrder(order []string) error {
+	for _, r := range replays.Find(b.Dir, nil).Replays {
+		names := namesOf(r)
+		for i := 1; i < len(names); i++ {
+			if at := slices.Index(order, names[i]); at >= 0 && at < slices.Index(order, names[i-1]) {
+				return fmt.Errorf("%w: a replay has begun to make %s from %s during the backup: run it again",
+					stream.ErrStreamChanged, names[i-1], names[i])
+			}
+		}
+	}
+	return nil
+}
+
+// namesOf returns the streams or sets of a replay, each before those that it follows from.
+func namesOf(r replays.Replay) (names []string) {
+	for _, l := range []*replays.Log{r.Snapshots, r.Output, r.Input} {
+		if l != nil {
+			names = append(names, l.Set)
+		}
+	}
+	return names
+}
+
 // order returns the names so that each stream precedes those that it follows from.
-func (all logs) order(names, first []string) ([]string, error) {
+func (all logs) order(names, first []string, known []replays.Replay) ([]string, error) {
 	after := map[string][]string{} // the streams that must be copied before each
 	for i, name := range first {
 		after[name] = slices.Clone(first[:i])
@@ -124,20 +149,14 @@ func (all logs) order(names, first []string) ([]string, error) {
 		if l.replica {
 			return nil, fmt.Errorf("%w: %s belongs to a cluster: use ledgerctl cluster backup", stream.ErrOption, l.dir)
 		}
-		previous := l.name
-		for _, id := range [][16]byte{l.newest.Output, l.newest.Input} {
-			if source := all.find(id); source != nil {
-				after[source.name] = append(after[source.name], previous)
-				previous = source.name
-			}
-		}
-		for _, c := range l.holds {
-			if output, ok := strings.CutPrefix(c.Name, "replay-"); ok && slices.Contains(names, output) {
-				after[l.name] = append(after[l.name], output)
-			}
+	}
+	for _, r := range known {
+		chain := namesOf(r)
+		for i := 1; i < len(chain); i++ {
+			after[chain[i]] = append(after[chain[i]], chain[i-1])
 		}
 	}
-	// Where nothing else is known, a stream that has consumers is more likely to be an input.
+	// Where nothing else is known, a stream that has consumers is more likely to be an input, above all with a hold.
 	rest := slices.Clone(names)
 	slices.SortStableFunc(rest, func(a, b string) int { return cmp.Compare(all.consumed(a), all.consumed(b)) })
 	var order []string

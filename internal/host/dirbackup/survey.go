@@ -87,8 +87,11 @@ func (all logs) find(id [16]byte) *log {
 	return nil
 }
 
-// consumed returns 1 if a stream has consumers, and otherwise 0.
+// consumed returns 2 if a stream has a hold like that of a replay, 1 if it has other consumers, and otherwise 0.
 func (all logs) consumed(name string) int {
+	if slices.ContainsFunc(all, func(l *log) bool { return l.name == name && len(l.holds) > 0 }) {
+		return 2
+	}
 	if slices.ContainsFunc(all, func(l *log) bool { return l.name == name && l.consumers > 0 }) {
 		return 1
 	}

@@ -35,6 +35,8 @@ others stay in the bucket, and are read from there.
 A restored stream is readable and writable. It uploads nothing until you run
 ledgerctl tier adopt, because the original may still be running.
 
+A warning names the inputs or the state that a replay has lost.
+
 Objects hidden by delete markers are recovered, with a warning. If records or
 the newest manifest are missing, the restore fails with exit code 3. --salvage
 restores what is left, reports each loss, and still exits with 3.`,
@@ -63,7 +65,7 @@ restores what is left, reports each loss, and still exits with 3.`,
 			return err
 		}
 		r := bucketRestore{a: a, bucket: b, source: tier.Settings{URL: args[0], Options: f.o}, salvage: salvage,
-			thin: thin}
+			thin: thin, reports: map[string]tier.RestoreReport{}}
 		items := restoreItems(list, name)
 		if len(items) == 0 { // a stream that has no readable root has no name
 			i := slices.IndexFunc(list, func(s tier.StreamInfo) bool { return s.Name == "" && s.Err != nil })
@@ -71,7 +73,9 @@ restores what is left, reports each loss, and still exits with 3.`,
 				return fmt.Errorf("%q may be stream %s: %w", name, list[i].ID, list[i].Err)
 			}
 		}
-		return r.run(ctx, items, args[1], name)
+		err = r.run(ctx, items, args[1], name)
+		r.noteReplays(ctx)
+		return err
 	})
 	f.add(cmd)
 	cmd.Flags().StringVar(&name, "stream", "", "name or ID of a single stream to restore into DEST itself")
@@ -117,6 +121,7 @@ type bucketRestore struct {
 	source  tier.Settings
 	salvage bool
 	thin    bool
+	reports map[string]tier.RestoreReport // by directory
 }
 
 // run restores the item of that name in dest, or all items below dest for "".
@@ -201,6 +206,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 }
 
 func (r bucketRestore) note(ctx context.Context, dir string, report tier.RestoreReport) {
+	r.reports[dir] = report
 	r.a.note("%s: records %s in %s, %s", dir, seqRange(uint64(report.First), uint64(report.End)),
 		plural(uint64(report.Segments), "segment"), units.FormatSize(report.Bytes))
 	if report.Tiered > 0 {
@@ -219,6 +225,17 @@ func (r bucketRestore) note(ctx context.Context, dir string, report tier.Restore
 		r.a.warnTier("%s lacks the signed records %s, so it cannot be signed or altered, and retention stops; "+
 			"restore them, or run ledgerctl evidence new-generation before you append", dir,
 			seqRange(uint64(report.End), signed))
+	}
+}
+
+// noteReplays warns of what the replays among the restored streams have lost.
+func (r bucketRestore) noteReplays(ctx context.Context) {
+	losses, err := tier.CheckReplays(ctx, r.reports, tier.Options{Logger: r.a.bucketLog()})
+	for _, loss := range losses {
+		r.a.warnTier("%s", loss)
+	}
+	if err != nil {
+		r.a.warnTier("cannot tell whether replays continue from the restored streams: %v", err)
 	}
 }
 
