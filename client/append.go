@@ -314,6 +314,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 		a.base++
 		a.tries, a.renewals = 0, 0
 		a.queue[i].repeated = appended.Repeated
+		s.guarding.noteStored(appended.First, a.queue[i].count)
 		s.finish(i, appended.First, nil)
 		if a.base == a.stored+1 {
 			s.send()
@@ -356,7 +357,10 @@ func (s *Stream) failed(i int, err error) {
 	if wentBack {
 		err = fmt.Errorf("%w: %w", errWentBack, err)
 	}
-	switch {
+	switch repeats := p.keyRefusal(err); {
+	case repeats != nil: // no attempt has stored it, and the next batch takes its number
+		p.unknown = false
+		s.finish(i, 0, repeats)
 	case untouched:
 		a.pause = a.pause || !errors.Is(err, wire.ErrAborted)
 		a.kept++

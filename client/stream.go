@@ -53,6 +53,8 @@ type Stream struct {
 
 	unfit int // nodes in a row that could not open the stream; of OpenWith, then of run
 
+	guarding *guarding // nil unless keys are checked; set with both opening and appends.mu
+
 	appends appends
 	begun   sync.Once
 }
@@ -236,6 +238,10 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		err = s.useSchema(&opened)
 	}
 	if err != nil {
+		return 0, err
+	}
+	if err := s.guardHandle(ctx, l, opened.Handle); err != nil {
+		l.release(opened.Handle)
 		return 0, err
 	}
 	if first {

@@ -29,6 +29,11 @@ type Result struct {
 // for all of them together. A batch is appended though one before it may have failed: whoever
 // doesn't want that numbers them, and gets stream.ErrProducerGap.
 func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Result {
+	return n.appendAll(ctx, name, batches, 0)
+}
+
+// appendAll is AppendAll in one term only, unless that is 0.
+func (n *Node) appendAll(ctx context.Context, name string, batches []Batch, term uint64) []Result {
 	results := make([]Result, len(batches))
 	e, st, err := n.find(ctx, name)
 	if err = errors.Join(err, n.room()); err != nil {
@@ -45,7 +50,7 @@ func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Re
 			results[i].Err = err
 			continue
 		}
-		requests[i] = newRequest(c, 0)
+		requests[i] = newRequest(c, term)
 		propose = e.queue.add(requests[i]) || propose
 	}
 	if propose {

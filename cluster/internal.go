@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
@@ -19,6 +21,10 @@ func (internalAPI) Create(fsys disk.FS, root string, o Options) (*Node, error) {
 // OpenLog opens a Raft log without a node, for benchmarks.
 func (internalAPI) OpenLog(dir string) (*raftlog.Log, error) {
 	return raftlog.Open(disk.OS(), dir, raftlog.Options{})
+}
+
+func (internalAPI) AppendAllInTerm(ctx context.Context, n *Node, name string, batches []Batch, term uint64) []Result {
+	return n.appendAll(ctx, name, batches, term)
 }
 
 // RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.

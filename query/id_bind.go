@@ -39,7 +39,9 @@ func (l literal) idWords(c column) ([]uint64, error) {
 		return nil, badAt(l.pos, "%s is an ID (%v): compare it with a string", c.name, c.kind)
 	}
 	stored := make([]byte, c.kind.Size())
-	if err := (schema.Field{Name: c.name, Kind: c.kind}).PutID(stored, []byte(l.text)); err != nil {
+	if c.kind != schema.UUID && len(l.text) == len(stored) { // a program can store bytes that are not text
+		copy(stored, l.text)
+	} else if err := (schema.Field{Name: c.name, Kind: c.kind}).PutID(stored, []byte(l.text)); err != nil {
 		return nil, badAt(l.pos, "%s", strings.TrimPrefix(err.Error(), "ledger: "))
 	}
 	words := make([]uint64, wordCount(c.kind))

@@ -243,7 +243,9 @@ func (o *opened) submit(h *Handle, rest []*request) error {
 		}
 		o.batches = append(o.batches, host.Batch{Rows: r.m.Rows, Count: r.m.Count, Options: with})
 	}
-	h.writer.AppendChain(o.conn.ctx, session, o.batches)
+	if err := o.appendBatches(h, session); err != nil {
+		return err
+	}
 	if len(o.batches) == 1 {
 		return o.batches[0].Err // so that a stream that was closed is opened again
 	}

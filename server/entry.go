@@ -30,6 +30,7 @@ type entry struct {
 	inPlace   atomic.Pointer[time.Time] // when a wire handle last found it there
 
 	owners     host.Owners
+	guards     host.Guards
 	layout     partition.Layout // of the set, for a partition that is open for writing
 	index      int
 	afterClose func() error // releases the bucket or the set's lock; may be nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -65,7 +66,8 @@ func (w nodeWriter) AppendChain(ctx context.Context, s host.Session, chain []hos
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
 	broken := false
-	for i, x := range w.node.AppendAll(ctx, w.h.Name(), batches) {
+	results := cluster.Internal(access.Key{}).AppendAllInTerm(ctx, w.node, w.h.Name(), batches, chain[0].Term)
+	for i, x := range results {
 		chain[i].Appended, chain[i].Err = appendedOf(x), appendError(x.Err, broken)
 		broken = chain[i].Err != nil
 	}
@@ -112,6 +114,22 @@ func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newe
 	})
 	return newest, err
 }
+
+func (w nodeWriter) Term() (uint64, error) {
+	leader := w.node.Leader()
+	if !leader.Here {
+		return 0, &wire.LeaderError{Service: leader.Service}
+	}
+	return leader.Term, nil
+}
+
+// Settle asks for a batch number, which waits for all that is in the log of any node.
+func (w nodeWriter) Settle(ctx context.Context) error {
+	_, err := w.NewestBatch(ctx, stream.ProducerID{})
+	return err
+}
+
+func (w nodeWriter) View() host.WrittenView { return w.h.View }
 
 func (w nodeWriter) OpenSession(ctx context.Context, o host.SessionOptions) (host.Session, error) {
 	s := &nodeSession{w: w, o: o}

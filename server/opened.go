@@ -32,6 +32,7 @@ type opened struct {
 	unseated error             // why the handle named a producer and got no seat
 
 	consumer consumerLock
+	guarded  atomic.Pointer[host.Guarded] // nil unless the client has sent Unique
 
 	checked bool // moved has looked at the directory for this handle; guarded by mu
 
@@ -110,6 +111,11 @@ func (o *opened) close() {
 	if o.seat != nil {
 		o.seat.leave(o)
 	}
+	defer func() { // once the handle is closed, it takes no other
+		if p := o.guarded.Swap(nil); p != nil {
+			p.Leave()
+		}
+	}()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed = true; o.use != nil {

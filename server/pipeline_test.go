@@ -92,6 +92,10 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	if u.may("m") {
 		dropped = `{"drop":"z"}`
 	}
+	readAndAppend := "r"
+	if !u.may("w") {
+		readAndAppend = "w"
+	}
 	var appended wire.Appended
 	var learned wire.Learn
 	var span wire.Span
@@ -111,6 +115,7 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 			func() bool { return span.From == at && span.To == at+1 }, nil},
 		{"w", &wire.AppendRecords{Handle: handleB, Want: wire.AnySeq, Count: 1, Rows: rows(sch, tag, 1)}, &appended,
 			func() bool { return agrees(m, m.records, appended.First, int64(tag)) }, nil},
+		{readAndAppend, &wire.Unique{Handle: handleA, Fields: []string{"none"}}, new(wire.Unique), nil, stream.ErrOption},
 		{"w", &wire.Learn{Handle: handleB, // padded, so that both pooled and unpooled bodies occur
 			JSON: fmt.Appendf(nil, `{"field":"sym",%*s"texts":[%q]}`, random.IntN(2*unpooledMax), "", symbol)}, &learned,
 			func() bool {

@@ -72,6 +72,8 @@ func emptyRequest(t wire.Type) wire.Message {
 		return &wire.Span{}
 	case wire.TypeLearn:
 		return &wire.Learn{}
+	case wire.TypeUnique:
+		return &wire.Unique{}
 	}
 	return nil
 }
@@ -142,6 +144,8 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Messa
 		return c.span(ctx, m)
 	case *wire.Learn:
 		return c.learn(ctx, m)
+	case *wire.Unique:
+		return c.unique(ctx, m)
 	}
 	return nil, wire.ErrProtocol
 }

@@ -31,12 +31,18 @@ type ProducerOptions struct {
 	// New declares that the name has never stored a batch. It is the answer to stream.ErrProducerUnknown for
 	// a name that the stream mistakes for a forgotten one. For a name that was forgotten, it causes duplicates.
 	New bool
-	// Unique names an ID or integer field, such as a client order ID. Send then refuses a batch with ErrDuplicate if it
-	// repeats a key of this producer, or one that was stored before it was opened. An empty ID and 0 are no keys.
+	// Unique names an ID or integer field, such as "client_order_id". It may follow the field within which it is unique,
+	// as in "account,client_order_id". A record whose last field is empty or 0 has no key.
+	//
+	// A batch that repeats a key of its stream or partition is refused with a *DuplicateError. Send returns it, except
+	// that a server reports the keys that other writers have stored since the producer opened: see Pending.Wait.
 	Unique string
 	// Window limits Unique to the records whose ts is less than this before the new record's, or later. 0 means all
 	// that retention has left, which costs a lookup for each batch.
 	Window time.Duration
+	// AllowGaps accepts a batch although records inside its Window were deleted or lost before their keys could be read.
+	// Those keys can then be stored again. Without it, the batch is refused with ErrKeysGone.
+	AllowGaps bool
 }
 
 // A Producer appends batches in order and each once, without waiting for one before it sends the next. It
@@ -140,6 +146,8 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 
 // Flush returns when all batches that were sent before are as durable as the stream promises, or with the error of
 // the first that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
+//
+// It also returns, once, each ErrDuplicate and ErrKeysGone that no Pending.Wait has returned.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
 // Close is Flush with a limit of 10 seconds for a server's answers, and then frees the name. If it returns nil, every
@@ -152,15 +160,20 @@ type Pending struct {
 	index    uint64     // how many batches the producer took before
 	receipts []Receipt  // by partition; nil for one that got no records
 	one      [1]Receipt // saves an allocation
+	refused  bool       // for a key, and the sender knows; guarded by its mu
 }
 
 // Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
 // way, and must not be sent again. Wait may be called any number of times, or never.
 //
+// After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next one.
 // stream.ErrProducerWindow is no failure: the batch was stored before a reconnect, and the stream has forgotten where.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	done := make([]Appended, 0, len(p.receipts))
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
+	if err != nil && p.sender.keys != nil {
+		err = p.sender.report(ctx, p, err)
+	}
 	if len(done) == 0 {
 		return nil, err
 	}
@@ -182,6 +195,8 @@ func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, 
 			stored(a)
 		case errors.Is(err, ctx.Err()):
 			return false, p.sender.named(err)
+		case p.sender.noteRefusal(p, err):
+			return true, err
 		case errors.Is(err, stream.ErrProducerWindow):
 			unplaced, partial = err, true
 		default:

@@ -1,12 +1,16 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
 )
 
@@ -38,6 +42,10 @@ type sender struct {
 	closed    bool
 	failure   error // of the earliest batch that is known to have failed
 	failedAt  uint64
+
+	// Batches that a server has refused for a key.
+	unreported  map[*Pending]*unique.Refusal // to the caller
+	unwithdrawn [][]byte                     // from keys
 }
 
 func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions) (*sender, error) {
@@ -51,16 +59,17 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 			return nil, err
 		}
 	}
-	keys, err := s.newUniqueKeys(o)
+	p := &sender{s: s, name: name, options: o, turn: make(chan struct{}, 1)}
+	keys, err := newUniqueKeys(p)
 	if err != nil {
 		return nil, err
 	}
-	p := &sender{s: s, name: name, options: o, keys: keys, turn: make(chan struct{}, 1)}
+	p.keys = keys
 	p.close = sync.OnceValue(p.shut)
 	s.store.senders.Store(p, nil)
 	err = p.openPipelines(ctx)
 	if err == nil && keys != nil { // after an earlier producer is fenced
-		err = keys.load(ctx)
+		err = keys.open(ctx, p.pipelines[0])
 	}
 	if err != nil {
 		_ = p.close() // it has no batches
@@ -135,8 +144,8 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 		return nil, err
 	}
 	if p.keys != nil {
-		if err := p.keys.check(ctx, rows, p.drain); err != nil {
-			return nil, p.named(err)
+		if err := p.keys.admit(ctx, rows); err != nil {
+			return nil, p.named(p.keys.explain(ctx, err, rows))
 		}
 	}
 	pending := &Pending{sender: p, index: p.taken}
@@ -153,11 +162,16 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 		pending.receipts = pending.one[:]
 		pending.one[0], err = p.pipelines[0].Send(ctx, rows)
 	}
+	if err != nil && p.keys != nil {
+		p.keys.withdraw(rows)
+		err = p.keys.explain(ctx, err, rows)
+	}
 	if err != nil {
 		return nil, p.named(err)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.withdrawLocked()
 	p.window[p.taken%sendWindow] = pending
 	p.taken++
 	return pending, nil
@@ -227,7 +241,50 @@ func (p *sender) settle(ctx context.Context, n uint64) bool {
 // drain is flush for a batch that is not taken yet, whose fate is therefore known. The caller has the turn.
 func (p *sender) drain(ctx context.Context) error {
 	p.settle(ctx, p.taken)
+	p.mu.Lock()
+	p.withdrawLocked()
+	p.mu.Unlock()
 	return p.refusal(ctx)
+}
+
+// noteRefusal reports whether a batch was refused for a key, which does not end the producer.
+func (p *sender) noteRefusal(pending *Pending, err error) bool {
+	r, ok := errors.AsType[*unique.Refusal](err)
+	if !ok || r.Rows == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if pending.refused {
+		return true
+	}
+	if p.unreported == nil {
+		p.unreported = make(map[*Pending]*unique.Refusal)
+	}
+	pending.refused = true
+	p.unreported[pending] = r
+	p.unwithdrawn = append(p.unwithdrawn, r.Rows)
+	return true
+}
+
+// withdrawLocked frees the keys of refused batches. The caller has the turn.
+func (p *sender) withdrawLocked() {
+	if p.unwithdrawn != nil {
+		p.keys.withdraw(p.unwithdrawn...)
+		p.unwithdrawn = nil
+	}
+}
+
+// report returns the caller's form of a batch's error. If it is a refusal for a key, Flush does not repeat it.
+func (p *sender) report(ctx context.Context, pending *Pending, err error) error {
+	r, ok := errors.AsType[*unique.Refusal](err)
+	if !ok || r.Rows == nil {
+		return err
+	}
+	p.mu.Lock()
+	delete(p.unreported, pending)
+	p.mu.Unlock()
+	return p.named(p.keys.explain(ctx, r, r.Rows))
 }
 
 func (p *sender) flush(ctx context.Context) error {
@@ -238,8 +295,18 @@ func (p *sender) flush(ctx context.Context) error {
 		return p.named(fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err()))
 	}
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.failure
+	failure, refusals := p.failure, p.unreported
+	p.unreported = nil
+	p.mu.Unlock()
+	if len(refusals) == 0 {
+		return failure
+	}
+	errs := []error{failure}
+	inOrder := func(a, b *Pending) int { return cmp.Compare(a.index, b.index) }
+	for _, pending := range slices.SortedFunc(maps.Keys(refusals), inOrder) {
+		errs = append(errs, p.report(ctx, pending, refusals[pending]))
+	}
+	return errors.Join(errs...)
 }
 
 func (p *sender) shut() error {

@@ -1,257 +1,345 @@
 package store
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
+	"log/slog"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
-// ErrDuplicate means that a batch repeats a key: see ProducerOptions.Unique. No record of it was taken, and the
-// producer continues.
-var ErrDuplicate = errors.New("ledger: repeated key")
+// Errors of ProducerOptions.Unique. No record of the batch is stored, the batch has no number, and the producer
+// continues.
+var (
+	// ErrDuplicate means that a batch repeats a key. It comes in a *DuplicateError.
+	ErrDuplicate = unique.ErrDuplicate
+	// ErrKeysGone means that a key cannot be checked, because records inside its window were deleted or lost before
+	// their keys could be read. See ProducerOptions.AllowGaps.
+	ErrKeysGone = unique.ErrGone
+)
 
-// A lookup in the stream's index takes far longer than a Send. So a producer keeps the hashes of the window's keys,
-// and asks the stream only about a key whose hash it knows, or whose window reaches back beyond those. The stream
-// has the last word, so a hash may stay after its batch was refused, or after its window has ended.
+// A DuplicateError names the first record of a batch that repeats a key.
+type DuplicateError struct {
+	Record int    // its index in the batch
+	ID     string // its ID: the bytes of a Char field without the padding, a UUID as text, or the digits of a number
+	Scope  string // the same for the first of two fields, or its dictionary string
 
-// generationKeys bounds each of the two tables of hashes, at about 30 bytes for a key.
-const generationKeys = 2 << 20
-
-// lookupKeys is the number of keys in one request.
-const lookupKeys = 4096
-
-// A keyGeneration has the hashes of some consecutive records.
-type keyGeneration struct {
-	hashes           *keytable.Table
-	earliest, latest int64
+	fields string
 }
 
-func newKeyGeneration() keyGeneration {
-	return keyGeneration{hashes: keytable.New(1, nil, query.NewBudget(nil, math.MaxInt32)), earliest: math.MaxInt64,
-		latest: math.MinInt64}
+// Error names the record and the key.
+func (e *DuplicateError) Error() string {
+	scope, id, scoped := strings.Cut(e.fields, ",")
+	if scoped {
+		return fmt.Sprintf("%v: record %d of the batch has the %s %q and the %s %q",
+			ErrDuplicate, e.Record, scope, e.Scope, id, e.ID)
+	}
+	return fmt.Sprintf("%v: record %d of the batch has the %s %q", ErrDuplicate, e.Record, e.fields, e.ID)
 }
 
+// Unwrap returns ErrDuplicate.
+func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
+
+// A guardedPipeline is a Pipeline whose writer can check batches against those of other producers.
+type guardedPipeline interface {
+	// Guard starts the checks of the records from known on. It calls warn for a server that is too old for that.
+	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
+}
+
+// A goneLog is a Log at a server, which runs unique.GoneUntil itself.
+type goneLog interface {
+	GoneUntil(ctx context.Context) (int64, error)
+}
+
+// uniqueKeys is the producer's part of the check that package unique describes. It implements unique.Stored.
 type uniqueKeys struct {
-	s      *Stream
-	field  schema.Member
-	window int64 // in the stream's unit; 0 is no limit
-	seed   maphash.Seed
-	stamps bool // there is a window, and the stream sets ts
+	sender *sender
+	rule   unique.Rule
+	key    unique.Key
+	table  *unique.Table
 
-	newer, older keyGeneration
-	forgotten    int64 // records with a ts up to this may be in neither
-
-	hashes [1][]uint64 // these two are of the current batch
-	ids    []uint32
+	parts     []*Stream // that may have the producer's keys; its own is the last
+	stamps    bool      // there is a window, and the stream sets ts
+	compacted bool
 }
 
 // newUniqueKeys returns nil if the options ask for no check.
-func (s *Stream) newUniqueKeys(o ProducerOptions) (*uniqueKeys, error) {
-	field, ok := s.Schema().Member(o.Unique)
+func newUniqueKeys(p *sender) (*uniqueKeys, error) {
+	s, o := p.s, p.options
 	switch {
-	case o.Unique == "" && o.Window == 0:
+	case o.Unique == "" && o.Window == 0 && !o.AllowGaps:
 		return nil, nil
-	case !ok || field.IsTime() || o.Window < 0:
-		return nil, fmt.Errorf("%w: Unique must name an ID or integer field of %s, and Window cannot be negative",
-			stream.ErrOption, s.Name())
+	case o.Unique == "" || o.Window < 0:
+		return nil, fmt.Errorf("%w: Window and AllowGaps need Unique, and Window cannot be negative", stream.ErrOption)
 	}
 	tick := time.Second / time.Duration(s.Schema().Unit().PerSecond())
-	window := int64(o.Window / tick)
+	r := unique.Rule{Window: int64(o.Window / tick), AllowGaps: o.AllowGaps}
 	if o.Window%tick != 0 {
-		window++
+		r.Window++
 	}
-	return &uniqueKeys{s: s, field: field, window: window, seed: maphash.MakeSeed(), newer: newKeyGeneration(),
-		older: newKeyGeneration(), forgotten: math.MinInt64}, nil
+	for field := range strings.SplitSeq(o.Unique, ",") {
+		r.Fields = append(r.Fields, strings.TrimSpace(field))
+	}
+	key, err := unique.NewKey(schema.NewHistory(s.Schema()), s.Schema(), r.Fields)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", s.Name(), err)
+	}
+	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window)}, nil
 }
 
-// stamp gives records about the time that a stream with AppendTime will, whatever their sender has put there.
-func (u *uniqueKeys) stamp(rows []byte) {
-	now := time.Now().UnixNano() / (int64(time.Second) / u.s.Schema().Unit().PerSecond())
-	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
-		schema.PutTime(record, now)
+// warn says, once for a Stream, where keys are not checked. That is too important to depend on OnNote being set.
+func (u *uniqueKeys) warn(text string) {
+	s := u.sender.s
+	if b, ok := s.store.backend.(interface{ HasOnNote() bool }); ok && b.HasOnNote() {
+		s.noteOnce(text)
+	} else if _, given := s.noted.LoadOrStore(text, true); !given {
+		slog.Warn("ledger: "+text, "stream", s.name)
 	}
 }
 
-// expiredBy returns the latest ts whose key a record at ts may use again.
-func (u *uniqueKeys) expiredBy(ts int64) int64 {
-	if u.window == 0 || ts < math.MinInt64+u.window {
-		return math.MinInt64
+// open divides the stream between the producer and its writer, and reads the producer's share.
+func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
+	ctx, s := wait.Linearizable(ctx), u.sender.s
+	d, err := s.DictionaryOnDemand(ctx)
+	if err != nil {
+		return err
 	}
-	return ts - u.window
-}
-
-// eachStored calls visit with the rows of a scan. It sees all that was acknowledged, and passes over gaps.
-func (u *uniqueKeys) eachStored(ctx context.Context, r ScanRequest, visit func(rows []byte) error) error {
-	r.OnNote = noNotes
-	var rows []byte
-	for step, err := range u.s.Scan(wait.Linearizable(ctx), r) {
-		if errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrTiered) && step.Cursor != nil {
-			continue
-		}
-		if err == nil {
-			rows, err = step.AppendRows(rows[:0])
-		}
-		if err == nil && len(rows) > 0 {
-			err = visit(rows)
-		}
-		if err != nil {
+	if id := u.key.ID().Name; d.Has(id) {
+		return fmt.Errorf("%w: %s holds dictionary strings; store a unique key as an ID, and name it last",
+			stream.ErrOption, id)
+	}
+	if err := errors.Join(u.readSettings(ctx), u.findParts(ctx)); err != nil {
+		return err
+	}
+	known, err := s.Locate(ctx, Start{End: true})
+	if err != nil {
+		return err
+	}
+	warn := func() {
+		u.warn("the server's release cannot check Unique against other open producers, nor tell whether records " +
+			"inside the window are gone; upgrade it, or give each range of keys one producer")
+	}
+	guarded, ok := pipeline.(guardedPipeline)
+	if !ok {
+		return fmt.Errorf("%w: this location cannot check Unique", errors.ErrUnsupported)
+	}
+	if err := guarded.Guard(ctx, u.rule, known, warn); err != nil {
+		return err
+	}
+	for _, part := range u.parts {
+		if err := u.load(ctx, part); err != nil {
 			return err
 		}
+	}
+	if u.rule.Window == 0 || u.rule.AllowGaps {
+		return nil
+	}
+	gone, err := u.GoneUntil(ctx) // last, so that it covers what was deleted during the load
+	u.table.Miss(gone)
+	return err
+}
+
+// readSettings warns of the settings that take keys out of the window.
+func (u *uniqueKeys) readSettings(ctx context.Context) error {
+	s, window := u.sender.s, u.sender.options.Window
+	if window == 0 {
+		return nil
+	}
+	described, err := s.log().Describe(ctx)
+	if err != nil {
+		return err
+	}
+	c := described.Config
+	u.stamps, u.compacted = c.AppendTime, !c.Compaction.IsZero()
+	if u.compacted {
+		u.warn("Unique does not know the keys of records that compaction has removed before the producer opened")
+	}
+	short := func(age time.Duration) bool { return age != 0 && age < window }
+	if c.Tier == "" && !u.rule.AllowGaps && (short(c.Retention.MaxAge) || short(c.Retention.MaxWriteAge)) {
+		u.warn(fmt.Sprintf("retention deletes records inside the window of Unique, %v, so a producer that opens "+
+			"afterwards refuses batches; keep the records longer, shorten Window, or set AllowGaps", window))
 	}
 	return nil
 }
 
-// load remembers the window that ends with the last record, if it fits.
-func (u *uniqueKeys) load(ctx context.Context) error {
-	d, err := u.s.DictionaryOnDemand(ctx)
-	if err != nil {
+// findParts adds the partitions from which keys have moved when the set grew. They move only to new partitions.
+func (u *uniqueKeys) findParts(ctx context.Context) error {
+	s := u.sender.s
+	u.parts = []*Stream{s}
+	if s.member == whole {
+		return nil
+	}
+	if err := s.driver.Refresh(ctx); err != nil {
 		return err
 	}
-	if d.Has(u.field.Name) {
-		return fmt.Errorf("%w: %s holds dictionary strings; store a unique key as an ID", stream.ErrOption, u.field.Name)
+	layout := s.restrict(whole).Layout()
+	if !slices.Contains(u.rule.Fields, layout.Key) {
+		u.warn("Unique is checked within each partition, because it lacks the field by which the set is " +
+			"partitioned; another partition may get the same key")
+		return nil
 	}
-	if u.window != 0 {
-		described, err := u.s.log().Describe(ctx)
-		if err != nil {
-			return err
+	earlier := 0
+	for _, count := range layout.Before {
+		if count <= s.member {
+			earlier = count
 		}
-		u.stamps = described.Config.AppendTime
 	}
+	for i := range earlier {
+		u.parts = slices.Insert(u.parts, i, s.restrict(i))
+	}
+	return nil
+}
+
+// load remembers the window that ends with the last record, as far as it fits.
+func (u *uniqueKeys) load(ctx context.Context, s *Stream) error {
 	var since *int64
-	err = u.eachStored(ctx, ScanRequest{Reverse: true, Limit: 1}, func(last []byte) error {
-		u.forgotten = math.MaxInt64
-		since = new(u.expiredBy(schema.Time(last)) + 1)
+	last := ScanRequest{Reverse: true, Limit: 1, OnNote: noNotes}
+	_, err := unique.Each(s.Scan(ctx, last), func(record []byte) error {
+		since = new(u.rule.ExpiredBy(schema.Time(record)) + 1)
 		return nil
 	})
-	if err != nil || since == nil || u.window == 0 {
+	if err != nil || since == nil {
 		return err
 	}
-	loaded := 0
-	err = u.eachStored(ctx, ScanRequest{Since: since, Reverse: true, Limit: generationKeys}, func(rows []byte) error {
-		loaded += len(rows) / u.s.Schema().Width()
-		_, err := u.remember(rows)
-		return err
+	if u.rule.Window == 0 {
+		u.table.Skip(math.MaxInt64)
+		return nil
+	}
+	room := uint64(unique.GenerationKeys / len(u.parts))
+	window := ScanRequest{Since: since, Reverse: true, Limit: room, OnNote: noNotes}
+	_, err = unique.Each(s.Scan(ctx, window), func(rows []byte) error {
+		room -= uint64(len(rows) / s.Schema().Width())
+		return u.table.Add(u.key, rows)
 	})
-	if loaded < generationKeys {
-		u.forgotten = *since - 1
+	u.table.Skip(*since - 1)
+	if room == 0 {
+		u.table.Skip(math.MaxInt64)
 	}
 	return err
 }
 
-// remember adds the hashes of some records, and reports whether one was known or is there twice.
-func (u *uniqueKeys) remember(rows []byte) (known bool, _ error) {
-	g := &u.newer
-	u.hashes[0] = u.hashes[0][:0]
-	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
-		if key := u.keyOf(record); key != nil {
-			ts := schema.Time(record)
-			g.earliest, g.latest = min(g.earliest, ts), max(g.latest, ts)
-			u.hashes[0] = append(u.hashes[0], maphash.Bytes(u.seed, key))
-		}
+// admit notes the keys of a batch that is about to be sent, unless it returns an error.
+func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
+	if u.stamps {
+		u.key.Stamp(rows)
 	}
-	n, before := len(u.hashes[0]), g.hashes.Len()
-	u.ids = slices.Grow(u.ids[:0], n)[:n]
-	if err := g.hashes.Insert(u.hashes[:], u.ids); err != nil {
-		return false, err
-	}
-	if known = g.hashes.Len() < before+n; known || u.older.hashes.Len() == 0 {
-		return known, nil
-	}
-	u.older.hashes.Lookup(u.hashes[:], u.ids)
-	return slices.ContainsFunc(u.ids, func(id uint32) bool { return id != keytable.Absent }), nil
+	return u.table.Admit(ctx, u, u.rule, u.key, rows)
 }
 
-// keyOf returns nil if a record has no key.
-func (u *uniqueKeys) keyOf(record []byte) []byte {
-	key := record[u.field.Offset:][:u.field.Kind.Size()]
-	if !slices.ContainsFunc(key, func(b byte) bool { return b != 0 }) {
+// withdraw forgets the keys of batches that were admitted, but not stored.
+func (u *uniqueKeys) withdraw(batches ...[]byte) {
+	for _, rows := range batches {
+		u.table.Withdraw(u.key, rows)
+	}
+}
+
+// Settle implements unique.Stored.
+func (u *uniqueKeys) Settle(ctx context.Context) error { return u.sender.drain(ctx) }
+
+// Find implements unique.Stored. It sees all that was acknowledged.
+func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
+	visit func(unique.Key, []byte)) (missing uint64, _ error) {
+	ctx = wait.Linearizable(ctx)
+	found := func(rows []byte) error {
+		visit(u.key, rows)
 		return nil
 	}
-	return key
+	if u.compacted {
+		missing++
+	}
+	for _, s := range u.parts {
+		r := ScanRequest{Since: &after, Where: u.key.ID().Name + " in " + ids, OnNote: noNotes}
+		if u.rule.Window != 0 && !u.compacted {
+			r.From = new(stream.Seq) // so that a dropped prefix is reported
+		}
+		n, err := unique.Each(s.Scan(ctx, r), found)
+		if errors.Is(err, query.ErrInvalid) { // an older server cannot search for an ID that is not text
+			r.Where = ""
+			n, err = unique.Each(s.Scan(ctx, r), found)
+		}
+		if err != nil {
+			return 0, err
+		}
+		missing += n
+	}
+	return missing, nil
 }
 
-// check fails with ErrDuplicate. drain waits until the earlier batches are stored, so that a lookup sees them.
-func (u *uniqueKeys) check(ctx context.Context, rows []byte, drain func(context.Context) error) error {
-	if u.stamps {
-		u.stamp(rows)
-	}
-	spansWindow := u.newer.earliest <= u.expiredBy(u.newer.latest)
-	if n := u.newer.hashes.Len(); n >= generationKeys || n >= lookupKeys && spansWindow {
-		if err := drain(ctx); err != nil {
-			return err
+// GoneUntil implements unique.Stored.
+func (u *uniqueKeys) GoneUntil(ctx context.Context) (int64, error) {
+	latest := int64(unique.Never)
+	for _, s := range u.parts {
+		gone, err := goneUntil(wait.Linearizable(ctx), s)
+		if errors.Is(err, errors.ErrUnsupported) { // Guard has warned of this server
+			continue
 		}
-		u.forgotten = max(u.forgotten, u.older.latest)
-		u.older, u.newer = u.newer, newKeyGeneration()
+		if err != nil {
+			return 0, err
+		}
+		latest = max(latest, gone)
 	}
-	known, err := u.remember(rows)
-	if err == nil && known {
-		err = drain(ctx)
+	return latest, nil
+}
+
+func goneUntil(ctx context.Context, s *Stream) (int64, error) {
+	if remote, ok := s.log().(goneLog); ok {
+		return remote.GoneUntil(ctx)
 	}
+	v, err := s.Source().View(ctx)
 	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return unique.GoneUntil(v.Snapshots[0], 0), nil
+}
+
+// explain returns the caller's form of a refusal of rows. Other errors stay as they are.
+func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error {
+	r, refused := errors.AsType[*unique.Refusal](err)
+	if !refused {
 		return err
 	}
-	earliest := int64(math.MaxInt64)
-	for record := range slices.Chunk(rows, u.s.Schema().Width()) {
-		earliest = min(earliest, schema.Time(record))
+	if errors.Is(r, ErrKeysGone) {
+		return fmt.Errorf("%w, so record %d of the batch cannot be checked: restore them, shorten Window, or set "+
+			"AllowGaps", ErrKeysGone, r.Record)
 	}
-	if !known && u.expiredBy(earliest) >= u.forgotten {
-		return nil
+	record := rows[r.Record*u.key.Schema.Width():]
+	e := &DuplicateError{Record: r.Record, ID: u.text(u.key.ID(), record), fields: strings.Join(u.rule.Fields, ",")}
+	if len(u.key.Fields) == 1 {
+		return e
 	}
-	return u.lookUp(ctx, rows, u.expiredBy(earliest))
+	scope := u.key.Fields[0]
+	e.Scope = u.text(scope, record)
+	if scope.Kind.IsID() {
+		return e
+	}
+	d, err := u.sender.s.DictionaryOnDemand(ctx)
+	if err == nil && d.Has(scope.Name) {
+		e.Scope, _ = d.Text(scope.Name, uint64(u.key.Schema.Int(record, scope.Index)))
+		err = d.Err()
+	}
+	if err != nil {
+		return fmt.Errorf("%w (its %s may be a code: %v)", e, scope.Name, err)
+	}
+	return e
 }
 
-// lookUp compares the keys of a batch with each other, and with the stored records after a time.
-func (u *uniqueKeys) lookUp(ctx context.Context, rows []byte, after int64) error {
-	width := u.s.Schema().Width()
-	var keys []string
-	for record := range slices.Chunk(rows, width) {
-		if u.keyOf(record) != nil {
-			keys = append(keys, u.text(record))
-		}
+func (u *uniqueKeys) text(field schema.Member, record []byte) string {
+	switch {
+	case field.Kind == schema.UUID:
+		return string(field.AppendID(nil, field.Bytes(record)))
+	case field.Kind.IsID():
+		return string(bytes.TrimRight(field.Bytes(record), "\x00"))
 	}
-	latest := map[string]int64{}
-	use := func(record []byte) {
-		key, ts := u.text(record), schema.Time(record)
-		if last, used := latest[key]; !used || ts > last {
-			latest[key] = ts
-		}
-	}
-	for some := range slices.Chunk(keys, lookupKeys) {
-		r := ScanRequest{Since: &after, Where: u.field.Name + " in ?", Params: []any{some}}
-		err := u.eachStored(ctx, r, func(stored []byte) error {
-			for record := range slices.Chunk(stored, width) {
-				use(record)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	for i := range len(rows) / width {
-		record := rows[i*width:]
-		last, used := latest[u.text(record)]
-		if used && u.keyOf(record) != nil && last > u.expiredBy(schema.Time(record)) {
-			return fmt.Errorf("%w: record %d of the batch has the %s %q", ErrDuplicate, i, u.field.Name, u.text(record))
-		}
-		use(record)
-	}
-	return nil
-}
-
-func (u *uniqueKeys) text(record []byte) string {
-	if u.field.Kind.IsID() {
-		return string(u.field.AppendID(nil, u.field.Bytes(record)))
-	}
-	return string(u.field.AppendValue(nil, u.s.Schema().Int(record, u.field.Index)))
+	return string(field.AppendValue(nil, u.key.Schema.Int(record, field.Index)))
 }

@@ -233,7 +233,8 @@ func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) err
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {
-		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at})
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at,
+			MaxTime: d.MaxTime})
 		gone[d.First] = true
 	}
 	return s.replaceDrops(drops, gone)

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -81,7 +82,7 @@ var codes = []struct {
 	{CodeNotLeader, ErrNotLeader}, {17, ErrDiverged}, {18, ErrStale},
 	{CodeDropped, stream.ErrDropped},
 	{60, stream.ErrSchemaChanged}, {61, schema.ErrNeedsMigration}, {62, stream.ErrSchemaMismatch},
-	{63, stream.ErrNoSigner},
+	{63, stream.ErrNoSigner}, {64, unique.ErrDuplicate}, {65, unique.ErrGone},
 	{33, stream.ErrPoisoned}, {34, stream.ErrNoSpace}, {35, stream.ErrBusy}, {36, stream.ErrSeqMismatch},
 	{37, stream.ErrBatchSize}, {38, stream.ErrBatchTooLarge}, {39, stream.ErrNotDurable},
 	{40, stream.ErrExists},
@@ -164,6 +165,9 @@ func NewError(err error) *Error {
 	if errors.As(err, &producer) {
 		e.A, e.B = producer.Number, producer.Newest
 	}
+	if refusal, ok := errors.AsType[*unique.Refusal](err); ok {
+		e.A = uint64(refusal.Record)
+	}
 	for len(e.Text) > textMax {
 		_, n := utf8.DecodeLastRuneInString(e.Text[:textMax+1])
 		e.Text = e.Text[:textMax+1-n]
@@ -208,6 +212,8 @@ func (m *Error) Unwrap() (errs []error) {
 			errs = append(errs, &stream.RewoundError{To: stream.Seq(m.A), From: stream.Seq(m.B)})
 		case stream.ErrProducer, stream.ErrProducerWindow, stream.ErrProducerGap, stream.ErrProducerUnknown:
 			errs = append(errs, &stream.ProducerError{Number: m.A, Newest: m.B, Err: c.err})
+		case unique.ErrDuplicate, unique.ErrGone:
+			errs = append(errs, &unique.Refusal{Err: c.err, Record: int(m.A)})
 		case schema.ErrNeedsMigration:
 			errs = append(errs, c.err, stream.ErrOption)
 		default:

@@ -75,6 +75,7 @@ const (
 	TypeResult   Type = 24
 	TypeRelease  Type = 25
 	TypeSession  Type = 26
+	TypeUnique   Type = 27
 
 	OptionalTypes Type = 128
 )
@@ -86,6 +87,7 @@ var typeNames = [...]string{
 	TypeGoAway: "GoAway", TypeError: "Error", TypeCommit: "Commit", TypeStats: "Stats",
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
 	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release", TypeSession: "Session",
+	TypeUnique: "Unique",
 }
 
 // String returns the type's name in docs/wire.md.

@@ -69,6 +69,7 @@ func examples() []struct {
 		{"release", 0, &Release{Handle: 3}},
 		{"read with a session", 4, &Read{Handle: 1, From: 2, To: 3, Lineage: 4, HasSession: true, Session: 5}},
 		{"session", 4, &Session{ID: 5}},
+		{"unique", 12, &Unique{Handle: 1, AllowGaps: true, Known: 2, Window: 3, Fields: []string{"a", "id"}}},
 	}
 }
 
@@ -119,6 +120,8 @@ func blank(t Type) Message {
 		return &Release{}
 	case TypeSession:
 		return &Session{}
+	case TypeUnique:
+		return &Unique{}
 	}
 	return nil
 }
@@ -146,13 +149,14 @@ func TestGoldenFrames(t *testing.T) {
 		}
 		seen[h.Type] = true
 	}
-	for at := TypeHello; at <= TypeSession; at++ {
+	for at := TypeHello; at <= TypeUnique; at++ {
 		if !seen[at] {
 			t.Errorf("no example of %v", at)
 		}
 	}
 	var want []byte
-	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden"} { // new frames get a new file
+	// New frames get a new file.
+	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden"} {
 		frames, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

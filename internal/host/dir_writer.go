@@ -111,6 +111,18 @@ func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (uint
 	return p.Newest, err
 }
 
+// Term implements Writer. The directory's lock keeps other writers out.
+func (*DirWriter) Term() (uint64, error) { return 0, nil }
+
+// Settle implements Writer.
+func (w *DirWriter) Settle(context.Context) error {
+	_, err := w.Acknowledge(w.Stream.Cursors().Appended)
+	return err
+}
+
+// View implements Writer.
+func (w *DirWriter) View() WrittenView { return w.Stream }
+
 // Maintain implements Writer.
 func (w *DirWriter) Maintain(ctx context.Context, principal string, f func(Maintainer) error) error {
 	return f(control.Local(For(ctx, w.Stream.As(principal))))

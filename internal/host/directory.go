@@ -240,6 +240,9 @@ func (b *Directory) Close() error {
 	return errors.Join(errs...)
 }
 
+// HasOnNote reports whether Warn reaches the user.
+func (b *Directory) HasOnNote() bool { return b.o.OnNote != nil }
+
 // Warn passes on a warning of package store.
 func (b *Directory) Warn(text string) {
 	if b.o.OnNote != nil {

@@ -26,6 +26,7 @@ type member struct {
 
 	owners Owners
 	names  producerNames
+	guards Guards
 
 	// The last of each, so that the next operation in the same version allocates nothing.
 	appending atomic.Pointer[heldPart]
@@ -62,7 +63,7 @@ func (l *member) writing(version *schema.Schema) (*heldPart, error) {
 		return nil, err
 	}
 	w := &DirWriter{Stream: s, Layout: l.d.Layout(), Index: l.index, Owners: &l.owners}
-	p := &heldPart{member: l, version: version, base: base, dir: &heldWriter{w, &l.names}}
+	p := &heldPart{member: l, version: version, base: base, dir: &heldWriter{w, &l.names, &l.guards}}
 	l.appending.Store(p)
 	return p, nil
 }

@@ -19,7 +19,8 @@ type producerNames struct {
 // for its connections.
 type heldWriter struct {
 	*DirWriter
-	names *producerNames
+	names  *producerNames
+	guards *Guards
 }
 
 // A heldSession is the Session of a heldWriter.

@@ -2,10 +2,12 @@ package host
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -21,7 +23,8 @@ type pipeline struct {
 	mu      sync.Mutex
 	number  uint64 // of the last batch
 	chain   [1]Batch
-	failure error // final
+	failure error    // final
+	guarded *Guarded // nil unless keys are checked
 }
 
 func (l log) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.ProducerOptions) (store.Pipeline, error) {
@@ -48,7 +51,25 @@ func (l log) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.Pro
 
 func (p *pipeline) Newest() uint64 { return p.newest }
 
-// Send leaves a refusal to the receipt, as a server does.
+// Guard makes the writer check the batches against those of other producers. It precedes the first Send.
+func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, _ func()) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure != nil {
+		return p.failure
+	}
+	var err error
+	p.guarded, err = with(ctx, p.log, NeedAppend, func(part Part) (*Guarded, error) {
+		w, ok := part.Writer().(*heldWriter)
+		if !ok {
+			return nil, errors.ErrUnsupported
+		}
+		return w.guards.Join(w.Stream.Info(), p.log.d.schema, r, known)
+	})
+	return err
+}
+
+// Send leaves a refusal to the receipt, as a server does, unless it is for a key: then the producer continues.
 func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -60,9 +81,18 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 		r.writer = part.Writer()
 		return p.append(ctx, r.writer, rows)
 	})
+	if r.err != nil && p.guarded != nil && isHarmless(ctx, r.err) {
+		return nil, r.err
+	}
 	p.number++
 	p.failure = r.err
 	return r, nil
+}
+
+// isHarmless reports whether a guard has refused a batch, or has given up on it when the context ended.
+func isHarmless(ctx context.Context, err error) bool {
+	_, refused := errors.AsType[*unique.Refusal](err)
+	return refused || errors.Is(err, ctx.Err())
 }
 
 func (p *pipeline) append(ctx context.Context, w Writer, rows []byte) (store.Appended, error) {
@@ -71,7 +101,11 @@ func (p *pipeline) append(ctx context.Context, w Writer, rows []byte) (store.App
 	}
 	p.chain[0] = Batch{Rows: rows, Count: uint32(len(rows) / p.log.d.schema.Width()),
 		Options: stream.AppendOptions{Producer: p.id, Number: p.number + 1, Async: true}}
-	w.AppendChain(ctx, p.session, p.chain[:])
+	if p.guarded != nil {
+		p.guarded.AppendChain(ctx, w, p.session, p.chain[:])
+	} else {
+		w.AppendChain(ctx, p.session, p.chain[:])
+	}
 	return p.chain[0].Appended, p.chain[0].Err
 }
 
@@ -79,6 +113,9 @@ func (p *pipeline) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.failure = stream.ErrClosed
+	if p.guarded != nil {
+		p.guarded.Leave()
+	}
 	if p.session != nil {
 		p.session.Close()
 	}

@@ -29,8 +29,19 @@ type Writer interface {
 	NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error)
 	// OpenSession decides whether an instance may use a producer, and records that durably.
 	OpenSession(ctx context.Context, o SessionOptions) (Session, error)
+	// Term returns a number that changes when another writer may have appended. It fails on a follower.
+	Term() (uint64, error)
+	// Settle returns when View shows every batch that any writer has taken, unless it will never be stored.
+	Settle(ctx context.Context) error
+	View() WrittenView
 	// Maintain calls f with a Maintainer whose changes the audit log attributes to principal.
 	Maintain(ctx context.Context, principal string, f func(Maintainer) error) error
+}
+
+// A WrittenView is the View of a Writer's stream.
+type WrittenView interface {
+	View
+	Cursors() stream.Cursors
 }
 
 // A Batch is one append of a chain, and its outcome.
@@ -38,6 +49,7 @@ type Batch struct {
 	Rows    []byte
 	Count   uint32 // of the records, as the sender counts them
 	Options stream.AppendOptions
+	Term    uint64 // if not 0, the chain is appended in this term of the Writer or not at all
 
 	Appended store.Appended
 	Err      error

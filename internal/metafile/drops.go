@@ -17,6 +17,8 @@ type Drop struct {
 	To     uint64    `json:"to,string"`
 	Reason string    `json:"reason"`
 	At     time.Time `json:"at"` // when it was given up
+	// MaxTime is the latest ts of the records, or 0 if it is not known.
+	MaxTime int64 `json:"max_ts,string,omitzero"`
 }
 
 // Why a range is gone. A text may follow in retention's own words.
@@ -55,7 +57,7 @@ func (d Drops) Add(n Drop) Drops {
 			continue
 		}
 		if n.From < old.From {
-			out.Ranges = append(out.Ranges, Drop{n.From, old.From, n.Reason, n.At})
+			out.Ranges = append(out.Ranges, Drop{n.From, old.From, n.Reason, n.At, n.MaxTime})
 		}
 		n.From = max(n.From, old.To)
 	}
@@ -67,6 +69,10 @@ func (d Drops) Add(n Drop) Drops {
 	for _, r := range out.Ranges {
 		if k := len(merged) - 1; k >= 0 && merged[k].To == r.From && merged[k].Reason == r.Reason {
 			merged[k].To = r.To
+			// Records without a known time are taken to be no later than those after them.
+			if r.MaxTime == 0 || merged[k].MaxTime == 0 || r.MaxTime > merged[k].MaxTime {
+				merged[k].MaxTime = r.MaxTime
+			}
 			if r.At.After(merged[k].At) {
 				merged[k].At = r.At
 			}
@@ -88,10 +94,10 @@ func (d Drops) Without(from, to uint64) Drops {
 			continue
 		}
 		if r.From < from {
-			out.Ranges = append(out.Ranges, Drop{r.From, from, r.Reason, r.At})
+			out.Ranges = append(out.Ranges, Drop{r.From, from, r.Reason, r.At, r.MaxTime})
 		}
 		if to < r.To {
-			out.Ranges = append(out.Ranges, Drop{to, r.To, r.Reason, r.At})
+			out.Ranges = append(out.Ranges, Drop{to, r.To, r.Reason, r.At, r.MaxTime})
 		}
 	}
 	return out

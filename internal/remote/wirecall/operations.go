@@ -3,6 +3,7 @@ package wirecall
 import (
 	"context"
 
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -86,6 +87,7 @@ var (
 	OpProducer = define("producer", 0, func(ctx context.Context, s *store.Stream, c Call) (uint64, error) {
 		return s.Producer(ctx, c.Producer)
 	})
+	OpGone = define("gone", Reads, gone)
 	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
 		return single(s.Seal(ctx))
 	})
@@ -106,6 +108,15 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
 	}
 	return o, err
+}
+
+func gone(ctx context.Context, s *store.Stream, _ Call) (int64, error) {
+	v, err := s.Source().View(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return unique.GoneUntil(v.Snapshots[0], 0), nil
 }
 
 func describe(ctx context.Context, s *store.Stream, c Call) (Description, error) {

@@ -1,0 +1,95 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/unique"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// guarding is what a pipeline asks of each server that it appends to.
+type guarding struct {
+	rule    unique.Rule
+	known   uint64 // the producer checks the records below; guarded by appends.mu
+	lineage uint64 // in which that number counts
+	warn    func() // of a server that cannot check
+}
+
+// Guard makes the server check the pipeline's batches against those of other producers. It precedes the first Send.
+func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error {
+	select {
+	case p.opening <- struct{}{}:
+		defer func() { <-p.opening }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	p.appends.mu.Lock()
+	p.guarding = &guarding{rule: r, known: uint64(known), lineage: p.opened.Lineage, warn: warn}
+	p.appends.mu.Unlock()
+	p.client.mu.Lock()
+	l := p.client.link
+	p.client.mu.Unlock()
+	l.mu.Lock()
+	handle := l.handles[p.Stream]
+	l.mu.Unlock()
+	if handle == 0 {
+		return nil // the next handle is guarded when it is opened
+	}
+	err := p.guardHandle(ctx, l, handle)
+	if errors.Is(err, errLost) || errors.Is(err, wire.ErrShutdown) {
+		l.fail(errLost)
+		return nil
+	}
+	return err
+}
+
+// guardHandle sends the stream's rule, if it has one. The caller holds s.opening.
+func (s *Stream) guardHandle(ctx context.Context, l *link, handle uint32) error {
+	g := s.guarding
+	if g == nil {
+		return nil
+	}
+	if !l.welcome.Unique && len(g.rule.Fields) > 1 {
+		return fmt.Errorf("a unique key of two fields: %w", errLegacy)
+	}
+	if !l.welcome.Unique { // such a producer has always worked there, as the only one for its keys
+		g.warn()
+		return nil
+	}
+	s.appends.mu.Lock()
+	if g.lineage != s.lineage { // other records may have the numbers of those that the producer has seen
+		g.known, g.lineage = 0, s.lineage
+	}
+	m := &wire.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
+		Fields: g.rule.Fields}
+	s.appends.mu.Unlock()
+	return l.call(ctx, m, new(wire.Unique))
+}
+
+// noteStored extends what the producer knows by a batch of its own. appends.mu must be held.
+func (g *guarding) noteStored(first uint64, count uint32) {
+	if g != nil && g.known == first {
+		g.known += uint64(count)
+	}
+}
+
+// keyRefusal returns the outcome of a batch that the server has refused for a key, and otherwise nil.
+func (p *Pending) keyRefusal(err error) error {
+	r, ok := errors.AsType[*unique.Refusal](err)
+	if !ok || r.Record < 0 || r.Record >= int(p.count) {
+		return nil
+	}
+	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: p.frame[len(emptyFields):]}
+}
+
+// HasOnNote reports whether Warn reaches the user.
+func (b *backend) HasOnNote() bool { return b.client.o.OnNote != nil }
+
+// GoneUntil is unique.GoneUntil at the server.
+func (p *part) GoneUntil(ctx context.Context) (int64, error) {
+	return wirecall.OpGone.Send(ctx, p, wirecall.Request{})
+}

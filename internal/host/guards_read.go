@@ -1,0 +1,145 @@
+package host
+
+import (
+	"context"
+	"errors"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/unique"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// newestSnapshot returns a snapshot in the version that can show every record, and the place of p's key in it.
+func newestSnapshot(ctx context.Context, w Writer, p *Guarded) (*stream.Snapshot, unique.Key, error) {
+	var v View = w.View()
+	for {
+		snap, err := For(ctx, v).Snapshot()
+		if err != nil {
+			return nil, unique.Key{}, err
+		}
+		history := snap.Versions()
+		newest := history.Newest().Stored
+		if snap.Schema().Equal(newest) {
+			key, err := unique.NewKey(history, snap.Schema(), p.Rule.Fields)
+			if err != nil {
+				return nil, key, errors.Join(err, snap.Close())
+			}
+			return snap, key, nil
+		}
+		_ = snap.Close() // fails only the second time
+		if v, err = InVersion(v, newest); err != nil {
+			return nil, unique.Key{}, err
+		}
+	}
+}
+
+// read adds the keys of some records to the table. Of more than it can hold, it takes the last.
+func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.Seq) error {
+	snap, key, err := newestSnapshot(ctx, w, p)
+	if err != nil {
+		return err
+	}
+	defer snap.Close()
+	for part, err := range streams.Outline(snap, from, to) {
+		if errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrTiered) {
+			g.table.Miss(unique.GoneUntil(snap, from))
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if h, sealed := part.Header(); sealed && to-part.End >= unique.GenerationKeys {
+			g.table.Skip(h.MaxTime)
+			continue
+		}
+		if err := g.readPart(ctx, w, snap, key, part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *guard) readPart(ctx context.Context, w Writer, snap *stream.Snapshot, key unique.Key, part stream.Part) error {
+	if g.table.Crowded() {
+		if err := g.settle(ctx, w); err != nil {
+			return err
+		}
+		g.table.Rotate()
+	}
+	var rows []byte
+	for batch, err := range snap.Range(part.First, part.End) {
+		if err == nil {
+			rows, err = batch.Rows(rows[:0])
+		}
+		if err == nil {
+			err = g.table.Add(key, rows)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// guardedRecords is the unique.Stored of a guard, for one chain. It has the records that the producer does not know.
+type guardedRecords struct {
+	p       *Guarded
+	w       Writer
+	holding bool // earlier batches of the chain are admitted, and cannot be appended meanwhile
+}
+
+var errHolding = errors.New("the batch must wait for the earlier ones")
+
+func (r *guardedRecords) Settle(ctx context.Context) error {
+	if r.holding {
+		return errHolding
+	}
+	return r.p.guard.settle(ctx, r.w)
+}
+
+func (r *guardedRecords) Find(ctx context.Context, after int64, ids string,
+	visit func(unique.Key, []byte)) (missing uint64, err error) {
+	snap, key, err := newestSnapshot(ctx, r.w, r.p)
+	if err != nil {
+		return 0, err
+	}
+	_ = snap.Close() // fails only the second time
+	view, err := InVersion(r.w.View(), key.Schema)
+	if err != nil {
+		return 0, err
+	}
+	request := store.ScanRequest{From: new(r.p.guard.first), Since: &after, Where: key.ID().Name + " in " + ids}
+	return unique.Each(store.Scan(ctx, viewSource{view}, request, nil), func(rows []byte) error {
+		visit(key, rows)
+		return nil
+	})
+}
+
+func (r *guardedRecords) GoneUntil(ctx context.Context) (int64, error) {
+	snap, err := For[View](ctx, r.w.View()).Snapshot()
+	if err != nil {
+		return 0, err
+	}
+	defer snap.Close()
+	return unique.GoneUntil(snap, r.p.guard.first), nil
+}
+
+// A viewSource is a report.Source for a scan that neither follows nor compares strings.
+type viewSource struct{ view View }
+
+func (s viewSource) View(ctx context.Context) (*report.View, error) {
+	snap, err := For(ctx, s.view).Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	return &report.View{Snapshots: partition.Snapshot{snap}}, nil
+}
+
+func (viewSource) Dictionary(context.Context) (*dictionary.Dictionary, error) {
+	return dictionary.New([16]byte{}), nil
+}
+
+func (viewSource) Wait(context.Context, int, stream.Seq) error { return errors.ErrUnsupported }

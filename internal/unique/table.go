@@ -1,0 +1,201 @@
+package unique
+
+import (
+	"context"
+	"hash/maphash"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/schema"
+)
+
+// GenerationKeys bounds each of a Table's two generations, at about 40 bytes for a key.
+const GenerationKeys = 2 << 20
+
+// generationLeast keeps a short window from starting a generation with every batch.
+const generationLeast = 4096
+
+// A generation has the keys of some consecutive records: for each hash, the latest ts at which it was used.
+type generation struct {
+	hashes           *keytable.Table
+	earliest, latest int64
+}
+
+func newGeneration() generation {
+	unused := int64(Never)
+	return generation{hashes: keytable.New(1, []uint64{uint64(unused)}, budget.New(nil, math.MaxInt32)),
+		earliest: math.MaxInt64, latest: Never}
+}
+
+// time returns where the generation keeps the ts of a hash, or nil.
+func (g *generation) time(hash uint64) *uint64 {
+	var id [1]uint32
+	if g.hashes.Len() == 0 {
+		return nil
+	}
+	g.hashes.Lookup([][]uint64{{hash}}, id[:])
+	if id[0] == keytable.Absent {
+		return nil
+	}
+	return &g.hashes.Value(id[0])[0]
+}
+
+// A Table has the hashes of a window's keys, because a lookup in the stream takes far longer than an append. It asks
+// the stream only about a key whose hash it knows, or whose window reaches back beyond those. The stream has the last
+// word as long as it has the records. One goroutine at a time may use a Table.
+type Table struct {
+	// Keep is the longest window of the table's users, or 0 for no limit. Older keys may be forgotten.
+	Keep int64
+
+	seed         maphash.Seed
+	newer, older generation
+	forgotten    int64 // records with a ts up to this may be in neither generation
+	unseen       int64 // records with a ts up to this were gone before the table could read them
+
+	missing uint64 // the number of records that were gone at the last lookup,
+	gone    int64  // and their latest ts
+
+	hashes   [1][]uint64 // these are of the current batch
+	times    []int64
+	ids      []uint32
+	olderIDs []uint32
+}
+
+// NewTable returns a table of no records.
+func NewTable(keep int64) *Table {
+	return &Table{Keep: keep, seed: maphash.MakeSeed(), newer: newGeneration(), older: newGeneration(),
+		forgotten: Never, unseen: Never, gone: Never}
+}
+
+// Skip notes that the stream has records with a ts up to latest that the table was not given.
+func (t *Table) Skip(latest int64) { t.forgotten = max(t.forgotten, latest) }
+
+// Miss notes that records with a ts up to latest were gone before the table could be given them.
+func (t *Table) Miss(latest int64) { t.unseen = max(t.unseen, latest) }
+
+// Add notes the keys of stored records. They may have been added before.
+func (t *Table) Add(k Key, rows []byte) error {
+	if _, _, err := t.insert(k, rows); err != nil {
+		return err
+	}
+	t.use()
+	return nil
+}
+
+// Withdraw undoes Admit for a batch that was not stored. Its hashes stay, so the stream is asked about them.
+func (t *Table) Withdraw(k Key, rows []byte) {
+	unused := int64(Never)
+	for record := range slices.Chunk(rows, k.Schema.Width()) {
+		hash := k.hash(t.seed, record)
+		for _, ts := range [...]*uint64{t.newer.time(hash), t.older.time(hash)} {
+			if ts != nil {
+				*ts = uint64(unused)
+			}
+		}
+	}
+}
+
+// insert makes rows the current batch, and adds its hashes as unused. It reports whether one was known or is there
+// twice, and the earliest ts of a key.
+func (t *Table) insert(k Key, rows []byte) (known bool, earliest int64, _ error) {
+	hashes, times := t.hashes[0][:0], t.times[:0]
+	earliest = math.MaxInt64
+	for width := k.Schema.Width(); len(rows) >= width; rows = rows[width:] {
+		if k.present(rows) {
+			ts := schema.Time(rows)
+			earliest = min(earliest, ts)
+			hashes, times = append(hashes, k.hash(t.seed, rows)), append(times, ts)
+		}
+	}
+	n, before := len(hashes), t.newer.hashes.Len()
+	t.hashes[0], t.times, t.ids = hashes, times, slices.Grow(t.ids[:0], n)[:n]
+	if err := t.newer.hashes.Insert(t.hashes[:], t.ids); err != nil {
+		return false, 0, err
+	}
+	known = t.newer.hashes.Len() < before+n
+	if known || t.older.hashes.Len() == 0 {
+		return known, earliest, nil
+	}
+	t.olderIDs = slices.Grow(t.olderIDs[:0], n)[:n]
+	t.older.hashes.Lookup(t.hashes[:], t.olderIDs)
+	return slices.ContainsFunc(t.olderIDs, func(id uint32) bool { return id != keytable.Absent }), earliest, nil
+}
+
+// use notes the times of the current batch.
+func (t *Table) use() {
+	g := &t.newer
+	rows := g.hashes.Rows() // a hash and a ts each
+	for i, ts := range t.times {
+		at := 2*int(t.ids[i]) + 1
+		rows[at] = uint64(max(int64(rows[at]), ts))
+		g.earliest, g.latest = min(g.earliest, ts), max(g.latest, ts)
+	}
+}
+
+// lastUse returns the latest ts that the table has for a record's hash.
+func (t *Table) lastUse(k Key, record []byte) int64 {
+	hash, last := k.hash(t.seed, record), int64(Never)
+	for _, ts := range [...]*uint64{t.newer.time(hash), t.older.time(hash)} {
+		if ts != nil {
+			last = max(last, int64(*ts))
+		}
+	}
+	return last
+}
+
+// Crowded reports whether it is time for Rotate.
+func (t *Table) Crowded() bool {
+	n := t.newer.hashes.Len()
+	spansWindow := t.Keep != 0 && t.newer.earliest <= Rule{Window: t.Keep}.ExpiredBy(t.newer.latest)
+	return n >= GenerationKeys || (n >= generationLeast && spansWindow)
+}
+
+// Rotate forgets the older generation. Lookups must be able to see its records.
+func (t *Table) Rotate() {
+	t.Skip(t.older.latest)
+	t.older, t.newer = t.newer, newGeneration()
+}
+
+// Admit notes the keys of a batch that is about to be appended, or returns a *Refusal.
+func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte) error {
+	if t.Crowded() {
+		if err := s.Settle(ctx); err != nil {
+			return err
+		}
+		t.Rotate()
+	}
+	known, earliest, err := t.insert(k, rows)
+	if err != nil || len(t.times) == 0 {
+		return err
+	}
+	if known {
+		if err := s.Settle(ctx); err != nil {
+			return err
+		}
+	}
+	expired := r.ExpiredBy(earliest)
+	if known || expired < t.forgotten {
+		if err := t.lookUp(ctx, s, r, k, rows, expired); err != nil {
+			return err
+		}
+	}
+	if r.Window != 0 && !r.AllowGaps && expired < max(t.unseen, min(t.gone, t.forgotten)) {
+		return &Refusal{Err: ErrGone, Record: firstAt(k, rows, earliest)}
+	}
+	t.use()
+	return nil
+}
+
+// firstAt returns the index of the first record with a key and that ts.
+func firstAt(k Key, rows []byte, ts int64) int {
+	i := 0
+	for record := range slices.Chunk(rows, k.Schema.Width()) {
+		if k.present(record) && schema.Time(record) == ts {
+			break
+		}
+		i++
+	}
+	return i
+}

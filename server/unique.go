@@ -1,0 +1,67 @@
+package server
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/unique"
+	"example.com/ledger/stream"
+	"example.com/ledger/wire"
+)
+
+// unique answers a Unique. It needs the read role too, because a refusal tells what is stored.
+func (c *conn) unique(ctx context.Context, m *wire.Unique) (wire.Message, error) {
+	o, err := c.find(m.Handle, RoleRead)
+	if err == nil {
+		err = c.who.Check(RoleAppend, o.name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	rule := unique.Rule{Fields: m.Fields, Window: m.Window, AllowGaps: m.AllowGaps}
+	err = o.with(ctx, func(h *Handle) error {
+		if err := h.Writable(); err != nil {
+			return err
+		}
+		p, err := h.entry.guards.Join(h.Settings(), o.schema, rule, stream.Seq(m.Known))
+		if err == nil && !o.keepGuarded(p) {
+			p.Leave()
+			err = fmt.Errorf("%w: Unique must come once, before the handle's first append", stream.ErrOption)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// keepGuarded reports whether the handle takes p, and will make it leave.
+func (o *opened) keepGuarded(p *host.Guarded) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return !o.closed && o.turn.Load() == 0 && o.guarded.CompareAndSwap(nil, p)
+}
+
+// appendBatches hands o.batches to the writer, and keeps those that have an outcome.
+func (o *opened) appendBatches(h *Handle, session host.Session) error {
+	p := o.guarded.Load()
+	if p == nil {
+		h.writer.AppendChain(o.conn.ctx, session, o.batches)
+		return nil
+	}
+	if p.Guards != &h.entry.guards { // the stream was opened again after a failure, and may have gone back
+		next, err := h.entry.guards.Join(h.Settings(), o.schema, p.Rule, 0)
+		if err != nil {
+			return err
+		}
+		p.Leave()
+		p = next
+		o.guarded.Store(p)
+	}
+	n := p.AppendChain(o.conn.ctx, h.writer, session, o.batches)
+	clear(o.batches[n:])
+	o.batches = o.batches[:n]
+	return nil
+}

@@ -1,0 +1,50 @@
+package stream
+
+import (
+	"cmp"
+	"errors"
+	"math"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
+)
+
+// GoneUntil returns the latest ts of the records from a number on that were deleted or lost, or math.MinInt64 if there
+// are none. Records in a bucket and those that compaction has replaced do not count.
+func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
+	latest := int64(math.MinInt64)
+	for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {
+		gap, dropped := errors.AsType[*DroppedError](err)
+		if dropped && !errors.Is(err, ErrTiered) && gap.Reason != metafile.ReasonBefore {
+			latest = max(latest, snap.latestIn(gap))
+		}
+	}
+	return latest
+}
+
+// latestIn returns the latest ts of a gap. Only retention records it. Otherwise the records are taken to be no later
+// than the next one that is left, nor than the time when they were given up.
+func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
+	latest := int64(math.MaxInt64)
+	for _, d := range snap.v.drops {
+		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {
+			continue
+		}
+		if d.MaxTime != 0 && !tiered(d) { // of a tiered range, only the beginning may have expired
+			return d.MaxTime
+		}
+		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
+	}
+	for seq := gap.To; seq < snap.End(); {
+		record, err := snap.Get(nil, seq)
+		if err == nil {
+			return min(latest, schema.Time(record))
+		}
+		next, dropped := errors.AsType[*DroppedError](err)
+		if !dropped {
+			break
+		}
+		seq = max(seq+1, next.To)
+	}
+	return latest
+}
