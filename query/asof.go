@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
 
@@ -116,10 +117,11 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 	if times, ok := p.where.conjunct(colTime); ok {
 		lo, hi = max(lo, int64(order(times.hull().lo, true))), min(hi, int64(order(times.hull().hi, true)))
 	}
-	j.right.Where(Le("ts", floorDiv(clamp(hi, j.leftBy, j.offset), j.rightBy)))
+	j.right.Where(Le("ts", floorDiv(timemath.MulAdd(hi, j.leftBy, j.offset), j.rightBy)))
 	if q.join.Tolerance != nil {
 		j.tolerance = uint64(*q.join.Tolerance / tick)
-		j.right.Where(Ge("ts", clamp(clamp(lo, j.leftBy, j.offset), 1, -int64(j.tolerance))/j.rightBy))
+		earliest := timemath.MulAdd(lo, j.leftBy, j.offset)
+		j.right.Where(Ge("ts", timemath.MulAdd(earliest, 1, -int64(j.tolerance))/j.rightBy))
 	}
 	return j, j.right.bindOnce()
 }
@@ -131,7 +133,7 @@ func (q *Query) bindOnce() error {
 	return err
 }
 
-func convertible(ts, by, offset int64) bool { return clamp(ts, by, offset) == ts*by+offset }
+func convertible(ts, by, offset int64) bool { return timemath.MulAdd(ts, by, offset) == ts*by+offset }
 
 // bindKey adds a pair of fields. An empty stream has no strings yet, and matches any field.
 func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 )
 
@@ -121,7 +122,7 @@ func (c *intervals) bounds(n int64) (from, to int64) {
 	case c.every > 0 && c.shift == 0:
 		return intervalBounds(n, c.every)
 	case c.every > 0:
-		return clamp(n, c.every, c.shift), clamp(n, c.every, c.shift+c.every-1)
+		return timemath.MulAdd(n, c.every, c.shift), timemath.MulAdd(n, c.every, c.shift+c.every-1)
 	case c.slots == 1:
 		return c.begin(n), c.end(n)
 	}
@@ -134,19 +135,6 @@ func (c *intervals) bounds(n int64) (from, to int64) {
 }
 
 func (c *intervals) length() int64 { return int64(c.def.Length) / (int64(time.Second) / c.per) }
-
-// clamp returns n*every+add, or the time next to it.
-func clamp(n, every, add int64) int64 {
-	x := int192Of(add)
-	x.addMul(uint64(n), uint64(every), true, true)
-	if v, ok := x.int64(); ok {
-		return v
-	}
-	if x.sign() < 0 {
-		return math.MinInt64
-	}
-	return math.MaxInt64
-}
 
 // period returns the number of the days, weeks or months that have ts: the last that
 // don't begin later.
@@ -202,9 +190,9 @@ func (c *intervals) begin(p int64) int64 {
 	o := c.def.Offset
 	sec, skipped := firstReaching(time.Date(y, m, d, 0, 0, int(o/time.Second), 0, time.UTC).Unix(), c.def.Zone)
 	if skipped {
-		return clamp(sec, c.per, 0)
+		return timemath.MulAdd(sec, c.per, 0)
 	}
-	return clamp(sec, c.per, int64(o%time.Second)/(int64(time.Second)/c.per))
+	return timemath.MulAdd(sec, c.per, int64(o%time.Second)/(int64(time.Second)/c.per))
 }
 
 // firstReaching returns the first instant at which a zone's clock shows wall or later, both in

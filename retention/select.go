@@ -2,10 +2,10 @@ package retention
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 )
 
@@ -72,8 +72,8 @@ func (p Policy) Select(segs []Segment, total Totals, now time.Time, unit schema.
 	if perSecond == 0 {
 		perSecond = schema.Nanosecond.PerSecond()
 	}
-	ageCut := cutoff(now, p.MaxAge, perSecond)
-	writeCut := cutoff(now, p.MaxWriteAge, 1000)
+	ageCut := timemath.Ceil(now.Add(-p.MaxAge), perSecond) // a tick that the cutoff falls into is older
+	writeCut := timemath.Ceil(now.Add(-p.MaxWriteAge), 1000)
 
 	var out []Dropped
 	for i, s := range segs {
@@ -136,25 +136,4 @@ func (p Policy) dropByBytes(segs []Segment, total int64) int {
 		left -= s.Bytes
 	}
 	return len(segs)
-}
-
-// cutoff returns the smallest timestamp, of perSecond units a second since 1970,
-// that is not further back from now than age. It is clamped to an int64.
-func cutoff(now time.Time, age time.Duration, perSecond int64) int64 {
-	at := now.Add(-age)
-	sec, nanos := at.Unix(), int64(at.Nanosecond())
-	// A timestamp inside the unit that now-age cuts through is older than it.
-	nanosPerUnit := int64(time.Second) / perSecond
-	part := (nanos + nanosPerUnit - 1) / nanosPerUnit
-	if sec < 0 { // toward zero, so that the product fits wherever the sum does
-		sec, part = sec+1, part-perSecond
-	}
-	switch whole := sec * perSecond; {
-	case sec > math.MaxInt64/perSecond || sec >= 0 && whole > math.MaxInt64-max(part, 0):
-		return math.MaxInt64
-	case sec < math.MinInt64/perSecond || sec <= 0 && whole < math.MinInt64-min(part, 0):
-		return math.MinInt64
-	default:
-		return whole + part
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 )
 
@@ -38,8 +39,7 @@ func (s *Stream) dropTimeLocked() time.Time {
 	if !s.info.AppendTime || timeIn(now, unit) >= s.newestTime {
 		return now
 	}
-	per := unit.PerSecond()
-	return time.Unix(s.newestTime/per, s.newestTime%per*(int64(time.Second)/per)).UTC()
+	return timemath.Time(s.newestTime, unit.PerSecond())
 }
 
 // takeUpTime finds the time below which no record may be stamped: the largest one that
@@ -67,11 +67,5 @@ func (s *Stream) takeUpTime() {
 
 // timeIn returns a time as ts of that unit holds it.
 func timeIn(t time.Time, u schema.Unit) int64 {
-	switch u {
-	case schema.Microsecond:
-		return t.UnixMicro()
-	case schema.Millisecond:
-		return t.UnixMilli()
-	}
-	return t.UnixNano()
+	return timemath.Floor(t, u.PerSecond())
 }

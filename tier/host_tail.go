@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
 
@@ -25,7 +26,7 @@ type tailProgress struct {
 }
 
 func (w *Worker) tailInterval() time.Duration {
-	return time.Duration(w.settings.TailSeconds) * time.Second
+	return timemath.Duration(int64(w.settings.TailSeconds), 1)
 }
 
 // tailKept is how much longer a Tier that ships stays in memory: a new one first reads back all pieces.

@@ -2,11 +2,14 @@ package tier
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -103,7 +106,10 @@ func openSettings(dir string, s Settings, o Options) (*Tier, Settings, error) {
 	return t, s, nil
 }
 
-// Cutoff is the time before which records expire, in a stream's unit.
+// Cutoff is the time before which records expire, in a stream's unit. It is the least int64 if none do.
 func (s Settings) Cutoff(now time.Time, unit schema.Unit) int64 {
-	return now.AddDate(0, 0, -s.KeepDays).Unix() * unit.PerSecond()
+	if s.KeepDays <= 0 {
+		return math.MinInt64
+	}
+	return timemath.DaysBefore(now, s.KeepDays, cmp.Or(unit.PerSecond(), schema.Nanosecond.PerSecond()))
 }

@@ -90,10 +90,15 @@ func (o Options) check() error {
 		return fmt.Errorf("%w: lock mode %.20q is neither governance nor compliance", ErrSettings, o.LockMode)
 	case (o.LockMode != "") != (o.LockDays > 0) || o.LockDays < 0:
 		return fmt.Errorf("%w: a lock needs a mode and at least one day", ErrSettings)
+	case o.LockDays > lockDaysMax:
+		return fmt.Errorf("%w: a lock can last at most %d days", ErrSettings, lockDaysMax)
 	}
 	_, err = o.encryption()
 	return err
 }
+
+// lockDaysMax keeps the end of a lock within the years that a request can name, which have four digits.
+const lockDaysMax = 2_000_000
 
 // endpoint returns host and port, and whether TLS is used.
 func (o Options) endpoint() (host string, secure bool) {

@@ -3,11 +3,11 @@
 package status
 
 import (
-	"math"
 	"time"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -70,11 +70,7 @@ func (r *Row) Span(n int64, u schema.Unit) {
 
 // SpanText formats n units, or the longest duration if it is longer.
 func SpanText(n int64, u schema.Unit) string {
-	each := int64(time.Second) / u.PerSecond()
-	if n > math.MaxInt64/each {
-		return units.FormatDuration(math.MaxInt64)
-	}
-	return units.FormatDuration(time.Duration(n * each))
+	return units.FormatDuration(timemath.Duration(n, u.PerSecond()))
 }
 
 // SegmentColumns returns the columns that Segment fills.
