@@ -248,6 +248,7 @@ func (a *applier) create(streams []*state.Stream) error {
 		if err := a.e.store.Create(st); err != nil {
 			return err
 		}
+		a.e.store.InheritIndex(st)
 		a.e.store.ShowSettings(st)
 		a.e.watchSet(st)
 		a.e.health.learn(st, a.e.n.id.Node)

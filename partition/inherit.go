@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -67,6 +68,9 @@ func (t template) create(dir string) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := (index.Place{FS: disk.OS(), Dir: dir}).Inherit(i.Dir); err != nil {
+		return err
 	}
 	id := metafile.FormatID(created.ID)
 	if err := t.copyDictionary(dir, id); err != nil {

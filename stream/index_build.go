@@ -18,7 +18,7 @@ type IndexOptions struct {
 	Integers []string
 	// Off deletes the index, and keeps writers from building one.
 	Off bool
-	// Rebuild deletes the index first.
+	// Rebuild builds all of the index again. Each old file stays until its replacement is complete.
 	Rebuild bool
 	// Progress, if not nil, is called with the number of records passed so far and in all.
 	Progress func(done, total int64)
@@ -29,8 +29,8 @@ type IndexOptions struct {
 // other work on the index. After an interruption, the next call continues.
 //
 // A writer indexes local segments by itself, so this is for history in a bucket, and to change the settings. Those
-// belong to this copy of the stream. Errors: ErrOption, and that of the first corrupt segment after all others
-// are done.
+// belong to this copy of the stream. Errors: ErrOption; ErrNoSpace while the disk still has room for a few segments; and
+// that of the first segment that cannot be read, after all others are done.
 func (r *Reader) BuildIndex(ctx context.Context, o IndexOptions) (IndexStatus, error) {
 	status, err := r.buildIndex(ctx, o)
 	if err != nil {
@@ -61,21 +61,25 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 		return none, err
 	}
 	b := &index.Builder{Place: place, Cache: &snap.v.owner.index, Source: indexSource{snap},
-		Fields: settings.Fields(snap.Versions()), Capacity: info.Capacity, Pause: ctx.Err}
+		Fields: settings.Fields(snap.Versions()), Capacity: info.Capacity, KeepFree: lowDiskBelow(info), Pause: ctx.Err}
 	defer b.Cache.Expire()
 	if b.Fields != 0 {
 		snap.updateBucketCatalogue()
 	}
 	gone := snap.goneForGood()
-	if o.Rebuild || b.Fields == 0 {
+	if b.Fields == 0 {
 		gone = func(_, _ uint64) bool { return true }
 	}
 	if err := b.Begin(gone, true); err != nil || b.Fields == 0 {
 		return none, err
 	}
-	err = snap.indexAll(b, o.Progress)
+	pass := &indexPass{snap: snap, progress: o.Progress}
+	err = b.Renew(o.Rebuild, pass.add)
+	if err == nil {
+		_, err = pass.add(b, 0, snap.end)
+	}
 	finished := b.Finish() // also after an error, to keep what was read
-	return internalAPI{}.IndexStatus(snap), cmp.Or(err, finished)
+	return internalAPI{}.IndexStatus(snap), cmp.Or(err, finished, pass.damage)
 }
 
 func (o IndexOptions) check(s *schema.Schema) error {
@@ -128,27 +132,42 @@ func awaitIndexLock(ctx context.Context, place index.Place) (io.Closer, error) {
 	}
 }
 
-// indexAll adds the segments that are not covered. progress may be nil.
-func (snap *Snapshot) indexAll(b *index.Builder, progress func(done, total int64)) (damage error) {
+// An indexPass gives Builders the segments of a snapshot.
+type indexPass struct {
+	snap     *Snapshot
+	progress func(done, total int64) // may be nil
+	done     Seq                     // the most that progress was told
+	damage   error                   // of the first segment that could not be read
+}
+
+// add adds the segments of a range that are not covered, and reports whether it could read them all.
+func (x *indexPass) add(b *index.Builder, from, to uint64) (whole bool, _ error) {
+	snap := x.snap
 	first := max(snap.First(), snap.Horizon())
-	for p, err := range snap.outline(first, snap.End()) {
+	whole = true
+	for p, err := range snap.outline(max(first, Seq(from)), min(snap.End(), Seq(to))) {
 		if err == nil && b.Covered(uint64(p.First)) == uint64(p.First) {
 			err = p.addTo(b)
 		}
 		if err != nil && !unindexable(err) {
-			return err
+			return false, err
 		}
-		if damage == nil && !errors.Is(err, ErrDropped) {
-			damage = err
+		if err != nil && !errors.Is(err, ErrDropped) {
+			x.damage = cmp.Or(x.damage, err)
+			whole = false
 		}
-		if progress != nil && err == nil {
-			progress(int64(p.End-first), int64(snap.End()-first))
+		if errors.Is(err, ErrTiered) { // the bucket is not attached
+			whole = false
+		}
+		if x.progress != nil && err == nil && p.End > x.done {
+			x.done = p.End
+			x.progress(int64(p.End-first), int64(snap.End()-first))
 		}
 		if err := b.Step(); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return damage
+	return whole, nil
 }
 
 // addTo indexes the part if it is a whole sealed segment.

@@ -206,8 +206,9 @@ func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
 	return b.Add(index.SegmentOf(f.Header()), g)
 }
 
-// unindexable reports whether a segment is gone or damaged. It stays out of the index, so that lookups report it.
+// unindexable reports whether a segment is gone, damaged or offline. It stays out of the index, so that lookups
+// report it.
 func unindexable(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDropped) || errors.Is(err, ErrCorrupt) ||
-		errors.Is(err, disk.ErrFault)
+		errors.Is(err, disk.ErrFault) || errors.Is(err, disk.ErrOffline)
 }

@@ -343,9 +343,14 @@ func (s *Stream) deleteObsolete() error {
 	return errors.Join(errs...)
 }
 
+// lowDiskBelow returns the free space below which a disk is low: room for a few segments.
+func lowDiskBelow(info Info) int64 {
+	return 4 * int64(info.Capacity) * int64(info.Versions().Newest().Stored.Width())
+}
+
 // applyPolicyLocked applies the standing policy. Under mu, which it releases meanwhile.
 func (s *Stream) applyPolicyLocked() {
-	signed, least := s.info.Evidence, 4*int64(s.info.Capacity)*int64(s.width)
+	signed, least := s.info.Evidence, lowDiskBelow(s.info)
 	s.mu.Unlock()
 	defer s.mu.Lock()
 	s.checkRoom(least)

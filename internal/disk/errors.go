@@ -21,6 +21,8 @@ var (
 	// ErrFault: records could not be read: others cut a mapped file short, the disk
 	// failed, or the system refused. They are not known to be corrupt.
 	ErrFault = errors.New("ledger: mapped file could not be read")
+	// ErrOffline: one file is intact, but cannot be read until somebody brings it back from a slow store.
+	ErrOffline = errors.New("ledger: the file is offline")
 )
 
 // Sentinel returns an error that errors.Is finds as itself and as of, the more general one.

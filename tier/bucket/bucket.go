@@ -33,7 +33,7 @@ var (
 	// ErrCredentials: the credentials are missing, invalid or expired. It is ErrDenied, too.
 	ErrCredentials = disk.Sentinel("bucket: no valid credentials", ErrDenied)
 	// ErrArchived: the object's storage class cannot be read until the object is restored from it.
-	ErrArchived = errors.New("bucket: the object is in an archive storage class")
+	ErrArchived = disk.Sentinel("bucket: the object is in an archive storage class", disk.ErrOffline)
 	// ErrRejected: the request cannot succeed as it is, for example in that region or with that certificate.
 	ErrRejected = errors.New("bucket: request rejected")
 	// ErrFull: the store has no room.
@@ -87,7 +87,7 @@ type Throttled interface {
 // PutOptions go with an object.
 type PutOptions struct {
 	SHA256    [32]byte // of the body: the server checks it, and Head returns it
-	Overwrite bool     // replace an object that is there: for hints only
+	Overwrite bool     // replace an object that is there: for hints and repairs only
 	// Witness, unless it is "", is the key of an object that the store is known to have. A directory without
 	// it stores nothing, because it may be the mount point of a share that is gone. S3 ignores it.
 	Witness string

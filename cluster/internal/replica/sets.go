@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
@@ -140,4 +141,12 @@ func (s *Store) removeMember(gone *state.Stream) error {
 		_ = s.fsys.Remove(s.Dir(x.Name)) // an empty directory does no harm
 	}
 	return nil
+}
+
+// InheritIndex gives a new partition the settings that this node has for the index of the set's first one. A failure
+// costs only time or space.
+func (s *Store) InheritIndex(member *state.Stream) {
+	if first := member.Group()[0]; first != member {
+		_ = index.Place{FS: s.fsys, Dir: s.Dir(member.Name)}.Inherit(s.Dir(first.Name))
+	}
 }

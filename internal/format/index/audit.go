@@ -53,10 +53,29 @@ func (r *run) audit(pause func() error) (*audit, error) {
 }
 
 // compare returns ErrWrong unless the run has the keys of the records g for the segment at a position.
+//
+// It may have more. A field that was taken out of the index leaves its keys in the older runs, and a merge with newer
+// ones keeps them, although its head no longer names the field.
 func (a *audit) compare(position int, g segment.Segment) error {
-	pairs, err := a.appendPairs(nil, g, position)
-	if err != nil {
+	same, err := a.sumsAgree(a.head, position, g)
+	if err != nil || same {
 		return err
+	}
+	with := a.head
+	if with.Fields, err = a.fieldsFound(position, g); err != nil {
+		return err
+	}
+	if same, err = a.sumsAgree(with, position, g); err == nil && !same {
+		return ErrWrong
+	}
+	return err
+}
+
+// sumsAgree reports whether the run has exactly the keys of the fields that h names.
+func (a *audit) sumsAgree(h head, position int, g segment.Segment) (bool, error) {
+	pairs, err := h.appendPairs(nil, g, position)
+	if err != nil {
+		return false, err
 	}
 	sum := uint64(0)
 	for _, p := range new(sorter).distinct(pairs, 0) {
@@ -64,10 +83,40 @@ func (a *audit) compare(position int, g segment.Segment) error {
 			sum += maphash.Comparable(a.seed, p)
 		}
 	}
-	if sum != a.sums[position] {
-		return ErrWrong
+	return sum == a.sums[position], nil
+}
+
+// fieldsFound returns the run's fields, and the others of which it has the first key in the records g.
+func (a *audit) fieldsFound(position int, g segment.Segment) (Fields, error) {
+	in, err := a.open(0)
+	if err != nil {
+		return 0, err
 	}
-	return nil
+	defer in.close()
+	found := a.Fields
+	for _, m := range g.Stored().Schema().Members() {
+		if found.Has(m.Index) {
+			continue
+		}
+		only := a.head
+		only.Fields = 1 << m.Index
+		keys, err := only.appendPairs(nil, g, position)
+		if err != nil {
+			return 0, err
+		}
+		i := slices.IndexFunc(keys, func(p pair) bool { return !a.corrupt[a.slotOf(p)] })
+		if i < 0 {
+			continue
+		}
+		stored, err := in.slot(nil, a.slotOf(keys[i]), allHashes)
+		if err != nil {
+			return 0, err
+		}
+		if slices.Contains(stored, keys[i]) {
+			found |= only.Fields
+		}
+	}
+	return found, nil
 }
 
 // compareFile is compare for a file.
@@ -137,9 +186,17 @@ func (c *Checker) Check(ctx context.Context, p Place, f *segment.File) error {
 		return err
 	}
 	if position := slices.Index(a.list, s); position >= 0 {
-		return a.compareFile(position, f)
+		err = a.compareFile(position, f)
 	}
-	return nil
+	if errors.Is(err, fs.ErrNotExist) && !p.has(a.run) { // it was merged meanwhile
+		return nil
+	}
+	return err
+}
+
+func (p Place) has(r *run) bool {
+	_, err := p.FS.Stat(r.path)
+	return err == nil
 }
 
 // auditAt returns nil if no readable run has the record seq.

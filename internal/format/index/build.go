@@ -20,6 +20,8 @@ const (
 	fanIn      = 16
 	mergedMax  = 4096
 	batchPairs = 1 << 18 // a new run takes no further segment once it has so many
+
+	pairBytesMax = 8 // in a run's file
 )
 
 // Lock creates the folder and takes its lock, which all changes need. It is not the writer's lock, so that a command
@@ -48,6 +50,7 @@ type Builder struct {
 	Fields   Fields
 	Capacity int          // of the stream's segments
 	MergeMax uint64       // the most pairs of a merge; 0 for no limit
+	KeepFree int64        // bytes of the disk that no new run may take
 	Pause    func() error // is called between small steps; an error ends the work
 
 	runs   []*run
@@ -58,12 +61,12 @@ type Builder struct {
 }
 
 // Begin removes what interrupted work has left, damaged runs, and those for whose range gone is true. With thorough,
-// it reads all runs to find damage, and also removes those that lack one of the fields.
+// it reads all runs to find damage.
 func (b *Builder) Begin(gone func(from, to uint64) bool, thorough bool) error {
 	l := b.Cache.refresh(b.Place)
 	useless := slices.Concat(l.unusable, l.leftover)
 	for _, r := range l.runs {
-		unwanted := gone(r.First, r.End) || thorough && r.Fields&b.Fields != b.Fields
+		unwanted := gone(r.First, r.End)
 		if thorough && !unwanted {
 			if _, err := r.audit(b.Pause); err != nil && !errors.Is(err, ErrUnusable) {
 				return err
@@ -77,6 +80,39 @@ func (b *Builder) Begin(gone func(from, to uint64) bool, thorough bool) error {
 	}
 	for _, name := range useless {
 		if err := b.discard(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Renew builds the runs again that lack one of the fields, or all of them. add must give the Builder that it gets the
+// segments of a range, and reports whether it could read them all. A run that it could not, stays.
+//
+// The new runs lie within the old one, so lookups pass over them until that is removed, and after a crash the next
+// Builder removes them. A renewal thus needs room for only one more run, and loses nothing if it fails.
+func (b *Builder) Renew(all bool, add func(into *Builder, from, to uint64) (whole bool, _ error)) error {
+	for _, old := range slices.Clone(b.runs) {
+		if !all && old.Fields&b.Fields == b.Fields {
+			continue
+		}
+		into := &Builder{Place: b.Place, Cache: b.Cache, Source: b.Source, Fields: b.Fields, Capacity: b.Capacity,
+			KeepFree: b.KeepFree, Pause: b.Pause}
+		old.release() // a new run may take its name
+		whole, err := add(into, old.First, old.End)
+		if err == nil && whole {
+			err = into.Finish()
+		}
+		useless, kept := []*run{old}, into.runs
+		overwritten := len(into.runs) == 1 && into.runs[0].file.Name == old.file.Name
+		switch {
+		case overwritten:
+			useless = nil
+		case err != nil || !whole:
+			useless, kept = into.runs, []*run{old}
+		}
+		b.runs = slices.DeleteFunc(b.runs, func(r *run) bool { return r == old })
+		if err := cmp.Or(b.replace(useless, kept...), err); err != nil {
 			return err
 		}
 	}
@@ -164,6 +200,10 @@ func (b *Builder) flush() error {
 		return nil
 	}
 	pairs := b.sorter.distinct(b.pairs, 0)
+	if free, err := b.FS.Free(b.Dir); err == nil && free-pairBytesMax*int64(len(pairs)) < b.KeepFree {
+		return fmt.Errorf("%w: the index stops at record %d, and leaves %d bytes to appends", disk.ErrNoSpace,
+			b.batch[0].First, free)
+	}
 	b.head.Pairs = uint64(len(pairs))
 	r, err := b.writeRun(b.head, b.batch, func(w *runWriter) error { return w.put(pairs, w.slots()) })
 	b.batch, b.pairs = b.batch[:0], b.pairs[:0]
@@ -213,7 +253,7 @@ func (b *Builder) continues(before, r *run) bool {
 // hasRoom reports whether a merge would leave most of the free space to appends.
 func (b *Builder) hasRoom(pairs uint64) bool {
 	free, err := b.FS.Free(b.Dir)
-	return err != nil || uint64(free)/16 > pairs
+	return err != nil || uint64(max(0, free-b.KeepFree))/(2*pairBytesMax) > pairs
 }
 
 // rewrite replaces runs by one that has their segments up to end. If some are damaged, it removes those instead.
@@ -226,16 +266,17 @@ func (b *Builder) rewrite(runs []*run, end uint64) error {
 			return fmt.Errorf("merge: %w", err)
 		}
 	}
+	if merged == nil {
+		return b.replace(runs)
+	}
 	return b.replace(runs, merged)
 }
 
-// replace puts r, which may be nil, in the place of old runs.
-func (b *Builder) replace(old []*run, r *run) error {
+// replace puts runs in the place of old ones.
+func (b *Builder) replace(old []*run, runs ...*run) error {
 	b.runs = slices.DeleteFunc(b.runs, func(r *run) bool { return slices.Contains(old, r) })
-	if r != nil {
-		b.runs = append(b.runs, r)
-		slices.SortFunc(b.runs, func(a, b *run) int { return cmp.Compare(a.First, b.First) })
-	}
+	b.runs = append(b.runs, runs...)
+	slices.SortFunc(b.runs, func(a, b *run) int { return cmp.Compare(a.First, b.First) })
 	b.Cache.Expire()
 	for _, r := range old {
 		r.release()

@@ -67,3 +67,18 @@ func (s Settings) Fields(h *schema.History) (fields Fields) {
 	}
 	return fields
 }
+
+// Inherit gives a new stream the settings of the one in another directory, if that has any.
+func (p Place) Inherit(dir string) error {
+	s, _ := Place{FS: p.FS, Dir: dir}.ReadSettings() // verify reports corrupt ones
+	if !s.Off && len(s.Integers) == 0 {
+		return nil
+	}
+	if _, err := p.FS.Stat(filepath.Join(p.folder(), SettingsFile)); err == nil { // a node applies its log again
+		return nil
+	}
+	if err := p.FS.Mkdir(p.folder()); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return p.WriteSettings(s)
+}

@@ -23,7 +23,8 @@ only the segments that may have the value.
 
 Writers index the ID fields of local segments by themselves. Run this command
 for older history, after a restore, or to index integer fields. It works beside
-a running writer, and continues where an interrupted run stopped.
+a running writer, and continues where an interrupted run stopped. It keeps the
+old index until the new one is built, and stops before the disk is full.
 
 The index and its settings belong to one directory. Backups and buckets do not
 have them. In a cluster, run the command on each node.`,
@@ -38,18 +39,20 @@ have them. In a cluster, run the command on each node.`,
 		if !a.shared { // each segment is read once
 			defer segment.LimitMaps(segment.LimitMaps(2))
 		}
+		var errs []error // a segment that cannot be read must not leave the other partitions without an index
 		for _, dir := range dirs {
 			remote := tier.NewRemote(ctx, dir, tier.Options{})
 			err := readTierDir(dir, remote, func(r *stream.Reader) error { return a.buildIndex(ctx, r, dir, o) })
-			if err := errors.Join(err, remote.Close()); err != nil {
-				return asUsage(err)
+			errs = append(errs, err, remote.Close())
+			if errors.Is(err, stream.ErrOption) || ctx.Err() != nil {
+				break
 			}
 		}
-		return nil
+		return asUsage(errors.Join(errs...))
 	})
 	cmd.Flags().StringSliceVar(&o.Integers, "integers", nil,
 		"also index this `list` of integer fields from now on; '' for none")
-	cmd.Flags().BoolVar(&o.Rebuild, "rebuild", false, "delete the index first")
+	cmd.Flags().BoolVar(&o.Rebuild, "rebuild", false, "build all of the index again")
 	cmd.Flags().BoolVar(&o.Off, "off", false, "delete the index, and build none until this command runs again")
 	completeWith(cmd, "integers", completeColumns)
 	return cmd
