@@ -46,7 +46,7 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 	switch e.Kind {
 	case KindAlter:
 		e.Settings = settingsOf(a.After)
-	case KindDelete, KindTier:
+	case KindDelete, KindTier, KindReinstate:
 		e.BackupEdges = e.Kind == KindDelete
 		for _, r := range a.Ranges {
 			e.Ranges = append(e.Ranges, Range{uint64(r.From), uint64(r.To)})
@@ -59,12 +59,16 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 		if err := d.checkDeletionRules(e); err != nil {
 			return err
 		}
-		for _, r := range e.Ranges {
+		leaving := e.Ranges
+		if e.Kind == KindReinstate {
+			leaving = nil
+		}
+		for _, r := range leaving {
 			if err := d.addEdges(r); err != nil {
 				return err
 			}
 		}
-		if err := d.addBackupEdges(e.Ranges); err != nil {
+		if err := d.addBackupEdges(leaving); err != nil {
 			return err
 		}
 		if e.Kind == KindAlter && e.Settings.SchemaVersion > d.history.Len() {
@@ -140,6 +144,9 @@ func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
 	if intent.Kind != KindAlter && d.l.src.Info().Tier != "" && !d.l.bucketResponds(d.ctx) {
 		return "" // new records are signed meanwhile
 	}
+	if intent.Kind == KindReinstate {
+		return d.outcomeOfReinstatement(intent)
+	}
 	if d.tookEffect(index, intent) {
 		return KindCompleted
 	}
@@ -151,6 +158,21 @@ func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
 	case !known:
 		return ""
 	case expired >= intent.Ranges[len(intent.Ranges)-1].To:
+		return KindCompleted
+	}
+	return KindCancelled
+}
+
+// outcomeOfReinstatement asks the bucket itself. A cluster's log lowers the floor before the records are back.
+func (d *draft) outcomeOfReinstatement(intent Entry) EntryKind {
+	if d.l.src.Info().Tier == "" || len(intent.Ranges) == 0 {
+		return KindCancelled
+	}
+	first, known := stream.Internal(access.Key{}).BucketFirst(d.snap)
+	switch {
+	case !known:
+		return ""
+	case first <= intent.Ranges[0].From:
 		return KindCompleted
 	}
 	return KindCancelled

@@ -115,11 +115,15 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 		for _, r := range e.Ranges {
 			a.gaps = a.gaps.Add(r.From, r.To)
 		}
-	case KindAlter, KindDelete, KindTier:
+	case KindAlter, KindDelete, KindTier, KindReinstate:
 		a.open[index] = e
 	case KindCompleted:
-		if intent := a.open[e.Intent]; intent.Kind == KindAlter {
+		switch intent := a.open[e.Intent]; intent.Kind {
+		case KindAlter:
 			a.settings = intent.Settings
+		case KindReinstate:
+			a.authorized = a.authorized.reinstated(e.Intent, intent)
+		default:
 		}
 		delete(a.open, e.Intent)
 	case KindCancelled:

@@ -12,8 +12,8 @@ import (
 // An EntryKind says what an entry of the audit log records.
 type EntryKind string
 
-// The kinds of entries. Alter, delete and tier are intents, written before the action; an entry of
-// kind completed or cancelled follows.
+// The kinds of entries. Alter, delete, tier and reinstate are intents, written before the action; an
+// entry of kind completed or cancelled follows.
 const (
 	KindStart     EntryKind = "start"     // the first entry of a generation
 	KindBaseline  EntryKind = "baseline"  // settings and tiered records from before the first signed record
@@ -27,6 +27,7 @@ const (
 	KindAlter     EntryKind = EntryKind(stream.ActionAlter)
 	KindDelete    EntryKind = EntryKind(stream.ActionDelete)
 	KindTier      EntryKind = EntryKind(stream.ActionTier)
+	KindReinstate EntryKind = EntryKind(stream.ActionReinstate)
 	KindCompleted EntryKind = "completed"
 	KindCancelled EntryKind = "cancelled"
 )
@@ -49,7 +50,7 @@ type Entry struct {
 	SHA256   string     `json:"sha256,omitempty"`          // import: of the file's content
 	Imported uint64     `json:"imported,string,omitempty"` // import: records so far
 
-	Ranges     []Range         `json:"ranges,omitempty"`   // gap, repair, delete, tier, baseline
+	Ranges     []Range         `json:"ranges,omitempty"`   // gap, repair, delete, tier, reinstate, baseline
 	Schemas    *schema.History `json:"schemas,omitempty"`  // schema, alter: all versions up to the new one
 	Settings   *Settings       `json:"settings,omitempty"` // start, baseline, alter: the result
 	Partition  *Partition      `json:"partition,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/schema"
@@ -40,6 +41,30 @@ func (g grants) with(index int64, e Entry) grants {
 		return g
 	}
 	return append(g, grant{index, e})
+}
+
+// reinstated returns the grants after expired records have come back by the intent with that index. The expiries
+// before it explain their absence no more, and they may be only in the bucket. Unlike other intents it counts only
+// once it is completed, because it withdraws a permission.
+func (g grants) reinstated(index int64, intent Entry) grants {
+	var back journal.Ranges
+	for _, r := range intent.Ranges {
+		back = back.Add(r.From, r.To)
+	}
+	next := slices.Clone(g) // a draft shares them with its tree
+	for i, x := range next {
+		if x.index > index || x.Kind != KindDelete || !strings.HasSuffix(x.Reason, expiryReason) {
+			continue
+		}
+		next[i].Ranges = nil
+		for _, r := range x.Ranges {
+			for _, gone := range back.Gaps(r.From, r.To) {
+				next[i].Ranges = append(next[i].Ranges, Range{gone.From, gone.To})
+			}
+		}
+	}
+	intent.Kind = KindTier
+	return append(next, grant{index, intent})
 }
 
 // limitStart says that the stream ended at or before end when the generation started. Signers of release d54550d

@@ -43,6 +43,8 @@ const (
 	ActionAlter  ActionKind = "alter"  // changes settings or the schema
 	ActionDelete ActionKind = "delete" // deletes records for good, on the disk or in the bucket
 	ActionTier   ActionKind = "tier"   // removes records from the disk that the bucket has
+
+	ActionReinstate ActionKind = "reinstate" // brings back records that had expired in the bucket
 )
 
 // An Action is an administrative action that the audit log records.
@@ -50,7 +52,7 @@ type Action struct {
 	Kind      ActionKind
 	Principal string  // who asked: see Stream.As
 	Reason    string  // the retention rule, for example
-	Ranges    []Range // the records to delete or tier
+	Ranges    []Range // the records to delete, tier or reinstate
 	After     Info    // the stream after ActionAlter
 }
 
